@@ -44,7 +44,7 @@ function shownValue(sibling: SiblingView): Pick<SiblingCard, "text" | "isText" |
 /** Long text with many quotation marks comes as base64, because that is shorter in JSON. */
 function textIn(bytes: Uint8Array): string | null {
   try {
-    const text = new TextDecoder("utf-8", { fatal: true }).decode(bytes);
+    const text = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
     return text.includes("\0") ? null : text;
   } catch {
     return null;

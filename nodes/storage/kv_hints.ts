@@ -21,7 +21,7 @@ import type { HintScanOptions } from "./storage.ts";
 
 const NO_HINTS: ReadonlySet<Address> = new Set();
 const encoder = new TextEncoder();
-const decoder = new TextDecoder();
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 /** Deno KV allows 80 KiB of keys in a commit. So a long one counts as several mutations. */
 const KEY_BYTES = 80;
 

@@ -63,7 +63,8 @@ export class UnreadableFrame extends Error {
 }
 
 const encoder = new TextEncoder();
-const decoder = new TextDecoder("utf-8", { fatal: true });
+/** Without `ignoreBOM` a key would lose a byte order mark at its start, and become another key. */
+const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 /** Frames are built here and then copied: `encodeInto` is ten times as fast as `encode`. */
 const scratch = new Uint8Array(KEY_AT + KEY_BYTES_LIMIT + COUNT_BYTES + INLINE_BYTES_MAX);
 const scratchView = new DataView(scratch.buffer);

@@ -311,6 +311,19 @@ function lifecycleCases(on: Register): void {
 }
 
 function hintCases(on: Register): void {
+  on("a key keeps its byte order mark in loads, scans and hints", async (disk) => {
+    const key = "\ufeffid";
+    const place = { key, position: positionOf(key) };
+    for (const record of [recordFor(key, "small"), recordFor(key, "large".repeat(20_000))]) {
+      await withStore(disk, (store) => store.store(record, place.position, { add: ["n2"] }));
+      await withStore(disk, async (store) => {
+        assert.deepEqual(await get(store, key), record);
+        assert.deepEqual(await scanned(store, { limit: 10, fromDisk: true }), [place]);
+        assert.deepEqual(await store.scanHints("n2", { limit: 10 }), [place]);
+      });
+    }
+  });
+
   on("hints change with their record, and are listed by target", async (disk) => {
     const keys = Array.from({ length: 20 }, (_, i) => `hinted-${i}`);
     const expected = keys.map((key) => ({ key, position: positionOf(key) }))
