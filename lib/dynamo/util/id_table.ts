@@ -17,6 +17,11 @@ export class IdTable<T> {
   private ids: number[] = new Array(CAPACITY_MIN).fill(FREE);
   private values: (T | undefined)[] = new Array(CAPACITY_MIN).fill(undefined);
   private count = 0;
+  /**
+   * No id is further than this from its own slot. Consecutive ids fill slots without a gap, so without
+   * this bound each removal would look at all later ones.
+   */
+  private distanceMax = 0;
 
   get size(): number {
     return this.count;
@@ -36,6 +41,7 @@ export class IdTable<T> {
     this.values[slot] = value;
     if (this.ids[slot] === id) return false;
     this.ids[slot] = id;
+    this.distanceMax = Math.max(this.distanceMax, (slot - id) & (this.ids.length - 1));
     this.count++;
     // At least a quarter is left free, so that every search ends soon.
     if (this.count > this.ids.length - (this.ids.length >> 2)) this.grow();
@@ -74,7 +80,7 @@ export class IdTable<T> {
     const mask = ids.length - 1;
     let hole = slot;
     let next = (hole + 1) & mask;
-    while (ids[next] !== FREE) {
+    while (((next - hole) & mask) <= this.distanceMax && ids[next] !== FREE) {
       const home = (ids[next] as number) & mask;
       if (((next - home) & mask) >= ((next - hole) & mask)) {
         ids[hole] = ids[next] as number;
@@ -85,7 +91,7 @@ export class IdTable<T> {
     }
     ids[hole] = FREE;
     values[hole] = undefined;
-    this.count--;
+    if (--this.count === 0) this.distanceMax = 0;
   }
 
   private grow(): void {
@@ -93,6 +99,7 @@ export class IdTable<T> {
     this.ids = new Array(2 * ids.length).fill(FREE);
     this.values = new Array(this.ids.length).fill(undefined);
     this.count = 0;
+    this.distanceMax = 0;
     for (const [slot, id] of ids.entries()) {
       if (id !== FREE) this.set(id, values[slot] as T);
     }
