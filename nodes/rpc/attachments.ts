@@ -111,7 +111,8 @@ export class MessageReader {
       if (this.attachment !== null) at += this.fill(this.attachment, data.subarray(at));
       else if (this.header !== null) this.onHeader(data[at++] as number, this.header);
       else {
-        const mark = data.indexOf(MARK, at);
+        // The `indexOf` of a `Buffer` is a loop in JavaScript on Deno.
+        const mark = Uint8Array.prototype.indexOf.call(data, MARK, at);
         const end = mark === -1 ? data.length : mark;
         const text = this.decoder.decode(data.subarray(at, end), { stream: true });
         for (const line of this.lines.take(text)) this.deliver(line);

@@ -17,6 +17,7 @@ import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config
 import type { PeerReply, PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
 import type { Siblings, Version } from "../../lib/dynamo/versions/versions.ts";
 import { isLargeValue } from "../storage/decoded_values.ts";
+import { stringifySiblings } from "../storage/siblings_json.ts";
 import { type Message, plainMessage, withoutLargeValues } from "./attachments.ts";
 import type { BriefReply, GetRequest } from "./known_values.ts";
 import { isNodeId, isObject } from "./validation.ts";
@@ -122,9 +123,6 @@ export function parseEnvelope(header: string | null | undefined): unknown {
 export class RpcWriter {
   /** The envelope as a JSON member, with a comma after it. */
   private readonly envelope: string;
-  /** Cached, because a put is sent to several replicas in succession. */
-  private lastSiblings: Siblings | null = null;
-  private lastSiblingsMessage = plainMessage("");
 
   /** `envelope` is added to every message; null if the stream's header has it. */
   constructor(envelope: Envelope | null) {
@@ -149,7 +147,7 @@ export class RpcWriter {
         );
       case "record": {
         const { siblings, omitted }: BriefReply = reply;
-        const { text, values } = this.json(siblings, siblings.some(hasLargeValue));
+        const { text, values } = this.siblings(siblings);
         return {
           text:
             `{"jsonrpc":"2.0","id":${id},"result":{${this.envelope}"status":"record","siblings":${text}${
@@ -220,11 +218,9 @@ export class RpcWriter {
   }
 
   private siblings(siblings: Siblings): Message {
-    if (siblings !== this.lastSiblings) {
-      this.lastSiblings = siblings;
-      this.lastSiblingsMessage = this.json(siblings, siblings.some(hasLargeValue));
-    }
-    return this.lastSiblingsMessage;
+    return siblings.some(hasLargeValue)
+      ? this.json(siblings, true)
+      : plainMessage(stringifySiblings(siblings));
   }
 
   /** A single call is only JSON. In a stream, whose messages have no envelope, large values are beside it. */

@@ -10,7 +10,7 @@ import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import type { PeerReply, PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
 import { readBody } from "../http/request_body.ts";
-import { charactersOf, type Message, parseMessage, plainMessage } from "./attachments.ts";
+import { charactersOf, type Message, plainMessage } from "./attachments.ts";
 import { briefOf, type GetRequest } from "./known_values.ts";
 import {
   BATCH_CALLS_LIMIT,
@@ -25,6 +25,7 @@ import {
   RpcWriter,
   shown,
 } from "./messages.ts";
+import { parseCall } from "./parse_call.ts";
 import { respondWithMessages } from "./stream.ts";
 import { isPeerMethod, METHOD_NAMES, validateParams } from "./validate_requests.ts";
 import { isObject } from "./validation.ts";
@@ -143,7 +144,7 @@ export class RpcServer {
   ): void {
     let json: unknown;
     try {
-      json = readGet(message.text) ?? parseMessage(message);
+      json = parseCall(message);
     } catch (error) {
       const message = `the request is not JSON: ${(error as Error).message}`;
       done(context.writer.error("null", { code: RpcCode.parse, message }));
@@ -290,20 +291,6 @@ export class RpcServer {
     params["method"] = method;
     return params as unknown as PeerRequest;
   }
-}
-
-const GET =
-  /^\{"jsonrpc":"2\.0","id":([1-9]\d{0,14}),"method":"replica\.get","params":\{"key":"([ !#-[\]-~]{1,10})"\}\}$/;
-
-/**
- * Reads a get of a short key; null if the text is anything else. `JSON.parse` would enter the key in V8's
- * table of short strings, which takes longer than to read the rest.
- */
-function readGet(text: string): Record<string, unknown> | null {
-  const get = GET.exec(text);
-  return get === null
-    ? null
-    : { jsonrpc: "2.0", id: Number(get[1]), method: "replica.get", params: { key: get[2] } };
 }
 
 function isOpenMethod(method: unknown): method is OpenMethod {

@@ -6,6 +6,7 @@
  * call on a stream 84 µs. With 10 calls in progress a call costs 10 µs, because answers that are ready
  * at the same time are written together.
  */
+import { Buffer } from "node:buffer";
 import { type Message, MessageReader, piecesOf } from "./attachments.ts";
 import { JSON_LINES, RPC_BYTES_MAX } from "./messages.ts";
 
@@ -115,7 +116,7 @@ class MessageStream implements UnderlyingDefaultSource<Uint8Array> {
     this.answers = [];
     if (controller === null) return;
     for (const piece of piecesOf(answers)) {
-      controller.enqueue(typeof piece === "string" ? ENCODER.encode(piece) : piece);
+      controller.enqueue(typeof piece === "string" ? Buffer.from(piece) : piece);
     }
     if ((controller.desiredSize ?? 0) < UNREAD_BYTES_SLOW - UNREAD_BYTES_MAX) {
       controller.error(new Error("the caller does not read its answers"));
@@ -140,5 +141,3 @@ class MessageStream implements UnderlyingDefaultSource<Uint8Array> {
     }
   }
 }
-
-const ENCODER = new TextEncoder();

@@ -9,6 +9,7 @@ import type { StoredRecord } from "../../lib/dynamo/types/records.ts";
 import type { Siblings, Version } from "../../lib/dynamo/versions/versions.ts";
 import { isLargeValue } from "./decoded_values.ts";
 import { VALUES_MAX } from "./record_frame.ts";
+import { stringifySiblings } from "./siblings_json.ts";
 
 /** A record's JSON without its key and large values. */
 interface SplitRecord {
@@ -36,8 +37,15 @@ export function splitRecord(stored: StoredRecord): SplitRecord {
 const NONE: readonly Version[] = [];
 
 function whole({ siblings, actor, hintFor }: StoredRecord): SplitRecord {
-  const json = JSON.stringify({ siblings, actor, hintFor });
+  const json = `{"siblings":${stringifySiblings(siblings)}${member("actor", actor)}${
+    member("hintFor", hintFor)
+  }}`;
   return { json, large: NONE, characters: json.length };
+}
+
+/** A further member of an object in JSON; nothing if it has no value. */
+function member(name: string, value: unknown): string {
+  return value === undefined ? "" : `,"${name}":${JSON.stringify(value)}`;
 }
 
 function isLarge({ value }: Version): boolean {
