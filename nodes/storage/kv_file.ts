@@ -75,8 +75,9 @@ function damageOf(path: string): string | null {
   let database: DatabaseSync | undefined;
   try {
     database = new DatabaseSync(path);
-    const check = database.prepare("PRAGMA quick_check(1)").get();
-    const result = String(check?.["quick_check"] ?? "SQLite's quick_check gave no result");
+    // Unlike `quick_check`, this also compares the index of keys with the rows.
+    const check = database.prepare("PRAGMA integrity_check(1)").get();
+    const result = String(check?.["integrity_check"] ?? "SQLite's check gave no result");
     if (result !== "ok") return result;
     const tables = database.prepare("SELECT name FROM sqlite_master WHERE type = 'table'").all();
     if (tables.length > 0 && !tables.some((table) => table["name"] === "kv")) {
@@ -101,7 +102,7 @@ export function cannotOpen(path: string, error: unknown): StorageError {
   return new StorageError("cannot-open", `Cannot open ${path}: ${message}`, { cause: error });
 }
 
-function exists(path: string): boolean {
+export function exists(path: string): boolean {
   return statOf(path) !== null;
 }
 
