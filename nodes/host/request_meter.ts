@@ -36,7 +36,8 @@ interface Latencies {
 }
 
 export class RequestMeter {
-  private readonly byName = new Map<string, RequestSeries>();
+  /** There are few, so a search takes less time than to make a name for a map. */
+  private readonly all: RequestSeries[] = [];
   /** The number of observations of each type. */
   readonly observed = new Map<Observation["type"], number>();
 
@@ -53,7 +54,7 @@ export class RequestMeter {
   }
 
   get series(): Iterable<RequestSeries> {
-    return this.byName.values();
+    return this.all;
   }
 
   get latencies(): Latencies {
@@ -74,11 +75,10 @@ export class RequestMeter {
   }
 
   private seriesOf(method: string, outcome: string): RequestSeries {
-    const name = `${method} ${outcome}`;
-    let series = this.byName.get(name);
+    let series = this.all.find((each) => each.method === method && each.outcome === outcome);
     if (series === undefined) {
       series = { method, outcome, counts: latencyCounts(), sumS: 0 };
-      this.byName.set(name, series);
+      this.all.push(series);
     }
     return series;
   }

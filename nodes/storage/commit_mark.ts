@@ -9,6 +9,7 @@
  *    28  the last page up to the end of its heads
  */
 import { crc32 } from "node:zlib";
+import { pooledBytes } from "./pooled_bytes.ts";
 import { bytesOf, latin1Of } from "./record_address.ts";
 
 export const MARK_KEY: Deno.KvKey = ["v", new Uint8Array(0)];
@@ -29,8 +30,8 @@ interface CommitMark extends LogExtent {
 }
 
 export function writeMark({ id, first, end, lastHeads }: CommitMark): Uint8Array {
-  const bytes = new Uint8Array(HEADS_AT + lastHeads.length);
-  const view = new DataView(bytes.buffer);
+  const bytes = pooledBytes(HEADS_AT + lastHeads.length);
+  const view = new DataView(bytes.buffer, bytes.byteOffset);
   bytes.set(bytesOf(id), 4);
   view.setFloat64(12, first);
   view.setFloat64(20, end);

@@ -3,7 +3,13 @@
  * large value needs its bytes on all these ways, and a mebibyte takes about a millisecond to decode. So
  * the last ones are remembered.
  */
+import { Buffer } from "node:buffer";
 
+/**
+ * For a string from 128 KiB on, V8 asks the system for new pages, and to touch them takes longer than to
+ * encode. A `Buffer` keeps a long string outside of V8's heap, in memory that is used again.
+ */
+const EXTERNAL_BYTES_MIN = 96 * 1_024;
 /** Shorter values stay in JSON, as base64, on the wire and on the disk. */
 const LARGE_CHARACTERS_MIN = 16_384;
 
@@ -31,7 +37,9 @@ export function decodedValue(base64: string): Uint8Array<ArrayBuffer> {
 
 /** The value with these bytes. Nobody may change them afterwards. */
 export function encodedValue(bytes: Uint8Array<ArrayBuffer>): string {
-  const base64 = bytes.toBase64();
+  const base64 = bytes.length < EXTERNAL_BYTES_MIN
+    ? bytes.toBase64()
+    : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("base64");
   if (base64.length >= LARGE_CHARACTERS_MIN) remember({ base64, bytes });
   return base64;
 }

@@ -241,12 +241,12 @@ export class KvDocuments {
       stage: (batch) => {
         const before = batch.sets.get(address) ?? this.#sets.get(address) ?? [];
         removed = before.filter(({ id }) => !sets.some((set) => set.id === id));
-        batch.changes.set(address, frame);
+        batch.set(address, frame);
         batch.sets.set(address, sets);
         for (const { id, chunks } of removed) {
-          batch.changes.set(unreferencedSetAddress(id), countBytes(chunks));
+          batch.set(unreferencedSetAddress(id), countBytes(chunks));
         }
-        for (const { id } of sets) batch.changes.set(unreferencedSetAddress(id), null);
+        for (const { id } of sets) batch.set(unreferencedSetAddress(id), null);
         coupled?.stage(batch);
       },
       committed: () => {
@@ -269,7 +269,7 @@ export class KvDocuments {
       writes.push({
         bytes: 0,
         mutations: slice.length,
-        stage: (batch) => slice.forEach((address) => batch.changes.set(address, null)),
+        stage: (batch) => slice.forEach((address) => batch.set(address, null)),
       });
     }
     return this.writer.submit(
@@ -315,7 +315,7 @@ class FrameWrite implements Write {
   }
 
   stage(batch: Batch): void {
-    batch.changes.set(this.address, this.frame);
+    batch.set(this.address, this.frame);
     this.coupled?.stage(batch);
   }
 
@@ -354,8 +354,8 @@ function chunkWrites(set: ChunkSet, chunks: readonly Uint8Array[]): Write[] {
       bytes: slice.reduce((sum, chunk) => sum + chunk.length, 0),
       mutations: slice.length + 1,
       stage: (batch) => {
-        if (at === 0) batch.changes.set(unreferencedSetAddress(set.id), countBytes(set.chunks));
-        slice.forEach((chunk, i) => batch.changes.set(chunkAddress(set.id, at + i), chunk));
+        if (at === 0) batch.set(unreferencedSetAddress(set.id), countBytes(set.chunks));
+        slice.forEach((chunk, i) => batch.set(chunkAddress(set.id, at + i), chunk));
       },
     });
   }

@@ -60,10 +60,10 @@ export class KvHints {
   }
 
   stage(batch: Batch, object: Address, key: string, change: HintChange): void {
-    for (const target of change.remove ?? []) batch.changes.set(hintAddress(target, object), null);
+    for (const target of change.remove ?? []) batch.set(hintAddress(target, object), null);
     if (change.add === undefined || change.add.length === 0) return;
     const bytes = encoder.encode(key);
-    for (const target of change.add) batch.changes.set(hintAddress(target, object), bytes);
+    for (const target of change.add) batch.set(hintAddress(target, object), bytes);
     batch.hinted.set(object, [...batch.hinted.get(object) ?? [], ...change.add]);
   }
 

@@ -293,8 +293,8 @@ export class KvStorage implements RecordStore {
         if (record === null) this.#memory.delete(address);
         else this.#keep(address, record, characters);
         if (changed !== NO_CHANGE) this.#hints.committed(address, changed);
-        this.#reads.delete(address);
-        this.#unreadable.delete(address);
+        if (this.#reads.size > 0) this.#reads.delete(address);
+        if (this.#unreadable.size > 0) this.#unreadable.delete(address);
         this.#writes++;
       },
     };
@@ -374,7 +374,7 @@ export class KvStorage implements RecordStore {
     this.#writer.submit(copy, {
       bytes: value.length,
       mutations: 1,
-      stage: (batch) => batch.changes.set(copy, value),
+      stage: (batch) => batch.set(copy, value),
     }).catch(() => {});
   }
 

@@ -22,7 +22,9 @@ export const COMMIT_BYTES_MAX = 700 * 1_024;
 export const CHANGE_BYTES = 80;
 /** A commit moves twice as many bytes of records as it has, and at least these. */
 const MOVED_BYTES_MIN = 16 * 1_024;
-const NO_CHANGES: ReadonlyMap<Address, Uint8Array | null> = new Map();
+
+/** A null value deletes. */
+export type Change = readonly [address: Address, value: Uint8Array | null];
 
 interface TableEntry {
   readonly address: Address;
@@ -72,27 +74,30 @@ export class KvTable {
   }
 
   /**
-   * Makes the changes durable, all or none. A rejection means none, unless the disk cannot be asked whether
+   * Makes the changes durable, all or none; of several for one address the last one counts.
+   * A rejection means none, unless the disk cannot be asked whether
    * it happened: the next commit finds out. Only one commit may be in progress.
    */
-  async commit(changes: ReadonlyMap<Address, Uint8Array | null>): Promise<void> {
-    if (changes.size === 0) return;
-    if (this.records.isFarBehind) await this.#commit(NO_CHANGES, Infinity);
+  async commit(given: Iterable<Change>): Promise<void> {
+    const changes = [...given];
+    if (changes.length === 0) return;
+    if (this.records.isFarBehind) await this.#commit([], Infinity);
     await this.#commit(changes);
   }
 
   async #commit(
-    changes: ReadonlyMap<Address, Uint8Array | null>,
+    changes: readonly Change[],
     moveBytes?: number,
   ): Promise<void> {
     if (this.#broken !== null) throw this.#broken;
     if (this.#doubtful !== null) await this.#settle(this.#doubtful);
     const atomic = this.reader.kv.atomic();
-    const records = new Map<Address, Uint8Array | null>();
+    const records: Change[] = [];
     let bytes = 0;
-    for (const [address, value] of changes) {
+    for (const change of changes) {
+      const [address, value] = change;
       bytes += CHANGE_BYTES + (value?.length ?? 0);
-      if (address[0] === "o") records.set(address, value);
+      if (address[0] === "o") records.push(change);
       else if (value === null) atomic.delete(kvKey(address));
       else atomic.set(kvKey(address), value);
     }
@@ -102,7 +107,7 @@ export class KvTable {
       moveBytes ?? 2 * bytes + MOVED_BYTES_MIN,
       {
         bytes: COMMIT_BYTES_MAX - bytes,
-        mutations: Math.max(0, MUTATIONS_MAX - changes.size + records.size),
+        mutations: Math.max(0, MUTATIONS_MAX - changes.length + records.length),
       },
     );
     const id = newId();
@@ -192,5 +197,5 @@ export class KvTable {
 
 /** A versionstamp is ten bytes in hex: the commit's number, then two bytes that number its changes. */
 function versionOf(versionstamp: string | null): number {
-  return versionstamp === null ? 0 : Number(BigInt(`0x${versionstamp}`) >> 16n);
+  return versionstamp === null ? 0 : Number.parseInt(versionstamp.slice(0, -4), 16);
 }

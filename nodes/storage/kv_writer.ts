@@ -9,7 +9,7 @@
  */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { storageErrorOf } from "./kv_errors.ts";
-import { CHANGE_BYTES, COMMIT_BYTES_MAX, type KvTable } from "./kv_table.ts";
+import { type Change, CHANGE_BYTES, COMMIT_BYTES_MAX, type KvTable } from "./kv_table.ts";
 import type { Address } from "./record_address.ts";
 import { StorageError } from "./storage.ts";
 
@@ -27,12 +27,17 @@ const PAUSES_MAX = 3;
 
 /** The changes of one commit. */
 export class Batch {
-  /** Null deletes. */
-  readonly changes = new Map<Address, Uint8Array | null>();
+  /** In order. A map would have to hash each address. */
+  readonly changes: Change[] = [];
   /** The chunk sets of the documents once this batch is durable. */
   readonly sets = new Map<Address, readonly ChunkSet[]>();
   /** By object: the targets of the hints that this batch adds. */
   readonly hinted = new Map<Address, readonly NodeId[]>();
+
+  /** Null deletes. */
+  set(address: Address, value: Uint8Array | null): void {
+    this.changes.push([address, value]);
+  }
 }
 
 /** The chunks of a large document or value. */
@@ -112,7 +117,7 @@ export class KvWriter {
 
   #enqueue(sequence: WriteSequence): void {
     const { address, writes } = sequence;
-    const waiting = this.#waiting.get(address);
+    const waiting = this.#waiting.size === 0 ? undefined : this.#waiting.get(address);
     if (waiting !== undefined) waiting.push(sequence);
     else if (writes.length === 1) this.#short.push(sequence);
     else {
@@ -127,7 +132,7 @@ export class KvWriter {
       const taken = this.#take(batch);
       try {
         await this.table.commit(batch.changes);
-        if (batch.changes.size > 0) this.#commits++;
+        if (batch.changes.length > 0) this.#commits++;
         for (const { writes } of taken) for (const write of writes) write.committed?.();
         for (const { sequence, writes } of taken) this.#onCommitted(sequence, writes);
         if (taken.length >= BUSY_WRITES) await this.#gather();

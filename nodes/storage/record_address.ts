@@ -19,7 +19,7 @@
  * counts a NUL twice, so a key of 1 KiB might not fit. The full key is in the value.
  */
 import { md5 } from "js-md5";
-import type { Position } from "../../lib/dynamo/ring/position.ts";
+import { digitAt, type Position } from "../../lib/dynamo/ring/position.ts";
 
 export type Keyspace = "o" | "h" | "m" | "c" | "w" | "p" | "v" | "a";
 export type Address = string;
@@ -92,9 +92,16 @@ export function damagedFrameAddress(object: Address): Address {
   return `a${object.slice(1)}`;
 }
 
+const ID_BYTES = 8;
+/** Drawn for many ids at once, because each commit needs one. */
+const randomBytes = new Uint8Array(512 * ID_BYTES);
+let randomBytesLeft = 0;
+
 /** Eight random characters of one byte: an id for a chunk set or a commit, that no other one has. */
 export function newId(): string {
-  return latin1Of(crypto.getRandomValues(new Uint8Array(8)));
+  if (randomBytesLeft === 0) randomBytesLeft = crypto.getRandomValues(randomBytes).length;
+  randomBytesLeft -= ID_BYTES;
+  return latin1Of(randomBytes.subarray(randomBytesLeft, randomBytesLeft + ID_BYTES));
 }
 
 /** Greater than every object's address. */
@@ -149,11 +156,6 @@ function writePosition(position: Position): void {
     );
   }
   for (let i = 0; i < POSITION_BYTES; i++) {
-    codes[1 + i] = digit(position, 2 * i) * 16 + digit(position, 2 * i + 1);
+    codes[1 + i] = digitAt(position, 2 * i) * 16 + digitAt(position, 2 * i + 1);
   }
-}
-
-function digit(position: Position, at: number): number {
-  const code = position.charCodeAt(at);
-  return code < 58 ? code - 48 : code - 87;
 }

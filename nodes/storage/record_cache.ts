@@ -42,6 +42,7 @@ export class RecordCache {
   }
 
   delete(object: Address): void {
+    if (this.#entries.size === 0) return;
     const entry = this.#entries.get(object);
     if (entry === undefined) return;
     this.#entries.delete(object);

@@ -19,6 +19,7 @@
  */
 import { crc32 } from "node:zlib";
 import { utf8Length } from "../../lib/dynamo/requests/request_options.ts";
+import { pooledBytes } from "./pooled_bytes.ts";
 import { type Address, bytesOf, latin1Of } from "./record_address.ts";
 import { StorageError } from "./storage.ts";
 
@@ -69,13 +70,6 @@ const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const scratch = new Uint8Array(KEY_AT + KEY_BYTES_LIMIT + COUNT_BYTES + INLINE_BYTES_MAX);
 const scratchView = new DataView(scratch.buffer);
 const afterHeader = scratch.subarray(KEY_AT, KEY_AT + INLINE_BYTES_MAX);
-/**
- * Finished frames share blocks of memory. With a buffer of its own for each, the garbage collector
- * spends more on the buffers than on everything else in a write.
- */
-const BLOCK_BYTES = 65_536;
-let block = new Uint8Array(BLOCK_BYTES);
-let blockUsed = 0;
 
 /** The frame of a document; null if its JSON does not fit into one frame. */
 export function inlineFrame(
@@ -246,12 +240,7 @@ function requireKeyBytes(bytes: number): void {
 function sealed(address: Address, format: number, length: number): Uint8Array {
   scratch[0] = format;
   scratchView.setUint32(1, checksum(address, format, scratch.subarray(5, length)));
-  if (length > BLOCK_BYTES / 16) return scratch.slice(0, length);
-  if (blockUsed + length > BLOCK_BYTES) {
-    block = new Uint8Array(BLOCK_BYTES);
-    blockUsed = 0;
-  }
-  const frame = block.subarray(blockUsed, blockUsed += length);
+  const frame = pooledBytes(length);
   frame.set(scratch.subarray(0, length));
   return frame;
 }

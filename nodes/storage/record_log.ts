@@ -44,9 +44,6 @@ const MOVED_PAGES_MAX = 256;
 const NO_HEADS = new Uint8Array(0);
 const OPENING: Deno.KvListOptions = { batchSize: 50 };
 
-/** New frames by address. Null deletes the record. */
-type RecordChanges = ReadonlyMap<Address, Uint8Array | null>;
-
 /** What the log may still add to a commit. */
 interface CommitRoom {
   readonly bytes: number;
@@ -173,7 +170,7 @@ export class RecordLog {
   /** Adds the changes to a commit. Only one commit may be in progress. `moveBytes`: how much it moves. */
   async stage(
     atomic: Deno.AtomicOperation,
-    changes: RecordChanges,
+    changes: readonly RecordChange[],
     moveBytes: number,
     room: CommitRoom,
   ): Promise<LogChange> {
@@ -187,12 +184,13 @@ export class RecordLog {
     let firstCurrent = this.#firstCurrent;
     if (this.#bytes > 2 * this.#currentBytes + this.garbageMin) {
       const end = Math.min(this.#extent.end, firstCurrent + MOVED_PAGES_MAX);
+      const replaced = new Set(changes.map(([address]) => address));
       let bytesLeft = Math.min(moveBytes, room.bytes - (isRewritten ? page.length : 0));
       for (; firstCurrent < end && bytesLeft > 0; firstCurrent++) {
         const records = await this.#currentIn(firstCurrent);
         if (records === null) break;
         for (const [address, frame] of records) {
-          if (changes.has(address)) continue;
+          if (replaced.has(address)) continue;
           moved.push([address, frame]);
           bytesLeft -= frame.length + 2 * HEAD_BYTES;
         }

@@ -16,6 +16,7 @@
  *        the earlier page up to the end of its heads
  */
 import { crc32 } from "node:zlib";
+import { pooledBytes } from "./pooled_bytes.ts";
 import { type Address, latin1Of, OBJECT_ID_BYTES } from "./record_address.ts";
 import { INLINE_BYTES_MAX, UnreadableFrame } from "./record_frame.ts";
 
@@ -40,8 +41,8 @@ const view = new DataView(scratch.buffer);
 
 /** The key of page `number` (a whole number below 2^43). Keys sort in the order of their numbers. */
 export function pageKey(number: number): Deno.KvKey {
-  const bytes = new Uint8Array(8);
-  new DataView(bytes.buffer).setBigUint64(0, BigInt(number));
+  const bytes = pooledBytes(8);
+  new DataView(bytes.buffer, bytes.byteOffset).setBigUint64(0, BigInt(number));
   return ["p", bytes];
 }
 

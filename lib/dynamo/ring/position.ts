@@ -82,5 +82,14 @@ const DIGITS = 13;
  * Merkle tree asks for every record that changes.
  */
 function fractionAt(position: Position): number {
-  return Number.parseInt(position.slice(0, DIGITS), 16) / 16 ** DIGITS;
+  let point = 0;
+  for (let at = 0; at < DIGITS; at++) point = 16 * point + digitAt(position, at);
+  return point / 16 ** DIGITS;
+}
+
+/** The value of one hex digit of the position, 0 … 15. */
+export function digitAt(position: Position, at: number): number {
+  const code = position.charCodeAt(at);
+  // Without a branch, which the processor could not predict: only letters have bit 6.
+  return (code & 15) + 9 * (code >> 6);
 }
