@@ -196,6 +196,9 @@ export class KvStorage implements RecordStore {
   }
 
   async scan(options: ScanOptions): Promise<ScanPage> {
+    // A page from memory is there at once, and the core then asks for the next one. Without this pause a
+    // node would answer nobody until the last page.
+    await new Promise((resolve) => setImmediate(resolve));
     this.#requireOpen();
     return await scanRecords(this.#scanned, options);
   }
