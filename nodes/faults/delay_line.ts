@@ -15,6 +15,12 @@ const HELD_MAX = 200_000;
 const NEAR_US = 60;
 /** A round trip to the worker and back, µs, measured. */
 const WAKE_US = 150;
+/**
+ * A processor wakes up slowly from a long sleep: measured, 10 ms became 10.24. So a long sleep ends early, and
+ * a short one follows, µs.
+ */
+const LONG_SLEEP_US = 4_000;
+const EARLY_US = 600;
 /** The worker's longest sleep, µs. It fits in an Int32, and a needless wake-up does no harm. */
 const SLEEP_US_MAX = 1_000_000_000;
 /** Sent instead of a sleep: the worker must end. */
@@ -93,7 +99,8 @@ export class DelayLine {
     this.armedForUs = next.atUs;
     this.start();
     const sleepUs = Math.max(0, Math.round(next.atUs - this.nowUs() - WAKE_US));
-    this.setSleep(Math.min(sleepUs, SLEEP_US_MAX));
+    const earlyUs = sleepUs > LONG_SLEEP_US ? EARLY_US : 0;
+    this.setSleep(Math.min(sleepUs - earlyUs, SLEEP_US_MAX));
   }
 
   private setSleep(sleepUs: number): void {
