@@ -5,6 +5,7 @@
  * byte, so strings compare in byte order. In the database it is the key `[keyspace, bytes]`:
  *
  * - `p` pages of the log of records: page number (8 bytes); see `record_pages.ts`
+ * - `k` lists of the keys in the log: their first page, as a number; see `key_lists.ts`
  * - `h` hints: target node, 0, then the object's 24 bytes; the value is the key
  * - `m` metadata: the document's name
  * - `c` chunks of large documents: chunk set (8 bytes), number (4 bytes)
@@ -50,6 +51,12 @@ function makeObjectAddress(key: string, position: Position): Address {
   const digest = md5.array(`key:${key}`);
   writePosition(position);
   for (let i = 0; i < DISCRIMINATOR_BYTES; i++) codes[1 + POSITION_BYTES + i] = digest[i] as number;
+  return latin1Of(codes);
+}
+
+/** The address of the object whose 24 bytes begin at `at`. */
+export function objectAddressAt(bytes: Uint8Array, at: number): Address {
+  for (let i = 0; i < OBJECT_ID_BYTES; i++) codes[1 + i] = bytes[at + i] as number;
   return latin1Of(codes);
 }
 

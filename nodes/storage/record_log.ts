@@ -10,29 +10,34 @@
  */
 import type { LogExtent } from "./commit_mark.ts";
 import type { GroupReader } from "./group_reader.ts";
+import { KeyLists, type ListChange, type ListedPage } from "./key_lists.ts";
 import { PageCache } from "./page_cache.ts";
 import { type Address, OBJECTS_END } from "./record_address.ts";
 import { RecordDirectory } from "./record_directory.ts";
 import { isIntact, isSmallFrame, UnreadableFrame } from "./record_frame.ts";
 import {
+  addressIn,
   changesIn,
   earlierHeads,
   frameIn,
   hasHeads,
   HEAD_BYTES,
+  headCount,
   headOf,
   headsIn,
   isSound,
   LOST,
+  NO_HEADS,
   type Page,
   pageKey,
-  pageNumber,
   pageOf,
   pagesOf,
   placeIn,
   type RecordChange,
+  sizeIn,
   withHeads,
 } from "./record_pages.ts";
+import { EMPTY_LOG, extentOnDisk, storedPages } from "./stored_pages.ts";
 
 /** What a page costs beside its bytes, in memory and in the database. Many small ones are garbage too. */
 const PAGE_COST = 512;
@@ -41,8 +46,6 @@ export const GARBAGE_MIN = 8 * 1_048_576;
 const CHECKED_MS = 600_000;
 /** A commit moves the records of so many pages at most. */
 const MOVED_PAGES_MAX = 256;
-const NO_HEADS = new Uint8Array(0);
-const OPENING: Deno.KvListOptions = { batchSize: 50 };
 
 /** What the log may still add to a commit. */
 interface CommitRoom {
@@ -59,6 +62,7 @@ export interface LogChange {
   readonly firstCurrent: number;
   /** A damaged page that is written again; 0 if none is. */
   readonly rewritten: number;
+  readonly lists: ListChange;
 }
 
 /** Frames that a store has to look at when it is opened: they have chunks, or may be damaged. */
@@ -67,13 +71,14 @@ export type NotableFrames = ReadonlyMap<Address, Uint8Array>;
 export class RecordLog {
   readonly #directory = new RecordDirectory();
   readonly #cache: PageCache;
+  readonly #lists: KeyLists;
   /** Reads in progress, by page. */
   readonly #reading = new Map<number, Promise<Uint8Array>>();
   /** Pages whose heads, or the copy of earlier ones, were damaged. Commits write them again. */
   readonly #toRewrite = new Map<number, Uint8Array>();
   #checked = new Set<number>();
   #checkedSince = 0;
-  #extent: LogExtent = { first: 1, end: 1, lastHeads: NO_HEADS };
+  #extent = EMPTY_LOG;
   /** Pages before this one have no current record. */
   #firstCurrent = 1;
   /** What each of the others costs, and their sum. */
@@ -83,6 +88,7 @@ export class RecordLog {
   /** `cacheBytesMax`: the memory for pages. `garbageMin`: less garbage is left alone, in bytes. */
   constructor(readonly reader: GroupReader, cacheBytesMax: number, readonly garbageMin: number) {
     this.#cache = new PageCache(cacheBytesMax);
+    this.#lists = new KeyLists(reader.kv);
   }
 
   get count(): number {
@@ -99,32 +105,57 @@ export class RecordLog {
   }
 
   /**
-   * Reads all pages. `extent`: those that should be there; null if it is not known. Throws
-   * {@link UnreadableFrame} if a page is damaged so that its keys are not known.
+   * Fills the directory from the lists of keys, and from the pages that are in none. `extent`: the pages
+   * that should be there; null if that is not known. Throws {@link UnreadableFrame} if a page is damaged so
+   * that its keys are not known.
    */
   async open(extent: LogExtent | null): Promise<NotableFrames> {
+    this.#extent = await extentOnDisk(this.reader.kv, extent);
     const notable = new Map<Address, Uint8Array>();
-    if (extent !== null) this.#extent = extent;
-    let next = extent?.first ?? 0;
-    let lastHeads = this.#extent.lastHeads;
-    const add = async (value: unknown) => {
-      const bytes = hasHeads(next, value) ? value : await this.#mend(next, value);
-      const sound = isSound(bytes);
-      findNotable(bytes, sound, notable);
-      this.#add({ number: next, bytes, changes: changesIn(bytes) }, sound);
-      lastHeads = headsIn(bytes);
-      next++;
-    };
-    for await (const { key, value } of this.reader.kv.list({ prefix: ["p"] }, OPENING)) {
-      const number = pageNumber(key);
-      if (next === 0) this.#extent = { ...this.#extent, first: next = number };
-      while (next < number) await add(null);
-      await add(value);
+    let next = this.#firstCurrent = this.#extent.first;
+    for await (const listed of this.#lists.open(this.#extent.end)) {
+      const pages = listed.filter(({ number }) => number >= next);
+      const [first] = pages;
+      if (first === undefined) continue;
+      await this.#openUnlisted(next, first.number, notable);
+      await this.#openListed(pages, notable);
+      next = first.number + pages.length;
     }
-    while (extent !== null && next < extent.end) await add(null);
-    this.#extent = { first: this.#extent.first, end: Math.max(1, next), lastHeads };
-    this.#firstCurrent = this.#extent.first;
+    await this.#openUnlisted(next, this.#extent.end, notable);
     return notable;
+  }
+
+  async #openListed(
+    pages: readonly ListedPage[],
+    notable: Map<Address, Uint8Array>,
+  ): Promise<void> {
+    const read = await Promise.all(
+      pages.map(({ number, isNotable }) => isNotable ? this.#page(number) : null),
+    );
+    pages.forEach(({ number, size, heads }, i) => {
+      for (let head = 0; head < headCount(heads); head++) {
+        const address = addressIn(heads, head);
+        this.#enter(address, sizeIn(heads, head), placeIn(number, head));
+        if (notable.size > 0) notable.delete(address);
+      }
+      this.#addCost(number, size);
+      const page = read[i];
+      if (page) findNotable(changesIn(page), isSound(page), notable);
+    });
+  }
+
+  async #openUnlisted(
+    first: number,
+    end: number,
+    notable: Map<Address, Uint8Array>,
+  ): Promise<void> {
+    for await (const { number, value } of storedPages(this.reader.kv, first, end)) {
+      const bytes = hasHeads(number, value) ? value : await this.#mend(number, value);
+      const changes = changesIn(bytes);
+      const sound = isSound(bytes);
+      findNotable(changes, sound, notable);
+      this.#add({ number, bytes, changes }, sound);
+    }
   }
 
   /** The size of the record's frame; 0 if there is no such record. */
@@ -179,13 +210,15 @@ export class RecordLog {
     const [[rewritten, page] = [0, NO_HEADS]] = this.#toRewrite;
     const isRewritten = rewritten > 0 && page.length <= room.bytes;
     if (isRewritten) atomic.set(pageKey(rewritten), page);
+    const bytesFree = room.bytes - (isRewritten ? page.length : 0);
+    const lists = this.#lists.stage(atomic, first, bytesFree);
 
     const moved: RecordChange[] = [];
     let firstCurrent = this.#firstCurrent;
     if (this.#bytes > 2 * this.#currentBytes + this.garbageMin) {
       const end = Math.min(this.#extent.end, firstCurrent + MOVED_PAGES_MAX);
       const replaced = new Set(changes.map(([address]) => address));
-      let bytesLeft = Math.min(moveBytes, room.bytes - (isRewritten ? page.length : 0));
+      let bytesLeft = Math.min(moveBytes, bytesFree - lists.bytes);
       for (; firstCurrent < end && bytesLeft > 0; firstCurrent++) {
         const records = await this.#currentIn(firstCurrent);
         if (records === null) break;
@@ -206,11 +239,12 @@ export class RecordLog {
       end: end + pages.length,
       lastHeads: last === undefined ? lastHeads : headsIn(last.bytes),
     };
-    return { pages, extent, firstCurrent, rewritten: isRewritten ? rewritten : 0 };
+    return { pages, extent, firstCurrent, rewritten: isRewritten ? rewritten : 0, lists };
   }
 
   /** The commit of these changes is durable. */
-  committed({ pages, extent, firstCurrent, rewritten }: LogChange): void {
+  committed({ pages, extent, firstCurrent, rewritten, lists }: LogChange): void {
+    this.#lists.committed(lists);
     for (const page of pages) this.#add(page);
     for (; this.#firstCurrent < firstCurrent; this.#firstCurrent++) {
       const number = this.#firstCurrent;
@@ -253,13 +287,24 @@ export class RecordLog {
   }
 
   #add({ number, bytes, changes }: Page, sound = true): void {
-    changes.forEach(([address, frame], head) => {
-      if (frame === null) this.#directory.delete(address);
-      else this.#directory.set(address, frame.length, placeIn(number, head));
-    });
+    changes.forEach(([address, frame], head) =>
+      this.#enter(address, frame?.length ?? 0, placeIn(number, head))
+    );
     if (sound) this.#cache.set(number, bytes);
-    this.#costs.set(number, bytes.length + PAGE_COST);
-    this.#bytes += bytes.length + PAGE_COST;
+    this.#addCost(number, bytes.length);
+    const isNotable = changes.some(([, frame]) => frame !== null && isNotableFrame(frame, sound));
+    this.#lists.add({ number, size: bytes.length, isNotable, heads: headsIn(bytes) });
+  }
+
+  /** A size of 0 deletes the record. */
+  #enter(address: Address, size: number, place: number): void {
+    if (size === 0) this.#directory.delete(address);
+    else this.#directory.set(address, size, place);
+  }
+
+  #addCost(number: number, size: number): void {
+    this.#costs.set(number, size + PAGE_COST);
+    this.#bytes += size + PAGE_COST;
   }
 
   async #page(number: number, fromDisk = false): Promise<Uint8Array> {
@@ -318,9 +363,18 @@ export class RecordLog {
 }
 
 /** Notes which of a page's frames have chunks or may be damaged, and forgets those that it replaces. */
-function findNotable(page: Uint8Array, sound: boolean, notable: Map<Address, Uint8Array>): void {
-  for (const [address, frame] of changesIn(page)) {
-    if (frame !== null && !(sound && isSmallFrame(frame))) notable.set(address, frame.slice());
+function findNotable(
+  changes: readonly RecordChange[],
+  sound: boolean,
+  notable: Map<Address, Uint8Array>,
+): void {
+  for (const [address, frame] of changes) {
+    if (frame !== null && isNotableFrame(frame, sound)) notable.set(address, frame.slice());
     else if (notable.size > 0) notable.delete(address);
   }
+}
+
+/** `sound`: whether its page is. */
+function isNotableFrame(frame: Uint8Array, sound: boolean): boolean {
+  return !sound || !isSmallFrame(frame);
 }

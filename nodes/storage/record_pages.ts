@@ -17,7 +17,7 @@
  */
 import { crc32 } from "node:zlib";
 import { pooledBytes } from "./pooled_bytes.ts";
-import { type Address, latin1Of, OBJECT_ID_BYTES } from "./record_address.ts";
+import { type Address, OBJECT_ID_BYTES, objectAddressAt } from "./record_address.ts";
 import { INLINE_BYTES_MAX, UnreadableFrame } from "./record_frame.ts";
 
 /** A null frame deletes the record. */
@@ -30,10 +30,11 @@ export interface Page {
 }
 
 /** A page has at most this size, or one record. A read of a record from the disk reads its page. */
-const PAGE_BYTES = 16_384;
+export const PAGE_BYTES = 16_384;
 const SCRATCH_BYTES = INLINE_BYTES_MAX + 2 * PAGE_BYTES;
 const HEADS_AT = 12;
 export const HEAD_BYTES = OBJECT_ID_BYTES + 4;
+export const NO_HEADS = new Uint8Array(0);
 /** More heads than fit in a page. */
 const HEADS_LIMIT = 1_024;
 const scratch = new Uint8Array(SCRATCH_BYTES);
@@ -189,14 +190,18 @@ export function changesIn(page: Uint8Array): RecordChange[] {
   return changes;
 }
 
-function headCount(page: Uint8Array): number {
+export function headCount(page: Uint8Array): number {
   return uint16At(page, 8);
 }
 
 /** The address of the record that a head is about. */
-function addressIn(page: Uint8Array, head: number): Address {
-  const at = HEADS_AT + HEAD_BYTES * head;
-  return `o${latin1Of(page.subarray(at, at + OBJECT_ID_BYTES))}`;
+export function addressIn(page: Uint8Array, head: number): Address {
+  return objectAddressAt(page, HEADS_AT + HEAD_BYTES * head);
+}
+
+/** The size of a head's frame; 0 if the record was deleted. */
+export function sizeIn(page: Uint8Array, head: number): number {
+  return uint16At(page, HEADS_AT + HEAD_BYTES * head + OBJECT_ID_BYTES + 2);
 }
 
 /** In place of a frame that is damaged or lost. It cannot be read, and is not a deletion. */
@@ -204,9 +209,8 @@ export const LOST = new Uint8Array(1);
 
 /** The frame of a head's record; null if the record was deleted. */
 export function frameIn(page: Uint8Array, head: number): Uint8Array | null {
-  const at = HEADS_AT + HEAD_BYTES * head + OBJECT_ID_BYTES;
-  const start = uint16At(page, at);
-  const size = uint16At(page, at + 2);
+  const start = uint16At(page, HEADS_AT + HEAD_BYTES * head + OBJECT_ID_BYTES);
+  const size = sizeIn(page, head);
   if (size === 0) return null;
   return start + size > page.length ? LOST : page.subarray(start, start + size);
 }
