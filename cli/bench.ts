@@ -10,10 +10,11 @@
 import { InvalidArgumentError, Option } from "commander";
 import { LaunchError } from "../nodes/cluster/launch_error.ts";
 import { NODES_MAX } from "../nodes/process/cluster_config_file.ts";
-import { compareRows, isSameLoad, parseEarlierRun } from "./bench/comparison.ts";
+import { compareRows, compareWithEtcd, parseEarlierRun } from "./bench/comparison.ts";
 import type { BenchOperation } from "./bench/load.ts";
 import { benchWars } from "./bench/models.ts";
 import { readProfiles, summarise } from "./bench/profiles.ts";
+import { formatQuartiles } from "./bench/quartiles.ts";
 import { type BenchOptions, type BenchRow, OPERATIONS, runRounds } from "./bench/rounds.ts";
 import { measureScale, type ScaleRows, writeScaleReport } from "./bench/scale.ts";
 import { runSimulationBench } from "./bench/simulation_process.ts";
@@ -65,14 +66,6 @@ interface Flags {
   readonly json?: boolean;
 }
 
-/** The throughput of this store divided by etcd's under the same load. */
-interface EtcdRatio {
-  readonly operation: BenchOperation;
-  readonly clients: number;
-  readonly valueBytes: number;
-  readonly opsPerSecond: number;
-}
-
 const print = (text: string) => writeAll(Deno.stdout, `${text}\n`);
 const isWatched = Deno.stderr.isTerminal();
 const step = (text: string) => {
@@ -87,21 +80,21 @@ function readFlags(): Flags {
     new Option(flags, description)
       .argParser((text) => items(text).map(integer(1, most))).default(initial, initial.join());
   command
-    .addOption(counts("--clients <list>", "numbers of clients", 1_024, [1, 10, 64]))
+    .addOption(counts("--clients <list>", "numbers of clients", 1_024, [1, 10, 64, 256]))
     .addOption(
       new Option("--operations <list>", `kinds of operation: ${OPERATIONS.join(", ")}`)
         .argParser(operationsIn).default(["put", "get"], "put,get"),
     )
     .addOption(counts("--value-bytes <list>", "sizes of a value in bytes", 1_048_576, [100]))
     .addOption(count("--seconds <count>", "duration of each load in a round", 600).default(2))
-    .addOption(count("--rounds <count>", "rounds; systems take turns in each", 100).default(2))
+    .addOption(count("--rounds <count>", "rounds; systems take turns in each", 100).default(3))
     .addOption(
       count("--keys <count>", "keys that are written first, then read and overwritten", 10_000_000)
         .default(10_000),
     )
     .addOption(
       count("--warm-up <count>", "operations on each system before the first round", 1e7, 0)
-        .default(20_000),
+        .default(100_000),
     )
     .addOption(count("--workers <count>", "threads that send the load", 64).default(1))
     .addOption(count("--r <count>", "replicas that must answer a get", 3).default(2))
@@ -126,7 +119,7 @@ function readFlags(): Flags {
       counts("--scale-keys <list>", "numbers of keys", 10_000_000, [10_000, 100_000, 1_000_000]),
     )
     .addOption(
-      counts("--scale-nodes <list>", "numbers of nodes", NODES_MAX, [3, 10, 30]),
+      counts("--scale-nodes <list>", "numbers of nodes", NODES_MAX, [3, 10, 30, 100]),
     )
     .option("--json", "one JSON object on stdout");
   readArguments(command);
@@ -167,16 +160,6 @@ async function benchStore(flags: Flags, etcd: string | null): Promise<BenchRow[]
       Deno.removeSignalListener(signal, onSignal);
     }
   }
-}
-
-function ratiosOf(rows: readonly BenchRow[]): EtcdRatio[] {
-  return rows.filter((row) => row.system === "dynamo").flatMap((ours) => {
-    const theirs = rows.find((row) => isSameLoad(row, { ...ours, system: "etcd" }));
-    if (theirs === undefined) return [];
-    const { operation, clients, valueBytes } = ours;
-    const opsPerSecond = ours.opsPerSecond / theirs.opsPerSecond;
-    return [{ operation, clients, valueBytes, opsPerSecond }];
-  });
 }
 
 async function readEarlierRun(file: string): Promise<readonly BenchRow[]> {
@@ -221,7 +204,7 @@ const etcd = flags.etcd && wants("store") ? await etcdVersion() : null;
 const store = wants("store") ? await benchStore(flags, etcd).catch(tell) : [];
 const simulator = wants("simulator") ? await runSimulationBench() : [];
 const models = wants("models") ? benchWars(flags.trials) : [];
-const ratios = ratiosOf(store);
+const ratios = compareWithEtcd(store);
 const comparison = compareRows(store, earlier);
 const profile = flags.profile === undefined ? null : summarise(await readProfiles(flags.profile));
 const failure = store.find((row) => row.failure !== null);
@@ -246,15 +229,16 @@ if (flags.json === true) {
     const { warmUp, keys, r, w, situation } = flags;
     const before = (keys + warmUp).toLocaleString("en");
     parts.push(
-      `N=3 R=${r} W=${w}, ${situation}; ${before} operations on each system before`,
+      `N=3 R=${r} W=${w}, ${situation}; ${before} operations on each system before; ` +
+        `ops/s and CPU ms/op are medians of the rounds`,
       storeTable(store),
     );
   }
   if (ratios.length > 0) {
     parts.push(
-      ratios.map(({ operation, clients, valueBytes, opsPerSecond }) =>
+      ratios.map(({ operation, clients, valueBytes, rounds }) =>
         `${operation}, ${clients} clients, ${valueBytes} bytes: ` +
-        `${opsPerSecond.toFixed(2)} times etcd ${etcd}`
+        `${formatQuartiles(rounds)} times etcd ${etcd}`
       ).join("\n"),
     );
   }

@@ -1,6 +1,6 @@
 /** The parts of the benchmark, and a short run of all of it. */
 import assert from "node:assert/strict";
-import { compareRows, parseEarlierRun } from "./bench/comparison.ts";
+import { compareRows, compareWithEtcd, parseEarlierRun } from "./bench/comparison.ts";
 import { HttpConnection, httpRequest } from "./bench/http_connection.ts";
 import { type BenchLoad, runBenchLoad } from "./bench/load.ts";
 import { busyMsIn, cpuMsIn, residentBytesIn, usageOf } from "./bench/process_usage.ts";
@@ -141,6 +141,19 @@ Deno.test("two runs are compared round by round, and only where both have the lo
     /it is not JSON; save a run with `bench --json > FILE`/,
   );
   assert.throws(() => parseEarlierRun(`{"store":[{}]}`), /it has no measured rounds of a store/);
+});
+
+Deno.test("each round is compared with etcd's turn in it, and an outlier does not decide", () => {
+  const etcd = { ...row([100, 10, 100], 1), system: "etcd" };
+  const [ratio, ...others] = compareWithEtcd([row([200, 30, 9_000], 1), etcd, {
+    ...row([1], 1),
+    clients: 64,
+  }]);
+  assert.deepEqual([ratio?.opsPerSecond, ratio?.rounds, others], [3, {
+    low: 2,
+    middle: 3,
+    high: 90,
+  }, []]);
 });
 
 Deno.test("profiles are summed up by function and by file, without idle time", () => {

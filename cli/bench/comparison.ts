@@ -1,19 +1,35 @@
-/** Compares two runs of the benchmark, of which the earlier one was saved with `--json`. */
+/** Compares the store with etcd in one run, and with an earlier run that was saved with `--json`. */
+import { type Quartiles, quartilesOf } from "./quartiles.ts";
 import type { BenchRow, LoadKind, RoundFigures } from "./rounds.ts";
 
-/** How many times the earlier figure. */
-export interface Ratio {
-  readonly middle: number;
-  /** Half of all pairs of rounds have ratios from `low` to `high`. */
-  readonly low: number;
-  readonly high: number;
+/** The throughput of this store divided by etcd's under the same load. */
+interface EtcdRatio extends LoadKind {
+  /** The median of the rounds. */
+  readonly opsPerSecond: number;
+  readonly rounds: Quartiles;
 }
 
+/** Each round is compared with etcd's turn in it, when the machine was about as busy. */
+export function compareWithEtcd(rows: readonly BenchRow[]): EtcdRatio[] {
+  return rows.filter((row) => row.system === "dynamo").flatMap((ours) => {
+    const theirs = rows.find((row) => isSameLoad(row, { ...ours, system: "etcd" }));
+    const rounds = quartilesOf(
+      ours.rounds.map(({ opsPerSecond }, i) =>
+        opsPerSecond / (theirs?.rounds[i]?.opsPerSecond ?? NaN)
+      ),
+    );
+    if (rounds === null) return [];
+    const { operation, clients, valueBytes } = ours;
+    return [{ operation, clients, valueBytes, opsPerSecond: rounds.middle, rounds }];
+  });
+}
+
+/** How many times the earlier figures. */
 export interface Comparison extends LoadKind {
   readonly system: string;
-  readonly opsPerSecond: Ratio;
+  readonly opsPerSecond: Quartiles;
   /** Null when it is not known. */
-  readonly cpuMsPerOperation: Ratio | null;
+  readonly cpuMsPerOperation: Quartiles | null;
 }
 
 /** One for each row that both runs have. Every round of one is compared with every round of the other. */
@@ -30,7 +46,7 @@ export function compareRows(rows: readonly BenchRow[], earlier: readonly BenchRo
   });
 }
 
-export function isSameLoad(a: BenchRow, b: BenchRow): boolean {
+function isSameLoad(a: BenchRow, b: BenchRow): boolean {
   return a.system === b.system && a.operation === b.operation && a.clients === b.clients &&
     a.valueBytes === b.valueBytes;
 }
@@ -39,13 +55,12 @@ function ratioOf(
   rounds: readonly RoundFigures[],
   earlier: readonly RoundFigures[],
   figure: keyof RoundFigures,
-): Ratio | null {
-  const ratios = rounds.flatMap((round) =>
-    earlier.map((before) => (round[figure] ?? NaN) / (before[figure] ?? NaN))
-  ).filter(Number.isFinite).sort((a, b) => a - b);
-  if (ratios.length === 0) return null;
-  const at = (share: number) => ratios[Math.floor(share * (ratios.length - 1))] as number;
-  return { low: at(0.25), middle: at(0.5), high: at(0.75) };
+): Quartiles | null {
+  return quartilesOf(
+    rounds.flatMap((round) =>
+      earlier.map((before) => (round[figure] ?? NaN) / (before[figure] ?? NaN))
+    ),
+  );
 }
 
 /** Reads the rows of a run that was saved with `--json`. Throws an Error that says what is wrong. */

@@ -1,4 +1,4 @@
-/** Runs a load (`load.ts`) in its own thread. It receives one message and sends one back. */
+/** Runs loads (`load.ts`) in its own thread, and answers each with one message. */
 import { type BenchLoad, type LoadOutcome, runBenchLoad } from "./load.ts";
 
 /** The message that is sent back. */

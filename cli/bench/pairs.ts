@@ -13,6 +13,7 @@ import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { runBenchLoad } from "./load.ts";
 import { usageOf } from "./process_usage.ts";
+import { formatQuartiles, quartilesOf } from "./quartiles.ts";
 
 type Launcher = typeof import("../../nodes/cluster/launcher.ts");
 
@@ -70,12 +71,6 @@ async function measure(
   return (await cpuMs(cluster) - before) / count;
 }
 
-/** The value below which this share of the sorted values lies. */
-function quantile(values: readonly number[], share: number): number {
-  const sorted = values.toSorted((a, b) => a - b);
-  return sorted[Math.min(sorted.length - 1, Math.floor(share * sorted.length))] as number;
-}
-
 const sumOf = (values: readonly number[]) => values.reduce((sum, value) => sum + value, 0);
 
 if (import.meta.main) {
@@ -113,12 +108,11 @@ if (import.meta.main) {
     for (const operation of OPERATIONS) {
       const [ours, theirs] = spent[operation] as [number[], number[]];
       const ratios = ours.map((ms, i) => ms / (theirs[i] as number));
-      const [low, middle, high] = [0.25, 0.5, 0.75].map((share) => quantile(ratios, share));
       console.log(
         `${operation}: ${(sumOf(ours) / ours.length).toFixed(3)} ms of processor time, the other ` +
           `${(sumOf(theirs) / theirs.length).toFixed(3)} ms; ratio ` +
-          `${(sumOf(ours) / sumOf(theirs)).toFixed(2)}, of single rounds ${middle?.toFixed(2)} ` +
-          `(half of them ${low?.toFixed(2)} to ${high?.toFixed(2)})`,
+          `${(sumOf(ours) / sumOf(theirs)).toFixed(2)}, of single rounds ` +
+          formatQuartiles(quartilesOf(ratios)),
       );
     }
   } finally {

@@ -6,6 +6,7 @@ import { LatencyRecorder } from "../../lib/experiments/stats/histogram.ts";
 import type { BenchLoad, BenchOperation, Contexts, LoadOutcome } from "./load.ts";
 import type { LoadMessage } from "./load_worker.ts";
 import { busyMs, type ProcessUsage, usageOf } from "./process_usage.ts";
+import { quartilesOf } from "./quartiles.ts";
 import type { BenchedSystem } from "./systems.ts";
 
 export const OPERATIONS: readonly BenchOperation[] = ["put", "overwrite", "get"];
@@ -38,7 +39,7 @@ export interface RoundFigures {
   readonly cpuMsPerOperation: number | null;
 }
 
-/** One row of the table: a system under a load, over all rounds. */
+/** One row of the table: a system under a load, over all rounds. {@link RoundFigures} are their medians. */
 export interface BenchRow extends LoadKind, RoundFigures {
   readonly system: string;
   readonly ok: number;
@@ -79,13 +80,35 @@ const FILL_CLIENTS = 64;
 const FILL_BYTES_IN_FLIGHT = 4 * 1_048_576;
 const FILL_MS_MAX = 1_200_000;
 
+/** A system that may have another number of keys than the options say. */
+type SystemToMeasure = BenchedSystem & Partial<Pick<BenchOptions, "keys">>;
+
 /** Fills the systems with keys and measures them. */
 export async function runRounds(
-  systems: readonly BenchedSystem[],
+  systems: readonly SystemToMeasure[],
   options: BenchOptions,
   onStep: (text: string) => void,
 ): Promise<BenchRow[]> {
-  const stores = systems.map((system) => new StoreUnderLoad(system, options));
+  // The same for all rounds: new ones would compile their code on the cores that the systems need.
+  const workers = Array.from(
+    { length: options.workers },
+    () => new Worker(new URL("./load_worker.ts", import.meta.url), { type: "module" }),
+  );
+  const stores = systems.map((system) =>
+    new StoreUnderLoad(system, { ...options, keys: system.keys ?? options.keys }, workers)
+  );
+  try {
+    return await measureInTurns(stores, options, onStep);
+  } finally {
+    for (const worker of workers) worker.terminate();
+  }
+}
+
+async function measureInTurns(
+  stores: readonly StoreUnderLoad[],
+  options: BenchOptions,
+  onStep: (text: string) => void,
+): Promise<BenchRow[]> {
   for (const store of stores) {
     onStep(`${store.system.name}: writing keys`);
     await store.fill();
@@ -100,7 +123,8 @@ export async function runRounds(
     stores.map((store) => ({ store, cell: newCell(store, kind) }))
   );
   for (let round = 1; round <= options.rounds; round++) {
-    for (const { store, cell } of cells) {
+    // The order changes, because a system may still be busy when the next one has its turn.
+    for (const { store, cell } of round % 2 === 1 ? cells : cells.toReversed()) {
       const { operation, clients, valueBytes } = cell.kind;
       onStep(
         `round ${round} of ${options.rounds}: ${store.system.name} ${operation}, ${clients} clients, ` +
@@ -116,7 +140,11 @@ class StoreUnderLoad {
   /** What the puts of this load have seen. Overwrites continue from there. */
   private contexts: Contexts = new Map();
 
-  constructor(readonly system: BenchedSystem, private readonly options: BenchOptions) {}
+  constructor(
+    readonly system: BenchedSystem,
+    private readonly options: BenchOptions,
+    private readonly workers: readonly Worker[],
+  ) {}
 
   async fill(): Promise<void> {
     const clientsFor = (valueBytes: number) =>
@@ -196,7 +224,7 @@ class StoreUnderLoad {
       how.prefix === prefixOf({ valueBytes }) && operation !== "get";
     const outcomes = await Promise.all(Array.from({ length: workers }, (_, i) => {
       const share = (total: number) => Math.floor(total / workers) + (i < total % workers ? 1 : 0);
-      return inWorker({
+      return inWorker(this.workers[i] as Worker, {
         dialect,
         operation,
         // Each worker begins with another node. Else, with one client each, the last nodes get no
@@ -242,8 +270,7 @@ async function cpuNow(system: BenchedSystem): Promise<CpuNow> {
   return { nodes, own, machineMs };
 }
 
-function inWorker(load: BenchLoad): Promise<LoadOutcome> {
-  const worker = new Worker(new URL("./load_worker.ts", import.meta.url), { type: "module" });
+function inWorker(worker: Worker, load: BenchLoad): Promise<LoadOutcome> {
   return new Promise<LoadOutcome>((resolve, reject) => {
     worker.onmessage = ({ data }: MessageEvent<LoadMessage>) => {
       if ("outcome" in data) resolve(data.outcome);
@@ -254,7 +281,7 @@ function inWorker(load: BenchLoad): Promise<LoadOutcome> {
       reject(new Error(`a load worker failed: ${event.message}`));
     };
     worker.postMessage(load);
-  }).finally(() => worker.terminate());
+  });
 }
 
 async function usages(system: BenchedSystem): Promise<ProcessUsage[] | null> {
@@ -280,19 +307,19 @@ function rowOf(cell: Cell): BenchRow {
   const { system, kind, recorder, tally, nodeCpuMs, generatorCpuMs, othersCpuMs, memory } = cell;
   const { p50Ms, p99Ms, p999Ms } = recorder.summary();
   const { ok, failed, elapsedMs, failure } = tally;
+  const medianOf = (figure: keyof RoundFigures) =>
+    quartilesOf(cell.rounds.map((round) => round[figure]))?.middle ?? null;
   const isCpuKnown = nodeCpuMs.length > 0;
   return {
     system: system.name,
     ...kind,
     ok,
     failed,
-    opsPerSecond: ok / elapsedMs * 1_000,
+    opsPerSecond: medianOf("opsPerSecond") ?? 0,
     p50Ms,
     p99Ms,
     p999Ms,
-    cpuMsPerOperation: isCpuKnown && ok > 0
-      ? nodeCpuMs.reduce((sum, spentMs) => sum + spentMs, 0) / ok
-      : null,
+    cpuMsPerOperation: medianOf("cpuMsPerOperation"),
     nodeCpu: isCpuKnown ? nodeCpuMs.map((spentMs) => spentMs / elapsedMs) : null,
     nodeMemoryBytes: memory,
     generatorCpu: generatorCpuMs / elapsedMs,

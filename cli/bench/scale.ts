@@ -5,7 +5,7 @@
 import type { PlotSpec, Row } from "../../lib/experiments/experiment.ts";
 import { plotSvg } from "../../lib/experiments/report/plot_svg.ts";
 import { usageOf } from "./process_usage.ts";
-import { type BenchOptions, type BenchRow, runRounds } from "./rounds.ts";
+import { type BenchOptions, runRounds } from "./rounds.ts";
 import { type BenchedSystem, startDynamo } from "./systems.ts";
 
 interface ScaleOptions {
@@ -62,41 +62,58 @@ export async function measureScale(
   options: ScaleOptions,
   onStep: (text: string) => void,
 ): Promise<ScaleRows> {
-  const rows = { keys: [] as Row[], nodes: [] as Row[] };
-  for (const keys of options.keys) {
-    await withDynamo({}, async (system) => {
-      for (const row of await putAndGet(system, options, keys, onStep)) {
-        const { operation, opsPerSecond, cpuMsPerOperation, nodeMemoryBytes } = row;
-        rows.keys.push({
-          keys,
-          operation,
-          opsPerSecond: Math.round(opsPerSecond),
-          cpuMsPerOperation: rounded(cpuMsPerOperation),
-          megabytesPerNode: megabytesOf(nodeMemoryBytes),
-        });
-      }
-    });
+  const keys = await rowsByKeys(options, onStep);
+  const nodes: Row[] = [];
+  for (const count of options.nodes) nodes.push(...await rowsOfNodes(count, options, onStep));
+  return { keys, nodes };
+}
+
+/** The clusters take turns: the machine's speed changes more over the minutes than they differ. */
+async function rowsByKeys(options: ScaleOptions, onStep: (text: string) => void): Promise<Row[]> {
+  await using running = new AsyncDisposableStack();
+  const systems = [];
+  for (const keys of new Set(options.keys)) {
+    const system = running.adopt(await startDynamo(QUORUM), (system) => system.close());
+    systems.push({ ...system, name: `${keys} keys`, keys });
   }
-  for (const nodes of options.nodes) {
-    onStep(`starting ${nodes} nodes`);
-    const startedMs = performance.now();
-    await withDynamo({ nodes }, async (system) => {
-      const startSeconds = rounded((performance.now() - startedMs) / 1_000);
-      onStep(`${nodes} idle nodes`);
-      const idle = await idleUsage(system, IDLE_DURATIONS * options.durationMs);
-      for (const row of await putAndGet(system, options, KEYS, onStep)) {
-        rows.nodes.push({
-          nodes,
-          operation: row.operation,
-          cpuMsPerOperation: rounded(row.cpuMsPerOperation),
-          startSeconds,
-          idleCores: idle.cores,
-          idleMegabytesPerNode: idle.megabytes,
-        });
-      }
-    });
+  const rows = await runRounds(systems, loadOf(options), onStep);
+  return systems.flatMap(({ name, keys }) =>
+    rows.filter(({ system }) => system === name).map((row) => ({
+      keys,
+      operation: row.operation,
+      opsPerSecond: Math.round(row.opsPerSecond),
+      failed: row.failed,
+      cpuMsPerOperation: rounded(row.cpuMsPerOperation),
+      megabytesPerNode: megabytesOf(row.nodeMemoryBytes),
+    }))
+  );
+}
+
+async function rowsOfNodes(
+  nodes: number,
+  options: ScaleOptions,
+  onStep: (text: string) => void,
+): Promise<Row[]> {
+  onStep(`starting ${nodes} nodes`);
+  const startedMs = performance.now();
+  const system = await startDynamo({ ...QUORUM, nodes });
+  try {
+    const startSeconds = rounded((performance.now() - startedMs) / 1_000);
+    onStep(`${nodes} idle nodes`);
+    const idle = await idleUsage(system, IDLE_DURATIONS * options.durationMs);
+    const rows = await runRounds([{ ...system, name: `${nodes} nodes` }], loadOf(options), onStep);
+    return rows.map((row) => ({
+      nodes,
+      operation: row.operation,
+      failed: row.failed,
+      cpuMsPerOperation: rounded(row.cpuMsPerOperation),
+      startSeconds,
+      idleCores: idle.cores,
+      idleMegabytesPerNode: idle.megabytes,
+    }));
+  } finally {
+    await system.close();
   }
-  return rows;
 }
 
 /** The plots as SVG, by name. */
@@ -112,35 +129,17 @@ function scalePlots(rows: ScaleRows): Map<string, string> {
   }));
 }
 
-async function withDynamo(
-  setup: { readonly nodes?: number },
-  measure: (system: BenchedSystem) => Promise<void>,
-): Promise<void> {
-  const system = await startDynamo({ ...QUORUM, ...setup });
-  try {
-    await measure(system);
-  } finally {
-    await system.close();
-  }
-}
-
-function putAndGet(
-  system: BenchedSystem,
-  { rounds, durationMs, warmUp }: ScaleOptions,
-  keys: number,
-  onStep: (text: string) => void,
-): Promise<BenchRow[]> {
-  const load: BenchOptions = {
+function loadOf({ rounds, durationMs, warmUp }: ScaleOptions): BenchOptions {
+  return {
     operations: ["put", "get"],
     clients: [CLIENTS],
     valueBytes: [100],
     durationMs,
     rounds,
-    keys,
+    keys: KEYS,
     warmUp,
     workers: 1,
   };
-  return runRounds([system], load, (text) => onStep(`${keys} keys: ${text}`));
 }
 
 async function idleUsage({ pids }: BenchedSystem, idleMs: number) {

@@ -1,7 +1,8 @@
 /** The results of the benchmark as tables for a terminal. */
-import type { Comparison, Ratio } from "./comparison.ts";
+import type { Comparison } from "./comparison.ts";
 import type { ModelRow } from "./models.ts";
 import type { ProfileLine, ProfileSummary } from "./profiles.ts";
+import { formatQuartiles } from "./quartiles.ts";
 import type { BenchRow } from "./rounds.ts";
 import type { SimulationRow } from "./simulation.ts";
 
@@ -56,10 +57,6 @@ export function storeTable(rows: readonly BenchRow[]): string {
 }
 
 export function comparisonTable(rows: readonly Comparison[]): string {
-  const ratio = (value: Ratio | null) =>
-    value === null
-      ? "-"
-      : `${value.middle.toFixed(2)} (${value.low.toFixed(2)} to ${value.high.toFixed(2)})`;
   return table(
     ["times the earlier run", "op", "bytes", "clients", "ops/s", "CPU of an op"],
     rows.map((row) => [
@@ -67,8 +64,8 @@ export function comparisonTable(rows: readonly Comparison[]): string {
       row.operation,
       whole(row.valueBytes),
       `${row.clients}`,
-      ratio(row.opsPerSecond),
-      ratio(row.cpuMsPerOperation),
+      formatQuartiles(row.opsPerSecond),
+      formatQuartiles(row.cpuMsPerOperation),
     ]),
   );
 }
