@@ -76,7 +76,7 @@ export class KvHints {
   targetsOf(object: Address, batch?: Batch): NodeId[] {
     const targets = [...batch?.hinted.get(object) ?? []];
     for (const [target, held] of this.#held) if (held.has(object)) targets.push(target);
-    return targets;
+    return [...new Set(targets)];
   }
 
   async scan(target: NodeId, { after, limit }: HintScanOptions): Promise<KeyPlace[]> {

@@ -37,7 +37,7 @@ import {
   sizeIn,
   withHeads,
 } from "./record_pages.ts";
-import { EMPTY_LOG, extentOnDisk, storedPages } from "./stored_pages.ts";
+import { EMPTY_LOG, extentOnDisk, storedPage, storedPages } from "./stored_pages.ts";
 
 /** What a page costs beside its bytes, in memory and in the database. Many small ones are garbage too. */
 const PAGE_COST = 512;
@@ -278,12 +278,23 @@ export class RecordLog {
       }
       return records;
     } catch (error) {
-      if (!(error instanceof UnreadableFrame) && !this.isFarBehind) return null;
+      if (!(error instanceof UnreadableFrame) && !await this.#mustGiveUp(number)) return null;
       // Only the directory still knows which records were there.
       return this.from("o", OBJECTS_END, Infinity)
         .filter((address) => pageOf(this.#directory.placeOf(address)) === number)
         .map((address) => [address, LOST]);
     }
+  }
+
+  /** Whether a page that could not be read holds up too much garbage, and fails again while others do not. */
+  async #mustGiveUp(number: number): Promise<boolean> {
+    if (!this.isFarBehind) return false;
+    const isReadable = (page: number) =>
+      this.reader.read(pageKey(page)).then(() => true, () => false);
+    for (let step = 1; step <= MOVED_PAGES_MAX && number + step < this.#extent.end; step *= 2) {
+      if (await isReadable(number + step)) return !await isReadable(number);
+    }
+    return false;
   }
 
   #add({ number, bytes, changes }: Page, sound = true): void {
@@ -327,7 +338,7 @@ export class RecordLog {
   }
 
   async #readPage(number: number): Promise<Uint8Array> {
-    const value = await this.reader.read(pageKey(number));
+    const value = await storedPage(this.reader, number);
     const page = hasHeads(number, value) ? value : await this.#mend(number, value);
     if (number < this.#firstCurrent) return page;
     // A damaged page does not replace a sound one in memory.
@@ -343,7 +354,7 @@ export class RecordLog {
     const { end, lastHeads } = this.#extent;
     const copy = number === end - 1
       ? lastHeads
-      : earlierHeads(await this.reader.read(pageKey(number + 1)));
+      : earlierHeads(await storedPage(this.reader, number + 1));
     const page = withHeads(number, value, copy);
     if (number >= this.#firstCurrent) this.#toRewrite.set(number, page);
     return page;

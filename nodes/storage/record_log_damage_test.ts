@@ -1,7 +1,8 @@
 /** The log of records on a disk that fails or is damaged, and with answers that are lost. */
 import assert from "node:assert/strict";
+import { DatabaseSync } from "node:sqlite";
 import { KvTable } from "./kv_table.ts";
-import { pageKey } from "./record_pages.ts";
+import { LOST, pageKey } from "./record_pages.ts";
 import { FailingDisk } from "./testing/failing_disk.ts";
 import { addressAt, damage, frameFor, logBytes, one } from "./testing/frames_under_test.ts";
 import { withFile } from "./testing/kv_files_under_test.ts";
@@ -156,5 +157,30 @@ Deno.test("log: a record is readable although the page before it and the copy of
     const found = await table.get(addressAt(2)).catch((error) => error);
     kv.close();
     assert.deepEqual(found, frameFor(2, 2));
+  });
+});
+
+Deno.test("log: no page is given up while all reads fail, however much garbage there is", async () => {
+  await withFile(async (path) => {
+    using kv = await Deno.openKv(path);
+    const { table } = await KvTable.open(kv, 0, 10_000);
+    await table.commit(one(1, 1));
+    const { get, getMany } = kv;
+    const fail = () => Promise.reject(new Error("disk I/O error"));
+    Object.assign(kv, { get: fail, getMany: fail });
+    for (let i = 0; i < 30; i++) await table.commit(one(2, i, 10_000));
+    Object.assign(kv, { get, getMany });
+    assert.deepEqual(await table.get(addressAt(1)), frameFor(1, 1));
+  });
+});
+
+Deno.test("log: a page that Deno KV cannot decode counts as damaged, not as a failure of the disk", async () => {
+  await withFile(async (path) => {
+    using kv = await Deno.openKv(path);
+    const { table } = await KvTable.open(kv, 0);
+    await table.commit(one(1, 1));
+    using database = new DatabaseSync(path);
+    database.exec("UPDATE kv SET v_encoding = 1");
+    assert.deepEqual(await table.get(addressAt(1)), LOST);
   });
 });

@@ -1,9 +1,18 @@
-/** Finds the pages of the log in the database, for an opening. */
+/** Finds the pages of the log in the database. */
 import type { LogExtent } from "./commit_mark.ts";
+import type { GroupReader } from "./group_reader.ts";
 import { hasHeads, headsIn, NO_HEADS, pageKey, pageNumber } from "./record_pages.ts";
 
 export const EMPTY_LOG: LogExtent = { first: 1, end: 1, lastHeads: NO_HEADS };
 const PAGES_PER_READ = 50;
+
+/** One page, unchecked; null if it is missing, or damaged so that Deno KV cannot decode it. */
+export function storedPage(reader: GroupReader, number: number): Promise<unknown> {
+  return reader.read(pageKey(number)).catch((error) => {
+    if (/could not deserialize/.test(String(error))) return null;
+    throw error;
+  });
+}
 
 /** The pages from `first` to before `end`, unchecked. The value of a missing one is null. */
 export async function* storedPages(

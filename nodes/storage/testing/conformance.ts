@@ -324,6 +324,19 @@ function hintCases(on: Register): void {
     }
   });
 
+  on("a key can get a hint and be deleted many times at once", async (disk) => {
+    await withStore(disk, async (store) => {
+      const position = positionOf("k");
+      const writes: Promise<void>[] = [];
+      for (let i = 0; i < 50; i++) {
+        writes.push(store.store(recordFor("k", "v"), position, { add: ["n2"] }));
+        writes.push(store.delete("k", position));
+      }
+      await Promise.all(writes);
+      assert.deepEqual([store.count(), store.hintCounts().size], [0, 0]);
+    });
+  });
+
   on("hints change with their record, and are listed by target", async (disk) => {
     const keys = Array.from({ length: 20 }, (_, i) => `hinted-${i}`);
     const expected = keys.map((key) => ({ key, position: positionOf(key) }))
