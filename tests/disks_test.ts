@@ -1,13 +1,17 @@
 /**
- * Real processes with replaced and restored disks: acknowledged keys are never reported absent, and in
+ * Real processes with replaced, restored and damaged disks: acknowledged keys are never reported absent, and in
  * the end every node counts for reads again.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { positionOf } from "../lib/dynamo/ring/position.ts";
 import type { RecoveryState } from "../lib/dynamo/types/boot.ts";
 import type { ClusterConfig } from "../lib/dynamo/types/config.ts";
 import { ClusterView, contentsOf } from "../nodes/cluster/cluster_view.ts";
 import type { RunningCluster } from "../nodes/cluster/launcher.ts";
+import { NODE_DATABASE } from "../nodes/cluster/node_process.ts";
+import { objectAddress } from "../nodes/storage/record_address.ts";
+import { damageRecord, inDatabase } from "../nodes/storage/testing/kv_files_under_test.ts";
 import { until, withCluster, withDirectory } from "./live_cluster.ts";
 import { call, get, put } from "./rest_calls.ts";
 
@@ -85,7 +89,10 @@ class Reader {
 }
 
 /** Waits until every node answers every key, at most {@link RECOVERED_MS}. */
-async function allReadable(cluster: RunningCluster, keys: readonly string[]): Promise<void> {
+async function allReadable(
+  cluster: Pick<RunningCluster, "nodes">,
+  keys: readonly string[],
+): Promise<void> {
   const deadline = performance.now() + RECOVERED_MS;
   for (const { id, url } of cluster.nodes) {
     for (const key of keys) {
@@ -295,5 +302,31 @@ Deno.test("without data ids in the configuration, empty directories count at onc
       await fill(cluster, "n1", named(5));
     });
     await withCluster(options, (cluster) => allReadable(cluster, named(5)));
+  });
+});
+
+Deno.test("records whose keys are damaged too reach the next owner of their range", async () => {
+  const config = { ...CONFIG, partitions: 8, antiEntropyIntervalMs: 0, hintedHandoff: false };
+  await withCluster({ nodes: 3, config }, async (cluster) => {
+    const keys = named(30);
+    await cluster.kill("n3");
+    await fill(cluster, "n1", keys);
+    await cluster.kill("n1");
+    await inDatabase(join(cluster.node("n1").data, NODE_DATABASE), async (kv) => {
+      for (const key of keys) await damageRecord(kv, objectAddress(key, positionOf(key)));
+    });
+    await cluster.restart("n1");
+    await cluster.restart("n3");
+    await until("all are settled and up", async () => {
+      const all = await Promise.all(cluster.nodes.map(({ id }) => statusOf(cluster, id)));
+      return all.every(({ recovery, peers }) =>
+        recovery.status === "settled" && Object.values(peers).every(({ up }) => up)
+      );
+    });
+    await cluster.addNode();
+    await until("n1 may leave", () => cluster.removeNode("n1").then(() => true, () => false));
+    await until("n1 has left", () => cluster.nodes.every(({ id }) => id !== "n1"));
+    await cluster.kill("n2");
+    await allReadable({ nodes: [cluster.node("n3")] }, keys);
   });
 });

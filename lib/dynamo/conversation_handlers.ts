@@ -10,6 +10,7 @@ import type { AdvanceCall } from "./membership/range_sender.ts";
 import type { KeyPull, RangeTransfer } from "./membership/range_transfer.ts";
 import type { NodeContext } from "./node_context.ts";
 import type { Parts } from "./parts.ts";
+import type { KeyLookup } from "./recovery/lost_keys.ts";
 import type { BootCheck } from "./recovery/recovering.ts";
 import type { Exchange, KeyRepair } from "./repair/exchange.ts";
 import type { HintDelivery } from "./repair/handoff.ts";
@@ -36,6 +37,7 @@ type AnyCoordinator =
   | AdvanceCall
   | OrphanCall
   | BootCheck
+  | KeyLookup
   | ReadRepair;
 
 /** A call that got no answer. */
@@ -185,6 +187,11 @@ const HANDLERS: {
     ({ orphanedReplicas }, { coordinator }, reply) => orphanedReplicas.onReply(coordinator, reply),
     ({ orphanedReplicas }, call) => orphanedReplicas.onFailed(call),
   ),
+  "key-lookup": {
+    onReply: ({ lostKeys }, { coordinator }, reply) => lostKeys.onReply(coordinator, reply),
+    onFailed: ({ lostKeys }, { coordinator }) => lostKeys.onReply(coordinator, null),
+    onTimeout: ({ lostKeys }, { coordinator }) => lostKeys.end(coordinator, null),
+  },
   "boot-check": background(
     ({ recovering }, conversation, reply) =>
       recovering.onReply(conversation, conversation.coordinator, reply),

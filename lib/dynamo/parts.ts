@@ -5,6 +5,7 @@ import { OrphanedReplicas } from "./membership/orphaned_replicas.ts";
 import { RangeReceiver } from "./membership/range_receiver.ts";
 import { RangeSender } from "./membership/range_sender.ts";
 import type { NodeContext } from "./node_context.ts";
+import { LostKeys } from "./recovery/lost_keys.ts";
 import { Recovering } from "./recovery/recovering.ts";
 import { AntiEntropy } from "./repair/anti_entropy.ts";
 import { Handoff } from "./repair/handoff.ts";
@@ -28,6 +29,7 @@ export class Parts {
   readonly orphanedReplicas: OrphanedReplicas;
   readonly acts: MembershipActs;
   readonly recovering: Recovering;
+  readonly lostKeys: LostKeys;
 
   constructor(readonly node: NodeContext) {
     this.coordination = new Coordination(node);
@@ -44,6 +46,7 @@ export class Parts {
     const { gossiping, rangeReceiver, rangeSender, orphanedReplicas } = this;
     this.acts = new MembershipActs(node, gossiping, rangeReceiver, rangeSender, orphanedReplicas);
     this.recovering = new Recovering(node, gossiping, rangeReceiver);
+    this.lostKeys = new LostKeys(node, this.reads);
     this.writes.forwards = this.forwards;
     const { handoff, antiEntropy, reaping, acts, recovering } = this;
     const { trees } = node;

@@ -82,6 +82,10 @@ export const PEER_METHODS: { readonly [M in PeerMethod]: PeerMethodEntry<M> } = 
     legs: OTHER,
     answer: ({ orphanedReplicas }, id, request) => orphanedReplicas.onAsked(id, request.keys),
   },
+  "key.lookup": {
+    legs: OTHER,
+    answer: ({ lostKeys }, id, request) => lostKeys.onAsked(id, request),
+  },
   "tree.roots": { legs: OTHER, answer: onTreeRequest },
   "tree.children": { legs: OTHER, answer: onTreeRequest },
   "tree.keys": { legs: OTHER, answer: onTreeRequest },

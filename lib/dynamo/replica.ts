@@ -17,6 +17,7 @@ import { answerPeer } from "./peer_methods.ts";
 import { ReplyDispatch } from "./reply_dispatch.ts";
 import type { TreeKeeper } from "./repair/tree_keeper.ts";
 import { validateRequest } from "./requests/request_options.ts";
+import { positionOf } from "./ring/position.ts";
 import type { Ring } from "./ring/ring.ts";
 import { StorageCompletions } from "./storage_completions.ts";
 import type { Boot, RecoveryState } from "./types/boot.ts";
@@ -135,7 +136,7 @@ export class Replica {
         this.parts.handoff.onScanned(event.id, event.places);
         break;
       case "scanned":
-        this.onScanned(event);
+        if (!this.parts.lostKeys.onScanned(event)) this.onScanned(event);
         break;
       case "timer":
         this.onTimer(event.id);
@@ -248,18 +249,21 @@ export class Replica {
   }
 
   /** Each part knows the pages that it has asked for. */
-  private onScanned(
-    { id, records, cached = [], damaged = [], next }: Event & { kind: "scanned" },
-  ): void {
+  private onScanned(page: Event & { kind: "scanned" }): void {
+    const { id, records, cached = [], keyless = [], next } = page;
+    const lookedUp = this.parts.lostKeys.keysAt(keyless);
+    const damaged = [...page.damaged ?? [], ...lookedUp ?? []];
     const { trees, out, tombstones } = this.node;
     const { reaping, antiEntropy, rangeReceiver, orphanedReplicas } = this.parts;
     for (const key of cached) this.node.records.change(key, { kind: "rewrite" }, out);
     for (const key of damaged) this.parts.reads.noteDamaged(key);
-    for (const key of [...cached, ...damaged]) trees.onUnreadable(key);
+    for (const key of [...cached, ...damaged]) trees.onUnreadable(positionOf(key));
+    for (const position of keyless) trees.onUnreadable(position);
     // Marked tombstones count as gone where replicas are compared.
     const visible = tombstones.visible(records);
     trees.onScanned(id, this.node.records.asHeard(visible), next, out);
     reaping.onScanned(id, records, next);
+    if (lookedUp === null) rangeReceiver.refuseListing(id);
     rangeReceiver.onScanned(id, records, damaged, next);
     orphanedReplicas.onScanned(id, records, next);
     antiEntropy.onScanned(id, visible, next);
@@ -299,7 +303,7 @@ export class Replica {
   private onScanFailed(id: number): void {
     const { reaping, rangeReceiver, orphanedReplicas, handoff, antiEntropy } = this.parts;
     const asked = [this.node.trees, reaping, rangeReceiver, orphanedReplicas, handoff, antiEntropy];
-    for (const part of asked) part.onScanFailed(id);
+    for (const part of [...asked, this.parts.lostKeys]) part.onScanFailed(id);
   }
 
   private onClientRequest(id: number, request: ClientRequest): void {

@@ -92,6 +92,7 @@ export class StorageCompletions {
   private onChanged(completion: StorageCompletion & { kind: "changed" }): void {
     const { change, key, siblings } = completion;
     const { out } = this.node;
+    this.parts.lostKeys.onChanged(key);
     this.siblingWatch.note(key, siblings.length);
     // A tombstone beside a value is no conflict for a client: it reads one value.
     const values = valuesOf(siblings).length;

@@ -274,12 +274,16 @@ export class Host {
           );
         const cached = keysOf(true);
         const damaged = keysOf(false);
+        const keyless = unreadable.filter(({ key }) => key === null).map(({ position }) =>
+          position
+        );
         this.deliver({
           kind: "scanned",
           id,
           records: records.map(({ record }) => record),
           ...(cached.length === 0 ? {} : { cached }),
           ...(damaged.length === 0 ? {} : { damaged }),
+          ...(keyless.length === 0 ? {} : { keyless }),
           next,
         });
       },

@@ -54,6 +54,7 @@ const VALIDATORS: Record<Exclude<PeerReply["status"], "error">, (given: Given) =
   },
   "membership": ({ state }) => validateMembership(state),
   "missing": ({ keys }) => validateList("keys", keys, isKey),
+  "found": ({ keys }) => validateList("keys", keys, isKey),
   "reap": ({ era, rounds }) =>
     isCount(era)
       ? validateList("rounds", rounds, isRoundAnswer)

@@ -80,6 +80,10 @@ const VALIDATORS: Record<PeerMethod, (params: Params) => Invalid> = {
       ? validatePlace(params)
       : "sender and receiver must each be null or a node's id",
   "orphan.check": ({ keys }) => validateList("keys", keys, isKeyDigest, ASKED_KEYS_LIMIT),
+  "key.lookup": ({ position, ringVersion }) => {
+    if (!isPosition(position)) return "position must be 32 lower-case hex digits";
+    return typeof ringVersion === "string" ? null : "ringVersion must be a string";
+  },
   "reap.ask": ({ plan, keys }) =>
     isVersionName(plan)
       ? validateList("keys", keys, isKeyDigest, ASKED_KEYS_LIMIT)

@@ -198,13 +198,17 @@ export class RangeReceiver {
   }
 
   onScanFailed(id: number): void {
-    const listing = this.takeListing(id);
-    if (listing !== undefined) {
-      const { request, start, end } = listing;
-      this.rangeSender.refuseMoved(request, start, end, "the keys cannot be listed");
-    }
+    this.refuseListing(id);
     const found = this.takeScan(id);
     if (found !== undefined) this.end(found.transfer);
+  }
+
+  /** Not all keys of the page are known. If a receiver has asked for them, it has to ask again. */
+  refuseListing(id: number): void {
+    const listing = this.takeListing(id);
+    if (listing === undefined) return;
+    const { request, start, end } = listing;
+    this.rangeSender.refuseMoved(request, start, end, "the keys cannot be listed");
   }
 
   private takeListing(id: number): Listing | undefined {

@@ -131,19 +131,18 @@ export class TreeKeeper {
 
   /** It is not known what the disk holds of the key. */
   onDoubt(key: string): void {
-    const leaf = this.leafOf(key);
+    const leaf = this.leafOf(positionOf(key));
     if (leaf !== undefined) this.doubted.add(leaf);
   }
 
-  /** A scan has left out the key's record, as the disk's copy is damaged. */
-  onUnreadable(key: string): void {
-    const leaf = this.leafOf(key);
+  /** A scan has left out the record at the position, as the disk's copy is damaged. */
+  onUnreadable(position: Position): void {
+    const leaf = this.leafOf(position);
     if (leaf !== undefined) this.incomplete.add(leaf);
   }
 
-  /** The key's leaf, as `range/leaf`; undefined where this node does not own the range. */
-  private leafOf(key: string): string | undefined {
-    const position = positionOf(key);
+  /** The position's leaf, as `range/leaf`; undefined where this node does not own the range. */
+  private leafOf(position: Position): string | undefined {
     const range = this.ring.rangeAt(position);
     const tree = this.trees.get(range);
     return tree === undefined ? undefined : `${range}/${tree.leafOf(position)}`;

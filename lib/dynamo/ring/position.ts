@@ -68,6 +68,11 @@ export function toPosition(point: bigint): Position {
   return point.toString(16).padStart(RING_BITS / 4, "0");
 }
 
+/** The next point of the ring, clockwise. */
+export function positionAfter(position: Position): Position {
+  return toPosition(BigInt.asUintN(RING_BITS, BigInt(`0x${position}`) + 1n));
+}
+
 /** The share of the ring, in 0 … 1, from `start` clockwise to `end`; the whole ring when equal. */
 export function shareBetween(start: Position, end: Position): number {
   const share = fractionAt(end) - fractionAt(start);

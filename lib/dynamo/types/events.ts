@@ -64,6 +64,8 @@ export type Event =
     readonly cached?: readonly string[];
     /** Keys whose record is damaged and nowhere else on this node. */
     readonly damaged?: readonly string[];
+    /** Where records are damaged so that their keys cannot be read either. */
+    readonly keyless?: readonly Position[];
     readonly next: KeyPlace | null;
   }
   | { readonly kind: "timer"; readonly id: number };

@@ -116,6 +116,8 @@ export type PeerRequest =
   }
   /** A former owner asks which of these records the receiver does not hold in the same state. */
   | { readonly method: "orphan.check"; readonly keys: readonly KeyDigest[] }
+  /** The sender has a damaged record at the position, and cannot read its key. Answered with `found`. */
+  | { readonly method: "key.lookup"; readonly position: Position; readonly ringVersion: string }
   /** Anti-entropy: the roots of the ranges that both own. Answered with those that differ. */
   | {
     readonly method: "tree.roots";
@@ -184,6 +186,8 @@ export type RoundAnswer = readonly [round: string, refused: readonly string[]];
 export type PeerReply =
   | { readonly status: "record"; readonly siblings: Siblings }
   | { readonly status: "stored" }
+  /** The keys that a node holds at one position. */
+  | { readonly status: "found"; readonly keys: readonly string[] }
   | {
     readonly status: "counts";
     /** By how much this node's counts are ahead of the sender's; null if the fingerprints differ. */

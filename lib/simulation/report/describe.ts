@@ -124,6 +124,8 @@ function describeRequest(request: ClientRequest | PeerRequest): string {
       } to ${request.receiver ?? "nobody"}`;
     case "orphan.check":
       return `orphaned replicas: ${request.keys.map(([key]) => key).join(", ")}; what do you lack?`;
+    case "key.lookup":
+      return `which key is at ${request.position}?`;
     case "reap.ask":
       return `may the tombstones of ${namesOf(request.keys)} go?`;
     case "reap.mark":
@@ -239,7 +241,8 @@ function describeKnownReply(reply: ClientReply | PeerReply): string {
     case "membership":
       return `membership: ${describeMembership(reply.state)}`;
     case "missing":
-      return `missing: ${reply.keys.join(", ") || "none"}`;
+    case "found":
+      return `${reply.status}: ${reply.keys.join(", ") || "none"}`;
     case "reap":
       return [
         `era ${reply.era}`,

@@ -13,7 +13,7 @@ import type { HintChange, KeyPlace, StoredRecord } from "../../dynamo/types/reco
 import type { Distribution } from "../../random/latency.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { US_PER_MS } from "../faults/link_rules.ts";
-import { type Corruption, DiskDamage } from "./disk_damage.ts";
+import { type Corruption, damageInScan, DiskDamage } from "./disk_damage.ts";
 import { comparePlaces, pageOf } from "./disk_pages.ts";
 
 /** An operation that a replica requests from its disk. */
@@ -227,7 +227,7 @@ export class SimulatedDisk {
           id,
           records,
           ...(cached.length > 0 ? { cached } : {}),
-          ...(damaged.length > 0 ? { damaged } : {}),
+          ...damageInScan(damaged),
           next,
         };
       }

@@ -2,6 +2,7 @@
  * The damaged records of a disk. The store may still have one in a cache: then loads find it until the
  * process ends, and only a scan that reads the disk itself sees the damage.
  */
+import { digitAt, type Position, positionOf } from "../../dynamo/ring/position.ts";
 
 /** How many records are damaged, and whether a cache still has them. */
 export interface Corruption {
@@ -52,4 +53,14 @@ export class DiskDamage {
     for (const key of other.unreadable) this.unreadable.add(key);
     for (const key of other.cached) this.cached.add(key);
   }
+}
+
+/** What a scan says of these unreadable records. Half of all keys are lost with their records. */
+export function damageInScan(
+  keys: readonly string[],
+): { damaged?: string[]; keyless?: Position[] } {
+  const isLost = (key: string) => digitAt(positionOf(key), 31) % 2 === 1;
+  const damaged = keys.filter((key) => !isLost(key));
+  const keyless = keys.filter(isLost).map(positionOf);
+  return { ...(damaged.length > 0 ? { damaged } : {}), ...(keyless.length > 0 ? { keyless } : {}) };
 }

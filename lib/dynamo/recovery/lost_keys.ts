@@ -1,0 +1,119 @@
+/**
+ * Finds out which keys damaged records had. A disk that cannot read a record mostly cannot read its key
+ * either, and knows only its position. Without the key the record can neither be replaced nor be listed for
+ * the next owner of its range, who would then answer "absent" for an acknowledged write.
+ *
+ * So the node asks all members what they hold at that position. One that has the key is enough. If all have
+ * nothing, under the same ring, there is no copy to replace the record by. Otherwise the next scan that
+ * meets the record asks again.
+ */
+import type { NodeContext } from "../node_context.ts";
+import type { Reads } from "../requests/reads.ts";
+import { type Position, positionAfter, positionOf } from "../ring/position.ts";
+import { refusal } from "../types/errors.ts";
+import type { Event } from "../types/events.ts";
+import type { PeerReply, RequestOf } from "../types/peer_messages.ts";
+
+/** Several keys have one position only if their MD5 collides. */
+const KEYS_MAX = 256;
+
+/** Asks all members about one position. */
+export class KeyLookup {
+  readonly kind = "key-lookup";
+  hasFailed = false;
+  constructor(readonly id: number, readonly position: Position, public pending: number) {}
+}
+
+export class LostKeys {
+  /** By the position of a damaged record, until it is replaced. Empty where no member has anything. */
+  private readonly found = new Map<Position, readonly string[]>();
+  /** They are looked up one at a time. */
+  private readonly wanted = new Set<Position>();
+  private isAsking = false;
+  /** Questions of peers, by the scan that answers each. */
+  private readonly questions = new Map<
+    number,
+    { readonly request: number; readonly ringVersion: string }
+  >();
+
+  constructor(private readonly node: NodeContext, private readonly reads: Reads) {}
+
+  /** The keys of the damaged records at these positions; null while some have to be looked up. */
+  keysAt(positions: readonly Position[]): string[] | null {
+    if (positions.length === 0 || this.node.peers.length === 0) return [];
+    const unknown = positions.filter((position) => !this.found.has(position));
+    if (unknown.length === 0) {
+      return positions.flatMap((position) => this.found.get(position) ?? []);
+    }
+    for (const position of unknown) this.wanted.add(position);
+    this.askNext();
+    return null;
+  }
+
+  /** The key's record is readable. What was found out does not hold for later damage. */
+  onChanged(key: string): void {
+    if (this.found.size + this.wanted.size === 0) return;
+    this.found.delete(positionOf(key));
+    this.wanted.delete(positionOf(key));
+  }
+
+  private askNext(): void {
+    const { node } = this;
+    const [position] = this.wanted;
+    if (this.isAsking || position === undefined || node.peers.length === 0) return;
+    this.isAsking = true;
+    const lookup = new KeyLookup(node.out.nextId(), position, node.peers.length);
+    const conversation = node.conversations.add(lookup, { kind: "self" });
+    const request = { method: "key.lookup", position, ringVersion: node.ring.version } as const;
+    for (const peer of node.peers) node.ask(conversation, peer, request);
+  }
+
+  /** Null: the call has failed. */
+  onReply(lookup: KeyLookup, reply: PeerReply | null): void {
+    const keys = reply?.status === "found" ? reply.keys : [];
+    if (reply?.status !== "found") lookup.hasFailed = true;
+    if (keys.length > 0) this.end(lookup, keys);
+    else if (--lookup.pending === 0) this.end(lookup, lookup.hasFailed ? null : []);
+  }
+
+  /** `keys` is null if they are still not known. */
+  end({ id, position }: KeyLookup, keys: readonly string[] | null): void {
+    this.node.conversations.end(id);
+    this.isAsking = false;
+    if (this.wanted.delete(position) && keys !== null) {
+      this.found.set(position, keys);
+      for (const key of keys) this.reads.noteDamaged(key);
+    }
+    this.askNext();
+  }
+
+  onAsked(request: number, { position, ringVersion }: RequestOf<"key.lookup">): void {
+    const scan = this.node.out.scan(
+      { from: position, to: positionAfter(position) },
+      null,
+      KEYS_MAX,
+    );
+    this.questions.set(scan, { request, ringVersion });
+  }
+
+  /** Whether the page was read for a peer's question. */
+  onScanned({ id, records, damaged = [] }: Event & { kind: "scanned" }): boolean {
+    const question = this.questions.get(id);
+    if (question === undefined) return false;
+    this.questions.delete(id);
+    const { node } = this;
+    const keys = [...records.map(({ key }) => key), ...damaged];
+    // While owners change, a copy could go from a member that answers later to one that has answered.
+    if (keys.length === 0 && question.ringVersion !== node.ring.version) {
+      node.refuse(question.request, refusal("wrong-owner", `${node.self} knows another ring`));
+    } else node.out.respond(question.request, { status: "found", keys });
+    return true;
+  }
+
+  onScanFailed(id: number): void {
+    const question = this.questions.get(id);
+    if (question === undefined) return;
+    this.questions.delete(id);
+    this.node.refuse(question.request, refusal("storage-failed", "The keys cannot be listed"));
+  }
+}
