@@ -35,6 +35,13 @@ function answer(node: ReplicaHarness, ...replies: PeerReply[]): void {
   replies.forEach((reply, i) => node.step({ kind: "reply", id: calls[i]?.id ?? 0, reply }));
 }
 
+function write(node: ReplicaHarness): void {
+  const siblings = [{ value: "", contentType: "", dot: ["a", 1], clock: [], stampUs: 0 }] as const;
+  node.asked(OWNER, { method: "replica.put", key: KEY, siblings, purpose: "repair" });
+  node.loaded(null);
+  node.step({ kind: "stored", id: node.one("store").id });
+}
+
 Deno.test("lost keys: a range is listed once one member has named the damaged record", () => {
   const node = new ReplicaHarness(SELF);
   assert.deepEqual([listed(node), listed(node)], [null, null]);
@@ -53,10 +60,7 @@ Deno.test("lost keys: a record is left out only if all members have nothing, and
   answer(node, NOTHING, NOTHING, NOTHING, NOTHING);
   assert.deepEqual(listed(node), []);
 
-  const siblings = [{ value: "", contentType: "", dot: ["a", 1], clock: [], stampUs: 0 }] as const;
-  node.asked(OWNER, { method: "replica.put", key: KEY, siblings, purpose: "repair" });
-  node.loaded(null);
-  node.step({ kind: "stored", id: node.one("store").id });
+  write(node);
   assert.equal(listed(node), null);
 });
 
@@ -81,4 +85,13 @@ Deno.test("lost keys: a member names what it has, and says 'nothing' only under 
     [],
     "two damaged nodes must not ask each other for ever",
   );
+});
+
+Deno.test("lost keys: a leaf that lacks such a record is in doubt after its next change", () => {
+  const node = new ReplicaHarness(SELF, { gossipIntervalMs: 0, reapIntervalMs: 0 });
+  node.step({ kind: "start" });
+  node.step({ ...PAGE, id: node.one("scan").id });
+  assert.equal(node.replica.trees.isSure, true);
+  write(node);
+  assert.equal(node.replica.trees.isSure, false);
 });
