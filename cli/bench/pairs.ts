@@ -18,6 +18,7 @@ import { formatQuartiles, quartilesOf } from "./quartiles.ts";
 type Launcher = typeof import("../../nodes/cluster/launcher.ts");
 
 interface Cluster {
+  readonly checkout: string;
   readonly hosts: readonly string[];
   readonly pids: readonly number[];
   close(): Promise<void>;
@@ -33,6 +34,7 @@ async function start(checkout: string): Promise<Cluster> {
   );
   const cluster = await launchCluster({ nodes: 3, port: 0, config: { n: 3, r: 2, w: 2 } });
   return {
+    checkout,
     hosts: cluster.nodes.map(({ url }) => new URL(url).host),
     pids: cluster.nodes.flatMap(({ pid }) => pid ?? []),
     close: () => cluster.close(),
@@ -67,7 +69,7 @@ async function measure(
     countMost: count,
     seed: `${Math.random()}`,
   });
-  if (failure !== null) console.error(`${operation} failed: ${failure}`);
+  if (failure !== null) console.error(`${operation} failed in ${cluster.checkout}: ${failure}`);
   return (await cpuMs(cluster) - before) / count;
 }
 
