@@ -66,6 +66,8 @@ export class UnreadableFrame extends Error {
 const encoder = new TextEncoder();
 /** Without `ignoreBOM` a key would lose a byte order mark at its start, and become another key. */
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+/** For frames whose checksum is right. Without `fatal` Deno decodes four times as fast. */
+const intactDecoder = new TextDecoder("utf-8", { ignoreBOM: true });
 /** Frames are built here and then copied: `encodeInto` is ten times as fast as `encode`. */
 const scratch = new Uint8Array(KEY_AT + KEY_BYTES_LIMIT + COUNT_BYTES + INLINE_BYTES_MAX);
 const scratchView = new DataView(scratch.buffer);
@@ -189,12 +191,12 @@ export function isSmallFrame(frame: Uint8Array): boolean {
 /** Reads an intact frame that has no chunks. */
 export function readSmallFrame(frame: Uint8Array): { key: string; json: string } {
   const keyBytes = (frame[5] as number) << 8 | (frame[6] as number);
-  const text = decoder.decode(frame.subarray(KEY_AT));
+  const text = intactDecoder.decode(frame.subarray(KEY_AT));
   if (text.length === frame.length - KEY_AT) {
     // All of it is ASCII, with one byte for each character.
     return { key: text.slice(0, keyBytes), json: text.slice(keyBytes) };
   }
-  const key = decoder.decode(frame.subarray(KEY_AT, KEY_AT + keyBytes));
+  const key = intactDecoder.decode(frame.subarray(KEY_AT, KEY_AT + keyBytes));
   return { key, json: text.slice(key.length) };
 }
 
