@@ -70,7 +70,8 @@ export class Host {
   };
   private watchers = 0;
   private timer: ReturnType<typeof setTimeout> | undefined;
-  /** In ms of `performance.now()`. */
+  /** Both in ms of `performance.now()`. `ringsAt` is infinite while no timer is set. */
+  private ringsAt = Infinity;
   private graceEnds = -Infinity;
   private stopped = false;
 
@@ -307,23 +308,30 @@ export class Host {
   private setTimer(id: number, at: Micros): void {
     clearTimeout(this.timer);
     const now = performance.now();
+    // Under load a request comes first after a pause, and the replica replaces its overdue timer.
+    this.beginGraceIfPaused(now);
     const dueMs = Math.ceil((at - this.now()) / 1_000);
     const waitMs = Math.max(TIMER_MS_MIN, dueMs, Math.ceil(this.graceEnds - now));
+    this.ringsAt = now + waitMs;
     if (waitMs > TIMER_MS_MAX) {
       this.timer = setTimeout(() => this.setTimer(id, at), TIMER_MS_MAX);
-    } else this.timer = setTimeout(() => this.ring(id, at, now + waitMs), waitMs);
+    } else this.timer = setTimeout(() => this.ring(id, at), waitMs);
+  }
+
+  private ring(id: number, at: Micros): void {
+    if (this.beginGraceIfPaused(performance.now())) return this.setTimer(id, at);
+    this.ringsAt = Infinity;
+    this.deliver({ kind: "timer", id });
   }
 
   /**
    * After a pause of the process, timers run before anything is read. So at first the answers are read
    * that came meanwhile, and peers that were paused too can answer: otherwise they would count as silent.
-   * `expectedAt`: when it should have rung, in ms of `performance.now()`.
+   * Returns whether a grace has begun.
    */
-  private ring(id: number, at: Micros, expectedAt: number): void {
-    const now = performance.now();
-    if (now - expectedAt > PAUSE_MS && now - this.graceEnds > GRACES_APART_MS) {
-      this.graceEnds = now + GRACE_MS;
-      this.setTimer(id, at);
-    } else this.deliver({ kind: "timer", id });
+  private beginGraceIfPaused(now: number): boolean {
+    if (now - this.ringsAt <= PAUSE_MS || now - this.graceEnds <= GRACES_APART_MS) return false;
+    this.graceEnds = now + GRACE_MS;
+    return true;
   }
 }

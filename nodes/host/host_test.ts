@@ -208,6 +208,20 @@ Deno.test("after a pause of the process, answers that came meanwhile are read be
   await peer.status;
 });
 
+Deno.test("a pause is also noticed if a request replaces the overdue timer before it rings", async () => {
+  const replica = new ScriptedReplica((event) =>
+    event.kind === "client" ? [{ kind: "timer", id: event.id, at: 0 }] : []
+  );
+  const host = new Host(replica, storeWith({}), NO_PEERS, fail, () => {}, () => 0);
+  host.client({ method: "get", key: "k" }, () => {});
+  const pausedUntil = performance.now() + 100;
+  while (performance.now() < pausedUntil);
+  setTimeout(() => host.peer("n2", { method: "replica.get", key: "k" }, () => {}), 20);
+  host.client({ method: "get", key: "k" }, () => {});
+  await until(replica, "timer");
+  deepEqual(replica.events.map(({ kind }) => kind), ["client", "client", "peer", "timer"]);
+});
+
 Deno.test("observations reach a listener until it unsubscribes", () => {
   const replica = new ScriptedReplica((event) =>
     event.kind === "client"
