@@ -15,7 +15,13 @@ import type { BenchOperation } from "./bench/load.ts";
 import { benchWars } from "./bench/models.ts";
 import { readProfiles, summarise } from "./bench/profiles.ts";
 import { formatQuartiles } from "./bench/quartiles.ts";
-import { type BenchOptions, type BenchRow, OPERATIONS, runRounds } from "./bench/rounds.ts";
+import {
+  type BenchOptions,
+  type BenchRow,
+  FillError,
+  OPERATIONS,
+  runRounds,
+} from "./bench/rounds.ts";
 import { measureScale, type ScaleRows, writeScaleReport } from "./bench/scale.ts";
 import { runSimulationBench } from "./bench/simulation_process.ts";
 import {
@@ -172,7 +178,7 @@ async function readEarlierRun(file: string): Promise<readonly BenchRow[]> {
 }
 
 function tell(error: unknown): never {
-  if (error instanceof LaunchError) fail(error.message, 1);
+  if (error instanceof LaunchError || error instanceof FillError) fail(error.message, 1);
   throw error;
 }
 

@@ -23,7 +23,14 @@ export interface BenchOptions {
   readonly keys: number;
   /** Operations on each system before the first round: half of them puts, half gets. */
   readonly warmUp: number;
+  /** Clients that write the first keys and warm up. Default: {@link FILL_CLIENTS}. */
+  readonly fillClients?: number;
   readonly workers: number;
+}
+
+/** A system failed before the rounds, so they could not be compared. */
+export class FillError extends Error {
+  override name = "FillError";
 }
 
 /** A kind of load. The table has a row for each, of each system. */
@@ -147,8 +154,9 @@ class StoreUnderLoad {
   ) {}
 
   async fill(): Promise<void> {
+    const { fillClients = FILL_CLIENTS } = this.options;
     const clientsFor = (valueBytes: number) =>
-      Math.max(1, Math.min(FILL_CLIENTS, Math.floor(FILL_BYTES_IN_FLIGHT / valueBytes)));
+      Math.max(1, Math.min(fillClients, Math.floor(FILL_BYTES_IN_FLIGHT / valueBytes)));
     for (const valueBytes of this.options.valueBytes) {
       const clients = clientsFor(valueBytes);
       const kind = { operation: "put", clients, valueBytes } as const;
@@ -162,7 +170,7 @@ class StoreUnderLoad {
     }
   }
 
-  /** Throws if an operation fails. */
+  /** Throws {@link FillError} if an operation fails. */
   private async run(
     kind: LoadKind,
     how: { readonly prefix: string; readonly countMost: number },
@@ -170,7 +178,9 @@ class StoreUnderLoad {
     const outcomes = await this.onWorkers(kind, { ...how, durationMs: FILL_MS_MAX });
     const failure = outcomes.find((outcome) => outcome.failed > 0)?.failure;
     if (failure !== undefined) {
-      throw new Error(`${this.system.name} refused a ${kind.operation}: ${failure}`);
+      throw new FillError(
+        `${this.system.name}: a ${kind.operation} failed during the warm-up: ${failure}`,
+      );
     }
   }
 

@@ -26,6 +26,9 @@ export interface ScaleRows {
 }
 
 const CLIENTS = 64;
+/** A hundred nodes that have just started share the cores: with 64 clients, requests run out of time. */
+const NODES_CLIENTS = 10;
+const NODES_WARM_UP_MAX = 20_000;
 const KEYS = 2_000;
 /** How long idle nodes are watched, in durations of a load. */
 const IDLE_DURATIONS = 5;
@@ -101,7 +104,12 @@ async function rowsOfNodes(
     const startSeconds = rounded((performance.now() - startedMs) / 1_000);
     onStep(`${nodes} idle nodes`);
     const idle = await idleUsage(system, IDLE_DURATIONS * options.durationMs);
-    const rows = await runRounds([{ ...system, name: `${nodes} nodes` }], loadOf(options), onStep);
+    const rows = await runRounds([{ ...system, name: `${nodes} nodes` }], {
+      ...loadOf(options),
+      clients: [NODES_CLIENTS],
+      fillClients: NODES_CLIENTS,
+      warmUp: Math.min(options.warmUp, NODES_WARM_UP_MAX),
+    }, onStep);
     return rows.map((row) => ({
       nodes,
       operation: row.operation,
