@@ -28,6 +28,8 @@ export class GetCoordinator {
   merged: Siblings = [];
   /** When the client had its answer; later replies only feed read repair. */
   repliedAt: Micros | null = null;
+  /** Replicas that were believed down already when they were asked. */
+  readonly suspects: NodeId[] = [];
   private readonly versioning: Versioning;
 
   constructor(

@@ -112,6 +112,22 @@ Deno.test("patience: silence within a client's short timeout is no evidence agai
   }
 });
 
+Deno.test("patience: reads do not give up because other reads have met the same silence", () => {
+  const bench = coordinator();
+  const ids = [1, 2, 3, 4, 5, 6];
+  for (const id of ids) {
+    bench.step({ kind: "client", id, request: { method: "get", key: KEY, sloppy: false } });
+    bench.loaded(null);
+  }
+  const calls = bench.take("call").filter(({ request }) => request.method === "replica.get");
+  for (let i = 0; i < 70; i++) bench.pass(10);
+  assert.equal(bench.replica.stats().peers[SECOND]?.up, false);
+  for (const { id } of calls) {
+    bench.step({ kind: "reply", id, reply: { status: "record", siblings: [] } });
+  }
+  assert.deepEqual(bench.take("respond").map(({ reply }) => reply.status), ids.map(() => "read"));
+});
+
 Deno.test("patience: nothing is sent before the coordinator has committed, however long that takes", () => {
   const bench = new ReplicaHarness(OTHERS[0] as string, CONFIG);
   bench.step({ kind: "start" });

@@ -143,6 +143,7 @@ export class Reads {
     if (place.node === node.self) {
       node.records.read(get.key, { kind: "conversation", conversation: get.id }, node.out);
     } else {
+      if (!node.isUp(place.node)) get.suspects.push(place.node);
       const call = get.purpose === "recover"
         ? { method: "replica.get", key: get.key, purpose: "repair" } as const
         : place.primary
@@ -165,12 +166,19 @@ export class Reads {
     const silent = get.responses.passOver(node.patienceUs(get.options), node.out.now);
     for (const replica of silent) this.replace(conversation, get, replica);
     this.onProgress(conversation, get);
-    if (get.repliedAt === null && !get.responses.silent().some(this.node.health)) {
-      // All that could still answer are believed down. The client may succeed on the other side of
-      // a partition.
-      this.fail(conversation, get);
-    }
+    // The client may succeed on the other side of a partition, so it hears of the failure early.
+    if (get.repliedAt === null && this.waitsInVain(get)) this.fail(conversation, get);
     return silent;
+  }
+
+  /**
+   * All that could still answer are believed down, and were when they were asked. A newer suspicion is
+   * no reason to give up: under load, other requests cause it within the very silence that this one waits out.
+   */
+  private waitsInVain({ responses, suspects }: GetCoordinator): boolean {
+    return responses.silent().every((replica) =>
+      suspects.includes(replica) && !this.node.isUp(replica)
+    );
   }
 
   onReply(conversation: Conversation, get: GetCoordinator, from: NodeId, reply: PeerReply): void {
