@@ -182,6 +182,15 @@ function tell(error: unknown): never {
   throw error;
 }
 
+/** Says why operations failed. If any did, the command will end with 1. */
+function reportFailures(rows: readonly BenchRow[]): void {
+  for (const { system, operation, failure } of rows) {
+    if (failure === null) continue;
+    writeAll(Deno.stderr, `${system} ${operation} failed: ${failure}\n`);
+    Deno.exitCode = 1;
+  }
+}
+
 async function benchScale(flags: Flags): Promise<ScaleRows> {
   const rows = await measureScale({
     keys: flags.scaleKeys,
@@ -189,6 +198,7 @@ async function benchScale(flags: Flags): Promise<ScaleRows> {
     durationMs: flags.seconds * 1_000,
     rounds: flags.rounds,
     warmUp: flags.warmUp,
+    onRows: reportFailures,
   }, step).catch(tell);
   step("");
   return rows;
@@ -202,7 +212,7 @@ if (flags.scale === true) {
     await writeScaleReport(scale);
     print("docs/performance.md has the new tables and plots. Format them with `deno fmt`.");
   }
-  Deno.exit(0);
+  Deno.exit();
 }
 const wants = (part: Flags["only"]) => flags.only === undefined || flags.only === part;
 const earlier = flags.compare === undefined ? [] : await readEarlierRun(flags.compare);
@@ -213,7 +223,6 @@ const models = wants("models") ? benchWars(flags.trials) : [];
 const ratios = compareWithEtcd(store);
 const comparison = compareRows(store, earlier);
 const profile = flags.profile === undefined ? null : summarise(await readProfiles(flags.profile));
-const failure = store.find((row) => row.failure !== null);
 
 if (flags.json === true) {
   const { clients, operations, seconds, rounds, keys, valueBytes, warmUp, workers } = flags;
@@ -254,7 +263,4 @@ if (flags.json === true) {
   if (models.length > 0) parts.push(modelTable(models));
   print(parts.join("\n\n"));
 }
-if (failure !== undefined) {
-  writeAll(Deno.stderr, `${failure.system} ${failure.operation} failed: ${failure.failure}\n`);
-  Deno.exit(1);
-}
+reportFailures(store);

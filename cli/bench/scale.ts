@@ -5,7 +5,7 @@
 import type { PlotSpec, Row } from "../../lib/experiments/experiment.ts";
 import { plotSvg } from "../../lib/experiments/report/plot_svg.ts";
 import { usageOf } from "./process_usage.ts";
-import { type BenchOptions, runRounds } from "./rounds.ts";
+import { type BenchOptions, type BenchRow, runRounds } from "./rounds.ts";
 import { type BenchedSystem, startDynamo } from "./systems.ts";
 
 interface ScaleOptions {
@@ -18,6 +18,8 @@ interface ScaleOptions {
   readonly rounds: number;
   /** Operations on each cluster before the first round. */
   readonly warmUp: number;
+  /** Gets the rows of each measurement in full, with the reasons of failures. */
+  readonly onRows: (rows: readonly BenchRow[]) => void;
 }
 
 export interface ScaleRows {
@@ -80,6 +82,7 @@ async function rowsByKeys(options: ScaleOptions, onStep: (text: string) => void)
     systems.push({ ...system, name: `${keys} keys`, keys });
   }
   const rows = await runRounds(systems, loadOf(options), onStep);
+  options.onRows(rows);
   return systems.flatMap(({ name, keys }) =>
     rows.filter(({ system }) => system === name).map((row) => ({
       keys,
@@ -110,6 +113,7 @@ async function rowsOfNodes(
       fillClients: NODES_CLIENTS,
       warmUp: Math.min(options.warmUp, NODES_WARM_UP_MAX),
     }, onStep);
+    options.onRows(rows);
     return rows.map((row) => ({
       nodes,
       operation: row.operation,
