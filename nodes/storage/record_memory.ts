@@ -4,10 +4,10 @@
  */
 import type { StoredRecord } from "../../lib/dynamo/types/records.ts";
 import type { Address } from "./record_address.ts";
-import { RecordCache } from "./record_cache.ts";
 import { isSmallFrame, readSmallFrame } from "./record_frame.ts";
 import type { RecordLog } from "./record_log.ts";
 import { joinRecord } from "./record_values.ts";
+import { type SizedCache, sizedCache } from "./sized_cache.ts";
 
 /** How many parsed records are kept beside their frames. It saves a busy key's gets 14% of their time. */
 const PARSED_MAX = 4_096;
@@ -46,17 +46,17 @@ function slotOf(address: Address): number {
 export class RecordMemory {
   readonly #parsed = new ParsedRecords();
   readonly #parsedMax: number;
-  readonly #large: RecordCache;
+  readonly #large: SizedCache<Address, StoredRecord>;
 
   /** `bytesMax`: for small records. Large ones get half as much, at most {@link LARGE_BYTES_MAX}. */
   constructor(readonly log: RecordLog, bytesMax: number) {
     this.#parsedMax = Math.min(bytesMax, PARSED_CHARACTERS_MAX);
-    this.#large = new RecordCache(Math.min(bytesMax / 2, LARGE_BYTES_MAX));
+    this.#large = sizedCache(Math.min(bytesMax / 2, LARGE_BYTES_MAX));
   }
 
   /** The memory that records take. */
   get bytes(): number {
-    return this.log.cacheBytes + this.#large.bytes;
+    return this.log.cacheBytes + this.#large.calculatedSize;
   }
 
   /** Null if the store has no such record; undefined if it has to be read from the disk. */
@@ -80,7 +80,7 @@ export class RecordMemory {
   keep(address: Address, record: StoredRecord, characters: number, chunkBytes: number): void {
     const wasRead = this.#parsed.get(address) !== undefined;
     this.delete(address);
-    if (chunkBytes > 0) this.#large.set(address, record, chunkBytes);
+    if (chunkBytes > 0) this.#large.set(address, record, { size: chunkBytes });
     else if (wasRead && characters <= this.#parsedMax) this.#parsed.set(address, record);
   }
 
