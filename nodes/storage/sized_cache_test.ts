@@ -21,3 +21,13 @@ Deno.test("cache: a record larger than the cache is not kept, and its older vers
     assert.deepEqual([cache.get("o1"), cache.calculatedSize], [undefined, 0]);
   }
 });
+
+Deno.test("cache: a replaced or deleted record is removed and no longer counted", () => {
+  const cache = sizedCache(1_000);
+  cache.set("o1", recordFor("k", "old"), { size: 100 });
+  cache.set("o1", recordFor("k", "new"), { size: 10 });
+  assert.deepEqual([cache.get("o1"), cache.calculatedSize], [recordFor("k", "new"), 10]);
+  cache.delete("o1");
+  cache.delete("o1");
+  assert.deepEqual([cache.get("o1"), cache.calculatedSize], [undefined, 0]);
+});
