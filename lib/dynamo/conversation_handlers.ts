@@ -8,6 +8,7 @@ import type { GossipRound } from "./gossip/gossiping.ts";
 import type { OrphanCall } from "./membership/orphaned_replicas.ts";
 import type { AdvanceCall } from "./membership/range_sender.ts";
 import type { KeyPull, RangeTransfer } from "./membership/range_transfer.ts";
+import type { ConfirmCall } from "./membership/register_confirmations.ts";
 import type { NodeContext } from "./node_context.ts";
 import type { Parts } from "./parts.ts";
 import type { KeyLookup } from "./recovery/lost_keys.ts";
@@ -35,6 +36,7 @@ type AnyCoordinator =
   | RangeTransfer
   | KeyPull
   | AdvanceCall
+  | ConfirmCall
   | OrphanCall
   | BootCheck
   | KeyLookup
@@ -182,6 +184,11 @@ const HANDLERS: {
   "advance": background(
     ({ rangeSender }, { coordinator }, reply) => rangeSender.onReply(coordinator, reply),
     ({ rangeSender }, call) => rangeSender.end(call),
+  ),
+  "confirm": background(
+    ({ rangeSender }, { coordinator }, reply) =>
+      rangeSender.confirmations.onReply(coordinator, reply),
+    ({ rangeSender }, call) => rangeSender.confirmations.onReply(call, null),
   ),
   "orphan": background(
     ({ orphanedReplicas }, { coordinator }, reply) => orphanedReplicas.onReply(coordinator, reply),

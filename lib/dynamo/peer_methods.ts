@@ -78,6 +78,10 @@ export const PEER_METHODS: { readonly [M in PeerMethod]: PeerMethodEntry<M> } = 
     legs: OTHER,
     answer: ({ rangeSender }, id, request, from) => rangeSender.advance(id, from, request),
   },
+  "range.confirm": {
+    legs: OTHER,
+    answer: ({ rangeSender }, id, request) => rangeSender.confirmations.onAsked(id, request),
+  },
   "orphan.check": {
     legs: OTHER,
     answer: ({ orphanedReplicas }, id, request) => orphanedReplicas.onAsked(id, request.keys),

@@ -17,6 +17,9 @@ import joinedWhileFencing from "../../tests/scenarios/ranges_joined_while_fencin
 import removalThatFailed from "../../tests/scenarios/removal_that_failed.json" with {
   type: "json",
 };
+import removedWhileJoining from "../../tests/scenarios/removed_while_joining.json" with {
+  type: "json",
+};
 import returnWhileReplaced from "../../tests/scenarios/return_while_replaced.json" with {
   type: "json",
 };
@@ -121,6 +124,10 @@ Deno.test("a write that is acknowledged in the moment in which a read begins nee
 Deno.test("a leaving node whose ranges are joined meanwhile fences no range by its old number", () => {
   const { ok, violations } = runScenario(parseScenario(joinedWhileFencing));
   assert.deepEqual([ok, violations], [true, []]);
+});
+
+Deno.test("a register writer that is removed while it joins ranges shares no epoch with its successor", () => {
+  assert.deepEqual(runScenario(parseScenario(removedWhileJoining)).violations, []);
 });
 
 Deno.test("a node that was wiped twice in a row is known by its last life, also after late gossip", () => {

@@ -23,7 +23,7 @@ import type { BriefReply, GetRequest } from "./known_values.ts";
 import { isNodeId, isObject } from "./validation.ts";
 
 /** Incremented when a message changes. Nodes with different versions refuse each other's calls. */
-export const PROTOCOL_VERSION = 7;
+export const PROTOCOL_VERSION = 8;
 export const RPC_PATH = "/rpc";
 /** The content type of a stream: one JSON-RPC message in each line (https://jsonlines.org). */
 export const JSON_LINES = "application/jsonl";

@@ -79,6 +79,7 @@ const VALIDATORS: Record<PeerMethod, (params: Params) => Invalid> = {
     isNodeIdOrNull(params["sender"]) && isNodeIdOrNull(params["receiver"])
       ? validatePlace(params)
       : "sender and receiver must each be null or a node's id",
+  "range.confirm": ({ state }) => validateMembership(state),
   "orphan.check": ({ keys }) => validateList("keys", keys, isKeyDigest, ASKED_KEYS_LIMIT),
   "key.lookup": ({ position, ringVersion }) => {
     if (!isPosition(position)) return "position must be 32 lower-case hex digits";

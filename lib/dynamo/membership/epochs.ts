@@ -11,7 +11,11 @@
  *   membership with the first epoch that it may begin. That is above all that it can have begun before. The
  *   other owners must have the entry on their disks before the node begins any epoch: then its next life
  *   hears of it, and begins above this one.
+ * - A range that is to be joined with its neighbour may be any number of epochs behind it. It catches up in
+ *   strides that stay within the gap, each from a register that the other owners have on their disks.
  */
+import { withSlots } from "../ring/ownership.ts";
+import type { RangeRegister } from "../ring/ring_state.ts";
 import type { NodeId } from "../types/ids.ts";
 import type { Membership } from "./membership.ts";
 
@@ -20,6 +24,9 @@ import type { Membership } from "./membership.ts";
  * has to fence itself first.
  */
 const UNHEARD_MAX = 100;
+
+/** The epochs that a range may skip at once, when all its owners have its present register. */
+export const STRIDE_MAX = UNHEARD_MAX / 2;
 
 /** The epoch that the register writer `self` gives the range next. */
 export function nextEpoch(membership: Membership, range: number, self: NodeId): number {
@@ -30,6 +37,18 @@ export function nextEpoch(membership: Membership, range: number, self: NodeId): 
   const removed = place < 0 ? owners : owners.slice(0, place);
   const heard = Math.max(ring.epochOf(range), ...removed.map(first));
   return Math.max(heard + (removed.length * UNHEARD_MAX || 1), first(self));
+}
+
+/**
+ * The register with the removed owners that lead it moved to the end, in their slots. So the gap for them is
+ * left once: a second one would reach the epochs of the next successor.
+ */
+export function withWriterFirst(membership: Membership, register: RangeRegister): RangeRegister {
+  const { owners, slots = owners.map((_, i) => i), ...place } = register;
+  const writer = owners.findIndex((id) => !membership.isGone(id));
+  if (writer <= 0) return register;
+  const rotated = <T>(list: readonly T[]) => [...list.slice(writer), ...list.slice(0, writer)];
+  return withSlots({ ...place, owners: rotated(owners) }, rotated(slots));
 }
 
 /** The first epoch for a node that may have begun others, of which nobody has heard. */

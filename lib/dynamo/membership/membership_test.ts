@@ -18,7 +18,7 @@ import {
   REMOVALS_MAX,
 } from "./membership_plan.ts";
 import type { MembershipState } from "./membership_state.ts";
-import { joinableGroups, joinedRegister } from "./range_joining.ts";
+import { joinableGroups, joiningRegisters } from "./range_joining.ts";
 
 const memberOf = (id: string): Member => ({ id, url: `http://${id}`, weight: 1 });
 
@@ -74,7 +74,9 @@ function settle(membership: Membership): number {
 function join(membership: Membership): void {
   const { ring } = membership;
   const nextEpoch = (range: number) => ring.epochOf(range) + 1;
-  const registers = joinableGroups(ring).map((group) => joinedRegister(ring, group, nextEpoch));
+  const registers = joinableGroups(ring).flatMap((group) =>
+    joiningRegisters(ring, group, nextEpoch)
+  );
   membership.merge({ members: [], tokens: [], registers });
 }
 
@@ -328,7 +330,7 @@ Deno.test("membership: joined ranges with different slots are numbered anew", ()
   ];
   membership.merge({ members: [], tokens: [], registers });
   assert.deepEqual(joinableGroups(membership.ring), [[range, range + 1]]);
-  const joined = joinedRegister(
+  const [joined] = joiningRegisters(
     membership.ring,
     [range, range + 1],
     (part) => part === range ? 5 : 8,

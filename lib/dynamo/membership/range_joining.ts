@@ -13,6 +13,8 @@
  *   owners. A transfer that was under way for a part is refused, and starts again.
  * - A node that hears of it late loses no owner that it could count. One that brings back an old
  *   register changes nothing, as its epoch is lower at every point.
+ * - A successor of the register writer begins above every epoch that it has not heard of, because a
+ *   part that is far behind catches up in strides (`epochs.ts`).
  * - Slots that differ are not matched but numbered anew (`slots.ts`), so no request that began before
  *   takes one owner's copy for another's.
  */
@@ -21,6 +23,7 @@ import { withSlots } from "../ring/ownership.ts";
 import type { Ring } from "../ring/ring.ts";
 import type { RangeRegister } from "../ring/ring_state.ts";
 import { firstOfSeries, seriesOf } from "../ring/slots.ts";
+import { STRIDE_MAX } from "./epochs.ts";
 
 /** Ranges next to each other, without a token between them, all with their planned owners. */
 type Group = readonly number[];
@@ -42,17 +45,25 @@ export function joinableGroups(ring: Ring): readonly Group[] {
   return groups.filter((group) => group.length > 1 && !group.some((each) => moving.has(each)));
 }
 
-/** One register for all ranges of the group. `nextEpoch`: the epoch that a range would have next. */
-export function joinedRegister(
+/**
+ * One register for all ranges of the group, or first a stride for each that is too far behind.
+ * `nextEpoch`: the epoch that a range would have next.
+ */
+export function joiningRegisters(
   ring: Ring,
   group: Group,
   nextEpoch: (range: number) => number,
-): RangeRegister {
-  const registers = group.map((range) => ring.register(range));
-  const { start, owners } = registers[0] as RangeRegister;
-  const { end } = registers.at(-1) as RangeRegister;
+): RangeRegister[] {
   const epoch = Math.max(...group.map(nextEpoch));
-  return withSlots({ start, end, owners, epoch }, slotsFor(ring, group, owners));
+  const strides = group.map((range) => ({
+    ...ring.register(range),
+    epoch: nextEpoch(range) + STRIDE_MAX,
+  }));
+  const behind = strides.filter((stride) => stride.epoch < epoch);
+  if (behind.length > 0) return behind;
+  const { start, owners } = strides[0] as RangeRegister;
+  const { end } = strides.at(-1) as RangeRegister;
+  return [withSlots({ start, end, owners, epoch }, slotsFor(ring, group, owners))];
 }
 
 function slotsFor(ring: Ring, group: Group, owners: readonly NodeId[]): readonly number[] {

@@ -20,8 +20,9 @@ import type { NodeId } from "../types/ids.ts";
 import type { PeerReply, PeerRequest } from "../types/peer_messages.ts";
 import { assert } from "../util/assert.ts";
 import type { MembershipState } from "./membership_state.ts";
-import { nextEpoch } from "./epochs.ts";
-import { joinableGroups, joinedRegister } from "./range_joining.ts";
+import { nextEpoch, withWriterFirst } from "./epochs.ts";
+import { joinableGroups, joiningRegisters } from "./range_joining.ts";
+import { RegisterConfirmations } from "./register_confirmations.ts";
 
 type Advance = PeerRequest & { readonly method: "range.advance" };
 type Place = Pick<RangeRegister, "start" | "end" | "epoch">;
@@ -51,8 +52,11 @@ export class RangeSender {
   private readonly asked = new Set<Position>();
   /** Fences that were guaranteed to a receiver: the epoch that each holds under, by start. */
   private readonly promised = new Map<Position, number>();
+  readonly confirmations: RegisterConfirmations;
 
-  constructor(private readonly node: NodeContext) {}
+  constructor(private readonly node: NodeContext) {
+    this.confirmations = new RegisterConfirmations(node);
+  }
 
   /** The only node that may advance the range's register: its first owner that was not removed. */
   registerWriterOf(range: number): NodeId {
@@ -91,10 +95,18 @@ export class RangeSender {
     this.publish(turns);
     this.liftIdleFences();
     this.settleTakeovers();
-    const { node } = this;
+    this.joinRanges();
+  }
+
+  private joinRanges(): void {
+    const { confirmations, node: { ring } } = this;
     const groups = this.joinable.filter((group) => group.every((range) => this.mayAdvance(range)));
+    confirmations.collect(groups.flat().map((range) => ring.register(range)));
+    const ready = groups.filter((group) =>
+      group.every((range) => confirmations.isConfirmed(ring.register(range)))
+    );
     const next = (range: number) => this.nextEpoch(range);
-    this.publish(groups.map((group) => joinedRegister(node.ring, group, next)));
+    this.publish(ready.flatMap((group) => joiningRegisters(ring, group, next)));
   }
 
   /** Whether this node has ranges to join, now or once their data is complete. */
@@ -305,8 +317,7 @@ export class RangeSender {
     const step = node.ring.steps.find((each) => each.range === range);
     const isLift = sender === null && receiver === null && step?.sender !== from;
     if (isLift) {
-      const epoch = this.nextEpoch(range);
-      this.publish([{ ...node.ring.register(range), epoch }], request);
+      this.publish([this.inNextEpoch(range, node.ring.register(range))], request);
     } else if (step !== undefined && step.sender === sender && step.receiver === receiver) {
       node.out.emit({ type: "range-moved", range, from: sender, to: receiver });
       this.publish([this.turned(step)], request);
@@ -316,8 +327,12 @@ export class RangeSender {
   }
 
   private turned(step: OwnerStep): RangeRegister {
-    const epoch = this.nextEpoch(step.range);
-    return this.checked(step.range, { ...this.node.ring.registerAfter(step), epoch });
+    const { range } = step;
+    return this.checked(range, this.inNextEpoch(range, this.node.ring.registerAfter(step)));
+  }
+
+  private inNextEpoch(range: number, register: RangeRegister): RangeRegister {
+    return withWriterFirst(this.node.membership, { ...register, epoch: this.nextEpoch(range) });
   }
 
   private nextEpoch(range: number): number {

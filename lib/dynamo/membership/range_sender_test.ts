@@ -48,6 +48,14 @@ function tick(harness: ReplicaHarness): void {
   }
 }
 
+/** The owners that were asked confirm, except `silent`. */
+function confirm(harness: ReplicaHarness, silent?: string): void {
+  for (const { id, to } of harness.calls("range.confirm")) {
+    if (to !== silent) harness.step({ kind: "reply", id, reply: { status: "stored" } });
+  }
+  tick(harness);
+}
+
 const rangesOf = ({ replica: { ring } }: ReplicaHarness) =>
   Array.from({ length: ring.rangeCount }, (_, range) => range);
 
@@ -372,6 +380,7 @@ Deno.test("range sender: the register writer joins the parts of a range that onl
     learn(harness, cut);
     assert.equal(harness.replica.ring.rangeCount, ring.rangeCount + 1);
     tick(harness);
+    confirm(harness);
     const isWriter = self === owners[0];
     assert.equal(harness.replica.ring.rangeCount, ring.rangeCount + (isWriter ? 0 : 1));
     if (!isWriter) continue;
@@ -421,11 +430,66 @@ Deno.test("range sender: a register writer that has just started joins ranges on
   const previous = { incarnation: 3, bootNumber: 1 };
   const harness = started(owners[0] as string, config, { previous });
   learn(harness, { registers: [{ start, end: middle, owners, epoch: 4 }] });
-  for (let ticks = 0; ticks < 20; ticks++) tick(harness);
+  for (let ticks = 0; ticks < 20; ticks++) confirm(harness);
   assert.equal(harness.replica.ring.rangeCount, ring.rangeCount + 1);
   const life = { dataId: "d1", incarnation: 1, bootNumber: 1, writes: 0 };
   const reply = { status: "boot", remembered: null, life, lifeStatus: "settled" } as const;
   for (const { id } of harness.calls("boot.check")) harness.step({ kind: "reply", id, reply });
-  for (let ticks = 0; ticks < 20; ticks++) tick(harness);
+  for (let ticks = 0; ticks < 20; ticks++) confirm(harness);
   assert.equal(harness.replica.ring.rangeCount, ring.rangeCount);
+});
+
+/** Three owners of a range, the first part of which is 200 epochs ahead of the second. */
+function unevenParts() {
+  const config = { partitioning: "random-tokens", tokensPerNode: 4 } as const;
+  const { ring } = new ReplicaHarness("n1", config).replica;
+  const whole = ring.register(3);
+  const middle = whole.start.slice(0, 16) + "f".repeat(16);
+  const state = { members: [], tokens: [], registers: [{ ...whole, end: middle, epoch: 201 }] };
+  const [first = "", second = "", third = ""] = whole.owners;
+  return { writer: started(first, config), owner: started(second, config), third, middle, state };
+}
+
+Deno.test("range sender: a part that is far behind catches up in strides, each confirmed by all owners", () => {
+  const { writer, third, middle, state } = unevenParts();
+  const epoch = () => writer.replica.ring.epochOf(writer.replica.ring.rangeAt(middle));
+  learn(writer, state);
+  const epochs = [undefined, undefined, third, undefined].map((silent) => {
+    for (let ticks = 0; ticks < 3; ticks++) tick(writer);
+    confirm(writer, silent);
+    return epoch();
+  });
+  assert.deepEqual(epochs, [52, 103, 103, 103]);
+  for (let ticks = 0; ticks < 60; ticks++) confirm(writer);
+  assert.equal(epoch(), 202, "the silent owner is asked again");
+});
+
+Deno.test("range sender: an owner confirms registers once they are durable, and none of a removed writer", () => {
+  const { writer: { replica: { self: writer } }, owner, state } = unevenParts();
+  const request = { method: "range.confirm", state } as const;
+  assert.equal(owner.asked(writer, request), undefined);
+  owner.saved();
+  assert.deepEqual(owner.one("respond").reply, { status: "stored" });
+  learn(owner, changeBy({ kind: "remove", node: writer }, owner.replica.membership));
+  assert.equal(owner.asked(writer, request)?.status, "error");
+});
+
+Deno.test("range sender: a successor leaves its gap once, and stays below where the next one begins", () => {
+  const { ring } = new ReplicaHarness("n1").replica;
+  const { start, end, owners: [first = "", second = "", third = ""] } = ring.register(0);
+  const harness = started(second, {});
+  learn(harness, changeBy({ kind: "remove", node: first }, harness.replica.membership));
+  for (const epoch of [1, 101]) {
+    harness.asked(third, {
+      method: "range.advance",
+      start,
+      end,
+      epoch,
+      sender: null,
+      receiver: null,
+    });
+    harness.saved();
+  }
+  const expected = { start, end, epoch: 102, owners: [second, third, first], slots: [1, 2, 0] };
+  assert.deepEqual(harness.replica.ring.register(0), expected);
 });

@@ -114,6 +114,8 @@ export type PeerRequest =
     readonly sender: NodeId | null;
     readonly receiver: NodeId | null;
   }
+  /** A register writer's registers. Answered with `stored` once they are durable. */
+  | { readonly method: "range.confirm"; readonly state: MembershipState }
   /** A former owner asks which of these records the receiver does not hold in the same state. */
   | { readonly method: "orphan.check"; readonly keys: readonly KeyDigest[] }
   /** The sender has a damaged record at the position, and cannot read its key. Answered with `found`. */

@@ -122,6 +122,8 @@ function describeRequest(request: ClientRequest | PeerRequest): string {
       return `advance the register of the range, epoch ${request.epoch}: from ${
         request.sender ?? "nobody"
       } to ${request.receiver ?? "nobody"}`;
+    case "range.confirm":
+      return "store these registers, so that their ranges can be joined";
     case "orphan.check":
       return `orphaned replicas: ${request.keys.map(([key]) => key).join(", ")}; what do you lack?`;
     case "key.lookup":

@@ -86,6 +86,7 @@ function contentOf(node: string, message: Message): Content {
     const { request } = message;
     switch (request.method) {
       case "membership":
+      case "range.confirm":
         return { ...NOTHING, state: request.state };
       case "boot.check":
         return { ...NOTHING, life: request.life };
