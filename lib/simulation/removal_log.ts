@@ -1,8 +1,9 @@
 /**
  * The data directories that nodes were removed with: members must not take them back.
  *
- * The removal of a running node is committed on one disk. Once every disk that has had it is replaced, no
- * member can know of it, and the node is a member as before. So the log also follows which disks know.
+ * The removal of a running node is committed on one disk. Once every disk that has had it is replaced, or
+ * removed itself, no member can know of it, and the node is a member as before. So the log also follows which
+ * disks know.
  */
 import type { MembershipDocument } from "../dynamo/membership/membership_state.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
@@ -54,10 +55,10 @@ export class RemovalLog {
     return (this.removals.get(node)?.size ?? 0) > 0;
   }
 
-  /** Whether members must keep the node out with this directory. */
-  forbids(node: NodeId, dataId: string): boolean {
+  /** Whether members must keep the node out with this directory. `disks`: the members'; by default all. */
+  forbids(node: NodeId, dataId: string, disks?: readonly number[]): boolean {
     const removals = this.removals.get(node)?.get(dataId);
-    return removals !== undefined && this.mostKnown(node) >= removals;
+    return removals !== undefined && this.mostKnown(node, disks) >= removals;
   }
 
   private add(node: NodeId, dataId: string, removals: number): void {
@@ -65,8 +66,8 @@ export class RemovalLog {
     this.removals.set(node, dataIds.set(dataId, dataIds.get(dataId) ?? removals));
   }
 
-  private mostKnown(node: NodeId): number {
-    return Math.max(0, ...[...this.known.keys()].map((disk) => this.knownTo(disk, node)));
+  private mostKnown(node: NodeId, disks: readonly number[] = [...this.known.keys()]): number {
+    return Math.max(0, ...disks.map((disk) => this.knownTo(disk, node)));
   }
 
   private knownTo(disk: number, node: NodeId): number {

@@ -237,6 +237,9 @@ export class Run {
       rings: members.map(({ replica }) => replica.ring),
       members: members.length,
       memberData: memberData(members[0]?.replica),
+      notRemoved: simulation.machines.flatMap(({ id }, index) =>
+        members[0]?.replica.membership.isGone(id) ? [] : [index]
+      ),
       orphanedReplicas: isOver ? orphanedReplicas(simulation) : [],
       stats: isOver ? up.map(({ node, replica }) => ({ node, stats: replica.stats() })) : [],
       requestsInFlightPeak,

@@ -14,6 +14,9 @@ import sameMoment from "../../tests/scenarios/acknowledged_as_the_read_began.jso
 import joinedWhileFencing from "../../tests/scenarios/ranges_joined_while_fencing.json" with {
   type: "json",
 };
+import removalUnheard from "../../tests/scenarios/removal_known_to_a_removed_node.json" with {
+  type: "json",
+};
 import removalThatFailed from "../../tests/scenarios/removal_that_failed.json" with {
   type: "json",
 };
@@ -128,6 +131,10 @@ Deno.test("a leaving node whose ranges are joined meanwhile fences no range by i
 
 Deno.test("a register writer that is removed while it joins ranges shares no epoch with its successor", () => {
   assert.deepEqual(runScenario(parseScenario(removedWhileJoining)).violations, []);
+});
+
+Deno.test("a removal of which only another removed node knows binds no member", () => {
+  assert.deepEqual(runScenario(parseScenario(removalUnheard)).violations, []);
 });
 
 Deno.test("a node that was wiped twice in a row is known by its last life, also after late gossip", () => {

@@ -52,6 +52,8 @@ export interface Evidence {
   readonly members: number;
   /** Each member's data directory at the end, as recorded in the membership. */
   readonly memberData: readonly { readonly node: string; readonly dataId: string }[];
+  /** The nodes that are not removed at the end, by index. */
+  readonly notRemoved: readonly number[];
   /** Copies, at the end, of keys that the node does not own. */
   readonly orphanedReplicas: readonly { readonly node: string; readonly key: string }[];
   /** Each node's counters at the end. */

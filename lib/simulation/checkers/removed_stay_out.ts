@@ -8,9 +8,9 @@ export const removedStayOut: Checker = {
   name: "removed-stay-out",
   about: "no removed node is a member again with its old data directory",
   asserted: always,
-  check({ record, memberData }) {
+  check({ record, memberData, notRemoved }) {
     const findings = memberData
-      .filter(({ node, dataId }) => record.removals.forbids(node, dataId))
+      .filter(({ node, dataId }) => record.removals.forbids(node, dataId, notRemoved))
       .map(({ node, dataId }) => ({
         message: `${node} was removed, and is a member again with its old data directory ${dataId}`,
       }));
