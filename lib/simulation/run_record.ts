@@ -8,8 +8,10 @@ import type { MembershipDocument } from "../dynamo/membership/membership_state.t
 import type { Ring } from "../dynamo/ring/ring.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
 import type { StoredRecord } from "../dynamo/types/records.ts";
-import type { Siblings, Version } from "../dynamo/versions/versions.ts";
+import type { Dot } from "../dynamo/versions/clock.ts";
+import { sameDot, type Siblings, type Version } from "../dynamo/versions/versions.ts";
 import { withPast } from "./checkers/causality.ts";
+import { DotMap } from "./dot_map.ts";
 import { type Fence, RegisterLog } from "./register_log.ts";
 import { RemovalLog } from "./removal_log.ts";
 import type { History } from "./workload/history.ts";
@@ -49,14 +51,17 @@ const DESTRUCTIONS_MAX = 1_000_000;
  * its next write replaces what the tombstone had replaced.
  */
 interface Holding {
-  readonly writes: readonly number[];
-  readonly earlier: ReadonlySet<Holding>;
+  /** For each version the put that wrote it; none for a tombstone. */
+  readonly writes: readonly (number | undefined)[];
+  /** For each version the first record with it, unless this is the one. */
+  readonly firsts: readonly (Holding | undefined)[];
+  readonly before: Holding | undefined;
 }
 
 /** The version with a dot. */
 interface KnownDot {
-  /** Its value. */
-  readonly meaning: string;
+  /** Its value; null while its coordinator is storing it, and no disk has it. */
+  readonly meaning: string | null;
   /** The first record that had it: what its coordinator stored, and sent. */
   readonly first: Holding;
 }
@@ -94,10 +99,8 @@ export class RunRecord implements Witness {
   /** Removed nodes that go on running. */
   private readonly expelled = new Set<number>();
   private readonly firstCommit = new Map<number, Map<number, number>>();
-  private readonly dots = new Map<string, KnownDot>();
-  /** What coordinators are storing, by the dots that no disk has yet. */
-  private readonly issued = new Map<string, Holding>();
-  private readonly dotOf = new Map<number, string>();
+  private dots = new DotMap<KnownDot>();
+  private readonly dotOf = new Map<number, Dot>();
   private readonly holdings = new Map<string, Map<number, Holding>>();
 
   constructor(private readonly history: History) {}
@@ -113,8 +116,7 @@ export class RunRecord implements Witness {
     for (const [id, dot] of this.dotOf) copy.dotOf.set(id, dot);
     for (const [key, at] of this.tombstones) copy.tombstones.set(key, at);
     for (const [id, nodes] of this.firstCommit) copy.firstCommit.set(id, new Map(nodes));
-    for (const [dot, known] of this.dots) copy.dots.set(dot, known);
-    for (const [dot, holding] of this.issued) copy.issued.set(dot, holding);
+    copy.dots = this.dots.clone();
     for (const [key, nodes] of this.holdings) copy.holdings.set(key, new Map(nodes));
     copy.siblingsPeak = this.siblingsPeak;
     copy.clockEntriesPeak = this.clockEntriesPeak;
@@ -129,11 +131,12 @@ export class RunRecord implements Witness {
   }
 
   storing(node: number, { key, siblings, actor }: StoredRecord): void {
-    const issued = siblings.filter(({ dot }) => dot[0] === actor)
-      .map((version) => nameOf(key, version)).filter((dot) => !this.dots.has(dot));
-    if (issued.length === 0) return;
-    const holding = this.holdingOf(node, key, siblings);
-    for (const dot of issued) this.issued.set(dot, holding);
+    let first: Holding | undefined;
+    for (const { dot } of siblings) {
+      if (dot[0] !== actor || typeof this.dots.get(key, dot)?.meaning === "string") continue;
+      first ??= this.holdingOf(node, key, siblings);
+      this.dots.set(key, dot, { meaning: null, first });
+    }
   }
 
   committed(node: number, key: string, { siblings }: StoredRecord, at: number): void {
@@ -246,8 +249,11 @@ export class RunRecord implements Witness {
   private effectsOf(records: Iterable<Holding>): Set<number> {
     const all = new Set(records);
     // The loop also visits what it adds.
-    for (const { earlier } of all) for (const each of earlier) all.add(each);
-    return withPast(this.history, [...all].flatMap(({ writes }) => writes));
+    for (const { firsts, before } of all) {
+      for (const earlier of [...firsts, before]) if (earlier !== undefined) all.add(earlier);
+    }
+    const writes = [...all].flatMap(({ writes }) => writes).filter((id) => id !== undefined);
+    return withPast(this.history, writes);
   }
 
   private noteCommit(write: number, node: number, at: number): void {
@@ -256,44 +262,36 @@ export class RunRecord implements Witness {
     if (!nodes.has(node)) nodes.set(node, at);
   }
 
-  private noteWriter(write: number, { dot: [actor, counter] }: Version): void {
-    const dot = `(${actor}, ${counter})`;
+  private noteWriter(write: number, { dot }: Version): void {
     const known = this.dotOf.get(write);
     if (known === undefined) this.dotOf.set(write, dot);
-    else if (known !== dot) this.appliedTwice.set(write, [known, dot]);
+    else if (!sameDot(known, dot)) this.appliedTwice.set(write, [textOf(known), textOf(dot)]);
   }
 
   /** What the node has with these siblings. */
   private holdingOf(node: number, key: string, siblings: Siblings): Holding {
-    const writes: number[] = [];
-    const earlier = new Set<Holding>();
-    for (const version of siblings) {
-      const name = nameOf(key, version);
-      const first = this.dots.get(name)?.first ?? this.issued.get(name);
-      if (first !== undefined) earlier.add(first);
-      const writer = version.value === null ? undefined : this.history.writerOf(version.value);
-      if (writer !== undefined) writes.push(writer);
-    }
-    const before = this.holdings.get(key)?.get(node);
-    if (before !== undefined) earlier.add(before);
-    return { writes, earlier };
+    return {
+      writes: siblings.map(({ value }) =>
+        value === null ? undefined : this.history.writerOf(value)
+      ),
+      firsts: siblings.map(({ dot }) => this.dots.get(key, dot)?.first),
+      before: this.holdings.get(key)?.get(node),
+    };
   }
 
   /** A version is on a disk, in this record. */
   private noteDot(node: number, key: string, version: Version, holding: Holding, at: number): void {
-    const name = nameOf(key, version);
+    const { dot } = version;
     const meaning = version.value ?? `a tombstone of ${version.stampUs} µs`;
-    const known = this.dots.get(name);
-    if (known === undefined) {
-      this.dots.set(name, { meaning, first: this.issued.get(name) ?? holding });
-      this.issued.delete(name);
+    const known = this.dots.get(key, dot);
+    if (known === undefined || known.meaning === null) {
+      this.dots.set(key, dot, { meaning, first: known?.first ?? holding });
     } else if (known.meaning !== meaning && this.clashes.length < CLASHES_MAX) {
-      const dot = `(${version.dot.join(", ")})`;
-      this.clashes.push({ key, dot, node, at, first: known.meaning, second: meaning });
+      this.clashes.push({ key, dot: textOf(dot), node, at, first: known.meaning, second: meaning });
     }
   }
 }
 
-function nameOf(key: string, { dot: [actor, counter] }: Version): string {
-  return `${key}\n${actor}\n${counter}`;
+function textOf(dot: Dot): string {
+  return `(${dot.join(", ")})`;
 }
