@@ -7,8 +7,8 @@ import { KvStorage } from "./kv_storage.ts";
 import { UnreadableFrame } from "./record_frame.ts";
 import { type RecordStore, StorageError, type StorageReport } from "./storage.ts";
 
-/** For the frames of small records: a million with values of 100 bytes. Less data takes less. */
-const CACHE_BYTES_MAX = 384 * 1_048_576;
+/** For the frames of small records: 1.4 million with values of 100 bytes. Less data takes less. */
+const CACHE_BYTES_MAX = 512 * 1_048_576;
 
 /** The data id for a new store; null if none was assigned. */
 type AssignedId = () => Promise<string | null>;

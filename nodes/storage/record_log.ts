@@ -11,6 +11,7 @@
 import type { LogExtent } from "./commit_mark.ts";
 import type { GroupReader } from "./group_reader.ts";
 import { KeyLists, type ListChange, type ListedPage } from "./key_lists.ts";
+import { PageCache } from "./page_cache.ts";
 import { type Address, OBJECTS_END } from "./record_address.ts";
 import { RecordDirectory } from "./record_directory.ts";
 import { isIntact, isSmallFrame, UnreadableFrame } from "./record_frame.ts";
@@ -36,7 +37,6 @@ import {
   sizeIn,
   withHeads,
 } from "./record_pages.ts";
-import { type SizedCache, sizedCache } from "./sized_cache.ts";
 import { EMPTY_LOG, extentOnDisk, storedPage, storedPages } from "./stored_pages.ts";
 
 /** What a page costs beside its bytes, in memory and in the database. Many small ones are garbage too. */
@@ -75,7 +75,7 @@ export class RecordLog {
    * under load an uncached read takes ten times as long. Records stay as they are on the disk: parsed, they
    * take four times the memory.
    */
-  readonly #cache: SizedCache<number, Uint8Array>;
+  readonly #cache: PageCache;
   readonly #lists: KeyLists;
   /** Reads in progress, by page. */
   readonly #reading = new Map<number, Promise<Uint8Array>>();
@@ -92,7 +92,7 @@ export class RecordLog {
 
   /** `cacheBytesMax`: the memory for pages. `garbageMin`: less garbage is left alone, in bytes. */
   constructor(readonly reader: GroupReader, cacheBytesMax: number, readonly garbageMin: number) {
-    this.#cache = sizedCache(cacheBytesMax);
+    this.#cache = new PageCache(cacheBytesMax);
     this.#lists = new KeyLists(reader.kv);
   }
 
@@ -106,7 +106,7 @@ export class RecordLog {
   }
 
   get cacheBytes(): number {
-    return this.#cache.calculatedSize;
+    return this.#cache.bytes;
   }
 
   /**
@@ -172,7 +172,7 @@ export class RecordLog {
   frameInMemory(address: Address): Uint8Array | null | undefined {
     const place = this.#directory.placeOf(address);
     if (place === 0) return null;
-    const page = this.#cache.peek(pageOf(place));
+    const page = this.#cache.get(pageOf(place));
     return page && (frameIn(page, headOf(place)) as Uint8Array);
   }
 
@@ -306,7 +306,7 @@ export class RecordLog {
     changes.forEach(([address, frame], head) =>
       this.#enter(address, frame?.length ?? 0, placeIn(number, head))
     );
-    if (sound) this.#cache.set(number, bytes, { size: bytes.length });
+    if (sound) this.#cache.add(number, bytes);
     this.#addCost(number, bytes.length);
     const isNotable = changes.some(([, frame]) => frame !== null && isNotableFrame(frame, sound));
     this.#lists.add({ number, size: bytes.length, isNotable, heads: headsIn(bytes) });
@@ -324,7 +324,7 @@ export class RecordLog {
   }
 
   async #page(number: number, fromDisk = false): Promise<Uint8Array> {
-    const cached = this.#cache.peek(number);
+    const cached = this.#cache.get(number);
     if (cached !== undefined && (!fromDisk || this.#wasChecked(number))) return cached;
     const shared = this.#reading.get(number);
     if (shared !== undefined) return await shared;
@@ -349,7 +349,7 @@ export class RecordLog {
     // A damaged page does not replace a sound one in memory.
     if (isSound(page)) {
       this.#checked.add(number);
-      this.#cache.set(number, page, { size: page.length });
+      this.#cache.add(number, page);
     } else await this.#mendCopy(number, page).catch(() => {});
     return page;
   }

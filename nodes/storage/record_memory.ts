@@ -19,10 +19,23 @@ const LARGE_BYTES_MAX = 96 * 1_048_576;
 class ParsedRecords {
   readonly #addresses = new Array<Address>(PARSED_MAX).fill("");
   readonly #records = new Array<StoredRecord | undefined>(PARSED_MAX).fill(undefined);
+  /** For each slot, two more bytes of the address that was offered last. */
+  readonly #offered = new Uint16Array(PARSED_MAX);
 
   get(address: Address): StoredRecord | undefined {
     const slot = slotOf(address);
     return this.#addresses[slot] === address ? this.#records[slot] : undefined;
+  }
+
+  /**
+   * Keeps a record that is offered for the second time. Of many keys most are read once, and would only
+   * displace busy ones and be moved by the garbage collector.
+   */
+  offer(address: Address, record: StoredRecord): void {
+    const slot = slotOf(address);
+    const tag = uint16Before(address, address.length - 2);
+    if (this.#offered[slot] === tag) this.set(address, record);
+    else this.#offered[slot] = tag;
   }
 
   set(address: Address, record: StoredRecord): void {
@@ -39,8 +52,11 @@ class ParsedRecords {
 
 /** Addresses end with a digest. */
 function slotOf(address: Address): number {
-  const end = address.length;
-  return (address.charCodeAt(end - 2) << 8 | address.charCodeAt(end - 1)) % PARSED_MAX;
+  return uint16Before(address, address.length) % PARSED_MAX;
+}
+
+function uint16Before(address: Address, end: number): number {
+  return address.charCodeAt(end - 2) << 8 | address.charCodeAt(end - 1);
 }
 
 export class RecordMemory {
@@ -68,7 +84,7 @@ export class RecordMemory {
     if (frame === undefined || !isSmallFrame(frame)) return this.#large.get(address);
     const { key, json } = readSmallFrame(frame);
     const { record } = joinRecord(key, json, []);
-    if (json.length <= this.#parsedMax) this.#parsed.set(address, record);
+    if (json.length <= this.#parsedMax) this.#parsed.offer(address, record);
     return record;
   }
 
