@@ -102,13 +102,14 @@ function isRemoved({ id, replica }: Machine): boolean {
   return replica?.membership.memberStatus(id) === "removed";
 }
 
-/** The number of hints, by node and target. */
+/** The hints of running nodes, by target: on their disks, or else by their own count, which may be wrong. */
 export function hintsHeld(world: World) {
-  return world.machines.filter((machine) => !isRemoved(machine)).flatMap(({ id, replica }) =>
-    Object.entries(replica?.stats().hints ?? {})
-      .filter(([, count]) => count > 0)
-      .map(([target, count]) => ({ node: id, target, count }))
-  );
+  return world.machines.flatMap((machine) => {
+    const { id: node, replica, disk } = machine;
+    if (replica === null || isRemoved(machine)) return [];
+    const counts = new Map([...Object.entries(replica.stats().hints), ...disk.hintCounts()]);
+    return Array.from(counts, ([target, count]) => ({ node, target, count }));
+  });
 }
 
 /** Orphaned replicas: copies of keys, without hints, on nodes that do not own the keys. */

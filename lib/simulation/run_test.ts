@@ -17,6 +17,12 @@ import joinedWhileFencing from "../../tests/scenarios/ranges_joined_while_fencin
 import removalUnheard from "../../tests/scenarios/removal_known_to_a_removed_node.json" with {
   type: "json",
 };
+import grownRange from "../../tests/scenarios/range_grown_beyond_its_fence.json" with {
+  type: "json",
+};
+import writeOnRemoved from "../../tests/scenarios/write_on_a_removed_node_only.json" with {
+  type: "json",
+};
 import removalThatFailed from "../../tests/scenarios/removal_that_failed.json" with {
   type: "json",
 };
@@ -135,6 +141,14 @@ Deno.test("a register writer that is removed while it joins ranges shares no epo
 
 Deno.test("a removal of which only another removed node knows binds no member", () => {
   assert.deepEqual(runScenario(parseScenario(removalUnheard)).violations, []);
+});
+
+Deno.test("a range that has grown beyond its fence still acknowledges the writes under way there", () => {
+  assert.deepEqual(runScenario(parseScenario(grownRange)).violations, []);
+});
+
+Deno.test("an unacknowledged write that only a removed node has stored may vanish", () => {
+  assert.deepEqual(runScenario(parseScenario(writeOnRemoved)).violations, []);
 });
 
 Deno.test("a node that was wiped twice in a row is known by its last life, also after late gossip", () => {

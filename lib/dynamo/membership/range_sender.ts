@@ -12,7 +12,8 @@
  * receiver is then refused.
  */
 import type { NodeContext } from "../node_context.ts";
-import type { Position } from "../ring/position.ts";
+import { isWithin } from "../ring/ownership.ts";
+import { type Position, positionOf } from "../ring/position.ts";
 import type { OwnerStep } from "../ring/ring.ts";
 import type { LocalMark, RangeRegister } from "../ring/ring_state.ts";
 import { refusal } from "../types/errors.ts";
@@ -50,8 +51,8 @@ export class RangeSender {
   private fencing: Fencing[] = [];
   /** Ranges for which a register writer has been asked, by start. */
   private readonly asked = new Set<Position>();
-  /** Fences that were guaranteed to a receiver: the epoch that each holds under, by start. */
-  private readonly promised = new Map<Position, number>();
+  /** Fences that were guaranteed to a receiver, by start. A range may have grown beyond its fence since. */
+  private readonly promised = new Map<Position, Place>();
   readonly confirmations: RegisterConfirmations;
 
   constructor(private readonly node: NodeContext) {
@@ -185,7 +186,8 @@ export class RangeSender {
     const { ring } = this.node;
     const range = ring.rangeOfKey(key);
     const epoch = ring.epochOf(range);
-    const isPromised = this.promised.get(ring.range(range).start) === epoch;
+    const fence = this.promised.get(ring.range(range).start);
+    const isPromised = fence?.epoch === epoch && isWithin(positionOf(key), fence.start, fence.end);
     assert(!isPromised, "a fenced range is not acknowledged under its epoch", key, epoch);
   }
 
@@ -214,10 +216,10 @@ export class RangeSender {
     this.fencing = this.fencing.filter((each) => each.mark !== mark);
     const { ring } = this.node;
     // Earlier epochs do not come back, and ranges may begin elsewhere by now.
-    for (const [start, epoch] of this.promised) {
+    for (const { start, epoch } of this.promised.values()) {
       if (ring.epochOf(ring.rangeAt(start)) !== epoch) this.promised.delete(start);
     }
-    this.promised.set(mark.start, mark.epoch);
+    this.promised.set(mark.start, mark);
     if (request !== null) {
       this.node.out.respond(request, { status: "stored" });
       return;

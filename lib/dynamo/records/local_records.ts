@@ -276,8 +276,9 @@ export class LocalRecords {
     const { key, position, record } = work;
     const delivered = deliveredBy(work.applied);
     const hints = hintChange(before, record, delivered);
-    work.hints = hints;
-    if (hints !== null) this.owner.hints.expect(hints);
+    // A hint may be delivered twice. Counted off twice, it would leave another one undelivered.
+    work.hints = hintChange(before, record, []);
+    if (work.hints !== null) this.owner.hints.expect(work.hints);
     const isHandedOver = delivered.length === work.applied.length && this.owner.isStandInOnly(key);
     const isOver = record.hintFor === undefined &&
       (record.siblings.length === 0 || isHandedOver);

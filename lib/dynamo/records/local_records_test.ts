@@ -271,3 +271,15 @@ Deno.test("records: after a store of what a scan has found damaged meanwhile, it
     }
   }
 });
+
+Deno.test("records: a hint that is found again after its delivery does not count for another one", () => {
+  const harness = new ReplicaHarness(OUTSIDER, {}, { hints: [[FIRST, 1]] });
+  harness.step({ kind: "start" });
+  const places = [{ key: KEY, position: positionOf(KEY) }];
+  harness.step({ kind: "hints-scanned", id: harness.one("scan-hints").id, places });
+  // It has gone since the scan, and the hint that is counted is of another key.
+  harness.loaded(null);
+  harness.loaded(null);
+  harness.step({ kind: "stored", id: harness.one("remove").id });
+  assert.deepEqual(harness.replica.stats().hints, { [FIRST]: 1 });
+});

@@ -33,7 +33,7 @@ export interface Work {
   buffered: Siblings;
   /** What the store under way holds, if other nodes may have it already. */
   sent: Siblings;
-  /** How the store under way changes the index of hints. */
+  /** How the store under way changes the record's hints. */
   hints: HintChange | null;
   waiting: Change[];
 }

@@ -54,10 +54,17 @@ function supersededPair(
   return null;
 }
 
+/** Whether the write was durable on a node that is not removed: nobody takes anything from the others. */
+function hasReachedCluster(write: number, { record, notRemoved }: Evidence): boolean {
+  return notRemoved.some((node) => record.committedAt(write, node) !== undefined);
+}
+
 /** Writes that are still there although a write that took effect supersedes them. */
 function survivors(key: string, { puts }: KeyWrites, evidence: Evidence): Finding[] {
   const { causality, final, history, record } = evidence;
-  const effective = puts.filter((put) => put.outcome === "ok" || record.surfaced(put.id))
+  const effective = puts.filter((put) =>
+    put.outcome === "ok" || hasReachedCluster(put.id, evidence)
+  )
     .filter((put) => !record.excused.has(put.id));
   const past = causality.pastOf(effective.map((put) => put.id));
   return readable(final.get(key)).flatMap((holding) =>
@@ -81,7 +88,7 @@ function dropped(key: string, { puts, deletes }: KeyWrites, evidence: Evidence):
     const held = new Set(writesIn(holding, history));
     const superseded = causality.pastOf(held);
     return puts
-      .filter((put) => put.outcome !== "ok" && record.surfaced(put.id))
+      .filter((put) => put.outcome !== "ok" && hasReachedCluster(put.id, evidence))
       .filter((put) => !held.has(put.id) && !superseded.has(put.id))
       .filter((put) => !deleted.has(put) && !record.excused.has(put.id))
       .map((put) => ({
