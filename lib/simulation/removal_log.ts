@@ -1,7 +1,7 @@
 /**
  * The data directories that nodes were removed with: members must not take them back.
  *
- * The removal of a running node is committed on one disk. Once every disk that has had it is replaced, or
+ * The removal of a node is committed on one disk. Once every disk that has had it is replaced, or
  * removed itself, no member can know of it, and the node is a member as before. So the log also follows which
  * disks know.
  */
@@ -41,7 +41,7 @@ export class RemovalLog {
     this.add(node, dataId, 0);
   }
 
-  /** The running node was removed, and a disk knows of it. */
+  /** The node was removed, and a disk knows of it. */
   committed(node: NodeId, dataId: string): void {
     this.add(node, dataId, this.mostKnown(node));
   }
@@ -63,7 +63,7 @@ export class RemovalLog {
 
   private add(node: NodeId, dataId: string, removals: number): void {
     const dataIds = this.removals.get(node) ?? new Map<string, number>();
-    this.removals.set(node, dataIds.set(dataId, dataIds.get(dataId) ?? removals));
+    this.removals.set(node, dataIds.set(dataId, dataIds.get(dataId) || removals));
   }
 
   private mostKnown(node: NodeId, disks: readonly number[] = [...this.known.keys()]): number {

@@ -23,6 +23,12 @@ import grownRange from "../../tests/scenarios/range_grown_beyond_its_fence.json"
 import writeOnRemoved from "../../tests/scenarios/write_on_a_removed_node_only.json" with {
   type: "json",
 };
+import deadUnheard from "../../tests/scenarios/dead_node_removed_by_a_removed_one.json" with {
+  type: "json",
+};
+import overtakenRead from "../../tests/scenarios/read_overtaken_by_a_drop.json" with {
+  type: "json",
+};
 import removalThatFailed from "../../tests/scenarios/removal_that_failed.json" with {
   type: "json",
 };
@@ -140,7 +146,9 @@ Deno.test("a register writer that is removed while it joins ranges shares no epo
 });
 
 Deno.test("a removal of which only another removed node knows binds no member", () => {
-  assert.deepEqual(runScenario(parseScenario(removalUnheard)).violations, []);
+  for (const scenario of [removalUnheard, deadUnheard]) {
+    assert.deepEqual(runScenario(parseScenario(scenario)).violations, []);
+  }
 });
 
 Deno.test("a range that has grown beyond its fence still acknowledges the writes under way there", () => {
@@ -149,6 +157,10 @@ Deno.test("a range that has grown beyond its fence still acknowledges the writes
 
 Deno.test("an unacknowledged write that only a removed node has stored may vanish", () => {
   assert.deepEqual(runScenario(parseScenario(writeOnRemoved)).violations, []);
+});
+
+Deno.test("a former owner keeps its copy for a slow read that it began as an owner", () => {
+  assert.deepEqual(runScenario(parseScenario(overtakenRead)).violations, []);
 });
 
 Deno.test("a node that was wiped twice in a row is known by its last life, also after late gossip", () => {

@@ -309,7 +309,7 @@ export class LocalRecords {
         }
         return { change, context: null, refusal: null };
       case "let-go":
-        if (this.owner.isForeign(work.key) && isSame(work.record, change.digest)) {
+        if (this.mayLetGo(work.key) && isSame(work.record, change.digest)) {
           work.record = { key: work.key, siblings: [] };
         }
         return { change, context: null, refusal: null };
@@ -323,6 +323,15 @@ export class LocalRecords {
         }
         return { change, context: null, refusal: null };
     }
+  }
+
+  /**
+   * A read that began while this node owned the key counts as an owner's, however long the disk takes. It
+   * must still find the record.
+   */
+  private mayLetGo(key: string): boolean {
+    for (const [, read] of this.reads.entries()) if (read.key === key) return false;
+    return this.owner.isForeign(key);
   }
 
   private applyMerge(

@@ -39,7 +39,7 @@ export const CLOCK_ENTRIES_MAX = 10;
 export const PAST_MAX = 32;
 
 /** Dots that a context may hold outside its clock; past it the oldest are forgotten (see below). */
-const DETACHED_DOTS_MAX = 32;
+export const DETACHED_DOTS_MAX = 32;
 
 /** What one write made. Plain JSON: it travels and is stored as it is. */
 export interface Version {

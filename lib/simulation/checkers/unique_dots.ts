@@ -3,7 +3,12 @@
  * No write is applied twice. All stored and returned values were written by clients. Merging the
  * actual replicas is commutative, associative and idempotent.
  */
-import { sameSiblings, type Siblings, type Versioning } from "../../dynamo/versions/versions.ts";
+import {
+  DETACHED_DOTS_MAX,
+  sameSiblings,
+  type Siblings,
+  type Versioning,
+} from "../../dynamo/versions/versions.ts";
 import type { Holding } from "../healing.ts";
 import { describeValue } from "../report/describe.ts";
 import { type Checker, type Evidence, type Finding, isExact, labelOf } from "./checker.ts";
@@ -73,9 +78,11 @@ function brokenMerges(holdings: readonly Holding[], rules: Versioning): Finding[
   const [a = [], b = [], c = []] = held;
   const same = (x: Siblings, y: Siblings) => sameSiblings(x, y);
   const { merge } = rules;
+  // A version that has forgotten a dot supersedes its parent, but not all that the parent superseded.
+  const isTransitive = [...a, ...b, ...c].every(({ dots = [] }) => dots.length < DETACHED_DOTS_MAX);
   const broken = !same(merge(a, b), merge(b, a))
     ? "commutative"
-    : !same(merge(merge(a, b), c), merge(a, merge(b, c)))
+    : isTransitive && !same(merge(merge(a, b), c), merge(a, merge(b, c)))
     ? "associative"
     : !same(merge(a, a), a)
     ? "idempotent"

@@ -176,7 +176,7 @@ export class MembershipOrders {
       const { planId } = reply.plan;
       this.send(world, machine, id, { method: "membership.commit", planId });
     } else if (reply?.status === "committed") {
-      const { act } = order;
+      const { act, removedDataId } = order;
       this.committed[act.kind] = (this.committed[act.kind] ?? 0) + 1;
       this.open.delete(id);
       // The node may run again after an earlier change that was not possible.
@@ -187,6 +187,9 @@ export class MembershipOrders {
         else {
           world.processes.destroy(machine);
           this.removals.set(act.node, order);
+          if (removedDataId !== null) {
+            world.driver.witness?.removalCommitted?.(act.node, removedDataId);
+          }
         }
       } else if (act.kind === "join") {
         world.driver.witness?.joined?.(world.indexOf(act.member.id));

@@ -126,7 +126,7 @@ export interface Witness {
   stateSent?(node: number, notDurable: string | null, at: number): void;
   /** A machine was destroyed so that its node can be removed. `dataId`: its data directory. */
   removalStarted?(node: NodeId, dataId: string): void;
-  /** A running node was removed, with this data directory. */
+  /** A node was removed, with this data directory. */
   removalCommitted?(node: NodeId, dataId: string): void;
   /** A running node was removed: until it joins again, what its disk holds counts for nobody. */
   disowned?(node: number, at: number): void;
