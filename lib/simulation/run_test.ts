@@ -29,6 +29,12 @@ import deadUnheard from "../../tests/scenarios/dead_node_removed_by_a_removed_on
 import overtakenRead from "../../tests/scenarios/read_overtaken_by_a_drop.json" with {
   type: "json",
 };
+import earlyReturn from "../../tests/scenarios/return_before_removal_is_answered.json" with {
+  type: "json",
+};
+import fenceLost from "../../tests/scenarios/fence_lost_with_all_who_knew.json" with {
+  type: "json",
+};
 import removalThatFailed from "../../tests/scenarios/removal_that_failed.json" with {
   type: "json",
 };
@@ -161,6 +167,15 @@ Deno.test("an unacknowledged write that only a removed node has stored may vanis
 
 Deno.test("a former owner keeps its copy for a slow read that it began as an owner", () => {
   assert.deepEqual(runScenario(parseScenario(overtakenRead)).violations, []);
+});
+
+Deno.test("a node may return with a new directory before its removal is answered", () => {
+  assert.deepEqual(runScenario(parseScenario(earlyReturn)).violations, []);
+});
+
+Deno.test("a known limit: a fence is lost with its disk while all who know of the move are away", () => {
+  const { violations } = runScenario(parseScenario(fenceLost));
+  assert.deepEqual([...new Set(violations.map(({ checker }) => checker))], ["fences-hold"]);
 });
 
 Deno.test("a node that was wiped twice in a row is known by its last life, also after late gossip", () => {

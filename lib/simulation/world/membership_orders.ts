@@ -146,7 +146,7 @@ export class MembershipOrders {
     world.unshare();
     const machine = world.machine(world.indexOf(act.node));
     const isRemoved = isKnownAsRemoved(world, act.node);
-    if (isRemoved && isAlive) disown(world, machine);
+    if (isRemoved && isAlive) this.disown(world, machine);
     if (isRemoved || this.isBeingRemoved(act.node) || machine.isUp) return;
     machine.isGone = false;
     if (removedDataId !== null) world.driver.witness?.removalFailed?.(machine.id, removedDataId);
@@ -183,7 +183,7 @@ export class MembershipOrders {
       if (act.kind === "remove" || act.kind === "replace") {
         world.unshare();
         const machine = world.machine(world.indexOf(act.node));
-        if (order.isAlive) disown(world, machine);
+        if (order.isAlive) this.disown(world, machine);
         else {
           world.processes.destroy(machine);
           this.removals.set(act.node, order);
@@ -195,6 +195,20 @@ export class MembershipOrders {
         world.driver.witness?.joined?.(world.indexOf(act.member.id));
       }
     } else this.refused(world, id, order, reply);
+  }
+
+  /**
+   * A running node was removed: its directory must not be a member's again. But before a slow member has
+   * answered, the node may have got an empty one, to return with.
+   */
+  private disown({ driver: { witness }, now }: World, { index, id, disk }: Machine): void {
+    witness?.disowned?.(index, now);
+    const isNew = disk.state === null ||
+      [...this.open.values()].some(({ act }) =>
+        act.kind === "join" && act.member.id === id && act.dataId === disk.dataId &&
+        act.condition === undefined
+      );
+    if (!isNew) witness?.removalCommitted?.(id, disk.dataId);
   }
 
   private refused(world: World, id: number, order: Order, reply: AdminReply | null): void {
@@ -219,12 +233,6 @@ export class MembershipOrders {
         if (act.kind === "join") this.joinEmpty(world, act.member);
     }
   }
-}
-
-/** A running node was removed: its directory must not be a member's again. */
-function disown({ driver: { witness }, now }: World, { index, id, disk }: Machine): void {
-  witness?.disowned?.(index, now);
-  if (disk.state !== null) witness?.removalCommitted?.(id, disk.dataId);
 }
 
 /** Whether the node was removed, as far as any running node knows. */
