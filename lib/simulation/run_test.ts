@@ -35,6 +35,10 @@ import earlyReturn from "../../tests/scenarios/return_before_removal_is_answered
 import fenceLost from "../../tests/scenarios/fence_lost_with_all_who_knew.json" with {
   type: "json",
 };
+import earlyCall from "../../tests/scenarios/call_before_the_start.json" with { type: "json" };
+import earlyReplacement from "../../tests/scenarios/replacement_before_removal_is_answered.json" with {
+  type: "json",
+};
 import removalThatFailed from "../../tests/scenarios/removal_that_failed.json" with {
   type: "json",
 };
@@ -170,7 +174,13 @@ Deno.test("a former owner keeps its copy for a slow read that it began as an own
 });
 
 Deno.test("a node may return with a new directory before its removal is answered", () => {
-  assert.deepEqual(runScenario(parseScenario(earlyReturn)).violations, []);
+  for (const scenario of [earlyReturn, earlyReplacement]) {
+    assert.deepEqual(runScenario(parseScenario(scenario)).violations, []);
+  }
+});
+
+Deno.test("a node answers no call before it has looked at its disk", () => {
+  assert.deepEqual(runScenario(parseScenario(earlyCall)).violations, []);
 });
 
 Deno.test("a known limit: a fence is lost with its disk while all who know of the move are away", () => {

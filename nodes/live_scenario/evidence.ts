@@ -117,6 +117,8 @@ export function evidenceOf(
     rings,
     members: rings[0]?.state.members.length ?? 0,
     memberData: [],
+    // Only the disks of the final owners are in the record.
+    notRemoved: [...nodes.keys()],
     handoffsPeak: 0,
     stats: [],
     requestsInFlightPeak: 0,

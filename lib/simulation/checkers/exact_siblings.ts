@@ -56,7 +56,8 @@ function supersededPair(
 
 /** Whether the write was durable on a node that is not removed: nobody takes anything from the others. */
 function hasReachedCluster(write: number, { record, notRemoved }: Evidence): boolean {
-  return notRemoved.some((node) => record.committedAt(write, node) !== undefined);
+  return record.surfaced(write) &&
+    notRemoved.some((node) => record.committedAt(write, node) !== undefined);
 }
 
 /** Writes that are still there although a write that took effect supersedes them. */

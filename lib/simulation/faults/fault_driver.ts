@@ -282,7 +282,7 @@ export class FaultDriver {
     else machine.disk.restore(backup, watcher);
   }
 
-  /** Destroys the machine with its disk. Returns the disk's data id; null if it never had a disk. */
+  /** Destroys the machine with its disk. Returns the disk's data id; null if no member has used it. */
   private destroy(world: World, machine: Machine): string | null {
     if (!machine.isGone) {
       const { disk } = machine;
@@ -291,7 +291,8 @@ export class FaultDriver {
       if (disk.state !== null) world.driver.witness?.removalStarted?.(machine.id, disk.dataId);
     }
     world.processes.destroy(machine);
-    return this.removedDisks.get(machine.index)?.dataId ?? null;
+    const removed = this.removedDisks.get(machine.index);
+    return removed === undefined || removed.state === null ? null : removed.dataId;
   }
 
   /**

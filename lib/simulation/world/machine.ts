@@ -48,6 +48,8 @@ export class Machine {
   replica: Replica | null = null;
   /** How often the process was started. */
   boot = 0;
+  /** The last boot that has got its `start` event. Until then a process refuses connections. */
+  listeningBoot = 0;
   /** How often the disk was replaced. Each disk has a data id of its own. */
   private wipes = 0;
   /** Hints from other nodes that are being stored, and the most at once so far. */
@@ -142,6 +144,7 @@ export class Machine {
     );
     copy.replica = this.replica === null ? null : cloneReplica(this.replica);
     copy.boot = this.boot;
+    copy.listeningBoot = this.listeningBoot;
     copy.wipes = this.wipes;
     for (const id of this.handoffs) copy.handoffs.add(id);
     copy.handoffsPeak = this.handoffsPeak;

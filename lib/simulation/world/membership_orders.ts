@@ -185,7 +185,8 @@ export class MembershipOrders {
         const machine = world.machine(world.indexOf(act.node));
         if (order.isAlive) this.disown(world, machine);
         else {
-          world.processes.destroy(machine);
+          // Before a slow member has answered, the node may have been let in again.
+          if (isKnownAsRemoved(world, act.node)) world.processes.destroy(machine);
           this.removals.set(act.node, order);
           if (removedDataId !== null) {
             world.driver.witness?.removalCommitted?.(act.node, removedDataId);

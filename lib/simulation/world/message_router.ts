@@ -97,7 +97,8 @@ export class MessageRouter {
   deliver(delivery: Delivery): void {
     const { world } = this;
     const machine = world.machine(delivery.node);
-    const isSameBoot = delivery.boot === ANY_BOOT || delivery.boot === machine.boot;
+    const isSameBoot =
+      (delivery.boot === ANY_BOOT ? machine.listeningBoot : delivery.boot) === machine.boot;
     if (!machine.isUp || !isSameBoot) {
       world.tracer?.lost?.(delivery.message, world.now, "process not running");
       // Without a connection nothing arrived. A connection that broke may have carried the message.

@@ -113,6 +113,7 @@ export class Processes {
       if (route !== null) world.router.failCaller(machine, route, false, "connection reset");
       return;
     }
+    if (event.kind === "start") machine.listeningBoot = boot;
     if (machine.isPaused) {
       if (machine.backlog.length < BACKLOG_MAX) machine.backlog.push({ event, route });
       return;
