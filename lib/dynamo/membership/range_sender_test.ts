@@ -1,5 +1,6 @@
 /** How a range changes owners where no receiver drives it, and what its register writer agrees to. */
 import assert from "node:assert/strict";
+import { confirm, learn, started, tick } from "../../../tests/range_harness.ts";
 import {
   afterLeave,
   changeBy,
@@ -8,52 +9,14 @@ import {
   PUT,
   ReplicaHarness,
 } from "../../../tests/replica_harness.ts";
-import type { Boot } from "../types/boot.ts";
-import type { ClusterConfig } from "../types/config.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
-import type { MembershipState } from "./membership_state.ts";
 
 /** All nodes own everything, so nobody takes over what one of them gives up. */
 const ALL_OWN = { n: 5, partitions: 40 };
 const LEAVING = "n3";
 
-function started(
-  self: string,
-  config: Partial<ClusterConfig>,
-  boot: Partial<Boot> = {},
-): ReplicaHarness {
-  const quiet = { antiEntropyIntervalMs: 0, reapIntervalMs: 0, gossipIntervalMs: 600_000 };
-  const harness = new ReplicaHarness(self, { ...quiet, ...config }, boot);
-  harness.step({ kind: "start" });
-  harness.saved();
-  return harness;
-}
-
-function learn(harness: ReplicaHarness, state: Partial<MembershipState>): void {
-  const whole = { members: [], tokens: [], registers: [], ...state };
-  harness.asked("n5", { method: "membership", state: whole });
-  harness.saved();
-}
-
 function hearOfLeaving(harness: ReplicaHarness): void {
   learn(harness, afterLeave(harness.replica, harness.replica.self, LEAVING, false).state());
-}
-
-/** Lets a tick pass. The disk holds no records. */
-function tick(harness: ReplicaHarness): void {
-  harness.pass(50);
-  harness.saved();
-  for (const { id } of harness.take("scan")) {
-    harness.step({ kind: "scanned", id, records: [], next: null });
-  }
-}
-
-/** The owners that were asked confirm, except `silent`. */
-function confirm(harness: ReplicaHarness, silent?: string): void {
-  for (const { id, to } of harness.calls("range.confirm")) {
-    if (to !== silent) harness.step({ kind: "reply", id, reply: { status: "stored" } });
-  }
-  tick(harness);
 }
 
 const rangesOf = ({ replica: { ring } }: ReplicaHarness) =>
@@ -437,41 +400,6 @@ Deno.test("range sender: a register writer that has just started joins ranges on
   for (const { id } of harness.calls("boot.check")) harness.step({ kind: "reply", id, reply });
   for (let ticks = 0; ticks < 20; ticks++) confirm(harness);
   assert.equal(harness.replica.ring.rangeCount, ring.rangeCount);
-});
-
-/** Three owners of a range, the first part of which is 200 epochs ahead of the second. */
-function unevenParts() {
-  const config = { partitioning: "random-tokens", tokensPerNode: 4 } as const;
-  const { ring } = new ReplicaHarness("n1", config).replica;
-  const whole = ring.register(3);
-  const middle = whole.start.slice(0, 16) + "f".repeat(16);
-  const state = { members: [], tokens: [], registers: [{ ...whole, end: middle, epoch: 201 }] };
-  const [first = "", second = "", third = ""] = whole.owners;
-  return { writer: started(first, config), owner: started(second, config), third, middle, state };
-}
-
-Deno.test("range sender: a part that is far behind catches up in strides, each confirmed by all owners", () => {
-  const { writer, third, middle, state } = unevenParts();
-  const epoch = () => writer.replica.ring.epochOf(writer.replica.ring.rangeAt(middle));
-  learn(writer, state);
-  const epochs = [undefined, undefined, third, undefined].map((silent) => {
-    for (let ticks = 0; ticks < 3; ticks++) tick(writer);
-    confirm(writer, silent);
-    return epoch();
-  });
-  assert.deepEqual(epochs, [52, 103, 103, 103]);
-  for (let ticks = 0; ticks < 60; ticks++) confirm(writer);
-  assert.equal(epoch(), 202, "the silent owner is asked again");
-});
-
-Deno.test("range sender: an owner confirms registers once they are durable, and none of a removed writer", () => {
-  const { writer: { replica: { self: writer } }, owner, state } = unevenParts();
-  const request = { method: "range.confirm", state } as const;
-  assert.equal(owner.asked(writer, request), undefined);
-  owner.saved();
-  assert.deepEqual(owner.one("respond").reply, { status: "stored" });
-  learn(owner, changeBy({ kind: "remove", node: writer }, owner.replica.membership));
-  assert.equal(owner.asked(writer, request)?.status, "error");
 });
 
 Deno.test("range sender: a successor leaves its gap once, and stays below where the next one begins", () => {
