@@ -155,17 +155,18 @@ function loadOf({ rounds, durationMs, warmUp }: ScaleOptions): BenchOptions {
 }
 
 async function idleUsage({ pids }: BenchedSystem, idleMs: number) {
-  const usages = () => Promise.all(pids.map(usageOf));
-  const before = await usages();
-  await new Promise((resolve) => setTimeout(resolve, idleMs));
-  const after = await usages();
-  const cpuMs = after.reduce(
-    (sum, usage, i) => sum + (usage?.cpuMs ?? NaN) - (before[i]?.cpuMs ?? NaN),
-    0,
-  );
+  // On a busy machine it takes seconds to read of a hundred processes, so the reads are timed too.
+  const usages = await Promise.all(pids.map(async (pid) => {
+    const startedMs = performance.now();
+    const before = await usageOf(pid);
+    await new Promise((resolve) => setTimeout(resolve, idleMs));
+    const after = await usageOf(pid);
+    const cpuMs = (after?.cpuMs ?? NaN) - (before?.cpuMs ?? NaN);
+    return { cores: cpuMs / (performance.now() - startedMs), bytes: after?.residentBytes ?? NaN };
+  }));
   return {
-    cores: rounded(cpuMs / idleMs),
-    megabytes: megabytesOf(after.map((usage) => usage?.residentBytes ?? NaN)),
+    cores: rounded(usages.reduce((sum, { cores }) => sum + cores, 0)),
+    megabytes: megabytesOf(usages.map(({ bytes }) => bytes)),
   };
 }
 
