@@ -224,11 +224,6 @@ export class NodeContext {
     return this.isRangeComplete(this.ring.rangeOfKey(key));
   }
 
-  /** Whether this node may answer a read of the key alone, because no peer can be reached. */
-  mayAnswerAlone(key: string): boolean {
-    return this.recovery.mayAnswerAlone(this.ring.range(this.ring.rangeOfKey(key)).start);
-  }
-
   isRangeComplete(range: number): boolean {
     return this.recovery.isComplete(this.ring.range(range).start);
   }

@@ -187,6 +187,10 @@ Deno.test("acts: while ranges move the node looks at them a few times a second, 
   bench.asked("n2", { method: "membership", state: moving.state() });
   const many = wakes();
   assert.ok(many >= 5 && many <= 100, `${many}`);
+  for (const { range } of replica.ring.steps.filter(({ receiver }) => receiver === "n1")) {
+    const { start, end, epoch } = replica.ring.register(range);
+    replica.membership.mark({ start, end, epoch, mark: "filled" });
+  }
   bench.asked("n2", { method: "membership", state: afterLeave(replica, "n1", "n5", true).state() });
   wakes();
   const few = wakes();

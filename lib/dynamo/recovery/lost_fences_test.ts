@@ -26,7 +26,8 @@ function withLeavingNode(): Membership {
   return membership;
 }
 
-Deno.test("a replaced disk takes writes only under a new epoch: it may have promised a fence", () => {
+/** THIRD on a new disk, while another node leaves. */
+function replaced() {
   const planned = withLeavingNode();
   const bench = new ReplicaHarness(THIRD, {}, { dataId: "d2", incarnation: 1, bootNumber: 3 });
   const put = () => {
@@ -35,34 +36,62 @@ Deno.test("a replaced disk takes writes only under a new epoch: it may have prom
     return bench.take("respond").map(({ reply }) => reply.status === "error" && reply.error.code);
   };
   bench.step({ kind: "start" });
-  const asked = bench.take("call").find(({ to, request }) =>
-    to === SECOND && request.method === "boot.check"
-  );
+  const checks = bench.calls("boot.check");
   drain(bench);
   const reply = {
     status: "boot",
     remembered: { dataId: "d1", incarnation: 3, bootNumber: 6, writes: 38 },
     life: { dataId: "d1", incarnation: 1, bootNumber: 2, writes: 3 },
     lifeStatus: "settled",
-    membership: inAllParts(planned.state()),
   } as const;
-  bench.step({ kind: "reply", id: asked?.id ?? 0, reply });
-  drain(bench);
-  bench.take("respond");
+  const { ring } = planned;
+  const stateIn = (epoch: number) => ({
+    ...planned.state(),
+    registers: [{ ...ring.register(ring.rangeOfKey(KEY)), epoch }],
+  });
+  const deliver = (event: Event) => {
+    bench.step(event);
+    drain(bench);
+    bench.take("respond");
+  };
+  /** The peer answers the boot check, and knows the key's range in this epoch. */
+  const answer = (peer: string, epoch: number) => {
+    const id = checks.find(({ to }) => to === peer)?.id ?? 0;
+    deliver({ kind: "reply", id, reply: { ...reply, membership: inAllParts(stateIn(epoch)) } });
+  };
+  const tell = (from: string, epoch: number) =>
+    deliver({
+      kind: "peer",
+      id: 300,
+      from,
+      request: { method: "membership", state: stateIn(epoch) },
+    });
+  return { bench, ring, put, answer, tell };
+}
+
+Deno.test("a replaced disk takes writes only under a new epoch: it may have promised a fence", () => {
+  const { bench, ring, put, answer, tell } = replaced();
+  answer(FIRST, 1);
   assert.deepEqual(put(), ["wrong-owner"]);
 
   bench.pass(1_100);
-  const { ring } = planned;
   const lifts = bench.take("call").flatMap(({ to, request }) =>
     request.method === "range.advance" && request.sender === null ? [{ to, ...request }] : []
   );
   assert.ok(lifts.length > 0);
   for (const { to, start } of lifts) assert.equal(to, ring.primaries(ring.rangeAt(start))[0]);
-  const register = ring.register(ring.rangeOfKey(KEY));
-  const state = { members: [], tokens: [], registers: [{ ...register, epoch: 2 }] };
-  bench.step({ kind: "peer", id: 300, from: FIRST, request: { method: "membership", state } });
-  drain(bench);
-  bench.take("respond");
+  tell(FIRST, 2);
+  assert.deepEqual(put(), [], "it is being stored");
+});
+
+Deno.test("an epoch that may be older than the replaced disk lifts no fence", () => {
+  const { put, answer, tell } = replaced();
+  answer(SECOND, 1);
+  tell(SECOND, 2);
+  assert.deepEqual(put(), ["wrong-owner"], "the register writer has not answered yet");
+  answer(FIRST, 3);
+  assert.deepEqual(put(), ["wrong-owner"], "the register writer had this one before");
+  tell(FIRST, 4);
   assert.deepEqual(put(), [], "it is being stored");
 });
 

@@ -12,6 +12,7 @@ import { differingParts, entriesIn, partDigestsOf } from "../membership/membersh
 import type { RangeReceiver } from "../membership/range_receiver.ts";
 import { MICROS_PER_MS, type NodeContext } from "../node_context.ts";
 import type { Position } from "../ring/position.ts";
+import type { Ring } from "../ring/ring.ts";
 import type { RecoveryCause, RecoveryState } from "../types/boot.ts";
 import type { Micros, NodeId } from "../types/ids.ts";
 import type { Life, LifeStatus } from "../types/life.ts";
@@ -61,7 +62,7 @@ export class Recovering {
   ) {
     this.recovery = node.recovery;
     this.disk = new DiskStateKeeper(node);
-    this.lostFences = new LostFences(node);
+    this.lostFences = new LostFences(node, this.heard);
     this.registration = new Registration(node);
     this.toldDigest = node.registry.durable.digest;
     rangeReceiver.onRecovered = this;
@@ -126,11 +127,16 @@ export class Recovering {
   }
 
   /** Members come and go, or their directories are known by now. The rest waits for the disk. */
-  onRing(): void {
+  onRing(before: Ring, after: Ring): void {
+    this.lostFences.onRing(before, after);
     for (const known of [this.heard, this.recovery.knownBy]) {
       for (const peer of known) if (!this.node.peers.includes(peer)) known.delete(peer);
     }
     this.judgeDirectory();
+    if (this.recovery.cause !== null || this.recovery.rangesLeft === 0) return;
+    // It owns a range that it has not taken over: an earlier node with its id did.
+    this.lostFences.setAgain();
+    this.askOthers();
   }
 
   /** Compares this directory with the one that the membership knows. */
@@ -200,12 +206,13 @@ export class Recovering {
     const { node, recovery } = this;
     node.conversations.end(conversation.coordinator.id);
     this.asked.delete(check.peer);
-    if (node.membership.isActive(check.peer)) this.heard.add(check.peer);
     recovery.isInformed = true;
     recovery.isAlone = false;
     if (reply.membership === undefined) {
       if (check.id > this.untoldSince) this.untold.delete(check.peer);
     } else this.gossiping.reconcile(check.peer, reply.membership);
+    if (node.membership.isActive(check.peer)) this.heard.add(check.peer);
+    this.lostFences.onHeard();
     this.registration.onCompared(check.peer, check.toldEpoch, reply.membership?.parts ?? []);
     this.note(check.peer, reply.life, reply.lifeStatus);
     if (reply.remembered !== null) this.assess(reply.remembered);
@@ -241,6 +248,7 @@ export class Recovering {
   private endFirstRound(): void {
     if (this.firstRoundEndsAt === null) return;
     this.firstRoundEndsAt = null;
+    this.recovery.awaitsPeers = false;
     this.recovery.isAlone = this.heard.size === 0;
     this.node.out.emit({ type: "boot-checked", heard: [...this.heard].toSorted() });
   }
@@ -386,6 +394,7 @@ export class Recovering {
       if (recovery.isConfirmed) this.onSettled();
     } else if (!recovery.isInformed) return;
     else this.lostFences.setAgain();
+    recovery.awaitsPeers = this.lostFences.mayBeNeeded && !this.isReady && this.asked.size > 0;
     this.registration.registerEpochs(this.heard);
     for (const [start, owners] of recovery.entries()) {
       if (!this.rangeReceiver.hasRoom) break;
@@ -395,7 +404,7 @@ export class Recovering {
     if (this.isWaiting) this.wake();
     // A fence that is not durable yet would be lost with the next start.
     const isCaughtUp = recovery.isOver && this.disk.wanted.condition === "recovering";
-    if (isCaughtUp && node.registry.isDurable) this.onCaughtUp();
+    if (isCaughtUp && node.registry.isDurable && !recovery.awaitsPeers) this.onCaughtUp();
   }
 
   private onCaughtUp(): void {

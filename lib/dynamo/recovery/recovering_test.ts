@@ -361,7 +361,8 @@ Deno.test("a restored disk does not trust its own mark that a received range is 
   answer(bench, asked.get(FIRST), { ...older, membership: inAllParts(moved) });
   drain(bench);
   assert.ok(bench.replica.ring.primariesOfKey(KEY).includes(receiver));
-  assert.ok(isRefused(readBy(bench, FIRST)));
+  assert.equal(bench.replica.recovery.ranges, bench.replica.ring.rangesOf(receiver).length);
+  assert.equal(readBy(bench, FIRST).status, "error");
 });
 
 Deno.test("a replaced disk accepts no writes of a range that it may have fenced", () => {

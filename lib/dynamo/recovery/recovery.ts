@@ -40,6 +40,8 @@ export class Recovery {
   readonly knownBy = new Set<NodeId>();
   /** A peer has sent its view of the membership since the start. */
   isInformed = false;
+  /** Fences may be lost, no peer has told of a move yet, and others still have time to. */
+  awaitsPeers = false;
   /** For each owned range that lacks something, by its start: the owners not yet merged from. */
   private readonly lacking = new Map<Position, Set<NodeId>>();
 
@@ -53,6 +55,7 @@ export class Recovery {
    * which lacks fences that were promised since.
    */
   get knowsItsRanges(): boolean {
+    if (this.awaitsPeers) return false;
     return this.isInformed || (this.cause === null && (this.isConfirmed || this.isAlone));
   }
 

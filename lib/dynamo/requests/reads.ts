@@ -213,11 +213,22 @@ export class Reads {
   /** This node's own record has been read. */
   onOwnRead(conversation: Conversation, get: GetCoordinator, record: StoredRecord | null): void {
     const { node } = this;
-    const isEnoughAlone = get.options.r === 1 && node.mayAnswerAlone(get.key);
-    if (isEnoughAlone || node.isCompleteFor(get.key)) {
+    if (node.isCompleteFor(get.key) || this.mayAnswerAlone(get)) {
       get.addReply(node.self, record?.siblings ?? [], node.out.now);
     } else this.onFailed(conversation, get, node.self, node.whyIncomplete(get.key), true);
     this.onProgress(conversation, get);
+  }
+
+  /**
+   * Whether a disk that no peer could confirm is enough. It is not where writes wait for all owners: then
+   * even a strict read of one copy promises the latest write, and the disk may be an old backup.
+   */
+  private mayAnswerAlone({ key, options }: GetCoordinator): boolean {
+    const { config, recovery, ring } = this.node;
+    const range = ring.rangeOfKey(key);
+    const owners = ring.primaries(range).length;
+    const promisesLatest = !options.sloppy && owners > 1 && config.w >= owners;
+    return options.r === 1 && !promisesLatest && recovery.mayAnswerAlone(ring.range(range).start);
   }
 
   onTimeout(conversation: Conversation, get: GetCoordinator): void {
