@@ -10,6 +10,8 @@ import { fileURLToPath } from "node:url";
 import { findChromium, isFile } from "./find_chromium.ts";
 
 const PROJECT = dirname(dirname(fileURLToPath(import.meta.url)));
+/** The tests in these folders start no process, so they can share the cores. The others run one at a time. */
+const PARALLEL = ["lib", "islands", "components"];
 const PACKAGE = "chromium-headless-shell";
 
 async function chromium(): Promise<string> {
@@ -53,14 +55,27 @@ async function main(): Promise<void> {
   const env = { CHROMIUM_PATH: await chromium() };
   // Ctrl-C also reaches the tests. They stop what they have started, and this process waits for
   // them.
-  Deno.addSignalListener("SIGINT", () => {});
-  const child = new Deno.Command(Deno.execPath(), {
-    args: ["test", "-A", "--cached-only", "--sanitize-ops", "--sanitize-resources", ...Deno.args],
-    cwd: PROJECT,
-    env,
-  }).spawn();
-  Deno.addSignalListener("SIGTERM", () => child.kill("SIGTERM"));
-  Deno.exit((await child.status).code);
+  let isStopped = false;
+  let child: Deno.ChildProcess | undefined;
+  Deno.addSignalListener("SIGINT", () => isStopped = true);
+  Deno.addSignalListener("SIGTERM", () => {
+    isStopped = true;
+    child?.kill("SIGTERM");
+  });
+  const parts = Deno.args.length > 0
+    ? [Deno.args]
+    : [["--parallel", ...PARALLEL], [`--ignore=${[...PARALLEL, "cli/test.ts"]}`]];
+  for (const args of parts) {
+    child = new Deno.Command(Deno.execPath(), {
+      args: ["test", "-A", "--cached-only", "--sanitize-ops", "--sanitize-resources", ...args],
+      cwd: PROJECT,
+      env,
+    }).spawn();
+    const { code } = await child.status;
+    // The last summary on the terminal must not say "ok" after a failure.
+    if (code !== 0 || isStopped) Deno.exit(code || 1);
+  }
+  Deno.exit(0);
 }
 
 if (import.meta.main) await main();
