@@ -22,6 +22,7 @@ interface Flags {
   readonly from: number;
   readonly workers: number;
   readonly faults?: string;
+  readonly churn?: boolean;
   readonly out: string;
   readonly shrinkTries: number;
   readonly json?: boolean;
@@ -46,6 +47,7 @@ function readFlags(): Flags {
       number("--workers <count>", "cores to use", 1, 256, navigator.hardwareConcurrency),
     )
     .option("--faults <list>", "use no, all or only some kinds of faults (see simulate --help)")
+    .option("--churn", "members come and go, and other faults begin while they do")
     .option("--out <dir>", "directory for failing scenarios", "out/fuzz")
     .addOption(number("--shrink-tries <count>", "most runs for shrinking", 1, 100_000, 600))
     .option("--json", "one JSON object on stdout");
@@ -91,9 +93,9 @@ async function fuzz(flags: Flags, limits: SwarmLimits): Promise<FuzzSummary> {
 }
 
 /** Reports a failing seed at once, because a long run may be stopped before shrinking. */
-function announce({ seed, violations: [first] }: SeedOutcome, { faults }: Flags): void {
+function announce({ seed, violations: [first] }: SeedOutcome, { faults, churn }: Flags): void {
   const held = faults === undefined ? "" : ` --faults ${faults}`;
-  const again = `deno task fuzz --seeds 1 --from ${seed}${held}`;
+  const again = `deno task fuzz --seeds 1 --from ${seed}${held}${churn === true ? " --churn" : ""}`;
   const clear = Deno.stderr.isTerminal() ? CLEAR : "";
   writeAll(
     Deno.stderr,
@@ -113,7 +115,10 @@ function requireFolder(path: string): void {
 
 async function main(): Promise<void> {
   const flags = readFlags();
-  const limits: SwarmLimits = flags.faults === undefined ? {} : { kinds: kindsOf(flags.faults) };
+  const limits: SwarmLimits = {
+    churn: flags.churn === true,
+    ...(flags.faults === undefined ? {} : { kinds: kindsOf(flags.faults) }),
+  };
   requireFolder(flags.out);
   const begun = performance.now();
   const summary = await fuzz(flags, limits);

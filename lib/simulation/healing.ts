@@ -1,13 +1,14 @@
 /**
  * The end of every run: all faults are healed, then the replicas must become equal.
  *
- * With anti-entropy this must happen without reads. The exception is damaged records without a scrub:
- * only reads find those. Without anti-entropy, every key is read repeatedly with R = all its owners,
- * within the same time limit (`convergeWithinMs`).
+ * With anti-entropy this must happen without reads. The exception is damaged records, if there is no scrub
+ * or no disk can tell their key: only reads find those. Without anti-entropy, every key is read repeatedly
+ * with R = all its owners, within the same time limit (`convergeWithinMs`).
  */
 import { MerkleTree, recordDigest } from "../dynamo/repair/merkle.ts";
 import { positionOf } from "../dynamo/ring/position.ts";
 import { PAST_MAX, pastOf, type Siblings } from "../dynamo/versions/versions.ts";
+import { isLostWithRecord } from "./world/disk_damage.ts";
 import type { Machine } from "./world/machine.ts";
 import type { World } from "./world/world.ts";
 
@@ -43,6 +44,12 @@ export function unreadableKeys(world: World, keys: Iterable<string>): string[] {
   return [...keys].filter((key) =>
     holdingsOf(world, key).some(({ siblings }) => siblings === null)
   );
+}
+
+/** Whether the key itself was lost with its damaged record, and no member has another copy. */
+export function isKeyLost({ machines }: World, key: string): boolean {
+  return isLostWithRecord(key) &&
+    machines.every((machine) => isRemoved(machine) || (machine.disk.peek(key) ?? null) === null);
 }
 
 /** The keys of which an owner still has a tombstone, and no value. */

@@ -17,6 +17,7 @@ import {
   hintsHeld,
   type Holding,
   holdingsOf,
+  isKeyLost,
   KEYS_AT_ONCE,
   longPasts,
   tombstonesLeft,
@@ -319,11 +320,10 @@ export class RunDriver implements Driver {
 
   private startRound(world: World): void {
     this.rounds++;
-    const keys = !this.healsItself
-      ? [...this.keys]
-      : this.scenario.config.scrubIntervalMs > 0
-      ? []
-      : unreadableKeys(world, this.keys);
+    const isScrubbed = this.scenario.config.scrubIntervalMs > 0;
+    const keys = this.healsItself
+      ? unreadableKeys(world, this.keys).filter((key) => !isScrubbed || isKeyLost(world, key))
+      : [...this.keys];
     this.toRead = keys.reverse();
     if (keys.length === 0) this.endRoundLater(world);
     for (let i = 0; i < KEYS_AT_ONCE; i++) this.readNext(world);

@@ -14,7 +14,7 @@ export const distinctCopies: Checker = {
   about:
     "while owners change, an owner and its successor count as one copy, and stand-ins as no primary",
   asserted: always,
-  check({ history, record: { registers } }) {
+  check({ history, record: { registers, removals }, scenario }) {
     const findings: Finding[] = [];
     let examined = 0;
     if (registers.size === 0) return { examined, findings };
@@ -24,7 +24,9 @@ export const distinctCopies: Checker = {
       const during = registers.during(positionOf(key), startedAt, endedAt);
       if (during.length === 0) continue;
       examined++;
-      const problem = problemWith(operation, during);
+      // Without a successor, nothing waits for the coordinator to hear of an owner's removal.
+      const hasVacancy = (during[0] as RangeRegister).owners.length < scenario.config.n;
+      const problem = problemWith(operation, during, (node) => hasVacancy && removals.has(node));
       if (problem === null) continue;
       const message = `${labelOf(operation)} ${problem}; the owners were ${
         during.map(({ epoch, owners }) => `${owners.join(", ")} (epoch ${epoch})`).join(", then ")
@@ -38,6 +40,7 @@ export const distinctCopies: Checker = {
 function problemWith(
   { acks, hints, options: { w, pw } }: Operation,
   registers: readonly RangeRegister[],
+  hadVacantPlace: (node: NodeId) => boolean,
 ): string | null {
   const places = placesOf(registers);
   const standIns = new Set(hints.map(({ holder }) => holder));
@@ -46,9 +49,9 @@ function problemWith(
   let foreign = 0;
   for (const node of new Set(acks)) {
     const own = places.get(node) ?? [];
-    if (own.length === 0 || standIns.has(node)) foreign++;
-    // It gave up one place and took another. Its copy may count for either.
-    else if (own.length > 1) ambiguous++;
+    if (standIns.has(node) || (own.length === 0 && !hadVacantPlace(node))) foreign++;
+    // Its place is vacant now, or it gave up one and took another, and may count for either.
+    else if (own.length !== 1) ambiguous++;
     else held.add(own[0] as number);
   }
   const primaries = held.size + ambiguous;

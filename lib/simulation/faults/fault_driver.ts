@@ -261,7 +261,8 @@ export class FaultDriver {
   /**
    * Restores a backup. It does nothing if the machine was destroyed. It also does nothing unless there is
    * a running peer and all running peers can tell that the backup is older: otherwise the restore could
-   * not be distinguished from a crash.
+   * not be distinguished from a crash. Nor can they tell that a directory is from before a removal, if it
+   * had been replaced by then.
    */
   private restore(world: World, machine: Machine, fault: RestoreFault): void {
     const backup = this.backups.get(fault);
@@ -273,7 +274,9 @@ export class FaultDriver {
     );
     const isKnown = peers.every((replica) => {
       const remembered = replica.remembers(machine.id);
-      return remembered !== null && verdictOf(remembered, boot) === "older";
+      if (remembered === null || verdictOf(remembered, boot) !== "older") return false;
+      const removed = replica.membership.entry(machine.id)?.removedData;
+      return removed === undefined || [...removed, remembered.dataId].includes(boot.dataId);
     });
     if (peers.length === 0 || !isKnown) return;
     const watcher = world.processes.diskWatcher(machine);

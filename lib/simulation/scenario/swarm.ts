@@ -16,7 +16,7 @@ import { CALM_FAULTS } from "../checkers/always_writeable.ts";
 import { CLIENTS, type Fault, FAULT_KINDS, type FaultKind } from "../faults/faults.ts";
 import { type Act, ACTS, ROUTINGS } from "../workload/workload_plan.ts";
 import { parseScenario, type Scenario } from "./scenario.ts";
-import { drawFault, type FaultDice } from "./swarm_faults.ts";
+import { drawChurn, drawFault, type FaultDice } from "./swarm_faults.ts";
 
 /** Restrictions on the random scenarios. */
 export interface SwarmLimits {
@@ -24,6 +24,8 @@ export interface SwarmLimits {
   readonly kinds?: readonly FaultKind[];
   /** Only stopped processes and slow disks, with a fast network and a sloppy quorum; default: one seed in ten. */
   readonly calm?: boolean;
+  /** Members of a small cluster come and go, and the other faults begin while they do. */
+  readonly churn?: boolean;
   /** Default: `dvv` for most seeds. */
   readonly mode?: "dvv" | "vector-clock" | "lww";
 }
@@ -34,8 +36,12 @@ const OPERATIONS_MAX = 240;
 /** The scenario of a seed. */
 export function swarmScenario(seed: number, limits: SwarmLimits = {}): Scenario {
   const random = SeededRandom.from(seed).child("swarm");
-  const calm = limits.calm ?? chance(random.child("calm"), 0.1);
-  const shape = drawShape(random.child("shape"), limits, calm);
+  const calm = limits.calm ?? (limits.churn !== true && chance(random.child("calm"), 0.1));
+  const shapes = random.child("shape");
+  let shape = drawShape(shapes, limits, calm);
+  for (let i = 0; limits.churn === true && !suitsChurn(shape); i++) {
+    shape = drawShape(shapes.child(`${i}`), limits, calm);
+  }
   const load = drawLoad(random.child("load"), shape);
   const kinds = limits.kinds ?? FAULT_KINDS;
   const faults = drawFaults(random.child("faults"), shape, load, {
@@ -96,6 +102,14 @@ function drawShape(random: SeededRandom, limits: SwarmLimits, calm: boolean) {
   };
   const spares = drawSpares(random.child("spares"), nodes, config);
   return { nodes, spares, config, quorumMax, mayChange: (config.gossipIntervalMs ?? 0) > 0 };
+}
+
+/** Nodes can join and lose their disks, reads must see writes, and few ranges keep a run short. */
+function suitsChurn(
+  { nodes, spares, config: { n, r, w, partitions, tokensPerNode } }: Shape,
+): boolean {
+  const isSmall = nodes.length <= 5 && partitions <= 16 && tokensPerNode <= 4;
+  return isSmall && spares.length > 0 && w > 1 && r + w > n;
 }
 
 /** Nodes that may join: in half of the seeds with gossip, which a join needs. */
@@ -273,6 +287,7 @@ function drawFaults(
     horizonMs: load.horizonMs,
   };
   const share = pick(random, [0, 0.1, 0.25, 0.25, 0.5]);
+  if (limits.churn === true) return drawChurn(limits.kinds ?? FAULT_KINDS, dice);
   return (limits.kinds ?? FAULT_KINDS)
     .filter(() => chance(random, limits.kinds === undefined ? share : 0.8))
     .flatMap((kind) =>

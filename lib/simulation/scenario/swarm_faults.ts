@@ -29,10 +29,43 @@ export interface FaultDice {
   readonly horizonMs: number;
 }
 
+/** Faults after which ranges are copied. */
+const CHANGES: readonly FaultKind[] = [
+  "join",
+  "leave",
+  "remove",
+  "replace",
+  "return",
+  "wipe",
+  "restore",
+];
+
+/**
+ * Changes of members and disks, and faults of a few other kinds. Ranges move in a small part of a run, which
+ * faults at random times mostly miss. So most of these begin shortly after an earlier one.
+ */
+export function drawChurn(kinds: readonly FaultKind[], dice: FaultDice): Fault[] {
+  const { random } = dice;
+  const chosen = kinds.filter((kind) => random.float() < (CHANGES.includes(kind) ? 0.7 : 0.2))
+    .flatMap((kind) => Array<FaultKind>(integer(random, 1, 3)).fill(kind));
+  const faults: Fault[] = [];
+  for (const kind of shuffled(random, chosen)) {
+    const atMs = faults.length === 0 || random.float() < 0.15
+      ? integer(random, 0, dice.horizonMs / 2)
+      : pick(random, faults).atMs + integer(random, 0, pick(random, [10, 80, 300]));
+    const horizonMs = pick(random, [40, 400, dice.horizonMs]);
+    faults.push(...drawFault(kind, { ...dice, horizonMs }, atMs));
+  }
+  return faults;
+}
+
 /** One fault of the kind; none if the kind is impossible here, for example without a fragile node. */
-export function drawFault(kind: FaultKind, dice: FaultDice): Fault[] {
+export function drawFault(
+  kind: FaultKind,
+  dice: FaultDice,
+  atMs = integer(dice.random, 0, dice.horizonMs),
+): Fault[] {
   const { random, nodes, fragile, spares } = dice;
-  const atMs = integer(random, 0, dice.horizonMs);
   const lasts = { atMs, forMs: integer(random, 1, dice.horizonMs / 2) };
   const down = { downMs: integer(random, 0, dice.horizonMs / 2) };
   const node = pick(random, nodes);

@@ -18,3 +18,10 @@ Deno.test(`seeds 1 to ${SEEDS}: no violations, and every interesting situation o
   const { ok, failed, indeterminate } = summary.operations;
   assert.ok(ok > 10 * SEEDS && failed > SEEDS && indeterminate > SEEDS);
 });
+
+Deno.test("with churn, nearly every seed changes the members, and none has a violation", () => {
+  const outcomes = Array.from({ length: 20 }, (_, seed) => fuzzSeed(seed, { churn: true }));
+  assert.deepEqual(outcomes.flatMap(({ violations }) => violations), []);
+  const changed = outcomes.filter(({ faults }) => faults.join ?? faults.leave ?? faults.remove);
+  assert.ok(changed.length >= 14, `${changed.length}`);
+});

@@ -55,12 +55,16 @@ export class DiskDamage {
   }
 }
 
-/** What a scan says of these unreadable records. Half of all keys are lost with their records. */
+/** Whether the key cannot be read when its record is damaged: half of all keys. */
+export function isLostWithRecord(key: string): boolean {
+  return digitAt(positionOf(key), 31) % 2 === 1;
+}
+
+/** What a scan says of these unreadable records. */
 export function damageInScan(
   keys: readonly string[],
 ): { damaged?: string[]; keyless?: Position[] } {
-  const isLost = (key: string) => digitAt(positionOf(key), 31) % 2 === 1;
-  const damaged = keys.filter((key) => !isLost(key));
-  const keyless = keys.filter(isLost).map(positionOf);
+  const damaged = keys.filter((key) => !isLostWithRecord(key));
+  const keyless = keys.filter(isLostWithRecord).map(positionOf);
   return { ...(damaged.length > 0 ? { damaged } : {}), ...(keyless.length > 0 ? { keyless } : {}) };
 }

@@ -35,7 +35,7 @@ interface Order {
 
 export class MembershipOrders {
   private readonly open = new Map<number, Order>();
-  /** Committed removals of destroyed machines, by node. */
+  /** Ended removals of destroyed machines, by node. */
   private readonly removals = new Map<NodeId, Order>();
   private orders = 0;
   private attempts = 0;
@@ -147,9 +147,12 @@ export class MembershipOrders {
     const machine = world.machine(world.indexOf(act.node));
     const isRemoved = isKnownAsRemoved(world, act.node);
     if (isRemoved && isAlive) this.disown(world, machine);
-    if (isRemoved || this.isBeingRemoved(act.node) || machine.isUp) return;
-    machine.isGone = false;
+    // Another order may remove the destroyed machine. If that removal is lost, this one is repeated.
+    if (!isAlive && !this.removals.has(act.node)) this.removals.set(act.node, order);
+    if (isRemoved || this.isBeingRemoved(act.node)) return;
     if (removedDataId !== null) world.driver.witness?.removalFailed?.(machine.id, removedDataId);
+    if (machine.isUp) return;
+    machine.isGone = false;
     world.processes.start(machine);
   }
 
@@ -172,6 +175,10 @@ export class MembershipOrders {
     const order = this.open.get(id);
     if (order === undefined || order.attempt !== attempt) return;
     if (reply?.status === "plan") {
+      // A real member calls the newcomer, and would not admit one whose machine is destroyed.
+      if ("member" in order.act && world.machine(world.indexOf(order.act.member.id)).isGone) {
+        return this.drop(world, id);
+      }
       const machine = world.machine(order.asked);
       const { planId } = reply.plan;
       this.send(world, machine, id, { method: "membership.commit", planId });

@@ -1,0 +1,92 @@
+/** Shrunk scenarios in `tests/scenarios` that once failed, through the protocol or through a checker. */
+import assert from "node:assert/strict";
+import { runScenario } from "./run.ts";
+import { parseScenario } from "./scenario/scenario.ts";
+
+/** What each scenario shows, by the name of its file. */
+const MENDED = {
+  membership_not_taken:
+    "a membership that could not be saved is saved again, even without other activity",
+  late_answer_of_orphaned_replicas:
+    "a late result for an earlier check of orphaned replicas does not affect the next check",
+  late_check_of_refused_directory:
+    "a late boot check of a refused data directory does not replace the current life",
+  return_while_replaced: "a node does not return while another node is still replacing it",
+  removal_that_failed: "a node whose removal failed can stay a member with its data directory",
+  unconfirmed_owner_is_no_primary:
+    "an owner whose disk is not confirmed counts as a stand-in, not towards PW",
+  acknowledged_as_the_read_began:
+    "a write that is acknowledged in the moment in which a read begins need not be read",
+  ranges_joined_while_fencing:
+    "a leaving node whose ranges are joined meanwhile fences no range by its old number",
+  removed_while_joining:
+    "a register writer that is removed while it joins ranges shares no epoch with its successor",
+  removal_known_to_a_removed_node:
+    "a removal of which only another removed node knows binds no member",
+  dead_node_removed_by_a_removed_one:
+    "a removal of which only another removed node knows binds no member",
+  range_grown_beyond_its_fence:
+    "a range that has grown beyond its fence still acknowledges the writes under way there",
+  write_on_a_removed_node_only:
+    "an unacknowledged write that only a removed node has stored may vanish",
+  read_overtaken_by_a_drop:
+    "a former owner keeps its copy for a slow read that it began as an owner",
+  return_before_removal_is_answered:
+    "a node may return with a new directory before its removal is answered",
+  replacement_before_removal_is_answered:
+    "a node may return with a new directory before its removal is answered",
+  call_before_the_start: "a node answers no call before it has looked at its disk",
+  two_lives_of_one_incarnation:
+    "a node that was wiped twice in a row is known by its last life, also after late gossip",
+  all_members_leave:
+    "if all members are told to leave, all go but the one that took over their ranges",
+  return_to_a_fenced_range:
+    "a removed node that returns while it still owns a range fences it again",
+  removal_by_another_order_lost: "a lost removal is repeated, whichever order had committed it",
+  removed_owner_without_successor:
+    "a removed owner without a successor counts until the coordinator hears of it",
+  first_peer_knows_no_move:
+    "a replaced disk takes no write while a peer may still tell it of a move",
+  restored_and_alone:
+    "where writes wait for all owners, a restored node answers no strict read alone",
+  backup_of_a_replaced_directory:
+    "no backup is restored of which members cannot know that it was removed",
+  join_of_a_destroyed_machine: "no node is admitted whose machine is destroyed",
+  key_lost_with_its_only_record: "a read ends a damaged record whose key no disk can tell",
+  removal_of_a_node_that_runs_again:
+    "a removal that fails because the node runs again forbids no directory",
+};
+
+/** Shrinking has left these without a successful request, so their runs are not called ok. */
+const UNPROVEN = [
+  "range_grown_beyond_its_fence",
+  "two_lives_of_one_incarnation",
+  "key_lost_with_its_only_record",
+  "removal_of_a_node_that_runs_again",
+];
+
+function replay(name: string) {
+  const file = new URL(`../../tests/scenarios/${name}.json`, import.meta.url);
+  return runScenario(parseScenario(JSON.parse(Deno.readTextFileSync(file))));
+}
+
+for (const [name, claim] of Object.entries(MENDED)) {
+  Deno.test(`${claim} (${name})`, () => {
+    const { ok, violations } = replay(name);
+    assert.deepEqual([ok, violations], [!UNPROVEN.includes(name), []]);
+  });
+}
+
+Deno.test("these scenarios last until their faults have begun", () => {
+  const faults = (name: keyof typeof MENDED) => replay(name).faults;
+  const notTaken = faults("membership_not_taken");
+  assert.ok(notTaken.join && (notTaken["disk-failing"] ?? notTaken["disk-full"]));
+  assert.ok(faults("late_answer_of_orphaned_replicas").remove);
+  const lateCheck = faults("late_check_of_refused_directory");
+  assert.ok(lateCheck.remove && lateCheck.return);
+});
+
+Deno.test("a known limit: a fence is lost with its disk while all who know of the move are away", () => {
+  const { violations } = replay("fence_lost_with_all_who_knew");
+  assert.deepEqual([...new Set(violations.map(({ checker }) => checker))], ["fences-hold"]);
+});
