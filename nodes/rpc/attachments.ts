@@ -22,11 +22,6 @@ const MARK = 0x1e;
 const LINE_BREAK = 0x0a;
 /** More digits than any length has. */
 const HEADER_BYTES_MAX = 16;
-/**
- * Up to this size, text and attachments are written in one piece: to copy them takes less time than
- * further writes, which both ends handle one by one.
- */
-const JOINED_BYTES_MAX = 262_144;
 
 export function plainMessage(text: string): Message {
   return { text, values: NONE };
@@ -61,27 +56,20 @@ export function bytesOf({ text, values }: Message): number {
   return values.reduce((sum, value) => sum + base64Bytes(value), Buffer.byteLength(text));
 }
 
-/** Messages as they are written to a stream: text, and the bytes of attachments between it. */
-export function piecesOf(messages: Iterable<Message>): (string | Uint8Array<ArrayBuffer>)[] {
-  const pieces: (string | Uint8Array<ArrayBuffer>)[] = [];
+/** Messages as they are written to a stream: text, and attachments between it. Nobody may change them. */
+export function piecesOf(messages: Iterable<Message>): Uint8Array[] {
+  const pieces: Uint8Array[] = [];
   let text = "";
   for (const message of messages) {
     for (const value of message.values) {
       const bytes = decodedValue(value);
-      pieces.push(`${text}\x1e${bytes.length}\n`, bytes);
+      pieces.push(Buffer.from(`${text}\x1e${bytes.length}\n`), bytes);
       text = "";
     }
     text += `${message.text}\n`;
   }
-  pieces.push(text);
-  const length = pieces.reduce((sum, piece) => sum + piece.length, 0);
-  return pieces.length === 1 || length > JOINED_BYTES_MAX ? pieces : [joined(pieces)];
-}
-
-function joined(pieces: readonly (string | Uint8Array)[]): Uint8Array<ArrayBuffer> {
-  return Buffer.concat(
-    pieces.map((piece) => typeof piece === "string" ? Buffer.from(piece) : piece),
-  );
+  pieces.push(Buffer.from(text));
+  return pieces;
 }
 
 /** Reads the messages of a stream, which arrives in arbitrary pieces. */

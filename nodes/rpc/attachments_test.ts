@@ -19,11 +19,7 @@ function messageOf(given: unknown): Message {
 }
 
 function encoded(messages: readonly Message[]): Uint8Array {
-  const encoder = new TextEncoder();
-  const parts = piecesOf(messages).map((piece) =>
-    typeof piece === "string" ? encoder.encode(piece) : piece
-  );
-  return new Uint8Array(parts.flatMap((part) => [...part]));
+  return new Uint8Array(piecesOf(messages).flatMap((piece) => [...piece]));
 }
 
 Deno.test("large values are beside the JSON, in any order and number, however the bytes arrive", () => {
@@ -46,12 +42,6 @@ Deno.test("large values are beside the JSON, in any order and number, however th
     }),
     { numRuns: 50 },
   );
-});
-
-Deno.test("attachments are written together with the text, unless they are long", () => {
-  const pieces = (bytes: number) => piecesOf([messageOf({ value: valueOf(bytes, 3) })]).length;
-  equal(pieces(20_000), 1);
-  equal(pieces(1_000_000), 3);
 });
 
 /** The line break after the message, and what announces its attachments. */

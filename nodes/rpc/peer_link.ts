@@ -3,7 +3,8 @@
  *
  * Calls are messages of one long request, and their answers come back in any order. All calls made in one
  * turn of the event loop are written as one batch, which makes many calls cheap: measured, 84 µs of
- * processor time for a single call, 5 µs for each of 30.
+ * processor time for a single call, 5 µs for each of 30. While calls come one by one, each is written at
+ * once: a single client's get then takes a tenth less time.
  *
  * When a session is silent for too long, the next calls use a new one. Measured, an old session needs
  * 1.5 s to recover from a network cut, and a new one opens in 2 ms. While a peer is stopped, no new
@@ -65,6 +66,7 @@ export class PeerLink {
   /** Sessions that are not written to any more, but may still bring answers. */
   private readonly retired = new Set<RpcSession>();
   private flushing = false;
+  private lastBatchCalls = 0;
   private sweeper: ReturnType<typeof setTimeout> | undefined;
   private isClosed = false;
   /** For `/metrics`; `pieces` counts batches. */
@@ -81,7 +83,8 @@ export class PeerLink {
     this.queue.push(call);
     this.characters += call.characters;
     this.sweeper ??= setTimeout(() => this.sweepNextTurn(), SWEEP_MS);
-    this.flushSoon();
+    if (this.lastBatchCalls === 1 && this.pending.size === 0) this.flush();
+    else this.flushSoon();
   }
 
   private whyFull(characters: number): string | null {
@@ -123,6 +126,7 @@ export class PeerLink {
         call.sentAt = sentAt;
         this.pending.set(call.id, call);
       }
+      this.lastBatchCalls = calls.length;
       this.counters.pieces++;
       this.counters.calls += calls.length;
       session.write(calls.map(({ message }) => message));

@@ -107,11 +107,24 @@ Deno.test("a get arrives unchanged, whatever its key is", async () => {
 Deno.test("calls of one turn of the event loop are sent in one piece, on one stream", async () => {
   await withPair(stored, async ({ ask, client, requests }) => {
     await ask(get("to open the session"));
+    const askMany = () => Promise.all(Array.from({ length: 50 }, (_, i) => ask(get(`k${i}`))));
+    await askMany();
     const before = client.counters.pieces;
-    const answers = await Promise.all(Array.from({ length: 50 }, (_, i) => ask(get(`k${i}`))));
-    equal(answers.every((answer) => answer.kind === "reply"), true);
-    deepEqual(client.counters, { calls: 51, pieces: before + 1, sessions: 1 });
+    equal((await askMany()).every((answer) => answer.kind === "reply"), true);
+    deepEqual(client.counters, { calls: 101, pieces: before + 1, sessions: 1 });
     equal(requests.length, 1);
+  });
+});
+
+Deno.test("while calls come one by one, none waits for the end of the turn", async () => {
+  await withPair(stored, async ({ ask, client }) => {
+    await ask(get("to open the session"));
+    const first = ask(get("a"));
+    equal(client.counters.calls, 2);
+    const others = [ask(get("b")), ask(get("c"))];
+    equal(client.counters.calls, 2);
+    await Promise.all([first, ...others]);
+    deepEqual(client.counters, { calls: 4, pieces: 3, sessions: 1 });
   });
 });
 

@@ -1,17 +1,11 @@
 /**
  * One HTTP/2 session to a peer, with one stream that sends and receives messages (see `rpc/stream.ts`).
- *
- * It uses `node:http2` and not `fetch`, whose connections leave Nagle's algorithm on (measured: 44 ms
- * for a body over 1 KB). This file depends on the behaviour of that client on Deno 2.9.6, as measured:
- *
- * - When a peer is killed, the client gets a `close` with rstCode 8 and no `error`.
- * - The session counts as open when the peer's settings arrive. A connection alone proves nothing: the
- *   kernel accepts connections for a stopped process.
- * - A session in an unclear state is dropped completely, with its stream.
+ * A session in an unclear state is dropped completely.
  */
 import { Buffer } from "node:buffer";
-import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
 import { type Message, MessageReader, piecesOf } from "./attachments.ts";
+import type { Headers } from "./http2/hpack.ts";
+import { Http2Request } from "./http2/request.ts";
 import { ENVELOPE_HEADER, JSON_LINES, RPC_BYTES_MAX, RPC_PATH } from "./messages.ts";
 
 export interface SessionOptions {
@@ -36,43 +30,45 @@ interface SessionListener {
   onEnd(reason: string, undelivered: boolean): void;
 }
 
-/** HTTP/2's REFUSED_STREAM: the peer has not processed the stream. */
-const REFUSED_STREAM = 7;
 const HTTP_OK = 200;
 /** A server answers with one of these before it processes any call. */
 const NOTHING_DONE = [400, 401, 403, 404, 409, 413, 503];
-/** The flow-control window for data from the peer, in bytes: large enough for a large record. */
-const WINDOW_BYTES = 4 * 1_048_576;
-/** How many pieces of data are kept from before the response headers, or from the body of a refusal. */
-const EARLY_PIECES_MAX = 64;
+/** With so many bytes waiting, further calls stay with the caller: it knows that they were not sent. */
+const WAITING_BYTES_MAX = 65_536;
+/** How much of the body of a refusal is kept, in bytes. */
+const REFUSAL_BYTES_MAX = 65_536;
 
 export class RpcSession {
   state: "connecting" | "open" | "closing" | "ended" = "connecting";
   /** When data last arrived from the peer, ms of `performance.now()`. */
   heardAt = -Infinity;
   readonly startedAt = performance.now();
-  private readonly session: ClientHttp2Session;
-  private stream: ClientHttp2Stream | null = null;
+  private readonly request: Http2Request;
+  private readonly messages = new MessageReader(RPC_BYTES_MAX, (message) => {
+    if (this.state !== "ended") this.listener.onMessage(message);
+  });
   private isFull = false;
   private status = 0;
-  /** Data that arrived before the response headers, or the body of a refusal. */
-  private early: Uint8Array[] = [];
+  private refusal = Buffer.alloc(0);
+  /** Why it is closing. */
   private failure: string | null = null;
 
   constructor(
     private readonly options: SessionOptions,
     private readonly listener: SessionListener,
   ) {
-    const { url, ca } = options;
-    const settings = { initialWindowSize: WINDOW_BYTES };
-    this.session = connect(url, ca === undefined ? { settings } : { settings, ca });
-    this.session.once("remoteSettings", () => this.open());
-    this.session.on("error", (error) => {
-      this.failure ??= reasonOf(error);
-      this.end(0);
+    const { url, ca, secret, envelope } = options;
+    const headers = new Map([["content-type", JSON_LINES]]);
+    if (secret !== null) headers.set("authorization", `Bearer ${secret}`);
+    if (envelope !== undefined) headers.set(ENVELOPE_HEADER, envelope);
+    this.request = new Http2Request({ url: new URL(RPC_PATH, url), ca, headers }, {
+      onOpen: () => this.onOpen(),
+      onWritten: () => this.onWritten(),
+      onResponse: (status, headers) => this.onResponse(status, headers),
+      onData: (data) => this.onData(data),
+      onGoAway: () => this.close("the peer is shutting down"),
+      onEnd: (error, isRefused) => this.end(reasonOf(error), isRefused),
     });
-    this.session.on("goaway", () => this.close("the peer is shutting down"));
-    this.session.on("close", () => this.end(0));
   }
 
   get isWritable(): boolean {
@@ -81,13 +77,13 @@ export class RpcSession {
 
   /** Sends messages. Allowed only while {@link isWritable}. */
   write(messages: readonly Message[]): void {
-    for (const piece of piecesOf(messages)) this.isFull = this.stream?.write(piece) === false;
+    this.request.write(piecesOf(messages));
+    this.isFull = this.request.waitingBytes >= WAITING_BYTES_MAX;
   }
 
   /** Ends the session and everything in progress on it. */
   drop(reason: string): void {
-    this.failure ??= reason;
-    this.end(0);
+    this.end(reason, this.state === "connecting");
   }
 
   /** Stops writing. Answers to earlier calls can still arrive. */
@@ -95,66 +91,30 @@ export class RpcSession {
     this.close("the connection was replaced");
   }
 
-  private open(): void {
-    if (this.state !== "connecting") return;
+  private onOpen(): void {
     this.heardAt = performance.now();
-    try {
-      this.stream = this.newStream();
-    } catch (error) {
-      this.failure ??= reasonOf(error);
-      this.end(0);
-      return;
-    }
     this.state = "open";
     this.listener.onWritable();
   }
 
-  private newStream(): ClientHttp2Stream {
-    const { secret, envelope, validateEnvelope } = this.options;
-    const stream = this.session.request({
-      ":method": "POST",
-      ":path": RPC_PATH,
-      "content-type": JSON_LINES,
-      ...(secret === null ? {} : { authorization: `Bearer ${secret}` }),
-      ...(envelope === undefined ? {} : { [ENVELOPE_HEADER]: envelope }),
-    }, { endStream: false });
-    const messages = new MessageReader(
-      RPC_BYTES_MAX,
-      (message) => this.state === "ended" || this.listener.onMessage(message),
-    );
-    // On Deno the first data can arrive before the response headers.
-    stream.on("response", (headers) => {
-      this.status = Number(headers[":status"]);
-      const given = headers[ENVELOPE_HEADER];
-      const invalid = this.status === HTTP_OK
-        ? validateEnvelope?.(typeof given === "string" ? given : undefined) ?? null
-        : null;
-      if (invalid !== null) this.drop(invalid);
-      else if (this.status === HTTP_OK) {
-        for (const data of this.early.splice(0)) this.onData(messages, data);
-      }
-    });
-    stream.on("data", (data: Uint8Array) => this.onData(messages, data));
-    stream.on("drain", () => {
-      this.isFull = false;
-      if (this.state === "open") this.listener.onWritable();
-    });
-    stream.on("error", (error) => this.failure ??= reasonOf(error));
-    stream.on("close", () => this.end(stream.rstCode ?? 0));
-    return stream;
+  private onWritten(): void {
+    if (!this.isFull || this.request.waitingBytes >= WAITING_BYTES_MAX) return;
+    this.isFull = false;
+    if (this.state === "open") this.listener.onWritable();
   }
 
-  private onData(messages: MessageReader, data: Uint8Array): void {
-    if (this.state === "ended") return;
+  private onResponse(status: number, headers: Headers): void {
+    this.status = status;
+    if (status !== HTTP_OK) return;
+    const invalid = this.options.validateEnvelope?.(headers.get(ENVELOPE_HEADER)) ?? null;
+    if (invalid !== null) this.drop(invalid);
+  }
+
+  private onData(data: Uint8Array): void {
     this.heardAt = performance.now();
-    if (this.status !== HTTP_OK) {
-      if (this.early.length < EARLY_PIECES_MAX) this.early.push(data);
-      return;
-    }
-    try {
-      messages.take(data);
-    } catch (error) {
-      this.drop(reasonOf(error));
+    if (this.status === HTTP_OK) this.messages.take(data);
+    else if (this.refusal.length < REFUSAL_BYTES_MAX) {
+      this.refusal = Buffer.concat([this.refusal, data]);
     }
   }
 
@@ -162,25 +122,21 @@ export class RpcSession {
     if (this.state === "connecting") {
       this.drop(reason);
     } else if (this.state === "open") {
-      this.failure ??= reason;
+      this.failure = reason;
       this.state = "closing";
-      this.stream?.end();
+      this.request.endBody();
       this.listener.onClosing();
     }
   }
 
-  private end(rstCode: number): void {
+  private end(reason: string, undelivered: boolean): void {
     if (this.state === "ended") return;
-    const wasOpen = this.state !== "connecting";
     this.state = "ended";
-    this.session.destroy();
+    this.request.close();
     if (this.status !== 0 && this.status !== HTTP_OK) {
-      const reason = `HTTP ${this.status} ${refusalIn(Buffer.concat(this.early))}`.trim();
-      this.listener.onEnd(reason, NOTHING_DONE.includes(this.status));
-    } else {
-      const reason = this.failure ?? "the connection was lost";
-      this.listener.onEnd(reason, !wasOpen || rstCode === REFUSED_STREAM);
-    }
+      const refused = `HTTP ${this.status} ${refusalIn(this.refusal)}`.trim();
+      this.listener.onEnd(refused, NOTHING_DONE.includes(this.status));
+    } else this.listener.onEnd(this.failure ?? reason, undelivered);
   }
 }
 
@@ -194,8 +150,11 @@ function refusalIn(body: Buffer): string {
   }
 }
 
+/** `error` is null if the peer has ended its response. */
 function reasonOf(error: unknown): string {
+  if (error === null) return "the peer has closed the connection";
   const { code, message } = error as { code?: string; message?: string };
   if (code === "ECONNREFUSED") return "connection refused";
+  if (code === "ECONNRESET") return "the connection was lost";
   return message ?? String(error);
 }

@@ -16,6 +16,8 @@ const READ_BYTES = 65_536;
 const UNREAD_BYTES_SLOW = 4 * 1_048_576;
 /** With more unread bytes than this, the stream is aborted. */
 const UNREAD_BYTES_MAX = 256 * 1_048_576;
+/** Up to this size pieces are joined: to copy them takes less time than to write them one by one. */
+const JOINED_BYTES_MAX = 262_144;
 
 /** Answers a message; `send` is called once, with null if there is nothing to answer. */
 type OnMessage = (message: Message, send: (answer: Message | null) => void) => void;
@@ -115,9 +117,7 @@ class MessageStream implements UnderlyingDefaultSource<Uint8Array> {
     const { answers } = this;
     this.answers = [];
     if (controller === null) return;
-    for (const piece of piecesOf(answers)) {
-      controller.enqueue(typeof piece === "string" ? Buffer.from(piece) : piece);
-    }
+    for (const piece of joinedIfShort(piecesOf(answers))) controller.enqueue(piece);
     if ((controller.desiredSize ?? 0) < UNREAD_BYTES_SLOW - UNREAD_BYTES_MAX) {
       controller.error(new Error("the caller does not read its answers"));
       this.controller = null;
@@ -140,4 +140,10 @@ class MessageStream implements UnderlyingDefaultSource<Uint8Array> {
       await new Promise<void>((resolve) => this.resume = resolve);
     }
   }
+}
+
+function joinedIfShort(pieces: readonly Uint8Array[]): readonly Uint8Array[] {
+  if (pieces.length === 1) return pieces;
+  const bytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
+  return bytes > JOINED_BYTES_MAX ? pieces : [Buffer.concat(pieces)];
 }

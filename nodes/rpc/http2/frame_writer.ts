@@ -1,0 +1,141 @@
+/**
+ * The sending half of an HTTP/2 connection with one stream. It cuts the request's body into frames, keeps to
+ * the peer's flow control (RFC 9113, section 5.2), and writes all that may be sent with one system call.
+ */
+import {
+  Flag,
+  type Frame,
+  FrameType,
+  HEADER_BYTES,
+  Http2Error,
+  PAYLOAD_BYTES_MAX,
+  writeFrame,
+} from "./frames.ts";
+import type { Socket } from "./socket.ts";
+
+/** The first stream of a client, and the only one here. */
+export const STREAM = 1;
+/** The size of each window until the receiver says otherwise, in bytes. */
+export const INITIAL_WINDOW_BYTES = 65_535;
+
+const PREFACE = new TextEncoder().encode("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n");
+const WRITE_BYTES = 16 * (HEADER_BYTES + PAYLOAD_BYTES_MAX);
+/** A peer that asks for answers and does not read them must not fill the memory. */
+const CONTROL_FRAMES_MAX = 1_000;
+/** Writes hardly ever wait, so all connections of a node share a few buffers. */
+const SPARE_BUFFERS_MAX = 4;
+const spareBuffers: Uint8Array[] = [];
+
+export class FrameWriter {
+  /** The bytes of the body that wait for the window or the socket. */
+  waitingBytes = 0;
+  private readonly body: Uint8Array[] = [];
+  /** Frames without flow control. They overtake the body. */
+  private readonly control: Frame[] = [];
+  private bodyState: "open" | "ending" | "ended" = "open";
+  private hasSentPreface = false;
+  private isWriting = false;
+  /** How many more bytes of the body the peer accepts. */
+  private connectionWindow = INITIAL_WINDOW_BYTES;
+  private streamWindow = INITIAL_WINDOW_BYTES;
+  private initialStreamWindow = INITIAL_WINDOW_BYTES;
+
+  /** `onWritten` is called after each write that had a part of the body. */
+  constructor(private readonly socket: Socket, private readonly onWritten: () => void) {}
+
+  /** Sends a frame other than DATA. Throws {@link Http2Error} if too many wait. */
+  send(frame: Frame): void {
+    if (this.control.push(frame) > CONTROL_FRAMES_MAX) {
+      throw new Http2Error("the peer does not read what it asks for");
+    }
+    this.flush();
+  }
+
+  /** Appends to the body. Nobody may change the pieces afterwards. */
+  sendBody(pieces: readonly Uint8Array[]): void {
+    for (const piece of pieces) {
+      this.body.push(piece);
+      this.waitingBytes += piece.length;
+    }
+    this.flush();
+  }
+
+  /** Ends the body after what waits. */
+  endBody(): void {
+    if (this.bodyState === "open") this.bodyState = "ending";
+    this.flush();
+  }
+
+  /** The peer accepts so many more bytes, on the stream or with stream 0 on the connection. */
+  onWindowUpdate(stream: number, bytes: number): void {
+    if (stream === STREAM) this.streamWindow += bytes;
+    else if (stream === 0) this.connectionWindow += bytes;
+    this.flush();
+  }
+
+  /** The window of an open stream changes with the setting, even to below zero (section 6.9.2). */
+  onInitialWindow(bytes: number): void {
+    this.streamWindow += bytes - this.initialStreamWindow;
+    this.initialStreamWindow = bytes;
+  }
+
+  private flush(): void {
+    if (this.isWriting) return;
+    this.isWriting = true;
+    // After a failure nothing more is written. The reader reports the end, once it has read what has arrived.
+    this.writeAll().catch(() => {});
+  }
+
+  private async writeAll(): Promise<void> {
+    const buffer = spareBuffers.pop() ?? new Uint8Array(WRITE_BYTES);
+    for (;;) {
+      const before = this.waitingBytes;
+      const end = this.fill(buffer);
+      if (end === 0) break;
+      const hasBody = this.waitingBytes < before;
+      for (let at = 0; at < end;) at += await this.socket.write(buffer.subarray(at, end));
+      if (hasBody) this.onWritten();
+    }
+    if (spareBuffers.length < SPARE_BUFFERS_MAX) spareBuffers.push(buffer);
+    this.isWriting = false;
+  }
+
+  /** Moves the frames that may be sent into the buffer. Returns their size. */
+  private fill(buffer: Uint8Array): number {
+    let at = 0;
+    if (!this.hasSentPreface) {
+      buffer.set(PREFACE);
+      at = PREFACE.length;
+      this.hasSentPreface = true;
+    }
+    while (at + HEADER_BYTES + PAYLOAD_BYTES_MAX <= buffer.length) {
+      const frame = this.control.shift() ?? this.nextOfBody();
+      if (frame === null) break;
+      at = writeFrame(buffer, at, frame);
+    }
+    return at;
+  }
+
+  /** Null if there is nothing to send, or no room in the windows. */
+  private nextOfBody(): Frame | null {
+    const [piece] = this.body;
+    if (piece === undefined) {
+      if (this.bodyState !== "ending") return null;
+      this.bodyState = "ended";
+      return dataFrame(Flag.endStream, new Uint8Array(0));
+    }
+    const room = Math.min(this.connectionWindow, this.streamWindow, PAYLOAD_BYTES_MAX);
+    if (room <= 0) return null;
+    const payload = piece.length <= room ? piece : piece.subarray(0, room);
+    if (payload === piece) this.body.shift();
+    else this.body[0] = piece.subarray(room);
+    this.connectionWindow -= payload.length;
+    this.streamWindow -= payload.length;
+    this.waitingBytes -= payload.length;
+    return dataFrame(0, payload);
+  }
+}
+
+function dataFrame(flags: number, payload: Uint8Array): Frame {
+  return { type: FrameType.data, flags, stream: STREAM, payload };
+}

@@ -1,0 +1,239 @@
+/**
+ * One HTTP/2 request on a connection of its own (RFC 9113). Its body and the response's flow at the same
+ * time, for as long as both sides like.
+ *
+ * That is all that a node needs of an HTTP/2 client, and it needs little of the protocol: no table of
+ * streams, no priorities, no compression of headers. ARCHITECTURE.md says why no library does it.
+ */
+import { Buffer } from "node:buffer";
+import { FrameWriter, INITIAL_WINDOW_BYTES, STREAM } from "./frame_writer.ts";
+import {
+  contentOf,
+  Flag,
+  type Frame,
+  FrameReader,
+  FrameType,
+  Http2Error,
+  PAYLOAD_BYTES_MAX,
+  readUint31,
+  writeUint32,
+} from "./frames.ts";
+import { decodeHeaders, encodeHeaders, type Headers } from "./hpack.ts";
+import { openSocket } from "./socket.ts";
+
+interface RequestOptions {
+  /** `http://host:port/path`, or `https://…` for TLS. */
+  readonly url: URL;
+  /** Certificates to trust, PEM. */
+  readonly ca: string | undefined;
+  /** Of a POST, without pseudo-headers. */
+  readonly headers: Headers;
+}
+
+/** Nothing is called after `onEnd` or {@link Http2Request.close}. What a function throws ends the request. */
+interface RequestListener {
+  /**
+   * The server has sent its settings, and the body can be written. A connection alone proves nothing: the
+   * kernel accepts connections for a stopped process.
+   */
+  onOpen(): void;
+  /** A part of the body was written. */
+  onWritten(): void;
+  onResponse(status: number, headers: Headers): void;
+  /** A piece of the response's body. It may change once this has returned. */
+  onData(data: Uint8Array): void;
+  /** The server is shutting down. It waits for the body to end. */
+  onGoAway(): void;
+  /** `error` is null if the response is complete. `isRefused`: the server has processed nothing. */
+  onEnd(error: unknown, isRefused: boolean): void;
+}
+
+const Setting = { headerTableSize: 1, enablePush: 2, initialWindowSize: 4 } as const;
+const SETTING_BYTES = 6;
+const REFUSED_STREAM = 7;
+const HEADERS_BYTES_MAX = 65_536;
+/** How much of the response may be under way, in bytes: several large records. */
+const WINDOW_BYTES = 16 * 1_048_576;
+const WINDOW_UPDATE_BYTES = WINDOW_BYTES / 4;
+
+export class Http2Request {
+  private readonly closing = new AbortController();
+  private isClosed = false;
+  private writer: FrameWriter | null = null;
+  private isOpen = false;
+  private hasResponse = false;
+  /** A header block that is not complete yet, and whether the response ends with it. */
+  private block: { readonly bytes: Uint8Array; readonly isLast: boolean } | null = null;
+  /** Of the response's body, since the windows were last widened. */
+  private receivedBytes = 0;
+
+  constructor(
+    private readonly options: RequestOptions,
+    private readonly listener: RequestListener,
+  ) {
+    this.run().catch((error) => this.end(error));
+  }
+
+  /** The bytes of the body that are not written yet. */
+  get waitingBytes(): number {
+    return this.writer?.waitingBytes ?? 0;
+  }
+
+  /** Appends to the body, from `onOpen` on. Nobody may change the pieces afterwards. */
+  write(pieces: readonly Uint8Array[]): void {
+    this.writer?.sendBody(pieces);
+  }
+
+  /** Ends the body. The response goes on. */
+  endBody(): void {
+    this.writer?.endBody();
+  }
+
+  /** Closes the connection, whatever is under way. */
+  close(): void {
+    this.isClosed = true;
+    this.closing.abort();
+  }
+
+  private async run(): Promise<void> {
+    const { url, ca } = this.options;
+    const socket = await openSocket(url, ca, this.closing.signal);
+    const writer = this.writer = new FrameWriter(socket, () => {
+      if (!this.isClosed) this.listener.onWritten();
+    });
+    writer.send({ type: FrameType.settings, flags: 0, stream: 0, payload: ownSettings() });
+    writer.send(windowUpdate(0, WINDOW_BYTES - INITIAL_WINDOW_BYTES));
+    const frames = new FrameReader((frame) => {
+      if (!this.isClosed) this.onFrame(frame, writer);
+    });
+    await socket.read((data) => {
+      try {
+        frames.take(data);
+      } catch (error) {
+        this.end(error);
+      }
+    });
+    this.end(new Error("the connection was lost"));
+  }
+
+  private end(error: unknown, isRefused = !this.isOpen): void {
+    if (this.isClosed) return;
+    this.close();
+    this.listener.onEnd(error, isRefused);
+  }
+
+  private onFrame(frame: Frame, writer: FrameWriter): void {
+    const { type, flags, stream, payload } = frame;
+    if (!this.isOpen && type !== FrameType.settings) {
+      throw new Http2Error("it does not begin with settings");
+    }
+    if ((this.block !== null) !== (type === FrameType.continuation)) {
+      throw new Http2Error("the frames of a header block are out of order");
+    }
+    switch (type) {
+      case FrameType.data:
+        return this.onData(frame, writer);
+      case FrameType.headers:
+        return this.onHeaders(contentOf(frame), flags, (flags & Flag.endStream) !== 0);
+      case FrameType.continuation: {
+        const { bytes, isLast } = this.block as NonNullable<typeof this.block>;
+        return this.onHeaders(Buffer.concat([bytes, payload]), flags, isLast);
+      }
+      case FrameType.settings:
+        if ((flags & Flag.ack) === 0) this.onSettings(payload, writer);
+        return;
+      case FrameType.windowUpdate:
+        return writer.onWindowUpdate(stream, readUint31(payload, 0));
+      case FrameType.ping:
+        if ((flags & Flag.ack) !== 0) return;
+        return writer.send({ type, flags: Flag.ack, stream, payload: new Uint8Array(payload) });
+      case FrameType.resetStream: {
+        const code = readUint31(payload, 0);
+        const error = new Error(`the peer ended the stream with HTTP/2's error ${code}`);
+        return this.end(error, code === REFUSED_STREAM);
+      }
+      case FrameType.goAway:
+        // It names the last stream that the server may have processed.
+        if (readUint31(payload, 0) >= STREAM) return this.listener.onGoAway();
+        return this.end(new Error("the peer is shutting down"), true);
+    }
+  }
+
+  private onSettings(payload: Uint8Array, writer: FrameWriter): void {
+    for (let at = 0; at < payload.length; at += SETTING_BYTES) {
+      const value = readUint31(payload, at + 2);
+      const id = (payload[at] as number) << 8 | (payload[at + 1] as number);
+      if (id === Setting.initialWindowSize) writer.onInitialWindow(value);
+    }
+    writer.send({ type: FrameType.settings, flags: Flag.ack, stream: 0, payload: NOTHING });
+    if (this.isOpen) return;
+    writer.send(headersFrame(this.options));
+    this.isOpen = true;
+    this.listener.onOpen();
+  }
+
+  private onHeaders(bytes: Uint8Array, flags: number, isLast: boolean): void {
+    if (bytes.length > HEADERS_BYTES_MAX) {
+      throw new Http2Error(`headers must have at most ${HEADERS_BYTES_MAX} bytes: they have more`);
+    }
+    this.block = (flags & Flag.endHeaders) === 0 ? { bytes: new Uint8Array(bytes), isLast } : null;
+    if (this.block !== null) return;
+    // Later headers are trailers.
+    if (!this.hasResponse) {
+      const headers = decodeHeaders(bytes);
+      const status = Number(headers.get(":status"));
+      if (!(status >= 100)) throw new Http2Error("the response has no status");
+      // Below 200 a status is preliminary.
+      this.hasResponse = status >= 200;
+      if (this.hasResponse) this.listener.onResponse(status, headers);
+    }
+    if (isLast) this.end(null);
+  }
+
+  private onData(frame: Frame, writer: FrameWriter): void {
+    if (!this.hasResponse) throw new Http2Error("the body comes before the headers");
+    this.receivedBytes += frame.payload.length;
+    if (this.receivedBytes >= WINDOW_UPDATE_BYTES) {
+      for (const stream of [0, STREAM]) writer.send(windowUpdate(stream, this.receivedBytes));
+      this.receivedBytes = 0;
+    }
+    this.listener.onData(contentOf(frame));
+    if ((frame.flags & Flag.endStream) !== 0) this.end(null);
+  }
+}
+
+const NOTHING = new Uint8Array(0);
+
+function ownSettings(): Uint8Array {
+  const settings = [
+    [Setting.headerTableSize, 0],
+    [Setting.enablePush, 0],
+    [Setting.initialWindowSize, WINDOW_BYTES],
+  ] as const;
+  return Buffer.concat(
+    settings.map(([id, value]) => writeUint32(Uint8Array.of(0, id, 0, 0, 0, 0), 2, value)),
+  );
+}
+
+function windowUpdate(stream: number, bytes: number): Frame {
+  const payload = writeUint32(new Uint8Array(4), 0, bytes);
+  return { type: FrameType.windowUpdate, flags: 0, stream, payload };
+}
+
+function headersFrame({ url, headers }: RequestOptions): Frame {
+  const payload = encodeHeaders(
+    new Map([
+      [":method", "POST"],
+      [":scheme", url.protocol.slice(0, -1)],
+      [":authority", url.host],
+      [":path", url.pathname],
+      ...headers,
+    ]),
+  );
+  if (payload.length > PAYLOAD_BYTES_MAX) {
+    throw new RangeError(
+      `headers must have at most ${PAYLOAD_BYTES_MAX} bytes: they have ${payload.length}`,
+    );
+  }
+  return { type: FrameType.headers, flags: Flag.endHeaders, stream: STREAM, payload };
+}

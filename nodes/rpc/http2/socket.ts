@@ -1,0 +1,71 @@
+/** A TCP connection without Nagle's algorithm, with or without TLS. */
+
+export interface Socket {
+  /** Reads until the connection ends; rejects if it breaks. `data` may change once `onData` has returned. */
+  read(onData: (data: Uint8Array) => void): Promise<void>;
+  /** Resolves with how many of the bytes the system has taken. */
+  write(bytes: Uint8Array): Promise<number>;
+}
+
+/** A read takes at most so many bytes. A node has such a buffer for each peer. */
+const READ_BYTES = 32_768;
+
+/**
+ * Connects to `http://host:port`, or with TLS to `https://host:port`. `ca`: certificates to trust, PEM.
+ * `signal` closes the connection, or ends the attempt.
+ */
+export async function openSocket(
+  url: URL,
+  ca: string | undefined,
+  signal: AbortSignal,
+): Promise<Socket> {
+  const hostname = url.hostname.replace(/^\[(.*)\]$/, "$1");
+  if (url.protocol === "https:") return await openTls(hostname, +url.port || 443, ca, signal);
+  const connection = await Deno.connect({ hostname, port: +url.port || 80, signal });
+  closeOn(signal, () => connection.close());
+  connection.setNoDelay(true);
+  return {
+    read: async (onData) => {
+      const buffer = new Uint8Array(READ_BYTES);
+      for (let length; (length = await connection.read(buffer)) !== null;) {
+        onData(buffer.subarray(0, length));
+      }
+    },
+    write: (bytes) => connection.write(bytes),
+  };
+}
+
+/** With `node:tls`, because `Deno.startTls` refuses the usual self-signed certificate, which is its own CA. */
+async function openTls(
+  host: string,
+  port: number,
+  ca: string | undefined,
+  signal: AbortSignal,
+): Promise<Socket> {
+  const [{ isIP }, { connect }] = await Promise.all([import("node:net"), import("node:tls")]);
+  const servername = isIP(host) === 0 ? host : undefined;
+  const socket = connect({ host, port, ca, servername, ALPNProtocols: ["h2"] });
+  const closed = new Promise<void>((resolve, reject) =>
+    socket.on("error", reject).on("close", () => resolve())
+  );
+  closeOn(signal, () => socket.destroy());
+  await Promise.race([new Promise((resolve) => socket.once("secureConnect", resolve)), closed]);
+  socket.setNoDelay(true);
+  return {
+    read: (onData) => {
+      socket.on("data", onData);
+      return closed;
+    },
+    write: (bytes) =>
+      new Promise((resolve, reject) =>
+        socket.write(bytes, (error) => error ? reject(error) : resolve(bytes.length))
+      ),
+  };
+}
+
+/** Closes now and throws, if the signal has come already. */
+function closeOn(signal: AbortSignal, close: () => void): void {
+  if (signal.aborted) close();
+  signal.throwIfAborted();
+  signal.addEventListener("abort", close);
+}
