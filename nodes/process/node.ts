@@ -15,6 +15,7 @@ import { type JoinAttributes, NodeService } from "../host/node_service.ts";
 import { isLoopback } from "../http/access.ts";
 import { createRest } from "../rest/rest.ts";
 import { validateDocument } from "../rpc/validate_membership.ts";
+import { isFile } from "../storage/kv_file.ts";
 import { openStorage } from "../storage/open_storage.ts";
 import { type RecordStore, StorageError, type StorageReport } from "../storage/storage.ts";
 import type { NodeSetup, StoredState } from "./initial_config.ts";
@@ -294,7 +295,7 @@ async function listen(
       return { port: server.addr.port, close: () => closing(server) };
     }
     const { openTlsFront, socketPathIn } = await import("./tls_front.ts");
-    const path = await socketPathIn(/^https?:/.test(kv) ? null : dirname(kv));
+    const path = await socketPathIn(isFile(kv) ? dirname(kv) : null);
     const server = Deno.serve({ ...common, path }, fetch);
     const front = await openTlsFront(tls, host, port, path).catch(async (error) => {
       await closing(server);

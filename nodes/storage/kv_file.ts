@@ -18,9 +18,9 @@ interface LockedFile {
   release(): void;
 }
 
-/** Whether the location is a KV Connect service and not a file. */
-export function isRemote(location: string): boolean {
-  return /^https?:\/\//.test(location);
+/** Whether the location is a file, and neither a KV Connect service nor Deno KV's name for memory. */
+export function isFile(location: string): boolean {
+  return !/^(https?:\/\/|:memory:$)/.test(location);
 }
 
 /** Takes the file's lock for this process. Throws {@link StorageError} `in-use` or `cannot-open`. */

@@ -1,5 +1,5 @@
 /**
- * Creates a node's database file, laid out for large values.
+ * Creates a node's database file, laid out for large values, and mends what Deno KV cannot read in it.
  *
  * Deno KV keeps its entries in an SQLite table WITHOUT ROWID, which is meant for small rows
  * (https://sqlite.org/withoutrowid.html, section 4). To compare a key there, SQLite reads the whole row.
@@ -13,6 +13,8 @@ import { DatabaseSync } from "node:sqlite";
 
 const WITHOUT_ROWID = /\s+without rowid$/i;
 const EXPIRY_INDEX = /^create index \w+ on kv \(expiration_ms\)$/i;
+/** Deno KV's number for a value that is plain bytes. */
+const BYTES_ENCODING = 3;
 
 /** Creates an empty database. The file must not exist. Throws the errors of SQLite and Deno KV. */
 export async function createDatabase(path: string): Promise<void> {
@@ -30,4 +32,21 @@ export async function createDatabase(path: string): Promise<void> {
     ${table.replace(WITHOUT_ROWID, "")};
     ${index} WHERE expiration_ms >= 0;
     COMMIT`);
+}
+
+/**
+ * Each row says how its value is encoded. Where that number is damaged, Deno KV panics, or fails every list
+ * that has the row. A node stores nothing but bytes, so the number is set right, and checksums then tell
+ * whether the value is damaged too. A file with another layout may be another program's, and is left alone.
+ * Throws the errors of SQLite.
+ */
+export function mendEncodings(path: string): void {
+  using database = new DatabaseSync(path);
+  if (database.prepare("SELECT 1 FROM pragma_table_list('kv') WHERE NOT wr").get() === undefined) {
+    return;
+  }
+  const damaged = `v_encoding IS NOT ${BYTES_ENCODING}`;
+  // The disk may be full or read-only, so nothing is written without need.
+  if (database.prepare(`SELECT 1 FROM kv WHERE ${damaged}`).get() === undefined) return;
+  database.exec(`UPDATE kv SET v_encoding = ${BYTES_ENCODING} WHERE ${damaged}`);
 }

@@ -43,3 +43,20 @@ Deno.test("layout: a file whose index of keys disagrees with its rows is set asi
     assert.deepEqual(reports, ["file-set-aside"]);
   });
 });
+
+Deno.test("layout: a damaged number for the encoding loses nothing, whichever rows have it", async () => {
+  const records = [RECORD, ...Array.from({ length: 2_000 }, (_, i) => recordFor(`k${i}`, "v"))];
+  // For Deno KV these are a serialised object, a number of eight bytes, and nothing that it knows.
+  for (const encoding of [1, 2, 7]) {
+    await withFile(async (location) => {
+      const disk = { open: () => openStorage({ location }) };
+      await withStore(disk, async (store) => {
+        await Promise.all(records.map((record) => put(store, record)));
+      });
+      firstValue(location, `UPDATE kv SET v_encoding = ${encoding}`);
+      await withStore(disk, async (store) => {
+        assert.deepEqual(await Promise.all(records.map(({ key }) => get(store, key))), records);
+      });
+    });
+  }
+});

@@ -21,6 +21,7 @@ import {
   type StorageUnderTest,
   textIn,
   withCode,
+  withStore,
 } from "./testing/storage_under_test.ts";
 
 /** A directory with one database file, whose handle can be closed under an open store. */
@@ -404,3 +405,14 @@ async function inStore(
     await store.close();
   }
 }
+
+Deno.test("storage: stores in memory lock no file, so there can be several", async () => {
+  const disk = { open: () => openStorage({ location: ":memory:" }) };
+  await withStore(disk, async (one) => {
+    await one.store(recordFor("k", "v"), positionOf("k"));
+    await withStore(
+      disk,
+      async (other) => assert.equal(await other.load("k", positionOf("k")), null),
+    );
+  });
+});

@@ -1,8 +1,8 @@
 /** Opens a node's store: a file, or a database behind a KV Connect URL. */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { IdentityFile } from "./assigned_identity.ts";
-import { cannotOpen, checkFile, exists, isRemote, lockFile, setAside } from "./kv_file.ts";
-import { createDatabase } from "./kv_layout.ts";
+import { cannotOpen, checkFile, exists, isFile, lockFile, setAside } from "./kv_file.ts";
+import { createDatabase, mendEncodings } from "./kv_layout.ts";
 import { KvStorage } from "./kv_storage.ts";
 import { UnreadableFrame } from "./record_frame.ts";
 import { type RecordStore, StorageError, type StorageReport } from "./storage.ts";
@@ -34,7 +34,7 @@ export async function openStorage(options: OpenStorageOptions): Promise<RecordSt
   const { location, cacheBytesMax = CACHE_BYTES_MAX, report = () => {} } = options;
   const openKv = options.openKv ?? Deno.openKv;
   const open = async (path: string | null, dataId: AssignedId, release: () => void) => {
-    if (path !== null && !exists(path)) await createDatabase(path);
+    if (path !== null) await (exists(path) ? mendEncodings(path) : createDatabase(path));
     const kv = await openKv(location).catch((error) => {
       throw cannotOpen(location, error);
     });
@@ -45,7 +45,7 @@ export async function openStorage(options: OpenStorageOptions): Promise<RecordSt
       throw error;
     }
   };
-  if (isRemote(location)) {
+  if (!isFile(location)) {
     return await open(null, noAssignedId, () => {}).catch((error) => {
       throw error instanceof StorageError ? error : cannotOpen(location, error);
     });
