@@ -1,10 +1,10 @@
 /**
  * The calls from this node to one peer.
  *
- * Calls are messages of one long request, and their answers come back in any order. All calls made in one
+ * Calls are messages of one long request, and their answers come back in any order. The calls made in one
  * turn of the event loop are written as one batch, which makes many calls cheap: measured, 84 µs of
- * processor time for a single call, 5 µs for each of 30. While calls come one by one, each is written at
- * once: a single client's get then takes a tenth less time.
+ * processor time for a single call, 5 µs for each of 30. But while calls come one by one, each is written
+ * at once: a single client's get then takes a tenth less time.
  *
  * When a session is silent for too long, the next calls use a new one. Measured, an old session needs
  * 1.5 s to recover from a network cut, and a new one opens in 2 ms. While a peer is stopped, no new
@@ -66,7 +66,8 @@ export class PeerLink {
   /** Sessions that are not written to any more, but may still bring answers. */
   private readonly retired = new Set<RpcSession>();
   private flushing = false;
-  private lastBatchCalls = 0;
+  /** Whether the last call was made while no other one was under way. */
+  private wasLastCallAlone = false;
   private sweeper: ReturnType<typeof setTimeout> | undefined;
   private isClosed = false;
   /** For `/metrics`; `pieces` counts batches. */
@@ -83,7 +84,10 @@ export class PeerLink {
     this.queue.push(call);
     this.characters += call.characters;
     this.sweeper ??= setTimeout(() => this.sweepNextTurn(), SWEEP_MS);
-    if (this.lastBatchCalls === 1 && this.pending.size === 0) this.flush();
+    const isAlone = this.queue.length + this.pending.size === 1;
+    const comeOneByOne = isAlone && this.wasLastCallAlone;
+    this.wasLastCallAlone = isAlone;
+    if (comeOneByOne) this.flush();
     else this.flushSoon();
   }
 
@@ -126,7 +130,6 @@ export class PeerLink {
         call.sentAt = sentAt;
         this.pending.set(call.id, call);
       }
-      this.lastBatchCalls = calls.length;
       this.counters.pieces++;
       this.counters.calls += calls.length;
       session.write(calls.map(({ message }) => message));

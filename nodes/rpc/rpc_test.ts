@@ -128,6 +128,14 @@ Deno.test("while calls come one by one, none waits for the end of the turn", asy
   });
 });
 
+Deno.test("calls that come in pairs after a single one share their pieces again", async () => {
+  await withPair(stored, async ({ ask, client }) => {
+    await ask(get("to open the session"));
+    for (let pair = 0; pair < 10; pair++) await Promise.all([ask(get("a")), ask(get("b"))]);
+    deepEqual(client.counters, { calls: 21, pieces: 12, sessions: 1 });
+  });
+});
+
 Deno.test("large records are sent in both directions at the same time", async () => {
   const value = "QUJD".repeat(1_000_000);
   const large = [{ ...SIBLINGS[0], value }];

@@ -4,7 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { type Message, MessageReader, piecesOf } from "./attachments.ts";
-import type { Headers } from "./http2/hpack.ts";
+import type { HeaderMap } from "./http2/hpack.ts";
 import { Http2Request } from "./http2/request.ts";
 import { ENVELOPE_HEADER, JSON_LINES, RPC_BYTES_MAX, RPC_PATH } from "./messages.ts";
 
@@ -103,7 +103,7 @@ export class RpcSession {
     if (this.state === "open") this.listener.onWritable();
   }
 
-  private onResponse(status: number, headers: Headers): void {
+  private onResponse(status: number, headers: HeaderMap): void {
     this.status = status;
     if (status !== HTTP_OK) return;
     const invalid = this.options.validateEnvelope?.(headers.get(ENVELOPE_HEADER)) ?? null;

@@ -7,7 +7,7 @@
  * in an index of their own.
  *
  * Columns and statements stay Deno KV's, and it works with either layout. So a file that was made
- * otherwise, or whose creation was interrupted, is only slower.
+ * otherwise, or whose creation was interrupted, works too. It is slower, and is not mended.
  */
 import { DatabaseSync } from "node:sqlite";
 

@@ -27,7 +27,7 @@ const SPARE_BUFFERS_MAX = 4;
 const spareBuffers: Uint8Array[] = [];
 
 export class FrameWriter {
-  /** The bytes of the body that wait for the window or the socket. */
+  /** The bytes of the body that wait for the window, or for the write under way. */
   waitingBytes = 0;
   private readonly body: Uint8Array[] = [];
   /** Frames without flow control. They overtake the body. */
@@ -82,8 +82,7 @@ export class FrameWriter {
   private flush(): void {
     if (this.isWriting) return;
     this.isWriting = true;
-    // After a failure nothing more is written. The reader reports the end, once it has read what has arrived.
-    this.writeAll().catch(() => {});
+    this.writeAll();
   }
 
   private async writeAll(): Promise<void> {
@@ -93,7 +92,12 @@ export class FrameWriter {
       const end = this.fill(buffer);
       if (end === 0) break;
       const hasBody = this.waitingBytes < before;
-      for (let at = 0; at < end;) at += await this.socket.write(buffer.subarray(at, end));
+      try {
+        for (let at = 0; at < end;) at += await this.socket.write(buffer.subarray(at, end));
+      } catch {
+        // Nothing more is written. The reader reports the end, once it has read what has arrived.
+        return;
+      }
       if (hasBody) this.onWritten();
     }
     if (spareBuffers.length < SPARE_BUFFERS_MAX) spareBuffers.push(buffer);

@@ -8,7 +8,7 @@ import { Buffer } from "node:buffer";
 import { Http2Error } from "./frames.ts";
 
 /** By name, in lower case. Pseudo-headers such as `:status` come first. */
-export type Headers = ReadonlyMap<string, string>;
+export type HeaderMap = ReadonlyMap<string, string>;
 
 /** A literal that no proxy may add to a table, because it may be a secret (section 6.2.3). */
 const NEVER_INDEXED = 0x10;
@@ -18,7 +18,7 @@ const FIRST_STATUS = 8;
 const STATUSES = ["200", "204", "206", "304", "400", "404", "500"];
 
 /** The header block of a request. Names and values must be ASCII. */
-export function encodeHeaders(headers: Headers): Uint8Array {
+export function encodeHeaders(headers: HeaderMap): Uint8Array {
   const bytes: number[] = [];
   for (const header of headers) {
     bytes.push(NEVER_INDEXED);
@@ -39,7 +39,7 @@ function lengthOf({ length }: string): number[] {
 /**
  * The status of a response, and the headers whose names are spelled out. Throws {@link Http2Error}.
  */
-export function decodeHeaders(block: Uint8Array): Headers {
+export function decodeHeaders(block: Uint8Array): HeaderMap {
   const headers = new Map<string, string>();
   const reader = new BlockReader(block);
   while (!reader.isAtEnd) {

@@ -18,7 +18,7 @@ import {
   readUint31,
   writeUint32,
 } from "./frames.ts";
-import { decodeHeaders, encodeHeaders, type Headers } from "./hpack.ts";
+import { decodeHeaders, encodeHeaders, type HeaderMap } from "./hpack.ts";
 import { openSocket } from "./socket.ts";
 
 interface RequestOptions {
@@ -27,10 +27,10 @@ interface RequestOptions {
   /** Certificates to trust, PEM. */
   readonly ca: string | undefined;
   /** Of a POST, without pseudo-headers. */
-  readonly headers: Headers;
+  readonly headers: HeaderMap;
 }
 
-/** Nothing is called after `onEnd` or {@link Http2Request.close}. What a function throws ends the request. */
+/** Nothing is called after `onEnd` or {@link Http2Request.close}. */
 interface RequestListener {
   /**
    * The server has sent its settings, and the body can be written. A connection alone proves nothing: the
@@ -39,8 +39,8 @@ interface RequestListener {
   onOpen(): void;
   /** A part of the body was written. */
   onWritten(): void;
-  onResponse(status: number, headers: Headers): void;
-  /** A piece of the response's body. It may change once this has returned. */
+  onResponse(status: number, headers: HeaderMap): void;
+  /** A piece of the response's body, which may change once this has returned. To throw ends the request. */
   onData(data: Uint8Array): void;
   /** The server is shutting down. It waits for the body to end. */
   onGoAway(): void;
@@ -71,10 +71,13 @@ export class Http2Request {
     private readonly options: RequestOptions,
     private readonly listener: RequestListener,
   ) {
-    this.run().catch((error) => this.end(error));
+    this.run().then(
+      () => this.end(new Error("the connection was lost")),
+      (error) => this.end(error),
+    );
   }
 
-  /** The bytes of the body that are not written yet. */
+  /** The bytes of the body that wait for the window, or for the write under way. */
   get waitingBytes(): number {
     return this.writer?.waitingBytes ?? 0;
   }
@@ -110,16 +113,17 @@ export class Http2Request {
       try {
         frames.take(data);
       } catch (error) {
-        this.end(error);
+        // Once the request has ended, only a defect of the listener throws. That must not go unseen.
+        if (this.isClosed) reportError(error);
+        else this.end(error);
       }
     });
-    this.end(new Error("the connection was lost"));
   }
 
   private end(error: unknown, isRefused = !this.isOpen): void {
     if (this.isClosed) return;
     this.close();
-    this.listener.onEnd(error, isRefused);
+    this.listener.onEnd(error, isRefused && !this.hasResponse);
   }
 
   private onFrame(frame: Frame, writer: FrameWriter): void {
@@ -150,13 +154,20 @@ export class Http2Request {
       case FrameType.resetStream: {
         const code = readUint31(payload, 0);
         const error = new Error(`the peer ended the stream with HTTP/2's error ${code}`);
-        return this.end(error, code === REFUSED_STREAM);
+        return this.end(error, stream === STREAM && code === REFUSED_STREAM);
       }
       case FrameType.goAway:
-        // It names the last stream that the server may have processed.
-        if (readUint31(payload, 0) >= STREAM) return this.listener.onGoAway();
-        return this.end(new Error("the peer is shutting down"), true);
+        return this.onGoAway(readUint31(payload, 0), readUint31(payload, 4));
     }
+  }
+
+  /** `lastStream`: the last one that the server may have processed. `code`: its error; 0 is none. */
+  private onGoAway(lastStream: number, code: number): void {
+    const isRefused = lastStream < STREAM;
+    if (code !== 0) {
+      this.end(new Error(`the peer ended the connection with HTTP/2's error ${code}`), isRefused);
+    } else if (isRefused) this.end(new Error("the peer is shutting down"), true);
+    else this.listener.onGoAway();
   }
 
   private onSettings(payload: Uint8Array, writer: FrameWriter): void {

@@ -7,12 +7,12 @@ import { Buffer } from "node:buffer";
 import { createServer, type ServerHttp2Stream, type ServerOptions } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { Flag, type Frame, FrameReader, FrameType, HEADER_BYTES, writeFrame } from "./frames.ts";
-import type { Headers } from "./hpack.ts";
+import type { HeaderMap } from "./hpack.ts";
 import { Http2Request } from "./request.ts";
 
 interface Outcome {
   status: number;
-  headers: Headers;
+  headers: HeaderMap;
   body: Buffer;
   /** Null if the response is complete. */
   error: string | null;
@@ -22,7 +22,7 @@ interface Outcome {
 /** Sends the body, and ends it: at once, or with `untilGoAway` when the server asks for that. */
 function post(port: number, body: readonly Uint8Array[], untilGoAway = false): Promise<Outcome> {
   const pieces: Uint8Array[] = [];
-  let response = { status: 0, headers: new Map() as Headers };
+  let response = { status: 0, headers: new Map() as HeaderMap };
   const url = new URL(`http://127.0.0.1:${port}/path`);
   const { promise, resolve } = Promise.withResolvers<Outcome>();
   const request = new Http2Request({ url, ca: undefined, headers: new Map([["x-a", "b"]]) }, {
@@ -150,6 +150,10 @@ Deno.test("a request counts as refused only where the server certainly has not p
   equal(await after([frame(FrameType.resetStream, 0, 1, "00000007")]), true);
   equal(await after([frame(FrameType.goAway, 0, 0, "0000000000000000")]), true);
   equal(await after([frame(FrameType.resetStream, 0, 1, "00000008")]), false);
+  equal(await after([frame(FrameType.resetStream, 0, 3, "00000007")]), false);
+  equal(await after([frame(FrameType.goAway, 0, 0, "0000000100000002")]), false);
+  equal(await after([OK, frame(FrameType.resetStream, 0, 1, "00000007")]), false);
+  equal(await after([OK, frame(FrameType.goAway, 0, 0, "0000000000000000")]), false);
   equal(await after(null), false);
   equal((await postToScript([], () => null)).isRefused, true);
 });

@@ -21,7 +21,14 @@ export async function openSocket(
 ): Promise<Socket> {
   const hostname = url.hostname.replace(/^\[(.*)\]$/, "$1");
   if (url.protocol === "https:") return await openTls(hostname, +url.port || 443, ca, signal);
-  const connection = await Deno.connect({ hostname, port: +url.port || 80, signal });
+  const connection = await Deno.connect({ hostname, port: +url.port || 80, signal }).catch(
+    (error) => {
+      // Deno's message does not say which name it could not find.
+      throw /lookup address/.test(error.message)
+        ? new Error(`the host ${hostname} was not found`)
+        : error;
+    },
+  );
   closeOn(signal, () => connection.close());
   connection.setNoDelay(true);
   return {
