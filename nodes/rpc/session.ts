@@ -50,8 +50,7 @@ export class RpcSession {
   private isFull = false;
   private status = 0;
   private refusal = Buffer.alloc(0);
-  /** Why it is closing. */
-  private failure: string | null = null;
+  private closingReason: string | null = null;
 
   constructor(
     private readonly options: SessionOptions,
@@ -122,7 +121,7 @@ export class RpcSession {
     if (this.state === "connecting") {
       this.drop(reason);
     } else if (this.state === "open") {
-      this.failure = reason;
+      this.closingReason = reason;
       this.state = "closing";
       this.request.endBody();
       this.listener.onClosing();
@@ -136,7 +135,7 @@ export class RpcSession {
     if (this.status !== 0 && this.status !== HTTP_OK) {
       const refused = `HTTP ${this.status} ${refusalIn(this.refusal)}`.trim();
       this.listener.onEnd(refused, NOTHING_DONE.includes(this.status));
-    } else this.listener.onEnd(this.failure ?? reason, undelivered);
+    } else this.listener.onEnd(this.closingReason ?? reason, undelivered);
   }
 }
 

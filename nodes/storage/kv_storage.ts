@@ -52,7 +52,7 @@ const NO_COST = { bytes: 0, mutations: 0 };
 
 interface KvStorageParts {
   readonly kv: Deno.Kv;
-  /** Null for a remote database. */
+  /** Null for a database that is remote or in memory. */
   readonly path: string | null;
   /** The data id of a new store; null for a random one. */
   readonly dataId: () => Promise<string | null>;

@@ -10,6 +10,9 @@ import { Flag, type Frame, FrameReader, FrameType, HEADER_BYTES, writeFrame } fr
 import type { HeaderMap } from "./hpack.ts";
 import { Http2Request } from "./request.ts";
 
+/** With a mistake in flow control both sides wait for ever. Then a test fails after this time. */
+const STUCK_MS = 60_000;
+
 interface Outcome {
   status: number;
   headers: HeaderMap;
@@ -24,7 +27,7 @@ function post(port: number, body: readonly Uint8Array[], untilGoAway = false): P
   const pieces: Uint8Array[] = [];
   let response = { status: 0, headers: new Map() as HeaderMap };
   const url = new URL(`http://127.0.0.1:${port}/path`);
-  const { promise, resolve } = Promise.withResolvers<Outcome>();
+  const { promise, resolve, reject } = Promise.withResolvers<Outcome>();
   const request = new Http2Request({ url, ca: undefined, headers: new Map([["x-a", "b"]]) }, {
     onOpen: () => send(),
     onWritten: () => {},
@@ -40,7 +43,11 @@ function post(port: number, body: readonly Uint8Array[], untilGoAway = false): P
     request.write(body);
     if (!untilGoAway) request.endBody();
   }
-  return promise;
+  const watchdog = setTimeout(() => {
+    request.close();
+    reject(new Error("the request is stuck"));
+  }, STUCK_MS);
+  return promise.finally(() => clearTimeout(watchdog));
 }
 
 async function postToNghttp2(
