@@ -63,6 +63,7 @@ interface Flags {
   readonly situation: Situation;
   readonly etcd: boolean;
   readonly only?: "store" | "simulator" | "models";
+  readonly simulatedOps: number;
   readonly trials: number;
   readonly compare?: string;
   readonly profile?: string;
@@ -113,6 +114,10 @@ function readFlags(): Flags {
     .addOption(
       new Option("--only <part>", "measure only this part")
         .choices(["store", "simulator", "models"]),
+    )
+    .addOption(
+      count("--simulated-ops <count>", "operations of a run of the simulator", 1e8, 100)
+        .default(200_000),
     )
     .addOption(
       count("--trials <count>", "trials of the model, for each latency profile", 1e9)
@@ -218,7 +223,7 @@ const wants = (part: Flags["only"]) => flags.only === undefined || flags.only ==
 const earlier = flags.compare === undefined ? [] : await readEarlierRun(flags.compare);
 const etcd = flags.etcd && wants("store") ? await etcdVersion() : null;
 const store = wants("store") ? await benchStore(flags, etcd).catch(tell) : [];
-const simulator = wants("simulator") ? await runSimulationBench() : [];
+const simulator = wants("simulator") ? await runSimulationBench(flags.simulatedOps) : [];
 const models = wants("models") ? benchWars(flags.trials) : [];
 const ratios = compareWithEtcd(store);
 const comparison = compareRows(store, earlier);

@@ -259,7 +259,7 @@ Deno.test("bench --json: reports every load, compares it, and sums up profiles",
   const directory = await Deno.makeTempDir();
   const earlier = `${directory}/earlier.json`;
   await Deno.writeTextFile(earlier, JSON.stringify({ store: [row([100], 1)] }));
-  const { store, ratios, comparison, profile, models, parameters } = await runBench([
+  const { store, ratios, comparison, profile, simulator, models, parameters } = await runBench([
     "--clients",
     "1,4",
     "--operations",
@@ -277,6 +277,8 @@ Deno.test("bench --json: reports every load, compares it, and sums up profiles",
     "--no-etcd",
     "--workers",
     "2",
+    "--simulated-ops",
+    "100",
     "--trials",
     "20000",
   ]);
@@ -299,5 +301,6 @@ Deno.test("bench --json: reports every load, compares it, and sums up profiles",
   assert.ok(profile.files.some(({ name }: { name: string }) => name.startsWith("lib/dynamo/")));
   assert.deepEqual(ratios, []);
   assert.deepEqual(parameters.valueBytes, [100, 40_000]);
+  assert.equal(simulator[0].operations, 100);
   for (const row of models) assert.ok(row.trialsPerSecond > 0);
 });

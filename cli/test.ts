@@ -4,14 +4,30 @@
  * The tests of the dashboard need a real Chromium. This command uses an installed one
  * (`CHROMIUM_PATH`, then PATH). As root on a Debian-like machine, it installs the smallest one
  * otherwise. Arguments are passed to `deno test`: `deno task test lib/dynamo --filter merge`.
+ *
+ * Without arguments the tests run in two lanes. Those with clusters and browsers run one at a time:
+ * they need ports and answers in time, and leave the cores idle for half of the run. Those that only
+ * compute run beside them, at a low priority.
  */
+import { constants, setPriority } from "node:os";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
+import { readLines } from "../nodes/cluster/text_lines.ts";
 import { findChromium, isFile } from "./find_chromium.ts";
+import { writeAll } from "./options.ts";
 
 const PROJECT = dirname(dirname(fileURLToPath(import.meta.url)));
-/** The tests in these folders start no process, so they can share the cores. The others run one at a time. */
-const PARALLEL = ["lib", "islands", "components"];
+/** Tests that start no cluster and no browser. */
+const COMPUTING = [
+  "lib",
+  "islands",
+  "components",
+  "nodes/storage",
+  "cli/bench",
+  "cli/exercise_test.ts",
+  "cli/pbs_test.ts",
+  "cli/simulate_test.ts",
+];
 const PACKAGE = "chromium-headless-shell";
 
 async function chromium(): Promise<string> {
@@ -51,31 +67,44 @@ function fail(message: string): never {
   Deno.exit(2);
 }
 
+function startTests(
+  args: readonly string[],
+  env: Record<string, string>,
+  stdout: "inherit" | "piped",
+): Deno.ChildProcess {
+  return new Deno.Command(Deno.execPath(), {
+    args: ["test", "-A", "--cached-only", "--sanitize-ops", "--sanitize-resources", ...args],
+    cwd: PROJECT,
+    env,
+    stdout,
+  }).spawn();
+}
+
+/** With `--parallel`, each line of a result names its file, so the lines of both lanes can be mixed. */
+function startLanes(env: Record<string, string>): Deno.ChildProcess[] {
+  const computing = startTests(["--parallel", ...COMPUTING], env, "piped");
+  setPriority(computing.pid, constants.priority.PRIORITY_BELOW_NORMAL);
+  const others = ["--parallel", `--ignore=${[...COMPUTING, "cli/test.ts"]}`];
+  return [computing, startTests(others, { ...env, DENO_JOBS: "1" }, "piped")];
+}
+
 async function main(): Promise<void> {
   const env = { CHROMIUM_PATH: await chromium() };
+  const isAll = Deno.args.length === 0;
+  const running = new Set(isAll ? startLanes(env) : [startTests(Deno.args, env, "inherit")]);
   // Ctrl-C also reaches the tests. They stop what they have started, and this process waits for
   // them.
-  let isStopped = false;
-  let child: Deno.ChildProcess | undefined;
-  Deno.addSignalListener("SIGINT", () => isStopped = true);
-  Deno.addSignalListener("SIGTERM", () => {
-    isStopped = true;
-    child?.kill("SIGTERM");
-  });
-  const parts = Deno.args.length > 0
-    ? [Deno.args]
-    : [["--parallel", ...PARALLEL], [`--ignore=${[...PARALLEL, "cli/test.ts"]}`]];
-  for (const args of parts) {
-    child = new Deno.Command(Deno.execPath(), {
-      args: ["test", "-A", "--cached-only", "--sanitize-ops", "--sanitize-resources", ...args],
-      cwd: PROJECT,
-      env,
-    }).spawn();
-    const { code } = await child.status;
-    // The last summary on the terminal must not say "ok" after a failure.
-    if (code !== 0 || isStopped) Deno.exit(code || 1);
-  }
-  Deno.exit(0);
+  Deno.addSignalListener("SIGINT", () => {});
+  Deno.addSignalListener("SIGTERM", () => running.forEach((child) => child.kill("SIGTERM")));
+  const codes = await Promise.all([...running].map(async (child) => {
+    const ended = child.status.finally(() => running.delete(child));
+    if (isAll) await readLines(child.stdout, (line) => writeAll(Deno.stdout, `${line}\n`));
+    return (await ended).code;
+  }));
+  const failed = codes.find((code) => code !== 0);
+  // The last summary on the terminal may be the other lane's "ok".
+  if (isAll && failed !== undefined) console.error("error: not all tests passed: see FAILED above");
+  Deno.exit(failed ?? 0);
 }
 
 if (import.meta.main) await main();

@@ -84,16 +84,17 @@ export async function loadEnded(page: Page, name: string, state = "done"): Promi
  * Where the rest of the page has been checked, `part` selects what axe looks at.
  */
 export async function checkPage(page: Page, name: string, part = "html"): Promise<void> {
-  await page.evaluate(axe.source);
+  if (!await page.evaluate(() => "axe" in globalThis)) await page.evaluate(axe.source);
   const violations = await page.evaluate(async (part) => {
     const { axe } = globalThis as unknown as {
-      axe: { run(part: string): Promise<{ violations: Found[] }> };
+      axe: { run(part: string, options: object): Promise<{ violations: Found[] }> };
     };
     interface Found {
       readonly id: string;
       readonly nodes: readonly { readonly html: string; readonly failureSummary?: string }[];
     }
-    const found = await axe.run(part);
+    // Otherwise axe also describes every element that passes.
+    const found = await axe.run(part, { resultTypes: ["violations"] });
     return found.violations.map(({ id, nodes }) =>
       `${id} ×${nodes.length}: ${nodes[0]?.html} ${nodes[0]?.failureSummary}`
     );

@@ -35,11 +35,14 @@ interface Setting {
 const WARM_UP_OPERATIONS = 100_000;
 
 /** The settings for which the design sets a target speed. */
-export const SIMULATION_SETTINGS: readonly Setting[] = [
-  { name: "5 nodes, N=3", nodes: 5, operations: 200_000, hasWireCheck: false },
-  { name: "1000 nodes, N=3", nodes: 1_000, operations: 10_000, hasWireCheck: false },
-  { name: "5 nodes, wire check", nodes: 5, operations: 200_000, hasWireCheck: true },
-];
+function settingsFor(operations: number): Setting[] {
+  const few = Math.ceil(operations / 20);
+  return [
+    { name: "5 nodes, N=3", nodes: 5, operations, hasWireCheck: false },
+    { name: "1000 nodes, N=3", nodes: 1_000, operations: few, hasWireCheck: false },
+    { name: "5 nodes, wire check", nodes: 5, operations, hasWireCheck: true },
+  ];
+}
 
 /** Size of a value, as in the benchmarks of the store. */
 const VALUE_BYTES = 100;
@@ -50,8 +53,8 @@ const KEYS = 1_000;
  * Runs the settings in this process, one by one, each after a warm-up. Memory is measured afterwards, in runs
  * of its own: a forced garbage collection makes V8 throw compiled code away.
  */
-export function benchSimulation(settings = SIMULATION_SETTINGS): SimulationRow[] {
-  const rows = settings.map((setting) => {
+export function benchSimulation(operations: number): SimulationRow[] {
+  const rows = settingsFor(operations).map((setting) => {
     timed({ ...setting, operations: Math.min(setting.operations, WARM_UP_OPERATIONS) });
     return timed(setting);
   });

@@ -5,15 +5,15 @@
  */
 import { fileURLToPath } from "node:url";
 import { writeAll } from "../options.ts";
-import { benchSimulation, SIMULATION_SETTINGS, type SimulationRow } from "./simulation.ts";
+import { benchSimulation, type SimulationRow } from "./simulation.ts";
 
 /** The same as for the tasks `simulate` and `fuzz`, plus access to the garbage collector. */
 const V8_FLAGS = "--v8-flags=--max-semi-space-size=64,--expose-gc";
 
-/** The rows for `deno task bench`. `quick` takes a tenth of the operations. */
-export async function runSimulationBench(quick = false): Promise<SimulationRow[]> {
+/** The rows for `deno task bench`. `operations`: of a run with five nodes. */
+export async function runSimulationBench(operations: number): Promise<SimulationRow[]> {
   const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "-A", V8_FLAGS, fileURLToPath(import.meta.url), ...(quick ? ["quick"] : [])],
+    args: ["run", "-A", V8_FLAGS, fileURLToPath(import.meta.url), String(operations)],
   }).output();
   const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
   if (code !== 0) throw new Error(`The simulator's benchmark failed: ${text(stderr)}`);
@@ -21,10 +21,5 @@ export async function runSimulationBench(quick = false): Promise<SimulationRow[]
 }
 
 if (import.meta.main) {
-  const share = Deno.args[0] === "quick" ? 10 : 1;
-  const settings = SIMULATION_SETTINGS.map((setting) => ({
-    ...setting,
-    operations: setting.operations / share,
-  }));
-  writeAll(Deno.stdout, `${JSON.stringify(benchSimulation(settings))}\n`);
+  writeAll(Deno.stdout, `${JSON.stringify(benchSimulation(Number(Deno.args[0])))}\n`);
 }

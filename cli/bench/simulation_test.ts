@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { runSimulationBench } from "./simulation_process.ts";
 
 Deno.test("the simulator's benchmark completes every operation and repeats the same run", async () => {
-  const [small, large, checked] = await runSimulationBench(true);
+  const [small, large, checked] = await runSimulationBench(4_000);
   assert.ok(small !== undefined && large !== undefined);
   assert.deepEqual([small.nodes, large.nodes], [5, 1_000]);
   for (const row of [small, large]) {
@@ -11,6 +11,6 @@ Deno.test("the simulator's benchmark completes every operation and repeats the s
     assert.ok(row.eventsPerSecond > 0 && row.elapsedMs > 0);
   }
   assert.deepEqual([checked?.hasWireCheck, checked?.traceHash], [true, small.traceHash]);
-  const [again] = await runSimulationBench(true);
+  const [again] = await runSimulationBench(4_000);
   assert.equal(again?.traceHash, small.traceHash);
 });
