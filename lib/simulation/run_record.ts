@@ -62,8 +62,18 @@ interface Holding {
 interface KnownDot {
   /** Its value; null while its coordinator is storing it, and no disk has it. */
   readonly meaning: string | null;
+  /** The put that wrote this value; none for a tombstone, or without a value. */
+  readonly writer: number | undefined;
   /** The first record that had it: what its coordinator stored, and sent. */
   readonly first: Holding;
+}
+
+/** A write became durable on a node for the first time. */
+interface Commit {
+  readonly node: number;
+  readonly at: number;
+  /** The same on another node. */
+  readonly earlier: Commit | undefined;
 }
 
 export class RunRecord implements Witness {
@@ -98,7 +108,8 @@ export class RunRecord implements Witness {
   messagesChecked = 0;
   /** Removed nodes that go on running. */
   private readonly expelled = new Set<number>();
-  private readonly firstCommit = new Map<number, Map<number, number>>();
+  /** By write: its last commit on a node that did not have it before. */
+  private readonly commits = new Map<number, Commit>();
   private dots = new DotMap<KnownDot>();
   private readonly dotOf = new Map<number, Dot>();
   private readonly holdings = new Map<string, Map<number, Holding>>();
@@ -115,7 +126,7 @@ export class RunRecord implements Witness {
     for (const [id, dots] of this.appliedTwice) copy.appliedTwice.set(id, dots);
     for (const [id, dot] of this.dotOf) copy.dotOf.set(id, dot);
     for (const [key, at] of this.tombstones) copy.tombstones.set(key, at);
-    for (const [id, nodes] of this.firstCommit) copy.firstCommit.set(id, new Map(nodes));
+    for (const [id, commit] of this.commits) copy.commits.set(id, commit);
     copy.dots = this.dots.clone();
     for (const [key, nodes] of this.holdings) copy.holdings.set(key, new Map(nodes));
     copy.siblingsPeak = this.siblingsPeak;
@@ -134,28 +145,27 @@ export class RunRecord implements Witness {
     let first: Holding | undefined;
     for (const { dot } of siblings) {
       if (dot[0] !== actor || typeof this.dots.get(key, dot)?.meaning === "string") continue;
-      first ??= this.holdingOf(node, key, siblings);
-      this.dots.set(key, dot, { meaning: null, first });
+      first ??= this.holdingOf(node, key, siblings, this.knownOf(key, siblings));
+      this.dots.set(key, dot, { meaning: null, writer: undefined, first });
     }
   }
 
   committed(node: number, key: string, { siblings }: StoredRecord, at: number): void {
     this.siblingsPeak = Math.max(this.siblingsPeak, siblings.length);
-    for (const version of siblings) {
+    const known = this.knownOf(key, siblings);
+    const holding = this.holdingOf(node, key, siblings, known);
+    for (let i = 0; i < siblings.length; i++) {
+      const version = siblings[i] as Version;
+      const writer = holding.writes[i];
       this.clockEntriesPeak = Math.max(this.clockEntriesPeak, version.clock.length);
       if (version.value === null) {
         if (!this.tombstones.has(key)) this.tombstones.set(key, at);
-        continue;
-      }
-      const writer = this.history.writerOf(version.value);
-      if (writer === undefined) this.foreign.push({ key, value: version.value, node });
-      else {
-        this.noteCommit(writer, node, at);
-        this.noteWriter(writer, version);
-      }
+      } else if (writer === undefined) this.foreign.push({ key, value: version.value, node });
+      else this.noteCommit(writer, node, at);
+      if (version.value !== null && known[i]?.meaning === version.value) continue;
+      if (writer !== undefined) this.noteWriter(writer, version);
+      this.noteDot(node, key, version, holding, writer, at);
     }
-    const holding = this.holdingOf(node, key, siblings);
-    for (const version of siblings) this.noteDot(node, key, version, holding, at);
     const nodes = this.holdings.get(key);
     if (nodes === undefined) this.holdings.set(key, new Map([[node, holding]]));
     else nodes.set(node, holding);
@@ -237,12 +247,14 @@ export class RunRecord implements Witness {
 
   /** When the write first became durable on the node; undefined if it never did. */
   committedAt(write: number, node: number): number | undefined {
-    return this.firstCommit.get(write)?.get(node);
+    let commit = this.commits.get(write);
+    while (commit !== undefined && commit.node !== node) commit = commit.earlier;
+    return commit?.at;
   }
 
   /** Whether the write ever became durable on any node. */
   surfaced(write: number): boolean {
-    return this.firstCommit.has(write);
+    return this.commits.has(write);
   }
 
   /** The writes that these records hold or have replaced. */
@@ -257,9 +269,8 @@ export class RunRecord implements Witness {
   }
 
   private noteCommit(write: number, node: number, at: number): void {
-    let nodes = this.firstCommit.get(write);
-    if (nodes === undefined) this.firstCommit.set(write, nodes = new Map());
-    if (!nodes.has(node)) nodes.set(node, at);
+    if (this.committedAt(write, node) !== undefined) return;
+    this.commits.set(write, { node, at, earlier: this.commits.get(write) });
   }
 
   private noteWriter(write: number, { dot }: Version): void {
@@ -268,24 +279,44 @@ export class RunRecord implements Witness {
     else if (!sameDot(known, dot)) this.appliedTwice.set(write, [textOf(known), textOf(dot)]);
   }
 
+  private knownOf(key: string, siblings: Siblings): (KnownDot | undefined)[] {
+    return siblings.map(({ dot }) => this.dots.get(key, dot));
+  }
+
   /** What the node has with these siblings. */
-  private holdingOf(node: number, key: string, siblings: Siblings): Holding {
+  private holdingOf(
+    node: number,
+    key: string,
+    siblings: Siblings,
+    known: readonly (KnownDot | undefined)[],
+  ): Holding {
     return {
-      writes: siblings.map(({ value }) =>
-        value === null ? undefined : this.history.writerOf(value)
+      writes: siblings.map(({ value }, i) =>
+        value === null
+          ? undefined
+          : known[i]?.meaning === value
+          ? known[i].writer
+          : this.history.writerOf(value)
       ),
-      firsts: siblings.map(({ dot }) => this.dots.get(key, dot)?.first),
+      firsts: known.map((each) => each?.first),
       before: this.holdings.get(key)?.get(node),
     };
   }
 
   /** A version is on a disk, in this record. */
-  private noteDot(node: number, key: string, version: Version, holding: Holding, at: number): void {
+  private noteDot(
+    node: number,
+    key: string,
+    version: Version,
+    holding: Holding,
+    writer: number | undefined,
+    at: number,
+  ): void {
     const { dot } = version;
     const meaning = version.value ?? `a tombstone of ${version.stampUs} µs`;
     const known = this.dots.get(key, dot);
     if (known === undefined || known.meaning === null) {
-      this.dots.set(key, dot, { meaning, first: known?.first ?? holding });
+      this.dots.set(key, dot, { meaning, writer, first: known?.first ?? holding });
     } else if (known.meaning !== meaning && this.clashes.length < CLASHES_MAX) {
       this.clashes.push({ key, dot: textOf(dot), node, at, first: known.meaning, second: meaning });
     }

@@ -107,19 +107,7 @@ export class History {
     const id = this.operations.length + 1;
     const value = start.kind === "put" ? valueOf(id, this.valueBytes) : null;
     if (value !== null) this.writers.set(value, id);
-    const operation: Operation = {
-      id,
-      ...start,
-      value,
-      endedAt: Infinity,
-      outcome: "pending",
-      returned: NONE,
-      foreign: NONE,
-      coordinator: null,
-      acks: NONE,
-      hints: NONE,
-      reason: null,
-    };
+    const operation = operationOf(id, start, value, PENDING);
     this.operations.push(operation);
     this.listener?.began(operation);
     return operation;
@@ -128,7 +116,7 @@ export class History {
   end(id: number, end: OperationEnd): Operation {
     const operation = this.get(id);
     if (operation.outcome !== "pending") throw new Error(`Operation ${id} ends twice`);
-    const ended = this.operations[id - 1] = { ...operation, ...end };
+    const ended = this.operations[id - 1] = operationOf(id, operation, operation.value, end);
     this.listener?.ended(ended, this);
     return ended;
   }
@@ -140,6 +128,39 @@ export class History {
 }
 
 const NONE: readonly never[] = [];
+const PENDING: OperationEnd = { endedAt: Infinity, outcome: "pending" };
+
+/** Each field is named: spreading one object into another takes ten times as long. */
+function operationOf(
+  id: number,
+  start: OperationStart,
+  value: string | null,
+  end: OperationEnd,
+): Operation {
+  return {
+    id,
+    client: start.client,
+    act: start.act,
+    kind: start.kind,
+    key: start.key,
+    node: start.node,
+    options: start.options,
+    startedAt: start.startedAt,
+    parents: start.parents,
+    contextFrom: start.contextFrom,
+    blind: start.blind,
+    healing: start.healing,
+    value,
+    endedAt: end.endedAt,
+    outcome: end.outcome,
+    returned: end.returned ?? NONE,
+    foreign: end.foreign ?? NONE,
+    coordinator: end.coordinator ?? null,
+    acks: end.acks ?? NONE,
+    hints: end.hints ?? NONE,
+    reason: end.reason ?? null,
+  };
+}
 
 /** A unique value of the given number of bytes, in base64. */
 function valueOf(id: number, bytes: number): string {

@@ -41,7 +41,7 @@ export class MessageRouter {
   /** Sends a client's request to a node. */
   ask(machine: Machine, token: number, request: ClientRequest): void {
     const id = ++this.exchanges;
-    const event: Event = { kind: "client", id, request: this.world.copied(request) };
+    const event: Event = { kind: "client", id, request: this.world.wire.clientRequest(request) };
     const delayUs = this.network.clientDelayUs(this.clientRandom);
     const boot = machine.isUp ? machine.boot : ANY_BOOT;
     const delivery = deliveryTo(machine, boot, event, { kind: "client", token }, id);
@@ -54,7 +54,7 @@ export class MessageRouter {
     const [requestLeg, replyLeg] = PEER_METHODS[effect.request.method].legs;
     const delayUs = this.network.delayUs(requestLeg, areNear(caller, callee), caller.networkRandom);
     const id = ++this.exchanges;
-    const request = this.world.copied(effect.request);
+    const request = this.world.wire.peerRequest(effect.request);
     const event: Event = { kind: "peer", id, from: caller.id, request };
     const route: Route = {
       kind: "node",
@@ -78,7 +78,7 @@ export class MessageRouter {
       this.world.orders.answered(this.world, route.order, route.attempt, given as AdminReply);
       return;
     }
-    const reply = this.world.copied(given);
+    const reply = this.world.wire.reply(given);
     switch (route.kind) {
       case "client":
         this.sendToClient(machine, route.token, { kind: "reply", reply: reply as ClientReply });

@@ -138,7 +138,7 @@ export class Processes {
     const machine = this.world.machine(node);
     if (machine.boot !== boot || !machine.isUp) return;
     const answer = machine.disk.finish(operation, this.diskWatcher(machine));
-    this.arrive(machine, boot, this.world.copied(answer), null, false);
+    this.arrive(machine, boot, this.world.wire.diskAnswer(answer), null, false);
   }
 
   /** Only the earliest time is in the queue. A timer that was moved to later is scheduled again here. */
@@ -202,7 +202,7 @@ export class Processes {
       case "save-disk-state":
       case "scan":
       case "scan-hints": {
-        const operation = machine.disk.begin(world.copied(effect));
+        const operation = machine.disk.begin(world.wire.diskRequest(effect));
         const { index: node, boot } = machine;
         if (effect.kind === "store") {
           world.driver.witness?.storing?.(node, effect.record);

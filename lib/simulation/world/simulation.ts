@@ -28,10 +28,10 @@ import { MessageRouter } from "./message_router.ts";
 import { Network, type NetworkCounters } from "./network.ts";
 import { OrderedQueue } from "./ordered_queue.ts";
 import { Processes } from "./processes.ts";
-import { plainCopy } from "./plain_copy.ts";
 import { type Answer, isAct, isMoving, type Packet, type Task } from "./tasks.ts";
 import { TraceHash } from "./trace_hash.ts";
 import type { Tracer } from "./tracer.ts";
+import { DIRECT_WIRE, JSON_WIRE, type Wire } from "./wire_copy.ts";
 import type { Acts, Driver, World } from "./world.ts";
 
 export interface SimulationOptions {
@@ -69,6 +69,7 @@ export class Simulation implements World {
   readonly router: MessageRouter;
   readonly processes: Processes;
   readonly hash: TraceHash;
+  readonly wire: Wire;
   /** Only of an ordered run. */
   readonly ordered: OrderedEvents | null;
   private readonly queue: EventQueue<Task> | OrderedQueue;
@@ -85,6 +86,7 @@ export class Simulation implements World {
     const { initialConfig, driver, seed, hook } = options;
     this.initialConfig = initialConfig;
     this.driver = driver;
+    this.wire = options.json ? JSON_WIRE : DIRECT_WIRE;
     this.indexes = original?.indexes ??
       new Map(membersOf(options).map((member, i) => [member.id, i]));
     if (original !== undefined) {
@@ -274,11 +276,6 @@ export class Simulation implements World {
       throw new Error(`Cannot schedule more than ${TASKS_MAX} tasks at once`);
     }
     this.queue.push(at, task);
-  }
-
-  /** A copy through JSON, as a wire or a disk makes one, if the simulation does that. */
-  copied<T>(value: T): T {
-    return this.options.json ? plainCopy(value) : value;
   }
 
   // For drivers -----------------------------------------------------------------------------------

@@ -21,6 +21,7 @@ import type { Network } from "./network.ts";
 import type { ClientOutcome, Packet, Task } from "./tasks.ts";
 import type { TraceHash } from "./trace_hash.ts";
 import type { Tracer } from "./tracer.ts";
+import type { Wire } from "./wire_copy.ts";
 
 export interface World {
   /** Virtual time since the start, µs. */
@@ -31,6 +32,8 @@ export interface World {
   readonly isOrdered: boolean;
   readonly tracer: Tracer | null;
   readonly hash: TraceHash;
+  /** Carries messages, and data to and from the disks. */
+  readonly wire: Wire;
   readonly initialConfig: InitialClusterConfig;
   readonly machines: readonly Machine[];
   /** The ring as the first running member knows it. */
@@ -50,8 +53,6 @@ export interface World {
    * world may share it.
    */
   unshare(): void;
-  /** A copy as a wire or a disk makes one. */
-  copied<T>(value: T): T;
   /** The index of a node among `machines`. Throws if there is no such node. */
   indexOf(node: string): number;
   machine(index: number): Machine;

@@ -1,0 +1,147 @@
+/**
+ * The copies that a wire and a disk make: equal to a round trip through JSON, with nothing shared.
+ *
+ * What gets and puts send is copied by its type, and the rest by `plainCopy`. That is faster because V8 sees
+ * few layouts of objects at each place. These types hold nothing that JSON cannot carry, except numbers
+ * that are not finite, so only numbers are checked.
+ */
+import type { ClientRequest } from "../../dynamo/types/client_messages.ts";
+import type { Reply } from "../../dynamo/types/events.ts";
+import type { PeerRequest } from "../../dynamo/types/peer_messages.ts";
+import type { StoredRecord } from "../../dynamo/types/records.ts";
+import type { ClockEntry, Dot } from "../../dynamo/versions/clock.ts";
+import type { CausalContext, Version } from "../../dynamo/versions/versions.ts";
+import type { DiskAnswer, DiskRequest } from "./disk.ts";
+import { plainCopy } from "./plain_copy.ts";
+
+/** What the receiver gets of each kind of data. */
+export interface Wire {
+  clientRequest(request: ClientRequest): ClientRequest;
+  peerRequest(request: PeerRequest): PeerRequest;
+  reply(reply: Reply): Reply;
+  diskRequest(request: DiskRequest): DiskRequest;
+  diskAnswer(answer: DiskAnswer): DiskAnswer;
+}
+
+const same = <T>(value: T): T => value;
+
+/** Makes no copies. */
+export const DIRECT_WIRE: Wire = {
+  clientRequest: same,
+  peerRequest: same,
+  reply: same,
+  diskRequest: same,
+  diskAnswer: same,
+};
+
+export const JSON_WIRE: Wire = {
+  clientRequest: copyOfClientRequest,
+  peerRequest: copyOfPeerRequest,
+  reply: copyOfReply,
+  diskRequest: copyOfDiskRequest,
+  diskAnswer: copyOfDiskAnswer,
+};
+
+function copyOfClientRequest(request: ClientRequest): ClientRequest {
+  const { r = 0, w = 0, pr = 0, pw = 0, timeoutMs = 0 } = request;
+  // A sum is finite only if all its terms are.
+  finite(r + w + pr + pw + timeoutMs);
+  return request.method === "get" || request.context === null
+    ? { ...request }
+    : { ...request, context: copyOfContext(request.context) };
+}
+
+function copyOfPeerRequest(request: PeerRequest): PeerRequest {
+  switch (request.method) {
+    case "replica.get":
+      return { ...request };
+    case "replica.put":
+      finite(request.era ?? 0);
+      return { ...request, siblings: request.siblings.map(copyOfVersion) };
+    case "forward":
+      return { ...request, request: copyOfClientRequest(request.request) };
+    default:
+      return plainCopy(request);
+  }
+}
+
+function copyOfReply<R extends Reply>(reply: R): R;
+function copyOfReply(reply: Reply): Reply {
+  switch (reply.status) {
+    case "stored":
+      return { ...reply };
+    case "record":
+      return { ...reply, siblings: reply.siblings.map(copyOfVersion) };
+    case "forwarded":
+      return { ...reply, reply: copyOfReply(reply.reply) };
+    case "read":
+      return {
+        ...reply,
+        siblings: reply.siblings.map(copyOfVersion),
+        context: reply.context && copyOfContext(reply.context),
+        answerers: reply.answerers.slice(),
+        replicas: plainCopy(reply.replicas),
+      };
+    case "written":
+      return {
+        ...reply,
+        context: copyOfContext(reply.context),
+        acks: reply.acks.slice(),
+        hints: plainCopy(reply.hints),
+        replicas: plainCopy(reply.replicas),
+      };
+    default:
+      return plainCopy(reply);
+  }
+}
+
+function copyOfDiskRequest(request: DiskRequest): DiskRequest {
+  if (request.kind === "load") return { ...request };
+  return request.kind === "store" && request.hints === undefined
+    ? { ...request, record: copyOfRecord(request.record) }
+    : plainCopy(request);
+}
+
+function copyOfDiskAnswer(answer: DiskAnswer): DiskAnswer {
+  if (answer.kind === "stored") return { ...answer };
+  return answer.kind === "loaded"
+    ? { ...answer, record: answer.record && copyOfRecord(answer.record) }
+    : plainCopy(answer);
+}
+
+function copyOfRecord(record: StoredRecord): StoredRecord {
+  return record.hintFor === undefined
+    ? { ...record, siblings: record.siblings.map(copyOfVersion) }
+    : plainCopy(record);
+}
+
+function copyOfVersion(version: Version): Version {
+  const { value, contentType, dots } = version;
+  const dot = copyOfDot(version.dot);
+  const clock = version.clock.map(copyOfEntry);
+  const stampUs = finite(version.stampUs);
+  return dots === undefined
+    ? { value, contentType, dot, clock, stampUs }
+    : { value, contentType, dot, clock, dots: dots.map(copyOfDot), stampUs };
+}
+
+function copyOfContext(context: CausalContext): CausalContext {
+  const clock = context.clock.map(copyOfEntry);
+  const stampUs = finite(context.stampUs);
+  const { dots } = context;
+  return dots === undefined ? { clock, stampUs } : { clock, stampUs, dots: dots.map(copyOfDot) };
+}
+
+function copyOfDot(dot: Dot): Dot {
+  return [dot[0], finite(dot[1])];
+}
+
+function copyOfEntry(entry: ClockEntry): ClockEntry {
+  const counter = finite(entry[1]);
+  return entry.length === 2 ? [entry[0], counter] : [entry[0], counter, finite(entry[2] as number)];
+}
+
+/** Throws unless the number is finite. */
+function finite(number: number): number {
+  return Number.isFinite(number) ? number : plainCopy(number);
+}
