@@ -80,12 +80,11 @@ function startTests(
   }).spawn();
 }
 
-/** With `--parallel`, each line of a result names its file, so the lines of both lanes can be mixed. */
+/** Their output is piped, so that it can be mixed line by line. */
 function startLanes(env: Record<string, string>): Deno.ChildProcess[] {
   const computing = startTests(["--parallel", ...COMPUTING], env, "piped");
   setPriority(computing.pid, constants.priority.PRIORITY_BELOW_NORMAL);
-  const others = ["--parallel", `--ignore=${[...COMPUTING, "cli/test.ts"]}`];
-  return [computing, startTests(others, { ...env, DENO_JOBS: "1" }, "piped")];
+  return [computing, startTests([`--ignore=${[...COMPUTING, "cli/test.ts"]}`], env, "piped")];
 }
 
 async function main(): Promise<void> {
