@@ -90,3 +90,8 @@ Deno.test("a known limit: a fence is lost with its disk while all who know of th
   const { violations } = replay("fence_lost_with_all_who_knew");
   assert.deepEqual([...new Set(violations.map(({ checker }) => checker))], ["fences-hold"]);
 });
+
+Deno.test("a known limit: two disks are restored before the third node has stored what they took", () => {
+  const { violations } = replay("restored_while_nobody_remembers");
+  assert.deepEqual(violations.map(({ checker }) => checker), ["quorum-reads"]);
+});
