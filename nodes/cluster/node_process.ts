@@ -49,6 +49,8 @@ export interface NodeExit {
  * under load takes 40 MB less.
  */
 const V8_FLAGS = "--max-semi-space-size=8,--heap-growing-percent=120";
+/** How Deno runs a node. It never fetches code: the cache has all that it needs (`package_cache.ts`). */
+export const RUN_NODE = ["run", "--no-prompt", ...CACHED_ONLY, `--v8-flags=${V8_FLAGS}`];
 /**
  * For glibc's allocator, unless this process has settings of its own. It gives every allocating thread an
  * arena, and each arena keeps its free memory: with two of them a node takes 3 MB less at its start and
@@ -172,11 +174,7 @@ function sendSignal(child: Deno.ChildProcess, signal: Deno.Signal): void {
 function argumentsOf(start: NodeStart): string[] {
   const { hostname, port } = new URL(start.url);
   return [
-    "run",
-    "--no-prompt",
-    // A node never fetches code: the cache has all that it needs (`package_cache.ts`).
-    ...CACHED_ONLY,
-    `--v8-flags=${V8_FLAGS}`,
+    ...RUN_NODE,
     ...(start.profileDir === undefined ? [] : ["--cpu-prof", `--cpu-prof-dir=${start.profileDir}`]),
     // Every port of its host, because the ports of nodes that join later are not known yet.
     `--allow-net=${hostname}`,

@@ -7,6 +7,7 @@
  */
 import { join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
+import { RUN_NODE } from "./node_process.ts";
 
 const PROJECT = fileURLToPath(new URL("../..", import.meta.url));
 const SOURCE = join("cli", "node.ts");
@@ -75,6 +76,16 @@ async function bundle(project: string): Promise<void> {
     const header = script.path === program ? `// ${JSON.stringify(sources)}\n` : "";
     await replace(script.path, header + script.text());
   }
+  await fillCaches(program);
+}
+
+/**
+ * Deno analyses and compiles a new program at its first run. Nodes that start together would each do that,
+ * and keep up to 10 MB more memory. If this run fails, so will theirs, and they say why.
+ */
+async function fillCaches(program: string): Promise<void> {
+  const args = [...RUN_NODE, program, "--help"];
+  await new Deno.Command(Deno.execPath(), { args, stdin: "null" }).output();
 }
 
 /** Other launchers may read or write the same file. */

@@ -207,6 +207,18 @@ Deno.test("a call is undelivered if the connection is refused", async () => {
   client.close();
 });
 
+Deno.test("a call to a host that does not exist is undelivered, and names the host", async () => {
+  // Too long for DNS, so no name server is waited for.
+  const host = `${"x".repeat(64)}.invalid`;
+  const client = clientOf(`http://${host}:9101`);
+  const answer = await new Promise<CallAnswer>((resolve) => {
+    client.call("n2", get("k"), 30_000, resolve);
+  });
+  const reason = `the host ${host} was not found`;
+  deepEqual(answer, { kind: "failed", reason, undelivered: true });
+  client.close();
+});
+
 Deno.test("calls to a peer that is down share attempts to connect, and reach it once it is back", async () => {
   const first = startPeer(stored);
   await first.shutdown();
