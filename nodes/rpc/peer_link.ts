@@ -8,8 +8,7 @@
  *
  * When a session is silent for too long, the next calls use a new one. Measured, an old session needs
  * 1.5 s to recover from a network cut, and a new one opens in 2 ms. While a peer is stopped, no new
- * session opens. Calls to it then fail as *undelivered*, so a write can be sent to another node. After
- * such a failure the next calls wait a moment, and share one attempt to connect.
+ * session opens. Calls to it then fail as *undelivered*, so a write can be sent to another node.
  */
 import { IdTable } from "../../lib/dynamo/util/id_table.ts";
 import { bytesOf, charactersOf, type Message } from "./attachments.ts";
@@ -55,7 +54,6 @@ const CHARACTERS_MAX = 128 * 1_048_576;
 /** If a session is silent for this long while calls are pending, a new one is tried. */
 const SILENCE_MS = 1_000;
 const CONNECT_MS = 1_000;
-const RECONNECT_MS = 10;
 const SWEEP_MS = 100;
 
 export class PeerLink {
@@ -71,8 +69,6 @@ export class PeerLink {
   /** Whether the last call was made while no other one was under way. */
   private wasLastCallAlone = false;
   private sweeper: ReturnType<typeof setTimeout> | undefined;
-  /** No session is opened while it runs. */
-  private reconnectPause: ReturnType<typeof setTimeout> | undefined;
   private isClosed = false;
   /** For `/metrics`; `pieces` counts batches. */
   readonly counters = { calls: 0, pieces: 0, sessions: 0 };
@@ -109,7 +105,6 @@ export class PeerLink {
     const reason = "the node is stopping";
     this.session?.drop(reason);
     for (const session of [...this.retired]) session.drop(reason);
-    clearTimeout(this.reconnectPause);
     this.failQueued(reason, () => true);
   }
 
@@ -124,7 +119,7 @@ export class PeerLink {
   }
 
   private flush(): void {
-    if (this.isClosed || this.reconnectPause !== undefined) return;
+    if (this.isClosed) return;
     if (this.session === null && this.queue.length > 0) this.session = this.newSession();
     const { session } = this;
     while (session !== null && session.isWritable && this.queue.length > 0) {
@@ -170,20 +165,12 @@ export class PeerLink {
         const wasCurrent = session === this.session;
         this.leave(session);
         this.retired.delete(session);
-        if (wasCurrent && neverOpened) this.pauseReconnecting();
         this.failPending(session, reason, undelivered);
         // Queued calls have certainly not arrived, as no session opened for them.
         if (wasCurrent && (neverOpened || undelivered)) this.failQueued(reason, () => true);
       },
     });
     return session;
-  }
-
-  private pauseReconnecting(): void {
-    this.reconnectPause = setTimeout(() => {
-      this.reconnectPause = undefined;
-      this.flush();
-    }, RECONNECT_MS);
   }
 
   private leave(session: RpcSession): void {

@@ -219,30 +219,6 @@ Deno.test("a call to a host that does not exist is undelivered, and names the ho
   client.close();
 });
 
-Deno.test("calls to a peer that is down share attempts to connect, and reach it once it is back", async () => {
-  const first = startPeer(stored);
-  await first.shutdown();
-  const client = clientOf(first.url);
-  const ask = () =>
-    new Promise<CallAnswer>((resolve) => client.call("n2", get("k"), 5_000, resolve));
-  const begun = performance.now();
-  const answers: Promise<CallAnswer>[] = [];
-  for (let i = 0; i < 100; i++) {
-    answers.push(ask());
-    await new Promise((resolve) => setTimeout(resolve, 1));
-  }
-  for (const answer of await Promise.all(answers)) {
-    deepEqual(answer, { kind: "failed", reason: "connection refused", undelivered: true });
-  }
-  // A slow machine makes more attempts, but in more time.
-  const { sessions } = client.counters;
-  equal(sessions <= 1 + (performance.now() - begun) / 7, true, `${sessions} attempts`);
-  const second = startPeer(stored, { port: Number(new URL(first.url).port) });
-  equal((await ask()).kind, "reply");
-  client.close();
-  await second.shutdown();
-});
-
 /** Runs `use` with a client whose peer accepts connections and never answers. */
 async function withSilentPeer(use: (client: RpcClient) => Promise<void>): Promise<void> {
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });

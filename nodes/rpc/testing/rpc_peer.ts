@@ -29,7 +29,6 @@ export type Handler = (request: PeerRequest, answer: (reply: PeerReply) => void)
 export interface PeerOptions {
   readonly serverCluster?: string;
   readonly serverId?: string;
-  readonly port?: number;
 }
 
 interface RpcPeer {
@@ -44,8 +43,7 @@ export function startPeer(handler: Handler, options: PeerOptions = {}): RpcPeer 
   const requests: number[] = [];
   // The initial configuration contains the server's port, so the server must listen before it is made.
   const servers: RpcServer[] = [];
-  const { port = 0 } = options;
-  const server = Deno.serve({ hostname: "127.0.0.1", port, onListen: () => {} }, (request) => {
+  const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, (request) => {
     requests.push(performance.now());
     if (!bearer.passes(request.headers.get("authorization"))) {
       return new Response('{"detail":"no secret"}', { status: 401 });
