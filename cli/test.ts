@@ -7,14 +7,12 @@
  *
  * Without arguments the tests run in two lanes. Those with clusters and browsers run one at a time:
  * they need ports and answers in time, and leave the cores idle for half of the run. Those that only
- * compute run beside them, at a low priority.
+ * compute run beside them, at a lower priority. Their output comes first.
  */
-import { constants, setPriority } from "node:os";
+import { constants, getPriority, setPriority } from "node:os";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
-import { readLines } from "../nodes/cluster/text_lines.ts";
 import { findChromium, isFile } from "./find_chromium.ts";
-import { writeAll } from "./options.ts";
 
 const PROJECT = dirname(dirname(fileURLToPath(import.meta.url)));
 /** Tests that start no cluster and no browser. */
@@ -67,43 +65,50 @@ function fail(message: string): never {
   Deno.exit(2);
 }
 
-function startTests(
-  args: readonly string[],
-  env: Record<string, string>,
-  stdout: "inherit" | "piped",
-): Deno.ChildProcess {
-  return new Deno.Command(Deno.execPath(), {
-    args: ["test", "-A", "--cached-only", "--sanitize-ops", "--sanitize-resources", ...args],
-    cwd: PROJECT,
-    env,
-    stdout,
-  }).spawn();
-}
+/** Starts `deno test` with these arguments. */
+type Start = (args: readonly string[], stdout: "inherit" | "piped") => Deno.ChildProcess;
 
-/** Their output is piped, so that it can be mixed line by line. */
-function startLanes(env: Record<string, string>): Deno.ChildProcess[] {
-  const computing = startTests(["--parallel", ...COMPUTING], env, "piped");
-  setPriority(computing.pid, constants.priority.PRIORITY_BELOW_NORMAL);
-  return [computing, startTests([`--ignore=${[...COMPUTING, "cli/test.ts"]}`], env, "piped")];
+/** Runs all tests. Resolves with the exit code of the first lane that failed, or 0. */
+async function runLanes(start: Start): Promise<number> {
+  const computing = start(["--parallel", ...COMPUTING], "inherit");
+  const { PRIORITY_BELOW_NORMAL, PRIORITY_LOW } = constants.priority;
+  // Higher numbers are lower priorities.
+  setPriority(computing.pid, Math.min(getPriority() + PRIORITY_BELOW_NORMAL, PRIORITY_LOW));
+  const others = start([`--ignore=${[...COMPUTING, "cli/test.ts"]}`], "piped");
+  const held = others.stdout.pipeThrough(new TransformStream({}, {}, { highWaterMark: Infinity }));
+  const first = await computing.status;
+  await held.pipeTo(Deno.stdout.writable, { preventClose: true });
+  const second = await others.status;
+  // The last summary must not be taken for that of all tests.
+  if (!first.success && second.success) {
+    console.error("error: not all tests passed: see the first part of the output");
+  }
+  return first.code || second.code;
 }
 
 async function main(): Promise<void> {
   const env = { CHROMIUM_PATH: await chromium() };
-  const isAll = Deno.args.length === 0;
-  const running = new Set(isAll ? startLanes(env) : [startTests(Deno.args, env, "inherit")]);
+  const running = new Set<Deno.ChildProcess>();
+  const start: Start = (args, stdout) => {
+    const child = new Deno.Command(Deno.execPath(), {
+      args: ["test", "-A", "--cached-only", "--sanitize-ops", "--sanitize-resources", ...args],
+      cwd: PROJECT,
+      env,
+      stdout,
+    }).spawn();
+    running.add(child);
+    child.status.then(() => running.delete(child));
+    return child;
+  };
   // Ctrl-C also reaches the tests. They stop what they have started, and this process waits for
   // them.
   Deno.addSignalListener("SIGINT", () => {});
   Deno.addSignalListener("SIGTERM", () => running.forEach((child) => child.kill("SIGTERM")));
-  const codes = await Promise.all([...running].map(async (child) => {
-    const ended = child.status.finally(() => running.delete(child));
-    if (isAll) await readLines(child.stdout, (line) => writeAll(Deno.stdout, `${line}\n`));
-    return (await ended).code;
-  }));
-  const failed = codes.find((code) => code !== 0);
-  // The last summary on the terminal may be the other lane's "ok".
-  if (isAll && failed !== undefined) console.error("error: not all tests passed: see FAILED above");
-  Deno.exit(failed ?? 0);
+  Deno.exit(
+    Deno.args.length === 0
+      ? await runLanes(start)
+      : (await start(Deno.args, "inherit").status).code,
+  );
 }
 
 if (import.meta.main) await main();

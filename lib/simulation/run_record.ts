@@ -62,17 +62,16 @@ interface Holding {
 interface KnownDot {
   /** Its value; null while its coordinator is storing it, and no disk has it. */
   readonly meaning: string | null;
-  /** The put that wrote this value; none for a tombstone, or without a value. */
+  /** The put that wrote this value; none for a tombstone, a foreign value, or while `meaning` is null. */
   readonly writer: number | undefined;
   /** The first record that had it: what its coordinator stored, and sent. */
   readonly first: Holding;
 }
 
-/** A write became durable on a node for the first time. */
+/** When a write first became durable on a node. Those of one write are a linked list, newest first. */
 interface Commit {
   readonly node: number;
   readonly at: number;
-  /** The same on another node. */
   readonly earlier: Commit | undefined;
 }
 
@@ -108,7 +107,7 @@ export class RunRecord implements Witness {
   messagesChecked = 0;
   /** Removed nodes that go on running. */
   private readonly expelled = new Set<number>();
-  /** By write: its last commit on a node that did not have it before. */
+  /** By write. */
   private readonly commits = new Map<number, Commit>();
   private dots = new DotMap<KnownDot>();
   private readonly dotOf = new Map<number, Dot>();
@@ -162,6 +161,7 @@ export class RunRecord implements Witness {
         if (!this.tombstones.has(key)) this.tombstones.set(key, at);
       } else if (writer === undefined) this.foreign.push({ key, value: version.value, node });
       else this.noteCommit(writer, node, at);
+      // The rest was noted when this dot first came with this value.
       if (version.value !== null && known[i]?.meaning === version.value) continue;
       if (writer !== undefined) this.noteWriter(writer, version);
       this.noteDot(node, key, version, holding, writer, at);

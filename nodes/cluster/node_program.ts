@@ -17,6 +17,7 @@ export const NODE_SOURCE = join(PROJECT, SOURCE);
 const BUNDLE = join("tmp", "node", "node.js");
 /** They say which packages the bundle contains. */
 const CONFIG_FILES = ["deno.json", "deno.lock"];
+const FIRST_RUN_MS_MAX = 10_000;
 
 /** The files in a bundle by their path in the project, each with the time of its last change in ms. */
 type Sources = readonly (readonly [path: string, changedAtMs: number])[];
@@ -42,7 +43,7 @@ async function isCurrent(project: string): Promise<boolean> {
   }
 }
 
-/** Throws if the bundler is missing or fails, or if the files cannot be written. */
+/** Throws if the bundler is missing or fails, or if the files cannot be written or run. */
 async function bundle(project: string): Promise<void> {
   const begunAtMs = Date.now();
   const program = join(project, BUNDLE);
@@ -85,7 +86,8 @@ async function bundle(project: string): Promise<void> {
  */
 async function fillCaches(program: string): Promise<void> {
   const args = [...RUN_NODE, program, "--help"];
-  await new Deno.Command(Deno.execPath(), { args, stdin: "null" }).output();
+  const signal = AbortSignal.timeout(FIRST_RUN_MS_MAX);
+  await new Deno.Command(Deno.execPath(), { args, stdin: "null", signal }).output();
 }
 
 /** Other launchers may read or write the same file. */

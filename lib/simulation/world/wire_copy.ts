@@ -1,9 +1,9 @@
 /**
  * The copies that a wire and a disk make: equal to a round trip through JSON, with nothing shared.
  *
- * What gets and puts send is copied by its type, and the rest by `plainCopy`. That is faster because V8 sees
- * few layouts of objects at each place. These types hold nothing that JSON cannot carry, except numbers
- * that are not finite, so only numbers are checked.
+ * What gets and puts send is copied by its type, which V8 compiles to much faster code than `plainCopy`
+ * for the rest. Of these types, JSON can carry everything but numbers that are not finite. So counters,
+ * times and options are checked; ids are not, as they only count up.
  */
 import type { ClientRequest } from "../../dynamo/types/client_messages.ts";
 import type { Reply } from "../../dynamo/types/events.ts";
@@ -115,6 +115,7 @@ function copyOfRecord(record: StoredRecord): StoredRecord {
     : plainCopy(record);
 }
 
+/** With `satisfies`, a new optional field is an error of the compiler until it is copied too. */
 function copyOfVersion(version: Version): Version {
   const { value, contentType, dots } = version;
   const dot = copyOfDot(version.dot);
@@ -122,14 +123,18 @@ function copyOfVersion(version: Version): Version {
   const stampUs = finite(version.stampUs);
   return dots === undefined
     ? { value, contentType, dot, clock, stampUs }
-    : { value, contentType, dot, clock, dots: dots.map(copyOfDot), stampUs };
+    : { value, contentType, dot, clock, dots: dots.map(copyOfDot), stampUs } satisfies Required<
+      Version
+    >;
 }
 
 function copyOfContext(context: CausalContext): CausalContext {
   const clock = context.clock.map(copyOfEntry);
   const stampUs = finite(context.stampUs);
   const { dots } = context;
-  return dots === undefined ? { clock, stampUs } : { clock, stampUs, dots: dots.map(copyOfDot) };
+  return dots === undefined
+    ? { clock, stampUs }
+    : { clock, stampUs, dots: dots.map(copyOfDot) } satisfies Required<CausalContext>;
 }
 
 function copyOfDot(dot: Dot): Dot {
@@ -141,7 +146,7 @@ function copyOfEntry(entry: ClockEntry): ClockEntry {
   return entry.length === 2 ? [entry[0], counter] : [entry[0], counter, finite(entry[2] as number)];
 }
 
-/** Throws unless the number is finite. */
 function finite(number: number): number {
-  return Number.isFinite(number) ? number : plainCopy(number);
+  if (!Number.isFinite(number)) throw new Error(`JSON cannot carry the number ${number}`);
+  return number;
 }
