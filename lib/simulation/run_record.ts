@@ -247,9 +247,7 @@ export class RunRecord implements Witness {
 
   /** When the write first became durable on the node; undefined if it never did. */
   committedAt(write: number, node: number): number | undefined {
-    let commit = this.commits.get(write);
-    while (commit !== undefined && commit.node !== node) commit = commit.earlier;
-    return commit?.at;
+    return commitOn(node, this.commits.get(write))?.at;
   }
 
   /** Whether the write ever became durable on any node. */
@@ -269,8 +267,8 @@ export class RunRecord implements Witness {
   }
 
   private noteCommit(write: number, node: number, at: number): void {
-    if (this.committedAt(write, node) !== undefined) return;
-    this.commits.set(write, { node, at, earlier: this.commits.get(write) });
+    const earlier = this.commits.get(write);
+    if (commitOn(node, earlier) === undefined) this.commits.set(write, { node, at, earlier });
   }
 
   private noteWriter(write: number, { dot }: Version): void {
@@ -321,6 +319,12 @@ export class RunRecord implements Witness {
       this.clashes.push({ key, dot: textOf(dot), node, at, first: known.meaning, second: meaning });
     }
   }
+}
+
+function commitOn(node: number, newest: Commit | undefined): Commit | undefined {
+  let commit = newest;
+  while (commit !== undefined && commit.node !== node) commit = commit.earlier;
+  return commit;
 }
 
 function textOf(dot: Dot): string {
