@@ -46,6 +46,14 @@ Deno.test("house: lib runs everywhere: no Deno, Node or DOM API", async () => {
   assert.deepEqual(violations(files, /\bDeno\.|from "node:|\bdocument\.|\bwindow\./, LIB), []);
 });
 
+Deno.test("house: a decoder of a stream keeps U+FEFF, which Deno drops also in the middle", async () => {
+  const decodesStream = ({ code, isTest }: Source) =>
+    !isTest && /TextDecoderStream|stream: true/.test(code);
+  const files = await sources();
+  assert.ok(files.filter(decodesStream).length > 3, "the rule must apply to some files");
+  assert.deepEqual(violations(files, /new TextDecoder(?!.*ignoreBOM: true)/, decodesStream), []);
+});
+
 Deno.test("house: no test is skipped or focused", async () => {
   const files = await sources();
   const banned = /\b(ignore|only):\s*true|\b(test|it|describe)\.(skip|only|ignore)\b/;

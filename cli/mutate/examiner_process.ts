@@ -23,7 +23,8 @@ export class ExaminerProcess {
       stderr: "inherit",
       signal,
     }).spawn();
-    const output = child.stdout.pipeThrough(new TextDecoderStream()).getReader();
+    const output = child.stdout.pipeThrough(new TextDecoderStream("utf-8", { ignoreBOM: true }))
+      .getReader();
     return new ExaminerProcess(child, output, child.stdin.getWriter());
   }
 

@@ -59,7 +59,9 @@ async function follow(
   let failure: string | null | undefined;
   try {
     const lines = new LineSplitter(POINT_CHARACTERS_MAX);
-    for await (const text of child.stdout.pipeThrough(new TextDecoderStream())) {
+    for await (
+      const text of child.stdout.pipeThrough(new TextDecoderStream("utf-8", { ignoreBOM: true }))
+    ) {
       for (const line of lines.take(text)) {
         const message = JSON.parse(line) as Message;
         if ("ended" in message) ({ failure } = message.ended);

@@ -19,7 +19,9 @@ function say(message: Message): void {
 
 /** Resolves with the order. `closed` is called when the input ends, which is when to stop. */
 async function readOrder(closed: () => void): Promise<Order> {
-  const reader = Deno.stdin.readable.pipeThrough(new TextDecoderStream()).getReader();
+  const reader = Deno.stdin.readable.pipeThrough(
+    new TextDecoderStream("utf-8", { ignoreBOM: true }),
+  ).getReader();
   let text = "";
   while (!text.includes("\n")) {
     const { value, done } = await reader.read();

@@ -75,7 +75,8 @@ export function piecesOf(messages: Iterable<Message>): Uint8Array[] {
 /** Reads the messages of a stream, which arrives in arbitrary pieces. */
 export class MessageReader {
   private readonly lines: LineSplitter;
-  private readonly decoder = new TextDecoder();
+  /** Without `ignoreBOM`, Deno drops a U+FEFF that begins a piece, also inside a key. */
+  private readonly decoder = new TextDecoder("utf-8", { ignoreBOM: true });
   /** The attachments of the next message. */
   private values: string[] = [];
   private valuesBytes = 0;

@@ -73,3 +73,20 @@ Deno.test("a message that refers to more values than it has is not mistaken for 
   const { text } = plainMessage('[{"value":true},{"value":true}]');
   deepEqual(parseMessage({ text, values: ["aGk="] }), [{ value: "aGk=" }, {}]);
 });
+
+Deno.test("a U+FEFF stays, wherever the stream is cut", () => {
+  const given = [{ key: "\ufeffid" }, { key: "\ufeff\ufeff", value: valueOf(13_000, 1) }];
+  const data = encoded(given.map(messageOf));
+  for (
+    const cut of [
+      ...Array(40).keys(),
+      ...Array.from({ length: 40 }, (_, i) => data.length - i),
+    ]
+  ) {
+    const seen: unknown[] = [];
+    const reader = new MessageReader(1_000_000, (each) => seen.push(parseMessage(each)));
+    reader.take(data.subarray(0, cut));
+    reader.take(data.subarray(cut));
+    deepEqual(seen, given, `cut at byte ${cut}`);
+  }
+});

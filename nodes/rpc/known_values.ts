@@ -8,7 +8,7 @@ import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { PeerReply, PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
 import type { StoredRecord } from "../../lib/dynamo/types/records.ts";
-import type { Siblings } from "../../lib/dynamo/versions/versions.ts";
+import { sameVersion, type Siblings } from "../../lib/dynamo/versions/versions.ts";
 import type { RecordStore } from "../storage/storage.ts";
 import type { CallAnswer, PeerCaller } from "./peer_caller.ts";
 
@@ -109,10 +109,12 @@ function completed(brief: Required<BriefReply>, own: Siblings): CallAnswer | nul
   const siblings = [...reply.siblings];
   for (const [number, characters] of omitted) {
     const version = siblings[number];
-    const known = own.find(({ dot, value }) =>
-      dot[0] === version?.dot[0] && dot[1] === version.dot[1] && value?.length === characters
+    if (version === undefined) return null;
+    const known = own.find((each) =>
+      sameVersion(each, version) && each.contentType === version.contentType &&
+      each.value?.length === characters
     );
-    if (version === undefined || known === undefined) return null;
+    if (known === undefined) return null;
     siblings[number] = { ...version, value: known.value };
   }
   return { kind: "reply", reply: { ...reply, siblings } };

@@ -82,3 +82,14 @@ Deno.test("where the own disk fails or hangs, the peer sends everything", async 
     assert.deepEqual(sent.map(({ request }) => request), [{ ...get, brief: true }, get]);
   }
 });
+
+Deno.test("another version with the same dot and length does not get this node's bytes", async () => {
+  const other = version(1, "B".repeat(LARGE.length));
+  const differences: Partial<Version>[] = [{ stampUs: 2 }, { clock: [["n2.b.1", 1, 1]] }, {
+    contentType: "text/html",
+  }];
+  for (const difference of differences) {
+    const sent = await ask([version(1, LARGE)], [{ ...other, ...difference }]);
+    assert.deepEqual(sent.map(({ request }) => request), [{ ...get, brief: true }, get]);
+  }
+});

@@ -326,7 +326,8 @@ export function sameSiblings(a: Siblings, b: Siblings): boolean {
     (a.length === b.length && a.every((version, i) => sameVersion(version, b[i] as Version)));
 }
 
-function sameVersion(a: Version, b: Version): boolean {
+/** A dot alone does not tell: a truncated vector clock lets an actor issue a dot twice. */
+export function sameVersion(a: Version, b: Version): boolean {
   // The dots that its writer had seen beyond the clock are the same in all copies, or forgotten in some.
   return a === b || (sameDot(a.dot, b.dot) && sameClock(a.clock, b.clock) &&
     a.dots?.length === b.dots?.length && a.stampUs === b.stampUs);

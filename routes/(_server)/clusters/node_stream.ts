@@ -55,7 +55,9 @@ export async function followEvents(
       await response.body?.cancel();
       return;
     }
-    for await (const text of response.body.pipeThrough(new TextDecoderStream())) {
+    for await (
+      const text of response.body.pipeThrough(new TextDecoderStream("utf-8", { ignoreBOM: true }))
+    ) {
       splitter.push(text);
     }
   } catch {
