@@ -12,8 +12,9 @@ import { type NodeFlags, PORT_DEFAULT, readFlags, USAGE } from "../nodes/process
 import { resolveSetup } from "../nodes/process/initial_config.ts";
 import { admit, JoinError } from "../nodes/process/join.ts";
 import { openLog } from "../nodes/process/log.ts";
-import { type NodeLog, type RunningNode, StartError, startNode } from "../nodes/process/node.ts";
+import { type NodeLog, type RunningNode, startNode } from "../nodes/process/node.ts";
 import { validateSecret } from "../nodes/process/secret.ts";
+import { StartError } from "../nodes/process/start_error.ts";
 import { isSystemError } from "./system_errors.ts";
 
 const EXIT_USAGE = 2;

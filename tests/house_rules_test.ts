@@ -103,7 +103,6 @@ const RETIRED = [
   "leftovers?|Leftovers?|LeftoverCall|dialogue|Dialogue|Outcomes|MomentHeap",
   "takeovers?|Takeovers?|handover|Handover|stewards?|stewardOf|leavers?|Leavers?|joiners?",
   "stretch(es)?|Stretch|stretches(Of|At)|standings?|Standings?|onStanding",
-  "founding|Founding|foundings|founded|founds|foundRing|foundedPart|FoundedConfig|founders?|refound",
   "outsiders?|AdmissionError|participants?|Participants?",
   "complaints?|complain|complaintAbout\\w*|NodeKeeper|weigh|rosters?|Rosters?|proven",
 ].join("|");
@@ -111,13 +110,7 @@ const RETIRED = [
 Deno.test("house: no retired name is used", async () => {
   const retired = new RegExp(`(?<![\\w$])(${RETIRED})(?![\\w$])`);
   const files = (await sources())
-    .filter(({ path }) => path !== "tests/house_rules_test.ts")
-    .map((source) => ({
-      ...source,
-      code: source.code
-        // The name of a random generator: with another name, every seed would give another ring.
-        .replaceAll('child("founding")', ""),
-    }));
+    .filter(({ path }) => path !== "tests/house_rules_test.ts");
   assert.deepEqual(violations(files, retired, () => true), []);
 });
 

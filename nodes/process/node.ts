@@ -4,7 +4,6 @@
  * If a node cannot start, a {@link StartError} tells the person who typed the command what is wrong,
  * its value, and what to do.
  */
-import { dirname } from "node:path";
 import type { MembershipDocument } from "../../lib/dynamo/membership/membership_state.ts";
 import { fixedPart } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
@@ -15,16 +14,12 @@ import { type JoinAttributes, NodeService } from "../host/node_service.ts";
 import { isLoopback } from "../http/access.ts";
 import { createRest } from "../rest/rest.ts";
 import { validateDocument } from "../rpc/validate_membership.ts";
-import { isFile } from "../storage/kv_file.ts";
 import { openStorage } from "../storage/open_storage.ts";
 import { type RecordStore, StorageError, type StorageReport } from "../storage/storage.ts";
 import type { NodeSetup, StoredState } from "./initial_config.ts";
+import { listen } from "./listen.ts";
+import { StartError } from "./start_error.ts";
 import type { TlsOptions } from "./tls_front.ts";
-
-/** Why a node cannot start. */
-export class StartError extends Error {
-  override name = "StartError";
-}
 
 interface NodeOptions {
   readonly self: NodeId;
@@ -262,75 +257,6 @@ async function serve(
   const scheme = options.tls === undefined ? "http" : "https";
   const url = `${scheme}://${host.includes(":") ? `[${host}]` : host}:${listening.port}`;
   return { service, url, settled, stop: () => stopping ??= stop() };
-}
-
-interface Listening {
-  readonly port: number;
-  close(): Promise<void>;
-}
-
-async function listen(
-  { host, tls, kv }: NodeOptions,
-  port: number,
-  fetch: (request: Request) => Promise<Response>,
-  onError: (error: unknown) => void,
-): Promise<Listening> {
-  const aborted = new AbortController();
-  const common = {
-    signal: aborted.signal,
-    onListen: () => {},
-    onError: (error: unknown) => {
-      onError(error);
-      return new Response(null, { status: 500 });
-    },
-  };
-  // Peers keep their connections open, so a graceful shutdown would wait for them.
-  const closing = async (server: Deno.HttpServer<Deno.Addr>) => {
-    aborted.abort();
-    await server.finished.catch(() => {});
-  };
-  try {
-    if (tls === undefined) {
-      const server = Deno.serve({ ...common, hostname: host, port }, fetch);
-      return { port: server.addr.port, close: () => closing(server) };
-    }
-    const { openTlsFront, socketPathIn } = await import("./tls_front.ts");
-    const path = await socketPathIn(isFile(kv) ? dirname(kv) : null);
-    const server = Deno.serve({ ...common, path }, fetch);
-    const front = await openTlsFront(tls, host, port, path).catch(async (error) => {
-      await closing(server);
-      throw error;
-    });
-    const close = async () => {
-      await front.close();
-      await closing(server);
-      await Deno.remove(path).catch(() => {});
-    };
-    return { port: front.port, close };
-  } catch (error) {
-    throw await explainListen(error, host, port);
-  }
-}
-
-async function explainListen(error: unknown, host: string, port: number): Promise<unknown> {
-  const { code, message } = error as { code?: string; message: string };
-  if (error instanceof Deno.errors.AddrInUse || code === "EADDRINUSE") {
-    const holder = await whoHolds(port);
-    return new StartError(
-      `Cannot listen on ${host}:${port}: the port is taken${
-        holder === null ? "" : ` by ${holder}`
-      }. Use another --port`,
-    );
-  }
-  return new StartError(`Cannot listen on ${host}:${port}: ${message}`);
-}
-
-/** The process on the port, if this one may read /proc without a permission prompt. */
-async function whoHolds(port: number): Promise<string | null> {
-  const { state } = await Deno.permissions.query({ name: "read", path: "/proc" });
-  if (state !== "granted") return null;
-  const { holderOf } = await import("./port_holder.ts");
-  return await holderOf(port).catch(() => null);
 }
 
 async function finishRequests(service: NodeService): Promise<void> {

@@ -7,6 +7,7 @@ import { antiEntropyRoutes } from "./anti_entropy.ts";
 import { type ApiRoute, routesIn, type RouteTable } from "./api_route.ts";
 import { debugRoutes } from "./debug.ts";
 import { faultRoutes } from "./faults.ts";
+import { healthRoutes } from "./health.ts";
 import { kvRoutes } from "./kv.ts";
 import { membershipRoutes } from "./membership.ts";
 
@@ -17,6 +18,7 @@ export function apiRoutes(service: NodeService): readonly ApiRoute[] {
     ...kvRoutes(service),
     ...ringRoutes(service),
     ...stateRoutes(service),
+    ...healthRoutes(service),
     ...descriptionRoutes(service, () => routes),
     ...debugRoutes(service),
     ...antiEntropyRoutes(service),
@@ -62,24 +64,6 @@ function stateRoutes(service: NodeService): RouteTable {
       handle: () =>
         service.events.open() ??
           problem("overloaded", "too many streams of /events are open; try again later"),
-    },
-    "GET /health": {
-      access: "open",
-      summary: "Whether the process is alive",
-      answers: { 200: { description: "It is alive", schema: "Alive" } },
-      handle: () => jsonAnswer({ status: "alive" }),
-    },
-    "GET /ready": {
-      access: "open",
-      summary: "Whether the node accepts requests",
-      answers: {
-        200: { description: "It accepts requests", schema: "Ready" },
-        503: "The node is starting or stopping",
-      },
-      handle: () => {
-        const why = service.whyNotReady();
-        return why === null ? jsonAnswer({ status: "ready" }) : problem("not-ready", why);
-      },
     },
   };
 }
