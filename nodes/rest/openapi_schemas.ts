@@ -196,7 +196,10 @@ export const SCHEMAS = {
     keys: integer("The keys that move, estimated from what this node stores"),
     bytes: integer("The bytes of JSON that move, estimated likewise"),
     balance: object({ before: balance, after: balance }),
-  }, { committed: onlyTrue() }),
+  }, {
+    committed: onlyTrue(),
+    warnings: list(text(), "What to know before the commit, such as keys with few copies"),
+  }),
   Problem: object({
     type: text(`${PROBLEM_TYPE_PREFIX} and one of: ${PROBLEM_CODES.join(", ")}`),
     title: text(),
@@ -314,7 +317,7 @@ export const SCHEMAS = {
     counters: map(number()),
     memory: object({ rssBytes: number(), heapUsedBytes: number() }),
     warnings: list(text()),
-  }),
+  }, { clusterId: text("Tells this cluster from others with the same name") }),
   Text: text(),
   Transfers: object({
     members: members(),
