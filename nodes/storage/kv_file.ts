@@ -48,13 +48,14 @@ export function checkFile(path: string): string | null {
   return exists(path) ? damageOf(path) : null;
 }
 
-/** Renames the database's files, so that the next opening starts empty. */
+/** Renames the database's files, so that the next opening starts empty. `label` is in the new name. */
 export async function setAside(
   path: string,
+  label: "damaged" | "outdated",
   reason: string,
   report: (report: StorageReport) => void,
 ): Promise<void> {
-  const movedTo = `${path}.damaged-${new Date().toISOString().replaceAll(":", "-")}`;
+  const movedTo = `${path}.${label}-${new Date().toISOString().replaceAll(":", "-")}`;
   for (const suffix of SUFFIXES) {
     if (exists(path + suffix)) await Deno.rename(path + suffix, movedTo + suffix);
   }

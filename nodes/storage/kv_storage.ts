@@ -138,6 +138,10 @@ export class KvStorage implements RecordStore {
     return this.#table.version;
   }
 
+  get failure(): string | null {
+    return this.#writer.failure;
+  }
+
   async saveDiskState(state: DiskState): Promise<void> {
     this.#requireOpen();
     await this.identity.save(state);

@@ -80,6 +80,7 @@ export class KvWriter {
   #running: Promise<void> | null = null;
   #closed = false;
   #commits = 0;
+  #failure: string | null = null;
 
   constructor(readonly table: KvTable, readonly failed: (error: StorageError) => void) {}
 
@@ -89,6 +90,10 @@ export class KvWriter {
 
   get commits(): number {
     return this.#commits;
+  }
+
+  get failure(): string | null {
+    return this.#failure;
   }
 
   /** Resolves once all are durable. Rejects with {@link StorageError} if the last one is not. */
@@ -133,6 +138,7 @@ export class KvWriter {
       try {
         await this.table.commit(batch.changes);
         if (batch.changes.length > 0) this.#commits++;
+        this.#failure = null;
         for (const { writes } of taken) for (const write of writes) write.committed?.();
         for (const { sequence, writes } of taken) this.#onCommitted(sequence, writes);
         if (taken.length >= BUSY_WRITES) await this.#gather();
@@ -140,6 +146,7 @@ export class KvWriter {
       } catch (error) {
         const failure = storageErrorOf(error);
         for (const { sequence } of taken) this.#onFailed(sequence, failure);
+        this.#failure = failure.message;
         this.failed(failure);
       }
     }

@@ -21,6 +21,13 @@ export interface OpenStorageOptions {
   readonly node?: NodeId;
   readonly cacheBytesMax?: number;
   readonly report?: (report: StorageReport) => void;
+  /**
+   * Awaited before a damaged file is set aside, and before anything beside it is touched. If it throws,
+   * the files stay as they are and the opening fails with that error.
+   */
+  readonly onDamage?: (reason: string) => Promise<void>;
+  /** A reason to set the existing file aside as outdated, and to open an empty store with a new data id. */
+  readonly setAside?: string;
   /** Opens the database; tests replace it. Default: `Deno.openKv`. */
   readonly openKv?: (location: string) => Promise<Deno.Kv>;
 }
@@ -28,7 +35,7 @@ export interface OpenStorageOptions {
 /**
  * Opens the store and increases its incarnation. Throws {@link StorageError}: `in-use` if another
  * process has the store open, otherwise `cannot-open`. A damaged file is set aside and reported; that
- * is not an error.
+ * is not an error, unless `onDamage` throws one.
  */
 export async function openStorage(options: OpenStorageOptions): Promise<RecordStore> {
   const { location, cacheBytesMax = CACHE_BYTES_MAX, report = () => {} } = options;
@@ -46,6 +53,13 @@ export async function openStorage(options: OpenStorageOptions): Promise<RecordSt
     }
   };
   if (!isFile(location)) {
+    if (options.setAside !== undefined) {
+      throw new StorageError(
+        "cannot-open",
+        `Cannot set ${location} aside (${options.setAside}): only a file can be. ` +
+          "Give this node an empty database",
+      );
+    }
     return await open(null, noAssignedId, () => {}).catch((error) => {
       throw error instanceof StorageError ? error : cannotOpen(location, error);
     });
@@ -53,17 +67,27 @@ export async function openStorage(options: OpenStorageOptions): Promise<RecordSt
   const lock = await lockFile(location);
   const identity = new IdentityFile(location, options.node);
   // The new store has lost the data, so it must get a new data id and not the assigned one.
-  const setFileAside = async (reason: string) => {
+  const setFileAside = async (label: "damaged" | "outdated", reason: string) => {
     await identity.remove();
-    await setAside(location, reason, report);
+    await setAside(location, label, reason, report);
+  };
+  let isRefused = false;
+  const replaceDamaged = async (reason: string) => {
+    isRefused = true;
+    await options.onDamage?.(reason);
+    isRefused = false;
+    await setFileAside("damaged", reason);
   };
   try {
+    if (options.setAside !== undefined && exists(location)) {
+      await setFileAside("outdated", options.setAside);
+    }
     const damage = checkFile(location);
-    if (damage !== null) await setFileAside(damage);
+    if (damage !== null) await replaceDamaged(damage);
     const store = await open(location, () => identity.read(), lock.release)
       .catch(async (error) => {
         if (!(error instanceof UnreadableFrame)) throw error;
-        await setFileAside(`its identity or log cannot be read: ${error.message}`);
+        await replaceDamaged(`its identity or log cannot be read: ${error.message}`);
         return await open(location, noAssignedId, lock.release);
       });
     // The store has its data id now. The file can still exist if an earlier start crashed here.
@@ -71,6 +95,6 @@ export async function openStorage(options: OpenStorageOptions): Promise<RecordSt
     return store;
   } catch (error) {
     lock.release();
-    throw error instanceof StorageError ? error : cannotOpen(location, error);
+    throw isRefused || error instanceof StorageError ? error : cannotOpen(location, error);
   }
 }

@@ -39,6 +39,11 @@ export interface RecordStore {
    * was read after a change that the copy lacks.
    */
   readonly writes: number;
+  /**
+   * Why the store cannot take ordinary writes at present, in words for an operator; null if it can. It
+   * becomes null by itself when the cause has ended, even if nobody writes.
+   */
+  readonly failure: string | null;
 
   /** Saves what the node knows about this disk. Resolves once durable. */
   saveDiskState(state: DiskState): Promise<void>;

@@ -7,7 +7,7 @@ import type { KeyPlace } from "../../../lib/dynamo/types/records.ts";
 import { type RecordStore, type ScanOptions, StorageError } from "../storage.ts";
 
 /** The part of a {@link RecordStore} that is tested. */
-export type ConformingStore = Omit<RecordStore, "stats" | "loadFromMemory" | "sizeOf">;
+export type ConformingStore = Omit<RecordStore, "stats" | "failure" | "loadFromMemory" | "sizeOf">;
 
 /** A disk with a store, and the faults that can happen to it. */
 export interface StorageUnderTest {
