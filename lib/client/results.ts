@@ -153,6 +153,11 @@ export async function readRefusal(response: Response): Promise<Refusal> {
   };
 }
 
+/** Whether the same request may succeed later: a node, or a proxy before it, is not ready or is busy. */
+export function isPassingStatus(status: number): boolean {
+  return [408, 429, 502, 503, 504].includes(status);
+}
+
 async function bytesOf(response: Response): Promise<Uint8Array> {
   return new Uint8Array(await response.arrayBuffer());
 }

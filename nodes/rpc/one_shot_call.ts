@@ -3,6 +3,7 @@
  * methods of `POST /rpc`. Members call each other over `PeerLink`s.
  */
 import { plainMessage } from "./attachments.ts";
+import { RpcCode } from "./messages.ts";
 import { RpcSession } from "./session.ts";
 import { isObject } from "./validation.ts";
 
@@ -19,6 +20,14 @@ interface OneShotCallOptions {
 /** Why there is no answer. The message is made to follow "Cannot …: ". */
 export class OneShotCallError extends Error {
   override name = "OneShotCallError";
+
+  /**
+   * `isRefusal`: asking again will not help. The node has refused, its certificate is not trusted, or
+   * the server is no node. False if nobody has answered, or if the node is starting or stopping.
+   */
+  constructor(message: string, readonly isRefusal: boolean) {
+    super(message);
+  }
 }
 
 /** The result of a call of `method`. Throws {@link OneShotCallError}. */
@@ -31,7 +40,7 @@ export async function askNode(
   let timer: ReturnType<typeof setTimeout> | undefined;
   try {
     const answer = await new Promise<string>((resolve, reject) => {
-      const fail = (reason: string) => reject(new OneShotCallError(reason));
+      const fail = (reason: string) => reject(new OneShotCallError(reason, opened.wasRefused));
       timer = setTimeout(() => fail(`no answer within ${timeoutMs} ms`), timeoutMs);
       const opened: RpcSession = new RpcSession({ url, secret, ca }, {
         onWritable: () =>
@@ -54,10 +63,13 @@ function resultIn(answer: string): Record<string, unknown> {
   try {
     json = JSON.parse(answer);
   } catch {
-    throw new OneShotCallError("the answer is not JSON");
+    throw new OneShotCallError("the answer is not JSON", true);
   }
   const { result, error } = isObject(json) ? json : {};
-  if (isObject(error)) throw new OneShotCallError(String(error["message"]).slice(0, 500));
-  if (!isObject(result)) throw new OneShotCallError("the answer has no result");
+  if (isObject(error)) {
+    const message = String(error["message"]).slice(0, 500);
+    throw new OneShotCallError(message, error["code"] !== RpcCode.overloaded);
+  }
+  if (!isObject(result)) throw new OneShotCallError("the answer has no result", true);
   return result;
 }

@@ -3,9 +3,12 @@
  * A session in an unclear state is dropped completely.
  */
 import { Buffer } from "node:buffer";
+import { isPassingStatus } from "../../lib/client/results.ts";
 import { type Message, MessageReader, piecesOf } from "./attachments.ts";
+import { Http2Error } from "./http2/frames.ts";
 import type { HeaderMap } from "./http2/hpack.ts";
 import { Http2Request } from "./http2/request.ts";
+import { TlsError } from "./http2/socket.ts";
 import { ENVELOPE_HEADER, JSON_LINES, RPC_BYTES_MAX, RPC_PATH } from "./messages.ts";
 
 export interface SessionOptions {
@@ -43,6 +46,8 @@ export class RpcSession {
   /** When data last arrived from the peer, ms of `performance.now()`. */
   heardAt = -Infinity;
   readonly startedAt = performance.now();
+  /** The session has ended for a reason that lasts, such as a wrong secret or certificate. */
+  wasRefused = false;
   private readonly request: Http2Request;
   private readonly messages = new MessageReader(RPC_BYTES_MAX, (message) => {
     if (this.state !== "ended") this.listener.onMessage(message);
@@ -66,7 +71,10 @@ export class RpcSession {
       onResponse: (status, headers) => this.onResponse(status, headers),
       onData: (data) => this.onData(data),
       onGoAway: () => this.close("the peer is shutting down"),
-      onEnd: (error, isRefused) => this.end(reasonOf(error), isRefused),
+      onEnd: (error, isRefused) => {
+        this.wasRefused = isLasting(this.status, error);
+        this.end(reasonOf(error), isRefused);
+      },
     });
   }
 
@@ -147,6 +155,12 @@ function refusalIn(body: Buffer): string {
   } catch {
     return "";
   }
+}
+
+/** `status` is 0 without a response. */
+function isLasting(status: number, error: unknown): boolean {
+  if (status === 0) return error instanceof Http2Error || error instanceof TlsError;
+  return status !== HTTP_OK && !isPassingStatus(status);
 }
 
 /** `error` is null if the peer has ended its response. */

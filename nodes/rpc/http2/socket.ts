@@ -7,6 +7,11 @@ export interface Socket {
   write(bytes: Uint8Array): Promise<number>;
 }
 
+/** The certificate is not trusted, or the server does not speak TLS. */
+export class TlsError extends Error {
+  override name = "TlsError";
+}
+
 /** A read takes at most so many bytes. A node has such a buffer for each peer. */
 const READ_BYTES = 32_768;
 
@@ -56,7 +61,12 @@ async function openTls(
     socket.on("error", reject).on("close", () => resolve())
   );
   closeOn(signal, () => socket.destroy());
-  await Promise.race([new Promise((resolve) => socket.once("secureConnect", resolve)), closed]);
+  await Promise.race([new Promise((resolve) => socket.once("secureConnect", resolve)), closed])
+    .catch((error) => {
+      // The system's codes, such as ECONNRESET or EAI_AGAIN, are those of the network.
+      const isOfNetwork = "syscall" in error || /^E(?!RR_|PROTO)[A-Z]+$/.test(error.code);
+      throw isOfNetwork ? error : new TlsError(error.message);
+    });
   socket.setNoDelay(true);
   return {
     read: (onData) => {
