@@ -1,11 +1,13 @@
 /**
  * `deno task soak`: does a cluster of real processes keep acknowledged writes while its nodes are
  * killed, paused and cut off from each other? Exits with 1 when a write was lost or the cluster did
- * not converge.
+ * not converge. It also does to hand-started nodes what operators do, and checks each such act.
  *
  * With `--scenario`, the faults are not random but come from a file, which `simulate --replay` can
  * also run in virtual time.
  */
+import { existsSync } from "node:fs";
+import { resolve } from "node:path";
 import { InvalidArgumentError, Option } from "commander";
 import { ConfigError } from "../lib/dynamo/types/config.ts";
 import type { Scenario } from "../lib/simulation/scenario/scenario.ts";
@@ -29,8 +31,8 @@ import {
 } from "./options.ts";
 import { openLines } from "./lines_file.ts";
 import { readScenarioFile, requireAlone } from "./scenario_flag.ts";
-import { ABOUT_ACTS, type Act, ACTS, ACTS_DEFAULT } from "./soak/nemesis.ts";
-import { describe, seconds1 } from "./soak/report.ts";
+import { ABOUT_ACTS, type Act, ACTS, ACTS_DEFAULT, isOperatorAct } from "./soak/acts.ts";
+import { describe, describeFailedAct, seconds1 } from "./soak/report.ts";
 import { runSoak, type SoakOptions } from "./soak/run.ts";
 import { describeFaultMoment, describeLiveRun, runScenarioFile } from "./soak/scenario.ts";
 
@@ -68,13 +70,18 @@ function readOptions(): Options {
       new Option("--acts <list>", `what happens to the nodes: all, or some of ${ACTS.join(",")}`)
         .argParser(actsIn).default(ACTS_DEFAULT, ACTS_DEFAULT.join(",")),
     )
+    .option("--node-program <file>", "cli/node.ts of another version, for hand-started nodes")
     .option("--scenario <file>", "run the scenario in this file, as simulate --replay does")
     .option("--skip-unsupported", "skip faults that real processes do not support")
     .option("--history <file>", "write the clients' operations to this file (docs/history.md)")
     .option("--json", "prints one JSON line");
+  const listed = (acts: readonly Act[]) =>
+    acts.map((act) => `  ${act.padEnd(10)} ${ABOUT_ACTS[act]}`).join("\n");
   command.addHelpText(
     "after",
-    `\nActs:\n${ACTS.map((act) => `  ${act.padEnd(9)} ${ABOUT_ACTS[act]}`).join("\n")}`,
+    `\nActs:\n${listed(ACTS.filter((act) => !isOperatorAct(act)))}\n\n` +
+      "Acts on a cluster that is started by hand, in a second part of the run. Each happens at\n" +
+      `least once, even if the load then lasts longer:\n${listed(ACTS.filter(isOperatorAct))}`,
   );
   readArguments(command);
   const flags = command.opts();
@@ -98,10 +105,12 @@ function readOptions(): Options {
       roundSeconds,
       acts,
       actMs,
+      nodeProgram: nodeProgramIn(flags.nodeProgram, acts),
       seed,
       settleMs: settleSeconds * 1_000,
       signal: untilAskedToEnd(),
       onAct: (act, nodes, atMs) => say(`${seconds1(atMs)} ${act} ${nodes.join(", ")}`),
+      onFailedAct: (failure) => say(`FAIL ${describeFailedAct(failure)}`),
       onHealing,
       onRound: ({ rounds, loadMs, operations: { acknowledged } }) =>
         say(
@@ -122,6 +131,16 @@ function actsIn(text: string): readonly Act[] {
   });
   if (!acts.includes("leave") || acts.includes("join")) return acts;
   throw new InvalidArgumentError("leave needs join: only nodes that have joined leave again.");
+}
+
+function nodeProgramIn(path: string | undefined, acts: readonly Act[]): string | undefined {
+  if (path === undefined) return undefined;
+  if (!acts.every(isOperatorAct)) {
+    const allowed = ACTS.filter(isOperatorAct).join(",");
+    fail(`--node-program is for hand-started nodes: --acts must be among ${allowed}`, EXIT_REFUSED);
+  }
+  if (!existsSync(path)) fail(`--node-program must be a file: there is no ${path}`, EXIT_REFUSED);
+  return resolve(path);
 }
 
 function sayFor(id: string, line: string): void {
@@ -189,7 +208,9 @@ async function main(): Promise<void> {
   } catch (error) {
     if (error instanceof ConfigError) fail(flagged(error), EXIT_REFUSED);
     if (error instanceof LaunchError) {
-      fail(error.message, error.kind === "refused" ? EXIT_REFUSED : 1);
+      if (error.kind === "refused") fail(error.message, EXIT_REFUSED);
+      const again = `\nTo repeat it: ${commandAgain(options.soak.seed)}`;
+      fail(options.scenario === null ? error.message + again : error.message, 1);
     }
     throw error;
   }

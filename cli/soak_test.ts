@@ -176,8 +176,11 @@ Deno.test("soak: a wrong flag is rejected before anything starts", async () => {
   const cases: readonly [readonly string[], RegExp][] = [
     [["--clients", "0"], /--clients.*'0'.*whole number from 1 to 1000/],
     [["--acts", "kill,leave"], /--acts.*leave needs join/],
-    [["--acts", "jump"], /--acts.*stop-all, join, leave: 'jump' is not/],
+    [["--acts", "jump"], /--acts.*stop-all, join, leave, no-flags, .*: 'jump' is not/],
     [["--acts", "wipe", "--w", "1"], /Cannot soak with wipe and W=1.*must be 2 or more/],
+    [["--acts", "move", "--n", "1"], /Cannot soak with move and one copy.*must be 2 or more/],
+    [["--node-program", "cli/node.ts"], /--node-program is for hand-started nodes/],
+    [["--acts", "move", "--node-program", "none.ts"], /--node-program.*there is no none\.ts/],
   ];
   for (const [flags, wrong] of cases) {
     const { code, stderr } = await new Deno.Command(Deno.execPath(), {

@@ -48,13 +48,12 @@ interface Course {
   wasCut: boolean;
 }
 
+export function newAvailabilityReport() {
+  const unserved: Record<string, number> = {};
+  return { requests: newPhases(), attempts: newPhases(), excluded: 0, unserved };
+}
+
 export class AvailabilityMeter {
-  readonly report = {
-    requests: newPhases(),
-    attempts: newPhases(),
-    excluded: 0,
-    unserved: {} as Record<string, number>,
-  };
   isCut = false;
   private readonly disturbedAt = new Map<string, number>();
   private readonly states = new Map<string, NodeProcess["state"]>();
@@ -67,6 +66,8 @@ export class AvailabilityMeter {
     /** How many nodes a get and a put need. */
     private readonly quorum: number,
     private readonly inner: Fetch = fetch,
+    /** The meters of several clusters can add to one report. */
+    readonly report = newAvailabilityReport(),
   ) {
     for (const { url, state } of cluster.nodes) this.states.set(url, state);
     this.unsubscribe = cluster.onChange(({ node }) => this.become(node.url, node.state));

@@ -1,5 +1,5 @@
 /** Copies of a node's disk for a soak, and when a cluster can lose a disk without losing writes. */
-import { join } from "node:path";
+import { cp, rm } from "node:fs/promises";
 import type { ClusterView } from "../../nodes/cluster/cluster_view.ts";
 
 const POLL_MS = 250;
@@ -22,13 +22,9 @@ export class Backup {
   }
 }
 
-/** A node's directory has files only. */
 async function replaceDirectory(from: string, to: string): Promise<void> {
-  await Deno.mkdir(to, { recursive: true });
-  for await (const { name } of Deno.readDir(to)) await Deno.remove(join(to, name));
-  for await (const { name } of Deno.readDir(from)) {
-    await Deno.copyFile(join(from, name), join(to, name));
-  }
+  await rm(to, { recursive: true, force: true });
+  await cp(from, to, { recursive: true });
 }
 
 /**

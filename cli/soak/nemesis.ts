@@ -15,30 +15,13 @@ import {
   LaunchError,
   type RunningCluster,
 } from "../../nodes/cluster/launcher.ts";
+import { DESTROYING, type FaultAct } from "./acts.ts";
 import { Backup, untilRedundant } from "./disks.ts";
-
-/** Every act, and what it does. */
-export const ABOUT_ACTS = {
-  kill: "kill -9 of one or two nodes",
-  pause: "a node stops answering for a while",
-  cut: "two groups of nodes cannot reach each other",
-  lossy: "a node's messages are lost, duplicated and delayed",
-  disk: "a node's disk is slow and fails",
-  wipe: "a node comes back with an empty disk",
-  restore: "a node comes back with an older copy of its disk",
-  "stop-all": "all nodes end, and start in any order",
-  join: "a node joins",
-  leave: "a node that has joined leaves",
-} as const;
-export type Act = keyof typeof ABOUT_ACTS;
-export const ACTS = Object.keys(ABOUT_ACTS) as readonly Act[];
-export const ACTS_DEFAULT: readonly Act[] = ["kill", "pause", "cut"];
+import { shuffled, waitAbout } from "./pacing.ts";
 
 const LOSSY: FaultRequest = { drop: 0.05, duplicate: 0.2, latency: "exp(0.1)" };
 const BAD_DISK: FaultRequest = { disk: { slowMs: 10, failing: 0.1 } };
 
-/** Acts that destroy what a disk has stored. */
-export const DESTROYING: readonly Act[] = ["wipe", "restore"];
 /** How long an act waits for the repair of earlier damage. After that another act comes first. */
 const REPAIR_MS_MAX = 60_000;
 
@@ -46,10 +29,10 @@ interface NemesisOptions {
   readonly cluster: RunningCluster;
   readonly view: ClusterView;
   readonly random: SeededRandom;
-  readonly acts: readonly Act[];
+  readonly acts: readonly FaultAct[];
   /** Mean duration of an act, ms. Pauses between acts are half as long. */
   readonly actMs: number;
-  readonly onAct: (act: Act, nodes: readonly string[]) => void;
+  readonly onAct: (act: FaultAct, nodes: readonly string[]) => void;
   readonly onCut: (isCut: boolean) => void;
   /** Called before the processes of these nodes are ended. */
   readonly onEnding: (nodes: readonly string[]) => void;
@@ -58,9 +41,7 @@ interface NemesisOptions {
 }
 
 export class Nemesis {
-  /** How often each act has happened. */
-  readonly acts = Object.fromEntries(ACTS.map((act) => [act, 0])) as Record<Act, number>;
-  private deck: Act[] = [];
+  private deck: FaultAct[] = [];
   /** Nodes that have joined and were not told to leave. */
   private joined: string[] = [];
   private readonly leaving = new Set<string>();
@@ -84,20 +65,19 @@ export class Nemesis {
   }
 
   /** Each act comes once before any is repeated. A join comes before the leave. */
-  private next(): Act {
+  private next(): FaultAct {
     if (this.deck.length === 0) {
-      this.deck = this.shuffled(this.options.acts);
+      this.deck = shuffled(this.options.acts, this.options.random);
       const [join, leave] = [this.deck.indexOf("join"), this.deck.indexOf("leave")];
       if (leave > join) [this.deck[join], this.deck[leave]] = ["leave", "join"];
     }
-    return this.deck.pop() as Act;
+    return this.deck.pop() as FaultAct;
   }
 
-  private async act(act: Act, signal: AbortSignal): Promise<void> {
+  private async act(act: FaultAct, signal: AbortSignal): Promise<void> {
     const { cluster, actMs } = this.options;
     if (DESTROYING.includes(act) && !await this.untilRepaired(signal)) return;
-    this.acts[act]++;
-    const ids = this.shuffled(cluster.nodes.map(({ id }) => id));
+    const ids = shuffled(cluster.nodes.map(({ id }) => id), this.options.random);
     switch (act) {
       case "kill": {
         const chosen = ids.slice(0, 1 + Math.floor(this.options.random.float() * 2));
@@ -253,7 +233,7 @@ export class Nemesis {
   }
 
   private async during(
-    act: Act,
+    act: FaultAct,
     nodes: readonly string[],
     { begin, wait, end }: Record<"begin" | "wait" | "end", () => Promise<unknown>>,
   ): Promise<void> {
@@ -267,19 +247,7 @@ export class Nemesis {
     onDisturbed(affected);
   }
 
-  /** Waits for 0.5 to 1.5 times `ms`, at most until `signal` is aborted. */
   private wait(ms: number, signal: AbortSignal): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    if (signal.aborted) return Promise.resolve();
-    const timer = setTimeout(resolve, ms * (0.5 + this.options.random.float()));
-    signal.addEventListener("abort", () => resolve(), { once: true });
-    return promise.finally(() => clearTimeout(timer));
-  }
-
-  private shuffled<T>(items: readonly T[]): T[] {
-    const { random } = this.options;
-    return items.map((item) => ({ item, at: random.float() }))
-      .toSorted((a, b) => a.at - b.at)
-      .map(({ item }) => item);
+    return waitAbout(ms, this.options.random, signal);
   }
 }

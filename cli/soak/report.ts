@@ -1,7 +1,8 @@
 /** Describes the result of a soak to a person: what happened, sums that add up, and each check. */
 import type { Convergence } from "../../nodes/cluster/cluster_convergence.ts";
 import type { Availability, Share } from "./availability.ts";
-import { ACTS } from "./nemesis.ts";
+import { ACTS, isOperatorAct } from "./acts.ts";
+import type { FailedAct } from "./operator.ts";
 import type { SoakReport } from "./run.ts";
 
 const SHOWN_MAX = 10;
@@ -50,6 +51,7 @@ function unservedLines(unserved: SoakReport["availability"]["unserved"]): string
 
 function checks(report: SoakReport): string[] {
   const { verdict: { lost, surfaced, strangers }, convergence, moves, operations } = report;
+  const { failedAct } = report;
   const line = (ok: boolean, text: string) => `  ${ok ? "ok  " : "FAIL"}  ${text}`;
   return [
     line(
@@ -71,7 +73,16 @@ function checks(report: SoakReport): string[] {
     ...(moves === null ? [] : [
       line(moves.settled, `all membership changes are complete, after ${seconds1(moves.tookMs)}`),
     ]),
+    ...ACTS.filter((act) => isOperatorAct(act) && report.acts[act] > 0).map((act) =>
+      act === failedAct?.act
+        ? line(false, describeFailedAct(failedAct))
+        : line(true, `${act}: all checks passed, ${report.acts[act]} of ${report.acts[act]} times`)
+    ),
   ];
+}
+
+export function describeFailedAct({ act, node, why }: FailedAct): string {
+  return `${act} of ${node}: ${why}`;
 }
 
 function lostLines(lost: SoakReport["verdict"]["lost"]): string[] {

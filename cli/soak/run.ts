@@ -4,6 +4,9 @@
  *
  * A long soak is a series of rounds, each with its own keys and its own check. So a lost write is found
  * within minutes, and neither memory nor disks grow with the duration.
+ *
+ * Faults befall a launched cluster. The acts of operators need nodes that were started by hand, so they
+ * get a cluster of their own afterwards. The two parts share the time by their numbers of acts.
  */
 import { clusterConfig } from "../../lib/dynamo/types/config.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
@@ -17,9 +20,23 @@ import {
   type RunningCluster,
 } from "../../nodes/cluster/launcher.ts";
 import { untilSettled } from "../../nodes/live_scenario/membership.ts";
-import { AvailabilityMeter, type AvailabilityReport } from "./availability.ts";
+import {
+  type Act,
+  ACTS,
+  DESTROYING,
+  type FaultAct,
+  isOperatorAct,
+  type OperatorAct,
+} from "./acts.ts";
+import {
+  AvailabilityMeter,
+  type AvailabilityReport,
+  newAvailabilityReport,
+} from "./availability.ts";
+import { HandStartedCluster } from "./hand_started_cluster.ts";
 import { Ledger, newCounts, type OperationCounts } from "./ledger.ts";
-import { type Act, DESTROYING, Nemesis } from "./nemesis.ts";
+import { Nemesis } from "./nemesis.ts";
+import { type FailedAct, Operator, quickReaping } from "./operator.ts";
 import { removeKeys, SetClient, SetKeys, type SoakHistory } from "./set_client.ts";
 import { SuspicionWatch } from "./suspicions.ts";
 import { type Verdict, verify } from "./verify.ts";
@@ -38,11 +55,14 @@ export interface SoakOptions {
   /** Time to converge after the last act, ms. */
   readonly settleMs: number;
   readonly seed: string;
+  /** The path of `cli/node.ts` of another version, for the nodes that are started by hand. */
+  readonly nodeProgram?: string | undefined;
   /** Ends the load early; what was written so far is verified. */
   readonly signal?: AbortSignal;
   /** Gets every operation of the clients. */
   readonly history?: HistoryWriter;
   readonly onAct?: (act: Act, nodes: readonly string[], atMs: number) => void;
+  readonly onFailedAct?: (failure: FailedAct) => void;
   readonly onHealing?: () => void;
   /** A round is over, and more follow. */
   readonly onRound?: (report: SoakReport) => void;
@@ -50,6 +70,7 @@ export interface SoakOptions {
 
 /** Sums over all rounds, unless something else is said. */
 export interface SoakReport {
+  /** The name and the size of the last cluster. */
   readonly cluster: string;
   readonly nodes: number;
   readonly n: number;
@@ -73,9 +94,11 @@ export interface SoakReport {
   readonly convergence: Convergence;
   readonly keysChecked: number;
   readonly verdict: Verdict;
+  /** The operator's act whose check has failed, which ends a soak. */
+  readonly failedAct: FailedAct | null;
   /**
    * At least one write was acknowledged. No write is lost, no refused or unknown one exists, all
-   * replicas are equal, no hint is left, and all membership changes are complete.
+   * replicas are equal, no hint is left, all membership changes are complete, and no act has failed.
    */
   readonly ok: boolean;
 }
@@ -87,8 +110,8 @@ interface Moves {
 
 /** Throws like {@link launchCluster}, and `LaunchError` when a node does not restart. */
 export async function runSoak(options: SoakOptions): Promise<SoakReport> {
-  const { launch, signal, acts } = options;
-  const { w } = clusterConfig(launch.config);
+  const { launch, acts } = options;
+  const { n, w } = clusterConfig(launch.config);
   const destroying = acts.find((act) => DESTROYING.includes(act));
   if (w < 2 && destroying !== undefined) {
     throw new LaunchError(
@@ -97,16 +120,30 @@ export async function runSoak(options: SoakOptions): Promise<SoakReport> {
         "W must be 2 or more",
     );
   }
-  const cluster = await launchCluster({
-    ...launch,
-    allowFaults: true,
-    ...(signal === undefined ? {} : { signal }),
-  });
-  try {
-    return await new Soak(cluster, await ClusterView.of(cluster), options).run();
-  } finally {
-    await cluster.close();
+  const byOperator = acts.filter(isOperatorAct);
+  if (byOperator.length > 0 && Math.min(n, launch.nodes ?? n) < 2) {
+    throw new LaunchError(
+      "refused",
+      `Cannot soak with ${byOperator[0]} and one copy of each key: N and --nodes must be 2 or more`,
+    );
   }
+  return await new Soak(options).run(acts.filter((act) => !isOperatorAct(act)), byOperator);
+}
+
+type SoakCluster = Pick<RunningCluster, "id" | "nodes" | "onChange"> & {
+  readonly initialConfig: Pick<RunningCluster["initialConfig"], "config">;
+};
+
+/** One part of a soak: a cluster, and who acts on it. */
+interface Part {
+  readonly cluster: SoakCluster;
+  readonly view: ClusterView;
+  readonly meter: AvailabilityMeter;
+  readonly suspicions: SuspicionWatch;
+  /** Runs acts until the signal is aborted. */
+  readonly act: (over: AbortSignal) => Promise<void>;
+  /** Waits for the membership changes; null if there are none. */
+  readonly untilMoved: () => Promise<Moves | null>;
 }
 
 /** What one round found after its load. */
@@ -119,28 +156,110 @@ interface RoundEnd {
 
 class Soak {
   private readonly random: SeededRandom;
-  private readonly meter: AvailabilityMeter;
-  private readonly nemesis: Nemesis;
-  private readonly suspicions: SuspicionWatch;
+  private readonly acts = Object.fromEntries(ACTS.map((act) => [act, 0])) as Record<Act, number>;
+  private readonly availability = newAvailabilityReport();
+  private readonly watches: SuspicionWatch[] = [];
   private readonly counts = newCounts();
   private readonly ends: RoundEnd[] = [];
   private readonly startedMs = performance.now();
   private readonly history: SoakHistory | null;
+  private failedAct: FailedAct | null = null;
   private loadMs = 0;
 
-  constructor(
-    private readonly cluster: RunningCluster,
-    private readonly view: ClusterView,
-    private readonly options: SoakOptions,
-  ) {
+  constructor(private readonly options: SoakOptions) {
     this.random = SeededRandom.from(options.seed);
     this.history = options.history === undefined
       ? null
       : { writer: options.history, startedUs: this.startedMs * 1_000 };
-    const { r, w } = cluster.initialConfig.config;
-    this.meter = new AvailabilityMeter(cluster, Math.max(r, w));
+  }
+
+  async run(faults: readonly FaultAct[], byOperator: readonly OperatorAct[]): Promise<SoakReport> {
+    const { seconds, acts, signal, onRound } = this.options;
+    if (byOperator.length === 0) return await this.withFaults(faults, seconds);
+    const faultSeconds = seconds * faults.length / acts.length;
+    if (faults.length > 0) {
+      const report = await this.withFaults(faults, faultSeconds);
+      if (!report.ok || signal?.aborted === true) return report;
+      onRound?.(report);
+    }
+    return await this.withOperator(byOperator, seconds - faultSeconds);
+  }
+
+  private get launch(): LaunchOptions {
+    const { launch, signal } = this.options;
+    return signal === undefined ? launch : { ...launch, signal };
+  }
+
+  private async withFaults(acts: readonly FaultAct[], seconds: number): Promise<SoakReport> {
+    const { actMs, settleMs } = this.options;
+    const cluster = await launchCluster({ ...this.launch, allowFaults: true });
+    try {
+      const watched = this.watch(cluster, await ClusterView.of(cluster));
+      const { view, meter, suspicions } = watched;
+      const nemesis = new Nemesis({
+        cluster,
+        view,
+        random: this.random.child("nemesis"),
+        acts,
+        actMs,
+        onAct: (act, nodes) => this.noteAct(act, nodes),
+        onCut: (isCut) => meter.isCut = isCut,
+        onEnding: (nodes) => meter.ending(nodes),
+        onDisturbed: (nodes) => suspicions.disturb(nodes),
+      });
+      const untilMoved = async () => {
+        if (!acts.includes("join")) return null;
+        const never = new AbortController().signal;
+        const isDecided = () => nemesis.areDecommissionsDone;
+        const { settled, tookMs } = await untilSettled(view, isDecided, settleMs, never);
+        return { settled, tookMs };
+      };
+      return await this.rounds(
+        { ...watched, act: (over) => nemesis.run(over), untilMoved },
+        seconds,
+      );
+    } finally {
+      await cluster.close();
+    }
+  }
+
+  private async withOperator(acts: readonly OperatorAct[], seconds: number): Promise<SoakReport> {
+    const { launch, options: { actMs, settleMs, signal, nodeProgram, onFailedAct } } = this;
+    const reaping = acts.includes("old-backup") ? quickReaping(clusterConfig(launch.config)) : {};
+    const config = { ...launch.config, ...reaping };
+    const cluster = await HandStartedCluster.start({ ...launch, config, program: nodeProgram });
+    try {
+      const watched = this.watch(cluster, await cluster.view());
+      const operator = new Operator({
+        cluster,
+        view: watched.view,
+        random: this.random.child("operator"),
+        acts,
+        actMs,
+        patienceMs: settleMs,
+        interrupted: signal,
+        onAct: (act, nodes) => this.noteAct(act, nodes),
+        onDisturbed: (nodes) => watched.suspicions.disturb(nodes),
+        onFailure: (failure) => {
+          this.failedAct = failure;
+          onFailedAct?.(failure);
+        },
+      });
+      const untilMoved = () => Promise.resolve(null);
+      return await this.rounds(
+        { ...watched, act: (over) => operator.run(over), untilMoved },
+        seconds,
+      );
+    } finally {
+      await cluster.close();
+    }
+  }
+
+  private watch(cluster: SoakCluster, view: ClusterView): Omit<Part, "act" | "untilMoved"> {
     const { config } = cluster.initialConfig;
-    this.suspicions = new SuspicionWatch({
+    const quorum = Math.max(config.r, config.w);
+    const meter = new AvailabilityMeter(cluster, quorum, fetch, this.availability);
+    const suspicions = new SuspicionWatch({
       config,
       get nodes() {
         return cluster.nodes;
@@ -150,41 +269,37 @@ class Soak {
       const peers = await view.status(id).then((status) => status.peers, () => ({}));
       return Object.entries(peers).flatMap(([peer, { up }]) => up ? [] : [peer]);
     });
-    this.nemesis = new Nemesis({
-      cluster,
-      view,
-      random: this.random.child("nemesis"),
-      acts: options.acts,
-      actMs: options.actMs,
-      onAct: (act, nodes) => options.onAct?.(act, nodes, performance.now() - this.startedMs),
-      onCut: (isCut) => this.meter.isCut = isCut,
-      onEnding: (nodes) => this.meter.ending(nodes),
-      onDisturbed: (nodes) => this.suspicions.disturb(nodes),
-    });
+    this.watches.push(suspicions);
+    return { cluster, view, meter, suspicions };
   }
 
-  async run(): Promise<SoakReport> {
-    const { options, meter, suspicions } = this;
-    suspicions.start();
+  private noteAct(act: Act, nodes: readonly string[]): void {
+    this.acts[act]++;
+    this.options.onAct?.(act, nodes, performance.now() - this.startedMs);
+  }
+
+  private async rounds(part: Part, seconds: number): Promise<SoakReport> {
+    const { options } = this;
+    part.suspicions.start();
     try {
-      for (let leftS = options.seconds; leftS > 0; leftS -= options.roundSeconds) {
+      for (let leftS = seconds;; leftS -= options.roundSeconds) {
         const isLast = leftS <= options.roundSeconds;
-        await this.round(Math.min(leftS, options.roundSeconds), isLast);
-        const report = this.report();
+        await this.round(part, Math.min(leftS, options.roundSeconds), isLast);
+        const report = this.report(part.cluster);
         if (isLast || !report.ok || options.signal?.aborted === true) return report;
         options.onRound?.(report);
       }
-      return this.report();
     } finally {
-      meter.close();
-      await suspicions.stop();
+      part.meter.close();
+      await part.suspicions.stop();
     }
   }
 
-  private async round(seconds: number, isLast: boolean): Promise<void> {
-    const { cluster, view, nemesis, options, meter, random, ends } = this;
+  private async round(part: Part, seconds: number, isLast: boolean): Promise<void> {
+    const { options, random, ends } = this;
+    const { cluster, view, meter } = part;
     const ledger = new Ledger(this.counts);
-    const over = AbortSignal.timeout(seconds * 1_000);
+    const over = AbortSignal.timeout(Math.round(seconds * 1_000));
     const signal = options.signal === undefined ? over : AbortSignal.any([over, options.signal]);
     const keys = new SetKeys(`set${ends.length + 1}`, options.keys);
     const nodes = () => cluster.nodes.map(({ url }) => url);
@@ -199,31 +314,26 @@ class Soak {
         history: this.history,
       }));
     const startedMs = performance.now();
-    await Promise.all([nemesis.run(signal), ...clients.map((client) => client.run(signal))]);
+    // The load lasts as long as the acts.
+    const acted = new AbortController();
+    const load = Promise.all(clients.map((client) => client.run(acted.signal)));
+    await part.act(signal).finally(() => {
+      acted.abort();
+      return load;
+    });
     this.loadMs += Math.round(performance.now() - startedMs);
     options.onHealing?.();
-    const { acts, settleMs } = options;
-    const moves = acts.includes("join") ? await this.untilMoved(settleMs) : null;
+    const moves = await part.untilMoved();
     const { written } = ledger;
-    const convergence = await untilConverged(view, written, settleMs - (moves?.tookMs ?? 0));
+    const settleMs = options.settleMs - (moves?.tookMs ?? 0);
+    const convergence = await untilConverged(view, written, settleMs);
     const verdict = await verify(view, ledger);
     ends.push({ moves, convergence, verdict, keysChecked: written.length });
     if (!isLast) await removeKeys(nodes(), written);
   }
 
-  private async untilMoved(boundMs: number): Promise<Moves> {
-    const never = new AbortController().signal;
-    const { settled, tookMs } = await untilSettled(
-      this.view,
-      () => this.nemesis.areDecommissionsDone,
-      boundMs,
-      never,
-    );
-    return { settled, tookMs };
-  }
-
-  private report(): SoakReport {
-    const { cluster, options, ends, counts } = this;
+  private report(cluster: SoakCluster): SoakReport {
+    const { options, ends, counts, failedAct } = this;
     const { n, r, w } = cluster.initialConfig.config;
     const moves = worst(ends.flatMap((end) => end.moves ?? []), ({ settled }) => settled);
     const convergence = worst(ends.map((end) => end.convergence), ({ converged }) => converged);
@@ -243,15 +353,16 @@ class Soak {
       seed: options.seed,
       rounds: ends.length,
       loadMs: this.loadMs,
-      acts: this.nemesis.acts,
+      acts: this.acts,
       operations: counts,
-      availability: this.meter.report,
-      falseSuspicions: this.suspicions.count,
+      availability: this.availability,
+      falseSuspicions: this.watches.reduce((sum, { count }) => sum + count, 0),
       moves: moves ?? null,
       convergence: convergence as Convergence,
       keysChecked: ends.reduce((sum, end) => sum + end.keysChecked, 0),
       verdict,
-      ok: counts.acknowledged > 0 && moves?.settled !== false &&
+      failedAct,
+      ok: failedAct === null && counts.acknowledged > 0 && moves?.settled !== false &&
         convergence?.converged === true && verdict.lost.length === 0 &&
         verdict.surfaced.length === 0 && verdict.strangers.length === 0,
     };

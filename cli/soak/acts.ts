@@ -1,0 +1,40 @@
+/** What can happen to the nodes of a soak. */
+
+/** Faults, which befall the nodes of a launched cluster. */
+const ABOUT_FAULTS = {
+  kill: "kill -9 of one or two nodes",
+  pause: "a node stops answering for a while",
+  cut: "two groups of nodes cannot reach each other",
+  lossy: "a node's messages are lost, duplicated and delayed",
+  disk: "a node's disk is slow and fails",
+  wipe: "a node comes back with an empty disk",
+  restore: "a node comes back with an older copy of its disk",
+  "stop-all": "all nodes end, and start in any order",
+  join: "a node joins",
+  leave: "a node that has joined leaves",
+} as const;
+
+/** What operators do to nodes that they have started by hand. */
+const ABOUT_OPERATOR_ACTS = {
+  "no-flags": "a node restarts without --join, --n and its other settings",
+  move: "a node restarts at another address",
+  stranger:
+    "a node of another cluster, with the same id, name and secret, takes the founder's port",
+  "old-backup": "a node comes back with a copy of its disk that is older than the last reaping",
+  "full-disk": "a node's disk is full for a while",
+} as const;
+
+/** Every act, and what it does. */
+export const ABOUT_ACTS = { ...ABOUT_FAULTS, ...ABOUT_OPERATOR_ACTS };
+export type FaultAct = keyof typeof ABOUT_FAULTS;
+export type OperatorAct = keyof typeof ABOUT_OPERATOR_ACTS;
+export type Act = FaultAct | OperatorAct;
+export const ACTS = Object.keys(ABOUT_ACTS) as readonly Act[];
+export const ACTS_DEFAULT: readonly Act[] = ["kill", "pause", "cut"];
+
+/** Acts that destroy what a disk has stored. */
+export const DESTROYING: readonly Act[] = ["wipe", "restore", "old-backup"];
+
+export function isOperatorAct(act: Act): act is OperatorAct {
+  return act in ABOUT_OPERATOR_ACTS;
+}

@@ -1,0 +1,274 @@
+/**
+ * Does to hand-started nodes what their operators do, one act at a time. The seed determines the acts
+ * and the nodes. Each act checks what the nodes make of it, and ends with the check that its node is a
+ * full member again. The first failed check ends the acts.
+ */
+import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
+import type { SeededRandom } from "../../lib/random/seeded.ts";
+import { forEachConcurrently } from "../../nodes/cluster/cluster_convergence.ts";
+import type { ClusterView } from "../../nodes/cluster/cluster_view.ts";
+import type { OperatorAct } from "./acts.ts";
+import { Backup, untilRedundant } from "./disks.ts";
+import { freePort, type HandStartedCluster } from "./hand_started_cluster.ts";
+import type { HandStartedNode } from "./hand_started_node.ts";
+import { shuffled, waitAbout } from "./pacing.ts";
+import { CheckFailure, clientOf, errorOf, Probes } from "./probes.ts";
+
+/** How many keys a check uses. */
+const KEYS = 16;
+
+/** An act that the nodes did not stand. */
+export interface FailedAct {
+  readonly act: OperatorAct;
+  readonly node: string;
+  readonly why: string;
+}
+
+interface OperatorOptions {
+  readonly cluster: HandStartedCluster;
+  readonly view: ClusterView;
+  readonly random: SeededRandom;
+  readonly acts: readonly OperatorAct[];
+  /** Mean duration of an act, ms. Pauses between acts are half as long. */
+  readonly actMs: number;
+  /** How long a check waits for what takes time, ms. */
+  readonly patienceMs: number;
+  /** Ends the acts even if some have not happened yet. */
+  readonly interrupted: AbortSignal | undefined;
+  readonly onAct: (act: OperatorAct, nodes: readonly string[]) => void;
+  readonly onDisturbed: (nodes: readonly string[]) => void;
+  readonly onFailure: (failure: FailedAct) => void;
+}
+
+interface Status {
+  readonly config: ClusterConfig;
+  readonly members: readonly { readonly id: string; readonly url: string }[];
+}
+
+/** The settings with which tombstones are reaped within seconds, also under load. */
+export function quickReaping({ timeoutMs }: ClusterConfig): Partial<ClusterConfig> {
+  return { tombstoneGraceMs: timeoutMs, reapIntervalMs: 200, storageSlowMs: 5_000 };
+}
+
+export class Operator {
+  private readonly probes: Probes;
+  private deck: OperatorAct[] = [];
+  private actsDone = 0;
+
+  constructor(private readonly options: OperatorOptions) {
+    this.probes = new Probes(options.view, options.patienceMs);
+  }
+
+  /** Runs acts until `signal` is aborted, and each act has happened once. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { acts, actMs, random, interrupted } = this.options;
+    const goesOn = () =>
+      !signal.aborted || (this.actsDone < acts.length && interrupted?.aborted !== true);
+    while (goesOn()) {
+      await waitAbout(actMs / 2, random, signal);
+      if (this.deck.length === 0) this.deck = shuffled(acts, random);
+      if (!goesOn() || !await this.attempt(this.deck.pop() as OperatorAct)) return;
+      this.actsDone++;
+    }
+  }
+
+  /** Whether all checks have passed. */
+  private async attempt(act: OperatorAct): Promise<boolean> {
+    const { cluster, random, onAct, onDisturbed, onFailure } = this.options;
+    const [chosen = cluster.founder] = shuffled(this.members, random);
+    // Only a founder's id, with the same settings, gives another founding the same ring.
+    const node = act === "stranger" ? cluster.founder : chosen;
+    onAct(act, [node.id]);
+    onDisturbed([node.id]);
+    const { port } = node;
+    try {
+      await this.act(act, node);
+      await this.requireMember(node);
+      return true;
+    } catch (error) {
+      onFailure({ act, node: node.id, why: (error as Error).message });
+      // The disks can be compared only if the node runs.
+      await node.end("SIGKILL");
+      node.port = port;
+      await cluster.start(node);
+      return false;
+    } finally {
+      onDisturbed([node.id]);
+    }
+  }
+
+  private act(act: OperatorAct, node: HandStartedNode): Promise<void> {
+    switch (act) {
+      case "no-flags":
+        return this.restartWithoutFlags(node);
+      case "move":
+        return this.move(node);
+      case "stranger":
+        return this.putStrangerAt(node);
+      case "old-backup":
+        return this.restoreOldBackup(node);
+      case "full-disk":
+        return this.fillDisk(node);
+    }
+  }
+
+  private async restartWithoutFlags(node: HandStartedNode): Promise<void> {
+    const { cluster } = this.options;
+    const before = await cluster.ask<Status>(node, "/status");
+    await node.end("SIGTERM");
+    await node.start([]);
+    const after = await cluster.ask<Status>(node, "/status");
+    const changes = (Object.keys(before.config) as (keyof ClusterConfig)[])
+      .filter((name) => before.config[name] !== after.config[name])
+      .map((name) => `${name} from ${before.config[name]} to ${after.config[name]}`);
+    if (changes.length > 0) throw new CheckFailure(`it changed ${changes.join(", ")}`);
+  }
+
+  private async move(node: HandStartedNode): Promise<void> {
+    const port = freePort();
+    await node.end("SIGTERM");
+    node.port = port;
+    await this.options.cluster.start(node);
+  }
+
+  private async putStrangerAt(node: HandStartedNode): Promise<void> {
+    const { cluster } = this.options;
+    const theirs = await this.probes.newKeys(node.id, KEYS);
+    const ours = await this.probes.newKeys(node.id, KEYS);
+    const stranger = cluster.newStranger();
+    try {
+      // It takes its writes at another port, so that it has them before the members call it.
+      await stranger.start(cluster.foundingFlags);
+      await this.writeAll(theirs, (key) => clientOf(stranger).put(key, "theirs", { w: 1 }));
+      await Promise.all([stranger.end("SIGTERM"), node.end("SIGTERM")]);
+      stranger.port = node.port;
+      await stranger.start(cluster.foundingFlags);
+      await this.wait();
+      const through = clientOf(this.otherThan(node));
+      const puts = await forEachConcurrently(ours, (key) => through.put(key, "ours", this.toAll));
+      const taken = puts.filter(({ outcome }) => outcome === "ok").length;
+      if (taken > 0) {
+        throw new CheckFailure(`the stranger acknowledged ${taken} of ${KEYS} puts as ${node.id}`);
+      }
+      const { keys } = await cluster.ask<{ keys: { key: string }[] }>(
+        stranger,
+        "/debug/keys?limit=1000",
+      );
+      const leaked = keys.filter(({ key }) => ours.includes(key)).length;
+      if (leaked > 0) throw new CheckFailure(`the stranger stores ${leaked} of ${KEYS} puts`);
+    } finally {
+      await stranger.end("SIGKILL");
+    }
+    await cluster.start(node);
+    const why = await this.whyNotAbsent(theirs, "keys of the stranger");
+    if (why !== null) throw new CheckFailure(why);
+  }
+
+  private async restoreOldBackup(node: HandStartedNode): Promise<void> {
+    const { cluster } = this.options;
+    const keys = await this.probes.newKeys(node.id, KEYS);
+    const through = clientOf(this.otherThan(node));
+    await this.writeAll(keys, (key) => through.put(key, "deleted later", this.toAll));
+    const backup = new Backup(node.process.data);
+    await node.end("SIGTERM");
+    await backup.take();
+    await cluster.start(node);
+    await this.requireMember(node);
+    await this.writeAll(keys, (key) => through.delete(key, this.toAll));
+    await this.probes.until(() => this.whyNotAbsent(keys, "tombstones to be reaped"));
+    // The node's disk must not have the only copy of a write.
+    await this.requireRedundant();
+    await node.end("SIGKILL");
+    await backup.putBack();
+    await cluster.start(node);
+    await this.requireRedundant();
+    const why = await this.whyNotAbsent(keys, "deleted keys");
+    if (why !== null) throw new CheckFailure(why);
+  }
+
+  private async fillDisk(node: HandStartedNode): Promise<void> {
+    const { cluster } = this.options;
+    const { n, w, pw } = cluster.initialConfig.config;
+    const others = Math.min(n, this.members.length) - 1;
+    const quorum = { w: Math.min(w, others), pw: Math.min(pw, others) };
+    await cluster.ask(node, "/faults", { disk: { full: true } });
+    for (const through of this.members) {
+      const keys = await this.probes.newKeys(node.id, KEYS);
+      const puts = await forEachConcurrently(keys, (key) => clientOf(through).put(key, "", quorum));
+      const errors = puts.flatMap((put) => errorOf(put) ?? []);
+      if (errors.length === 0) continue;
+      throw new CheckFailure(
+        `${errors.length} of ${KEYS} puts through ${through.id} failed, the first with ${
+          errors[0]
+        }`,
+      );
+    }
+    await this.wait();
+    await cluster.ask(node, "/faults", { disk: { full: false } });
+  }
+
+  /** Waits until every member has the node's address, and a put through it reaches all owners. */
+  private async requireMember(node: HandStartedNode): Promise<void> {
+    const { cluster } = this.options;
+    for (const through of this.members) {
+      await this.probes.until(async () => {
+        const { members } = await cluster.ask<Status>(through, "/status");
+        const url = members.find(({ id }) => id === node.id)?.url;
+        if (url !== node.url) return `${through.id} has ${node.id} at ${url}, not at ${node.url}`;
+        const [key = ""] = await this.probes.newKeys(node.id, 1);
+        const error = errorOf(await clientOf(through).put(key, "", this.toAll));
+        if (error !== null) return `a put through ${through.id} to all owners fails: ${error}`;
+        const isStored = await this.options.view.record(node.id, key) !== null;
+        return isStored ? null : `${node.id} lacks a put that all owners have acknowledged`;
+      });
+    }
+  }
+
+  private async requireRedundant(): Promise<void> {
+    const { view, patienceMs } = this.options;
+    if (await untilRedundant(view, patienceMs, new AbortController().signal)) return;
+    throw new CheckFailure(`after ${patienceMs / 1_000} s, not all owners have all their writes`);
+  }
+
+  /** Null if no member has a record of any of the keys. */
+  private async whyNotAbsent(keys: readonly string[], what: string): Promise<string | null> {
+    for (const { id } of this.members) {
+      const records = await forEachConcurrently(keys, (key) => this.options.view.record(id, key));
+      const found = records.filter((record) => record !== null).length;
+      if (found > 0) return `${id} stores ${found} of the ${keys.length} ${what}`;
+    }
+    return null;
+  }
+
+  /** Prepares a check. A write is repeated, since a node may still believe that another is down. */
+  private async writeAll(
+    keys: readonly string[],
+    write: (key: string) => Promise<Parameters<typeof errorOf>[0]>,
+  ): Promise<void> {
+    await forEachConcurrently(keys, (key) =>
+      this.probes.until(async () => {
+        const error = errorOf(await write(key));
+        return error === null ? null : `'${key}' cannot be written: ${error}`;
+      }));
+  }
+
+  /** The quorum of all owners of a key. */
+  private get toAll(): { readonly w: number; readonly sloppy: false } {
+    const { n } = this.options.cluster.initialConfig.config;
+    return { w: Math.min(n, this.members.length), sloppy: false };
+  }
+
+  private get members(): HandStartedNode[] {
+    const { cluster } = this.options;
+    return cluster.nodes.map(({ id }) => cluster.member(id));
+  }
+
+  private otherThan(node: HandStartedNode): HandStartedNode {
+    return this.members.find((each) => each !== node) as HandStartedNode;
+  }
+
+  private wait(): Promise<void> {
+    const { actMs, random, interrupted = new AbortController().signal } = this.options;
+    return waitAbout(actMs, random, interrupted);
+  }
+}
