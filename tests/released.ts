@@ -1,0 +1,42 @@
+/** The programs of released versions, for tests of upgrades. They come from the repository's history. */
+import { join } from "node:path";
+import { withDirectory } from "./live_cluster.ts";
+import { PROJECT } from "./sources.ts";
+
+/** The commits that were released. */
+type Release = "036b341" | "04a3087";
+
+/**
+ * Runs `work` with a temporary directory that has the files of a release. A program in it uses the
+ * release's own `deno.json` and `deno.lock`.
+ */
+export async function withRelease(
+  commit: Release,
+  work: (project: string) => Promise<void>,
+): Promise<void> {
+  await withDirectory(async (project) => {
+    const archive = join(project, "release.tar");
+    const failure = await failureOf("git", ["archive", `--output=${archive}`, commit], PROJECT);
+    if (failure !== null) {
+      throw new Error(
+        `Cannot get release ${commit} from the repository's history: ${failure}\n` +
+          "This test needs git and a clone with the whole history. In a shallow clone, run " +
+          "`git fetch --unshallow`",
+      );
+    }
+    const unpacking = await failureOf("tar", ["-xf", archive], project);
+    if (unpacking !== null) throw new Error(`Cannot unpack release ${commit}: ${unpacking}`);
+    await work(project);
+  });
+}
+
+/** Null if the program succeeds. */
+async function failureOf(program: string, args: string[], cwd: string): Promise<string | null> {
+  try {
+    const { success, stderr } = await new Deno.Command(program, { args, cwd }).output();
+    return success ? null : new TextDecoder().decode(stderr).trim();
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return `${program} is not installed`;
+    throw error;
+  }
+}
