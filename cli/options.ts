@@ -15,6 +15,7 @@ import {
   type SettingGroup,
 } from "../lib/experiments/cluster_settings.ts";
 import { parseLegs, SpecError } from "../lib/random/latency.ts";
+import { bypassProxyForLoopback } from "../nodes/http/loopback_proxy.ts";
 import {
   type InitialConfigOptions,
   NODES_DEFAULT,
@@ -173,8 +174,10 @@ export function newCommand(name: string, description: string): Command {
 /**
  * Parses the command line. For invalid input it prints an error and exits with 2. From then on, an
  * error of the system, such as a full disk, ends the command with one line and not with a stack trace.
+ * And no request to this machine goes to a proxy.
  */
 export function readArguments(command: Command, args: readonly string[] = Deno.args): void {
+  bypassProxyForLoopback();
   const end = (error: unknown) => endForSystemError(error, (message) => fail(message, 1));
   globalThis.addEventListener("error", (event) => end(event.error));
   globalThis.addEventListener("unhandledrejection", (event) => end(event.reason));

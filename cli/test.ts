@@ -12,6 +12,7 @@
 import { constants, getPriority, setPriority } from "node:os";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
+import { bypassProxyForLoopback } from "../nodes/http/loopback_proxy.ts";
 import { findChromium, isFile } from "./find_chromium.ts";
 
 const PROJECT = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -87,6 +88,7 @@ async function runLanes(start: Start): Promise<number> {
 }
 
 async function main(): Promise<void> {
+  bypassProxyForLoopback();
   const env = { CHROMIUM_PATH: await chromium() };
   const running = new Set<Deno.ChildProcess>();
   const start: Start = (args, stdout) => {

@@ -7,6 +7,7 @@
  */
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import { parseLegs } from "../../lib/random/latency.ts";
+import { bypassProxyForLoopback } from "../http/loopback_proxy.ts";
 import { makeInitialConfig, reopenedConfig, requireNodes } from "../process/cluster_config_file.ts";
 import { ClusterDirectory } from "./cluster_directory.ts";
 import { HOST, portsFor, portsOf, requireFree, sparesAt } from "./cluster_ports.ts";
@@ -35,6 +36,7 @@ const PORT_CHOICES_MAX = 3;
  * Then no process and no new initial configuration is left.
  */
 export async function launchCluster(options: LaunchOptions): Promise<RunningCluster> {
+  bypassProxyForLoopback();
   if (options.nodes !== undefined) requireNodes(options.nodes);
   if (options.latency !== undefined) parseLegs(options.latency);
   const directory = await ClusterDirectory.open(options.dataDir);
