@@ -12,6 +12,7 @@ import { type Answer, attemptHttp, type NodeRequest, wrongHeader } from "./http.
 import {
   type ContextToken,
   type GetResult,
+  isProxyFailure,
   type PutResult,
   readGetAnswer,
   readPutAnswer,
@@ -26,7 +27,10 @@ import { NodeSelection } from "./routing.ts";
 export type { ContextToken, GetResult, PutResult, RequestError, Sibling } from "./results.ts";
 
 export interface ClientOptions {
-  /** URLs of nodes, at least one. A partition-aware client learns the others from the ring. */
+  /**
+   * URLs of nodes, at least one. A partition-aware client learns the others from the ring, and
+   * falls back on these when the members do not answer at the addresses that they advertise.
+   */
   readonly nodes: readonly string[];
   readonly routing?: "any" | "partition-aware";
   /** Partition-aware: which replica of a key is asked first. */
@@ -40,6 +44,7 @@ export interface ClientOptions {
    * one, like a session that reads before it writes. 0: none.
    */
   readonly rememberContexts?: number;
+  /** Deno's own sends even loopback requests to `HTTP_PROXY`, unless `NO_PROXY` names the nodes. */
   readonly fetch?: (url: string, init: RequestInit) => Promise<Response>;
   /** The source of random choices. */
   readonly random?: FloatSource;
@@ -234,13 +239,13 @@ export class DynamoClient {
       const answer = await this.attempt({ method, url, headers, body, timeoutMs, signal }, node);
       if ("response" in answer) {
         const { response } = answer;
-        if (response.status !== 503 && response.status !== 421) {
+        if (![421, 503].includes(response.status) && !isProxyFailure(response)) {
           return { answer: response, node, tried, mayHaveArrived };
         }
         refusal = await readRefusal(response);
         mayHaveArrived ||= !refusal.definite;
         if (!(mayRepeat || refusal.definite)) break;
-        if (!mayServeElsewhere(mayRepeat, refusal.error.code)) break;
+        if (!mayServeElsewhere(mayRepeat, refusal.error.code) && !isProxyFailure(response)) break;
       } else {
         mayHaveArrived ||= !answer.definite;
         // One node's error is more useful than another node's silence.
@@ -257,8 +262,9 @@ export class DynamoClient {
     this.selection.sent(node);
     const answer = await attemptHttp(this.options.fetch ?? fetch, request);
     const nowMs = performance.now();
-    if ("response" in answer) this.selection.answered(node, nowMs - startedMs);
-    else if (answer.error.code === "aborted") this.selection.dropped(node);
+    if ("response" in answer && !isProxyFailure(answer.response)) {
+      this.selection.answered(node, nowMs - startedMs);
+    } else if ("error" in answer && answer.error.code === "aborted") this.selection.dropped(node);
     else {
       this.selection.failed(node, nowMs);
       // The node may have left the cluster, so the ring is fetched again.
@@ -297,14 +303,14 @@ export class DynamoClient {
         timeoutMs: timeoutMs / 4,
       });
       const nowMs = performance.now();
-      if (!("response" in answer)) {
+      if (!("response" in answer) || isProxyFailure(answer.response)) {
         this.selection.failed(node, nowMs);
         continue;
       }
       this.selection.answered(node, nowMs - this.ringAskedMs);
       try {
         this.ring = RingView.from(await answer.response.json());
-        this.selection.keepOnly(this.ring.nodes);
+        this.selection.setMembers(this.ring.nodes);
         return;
       } catch {
         // The answer is not a ring: tries the next node.
@@ -329,6 +335,7 @@ export class DynamoClient {
 const ERRORS_OF_ONE_NODE: readonly string[] = [
   "overloaded",
   "not-ready",
+  "removed",
   "storage-failed",
   "wrong-owner",
 ];

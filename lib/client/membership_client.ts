@@ -22,6 +22,8 @@ export interface PlanAnswer {
   /** Estimates of what is copied. */
   readonly keys: number;
   readonly bytes: number;
+  /** What an operator should know before the commit. Older nodes leave it out. */
+  readonly warnings?: readonly string[];
   readonly balance: {
     readonly before: Readonly<Record<NodeId, NodeShare>>;
     readonly after: Readonly<Record<NodeId, NodeShare>>;

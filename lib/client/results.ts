@@ -87,12 +87,16 @@ export interface Refusal {
 const CONTEXT_HEADER = "x-dynamo-context";
 const OCTETS = "application/octet-stream";
 
-/** Reads a 200, 300 or 404 of `GET /kv/{key}`; null for other statuses. Throws on a malformed body. */
+/** Reads a 200, 300 or 404 of `GET /kv/{key}`; null for an error. Throws on a malformed body. */
 export async function readGetAnswer(
   response: Response,
 ): Promise<{ siblings: Sibling[]; context: ContextToken | null } | null> {
   const context = response.headers.get(CONTEXT_HEADER);
   if (response.status === 404) {
+    // A proxy without a route answers 404 too, and knows nothing of the key.
+    if (context === null && (await readRefusal(response.clone())).error.code !== "absent") {
+      return null;
+    }
     await response.body?.cancel();
     return { siblings: [], context };
   }
@@ -137,10 +141,10 @@ export async function readRefusal(response: Response): Promise<Refusal> {
   const context = textOr(body["context"], null);
   const unreachable = body["unreachable"];
   return {
-    // A 4xx had no effect. For other statuses only the node's `definite` counts.
-    definite: typeof body["definite"] === "boolean"
-      ? body["definite"]
-      : status >= 400 && status < 500,
+    // Only a node knows what it has done: a proxy may answer with any status after it has passed the
+    // request on. The types of a node's problems are URNs, and its 4xx had no effect.
+    definite: type.startsWith("urn:") &&
+      (typeof body["definite"] === "boolean" ? body["definite"] : status >= 400 && status < 500),
     error: {
       message,
       status,
@@ -156,6 +160,11 @@ export async function readRefusal(response: Response): Promise<Refusal> {
 /** Whether the same request may succeed later: a node, or a proxy before it, is not ready or is busy. */
 export function isPassingStatus(status: number): boolean {
   return [408, 429, 502, 503, 504].includes(status);
+}
+
+/** Whether a proxy says that it got no answer from the node. A node's own errors are problem documents. */
+export function isProxyFailure({ status, headers }: Response): boolean {
+  return status >= 502 && status <= 504 && !headers.get("content-type")?.includes("problem+json");
 }
 
 async function bytesOf(response: Response): Promise<Uint8Array> {

@@ -4,6 +4,9 @@
  * The paper has two strategies (SOSP 2007, sections 4.5 and 6.4). A client can ask any node, which
  * forwards the request if it is not a replica of the key. Or the client knows the ring and asks a replica
  * directly, which saves a hop. With both, nodes that did not answer are asked last for a while.
+ *
+ * The addresses that the client was given come after those of the ring, and are never forgotten: the
+ * members may advertise addresses that this client cannot reach, or may all have moved.
  */
 import type { CoordinatorChoice } from "../dynamo/types/config.ts";
 import type { FloatSource } from "../random/seeded.ts";
@@ -23,16 +26,21 @@ interface Peer {
   averageMs: number;
   failures: number;
   avoidUntilMs: number;
+  hasAnswered: boolean;
 }
 
 /** Orders the nodes for each request, by what the client remembers of each one. */
 export class NodeSelection {
   private readonly peers = new Map<string, Peer>();
+  /** The nodes of the last ring; at first, those that were given. */
+  private members: readonly string[];
+  /** The given nodes that are not among the members. */
+  private spares: readonly string[] = [];
   private turn: number;
 
-  constructor(nodes: readonly string[], private readonly random: FloatSource) {
-    for (const node of nodes) this.peer(node);
-    this.turn = Math.floor(random.float() * nodes.length);
+  constructor(private readonly given: readonly string[], private readonly random: FloatSource) {
+    this.members = [...new Set(given)];
+    this.turn = Math.floor(random.float() * given.length);
   }
 
   /** All nodes in the order to ask them. `ring` is null for the any-node strategy. */
@@ -43,7 +51,11 @@ export class NodeSelection {
     nowMs: number,
   ): readonly string[] {
     const ranked = ring === null ? this.rotated() : this.byRing(ring.preferenceOf(key), choice);
-    const isAvoided = (node: string) => this.peer(node).avoidUntilMs > nowMs;
+    ranked.push(...this.spares);
+    // A write to an address that drops packets is lost. So only requests for the ring try such an
+    // address again, until it has answered once.
+    const isAvoided = (node: string) =>
+      this.peer(node).avoidUntilMs > nowMs || (ring !== null && this.isOutOfReach(node));
     return [
       ...ranked.filter((node) => !isAvoided(node)),
       ...ranked.filter(isAvoided),
@@ -51,9 +63,12 @@ export class NodeSelection {
   }
 
   /** Adds and removes nodes to match a new ring. */
-  keepOnly(nodes: readonly string[]): void {
-    for (const known of this.peers.keys()) if (!nodes.includes(known)) this.peers.delete(known);
-    for (const node of nodes) this.peer(node);
+  setMembers(members: readonly string[]): void {
+    this.members = members;
+    this.spares = [...new Set(this.given)].filter((node) => !members.includes(node));
+    for (const known of this.peers.keys()) {
+      if (!members.includes(known) && !this.spares.includes(known)) this.peers.delete(known);
+    }
   }
 
   sent(node: string): void {
@@ -62,6 +77,7 @@ export class NodeSelection {
 
   answered(node: string, tookMs: number): void {
     const peer = this.ended(node);
+    peer.hasAnswered = true;
     peer.failures = 0;
     peer.avoidUntilMs = 0;
     peer.averageMs = peer.averageMs === 0
@@ -83,7 +99,7 @@ export class NodeSelection {
   private peer(node: string): Peer {
     let peer = this.peers.get(node);
     if (peer === undefined) {
-      peer = { inFlight: 0, averageMs: 0, failures: 0, avoidUntilMs: 0 };
+      peer = { inFlight: 0, averageMs: 0, failures: 0, avoidUntilMs: 0, hasAnswered: false };
       this.peers.set(node, peer);
     }
     return peer;
@@ -96,8 +112,14 @@ export class NodeSelection {
     return peer;
   }
 
+  /** The client has learned this address from a ring, and has tried it only in vain. */
+  private isOutOfReach(node: string): boolean {
+    const { failures, hasAnswered } = this.peer(node);
+    return failures > 0 && !hasAnswered && !this.given.includes(node);
+  }
+
   private rotated(): string[] {
-    const nodes = [...this.peers.keys()];
+    const nodes = this.members;
     this.turn = (this.turn + 1) % nodes.length;
     return [...nodes.slice(this.turn), ...nodes.slice(0, this.turn)];
   }

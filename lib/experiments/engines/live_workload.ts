@@ -7,7 +7,7 @@ import type { SeededRandom } from "../../random/seeded.ts";
 import type { PointContext } from "../experiment.ts";
 import type { Operation } from "../workload/mixes.ts";
 import type { RequestOutcome, Tally } from "../workload/tally.ts";
-import { modified } from "../workload/values.ts";
+import { modified, textOfValue } from "../workload/values.ts";
 import { runLoad } from "../workload/wall_clock_load.ts";
 import { loadsOf, type Tallies, type WorkloadPlan } from "../workload/workload_plan.ts";
 import type { LiveCluster } from "./live_cluster.ts";
@@ -58,7 +58,6 @@ export async function liveWorkload(
 
 class Session {
   private readonly contexts = new Map<string, string>();
-  private readonly decoder = new TextDecoder();
 
   constructor(private readonly cluster: LiveCluster, private readonly random: SeededRandom) {}
 
@@ -71,7 +70,7 @@ class Session {
   private send(operation: Operation, key: string, value: Uint8Array): Promise<LiveDone> {
     const { nodes } = this.cluster;
     const url = nodes[Math.floor(this.random.float() * nodes.length)]?.url ?? "";
-    const text = this.decoder.decode(value);
+    const text = textOfValue(value);
     switch (operation) {
       case "get":
         return liveGet(url, key);

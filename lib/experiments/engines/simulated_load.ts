@@ -9,7 +9,7 @@ import {
   poissonArrivals,
 } from "../workload/load.ts";
 import type { RequestOutcome } from "../workload/tally.ts";
-import { modified } from "../workload/values.ts";
+import { modified, textOfValue } from "../workload/values.ts";
 import type { ReadDone, SimulatedCluster, Steps, WriteDone } from "./simulated_cluster.ts";
 
 interface SimulatedLoadOptions extends LoadOptions {
@@ -138,7 +138,7 @@ export class SimulatedSession {
     const read = yield* this.get(node, key);
     if (read.outcome !== "ok") return "failed";
     const values = read.values.map((base64) => atob(base64));
-    const changed = new TextEncoder().encode(modified(values, new TextDecoder().decode(value)));
+    const changed = new TextEncoder().encode(modified(values, textOfValue(value)));
     return (yield* this.put(node, key, changed, read.context)).outcome;
   }
 

@@ -1,7 +1,7 @@
 /** Sends the operations of a load to any HTTP server that takes PUT and GET. */
 import { attemptHttp, type NodeRequest } from "../../client/http.ts";
 import { readRefusal } from "../../client/results.ts";
-import { modified } from "../workload/values.ts";
+import { modified, textOfValue } from "../workload/values.ts";
 import type { EndedOperation } from "../workload/wall_clock_load.ts";
 import type { SendOperation } from "./store_sender.ts";
 
@@ -43,15 +43,17 @@ export function httpSender(
       return { ended, response };
     }
     const { error, definite } = "response" in answer ? await readRefusal(answer.response) : answer;
-    const { code, message } = error;
-    return { ended: { outcome: definite || !isPut ? "failed" : "indeterminate", code, message } };
+    const { code, message, status } = error;
+    // Other servers do not say what they have done, so their 4xx counts as a refusal.
+    const isRefused = definite || (status !== null && status >= 400 && status < 500);
+    return { ended: { outcome: isRefused || !isPut ? "failed" : "indeterminate", code, message } };
   };
   return async (operation, key, value) => {
     if (operation === "put" || operation === "insert") return (await ask("PUT", key, value)).ended;
     const { ended, response } = await ask("GET", key);
     if (operation === "get" || response === undefined) return ended;
-    const texts = response.ok ? [await response.text()] : [];
-    const changed = modified(texts, new TextDecoder().decode(value));
+    const texts = response.ok ? [textOfValue(await response.bytes())] : [];
+    const changed = modified(texts, textOfValue(value));
     return (await ask("PUT", key, new TextEncoder().encode(changed))).ended;
   };
 }

@@ -1,7 +1,7 @@
 /** Sends the operations of a load to this store with the client library, as an application would. */
 import { DynamoClient, type GetResult, type RequestError } from "../../client/client.ts";
 import type { RequestOutcome } from "../workload/tally.ts";
-import { modified } from "../workload/values.ts";
+import { modified, textOfValue } from "../workload/values.ts";
 import type { EndedOperation, WallClockLoadOptions } from "../workload/wall_clock_load.ts";
 
 export type SendOperation = WallClockLoadOptions["send"];
@@ -50,14 +50,14 @@ export function storeSender(options: StoreOptions): SendOperation {
     if (operation === "get") {
       return found.found === false ? { outcome: "ok", code: "absent" } : "ok";
     }
-    const fresh = new TextDecoder().decode(value);
+    const fresh = textOfValue(value);
     return await put(key, modified(textsOf(found), fresh), found.context);
   };
 }
 
 function textsOf(found: GetResult & { readonly outcome: "ok" }): string[] {
   if (found.found === false) return [];
-  return found.siblings.map(({ value }) => new TextDecoder().decode(value));
+  return found.siblings.map(({ value }) => textOfValue(value));
 }
 
 function failure(outcome: RequestOutcome, { code, message }: RequestError): EndedOperation {

@@ -2,6 +2,12 @@
 
 export const NOTHING = new Uint8Array(0);
 const encoder = new TextEncoder();
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+
+/** A value as text. Unlike `Response.text` and a plain decoder, it keeps a leading U+FEFF. */
+export function textOfValue(value: Uint8Array): string {
+  return decoder.decode(value);
+}
 
 /** `bytes` printable characters that begin with the operation's number, so that values differ. */
 export function valueOf(index: number, bytes: number): Uint8Array<ArrayBuffer> {
