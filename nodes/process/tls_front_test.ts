@@ -3,27 +3,8 @@ import { equal, match } from "node:assert/strict";
 import { plainMessage } from "../rpc/attachments.ts";
 import { RpcSession } from "../rpc/session.ts";
 import { respondWithMessages } from "../rpc/stream.ts";
+import { CERT, KEY } from "../rpc/testing/certificates.ts";
 import { openTlsFront, socketPathIn } from "./tls_front.ts";
-
-/** A self-signed certificate for `localhost`, used only in this test; valid until 2126. */
-const CERT = `-----BEGIN CERTIFICATE-----
-MIIBmzCCAUGgAwIBAgIUHhwtR9iGjUxUGXgOzeSGDwXdFzcwCgYIKoZIzj0EAwIw
-FDESMBAGA1UEAwwJbG9jYWxob3N0MCAXDTI2MTEyMjIyMTg1MloYDzIxMjYxMDI5
-MjIxODUyWjAUMRIwEAYDVQQDDAlsb2NhbGhvc3QwWTATBgcqhkjOPQIBBggqhkjO
-PQMBBwNCAARvcV2FCZ0+RIjhc5vaqls03NCsX695EKNTRYmWovyFs2LrBXUDS6UN
-Mdeie70bBcN1SIywY38aGuJPIm9ovruJo28wbTAdBgNVHQ4EFgQU5fWRc6lmza/O
-3y3v17PcjE0D5+0wHwYDVR0jBBgwFoAU5fWRc6lmza/O3y3v17PcjE0D5+0wDwYD
-VR0TAQH/BAUwAwEB/zAaBgNVHREEEzARgglsb2NhbGhvc3SHBH8AAAEwCgYIKoZI
-zj0EAwIDSAAwRQIgYSbrTJQEsY+Jagdvob5a0YCnLdarWq8tR0OrzpdcqKYCIQDo
-VEgVVneEjYQUD0XRCxS/MrMLyFOgijpcq1VPdJ2+9g==
------END CERTIFICATE-----
-`;
-const KEY = `-----BEGIN PRIVATE KEY-----
-MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQgObksm8WIV/ojsQKP
-xjkDdR/Jwkzy+I/gEzf7cHvNWEihRANCAARvcV2FCZ0+RIjhc5vaqls03NCsX695
-EKNTRYmWovyFs2LrBXUDS6UNMdeie70bBcN1SIywY38aGuJPIm9ovruJ
------END PRIVATE KEY-----
-`;
 
 /** Sends one line over a session to `url`. Returns the answer, or why there is none. */
 async function exchange(url: string, ca: string | undefined, text: string): Promise<string> {

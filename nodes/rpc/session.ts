@@ -4,12 +4,11 @@
  */
 import { Buffer } from "node:buffer";
 import { isPassingStatus } from "../../lib/client/results.ts";
+import { PROBLEM_TYPE_PREFIX } from "../http/problems.ts";
 import { type Message, MessageReader, piecesOf } from "./attachments.ts";
-import { Http2Error } from "./http2/frames.ts";
 import type { HeaderMap } from "./http2/hpack.ts";
-import { Http2Request } from "./http2/request.ts";
-import { TlsError } from "./http2/socket.ts";
-import { ENVELOPE_HEADER, JSON_LINES, RPC_BYTES_MAX, RPC_PATH } from "./messages.ts";
+import { Http2Request, isWrongServer } from "./http2/request.ts";
+import { ENVELOPE_HEADER, JSON_LINES, RPC_BYTES_MAX, RPC_PATH, RpcCode } from "./messages.ts";
 
 export interface SessionOptions {
   /** `http://host:port`, or `https://…` for TLS with HTTP/2 negotiated by ALPN. */
@@ -34,8 +33,6 @@ interface SessionListener {
 }
 
 const HTTP_OK = 200;
-/** A server answers with one of these before it processes any call. */
-const NOTHING_DONE = [400, 401, 403, 404, 409, 413, 503];
 /** With so many bytes waiting, further calls stay with the caller: it knows that they were not sent. */
 const WAITING_BYTES_MAX = 65_536;
 /** How much of the body of a refusal is kept, in bytes. */
@@ -141,25 +138,31 @@ export class RpcSession {
     this.state = "ended";
     this.request.close();
     if (this.status !== 0 && this.status !== HTTP_OK) {
-      const refused = `HTTP ${this.status} ${refusalIn(this.refusal)}`.trim();
-      this.listener.onEnd(refused, NOTHING_DONE.includes(this.status));
+      const { message, isDefinite } = refusalIn(this.refusal);
+      this.listener.onEnd(`HTTP ${this.status} ${message}`.trim(), isDefinite);
     } else this.listener.onEnd(this.closingReason ?? reason, undelivered);
   }
 }
 
-/** The message in a refusal's body, which is a problem report or a JSON-RPC error. */
-function refusalIn(body: Buffer): string {
+/**
+ * Reads the body of a refusal. Only a node's own problem document or JSON-RPC error shows that no call was
+ * processed. The status does not: a proxy may answer with any, after it has passed the calls on.
+ */
+function refusalIn(body: Buffer): { message: string; isDefinite: boolean } {
   try {
-    const { detail, error } = JSON.parse(body.toString());
-    return String(detail ?? error?.message ?? "");
+    const { type, detail, definite, jsonrpc, error } = JSON.parse(body.toString());
+    const isDefinite = jsonrpc === "2.0"
+      ? typeof error?.code === "number" && error.code !== RpcCode.internal
+      : String(type).startsWith(PROBLEM_TYPE_PREFIX) && definite === true;
+    return { message: String(detail ?? error?.message ?? ""), isDefinite };
   } catch {
-    return "";
+    return { message: "", isDefinite: false };
   }
 }
 
 /** `status` is 0 without a response. */
 function isLasting(status: number, error: unknown): boolean {
-  if (status === 0) return error instanceof Http2Error || error instanceof TlsError;
+  if (status === 0) return isWrongServer(error);
   return status !== HTTP_OK && !isPassingStatus(status);
 }
 

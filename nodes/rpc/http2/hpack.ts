@@ -10,6 +10,12 @@ import { Http2Error } from "./frames.ts";
 /** By name, in lower case. Pseudo-headers such as `:status` come first. */
 export type HeaderMap = ReadonlyMap<string, string>;
 
+/**
+ * Sets the size of the sender's dynamic table to 0 (section 6.3), which suits every limit. A server whose
+ * limit is below 4,096 demands such an update at the start of the first block (RFC 9113, section 4.3.1).
+ */
+export const NO_DYNAMIC_TABLE = Uint8Array.of(0x20);
+
 /** A literal that no proxy may add to a table, because it may be a secret (section 6.2.3). */
 const NEVER_INDEXED = 0x10;
 const STATIC_ENTRIES = 61;

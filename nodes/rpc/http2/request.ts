@@ -18,13 +18,13 @@ import {
   readUint31,
   writeUint32,
 } from "./frames.ts";
-import { decodeHeaders, encodeHeaders, type HeaderMap } from "./hpack.ts";
-import { openSocket } from "./socket.ts";
+import { decodeHeaders, encodeHeaders, type HeaderMap, NO_DYNAMIC_TABLE } from "./hpack.ts";
+import { openSocket, TlsError } from "./socket.ts";
 
 interface RequestOptions {
   /** `http://host:port/path`, or `https://…` for TLS. */
   readonly url: URL;
-  /** Certificates to trust, PEM. */
+  /** Certificates to trust in addition to the system's, PEM. */
   readonly ca: string | undefined;
   /** Of a POST, without pseudo-headers. */
   readonly headers: HeaderMap;
@@ -213,6 +213,11 @@ export class Http2Request {
   }
 }
 
+/** Whether a request has ended because the server is not trusted, or does not speak the protocol. */
+export function isWrongServer(error: unknown): boolean {
+  return error instanceof Http2Error || error instanceof TlsError;
+}
+
 const NOTHING = new Uint8Array(0);
 
 function ownSettings(): Uint8Array {
@@ -232,7 +237,7 @@ function windowUpdate(stream: number, bytes: number): Frame {
 }
 
 function headersFrame({ url, headers }: RequestOptions): Frame {
-  const payload = encodeHeaders(
+  const fields = encodeHeaders(
     new Map([
       [":method", "POST"],
       [":scheme", url.protocol.slice(0, -1)],
@@ -241,6 +246,7 @@ function headersFrame({ url, headers }: RequestOptions): Frame {
       ...headers,
     ]),
   );
+  const payload = Buffer.concat([NO_DYNAMIC_TABLE, fields]);
   if (payload.length > PAYLOAD_BYTES_MAX) {
     throw new RangeError(
       `headers must have at most ${PAYLOAD_BYTES_MAX} bytes: they have ${payload.length}`,

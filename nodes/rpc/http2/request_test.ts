@@ -102,6 +102,17 @@ Deno.test("a server's small window is kept to", async () => {
   deepEqual([error, body.length], [null, sent.length]);
 });
 
+Deno.test("a server's small header table is kept to", async () => {
+  for (const headerTableSize of [0, 100]) {
+    const { status, error } = await postToNghttp2(
+      (stream) => stream.respond({}, { endStream: true }),
+      [],
+      { settings: { headerTableSize } },
+    );
+    deepEqual([status, error], [200, null]);
+  }
+});
+
 const PREFACE_BYTES = 24;
 const frame = (type: number, flags: number, stream: number, hex = ""): Frame => (
   { type, flags, stream, payload: Uint8Array.fromHex(hex) }

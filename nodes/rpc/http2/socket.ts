@@ -16,8 +16,8 @@ export class TlsError extends Error {
 const READ_BYTES = 32_768;
 
 /**
- * Connects to `http://host:port`, or with TLS to `https://host:port`. `ca`: certificates to trust, PEM.
- * `signal` closes the connection, or ends the attempt.
+ * Connects to `http://host:port`, or with TLS to `https://host:port`. `ca`: certificates to trust in
+ * addition to the system's, PEM. `signal` closes the connection, or ends the attempt.
  */
 export async function openSocket(
   url: URL,
@@ -54,9 +54,18 @@ async function openTls(
   ca: string | undefined,
   signal: AbortSignal,
 ): Promise<Socket> {
-  const [{ isIP }, { connect }] = await Promise.all([import("node:net"), import("node:tls")]);
+  const [{ isIP }, tls] = await Promise.all([
+    import("node:net"),
+    import("node:tls"),
+  ]);
   const servername = isIP(host) === 0 ? host : undefined;
-  const socket = connect({ host, port, ca, servername, ALPNProtocols: ["h2"] });
+  const socket = tls.connect({
+    host,
+    port,
+    ca: ca && [...usualRoots(tls), ca],
+    servername,
+    ALPNProtocols: ["h2"],
+  });
   const closed = new Promise<void>((resolve, reject) =>
     socket.on("error", reject).on("close", () => resolve())
   );
@@ -78,6 +87,12 @@ async function openTls(
         socket.write(bytes, (error) => error ? reject(error) : resolve(bytes.length))
       ),
   };
+}
+
+/** `node:tls` takes `ca` in place of these. A process without the permission cannot list them. */
+function usualRoots(tls: typeof import("node:tls")): readonly string[] {
+  const { state } = Deno.permissions.querySync({ name: "sys", kind: "ca" });
+  return state === "granted" ? tls.getCACertificates() : [];
 }
 
 /** Closes now and throws, if the signal has come already. */

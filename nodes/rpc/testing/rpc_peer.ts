@@ -5,6 +5,7 @@ import { clusterConfig } from "../../../lib/dynamo/types/config.ts";
 import type { InitialClusterConfig } from "../../../lib/dynamo/types/initial_config.ts";
 import type { PeerReply, PeerRequest } from "../../../lib/dynamo/types/peer_messages.ts";
 import { SeededRandom } from "../../../lib/random/seeded.ts";
+import { problem } from "../../http/problems.ts";
 import { BearerCheck } from "../../process/secret.ts";
 import { envelopeOf } from "../messages.ts";
 import { RpcServer } from "../server.ts";
@@ -46,7 +47,7 @@ export function startPeer(handler: Handler, options: PeerOptions = {}): RpcPeer 
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, (request) => {
     requests.push(performance.now());
     if (!bearer.passes(request.headers.get("authorization"))) {
-      return new Response('{"detail":"no secret"}', { status: 401 });
+      return problem("unauthorized", "no secret");
     }
     return (servers[0] as RpcServer).handle(request);
   });

@@ -1,0 +1,54 @@
+/**
+ * A POST with a small JSON answer, over the same kind of connection as the calls between nodes. Unlike
+ * `fetch`, it trusts the same certificates as those calls, and never hands the secret to a proxy.
+ */
+import { Buffer } from "node:buffer";
+import { Http2Error } from "./frames.ts";
+import { Http2Request } from "./request.ts";
+
+/** A plan lists every range that moves, and is far smaller. */
+const ANSWER_BYTES_MAX = 64 * 1_048_576;
+/** The decoder of headers leaves out standard ones, so the caller learns from the body whether it is JSON. */
+const JSON_HEADERS = { "content-type": "application/json" };
+
+/** Like `fetch` for a POST. `ca`: certificates to trust in addition to the system's, PEM. */
+export async function post(
+  url: string,
+  { headers, body, signal }: RequestInit,
+  ca: string | undefined,
+): Promise<Response> {
+  const bytes = await new Response(body).bytes();
+  signal?.throwIfAborted();
+  const { promise: ended, resolve, reject } = Promise.withResolvers<void>();
+  const pieces: Uint8Array[] = [];
+  let answerBytes = 0;
+  let status = 0;
+  const options = { url: new URL(url), ca, headers: new Map(new Headers(headers)) };
+  const request: Http2Request = new Http2Request(options, {
+    onOpen: () => {
+      request.write([bytes]);
+      request.endBody();
+    },
+    onWritten: () => {},
+    onResponse: (given) => status = given,
+    onData: (data) => {
+      answerBytes += data.length;
+      if (answerBytes > ANSWER_BYTES_MAX) {
+        throw new Http2Error(`it has more than ${ANSWER_BYTES_MAX} bytes`);
+      }
+      pieces.push(new Uint8Array(data));
+    },
+    onGoAway: () => {},
+    onEnd: (error) => error === null ? resolve() : reject(error),
+  });
+  const abort = () => reject(signal?.reason);
+  signal?.addEventListener("abort", abort);
+  try {
+    await ended;
+  } finally {
+    signal?.removeEventListener("abort", abort);
+    request.close();
+  }
+  const answer = answerBytes === 0 ? null : Buffer.concat(pieces);
+  return new Response(answer, { status, headers: JSON_HEADERS });
+}
