@@ -3,11 +3,15 @@
  * what would move, and commits the plan. It uses the same REST requests as an operator. Joining stays an
  * explicit membership change (SOSP 2007, section 4.8.1), as this node was started in order to join.
  */
-import type { Fetch } from "../../lib/client/http.ts";
 import { MembershipClient, type PlanAnswer } from "../../lib/client/membership_client.ts";
 import { NodeError } from "../../lib/client/node_requests.ts";
+import { isPassingStatus } from "../../lib/client/results.ts";
+import { isPlanOutdated } from "../../lib/dynamo/membership/act_refusals.ts";
 import type { MemberStatus } from "../../lib/dynamo/types/ids.ts";
 import type { JoinAttributes } from "../host/node_service.ts";
+import { post } from "../rpc/http2/post.ts";
+import { isWrongServer } from "../rpc/http2/request.ts";
+import { askNode } from "../rpc/one_shot_call.ts";
 import type { NodeLog, RunningNode } from "./node.ts";
 
 interface JoinOptions {
@@ -26,27 +30,17 @@ export class JoinError extends Error {
 
 /** The time between two warnings while the node waits to learn of its admission. */
 const WARN_INTERVAL_MS = 15_000;
+/** The least time between two attempts. */
+const RETRY_MS = 250;
 
 /** Resolves when the node knows that it is a member. Throws {@link JoinError}. */
-export async function admit(
-  { service, url }: RunningNode,
-  options: JoinOptions,
-): Promise<void> {
-  const { join, secret, ca, joinAttributes, log } = options;
+export async function admit(node: RunningNode, options: JoinOptions): Promise<void> {
+  const { service } = node;
+  const { log } = options;
   const id = service.boot.self;
   const membership = untilMember(service);
   try {
-    using httpClient = ca === undefined ? null : Deno.createHttpClient({ caCerts: [ca] });
-    const fetchFrom: Fetch = httpClient === null
-      ? fetch
-      : (url, init) => fetch(url, { ...init, client: httpClient });
-    const client = new MembershipClient(secret, fetchFrom);
-    const fields = { url: service.self.url, ...joinAttributes };
-    await client.planAndCommit(join, "join", fields, (plan) => {
-      log.info(`joining the cluster of ${join} as '${id}' at ${url}: ${describe(plan)}`);
-    }).catch((error) => {
-      throw error instanceof NodeError ? joinError(error, id, join) : error;
-    });
+    await planAndCommit(node, options);
     await warningMeanwhile(membership.promise, () => {
       const reach = `can the members reach ${service.self.url}?`;
       log.warn(`'${id}' is admitted, but no member has told it so yet; ${reach}`);
@@ -55,6 +49,67 @@ export async function admit(
   } finally {
     membership.stop();
   }
+}
+
+/** Tries until the member has committed the join, or has refused it for a reason that lasts. */
+async function planAndCommit(
+  { service, url }: RunningNode,
+  { join, secret, ca, joinAttributes, log }: JoinOptions,
+): Promise<void> {
+  const id = service.boot.self;
+  const fields = { url: service.self.url, ...joinAttributes };
+  const said = new Set<string>();
+  const isNew = (topic: string) => !said.has(topic) && said.add(topic).has(topic);
+  let isServerWrong = false;
+  const client = new MembershipClient(secret, (url, init) =>
+    post(url, init, ca).catch((error) => {
+      isServerWrong = isWrongServer(error);
+      throw error;
+    }));
+  const onPlan = (plan: PlanAnswer) => {
+    if (isNew("plan")) {
+      log.info(`joining the cluster of ${join} as '${id}' at ${url}: ${describe(plan)}`);
+    }
+    for (const warning of plan.warnings ?? []) if (isNew(warning)) log.warn(warning);
+  };
+  while (service.memberStatus !== "member") {
+    try {
+      return await client.planAndCommit(join, "join", fields, onPlan);
+    } catch (error) {
+      if (!(error instanceof NodeError)) throw error;
+      // A commit has taken effect, but its answer was lost.
+      if (error.message.endsWith(`is a member already, at ${fields.url}`)) return;
+      const cause = isServerWrong ? null : passingCause(error);
+      if (cause === null) throw joinError(error, id, join);
+      if (error.status !== null && await hasGone(join, secret, ca)) {
+        throw new JoinError(`Cannot join through --join ${join}: that node is no longer a member`);
+      }
+      if (isNew(cause)) log.warn(`waiting for --join ${join}, which ${cause}: ${error.message}`);
+    }
+    // The random part keeps nodes that join together from spoiling each other's plans again.
+    await new Promise((resolve) => setTimeout(resolve, RETRY_MS * (1 + Math.random())));
+  }
+}
+
+/** Why the member cannot admit a node just now; null if waiting will not help. */
+function passingCause(error: NodeError): string | null {
+  const { status, code, message } = error;
+  if (status === null) return code === "invalid" ? null : "does not answer";
+  // A node forgets its plans when it restarts, and when many newer ones are made.
+  if (isPlanOutdated(error) || code === "unknown-plan") return "is busy with another change";
+  // Nodes that start together may join through each other.
+  if (message.endsWith("which is not a member itself")) return "is not a member";
+  return isPassingStatus(status) && code !== "removed" ? "is not ready" : null;
+}
+
+/** A node that has left or was removed refuses in the same words as one that is yet to join. */
+async function hasGone(
+  url: string,
+  secret: string | null,
+  ca: string | undefined,
+): Promise<boolean> {
+  const identity = await askNode(url, "identify", { secret, ca }).catch(() => null);
+  return identity?.["memberStatus"] === "left" || identity?.["memberStatus"] === "removed";
 }
 
 /** Waits as long as it takes, and calls `warn` every {@link WARN_INTERVAL_MS}. */
@@ -84,8 +139,9 @@ function joinError({ status, message }: NodeError, id: string, join: string): Jo
 /** The node that committed the plan tells the new node. If that message is lost, gossip brings it. */
 function untilMember(service: RunningNode["service"]) {
   const { promise, resolve } = Promise.withResolvers<void>();
-  const stop = service.onMemberStatus(() => {
+  const check = () => {
     if (service.memberStatus === "member" satisfies MemberStatus) resolve();
-  });
-  return { promise, stop };
+  };
+  check();
+  return { promise, stop: service.onMemberStatus(check) };
 }
