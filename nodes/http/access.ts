@@ -2,7 +2,8 @@
  * Which web pages may send requests to a node or to the dashboard.
  *
  * DNS rebinding lets another site's page reach a server on loopback under that site's own host
- * name. So the Host header must name this machine. Pages of other origins can read a node's
+ * name. So the Host header must name this machine, or the host of the node's own URL,
+ * which a proxy in front of it passes on. Pages of other origins can read a node's
  * responses only if `--allow-origin` lists their origin (CORS). Without it, browsers hide the
  * responses from the page and do not send its puts.
  */
@@ -21,16 +22,21 @@ export class HostCheck {
   /** A cache of authorities that passed: most requests use the same few. */
   private readonly passed = new Set<string>();
 
-  constructor(listenHost: string) {
+  /** `ownUrl` returns the URL at which others reach the server. */
+  constructor(listenHost: string, private readonly ownUrl?: () => string) {
     this.listenHost = isLoopback(listenHost) ? listenHost : null;
   }
 
   passes(authority: string): boolean {
     if (this.listenHost === null || this.passed.has(authority)) return true;
     const host = /^(.*?)(:\d{1,5})?$/.exec(authority)?.[1]?.toLowerCase() ?? "";
-    if (!LOOPBACK.test(host) && host !== this.listenHost) return false;
+    if (!LOOPBACK.test(host) && host !== this.listenHost && host !== this.ownHost) return false;
     if (this.passed.size < 100) this.passed.add(authority);
     return true;
+  }
+
+  private get ownHost(): string | undefined {
+    return this.ownUrl && URL.parse(this.ownUrl())?.hostname;
   }
 
   /** The 403 response for a node to send; null if the request passes. */
@@ -38,8 +44,8 @@ export class HostCheck {
     if (this.passes(authority)) return null;
     return problem(
       "forbidden-host",
-      "Host must be localhost or a loopback address, as this node listens on loopback: it is " +
-        `'${authority.slice(0, 100)}'`,
+      "Host must be localhost, a loopback address or the host of the node's URL, as this node " +
+        `listens on loopback: it is '${authority.slice(0, 100)}'`,
     );
   }
 }

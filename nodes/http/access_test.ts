@@ -14,6 +14,16 @@ Deno.test("on loopback, Host must be a name of this machine", () => {
   }
 });
 
+Deno.test("behind a proxy, the host of the node's own URL passes too", () => {
+  const check = new HostCheck("127.0.0.1", () => "https://N1.example:8443");
+  for (const host of ["n1.example", "N1.Example:8443", "localhost"]) {
+    equal(check.refuse(host), null, host);
+  }
+  for (const host of ["n2.example", "n1.example.evil.example", ""]) {
+    equal(check.refuse(host)?.status, 403, host);
+  }
+});
+
 Deno.test("beyond loopback, any Host passes", () => {
   equal(new HostCheck("0.0.0.0").refuse("node-1.example:9101"), null);
 });
@@ -33,10 +43,11 @@ Deno.test("a page may read responses only if its origin is allowed", () => {
 
 Deno.test("a bearer token passes only if it is exactly the secret", () => {
   const check = new BearerCheck("s3cret-s3cret");
-  equal(check.passes("Bearer s3cret-s3cret"), true);
-  for (
-    const given of [null, "", "Bearer ", "Bearer s3cret-s3creT", "bearer s3cret-s3cret", "s3cret"]
-  ) {
+  for (const scheme of ["Bearer ", "bearer ", "BEARER  "]) {
+    equal(check.passes(`${scheme}s3cret-s3cret`), true, scheme);
+  }
+  const wrong = ["Bearer ", "Bearer s3cret-s3creT", "Bearers3cret-s3cret", "Basic s3cret-s3cret"];
+  for (const given of [null, "", "s3cret-s3cret", ...wrong]) {
     equal(check.passes(given), false, String(given));
   }
 });

@@ -8,6 +8,8 @@ import { timingSafeEqual } from "node:crypto";
 
 const SECRET_CHARACTERS_MIN = 8;
 const SECRET_CHARACTERS_MAX = 1_024;
+/** In any case, and with one or more spaces after it (RFC 9110, sections 11.1 and 11.4). */
+const SCHEME = /^bearer +/i;
 
 /** The secret of a cluster that was launched here. */
 export async function readSecret(file: string): Promise<string> {
@@ -31,13 +33,15 @@ export class BearerCheck {
 
   /** Null: nothing passes. */
   constructor(secret: string | null) {
-    this.expected = secret === null ? null : Buffer.from(`Bearer ${secret}`);
+    this.expected = secret === null ? null : Buffer.from(secret);
   }
 
   /** `authorization`: the header's value; null if there is none. */
   passes(authorization: string | null): boolean {
     if (this.expected === null || authorization === null) return false;
-    const given = Buffer.from(authorization);
+    const scheme = SCHEME.exec(authorization);
+    if (scheme === null) return false;
+    const given = Buffer.from(authorization.slice(scheme[0].length));
     // timingSafeEqual needs equal lengths; the length itself need not be hidden.
     return given.length === this.expected.length && timingSafeEqual(given, this.expected);
   }
