@@ -15,6 +15,7 @@ type ProblemCode =
   | "method-not-allowed"
   | "conflict"
   | "too-large"
+  | "too-slow"
   | "unsupported-media-type"
   | "not-ready"
   | "internal"
@@ -42,6 +43,7 @@ const KINDS: Record<ProblemCode, Kind> = {
   "act-refused": { status: 409, title: "The membership change is not possible" },
   "too-many-siblings": { status: 409, title: "The key has too many siblings" },
   "too-large": { status: 413, title: "The body is too large" },
+  "too-slow": { status: 408, title: "The body did not arrive in time" },
   "unsupported-media-type": { status: 415, title: "The body's type or encoding is not supported" },
   "wrong-owner": { status: 421, title: "The node is not an owner of the key" },
   "internal": { status: 500, title: "The server failed" },

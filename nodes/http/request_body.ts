@@ -1,66 +1,178 @@
 /**
- * Reads a request's body up to a limit.
+ * Reads the bodies of requests, with limits on the size of each, on its time, and on the memory of all
+ * that are incomplete. An upload counts with the bytes that it has sent, and not with those that it has
+ * announced, so a slow one takes little from others. When memory is short, slow ones give way.
  *
- * If Content-Length is over the limit, the body is refused without being stored. But up to a limit
- * it is still read and discarded first: if an HTTP/2 stream is answered and reset while the client
- * is sending, the client may report a framing error instead of the response.
+ * A refused body is not stored. But up to a limit it is still read and discarded first: if a request is
+ * answered and reset while the client is sending, the client may report an error instead of the response.
  */
 
-type Body =
-  | { readonly kind: "read"; readonly bytes: Uint8Array<ArrayBuffer> }
-  | { readonly kind: "too-large" }
-  /** The client disconnected or violated the protocol. */
-  | { readonly kind: "broken" };
+type Body = { readonly kind: "read"; readonly bytes: Uint8Array<ArrayBuffer> } | UnreadBody;
 
+export type UnreadBody =
+  | { readonly kind: "too-large" }
+  /** `broken`: the client disconnected or violated the protocol. The others are codes of problems. */
+  | { readonly kind: "broken" | "too-slow" | "overloaded"; readonly detail: string };
+
+interface BodyLimits {
+  /** The time in which a whole body must arrive. */
+  readonly deadlineMs: number;
+  /** The bytes of all incomplete bodies. One body alone may have more. */
+  readonly incompleteBytesMax: number;
+  /** An upload that has taken this long is ended if others need its memory. */
+  readonly slowMs: number;
+}
+
+/** A mebibyte arrives in time at 280 kbit/s. */
+export const BODY_LIMITS: BodyLimits = {
+  deadlineMs: 30_000,
+  incompleteBytesMax: 64 * 1_048_576,
+  slowMs: 1_000,
+};
+
+/** A body of this size takes no more memory than its connection, so it is not counted. */
+const UNCOUNTED_BYTES_MAX = 65_536;
 /** How much of a refused body is read and discarded, and for how long. */
 const DRAIN_BYTES_MAX = 64 * 1_048_576;
 const DRAIN_MS_MAX = 2_000;
 
-export async function readBody(request: Request, bytesMax: number): Promise<Body> {
-  const contentLength = request.headers.get("content-length");
-  try {
-    if (contentLength === null) return await readUpTo(request.body, bytesMax);
-    if (Number(contentLength) > bytesMax) {
-      if (request.body !== null) await drain(request.body.getReader());
-      return { kind: "too-large" };
+const TOO_LARGE = { kind: "too-large" } as const;
+const BROKEN = { kind: "broken", detail: "the request's body ended too early" } as const;
+
+type Reader = ReadableStreamDefaultReader<Uint8Array>;
+
+interface Upload {
+  readonly startedAt: number;
+  readonly resolve: (body: Body) => void;
+  /** Null if the body is taken in one piece. */
+  reader: Reader | null;
+  chunks: Uint8Array[];
+  bytes: number;
+}
+
+export class BodyReader {
+  /** Oldest first. */
+  private readonly uploads = new Set<Upload>();
+  private incompleteBytes = 0;
+  /** One timer serves all uploads: a timer for each would cost every put 2 µs. */
+  private timer: AbortSignal | null = null;
+
+  constructor(private readonly limits: BodyLimits) {}
+
+  read(request: Request, bytesMax: number): Promise<Body> {
+    return new Promise((resolve) => {
+      const upload = { startedAt: performance.now(), resolve, reader: null, chunks: [], bytes: 0 };
+      this.uploads.add(upload);
+      if (this.timer === null) this.setTimer(this.limits.deadlineMs);
+      this.receive(upload, request, bytesMax).catch(() => this.end(upload, BROKEN));
+    });
+  }
+
+  private async receive(upload: Upload, request: Request, bytesMax: number): Promise<void> {
+    const announced = Number(request.headers.get("content-length") ?? NaN);
+    if (announced <= Math.min(bytesMax, UNCOUNTED_BYTES_MAX)) {
+      // The server enforces Content-Length, so the body can be taken in one piece. Touching
+      // `request.body` would turn it into a stream.
+      const bytes = await request.bytes();
+      return this.end(upload, bytes.length > bytesMax ? TOO_LARGE : { kind: "read", bytes });
     }
-    // The server enforces Content-Length, so the body can be taken in one piece. Touching
-    // `request.body` would turn it into a stream.
-    const bytes = await request.bytes();
-    return bytes.length > bytesMax ? { kind: "too-large" } : { kind: "read", bytes };
-  } catch {
-    return { kind: "broken" };
+    const reader = upload.reader = request.body?.getReader() ?? null;
+    if (announced > bytesMax) return await this.refuse(upload, TOO_LARGE);
+    while (reader !== null) {
+      const { done, value } = await reader.read();
+      if (done || !this.uploads.has(upload)) break;
+      upload.chunks.push(value);
+      upload.bytes += value.length;
+      this.incompleteBytes += value.length;
+      if (upload.bytes > bytesMax) return await this.refuse(upload, TOO_LARGE);
+      if (upload.bytes > UNCOUNTED_BYTES_MAX && !this.makeRoomFor(upload)) {
+        return await this.refuse(upload, this.overloaded());
+      }
+    }
+    this.end(upload, { kind: "read", bytes: joined(upload) });
+  }
+
+  /** Ends slow uploads until the incomplete bodies fit. Returns whether this upload may go on. */
+  private makeRoomFor(upload: Upload): boolean {
+    const fits = () =>
+      this.incompleteBytes <= Math.max(this.limits.incompleteBytesMax, upload.bytes);
+    for (const other of this.uploads) {
+      if (fits() || performance.now() - other.startedAt < this.limits.slowMs) break;
+      if (other === upload || other.bytes === 0) continue;
+      this.abort(other, this.overloaded());
+    }
+    return fits();
+  }
+
+  private overloaded(): UnreadBody {
+    const { incompleteBytesMax } = this.limits;
+    return {
+      kind: "overloaded",
+      detail: `the server receives at most ${incompleteBytesMax} bytes of bodies at once`,
+    };
+  }
+
+  /** Unlike `setTimeout`, this timer does not keep a process or a test from ending. */
+  private setTimer(ms: number): void {
+    this.timer = AbortSignal.timeout(ms);
+    this.timer.addEventListener("abort", () => this.abortLate());
+  }
+
+  private abortLate(): void {
+    const { deadlineMs } = this.limits;
+    this.timer = null;
+    for (const upload of this.uploads) {
+      const leftMs = upload.startedAt + deadlineMs - performance.now();
+      if (leftMs > 0) return this.setTimer(Math.ceil(leftMs));
+      const detail = `the body must arrive within ${deadlineMs} ms: it is still incomplete`;
+      this.abort(upload, { kind: "too-slow", detail });
+    }
+  }
+
+  private async refuse(upload: Upload, why: UnreadBody): Promise<void> {
+    this.release(upload);
+    if (upload.reader !== null) await drain(upload.reader);
+    upload.resolve(why);
+  }
+
+  private abort(upload: Upload, why: UnreadBody): void {
+    this.end(upload, why);
+    upload.reader?.cancel().catch(() => {});
+  }
+
+  /** Only the first end of an upload counts. */
+  private end(upload: Upload, body: Body): void {
+    this.release(upload);
+    upload.resolve(body);
+  }
+
+  private release(upload: Upload): void {
+    this.uploads.delete(upload);
+    if (upload.bytes === 0) return;
+    this.incompleteBytes -= upload.bytes;
+    upload.bytes = 0;
+    upload.chunks = [];
   }
 }
 
-async function readUpTo(
-  body: ReadableStream<Uint8Array> | null,
-  bytesMax: number,
-): Promise<Body> {
-  if (body === null) return { kind: "read", bytes: new Uint8Array(0) };
-  const chunks: Uint8Array[] = [];
-  let length = 0;
-  const reader = body.getReader();
-  for (;;) {
-    const { done, value } = await reader.read();
-    if (done) break;
-    length += value.length;
-    if (length > bytesMax) {
-      await drain(reader);
-      return { kind: "too-large" };
-    }
-    chunks.push(value);
-  }
-  const bytes = new Uint8Array(length);
+/** Memory belongs to the process, so all routes share one reader. */
+const BODIES = new BodyReader(BODY_LIMITS);
+
+export function readBody(request: Request, bytesMax: number): Promise<Body> {
+  return BODIES.read(request, bytesMax);
+}
+
+function joined({ chunks, bytes }: Upload): Uint8Array<ArrayBuffer> {
+  const whole = new Uint8Array(bytes);
   let at = 0;
   for (const chunk of chunks) {
-    bytes.set(chunk, at);
+    whole.set(chunk, at);
     at += chunk.length;
   }
-  return { kind: "read", bytes };
+  return whole;
 }
 
-async function drain(reader: ReadableStreamDefaultReader<Uint8Array>): Promise<void> {
+async function drain(reader: Reader): Promise<void> {
   const late = setTimeout(() => reader.cancel().catch(() => {}), DRAIN_MS_MAX);
   try {
     let left = DRAIN_BYTES_MAX;

@@ -9,8 +9,8 @@ import type { NodeService } from "../host/node_service.ts";
 import { jsonAnswer } from "../http/json_answer.ts";
 import { problem } from "../http/problems.ts";
 import type { RouteTable } from "./api_route.ts";
-import { shownVersion } from "./kv.ts";
 import { keyIn, readQuery, text, wholeNumber } from "./request_target.ts";
+import { shownVersion } from "./shown_version.ts";
 
 const KEYS_PREFIX = "/debug/keys/";
 const LIMIT_DEFAULT = 100;

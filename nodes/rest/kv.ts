@@ -19,16 +19,17 @@ import {
   TIMEOUT_MS_MIN,
   VALUE_BYTES_MAX,
 } from "../../lib/dynamo/types/config.ts";
-import type { CausalContext, Version } from "../../lib/dynamo/versions/versions.ts";
+import type { CausalContext } from "../../lib/dynamo/versions/versions.ts";
 import type { NodeService } from "../host/node_service.ts";
 import { prefers } from "../http/accept.ts";
 import { isPretty } from "../http/pretty.ts";
 import { problem, problemOf } from "../http/problems.ts";
-import { readBody } from "../http/request_body.ts";
+import { readBody, type UnreadBody } from "../http/request_body.ts";
 import { isContentType } from "../rpc/validation.ts";
 import { decodedValue, encodedValue } from "../storage/decoded_values.ts";
 import type { Answer, RouteTable } from "./api_route.ts";
 import type { ContextTokens, OpenedContext } from "./context_token.ts";
+import { PutBudget } from "./put_budget.ts";
 import {
   keyIn,
   readQuery,
@@ -37,6 +38,7 @@ import {
   trueOrFalse,
   wholeNumber,
 } from "./request_target.ts";
+import { shownVersion } from "./shown_version.ts";
 
 export const KV_PREFIX = "/kv/";
 const CONTEXT_HEADER = "x-dynamo-context";
@@ -122,7 +124,7 @@ export function kvRoutes(service: NodeService): RouteTable {
           headers: CONTEXT_OUT,
           schema: "Read",
         },
-        304: "The value still has that ETag",
+        304: "The value still has that ETag. Siblings are always answered with 300",
         404: "The key has no value. If it was deleted, the answer has a context",
       },
       handle: (request, target) =>
@@ -136,7 +138,8 @@ export function kvRoutes(service: NodeService): RouteTable {
         "context of a read it replaces what was read; without a context it becomes a sibling. " +
         "The status is 200 for a new key too: a write does not look whether there is a value. " +
         `Refused, because a node does not implement them: ${namesOf(REFUSED_HEADERS.put)}, ` +
-        "Content-Encoding.",
+        "Content-Encoding. A node stores only as many bytes at once as it can within the timeout, and " +
+        "refuses further large values with 503.",
       query: options.put,
       headers: CONTEXT_IN,
       body: { type: "*/*", schema: "Value", required: true },
@@ -219,6 +222,8 @@ function optionsFor({ n }: ClusterConfig) {
 }
 
 class KvHandlers {
+  private readonly budget = new PutBudget();
+
   constructor(
     private readonly config: ClusterConfig,
     private readonly tokens: ContextTokens,
@@ -255,15 +260,10 @@ class KvHandlers {
       throw new TargetError("Content-Type must be 1 to 255 printable characters");
     }
     const body = await readBody(request, VALUE_BYTES_MAX);
-    if (body.kind === "too-large") {
-      return problem(
-        "too-large",
-        `value must have at most ${VALUE_BYTES_MAX} bytes: it has ${
-          request.headers.get("content-length") ?? "more"
-        }`,
-      );
-    }
-    if (body.kind === "broken") return problem("invalid", "the request's body ended too early");
+    if (body.kind !== "read") return refuseValue(request, body);
+    const { length } = body.bytes;
+    const overloaded = this.budget.take(length, options.timeoutMs ?? this.config.timeoutMs);
+    if (overloaded !== null) return problem("overloaded", overloaded);
     const reply = await this.ask({
       ...options,
       method: "put",
@@ -273,6 +273,7 @@ class KvHandlers {
       context,
       ...(fastest === undefined ? {} : { fastest }),
     });
+    this.budget.release(length);
     return this.answer(request, key, reply);
   }
 
@@ -352,7 +353,8 @@ class KvHandlers {
       // JSON also describes this read, so answers with equal values are only weakly equal.
       etag: json || many ? `W/"${sealed.tag}-json"` : `"${sealed.tag}"`,
     };
-    if (matchesEtag(request.headers.get("if-none-match"), headers["etag"] as string)) {
+    // A condition applies only to an answer that would be 2xx (RFC 9110, section 13.2.1).
+    if (!many && matchesEtag(request.headers.get("if-none-match"), headers["etag"] as string)) {
       return new Response(null, { status: 304, headers });
     }
     if (!json && !many) {
@@ -367,6 +369,14 @@ class KvHandlers {
     };
     return respond(`${JSON.stringify(body)}\n`, JSON_TYPE, headers, many ? 300 : 200);
   }
+}
+
+function refuseValue({ headers }: Request, body: UnreadBody): Response {
+  if (body.kind !== "too-large") {
+    return problem(body.kind === "broken" ? "invalid" : body.kind, body.detail);
+  }
+  const length = headers.get("content-length") ?? "more";
+  return problem("too-large", `value must have at most ${VALUE_BYTES_MAX} bytes: it has ${length}`);
 }
 
 /**
@@ -406,43 +416,4 @@ function matchesEtag(ifNoneMatch: string | null, etag: string): boolean {
     const wanted = given.trim();
     return wanted === "*" || wanted.replace(/^W\//, "") === opaque;
   });
-}
-
-const UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-const READABLE_BYTES_MAX = 1_024;
-
-/** A version as JSON: its value as text or in base64, its vector clock and its dot. */
-export function shownVersion(version: Version): Record<string, unknown> {
-  const { value, contentType, clock, dot, dots, stampUs } = version;
-  return {
-    ...shownValue(value),
-    contentType,
-    clock,
-    dot,
-    ...(dots === undefined ? {} : { dots }),
-    stampUs,
-  };
-}
-
-function shownValue(base64: string | null): Record<string, unknown> {
-  if (base64 === null) return { deleted: true };
-  try {
-    const bytes = Uint8Array.fromBase64(base64);
-    const text = UTF8.decode(bytes);
-    if (isShorterAsText(text, bytes.length, base64.length)) return { value: text };
-  } catch {
-    // It is not UTF-8.
-  }
-  return { valueBase64: base64 };
-}
-
-/**
- * Whether JSON should have the value as text. JSON writes a control character with six characters, so
- * zero bytes as text are four times as long as in base64. Short text stays readable where only
- * quotation marks, backslashes and line ends make it longer.
- */
-function isShorterAsText(text: string, bytes: number, base64Characters: number): boolean {
-  const escapes = JSON.stringify(text).length - 2 - text.length;
-  return bytes + escapes <= base64Characters ||
-    (bytes <= READABLE_BYTES_MAX && escapes <= bytes);
 }

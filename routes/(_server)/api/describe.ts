@@ -59,11 +59,13 @@ function responsesOf(
         415: "Content-Type is not application/json",
       }
       : {}),
+    ...(request?.body === undefined ? {} : { 408: "The body did not arrive in time" }),
     ...(file.includes("/[id]")
       ? { 404: file.includes("/runs/") ? "No such run" : "No such cluster" }
       : {}),
     403: "Host or Origin is not this server",
     500: "The dashboard failed; its output has the details",
+    503: "The dashboard is short of memory for bodies, or of file descriptors",
   };
   return { ...problemResponses(reasons), ...responses };
 }

@@ -45,7 +45,7 @@ export async function jsonBody(request: Request): Promise<unknown> {
   }
 }
 
-/** The whole body. Throws {@link ProblemError}: 400 if it is incomplete, 413 if it is too large. */
+/** The whole body. Throws {@link ProblemError} if it is incomplete, too large or too slow. */
 export async function limitedBody(
   request: Request,
   bytesMax: number,
@@ -57,5 +57,6 @@ export async function limitedBody(
   if (body.kind === "broken") {
     throw new ProblemError("invalid", "The body is incomplete: the connection ended first");
   }
+  if (body.kind !== "read") throw new ProblemError(body.kind, body.detail);
   return body.bytes;
 }

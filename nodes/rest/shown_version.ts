@@ -1,0 +1,41 @@
+/** A version as it appears in JSON answers. */
+import type { Version } from "../../lib/dynamo/versions/versions.ts";
+
+const UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+const READABLE_BYTES_MAX = 1_024;
+
+/** A version as JSON: its value as text or in base64, its vector clock and its dot. */
+export function shownVersion(version: Version): Record<string, unknown> {
+  const { value, contentType, clock, dot, dots, stampUs } = version;
+  return {
+    ...shownValue(value),
+    contentType,
+    clock,
+    dot,
+    ...(dots === undefined ? {} : { dots }),
+    stampUs,
+  };
+}
+
+function shownValue(base64: string | null): Record<string, unknown> {
+  if (base64 === null) return { deleted: true };
+  try {
+    const bytes = Uint8Array.fromBase64(base64);
+    const text = UTF8.decode(bytes);
+    if (isShorterAsText(text, bytes.length, base64.length)) return { value: text };
+  } catch {
+    // It is not UTF-8.
+  }
+  return { valueBase64: base64 };
+}
+
+/**
+ * Whether JSON should have the value as text. JSON writes a control character with six characters, so
+ * zero bytes as text are four times as long as in base64. Short text stays readable where only
+ * quotation marks, backslashes and line ends make it longer.
+ */
+function isShorterAsText(text: string, bytes: number, base64Characters: number): boolean {
+  const escapes = JSON.stringify(text).length - 2 - text.length;
+  return bytes + escapes <= base64Characters ||
+    (bytes <= READABLE_BYTES_MAX && escapes <= bytes);
+}
