@@ -29,8 +29,8 @@ interface AnswerWithBody extends Content {
 
 export interface Route {
   /**
-   * `open`: anybody. `clients`: with the clients' token, if the node was started with one. `secret`: with
-   * the cluster's secret.
+   * `open`: anybody. `clients`: with the clients' token, if the node was started with one; outside
+   * `/kv` the cluster's secret serves too. `secret`: with the cluster's secret.
    */
   readonly access: "open" | "clients" | "secret";
   readonly summary: string;

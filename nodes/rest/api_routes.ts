@@ -1,6 +1,7 @@
 /** The table of all routes of a node's REST API. */
 import type { NodeService } from "../host/node_service.ts";
 import { jsonAnswer } from "../http/json_answer.ts";
+import { onDemand } from "../http/on_demand.ts";
 import { problem } from "../http/problems.ts";
 import { METHOD_NAMES } from "../rpc/validate_requests.ts";
 import { antiEntropyRoutes } from "./anti_entropy.ts";
@@ -13,13 +14,20 @@ import { membershipRoutes } from "./membership.ts";
 
 import { ringRoutes } from "./ring.ts";
 
-export function apiRoutes(service: NodeService): readonly ApiRoute[] {
+interface RouteOptions {
+  /** The address that the server listens on. */
+  readonly host: string;
+  /** Whether the answer to this request may name keys. */
+  readonly maySeeKeys: (request: Request) => boolean;
+}
+
+export function apiRoutes(service: NodeService, options: RouteOptions): readonly ApiRoute[] {
   const routes: readonly ApiRoute[] = routesIn({
     ...kvRoutes(service),
     ...ringRoutes(service),
     ...stateRoutes(service),
     ...healthRoutes(service),
-    ...descriptionRoutes(service, () => routes),
+    ...descriptionRoutes(service, options, () => routes),
     ...debugRoutes(service),
     ...antiEntropyRoutes(service),
     ...membershipRoutes(service),
@@ -47,12 +55,13 @@ function stateRoutes(service: NodeService): RouteTable {
       handle: () => jsonAnswer(service.meter.latencies),
     },
     "GET /events": {
-      access: "open",
+      access: "clients",
       summary: "Protocol events, as server-sent events",
       description:
         "`event` is the type of the event. `data` is its JSON: `node` observed it, `at` is the time (ms " +
         "since 1970), and `peer`, if present, is another node involved. A slow reader loses events; " +
-        "then an event `dropped` says how many.",
+        "then an event `dropped` says how many. Events name keys: if the node has a token for `/kv`, " +
+        "they need that token or the cluster's secret.",
       answers: {
         200: {
           description: "A stream without an end",
@@ -71,10 +80,15 @@ function stateRoutes(service: NodeService): RouteTable {
 /** These routes are rarely used, so their libraries are loaded on demand instead of at every start. */
 function descriptionRoutes(
   service: NodeService,
+  { host }: RouteOptions,
   routes: () => readonly ApiRoute[],
 ): RouteTable {
+  const metrics = onDemand(host, () => import("../host/metrics.ts"));
+  const openApi = onDemand(host, () => import("./openapi.ts"));
+  const docsPage = onDemand(host, () => import("./docs_page.ts"));
+  const shortage = "The node is short of file descriptors";
   const describe = async () => {
-    const { describeApi } = await import("./openapi.ts");
+    const { describeApi } = await openApi();
     return describeApi(routes(), service.self.url);
   };
   return {
@@ -83,9 +97,10 @@ function descriptionRoutes(
       summary: "Metrics for Prometheus",
       answers: {
         200: { description: "Prometheus' text format", type: "text/plain", schema: "Text" },
+        503: shortage,
       },
       handle: async () => {
-        const { renderMetrics } = await import("../host/metrics.ts");
+        const { renderMetrics } = await metrics();
         const { contentType, text } = await renderMetrics(service);
         return new Response(text, { headers: { "content-type": contentType } });
       },
@@ -93,15 +108,15 @@ function descriptionRoutes(
     "GET /openapi.json": {
       access: "open",
       summary: "The description of this API",
-      answers: { 200: "OpenAPI 3.1" },
+      answers: { 200: "OpenAPI 3.1", 503: shortage },
       handle: async () => jsonAnswer(await describe()),
     },
     "GET /docs": {
       access: "open",
       summary: "The description of this API as a page",
-      answers: { 200: "HTML" },
+      answers: { 200: "HTML", 503: shortage },
       handle: async () => {
-        const { DOCS_HEADERS, renderDocs } = await import("./docs_page.ts");
+        const { DOCS_HEADERS, renderDocs } = await docsPage();
         const page = renderDocs(await describe(), "/openapi.json");
         const headers = { "content-type": "text/html; charset=UTF-8", ...DOCS_HEADERS };
         return new Response(page, { headers });
@@ -129,7 +144,7 @@ function rpcRoutes(service: NodeService): RouteTable {
       answers: {
         200: { description: "A result, an error, or a list of them", schema: "Anything" },
         204: "All calls were notifications, which have no answer",
-        400: refusal("The body ended too early"),
+        400: refusal("The body ended too early or did not arrive in time"),
         409: refusal("The envelope names another node or cluster"),
         413: refusal("The body is too large"),
         503: "The node is stopping",

@@ -26,7 +26,7 @@ function bare({ method, path }: ApiRoute, base = BASE): Request {
 
 /** The routes that need no token. */
 const OPEN = [
-  ...["/ring", "/ring/{key}", "/status", "/latencies", "/events", "/health", "/ready"],
+  ...["/ring", "/ring/{key}", "/status", "/latencies", "/health", "/ready"],
   ...["/metrics", "/openapi.json", "/docs"],
 ];
 
@@ -45,7 +45,9 @@ Deno.test("each route refuses requests that its access does not allow", async ()
       const request = bare(route);
       const token = route.access === "clients" ? "Bearer for-clients" : AUTHORIZATION;
       request.headers.set("authorization", token);
-      ok((await rest.fetch(request)).status !== 401, `${nameOf(route)} with its token`);
+      const served = await rest.fetch(request);
+      await served.body?.cancel();
+      ok(served.status !== 401, `${nameOf(route)} with its token`);
     }
   }, { rest: { kvToken: "for-clients" } });
 });
@@ -64,14 +66,17 @@ Deno.test("an internal error is answered with 500, and is reported", async () =>
 });
 
 const EVENT_STREAMS_MAX = 64;
-/** Described, but one node alone cannot answer with it. */
+/** Described, but it takes several nodes (421) or a process without file descriptors (503). */
 const NOT_PROVOKED = [
   "DELETE /kv/{key} 421",
+  "GET /docs 503",
   "GET /kv/{key} 421",
+  "GET /metrics 503",
+  "GET /openapi.json 503",
   "PUT /kv/{key} 421",
 ];
-/** The tests above check these for every route. */
-const OF_EVERY_ROUTE = /^(403|500)$/;
+/** The tests above check 403 and 500 for every route, and 408 takes a whole deadline. */
+const OF_EVERY_ROUTE = /^(403|408|500)$/;
 
 Deno.test("each route answers with every status that is described", async () => {
   const seen = new Set<string>();
@@ -201,7 +206,7 @@ async function askWithoutFaults(ask: Ask): Promise<void> {
 async function askStopping(ask: Ask, { service, rest }: TestNode): Promise<void> {
   service.stopAccepting();
   const refusing = rest.routes.filter(({ path, answers }) =>
-    503 in answers && !/^\/(events|debug)/.test(path)
+    503 in answers && !/^\/(events|debug|metrics|openapi|docs)/.test(path)
   );
   for (const { method, path } of refusing) {
     equal((await ask(`${method} ${path.replace("{key}", "k")}`)).status, 503, path);

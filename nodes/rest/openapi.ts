@@ -1,5 +1,7 @@
 /** The description of the REST API (OpenAPI 3.1). Loaded when it is first requested. */
 import { KEY_BYTES_MAX } from "../../lib/dynamo/types/config.ts";
+import { BODY_LIMITS } from "../http/request_body.ts";
+import { RPC_PATH } from "../rpc/messages.ts";
 import type { Answer, ApiRoute, Content } from "./api_route.ts";
 import { SCHEMAS } from "./openapi_schemas.ts";
 
@@ -25,6 +27,7 @@ const KEY_PARAMETER = {
 };
 
 const FOREIGN_HOST = "The Host header names another host";
+const TOO_SLOW = `The body did not arrive within ${BODY_LIMITS.deadlineMs / 1_000} s`;
 const UNAUTHORIZED = {
   open: undefined,
   clients: "The node requires the clients' token, which is missing or wrong",
@@ -43,7 +46,11 @@ export function describeApi(routes: readonly ApiRoute[], url: string) {
       version: "0.1.0",
       description:
         "Keys and values, the ring, the node's state and its administration. Errors are " +
-        "problem details (RFC 9457). `?pretty` indents the JSON of any answer.",
+        "problem details (RFC 9457). `?pretty` indents the JSON of any answer. A request with " +
+        "`Upgrade: h2c`, which Java's HttpClient sends by default, is refused with an empty 400 before " +
+        "the node sees it. In Java, use " +
+        "`HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()`; with curl, " +
+        "`--http2-prior-knowledge` in place of `--http2`.",
     },
     servers: [{ url }],
     components: {
@@ -61,10 +68,14 @@ export function describeApi(routes: readonly ApiRoute[], url: string) {
 }
 
 /** All answers of the route, by status. */
-export function answersOf({ access, answers }: ApiRoute): Readonly<Record<number, Answer>> {
+export function answersOf(
+  { access, answers, body, path }: ApiRoute,
+): Readonly<Record<number, Answer>> {
   const unauthorized = UNAUTHORIZED[access];
   return {
     ...(unauthorized === undefined ? {} : { 401: unauthorized }),
+    // JSON-RPC has errors of its own.
+    ...(body === undefined || path === RPC_PATH ? {} : { 408: TOO_SLOW }),
     500: "Internal error; see the node's log",
     ...answers,
     403: answers[403] === undefined ? FOREIGN_HOST : `${answers[403]}. Or: ${FOREIGN_HOST}`,

@@ -9,7 +9,7 @@ import { Cors, HostCheck } from "../http/access.ts";
 import { allowOf, wrongMethod } from "../http/allow.ts";
 import { headOf, measureHead, serveApp } from "../http/head.ts";
 import { indented, isPretty } from "../http/pretty.ts";
-import { problem } from "../http/problems.ts";
+import { problem, ProblemError, problemResponse } from "../http/problems.ts";
 import { BearerCheck } from "../process/secret.ts";
 import { RPC_PATH } from "../rpc/messages.ts";
 import { StorageError } from "../storage/storage.ts";
@@ -30,13 +30,6 @@ export interface RestOptions {
   readonly onError?: (error: unknown) => void;
 }
 
-/** Most bytes of bodies being received at once. Beyond it values are refused. */
-const BODY_BYTES_MAX = 256 * 1_048_576;
-/** The assumed size of a body without a Content-Length. */
-const BODY_BYTES_UNKNOWN = 65_536;
-/** A smaller body takes no more memory than its request, so it is not counted. */
-const BODY_BYTES_COUNTED = 4_096;
-
 export interface Rest {
   /** Answers any request; never throws. */
   readonly fetch: (request: Request) => Promise<Response>;
@@ -44,10 +37,11 @@ export interface Rest {
 }
 
 export function createRest(service: NodeService, options: RestOptions): Rest {
-  const routes = apiRoutes(service);
-  const hosts = new HostCheck(options.host);
+  const credentials = credentialsOf(options);
+  const routes = apiRoutes(service, { host: options.host, maySeeKeys: credentials.maySeeKeys });
+  const hosts = new HostCheck(options.host, () => service.self.url);
   const cors = new Cors(options.allowOrigins ?? []);
-  const handle = dispatcher(routes, service, options);
+  const handle = dispatcher(routes, service, credentials);
   const plain = async (request: Request) => {
     try {
       const target = targetOf(request.url);
@@ -77,22 +71,39 @@ function refusalOf(error: unknown): Response | null {
   ) {
     return problem("invalid", error.message);
   }
+  if (error instanceof ProblemError) return problemResponse(error.problem);
   return error instanceof StorageError ? problem("storage-failed", error.message) : null;
+}
+
+interface Credentials {
+  readonly peers: BearerCheck;
+  /** Null if `/kv` is open. */
+  readonly clients: BearerCheck | null;
+  /** Where `/kv` needs a token, the names of keys need that token or the secret. */
+  readonly maySeeKeys: (request: Request) => boolean;
+}
+
+function credentialsOf({ secret, kvToken }: RestOptions): Credentials {
+  const peers = new BearerCheck(secret);
+  const clients = kvToken ? new BearerCheck(kvToken) : null;
+  const maySeeKeys = ({ headers }: Request) => {
+    const authorization = headers.get("authorization");
+    return clients === null || clients.passes(authorization) || peers.passes(authorization);
+  };
+  return { peers, clients, maySeeKeys };
 }
 
 function dispatcher(
   routes: readonly ApiRoute[],
   service: NodeService,
-  { secret, kvToken }: RestOptions,
+  { peers, clients, maySeeKeys }: Credentials,
 ): Handler {
-  const peers = new BearerCheck(secret);
-  const clients = kvToken ? new BearerCheck(kvToken) : null;
   const ofKeys = routes.filter(({ path }) => path.startsWith(KV_PREFIX));
   const ofPeers = routes.filter(({ path }) => path === RPC_PATH);
   const others = routes.filter((route) => !ofKeys.includes(route) && !ofPeers.includes(route));
-  const kv = boundBodies(forClients(byMethod(ofKeys, keyOf), service, clients));
+  const kv = forClients(byMethod(ofKeys, keyOf), service, clients);
   const rpc = byMethod(ofPeers.map((route) => forPeers(route, peers)));
-  const app = createApp(others, peers);
+  const app = createApp(others.map((route) => forReadersOfKeys(route, maySeeKeys)), peers);
   return (request, target) => {
     if (target.path.startsWith(KV_PREFIX)) return kv(request, target);
     if (target.path === RPC_PATH) return rpc(request, target);
@@ -136,37 +147,20 @@ function forClients(inner: Handler, service: NodeService, clients: BearerCheck |
   };
 }
 
+function forReadersOfKeys(route: ApiRoute, maySeeKeys: Credentials["maySeeKeys"]): ApiRoute {
+  if (route.access !== "clients") return route;
+  const detail =
+    `${route.path} names keys, so it needs 'Authorization: Bearer' with the clients' token or the ` +
+    "cluster's secret";
+  const handle: Handler = (request, target) =>
+    maySeeKeys(request) ? route.handle(request, target) : unauthorized(detail);
+  return { ...route, handle };
+}
+
 function forPeers(route: ApiRoute, peers: BearerCheck): ApiRoute {
   const handle: Handler = (request, target) =>
     refuseOthers(request, peers, route.path) ?? route.handle(request, target);
   return { ...route, handle };
-}
-
-/** Refuses puts while too many bytes of bodies are being received, instead of queueing in memory. */
-function boundBodies(inner: Handler): Handler {
-  let receivingBytes = 0;
-  const bounded = async (request: Request, target: Target, announced: number) => {
-    if (receivingBytes + announced > BODY_BYTES_MAX && receivingBytes > 0) {
-      return problem(
-        "overloaded",
-        `the node receives at most ${BODY_BYTES_MAX} bytes of values at once: it is receiving ` +
-          `${receivingBytes}`,
-      );
-    }
-    receivingBytes += announced;
-    try {
-      return await inner(request, target);
-    } finally {
-      receivingBytes -= announced;
-    }
-  };
-  return (request, target) => {
-    if (request.method !== "PUT") return inner(request, target);
-    const announced = Number(request.headers.get("content-length") ?? BODY_BYTES_UNKNOWN);
-    return announced < BODY_BYTES_COUNTED
-      ? inner(request, target)
-      : bounded(request, target, announced);
-  };
 }
 
 /** Refuses a request without the cluster's secret; null if it has it. */
