@@ -6,9 +6,12 @@
  * standard input closes.
  */
 import { Option } from "commander";
-import { EXIT_REFUSED, fail, integer, newCommand, readArguments, writeAll } from "./cli/options.ts";
+import { EXIT_REFUSED, fail, integer, newCommand, readArguments } from "./cli/options.ts";
 import { launchCluster } from "./nodes/cluster/launcher.ts";
 import { fetchPackages } from "./nodes/cluster/package_cache.ts";
+import { LastingServer } from "./nodes/http/lasting_server.ts";
+import { onDemand } from "./nodes/http/on_demand.ts";
+import { exitAfterOutput, printError as say, printLine as print } from "./nodes/process/output.ts";
 import { holderOf } from "./nodes/process/port_holder.ts";
 import { PORT_MAX } from "./nodes/process/ports.ts";
 import { startPoints } from "./nodes/experiments/points_child.ts";
@@ -23,9 +26,6 @@ import { openRunStore } from "./routes/(_server)/runs/open_store.ts";
 const HOST = "127.0.0.1";
 const PORT_DEFAULT = 8_000;
 const DEMO = { name: "demo", nodes: 5, n: 3, r: 2, w: 2 };
-
-const say = (text: string) => writeAll(Deno.stderr, `${text}\n`);
-const print = (text: string) => writeAll(Deno.stdout, `${text}\n`);
 
 interface StartOptions {
   readonly port: number;
@@ -79,13 +79,6 @@ async function printDemoHelp({ live }: Registered): Promise<void> {
   );
 }
 
-async function openLaboratory(
-  store: Awaited<ReturnType<typeof openRunStore>>,
-): Promise<Laboratory> {
-  const { Laboratory } = await import("./routes/(_server)/runs/laboratory.ts");
-  return await Laboratory.open(store, startPoints);
-}
-
 async function main(): Promise<void> {
   const options = readOptions();
   const registry = new ClusterRegistry({
@@ -99,19 +92,23 @@ async function main(): Promise<void> {
     throw error;
   });
   let loaded: Promise<Laboratory> | undefined;
-  const laboratory = () => loaded ??= openLaboratory(store);
+  const module = onDemand(HOST, () => import("./routes/(_server)/runs/laboratory.ts"));
+  const laboratory = () =>
+    loaded ??= module().then(({ Laboratory }) => Laboratory.open(store, startPoints));
   const dashboard = createDashboard({
     registry,
     laboratory,
     assets,
     onError: (error) => say(error instanceof Error ? error.stack ?? error.message : String(error)),
   });
-  let server: Deno.HttpServer<Deno.NetAddr>;
+  let server: LastingServer<Deno.NetAddr>;
   try {
-    server = Deno.serve(
-      { hostname: HOST, port: options.port, onListen: () => {}, automaticCompression: true },
-      dashboard,
-    );
+    const common = { hostname: HOST, onListen: () => {}, automaticCompression: true };
+    server = new LastingServer<Deno.NetAddr>({
+      serve: (signal, handler, addr) =>
+        Deno.serve({ ...common, signal, port: addr?.port ?? options.port }, handler),
+      warn: say,
+    }, dashboard);
   } catch (error) {
     if (error instanceof Deno.errors.AddrInUse) await refusePort(options.port);
     throw error;
@@ -128,7 +125,7 @@ async function main(): Promise<void> {
   await ending;
   await Promise.all([registry.close(), loaded?.then(({ runs }) => runs.close())]);
   // The event streams have ended with their clusters; nothing else must finish.
-  Deno.exit(0);
+  await exitAfterOutput(0);
 }
 
 /** Resolves at the first signal to end; later ones are ignored. */

@@ -76,9 +76,14 @@ export class EventStream {
     this.heartbeat = undefined;
   }
 
+  /** This runs inside a step of the replica, where an exception would end the node. */
   private publish(observation: Observation): void {
-    const data = JSON.stringify({ ...observation, node: this.node, at: Date.now() });
-    this.send(`event: ${observation.type}\ndata: ${data}\n\n`);
+    try {
+      const data = JSON.stringify({ ...observation, node: this.node, at: Date.now() });
+      this.send(`event: ${observation.type}\ndata: ${data}\n\n`);
+    } catch {
+      for (const subscriber of this.subscribers) subscriber.dropped++;
+    }
   }
 
   private send(text: string): void {

@@ -1,5 +1,6 @@
 /** Opens a node's port, with or without TLS. */
 import { dirname } from "node:path";
+import { LastingServer } from "../http/lasting_server.ts";
 import { isFile } from "../storage/kv_file.ts";
 import { StartError } from "./start_error.ts";
 import type { TlsOptions } from "./tls_front.ts";
@@ -10,6 +11,7 @@ interface ListenOptions {
   readonly tls?: TlsOptions | undefined;
   /** The location of the node's store. */
   readonly kv: string;
+  readonly log: { warn(message: string): void };
 }
 
 interface Listening {
@@ -19,45 +21,57 @@ interface Listening {
 
 /** Throws {@link StartError}. */
 export async function listen(
-  { host, tls, kv }: ListenOptions,
+  { host, tls, kv, log }: ListenOptions,
   port: number,
   fetch: (request: Request) => Promise<Response>,
   onError: (error: unknown) => void,
 ): Promise<Listening> {
-  const aborted = new AbortController();
+  const warn = (message: string) => log.warn(message);
   const common = {
-    signal: aborted.signal,
     onListen: () => {},
     onError: (error: unknown) => {
       onError(error);
       return new Response(null, { status: 500 });
     },
   };
-  // Peers keep their connections open, so a graceful shutdown would wait for them.
-  const closing = async (server: Deno.HttpServer<Deno.Addr>) => {
-    aborted.abort();
-    await server.finished.catch(() => {});
-  };
   try {
     if (tls === undefined) {
-      const server = Deno.serve({ ...common, hostname: host, port }, fetch);
-      return { port: server.addr.port, close: () => closing(server) };
+      const server = new LastingServer<Deno.NetAddr>({
+        serve: (signal, handler, addr) =>
+          Deno.serve({ ...common, signal, hostname: host, port: addr?.port ?? port }, handler),
+        warn,
+      }, fetch);
+      return { port: server.addr.port, close: () => server.close() };
     }
     const { openTlsFront, socketPathIn } = await import("./tls_front.ts");
     const path = await socketPathIn(isFile(kv) ? dirname(kv) : null);
-    const server = Deno.serve({ ...common, path }, fetch);
+    const server = new LastingServer<Deno.UnixAddr>({
+      serve: (signal, handler, addr) => {
+        if (addr !== null) removeSocket(path);
+        return Deno.serve({ ...common, signal, path }, handler);
+      },
+      warn,
+    }, fetch);
     const front = await openTlsFront(tls, host, port, path).catch(async (error) => {
-      await closing(server);
+      await server.close();
       throw error;
     });
     const close = async () => {
       await front.close();
-      await closing(server);
-      await Deno.remove(path).catch(() => {});
+      await server.close();
+      removeSocket(path);
     };
     return { port: front.port, close };
   } catch (error) {
     throw await explainListen(error, host, port);
+  }
+}
+
+function removeSocket(path: string): void {
+  try {
+    Deno.removeSync(path);
+  } catch {
+    // Deno has removed it with its listener.
   }
 }
 

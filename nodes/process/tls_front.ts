@@ -1,12 +1,16 @@
 /**
- * A TLS proxy in front of the node's server. `node:tls` accepts the connections, negotiates HTTP/2 or
- * 1.1 by ALPN, and pipes the decrypted bytes to a `Deno.serve` on a unix socket.
+ * A TLS proxy in front of the node's server. `node:tls` negotiates HTTP/2 or 1.1 by ALPN, and pipes
+ * the decrypted bytes to a `Deno.serve` on a unix socket.
  *
  * `Deno.serve` supports TLS itself, but never sets TCP_NODELAY on such connections. An answer over 4 KB
  * then takes 44 ms; through this proxy it takes 0.4 to 0.8 ms (measured on Deno 2.9.6).
+ *
+ * `Deno.listen` accepts the connections. A listener of `node:net` that has once been out of file
+ * descriptors never accepts again, and reports no error.
  */
 import { Buffer } from "node:buffer";
 import { connect, type Socket } from "node:net";
+import { Duplex } from "node:stream";
 import { createServer, type TLSSocket } from "node:tls";
 
 export interface TlsOptions {
@@ -23,41 +27,87 @@ export interface TlsFront {
 
 /** The limit of open connections. */
 const CONNECTIONS_MAX = 4_096;
+/** The pause after a connection could not be accepted. Clients wait in the backlog meanwhile. */
+const PAUSE_MS = 100;
+/** The size of a TLS record. */
+const READ_BYTES = 16_384;
 /** The longest path of a unix socket, in bytes, that every system allows. */
 export const SOCKET_PATH_BYTES_MAX = 103;
 
 /** Listens at `host:port` and forwards to the server at `socketPath`. Rejects if it cannot listen. */
-export function openTlsFront(
+// deno-lint-ignore require-await
+export async function openTlsFront(
   { cert, key }: TlsOptions,
-  host: string,
+  hostname: string,
   port: number,
   socketPath: string,
 ): Promise<TlsFront> {
-  const open = new Set<TLSSocket>();
-  const server = createServer({ cert, key, ALPNProtocols: ["h2", "http/1.1"] }, (outer) => {
-    open.add(outer);
-    outer.once("close", () => open.delete(outer));
-    outer.setNoDelay(true);
-    pipeBothWays(outer, connect({ path: socketPath }));
+  const server = createServer(
+    { cert, key, ALPNProtocols: ["h2", "http/1.1"] },
+    (outer) => pipeBothWays(outer, connect({ path: socketPath })),
+  );
+  // A failed handshake is an error of the client.
+  server.on("tlsClientError", (_, socket) => socket.destroy());
+  const listener = Deno.listen({ hostname, port });
+  const open = new Set<Duplex>();
+  const accepting = acceptAll(listener, (connection) => {
+    if (open.size >= CONNECTIONS_MAX) return connection.close();
+    const stream = duplexOf(connection);
+    open.add(stream);
+    stream.on("error", () => {});
+    stream.once("close", () => open.delete(stream));
+    server.emit("connection", stream);
   });
-  server.maxConnections = CONNECTIONS_MAX;
-  return new Promise((resolve, reject) => {
-    server.once("error", reject);
-    server.listen(port, host, () => {
-      server.removeListener("error", reject);
-      // A failed handshake is an error of the client; ignore it.
-      server.on("error", () => {});
-      const address = server.address();
-      resolve({
-        port: typeof address === "object" && address !== null ? address.port : port,
-        close: () =>
-          new Promise((closed) => {
-            server.close(() => closed());
-            for (const socket of open) socket.destroy();
-          }),
-      });
-    });
+  const close = async () => {
+    listener.close();
+    await accepting;
+    for (const stream of open) stream.destroy();
+  };
+  return { port: listener.addr.port, close };
+}
+
+/** Resolves when the listener is closed. */
+async function acceptAll(
+  listener: Deno.TcpListener,
+  take: (connection: Deno.TcpConn) => void,
+): Promise<void> {
+  for (;;) {
+    try {
+      take(await listener.accept());
+    } catch (error) {
+      if (error instanceof Deno.errors.BadResource) return;
+      await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+    }
+  }
+}
+
+/** The connection as the kind of stream that `node:tls` takes. */
+function duplexOf(connection: Deno.TcpConn): Duplex {
+  const buffer = new Uint8Array(READ_BYTES);
+  const writeAll = async (bytes: Uint8Array) => {
+    while (bytes.length > 0) bytes = bytes.subarray(await connection.write(bytes));
+  };
+  const stream: Duplex = new Duplex({
+    allowHalfOpen: false,
+    read: () => {
+      connection.read(buffer).then(
+        (length) => stream.push(length === null ? null : buffer.slice(0, length)),
+        (error) => stream.destroy(error),
+      );
+    },
+    write: (bytes, _, done) => void writeAll(bytes).then(() => done(), done),
+    final: (done) => void connection.closeWrite().then(() => done(), done),
+    destroy: (error, done) => {
+      connection.close();
+      done(error);
+    },
   });
+  try {
+    connection.setNoDelay(true);
+  } catch {
+    // The client has gone already, which the first read shows.
+  }
+  return stream;
 }
 
 function pipeBothWays(outer: TLSSocket, inner: Socket): void {

@@ -1,0 +1,76 @@
+/**
+ * `Deno.serve` that outlasts a shortage of file descriptors. When Deno cannot accept a connection, it
+ * closes the listener for good and rejects `finished`. Its open connections are still served. So a new
+ * server takes over the address after a pause; until then new connections are refused.
+ */
+
+const PAUSE_MS = 100;
+
+type Fetch = (request: Request) => Response | Promise<Response>;
+
+interface LastingOptions<Addr extends Deno.Addr> {
+  /** Calls `Deno.serve` with the signal and the handler. `addr` is null at the first call. */
+  readonly serve: (signal: AbortSignal, fetch: Fetch, addr: Addr | null) => Deno.HttpServer<Addr>;
+  /** Told when connections cannot be accepted; at most once a minute. */
+  readonly warn: (message: string) => void;
+}
+
+const WARNINGS_APART_MS = 60_000;
+
+export class LastingServer<Addr extends Deno.Addr> {
+  readonly addr: Addr;
+  /** Of every server that may have open connections. */
+  private readonly aborts = new Set<AbortController>();
+  private finished: Promise<void> = Promise.resolve();
+  private pause: ReturnType<typeof setTimeout> | undefined;
+  private warnedAt = -Infinity;
+  private isClosed = false;
+
+  /** Throws like `Deno.serve` if it cannot listen. */
+  constructor(private readonly options: LastingOptions<Addr>, private readonly fetch: Fetch) {
+    this.addr = this.open(null);
+  }
+
+  /** Ends all connections: peers keep theirs open, so a graceful shutdown would wait for them. */
+  async close(): Promise<void> {
+    this.isClosed = true;
+    clearTimeout(this.pause);
+    for (const abort of this.aborts) abort.abort();
+    await this.finished;
+  }
+
+  private open(addr: Addr | null): Addr {
+    const abort = new AbortController();
+    let wasAsked = false;
+    const server = this.options.serve(abort.signal, (request) => {
+      wasAsked = true;
+      return this.fetch(request);
+    }, addr);
+    this.aborts.add(abort);
+    this.finished = server.finished.catch((error) => {
+      // A long shortage ends many servers. Those that nobody has used must not pile up.
+      if (!wasAsked) {
+        this.aborts.delete(abort);
+        server.shutdown().catch(() => {});
+      }
+      this.reopenLater(error);
+    });
+    return server.addr;
+  }
+
+  private reopenLater(error: unknown): void {
+    if (this.isClosed) return;
+    if (performance.now() - this.warnedAt >= WARNINGS_APART_MS) {
+      this.warnedAt = performance.now();
+      const reason = (error as Error).message.replace(/^Error: /, "");
+      this.options.warn(`new connections are refused for the moment: ${reason}`);
+    }
+    this.pause = setTimeout(() => {
+      try {
+        this.open(this.addr);
+      } catch (error) {
+        this.reopenLater(error);
+      }
+    }, PAUSE_MS);
+  }
+}

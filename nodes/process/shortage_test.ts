@@ -1,0 +1,92 @@
+/** A node as a process goes on when it is out of file descriptors, and when its output fails. */
+import { equal, ok } from "node:assert/strict";
+import http from "node:http";
+import https from "node:https";
+import { text } from "node:stream/consumers";
+import { fileURLToPath } from "node:url";
+import { CERT, KEY } from "../rpc/testing/certificates.ts";
+import { withDirectory } from "./node_under_test.ts";
+
+const PROGRAM = fileURLToPath(new URL("../../cli/node.ts", import.meta.url));
+const DESCRIPTORS = 100;
+const PATIENCE_MS = 60_000;
+
+async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
+  const deadline = Date.now() + PATIENCE_MS;
+  while (!await holds()) {
+    ok(Date.now() < deadline, `waited in vain until ${what}`);
+    await new Promise((resolve) => setTimeout(resolve, 10));
+  }
+}
+
+/** Starts a node with few descriptors, and with a standard error to which nothing can be written. */
+async function withNode(scheme: string, use: (url: URL) => Promise<void>): Promise<void> {
+  await withDirectory(async (directory) => {
+    await Deno.writeTextFile(`${directory}/cert`, CERT);
+    await Deno.writeTextFile(`${directory}/key`, KEY);
+    const tls = ["--cert", `${directory}/cert`, "--key", `${directory}/key`];
+    const child = new Deno.Command("sh", {
+      args: [
+        ...["-c", `ulimit -n ${DESCRIPTORS} && exec "$@"`, "sh", Deno.execPath(), "run", "-A"],
+        ...[PROGRAM, "--port", "0", "--kv", `${directory}/db`, ...(scheme === "https" ? tls : [])],
+      ],
+      stdout: "piped",
+      stderr: "piped",
+    }).spawn();
+    const stdout = child.stdout.getReader();
+    try {
+      const { value } = await stdout.read();
+      await child.stderr.cancel();
+      await use(new URL(JSON.parse(new TextDecoder().decode(value)).url));
+    } finally {
+      child.kill("SIGKILL");
+      await Promise.all([child.status, stdout.cancel()]);
+    }
+  });
+}
+
+/** A client with one connection. `fetch` would refuse a certificate that is its own CA. */
+function clientOf(url: URL) {
+  const { Agent, request } = url.protocol === "https:" ? https : http;
+  const agent = new Agent({ keepAlive: true, ca: CERT });
+  const ask = async (method: string, path: string) => {
+    const options = { agent, method, signal: AbortSignal.timeout(PATIENCE_MS) };
+    const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
+      request(new URL(path, url), options, resolve).on("error", reject).end();
+    });
+    return { status: response.statusCode, body: await text(response) };
+  };
+  return { ask, [Symbol.dispose]: () => agent.destroy() };
+}
+
+async function outlastShortage(url: URL): Promise<void> {
+  using early = clientOf(url);
+  equal((await early.ask("PUT", "/kv/before")).status, 200);
+  const idle: Deno.Conn[] = [];
+  const connect = () =>
+    Deno.connect({ hostname: url.hostname, port: Number(url.port) })
+      .then((connection) => idle.push(connection), () => {});
+  for (let i = 0; i < DESCRIPTORS; i++) await connect();
+  await until("the node is out of descriptors", async () => {
+    await connect();
+    // Without a descriptor the node cannot read its own size in /proc.
+    return JSON.parse((await early.ask("GET", "/status")).body).memory.rssBytes === 0;
+  });
+  equal((await early.ask("GET", "/metrics")).status, 503);
+  equal((await early.ask("PUT", "/kv/during")).status, 200);
+  for (const connection of idle) connection.close();
+  using late = clientOf(url);
+  await until(
+    "a new connection gets metrics",
+    () => late.ask("GET", "/metrics").then(({ status }) => status === 200, () => false),
+  );
+  equal((await late.ask("PUT", "/kv/after")).status, 200);
+}
+
+for (const scheme of ["http", "https"]) {
+  Deno.test({
+    name: `a node serves ${scheme} during and after a shortage of file descriptors`,
+    ignore: Deno.build.os !== "linux",
+    fn: () => withNode(scheme, outlastShortage),
+  });
+}
