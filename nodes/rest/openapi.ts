@@ -46,9 +46,9 @@ export function describeApi(routes: readonly ApiRoute[], url: string) {
       version: "0.1.0",
       description:
         "Keys and values, the ring, the node's state and its administration. Errors are " +
-        "problem details (RFC 9457). `?pretty` indents the JSON of any answer. A request with " +
-        "`Upgrade: h2c`, which Java's HttpClient sends by default, is refused with an empty 400 before " +
-        "the node sees it. In Java, use " +
+        "problem details (RFC 9457). `?pretty` indents the JSON of any answer. A request that " +
+        "has a Content-Length or a body and offers `Upgrade: h2c`, as Java's HttpClient does by " +
+        "default, is refused with an empty 400 before the node sees it. In Java, use " +
         "`HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()`; with curl, " +
         "`--http2-prior-knowledge` in place of `--http2`.",
     },
