@@ -247,6 +247,12 @@ export function describe(event: ProtocolEvent): { kind: FeedKind; text: string }
         kind: "node",
         text: "runs on a directory with which it was removed: start it with an empty one",
       };
+    case "disk-outdated":
+      return {
+        kind: "node",
+        text: "runs on a backup from before the last reaping: " +
+          (event.refillable ? "it is set aside and refilled" : "no other owner can refill it"),
+      };
     case "caught-up":
       return { kind: "node", text: "has all its data again; its answers count for reads" };
     case "boot-checked":

@@ -11,6 +11,7 @@ import type { KeyPull, RangeTransfer } from "./membership/range_transfer.ts";
 import type { ConfirmCall } from "./membership/register_confirmations.ts";
 import type { NodeContext } from "./node_context.ts";
 import type { Parts } from "./parts.ts";
+import type { AgeQuestion } from "./recovery/age_inquiry.ts";
 import type { KeyLookup } from "./recovery/lost_keys.ts";
 import type { BootCheck } from "./recovery/recovering.ts";
 import type { Exchange, KeyRepair } from "./repair/exchange.ts";
@@ -39,6 +40,7 @@ type AnyCoordinator =
   | ConfirmCall
   | OrphanCall
   | BootCheck
+  | AgeQuestion
   | KeyLookup
   | ReadRepair;
 
@@ -203,6 +205,10 @@ const HANDLERS: {
     ({ recovering }, conversation, reply) =>
       recovering.onReply(conversation, conversation.coordinator, reply),
     ({ recovering }, check) => recovering.onFailed(check),
+  ),
+  "disk-age": background(
+    ({ ageInquiry }, { coordinator }, reply) => ageInquiry.onReply(coordinator, reply),
+    ({ ageInquiry }, question) => ageInquiry.onReply(question, null),
   ),
 };
 

@@ -11,6 +11,7 @@ export type Due =
       | "recovery"
       | "reap"
       | "era"
+      | "disk-age"
       | "membership";
   }
   /** A call's timeout. */

@@ -13,6 +13,7 @@ import { Outbox } from "./outbox.ts";
 import { DiskLatency } from "./records/disk_latency.ts";
 import { HintBook } from "./records/hints.ts";
 import { LocalRecords } from "./records/local_records.ts";
+import { DiskAge } from "./recovery/disk_age.ts";
 import { PeerLives } from "./recovery/lives.ts";
 import { Recovery } from "./recovery/recovery.ts";
 import { TombstoneWatch } from "./repair/tombstone_watch.ts";
@@ -70,6 +71,7 @@ export class NodeContext {
   readonly tombstones: TombstoneWatch;
   readonly disk: DiskLatency;
   readonly recovery: Recovery;
+  readonly diskAge: DiskAge;
   readonly removal: Removal;
   /** The last known life of each peer: it tells a peer that has started on an older disk. */
   readonly lives: PeerLives;
@@ -90,7 +92,7 @@ export class NodeContext {
   private sweepAbove = DEADLINES_SWEEP_MIN;
 
   constructor(
-    initialConfig: InitialClusterConfig,
+    readonly initialConfig: InitialClusterConfig,
     readonly random: Random,
     readonly boot: Boot,
     rules: Versioning | undefined,
@@ -100,6 +102,7 @@ export class NodeContext {
     this.membership = new Membership(initialConfig, boot.self, boot.membership);
     this.conversations = new Conversations(this.membership);
     this.lives = new PeerLives(boot.membership?.peers);
+    this.diskAge = new DiskAge(boot, this.membership, this.config.reapIntervalMs !== 0);
     this.registry = new Registry(this, this.membership);
     this.recovery = new Recovery(boot.self, boot);
     this.writes = boot.writes;
@@ -136,6 +139,7 @@ export class NodeContext {
    */
   onRing(before: Ring, after: Ring): void {
     this.removal.onRing();
+    this.diskAge.onRing();
     this.conversations.onRing();
     // On a disk that was replaced or restored, marks describe an earlier state and do not count.
     const isFilled = (part: Interval) =>

@@ -5,6 +5,7 @@ import { OrphanedReplicas } from "./membership/orphaned_replicas.ts";
 import { RangeReceiver } from "./membership/range_receiver.ts";
 import { RangeSender } from "./membership/range_sender.ts";
 import type { NodeContext } from "./node_context.ts";
+import { AgeInquiry } from "./recovery/age_inquiry.ts";
 import { LostKeys } from "./recovery/lost_keys.ts";
 import { Recovering } from "./recovery/recovering.ts";
 import { AntiEntropy } from "./repair/anti_entropy.ts";
@@ -29,6 +30,7 @@ export class Parts {
   readonly orphanedReplicas: OrphanedReplicas;
   readonly acts: MembershipActs;
   readonly recovering: Recovering;
+  readonly ageInquiry: AgeInquiry;
   readonly lostKeys: LostKeys;
 
   constructor(readonly node: NodeContext) {
@@ -46,6 +48,7 @@ export class Parts {
     const { gossiping, rangeReceiver, rangeSender, orphanedReplicas } = this;
     this.acts = new MembershipActs(node, gossiping, rangeReceiver, rangeSender, orphanedReplicas);
     this.recovering = new Recovering(node, gossiping, rangeReceiver);
+    this.ageInquiry = new AgeInquiry(node, this.recovering);
     this.lostKeys = new LostKeys(node, this.reads);
     this.writes.forwards = this.forwards;
     const { handoff, antiEntropy, reaping, acts, recovering } = this;

@@ -28,11 +28,13 @@ interface PeerMethodEntry<M extends PeerMethod> {
    * of their removal. `refused-there`: the part that answers it refuses them.
    */
   readonly removed?: "answered" | "refused-there";
+  /** Its answer tells what the disk holds, which may be too old to be told: see `disk_age.ts`. */
+  readonly showsDisk?: true;
   answer(parts: Parts, id: number, request: RequestOf<M>, from: NodeId): void;
 }
 
 export const PEER_METHODS: { readonly [M in PeerMethod]: PeerMethodEntry<M> } = {
-  "replica.get": { legs: READ, answer: onReplicaGet },
+  "replica.get": { legs: READ, showsDisk: true, answer: onReplicaGet },
   "replica.put": { legs: WRITE, answer: onReplicaPut },
   "forward": {
     legs: OTHER,
@@ -67,6 +69,7 @@ export const PEER_METHODS: { readonly [M in PeerMethod]: PeerMethodEntry<M> } = 
   },
   "range.keys": {
     legs: OTHER,
+    showsDisk: true,
     answer: ({ rangeReceiver }, id, request, from) =>
       rangeReceiver.onListRequest(id, from, request),
   },
@@ -90,9 +93,9 @@ export const PEER_METHODS: { readonly [M in PeerMethod]: PeerMethodEntry<M> } = 
     legs: OTHER,
     answer: ({ lostKeys }, id, request) => lostKeys.onAsked(id, request),
   },
-  "tree.roots": { legs: OTHER, answer: onTreeRequest },
-  "tree.children": { legs: OTHER, answer: onTreeRequest },
-  "tree.keys": { legs: OTHER, answer: onTreeRequest },
+  "tree.roots": { legs: OTHER, showsDisk: true, answer: onTreeRequest },
+  "tree.children": { legs: OTHER, showsDisk: true, answer: onTreeRequest },
+  "tree.keys": { legs: OTHER, showsDisk: true, answer: onTreeRequest },
   "reap.ask": {
     legs: OTHER,
     answer: ({ reaping }, id, request) => reaping.answers.onAsk({ request: id }, request),
@@ -112,8 +115,15 @@ export function answerPeer(parts: Parts, id: number, from: NodeId, request: Peer
   const { node } = parts;
   const method: PeerMethodEntry<PeerMethod> = PEER_METHODS[request.method];
   const error = method.removed === undefined ? node.removal.whyRefused(from) : null;
-  if (error === null) method.answer(parts, id, request, from);
-  else node.refuse(id, error);
+  const showsDisk = request.method === "forward"
+    ? request.request.method === "get"
+    : method.showsDisk === true;
+  if (error !== null) node.refuse(id, error);
+  else if (showsDisk && node.diskAge.withholdsFrom(from, parts.recovering.isReady)) {
+    const why =
+      `${node.self} has just started: it does not know yet whether its disk is up to date`;
+    node.refuse(id, refusal("recovering", why));
+  } else method.answer(parts, id, request, from);
 }
 
 function onReplicaGet({ node }: Parts, id: number, request: RequestOf<"replica.get">): void {

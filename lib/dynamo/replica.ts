@@ -103,7 +103,8 @@ export class Replica {
         break;
       case "admin":
         out.accept(event.id);
-        if (event.request.method === "anti-entropy") {
+        if (this.diskSuspicion !== null) this.node.removal.refuse(event.id);
+        else if (event.request.method === "anti-entropy") {
           this.parts.antiEntropy.orders.onRequest(event.id, event.request);
         } else this.parts.acts.onOrder(event.id, event.request);
         break;
@@ -136,6 +137,7 @@ export class Replica {
         this.parts.handoff.onScanned(event.id, event.places);
         break;
       case "scanned":
+        if (this.parts.ageInquiry.onScanned(event)) break;
         if (!this.parts.lostKeys.onScanned(event)) this.onScanned(event);
         break;
       case "timer":
@@ -152,6 +154,14 @@ export class Replica {
    */
   get isReady(): boolean {
     return this.parts.recovering.isReady;
+  }
+
+  /**
+   * Why this node serves nothing, if its disk seems older than the last reaping; otherwise null. The
+   * observation `disk-outdated` follows when the other owners have answered.
+   */
+  get diskSuspicion(): string | null {
+    return this.node.diskAge.suspicion;
   }
 
   /** The membership as the disk knows it: what may be told to others. */
@@ -302,8 +312,9 @@ export class Replica {
 
   private onScanFailed(id: number): void {
     const { reaping, rangeReceiver, orphanedReplicas, handoff, antiEntropy } = this.parts;
+    const { lostKeys, ageInquiry } = this.parts;
     const asked = [this.node.trees, reaping, rangeReceiver, orphanedReplicas, handoff, antiEntropy];
-    for (const part of [...asked, this.parts.lostKeys]) part.onScanFailed(id);
+    for (const part of [...asked, lostKeys, ageInquiry]) part.onScanFailed(id);
   }
 
   private onClientRequest(id: number, request: ClientRequest): void {
@@ -312,7 +323,7 @@ export class Replica {
       this.node.refuse(id, refusal("invalid", invalid));
       return;
     }
-    if (this.node.removal.isRemoved) {
+    if (this.node.removal.isOut) {
       this.node.removal.refuse(id);
       return;
     }
@@ -328,7 +339,7 @@ export class Replica {
     const { deadlines, forwards, out } = this.node;
     let due = deadlines.takeDue(out.now);
     while (due !== undefined) {
-      if (this.node.removal.isRemoved && OWN_WORK.has(due.kind)) {
+      if (this.node.removal.isOut && OWN_WORK.has(due.kind)) {
         // It rests, and goes on should it turn out to be a member after all.
         deadlines.add(out.now + REST_MS * MICROS_PER_MS, due);
         due = deadlines.takeDue(out.now);
@@ -365,6 +376,9 @@ export class Replica {
           break;
         case "recovery":
           this.parts.recovering.onTick();
+          break;
+        case "disk-age":
+          this.parts.ageInquiry.onTick();
           break;
         case "membership":
           this.parts.acts.onTick();

@@ -58,7 +58,8 @@ const VALIDATORS: Record<PeerMethod, (params: Params) => Invalid> = {
   "gossip": ({ digest, membership }) =>
     isVersionName(membership) ? validateList("digest", digest, isDigestLine) : WRONG_VERSION,
   "gossip.states": ({ states }) => validateList("states", states, isStateLine),
-  "boot.check": ({ life, status, membership }) => {
+  "boot.check": ({ life, status, membership, era }) => {
+    if (era !== undefined && !isCount(era)) return "era must be a whole number from 0";
     if (!isLife(life)) {
       return "life must have a dataId, and incarnation, bootNumber and writes as whole numbers from 0";
     }

@@ -218,7 +218,7 @@ export class Gossiping {
   onCounts(request: number, { fingerprint, counts, membership }: RequestOf<"gossip.counts">): void {
     const { gossip, node } = this;
     const own = gossip.known();
-    const isSame = fingerprint === own.fingerprint && !node.removal.isRemoved;
+    const isSame = fingerprint === own.fingerprint && !node.removal.isOut;
     const theirs = isSame ? countsOf(counts, own.states.length) : null;
     if (theirs === null) {
       node.out.respond(request, { status: "counts", ahead: null });
@@ -238,7 +238,7 @@ export class Gossiping {
   onDigest(request: number, digest: Digest, version: string): void {
     const { node } = this;
     const difference = this.differenceFrom(version);
-    if (node.removal.isRemoved) {
+    if (node.removal.isOut) {
       // The peer takes this node for a member. It may not have heard of the removal, or this node not
       // that it was let in again. As it does not gossip itself, only this exchange can tell.
       if (difference.membership === undefined) node.removal.refuse(request);

@@ -150,7 +150,7 @@ export class MembershipActs {
   onTick(): void {
     const { node } = this;
     if (node.registry.isBehind) node.registry.save();
-    if (!node.removal.isRemoved && node.recovery.knowsItsRanges) {
+    if (!node.removal.isOut && node.recovery.knowsItsRanges) {
       this.rangeSender.onTick();
       this.rangeReceiver.onTick();
       this.orphanedReplicas.onTick();

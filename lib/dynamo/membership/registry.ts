@@ -6,6 +6,7 @@
  * is durable waits here ({@link Afterwards}), as data, because the state can be cloned.
  */
 import type { Outbox } from "../outbox.ts";
+import type { DiskAge } from "../recovery/disk_age.ts";
 import type { PeerLives } from "../recovery/lives.ts";
 import type { Ring } from "../ring/ring.ts";
 import type { LocalMark } from "../ring/ring_state.ts";
@@ -40,6 +41,7 @@ interface RegistryOwner {
   readonly self: NodeId;
   readonly config: { readonly timeoutMs: number };
   readonly lives: PeerLives;
+  readonly diskAge: Pick<DiskAge, "learnable">;
   readonly out: Outbox;
 }
 
@@ -99,8 +101,9 @@ export class Registry {
   }
 
   /** Merges news and saves it; true when any was new. `afterwards` happens once it is durable. */
-  learn(state: MembershipState, ...afterwards: readonly Afterwards[]): boolean {
+  learn(news: MembershipState, ...afterwards: readonly Afterwards[]): boolean {
     const { membership } = this;
+    const state = this.node.diskAge.learnable(news);
     const before = membership.ring;
     const memberStatuses = new Map(
       state.members.map(({ member: { id } }) => [id, membership.memberStatus(id)]),

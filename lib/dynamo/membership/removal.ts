@@ -10,6 +10,8 @@
  *
  * A node can also run on a directory with which it was removed, while its peers know it as a member
  * with another one: an old copy was put in place. It keeps itself out until it gets an empty one.
+ *
+ * A node whose disk may be older than the last reaping keeps itself out in the same way (`disk_age.ts`).
  */
 import type { Outbox } from "../outbox.ts";
 import type { ClientReply } from "../types/client_messages.ts";
@@ -22,6 +24,7 @@ interface RemovalOwner {
   readonly self: NodeId;
   readonly boot: { readonly dataId: string };
   readonly membership: Membership;
+  readonly diskAge: { readonly suspicion: string | null };
   readonly out: Outbox;
 }
 
@@ -35,6 +38,11 @@ export class Removal {
 
   get isRemoved(): boolean {
     return this.reason !== null;
+  }
+
+  /** Whether this node takes part in nothing. */
+  get isOut(): boolean {
+    return this.reason !== null || this.node.diskAge.suspicion !== null;
   }
 
   /** Looks at what the membership says of this node and its directory. */
@@ -62,15 +70,17 @@ export class Removal {
   }
 
   refuse(request: number): void {
-    const error = refusal("removed", this.reason ?? "");
+    const error = this.whyRefused(null) as DynamoError;
     this.node.out.respond(request, { status: "error", error });
   }
 
-  /** Why a peer's call is refused: this node was removed, or the peer. Null if neither was. */
+  /** Why a peer's call is refused: this node is out, or the peer was removed. Null if neither. */
   whyRefused(from: NodeId | null): DynamoError | null {
     const isGone = from !== null && this.node.membership.isGone(from);
     const reason = this.reason ?? (isGone ? wasRemoved(from) : null);
-    return reason === null ? null : refusal("removed", reason);
+    if (reason !== null) return refusal("removed", reason);
+    const { suspicion } = this.node.diskAge;
+    return suspicion === null ? null : refusal("recovering", suspicion);
   }
 
   /** Tells a peer that its record is stored, unless that must not count. */
@@ -82,11 +92,8 @@ export class Removal {
 
   /** The answer to a client: what a removed node has stored or read counts for nothing. */
   outcomeOf(reply: ClientReply): ClientReply {
-    if (this.reason === null || reply.status === "error") return reply;
-    return {
-      status: "error",
-      error: { code: "removed", message: this.reason, definite: false },
-    };
+    if (!this.isOut || reply.status === "error") return reply;
+    return { status: "error", error: { ...this.whyRefused(null) as DynamoError, definite: false } };
   }
 }
 

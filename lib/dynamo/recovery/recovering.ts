@@ -11,6 +11,7 @@ import type { Gossiping } from "../gossip/gossiping.ts";
 import { differingParts, entriesIn, partDigestsOf } from "../membership/membership_difference.ts";
 import type { RangeReceiver } from "../membership/range_receiver.ts";
 import { MICROS_PER_MS, type NodeContext } from "../node_context.ts";
+import { withEra } from "../repair/era.ts";
 import type { Position } from "../ring/position.ts";
 import type { Ring } from "../ring/ring.ts";
 import type { RecoveryCause, RecoveryState } from "../types/boot.ts";
@@ -182,14 +183,10 @@ export class Recovering {
     const check = new BootCheck(node.out.nextId(), peer, this.registration.toldEpoch);
     const conversation = node.conversations.add(check, { kind: "self" });
     const { timeoutMs } = node.config;
-    const membership = partDigestsOf(node.registry.durable.state);
+    const { state } = node.registry.durable;
+    const own = { life: this.life, status: this.status, membership: partDigestsOf(state) };
     this.asked.add(peer);
-    node.call(
-      conversation,
-      peer,
-      { method: "boot.check", life: this.life, status: this.status, membership },
-      timeoutMs,
-    );
+    node.call(conversation, peer, withEra({ method: "boot.check", ...own }, state.era), timeoutMs);
     node.watch(check.id, node.out.now, timeoutMs);
   }
 
@@ -199,11 +196,10 @@ export class Recovering {
   }
 
   onReply(conversation: Conversation, check: BootCheck, reply: PeerReply): void {
-    if (reply.status !== "boot") {
-      this.onFailed(check);
-      return;
-    }
     const { node, recovery } = this;
+    const isAccepted = reply.status === "boot" &&
+      node.diskAge.acceptsAnswer(check.peer, reply.membership?.state.era);
+    if (!isAccepted) return this.onFailed(check);
     node.conversations.end(conversation.coordinator.id);
     this.asked.delete(check.peer);
     recovery.isInformed = true;
@@ -287,16 +283,17 @@ export class Recovering {
   onCheck(
     request: number,
     from: NodeId,
-    { life, status, membership }: PeerRequest & { readonly method: "boot.check" },
+    { life, status, membership, era }: PeerRequest & { readonly method: "boot.check" },
   ): void {
     const { node } = this;
     const { registry } = node;
     const { durable } = registry;
+    node.diskAge.onAsked(from, era);
     const answer = {
       status: "boot" as const,
       remembered: node.lives.of(from),
       life: this.life,
-      lifeStatus: this.status,
+      lifeStatus: node.diskAge.suspicion === null ? this.status : "recovering" as const,
     };
     const parts = differingParts(partDigestsOf(durable.state), membership);
     const reply = parts.length === 0
@@ -383,7 +380,7 @@ export class Recovering {
   /** Does what has become possible since the last event. */
   private goOn(): void {
     const { node, recovery } = this;
-    if (node.removal.isRemoved) return this.endFirstRound();
+    if (node.removal.isOut) return this.endFirstRound();
     const others = node.peers;
     if (others.length === 0) recovery.isInformed = true;
     if (recovery.cause === null) {

@@ -4,6 +4,7 @@
  */
 import { MICROS_PER_MS, type NodeContext } from "../node_context.ts";
 import { isDeleted, isSame } from "../records/stored_state.ts";
+import { refusal } from "../types/errors.ts";
 import type { NodeId } from "../types/ids.ts";
 import type { PeerReply, RequestOf, RoundAnswer } from "../types/peer_messages.ts";
 import type { KeyDigest, StoredRecord } from "../types/records.ts";
@@ -99,7 +100,14 @@ export class ReapAnswers {
     const { registry, membership } = this.node;
     registry.learn({ members: [], tokens: [], registers: [], era });
     const isKnown = plan === membership.planVersion;
-    const answers = isKnown ? rounds.flatMap((round) => this.mark(round)) : [];
+    if ("request" in asker && (!isKnown || membership.era < era)) {
+      // The asker may not know of a new member. If the eras went on without it, its disk would pass
+      // for an old backup.
+      const why = `${this.node.self} cannot confirm era ${era}: it knows another membership`;
+      this.node.refuse(asker.request, refusal("ring-moved", why));
+      return;
+    }
+    const answers = rounds.flatMap((round) => this.mark(round));
     const reply = { status: "reap", era, rounds: answers } as const;
     // Whoever says that it has reached an era must not fall back behind it.
     if ("call" in asker || (registry.durable.state.era ?? 0) >= era) this.answer(asker, reply);

@@ -70,6 +70,12 @@ export type Observation =
    * started with an empty one.
    */
   | { readonly type: "old-directory" }
+  /**
+   * This node's disk is a backup from before the last reaping: it serves nothing from it any more.
+   * `refillable`: each of its ranges has another owner whose disk is complete, so the host may set the
+   * disk aside and start the node on an empty one. Otherwise a person has to choose.
+   */
+  | { readonly type: "disk-outdated"; readonly refillable: boolean; readonly reason: string }
   /** Every peer was asked once what it remembers of this node; `heard` have answered. */
   | { readonly type: "boot-checked"; readonly heard: readonly NodeId[] }
   /** The node has heard of a change of a member's status. */

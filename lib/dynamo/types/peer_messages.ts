@@ -72,6 +72,8 @@ export type PeerRequest =
     readonly life: Life;
     readonly status: LifeStatus;
     readonly membership: PartDigests;
+    /** The sender's era; absent while it is 0. See `disk_age.ts`. */
+    readonly era?: number;
   }
   /**
    * News of the membership. With `parts`, the state is all that the sender knows in them, and is

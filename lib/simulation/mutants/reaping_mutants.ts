@@ -11,6 +11,12 @@ export const oldCopiesAccepted = () =>
     conversations.isOutdated = () => false;
   });
 
+/** A disk is used, however many eras it is behind. */
+export const oldBackupUsed = () =>
+  alterReplica(({ node: { diskAge } }) => {
+    diskAge.isBehind = () => false;
+  });
+
 /** A member agrees to every tombstone's removal, whatever it holds. */
 export const agreedUnseen = () =>
   alterReplica(({ node: { tombstones } }) => {

@@ -16,11 +16,13 @@ import {
   doubtForgotten,
   droppedUnmarked,
   eraNeverBegins,
+  oldBackupUsed,
   oldCopiesAccepted,
   pastKept,
   reapedWhileMoving,
 } from "./reaping_mutants.ts";
 import {
+  backupBeforeReaping,
   hintsAtBound,
   hintsSentInVain,
   lateCopies,
@@ -152,6 +154,16 @@ export const REPAIR_MUTANTS: readonly Mutant[] = [
     seeds: 1,
     scenario: lateCopies,
     createHook: oldCopiesAccepted,
+  },
+  {
+    name: "old-backup-used",
+    about: "a node goes on with a backup that is older than the last reaping of tombstones",
+    story: "this project had the bug. The restored node had values whose tombstones were gone, " +
+      "and repairs copied them to the other owners",
+    caughtBy: "deleted-stays-deleted",
+    seeds: 1,
+    scenario: backupBeforeReaping,
+    createHook: oldBackupUsed,
   },
   {
     name: "reaped-while-moving",

@@ -183,6 +183,13 @@ export function missedDeletes(seed: number): Scenario {
   ]);
 }
 
+/** When the tombstones are gone, n3 gets a backup that has the values. */
+export function backupBeforeReaping(seed: number): Scenario {
+  return deletedKeys("a backup from before the last reaping is restored", seed, 7_000, [
+    { kind: "restore", atMs: 5_000, node: "n3", agoMs: 4_500, downMs: 100 },
+  ]);
+}
+
 /** A scope of `deno task explore`, with the order of events that it found. */
 function explored(scope: string, ...order: readonly Deviation[]): Scenario {
   return parseScenario({ ...SCOPES.find(({ name }) => name === scope)?.scenario, order });

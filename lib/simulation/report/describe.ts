@@ -396,6 +396,9 @@ function describeObservation(observation: Observation): string {
       return `its disk was ${observation.cause}: it recovers`;
     case "old-directory":
       return "its disk was removed from the cluster: it needs an empty one";
+    case "disk-outdated":
+      return "its disk is older than the last reaping: " +
+        (observation.refillable ? "it is set aside" : "no other owner can refill it");
     case "caught-up":
       return "its disk is complete again";
     case "anti-entropy":

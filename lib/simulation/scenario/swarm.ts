@@ -228,7 +228,6 @@ export function faultsFor(scenario: Scenario, kinds: readonly FaultKind[]): Faul
   const fragile = shuffled(random, nodes).slice(0, scenario.config.w - 1);
   const spares = scenario.spares.map((node) => node.id);
   const mayChange = scenario.config.gossipIntervalMs > 0;
-  const mayRestore = mayChange && scenario.config.reapIntervalMs === 0;
   const ends = nodes;
   const dice: FaultDice = {
     random,
@@ -237,7 +236,6 @@ export function faultsFor(scenario: Scenario, kinds: readonly FaultKind[]): Faul
     fragile,
     spares,
     mayChange,
-    mayRestore,
     removesAlive: false,
     switchesOff: false,
     cachesDamage: false,
@@ -280,7 +278,6 @@ function drawFaults(
     fragile,
     spares: shape.spares.map((node) => node.id),
     mayChange: shape.mayChange,
-    mayRestore: shape.mayChange && shape.config.reapIntervalMs === undefined,
     removesAlive: chance(random.child("removes alive"), 0.4),
     switchesOff: chance(random.child("switches off"), 0.4),
     cachesDamage: chance(random.child("caches damage"), 0.4),

@@ -16,10 +16,8 @@ export interface FaultDice {
   readonly fragile: readonly string[];
   /** Nodes that may join. */
   readonly spares: readonly string[];
-  /** Whether the membership may change; that needs gossip. */
+  /** Whether the membership may change and a disk be restored; that needs gossip. */
   readonly mayChange: boolean;
-  /** Whether a disk may be restored. That needs gossip, and no reaping of what the disk could revive. */
-  readonly mayRestore: boolean;
   /** Whether removed nodes go on running, cut off from the others. */
   readonly removesAlive: boolean;
   /** Whether damaged records are still in a cache. */
@@ -132,7 +130,7 @@ export function drawFault(
     case "wipe":
       return fragile.length === 0 ? [] : [{ kind, atMs, node: pick(random, fragile), ...down }];
     case "restore": {
-      if (fragile.length === 0 || !dice.mayRestore) return [];
+      if (fragile.length === 0 || !dice.mayChange) return [];
       const agoMs = integer(random, 0, atMs);
       return [{ kind, atMs, node: pick(random, fragile), agoMs, ...down }];
     }

@@ -260,9 +260,11 @@ export class Processes {
       world.driver.witness?.suspected?.({ node: machine.index, peer, cause, at: world.now });
     }
     world.tracer?.observed?.(machine.id, observation, world.now);
-    if (observation.type === "old-directory") {
+    if (observation.type === "old-directory" || observation.type === "disk-outdated") {
       const { index: node, boot } = machine;
-      world.schedule(world.now + OPERATOR_US, { kind: "renew-disk", node, boot });
+      // A node sets a disk aside by itself if others can refill it.
+      const waitUs = "refillable" in observation && observation.refillable ? 0 : OPERATOR_US;
+      world.schedule(world.now + waitUs, { kind: "renew-disk", node, boot });
     }
   }
 }

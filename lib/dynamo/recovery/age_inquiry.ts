@@ -1,0 +1,155 @@
+/**
+ * What becomes of a disk that lags by two eras (`disk_age.ts`). The node asks every peer for its view of
+ * the membership and the state of its disk, again and again until it can decide. It stores nothing of
+ * that, so another start finds the same evidence.
+ *
+ * Three kinds of disks lag without being backups, and go on: one without records, such as that of a node
+ * that has left; one of a removed node, which stays out anyway; and a new one in a member's place that
+ * has not heard of any era yet. Any other is outdated, and the host is told once.
+ */
+import { Membership } from "../membership/membership.ts";
+import { partDigestsOf } from "../membership/membership_difference.ts";
+import type { MembershipState } from "../membership/membership_state.ts";
+import { MICROS_PER_MS, type NodeContext } from "../node_context.ts";
+import type { Event } from "../types/events.ts";
+import type { NodeId } from "../types/ids.ts";
+import type { Life, LifeStatus } from "../types/life.ts";
+import type { PeerReply } from "../types/peer_messages.ts";
+
+/** How often peers are asked again, ms. */
+const TICK_MS = 250;
+
+/** Asks one peer. */
+export class AgeQuestion {
+  readonly kind = "disk-age";
+  constructor(readonly id: number, readonly peer: NodeId) {}
+}
+
+/** What is known so far. */
+interface Findings {
+  /** This node's view of the membership, merged with those of its peers. */
+  readonly view: Membership;
+  /** What each peer last said of its own disk. */
+  readonly disks: Map<NodeId, { readonly status: LifeStatus; readonly era: number }>;
+  /** Null until the disk was looked at. */
+  hasRecords: boolean | null;
+  scan: number | null;
+}
+
+export class AgeInquiry {
+  /** Null unless an inquiry is under way. */
+  private findings: Findings | null = null;
+  private readonly asked = new Set<NodeId>();
+
+  constructor(
+    private readonly node: NodeContext,
+    private readonly own: { readonly life: Life },
+  ) {
+    node.diskAge.inquiry = this;
+  }
+
+  begin(): void {
+    const { initialConfig, self, membership } = this.node;
+    const view = new Membership(initialConfig, self, membership.document());
+    this.findings = { view, disks: new Map(), hasRecords: null, scan: null };
+    this.onTick();
+  }
+
+  onTick(): void {
+    const { findings, node: { out, deadlines } } = this;
+    if (findings === null) return;
+    if (findings.hasRecords === null) findings.scan ??= out.scan({}, null, 1);
+    for (const peer of findings.view.peers) this.ask(peer);
+    deadlines.add(out.now + TICK_MS * MICROS_PER_MS, { kind: "disk-age" });
+  }
+
+  /** The peers that the disk knows may all be gone, so the present members are learned from others too. */
+  onTold(state: MembershipState): void {
+    this.findings?.view.merge(state);
+  }
+
+  private ask(peer: NodeId): void {
+    if (this.asked.has(peer)) return;
+    this.asked.add(peer);
+    const { node, own: { life } } = this;
+    const question = new AgeQuestion(node.out.nextId(), peer);
+    const conversation = node.conversations.add(question, { kind: "self" });
+    const membership = partDigestsOf(node.registry.durable.state);
+    node.ask(conversation, peer, { method: "boot.check", life, status: "unconfirmed", membership });
+  }
+
+  /** `reply` is null if there was none. */
+  onReply({ id, peer }: AgeQuestion, reply: PeerReply | null): void {
+    const { findings } = this;
+    this.node.conversations.end(id);
+    this.asked.delete(peer);
+    if (findings === null || reply?.status !== "boot") return;
+    const state = reply.membership?.state;
+    if (state !== undefined) findings.view.merge(state);
+    findings.disks.set(peer, { status: reply.lifeStatus, era: state?.era ?? 0 });
+    this.decide(findings);
+  }
+
+  /** Whether the page was asked for here. */
+  onScanned({ id, records, cached, damaged, keyless, next }: Event & { kind: "scanned" }): boolean {
+    const { findings } = this;
+    if (findings?.scan !== id) return false;
+    findings.hasRecords = next !== null ||
+      [records, cached, damaged, keyless].some((found) => (found?.length ?? 0) > 0);
+    this.decide(findings);
+    return true;
+  }
+
+  onScanFailed(id: number): void {
+    if (this.findings?.scan === id) this.findings.scan = null;
+  }
+
+  private decide(findings: Findings): void {
+    const { diskAge, registry, out } = this.node;
+    const { view, disks, hasRecords } = findings;
+    // Only an answer brings the whole view of a member that is ahead.
+    const isShown = [...disks.values()].some(({ era }) => diskAge.isBehind(era));
+    if (!isShown || hasRecords === null) return;
+    if (!hasRecords || this.isRemovedIn(view) || this.isNewIn(view)) {
+      this.findings = null;
+      diskAge.clear();
+      registry.learn(view.state());
+      return;
+    }
+    const refillable = this.isRefillable(findings);
+    if (refillable === null) return;
+    this.findings = null;
+    out.emit({ type: "disk-outdated", refillable, reason: diskAge.suspicion ?? "" });
+  }
+
+  private isRemovedIn(view: Membership): boolean {
+    const { self, dataId } = this.node.boot;
+    return view.isGone(self) || view.entry(self)?.removedData?.includes(dataId) === true;
+  }
+
+  /** Whether the directory has never been complete, and has heard of no era. */
+  private isNewIn(view: Membership): boolean {
+    const { membership, boot: { self, dataId, condition } } = this.node;
+    return condition === "recovering" && membership.era === 0 &&
+      [membership, view].every((each) => each.entry(self)?.member.dataId !== dataId);
+  }
+
+  /**
+   * Whether each range of this node has another owner with a complete disk; null while that cannot be
+   * told. An owner that recovers is not waited for, because it waits for this node.
+   */
+  private isRefillable({ view, disks }: Findings): boolean | null {
+    const { self } = this.node;
+    const { ring } = view;
+    const isComplete = (owner: NodeId) => {
+      const disk = disks.get(owner);
+      return disk?.status === "settled" && disk.era >= view.era - 1;
+    };
+    const lacking = ring.rangesOf(self)
+      .map((range) => ring.primaries(range).filter((id) => id !== self && !view.isGone(id)))
+      .filter((others) => !others.some(isComplete));
+    if (lacking.length === 0) return true;
+    const isRecovering = (owner: NodeId) => disks.get(owner)?.status === "recovering";
+    return lacking.some((others) => others.every(isRecovering)) ? false : null;
+  }
+}

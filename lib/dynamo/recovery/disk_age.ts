@@ -1,0 +1,104 @@
+/**
+ * Whether this node's disk is a backup from before the last reaping. Such a disk may hold values whose
+ * tombstones are gone everywhere, and any repair would bring them back.
+ *
+ * An era begins only when every member has the one before on its disk (`reaping.ts`). So a member that
+ * was merely down is at most one era behind, however long it was away. A disk that is two behind has
+ * lost an era that it had confirmed. And a disk that was copied in era e, before a tombstone, meets
+ * only members of era e + 2 or later once it has agreed to that tombstone's removal.
+ *
+ * The disk's era is the only evidence, so the node never adopts an era that is two ahead. It becomes a
+ * *suspect* instead, and takes part in nothing until `age_inquiry.ts` has decided. Before it knows a
+ * peer's era it gives that peer no record. What it sends by itself carries its era, and is refused.
+ */
+import type { Membership } from "../membership/membership.ts";
+import type { MembershipState } from "../membership/membership_state.ts";
+import type { Boot } from "../types/boot.ts";
+import type { NodeId } from "../types/ids.ts";
+
+const ERAS_BEHIND_MIN = 2;
+
+export class DiskAge {
+  inquiry: { begin(): void; onTold(news: MembershipState): void } | null = null;
+  /** Why the node is a suspect, for people; null while it is none. */
+  suspicion: string | null = null;
+  /** False for a disk that has nothing from an earlier start that could be too old. */
+  private mayBeOld: boolean;
+  /** No peer has answered since the start. Other messages may be older than the backup. */
+  private awaitsAnswer: boolean;
+  /** Peers whose era is not known yet. */
+  private readonly unheard: Set<NodeId>;
+
+  /** `isReaping`: whether this node's settings let tombstones go. */
+  constructor(
+    private readonly boot: Boot,
+    private readonly membership: Membership,
+    isReaping: boolean,
+  ) {
+    this.mayBeOld = boot.previous !== undefined && boot.condition !== undefined;
+    this.awaitsAnswer = this.mayBeOld && (isReaping || membership.era > 0);
+    this.unheard = new Set(this.awaitsAnswer ? membership.peers : []);
+  }
+
+  /** Whether the disk may be too old, and no peer could say so yet. */
+  get isUnchecked(): boolean {
+    return this.awaitsAnswer && this.membership.peers.length > 0;
+  }
+
+  /** Whether a member of that era shows that the disk has lost one. */
+  isBehind(era = 0): boolean {
+    return this.mayBeOld && era >= this.membership.era + ERAS_BEHIND_MIN;
+  }
+
+  /**
+   * Whether the peer must get nothing from this disk yet. The first to answer may have lost its own era,
+   * so nobody gets anything until all have had their time to answer (`isReady`).
+   */
+  withholdsFrom(peer: NodeId, isReady: boolean): boolean {
+    return this.isUnchecked || (this.unheard.size > 0 && (!isReady || this.unheard.has(peer)));
+  }
+
+  /** Takes note of a peer's era. False if the node is a suspect. */
+  accepts(era: number | undefined): boolean {
+    if (this.suspicion === null && this.isBehind(era)) {
+      this.suspicion = `The disk of ${this.boot.self} is older than the last reaping of ` +
+        `tombstones (it is of era ${this.membership.era}, the cluster of era ${era}), and may ` +
+        "hold keys that were deleted since";
+      this.inquiry?.begin();
+    }
+    return this.suspicion === null;
+  }
+
+  /** The same for the era in a peer's own boot check. */
+  onAsked(peer: NodeId, era: number | undefined): void {
+    if (this.accepts(era)) this.unheard.delete(peer);
+  }
+
+  /** The same for a peer's answer to a boot check, with the era if it is a later one. */
+  acceptsAnswer(peer: NodeId, era: number | undefined): boolean {
+    if (!this.accepts(era)) return false;
+    this.awaitsAnswer = false;
+    this.unheard.delete(peer);
+    return true;
+  }
+
+  /** What may be learned of news of the membership. Late messages must not raise the era step by step. */
+  learnable(news: MembershipState): MembershipState {
+    if (news.era === undefined) return news;
+    if (this.accepts(news.era)) return this.isUnchecked ? { ...news, era: 0 } : news;
+    this.inquiry?.onTold(news);
+    return { members: [], tokens: [], registers: [] };
+  }
+
+  /** Members come and go: former ones are not waited for. */
+  onRing(): void {
+    for (const peer of this.unheard) if (!this.membership.isActive(peer)) this.unheard.delete(peer);
+  }
+
+  /** The disk lags for a good reason, and can bring nothing back. */
+  clear(): void {
+    this.suspicion = null;
+    this.mayBeOld = this.awaitsAnswer = false;
+    this.unheard.clear();
+  }
+}

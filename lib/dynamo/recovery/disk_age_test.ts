@@ -1,0 +1,140 @@
+/** What a node does whose disk lags in eras, and which disks may lag. */
+import assert from "node:assert/strict";
+import { changeBy, IDS, inAllParts, KEY, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import type { MembershipState } from "../membership/membership_state.ts";
+import type { Boot } from "../types/boot.ts";
+import type { ClusterConfig } from "../types/config.ts";
+import type { NodeId } from "../types/ids.ts";
+import type { LifeStatus } from "../types/life.ts";
+import type { PeerRequest } from "../types/peer_messages.ts";
+
+const NOTHING: MembershipState = { members: [], tokens: [], registers: [] };
+const PEERS = IDS.slice(1);
+const PULL = { method: "replica.get", key: KEY, purpose: "repair" } as const;
+const LIFE = { dataId: "d1", incarnation: 1, bootNumber: 2, writes: 3 };
+const OWN_ERA = 5;
+
+/** n1, started again on a disk of era 5. */
+class Restarted extends ReplicaHarness {
+  constructor(boot: Partial<Boot> = {}, tuned: Partial<ClusterConfig> = {}) {
+    super("n1", { gossipIntervalMs: 600_000, reapIntervalMs: 600_000, ...tuned }, {
+      previous: { incarnation: 3, bootNumber: 6 },
+      membership: { state: { ...NOTHING, era: OWN_ERA }, marks: [] },
+      ...boot,
+    });
+    this.step({ kind: "start" });
+  }
+
+  /** These peers answer all open questions; the others cannot be reached. */
+  answer(peers: readonly NodeId[], state: MembershipState, lifeStatus: LifeStatus = "settled") {
+    const answer = { status: "boot", remembered: null, life: LIFE, lifeStatus } as const;
+    for (const { id, to } of this.calls("boot.check")) {
+      const reply = { ...answer, membership: inAllParts(state) };
+      if (peers.includes(to)) this.step({ kind: "reply", id, reply });
+      else this.step({ kind: "call-failed", id, undelivered: true, reason: "refused" });
+    }
+  }
+
+  /** The peers show the state at the start, and again when they are asked because of it. */
+  meet(peers: readonly NodeId[], state: MembershipState, hasRecords = true): void {
+    this.answer(peers, state);
+    const records = hasRecords ? [{ key: KEY, siblings: [] }] : [];
+    for (const { id } of this.take("scan")) this.step({ kind: "scanned", id, records, next: null });
+    this.answer(peers, state);
+  }
+
+  /** The error code of the immediate answer; null if there is none. */
+  refusalOf(from: NodeId, request: PeerRequest): string | null {
+    this.take("respond");
+    this.step({ kind: "peer", id: ++this.lastRequest, from, request });
+    const [{ reply } = { reply: null }] = this.take("respond");
+    return reply?.status === "error" ? reply.error.code : null;
+  }
+
+  /** `refillable` of each observation of an outdated disk since the last look. */
+  verdicts(): boolean[] {
+    return this.take("emit")
+      .flatMap(({ observation }) => "refillable" in observation ? [observation.refillable] : []);
+  }
+}
+
+const ofEra = (era: number): MembershipState => ({ ...NOTHING, era });
+
+Deno.test("a disk that is one era behind goes on, and adopts the era", () => {
+  const node = new Restarted();
+  node.meet(PEERS, ofEra(6));
+  assert.deepEqual([node.verdicts(), node.replica.membership.era], [[], 6]);
+  assert.equal(node.refusalOf("n2", PULL), null);
+});
+
+Deno.test("a disk that is two eras behind is reported once, keeps its era and serves nothing", () => {
+  const node = new Restarted();
+  node.meet(PEERS, ofEra(7));
+  node.pass(1_000);
+  node.meet(PEERS, ofEra(7));
+  assert.deepEqual(node.verdicts(), [true]);
+  assert.equal(node.refusalOf("n2", PULL), "recovering");
+  node.refusalOf("n2", { method: "membership", state: ofEra(6) });
+  assert.deepEqual([node.take("save"), node.replica.membership.era], [[], OWN_ERA]);
+  node.step({ kind: "client", id: 1, request: { method: "get", key: KEY, r: 1 } });
+  assert.match(JSON.stringify(node.one("respond")), /older than the last reaping/);
+});
+
+Deno.test("a peer gets no record and raises no era before its own era is known", () => {
+  const node = new Restarted();
+  assert.equal(node.refusalOf("n2", PULL), "recovering");
+  const plan = node.replica.membership.planVersion;
+  const mark = { method: "reap.mark", era: 6, plan, rounds: [] } as const;
+  assert.equal(node.refusalOf("n2", mark), "ring-moved");
+  assert.equal(node.replica.membership.era, OWN_ERA);
+  // n2 may have been restored as well.
+  node.answer(["n2"], NOTHING);
+  node.pass(1_000);
+  assert.deepEqual([node.refusalOf("n2", PULL), node.refusalOf("n3", PULL)], [null, "recovering"]);
+  const check = { method: "boot.check", life: LIFE, status: "settled", membership: "" } as const;
+  node.refusalOf("n3", { ...check, era: 9 });
+  assert.match(node.replica.diskSuspicion ?? "", /of era 5, the cluster of era 9/);
+});
+
+Deno.test("the verdict waits for the other owners, and is no refill if they all recover", () => {
+  for (const [status, refillable] of [["settled", true], ["recovering", false]] as const) {
+    const node = new Restarted();
+    node.meet(["n2"], ofEra(9));
+    assert.deepEqual(node.verdicts(), []);
+    node.pass(250);
+    node.answer(PEERS, ofEra(9), status);
+    assert.deepEqual(node.verdicts(), [refillable]);
+  }
+});
+
+Deno.test("the only owner of a range cannot be refilled", () => {
+  const node = new Restarted({}, { n: 1, r: 1, w: 1 });
+  node.meet(["n2"], ofEra(9));
+  assert.deepEqual(node.verdicts(), [false]);
+});
+
+Deno.test("an empty disk, a new one and that of a removed node may lag", () => {
+  const { membership } = new Restarted().replica;
+  const removal = { ...changeBy({ kind: "remove", node: "n1" }, membership), era: 9 };
+  const unused = { state: NOTHING, marks: [] };
+  const cases: [Partial<Boot>, MembershipState, boolean][] = [
+    [{}, ofEra(9), false],
+    [{ dataId: "d2", condition: "recovering", membership: unused }, ofEra(9), true],
+    [{}, removal, true],
+  ];
+  for (const [boot, state, hasRecords] of cases) {
+    const node = new Restarted(boot);
+    node.meet(PEERS, state, hasRecords);
+    const { diskSuspicion, membership: { era } } = node.replica;
+    assert.deepEqual([node.verdicts(), diskSuspicion, era], [[], null, 9]);
+  }
+});
+
+Deno.test("no era is confirmed to a node that may not know of a new member", () => {
+  const node = new Restarted();
+  node.meet(PEERS, NOTHING);
+  const mark = { method: "reap.mark", era: OWN_ERA, rounds: [] } as const;
+  const plan = node.replica.membership.planVersion;
+  assert.equal(node.refusalOf("n2", { ...mark, plan }), null);
+  assert.equal(node.refusalOf("n2", { ...mark, plan: "another" }), "ring-moved");
+});
