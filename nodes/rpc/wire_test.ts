@@ -8,7 +8,7 @@ import { readReply } from "./client.ts";
 import { RPC_BYTES_MAX, RpcWriter } from "./messages.ts";
 import { parseCall } from "./parse_call.ts";
 
-const SEEDED = { seed: 1, numRuns: 200 };
+const SEEDED = { seed: 1, numRuns: 600 };
 const writer = new RpcWriter(null);
 
 /** What means something to a decoder, to the framing, to JSON or to the patterns that read messages. */
@@ -82,7 +82,11 @@ const reply = fc.oneof(
  * The sizes of the pieces, used in turn. Most are a few bytes, so that cuts fall inside characters and
  * lengths. With one size alone, large values would take too long.
  */
-const pieceSizes = fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 200 })
+const pieceSizes = fc.array(fc.integer({ min: 1, max: 9 }), {
+  minLength: 1,
+  maxLength: 400,
+  size: "max",
+})
   .chain((small) => fc.integer({ min: 100, max: 70_000 }).map((large) => [...small, large]));
 
 /** The messages that a reader finds. As on a socket, the buffer of a piece is used again. */
