@@ -16,6 +16,7 @@ import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import { parseInitialConfig } from "../process/cluster_config_file.ts";
 import { IDENTITY_FILE, writeAssignedIdentity } from "../storage/assigned_identity.ts";
+import { syncFile, writeDurably } from "../storage/durable_file.ts";
 import { LaunchError } from "./launch_error.ts";
 import {
   currentMembers,
@@ -109,7 +110,7 @@ export class ClusterDirectory {
   private async writeFiles(initialConfig: InitialClusterConfig): Promise<void> {
     try {
       const secret = randomBytes(SECRET_BYTES).toString("base64url");
-      await Deno.writeTextFile(this.secretFile, secret, { createNew: true, mode: 0o600 });
+      await writeDurably(this.secretFile, secret, { createNew: true, mode: 0o600 });
     } catch (error) {
       if (!(error instanceof Deno.errors.AlreadyExists)) throw error;
     }
@@ -218,8 +219,9 @@ async function readMemberList(path: string): Promise<MemberList> {
 async function writeAtomically(path: string, draft: string, document: unknown): Promise<void> {
   const text = `${JSON.stringify(document, null, 1)}\n`;
   if (await readIfThere(path) === text) return;
-  await Deno.writeTextFile(draft, text);
+  await writeDurably(draft, text);
   await Deno.rename(draft, path);
+  await syncFile(dirname(path));
 }
 
 async function hasAny(directory: string, files: readonly string[]): Promise<boolean> {
@@ -262,6 +264,8 @@ async function explainingErrors<T>(path: string | undefined, work: () => Promise
 async function makeDirectory(path: string): Promise<string> {
   try {
     await Deno.mkdir(path, { recursive: true, mode: 0o700 });
+    // The directory above it need not be readable.
+    await syncFile(dirname(path)).catch(() => {});
     return path;
   } catch (error) {
     const { message } = error as Error;

@@ -8,6 +8,7 @@
 import { dirname, join } from "node:path";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { isNodeId, isObject } from "../rpc/validation.ts";
+import { syncFile, writeDurably } from "./durable_file.ts";
 import { StorageError } from "./storage.ts";
 
 interface AssignedIdentity {
@@ -32,7 +33,7 @@ export async function writeAssignedIdentity(
   directory: string,
   identity: AssignedIdentity,
 ): Promise<void> {
-  await Deno.writeTextFile(join(directory, IDENTITY_FILE), `${JSON.stringify(identity)}\n`);
+  await writeDurably(join(directory, IDENTITY_FILE), `${JSON.stringify(identity)}\n`);
 }
 
 /** The identity file beside a store. */
@@ -72,7 +73,10 @@ export class IdentityFile {
   /** Removes the file if it is for this node. A file that cannot be read is removed too. */
   async remove(): Promise<void> {
     const mustGo = await this.read().then((dataId) => dataId !== null, () => true);
-    if (mustGo) await Deno.remove(this.path);
+    if (!mustGo) return;
+    await Deno.remove(this.path);
+    // If the file came back after a loss of power, a later empty store would pass for this one.
+    await syncFile(dirname(this.path));
   }
 
   private unreadable(reason: string): StorageError {
