@@ -180,6 +180,8 @@ function argumentsOf(start: NodeStart): string[] {
     `--allow-net=${hostname}`,
     `--allow-read=${pathList(start.directory, start.initialConfigFile, start.secretFile)}`,
     `--allow-write=${pathList(start.directory)}`,
+    // The size of the disk and its free space, for the store's reserve.
+    "--allow-sys=statfs",
     start.program,
     "--child",
     "--id",

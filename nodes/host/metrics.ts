@@ -141,6 +141,12 @@ function addRequests(registry: Registry, { meter }: NodeService): void {
 
 function addStorage(registry: Registry, { store }: NodeService): void {
   const stats = store.stats();
+  gauge(
+    registry,
+    "dynamo_storage_failing",
+    "1 while the store cannot take writes: its disk is full or fails, or its service does not answer",
+    store.failure === null ? 0 : 1,
+  );
   gauge(registry, "dynamo_keys", "Records stored", stats.keys);
   gauge(registry, "dynamo_record_bytes", "Bytes of all records as JSON", stats.recordBytes);
   gauge(registry, "dynamo_unreadable_records", "Records that cannot be read", stats.unreadable);

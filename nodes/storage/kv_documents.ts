@@ -9,6 +9,7 @@
  * chunk.
  */
 import { Buffer } from "node:buffer";
+import { assert } from "../../lib/dynamo/util/assert.ts";
 import { decodedValue, encodedValue } from "./decoded_values.ts";
 import type { KvTable } from "./kv_table.ts";
 import type { Batch, ChunkSet, KvWriter, Write } from "./kv_writer.ts";
@@ -52,22 +53,28 @@ interface LargeValue {
 export interface CoupledChange {
   readonly bytes: number;
   readonly mutations: number;
+  /** See {@link Write}. A document without a coupled change may use the disk's reserve. */
+  readonly isOrdinary: boolean;
   stage(batch: Batch): void;
-  committed(): void;
+  committed(isLate: boolean): void;
 }
 
 /** Chunk sets and the writes that create them. */
 interface NewChunks {
   readonly sets: ChunkSet[];
   readonly writes: Write[];
+  /** Whether any of the writes has been in a commit. */
+  isBegun?: true;
 }
 
 export class KvDocuments {
   /** The chunk sets of the documents that have some: few, since each set is large. */
   readonly #sets = new Map<Address, readonly ChunkSet[]>();
-  /** Unfinished writes of documents that have chunk sets, or had. */
+  /** Writes of documents that have chunk sets, or had, until they are durable or dropped. */
   readonly #writing = new Map<Address, number>();
   readonly #stored = new WeakMap<object, Manifest>();
+  /** Unreferenced sets whose removal failed. */
+  readonly #left: ChunkSet[] = [];
 
   constructor(readonly table: KvTable, readonly writer: KvWriter) {}
 
@@ -178,6 +185,11 @@ export class KvDocuments {
     return chunks;
   }
 
+  /** Tries again to remove the sets whose removal failed. */
+  async removeLeftSets(): Promise<void> {
+    await Promise.all(this.#left.splice(0).map((set) => this.#remove(set)));
+  }
+
   /** The manifest of a value that the document has already, and certainly will have until then. */
   #reusable(address: Address, { owner }: LargeValue): Manifest | undefined {
     if (this.#writing.has(address)) return undefined;
@@ -199,24 +211,28 @@ export class KvDocuments {
     created: NewChunks,
     coupled: CoupledChange | undefined,
   ): Promise<void> {
-    const last = this.#replace(address, frame, manifests, coupled);
+    const last = this.#replace(address, frame, manifests, created.sets, coupled);
     if (manifests.length === 0 && !this.#hasSets(address)) {
       return await this.writer.submit(address, last);
     }
     this.#writing.set(address, (this.#writing.get(address) ?? 0) + 1);
-    try {
-      await this.writer.submit(address, ...created.writes, last);
-    } catch (error) {
-      // After any other failure the frame may have been replaced; the next opening finds out.
-      if ((error as StorageError).code === "full") {
-        for (const set of created.sets) this.#remove(set);
-      }
-      throw error;
-    } finally {
-      const writing = (this.#writing.get(address) ?? 1) - 1;
+    const end = () => {
+      const writing = (this.#writing.get(address) ?? 0) - 1;
+      assert(writing >= 0, "a write ends once");
       if (writing === 0) this.#writing.delete(address);
       else this.#writing.set(address, writing);
-    }
+    };
+    await this.writer.submit(address, ...created.writes, {
+      ...last,
+      committed: (isLate) => {
+        last.committed?.(isLate);
+        end();
+      },
+      dropped: () => {
+        if (created.isBegun) { for (const set of created.sets) this.#remove(set); }
+        end();
+      },
+    });
   }
 
   /** Whether the document has chunk sets, or an unfinished write of it had. */
@@ -230,6 +246,7 @@ export class KvDocuments {
     address: Address,
     frame: Uint8Array | null,
     manifests: readonly Manifest[],
+    created: readonly ChunkSet[],
     coupled: CoupledChange | undefined,
   ): Write {
     const sets = manifests.map(setOf);
@@ -238,8 +255,13 @@ export class KvDocuments {
       bytes: (frame?.length ?? 0) + (coupled?.bytes ?? 0),
       mutations: 2 + sets.length + (this.#sets.get(address)?.length ?? 0) +
         (coupled?.mutations ?? 0),
+      isOrdinary: coupled?.isOrdinary,
       stage: (batch) => {
         const before = batch.sets.get(address) ?? this.#sets.get(address) ?? [];
+        assert(
+          sets.every(({ id }) => [...before, ...created].some((set) => set.id === id)),
+          "a frame refers only to chunks that are on the disk",
+        );
         removed = before.filter(({ id }) => !sets.some((set) => set.id === id));
         batch.set(address, frame);
         batch.sets.set(address, sets);
@@ -249,16 +271,16 @@ export class KvDocuments {
         for (const { id } of sets) batch.set(unreferencedSetAddress(id), null);
         coupled?.stage(batch);
       },
-      committed: () => {
+      committed: (isLate) => {
         if (sets.length > 0) this.#sets.set(address, sets);
         else this.#sets.delete(address);
         for (const set of removed) this.#remove(set);
-        coupled?.committed();
+        coupled?.committed(isLate);
       },
     };
   }
 
-  /** Removes an unreferenced set. If that fails, the next opening of the store removes it. */
+  /** Removes an unreferenced set. If that fails, the upkeep or the next opening removes it. */
   #remove(set: ChunkSet): Promise<void> {
     const deletes: Address[] = [];
     for (let number = 0; number < set.chunks; number++) deletes.push(chunkAddress(set.id, number));
@@ -275,7 +297,7 @@ export class KvDocuments {
     return this.writer.submit(
       unreferencedSetAddress(set.id),
       ...writes as [...Write[], Write],
-    ).catch(() => {});
+    ).catch(() => void this.#left.push(set));
   }
 
   /** The document of a frame; null if one of its chunks is missing. */
@@ -314,13 +336,17 @@ class FrameWrite implements Write {
     this.mutations = 1 + (coupled?.mutations ?? 0);
   }
 
+  get isOrdinary(): boolean | undefined {
+    return this.coupled?.isOrdinary;
+  }
+
   stage(batch: Batch): void {
     batch.set(this.address, this.frame);
     this.coupled?.stage(batch);
   }
 
-  committed(): void {
-    this.coupled?.committed();
+  committed(isLate: boolean): void {
+    this.coupled?.committed(isLate);
   }
 }
 
@@ -337,16 +363,16 @@ export function isSameFrame(a: unknown, b: unknown): boolean {
 }
 
 /** Adds a chunk set with this content. */
-function addChunks(content: Uint8Array, { sets, writes }: NewChunks): Manifest {
+function addChunks(content: Uint8Array, created: NewChunks): Manifest {
   const { manifest, chunks } = splitIntoChunks(content, newId());
   const set = setOf(manifest);
-  sets.push(set);
-  writes.push(...chunkWrites(set, chunks));
+  created.sets.push(set);
+  created.writes.push(...chunkWrites(set, chunks, created));
   return manifest;
 }
 
 /** The writes of a set's chunks. They also list the set as unreferenced until its frame is written. */
-function chunkWrites(set: ChunkSet, chunks: readonly Uint8Array[]): Write[] {
+function chunkWrites(set: ChunkSet, chunks: readonly Uint8Array[], created: NewChunks): Write[] {
   const writes: Write[] = [];
   for (let at = 0; at < chunks.length; at += CHUNKS_PER_COMMIT) {
     const slice = chunks.slice(at, at + CHUNKS_PER_COMMIT);
@@ -354,6 +380,7 @@ function chunkWrites(set: ChunkSet, chunks: readonly Uint8Array[]): Write[] {
       bytes: slice.reduce((sum, chunk) => sum + chunk.length, 0),
       mutations: slice.length + 1,
       stage: (batch) => {
+        created.isBegun = true;
         if (at === 0) batch.set(unreferencedSetAddress(set.id), countBytes(set.chunks));
         slice.forEach((chunk, i) => batch.set(chunkAddress(set.id, at + i), chunk));
       },

@@ -20,7 +20,11 @@ interface LockedFile {
 
 /** Whether the location is a file, and neither a KV Connect service nor Deno KV's name for memory. */
 export function isFile(location: string): boolean {
-  return !/^(https?:\/\/|:memory:$)/.test(location);
+  return !isRemote(location) && location !== ":memory:";
+}
+
+export function isRemote(location: string): boolean {
+  return /^https?:\/\//.test(location);
 }
 
 /** Takes the file's lock for this process. Throws {@link StorageError} `in-use` or `cannot-open`. */
@@ -64,7 +68,16 @@ export async function setAside(
 
 /** The size of the database's files. */
 export function bytesOnDisk(path: string): number {
-  return SUFFIXES.reduce((sum, suffix) => sum + (statOf(path + suffix)?.size ?? 0), 0);
+  return SUFFIXES.reduce((sum, suffix) => sum + fileSize(path + suffix), 0);
+}
+
+/** 0 for a file that is missing, or on a disk that fails. */
+export function fileSize(path: string): number {
+  try {
+    return Deno.statSync(path).size;
+  } catch {
+    return 0;
+  }
 }
 
 /**

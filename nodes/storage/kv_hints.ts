@@ -4,7 +4,7 @@
  * the target, and changes in the same commit as the record.
  */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
-import type { HintChange, KeyPlace } from "../../lib/dynamo/types/records.ts";
+import type { HintChange, KeyPlace, StoredRecord } from "../../lib/dynamo/types/records.ts";
 import type { KvTable } from "./kv_table.ts";
 import type { Batch } from "./kv_writer.ts";
 import {
@@ -39,6 +39,8 @@ export function costOf(
 
 export class KvHints {
   readonly #held = new Map<NodeId, Set<Address>>();
+  /** Objects whose last commit was settled late. The next writer may not have seen it. */
+  readonly #late = new Set<Address>();
 
   constructor(readonly table: KvTable) {}
 
@@ -59,6 +61,21 @@ export class KvHints {
     }
   }
 
+  /** How the index changes if the record, or null for a delete, is stored with the `given` change. */
+  changeFor(
+    object: Address,
+    record: StoredRecord | null,
+    given: HintChange,
+    batch?: Batch,
+  ): HintChange {
+    if (record !== null && (this.#late.size === 0 || !this.#late.has(object))) return given;
+    // A delete removes every hint, also those of stores that are still under way.
+    const remove = [...given.remove ?? [], ...this.targetsOf(object, batch)];
+    if (record === null) return { remove };
+    // The given change may be relative to the record before the late commit, so the record decides.
+    return { remove, add: [...given.add ?? [], ...(record.hintFor ?? []).map(({ node }) => node)] };
+  }
+
   stage(batch: Batch, object: Address, key: string, change: HintChange): void {
     for (const target of change.remove ?? []) batch.set(hintAddress(target, object), null);
     if (change.add === undefined || change.add.length === 0) return;
@@ -67,7 +84,9 @@ export class KvHints {
     batch.hinted.set(object, [...batch.hinted.get(object) ?? [], ...change.add]);
   }
 
-  committed(object: Address, change: HintChange): void {
+  committed(object: Address, change: HintChange, isLate: boolean): void {
+    if (isLate) this.#late.add(object);
+    else if (this.#late.size > 0) this.#late.delete(object);
     for (const target of change.remove ?? []) this.#remove(target, object);
     for (const target of change.add ?? []) this.#add(target, object);
   }

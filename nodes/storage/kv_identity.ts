@@ -13,6 +13,7 @@ import {
 import { drawDataId } from "./assigned_identity.ts";
 import type { KvDocuments } from "./kv_documents.ts";
 import { kvKey, metaAddress } from "./record_address.ts";
+import { UnreadableFrame } from "./record_frame.ts";
 import { StorageError } from "./storage.ts";
 
 /** The version of the format on the disk. Stores with another format are refused. */
@@ -49,7 +50,7 @@ export class KvIdentity {
     documents: KvDocuments,
     assignedId: () => Promise<string | null>,
   ): Promise<KvIdentity> {
-    const found = await read(documents);
+    const found = await readIdentity(documents);
     const [random = 0] = crypto.getRandomValues(new Uint32Array(1));
     const bootNumber = 1 + random % (BOOT_NUMBERS - 1);
     const next: IdentityDocument = found === null
@@ -83,16 +84,21 @@ export class KvIdentity {
   }
 }
 
-async function read(documents: KvDocuments): Promise<IdentityDocument | null> {
+/** Null for a new store. Throws `UnreadableFrame` and {@link StorageError}. */
+export async function readIdentity(documents: KvDocuments): Promise<IdentityDocument | null> {
   const found = await documents.read(metaAddress(NAME));
   if (found === null) return null;
   const identity = JSON.parse(found.json) as IdentityDocument;
-  if (identity.format === FORMAT) return identity;
-  throw new StorageError(
-    "cannot-open",
-    `The store was written by another version of this program: its format must be ${FORMAT}, current ` +
-      `value is ${JSON.stringify(identity.format)}. Use that version or an empty directory`,
-  );
+  if (identity.format !== FORMAT) {
+    throw new StorageError(
+      "cannot-open",
+      `The store was written by another version of this program: its format must be ${FORMAT}, current ` +
+        `value is ${JSON.stringify(identity.format)}. Use that version or an empty directory`,
+    );
+  }
+  // The commit of the identity wrote a mark too. Without it, pages at the log's end could be lost unnoticed.
+  if (!documents.table.hadMark) throw new UnreadableFrame("the mark of its last commit is lost");
+  return identity;
 }
 
 async function write(documents: KvDocuments, identity: IdentityDocument): Promise<void> {

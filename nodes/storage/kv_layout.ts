@@ -10,6 +10,7 @@
  * otherwise, or whose creation was interrupted, works too. It is slower, and is not mended.
  */
 import { DatabaseSync } from "node:sqlite";
+import { createShrinkable } from "./kv_vacuum.ts";
 
 const WITHOUT_ROWID = /\s+without rowid$/i;
 const EXPIRY_INDEX = /^create index \w+ on kv \(expiration_ms\)$/i;
@@ -18,6 +19,7 @@ const BYTES_ENCODING = 3;
 
 /** Creates an empty database. The file must not exist. Throws the errors of SQLite and Deno KV. */
 export async function createDatabase(path: string): Promise<void> {
+  createShrinkable(path).close();
   (await Deno.openKv(path)).close();
   using database = new DatabaseSync(path);
   const [table = "", index = "", ...others] = database

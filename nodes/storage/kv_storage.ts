@@ -11,13 +11,15 @@ import type { DiskCondition, DiskState } from "../../lib/dynamo/types/boot.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { StoredRecord } from "../../lib/dynamo/types/records.ts";
 import type { HintChange, KeyPlace } from "../../lib/dynamo/types/records.ts";
+import type { DiskSpace } from "./disk_space.ts";
+import type { KvConnection } from "./kv_connect.ts";
 import { type CoupledChange, type Document, isSameFrame, KvDocuments } from "./kv_documents.ts";
-import { storageErrorOf } from "./kv_errors.ts";
+import { storageErrorOf, tooLarge } from "./kv_errors.ts";
 import { bytesOnDisk } from "./kv_file.ts";
 import { costOf, KvHints } from "./kv_hints.ts";
 import { KvIdentity, requireOwn } from "./kv_identity.ts";
 import { KvTable } from "./kv_table.ts";
-import { type Batch, KvWriter } from "./kv_writer.ts";
+import { KvWriter } from "./kv_writer.ts";
 import {
   type Address,
   damagedFrameAddress,
@@ -44,6 +46,7 @@ import {
   type StorageStats,
   type UnreadableRecord,
 } from "./storage.ts";
+import { StoreUpkeep } from "./store_upkeep.ts";
 
 /** The maximum number of damaged frames that are kept for inspection. */
 const DAMAGED_FRAMES_MAX = 1_000;
@@ -53,7 +56,9 @@ const NO_COST = { bytes: 0, mutations: 0 };
 interface KvStorageParts {
   readonly kv: Deno.Kv;
   /** Null for a database that is remote or in memory. */
-  readonly path: string | null;
+  readonly space: DiskSpace | null;
+  /** Null for a database that is not remote. */
+  readonly connection: KvConnection | null;
   /** The data id of a new store; null for a random one. */
   readonly dataId: () => Promise<string | null>;
   readonly cacheBytesMax: number;
@@ -63,6 +68,7 @@ interface KvStorageParts {
 }
 
 export class KvStorage implements RecordStore {
+  readonly upkeep: StoreUpkeep;
   readonly #table: KvTable;
   readonly #log: RecordLog;
   readonly #writer: KvWriter;
@@ -85,6 +91,7 @@ export class KvStorage implements RecordStore {
     readonly opening: Opening,
   ) {
     const { table, writer } = documents;
+    this.upkeep = new StoreUpkeep(documents, parts.space);
     this.#table = table;
     this.#log = table.records;
     this.#writer = writer;
@@ -106,12 +113,13 @@ export class KvStorage implements RecordStore {
    * damaged, and {@link StorageError} `cannot-open` if it belongs to another program.
    */
   static async open(parts: KvStorageParts): Promise<KvStorage> {
-    await requireOwn(parts.kv);
-    const { table, notable } = await KvTable.open(parts.kv, parts.cacheBytesMax);
+    const { kv, space } = parts;
+    await requireOwn(kv);
+    const { table, notable } = await KvTable.open(kv, parts.cacheBytesMax, space?.garbageMin);
     const writes = table.version;
     const writer = new KvWriter(table, ({ message }) => {
       parts.report({ kind: "write-failed", reason: message });
-    });
+    }, space);
     const documents = new KvDocuments(table, writer);
     const identity = await KvIdentity.open(documents, parts.dataId);
     const storage = new KvStorage(parts, documents, identity, { ...identity.opened, writes });
@@ -119,6 +127,8 @@ export class KvStorage implements RecordStore {
     await storage.#hints.load();
     const chunks = await storage.#documents.removeUnreferencedSets();
     if (chunks > 0) parts.report({ kind: "orphans-removed", chunks });
+    space?.measure();
+    storage.upkeep.start();
     return storage;
   }
 
@@ -139,7 +149,7 @@ export class KvStorage implements RecordStore {
   }
 
   get failure(): string | null {
-    return this.#writer.failure;
+    return this.parts.connection?.failure ?? this.#writer.failure;
   }
 
   async saveDiskState(state: DiskState): Promise<void> {
@@ -221,11 +231,11 @@ export class KvStorage implements RecordStore {
   }
 
   stats(): StorageStats {
-    const { path } = this.parts;
+    const { space } = this.parts;
     return {
       keys: this.#log.count,
       recordBytes: this.#log.frameBytes + this.#documents.chunkBytes,
-      bytesOnDisk: path === null ? null : bytesOnDisk(path),
+      bytesOnDisk: space === null ? null : bytesOnDisk(space.path),
       unreadable: this.#unreadable.size,
       hints: this.#hints.count,
       commits: this.#writer.commits,
@@ -260,6 +270,7 @@ export class KvStorage implements RecordStore {
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
+    this.upkeep.stop();
     await this.#writer.close();
     try {
       this.parts.kv.close();
@@ -284,27 +295,31 @@ export class KvStorage implements RecordStore {
     hints: HintChange,
     characters = 0,
   ): CoupledChange {
-    // A delete removes every hint, also those of stores that are still under way.
-    const changeIn = (batch?: Batch): HintChange =>
-      record === null
-        ? { remove: [...hints.remove ?? [], ...this.#hints.targetsOf(address, batch)] }
-        : hints;
-    let changed = changeIn();
+    let changed = this.#hints.changeFor(address, record, hints);
     return {
       ...(changed === NO_CHANGE ? NO_COST : costOf(key, changed)),
+      isOrdinary: record !== null && !this.#leadsToSpace(address, record, hints, characters),
       stage: (batch) => {
-        changed = changeIn(batch);
+        changed = this.#hints.changeFor(address, record, hints, batch);
         if (changed !== NO_CHANGE) this.#hints.stage(batch, address, key, changed);
       },
-      committed: () => {
+      committed: (isLate) => {
         if (record === null) this.#memory.delete(address);
         else this.#keep(address, record, characters);
-        if (changed !== NO_CHANGE) this.#hints.committed(address, changed);
+        if (changed !== NO_CHANGE || isLate) this.#hints.committed(address, changed, isLate);
         if (this.#reads.size > 0) this.#reads.delete(address);
         if (this.#unreadable.size > 0) this.#unreadable.delete(address);
         this.#writes++;
       },
     };
+  }
+
+  /** Whether the store is a client's delete, of all siblings or of some, or ends a hint. */
+  #leadsToSpace(at: Address, { siblings }: StoredRecord, hints: HintChange, size: number): boolean {
+    if (siblings.every(({ value }) => value === null)) return true;
+    const isEnd = siblings.some(({ value }) => value === null) || (hints.remove?.length ?? 0) > 0;
+    // The size is in base64, and the disk has large values in bytes.
+    return isEnd && size * 3 / 4 <= this.#bytesAt(at);
   }
 
   /** Notes a frame that was found when the store was opened. */
@@ -381,6 +396,7 @@ export class KvStorage implements RecordStore {
     this.#writer.submit(copy, {
       bytes: value.length,
       mutations: 1,
+      isOrdinary: true,
       stage: (batch) => batch.set(copy, value),
     }).catch(() => {});
   }
@@ -418,11 +434,4 @@ export class KvStorage implements RecordStore {
         : { position, key: intact.key, reason, isCached: true };
     }
   }
-}
-
-function tooLarge(what: string, bytes: number, bytesMax: number): StorageError {
-  return new StorageError(
-    "too-large",
-    `${what} must be at most ${bytesMax} bytes: current size is ${bytes}`,
-  );
 }

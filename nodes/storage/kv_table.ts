@@ -2,10 +2,14 @@
  * A table of addresses and values in Deno KV. Records are in a {@link RecordLog}, everything else in rows
  * of its own: there is little of it, or it is large.
  *
- * The *version* of the table is Deno KV's version of the last commit. An older copy of the file has a
- * lower one.
+ * The *version* of the table grows with each commit, so an older copy of the database has a lower one.
+ *
+ * A commit that fails is *in doubt*: it may have happened, or may still be on its way to a remote database.
+ * No other change is made until that is settled. A *fence* settles it: a commit that only replaces the mark.
+ * Both check the same mark, so at most one of them happens.
  */
-import { MARK_KEY, readMark, writeMark } from "./commit_mark.ts";
+import { assert } from "../../lib/dynamo/util/assert.ts";
+import { type LogExtent, MARK_KEY, readMark, writeMark } from "./commit_mark.ts";
 import { GROUP_MAX, GroupReader } from "./group_reader.ts";
 import { storageErrorOf } from "./kv_errors.ts";
 import { type Address, addressOf, type Keyspace, kvKey, newId } from "./record_address.ts";
@@ -35,21 +39,37 @@ interface Commit {
   /** The id in its mark. */
   readonly id: string;
   readonly log: LogChange;
+  /** The id of every fence against it. */
+  fenceId?: string;
+  /** Set once its caller has been told that it failed. */
+  onSettled?: CommitOptions["onSettled"];
+}
+
+interface CommitOptions {
+  /** Commits even without a change, and moves at least so many bytes of records to compact the log. */
+  readonly movedBytes?: number | undefined;
+  /** Called once if the commit is rejected, as soon as it is known whether it happened all the same. */
+  readonly onSettled?: ((hasHappened: boolean) => void) | undefined;
 }
 
 export class KvTable {
+  /** Whether the opening found a sound mark. */
+  readonly hadMark: boolean;
   #broken: StorageError | null = null;
-  /** A commit of which it is not known whether it happened. */
   #doubtful: Commit | null = null;
+  #isCommitting = false;
   #version: number;
+  #bytesWritten = 0;
 
   private constructor(
     readonly records: RecordLog,
     private readonly reader: GroupReader,
     /** The versionstamp of the mark, which every commit replaces. */
     private versionstamp: string | null,
+    markedVersion: number | undefined,
   ) {
-    this.#version = versionOf(versionstamp);
+    this.hadMark = markedVersion !== undefined;
+    this.#version = Math.max(markedVersion ?? 0, numberIn(versionstamp));
   }
 
   /**
@@ -64,95 +84,133 @@ export class KvTable {
     const reader = new GroupReader(kv);
     const records = new RecordLog(reader, cacheBytesMax, garbageMin);
     const { value, versionstamp } = await kv.get(MARK_KEY);
-    const notable = await records.open(readMark(value));
-    return { table: new KvTable(records, reader, versionstamp), notable };
+    const mark = readMark(value);
+    const notable = await records.open(mark);
+    return { table: new KvTable(records, reader, versionstamp, mark?.version), notable };
   }
 
-  /** The version of the last commit. An earlier copy of the database has a lower one. */
+  /** The version of the last commit, a safe integer. An earlier copy of the database has a lower one. */
   get version(): number {
     return this.#version;
   }
 
-  /**
-   * Makes the changes durable, all or none; of several for one address the last one counts.
-   * A rejection means none, unless the disk cannot be asked whether
-   * it happened: the next commit finds out. Only one commit may be in progress.
-   */
-  async commit(given: Iterable<Change>): Promise<void> {
-    const changes = [...given];
-    if (changes.length === 0) return;
-    if (this.records.isFarBehind) await this.#commit([], Infinity);
-    await this.#commit(changes);
+  /** About how much all commits since the opening have written. */
+  get bytesWritten(): number {
+    return this.#bytesWritten;
   }
 
-  async #commit(
-    changes: readonly Change[],
-    moveBytes?: number,
-  ): Promise<void> {
+  get isInDoubt(): boolean {
+    return this.#doubtful !== null;
+  }
+
+  /**
+   * Makes the changes durable, all or none; of several for one address the last one counts. After a
+   * rejection with `io` the commit may be in doubt. Only one commit may be in progress.
+   */
+  async commit(given: Iterable<Change>, options: CommitOptions = {}): Promise<void> {
+    const { movedBytes, onSettled } = options;
+    const changes = [...given];
+    if (changes.length === 0 && movedBytes === undefined) return;
+    assert(!this.#isCommitting, "one commit is in progress at a time");
+    this.#isCommitting = true;
+    let isBegun = false;
+    try {
+      if (this.#doubtful !== null) await this.settle();
+      if (this.records.isFarBehind && movedBytes === undefined) await this.#commit([], Infinity);
+      isBegun = true;
+      await this.#commit(changes, movedBytes ?? 0);
+    } catch (error) {
+      if (isBegun && this.#doubtful !== null) this.#doubtful.onSettled = onSettled;
+      else onSettled?.(false);
+      throw error;
+    } finally {
+      this.#isCommitting = false;
+    }
+  }
+
+  /** Settles the commit that is in doubt, if there is one. Throws if the disk does not allow that yet. */
+  async settle(): Promise<void> {
+    const commit = this.#doubtful;
+    if (commit === null || await this.#look(commit) !== "open") return;
+    const fence = this.reader.kv.atomic();
+    this.#mark(fence, commit.fenceId ??= newId(), this.records.extent);
+    const outcome = await outcomeOf(fence);
+    if (typeof outcome === "string") this.#settled(commit, false, outcome);
+    else if (outcome.code !== "io" || await this.#look(commit) === "open") throw outcome;
+  }
+
+  async #commit(changes: readonly Change[], movedBytesMin: number): Promise<void> {
     if (this.#broken !== null) throw this.#broken;
-    if (this.#doubtful !== null) await this.#settle(this.#doubtful);
+    assert(this.#doubtful === null, "no change is made while a commit is in doubt");
     const atomic = this.reader.kv.atomic();
     const records: Change[] = [];
     let bytes = 0;
     for (const change of changes) {
       const [address, value] = change;
       bytes += CHANGE_BYTES + (value?.length ?? 0);
-      if (address[0] === "o") records.push(change);
-      else if (value === null) atomic.delete(kvKey(address));
+      if (address[0] === "o") {
+        records.push(change);
+        continue;
+      }
+      this.#bytesWritten += value?.length ?? 0;
+      if (value === null) atomic.delete(kvKey(address));
       else atomic.set(kvKey(address), value);
     }
     const log = await this.records.stage(
       atomic,
       records,
-      moveBytes ?? 2 * bytes + MOVED_BYTES_MIN,
+      Math.max(movedBytesMin, this.records.isBehind ? 2 * bytes + MOVED_BYTES_MIN : 0),
       {
         bytes: COMMIT_BYTES_MAX - bytes,
         mutations: Math.max(0, MUTATIONS_MAX - changes.length + records.length),
       },
     );
-    const id = newId();
-    // A commit that was given up on fails if it comes late, and so does a second process that uses the
-    // same KV Connect service, where no file lock excludes it.
-    atomic.check({ key: MARK_KEY, versionstamp: this.versionstamp })
-      .set(MARK_KEY, writeMark({ id, ...log.extent }));
-    const commit = this.#doubtful = { id, log };
-    let failure: StorageError | null = null;
-    try {
-      const result = await atomic.commit();
-      if (result.ok) return this.#happened(commit, result.versionstamp);
-    } catch (error) {
-      failure = storageErrorOf(error);
-      if (failure.code !== "io") {
-        this.#doubtful = null;
-        throw failure;
-      }
+    for (const page of log.pages) this.#bytesWritten += page.bytes.length;
+    const commit = this.#doubtful = { id: newId(), log };
+    this.#mark(atomic, commit.id, log.extent);
+    const outcome = await outcomeOf(atomic);
+    if (typeof outcome === "string") return this.#settled(commit, true, outcome);
+    if (outcome.code !== "io") {
+      this.#doubtful = null;
+      throw outcome;
     }
     // KV Connect's client repeats a request whose answer was lost. Then the second one is refused.
-    if (!await this.#settle(commit)) throw failure;
+    if (await this.#look(commit) !== "happened") throw outcome;
   }
 
-  /** Asks the disk whether the commit happened. Throws if it does not answer. */
-  async #settle(commit: Commit): Promise<boolean> {
+  /** The check also stops a second process that uses the same KV Connect service, where no file lock does. */
+  #mark(atomic: Deno.AtomicOperation, id: string, extent: LogExtent): void {
+    atomic.check({ key: MARK_KEY, versionstamp: this.versionstamp })
+      .set(MARK_KEY, writeMark({ id, version: this.#version + 1, ...extent }));
+  }
+
+  /** Reads in the mark what has become of the commit. Throws if the disk does not answer. */
+  async #look(commit: Commit): Promise<"happened" | "fenced" | "open"> {
     const { value, versionstamp } = await this.reader.kv.get(MARK_KEY).catch((error) => {
       throw storageErrorOf(error);
     });
-    if (versionstamp !== null && readMark(value)?.id === commit.id) {
-      this.#happened(commit, versionstamp);
-      return true;
+    if (versionstamp === this.versionstamp) return "open";
+    const id = readMark(value)?.id ?? null;
+    if (versionstamp === null || (id !== commit.id && id !== commit.fenceId)) {
+      this.#doubtful = null;
+      commit.onSettled?.(false);
+      throw this.#broken = new StorageError(
+        "in-use",
+        "Another process writes to this store. Stop that process, then restart this node",
+      );
     }
-    this.#doubtful = null;
-    if (versionstamp === this.versionstamp) return false;
-    throw this.#broken = new StorageError(
-      "in-use",
-      "Another process writes to this store, or a commit that was given up on came late",
-    );
+    this.#settled(commit, id === commit.id, versionstamp);
+    return id === commit.id ? "happened" : "fenced";
   }
 
-  #happened({ log }: Commit, versionstamp: string): void {
+  /** The commit, or else a fence against it, has got this versionstamp. */
+  #settled(commit: Commit, hasHappened: boolean, versionstamp: string): void {
+    assert(commit === this.#doubtful, "a commit is settled once");
     this.#doubtful = null;
     this.versionstamp = versionstamp;
-    this.#version = versionOf(versionstamp);
-    this.records.committed(log);
+    this.#version = Math.max(this.#version + 1, numberIn(versionstamp));
+    if (hasHappened) this.records.committed(commit.log);
+    commit.onSettled?.(hasHappened);
   }
 
   /** Null if absent. Sees every commit that has resolved. */
@@ -195,7 +253,22 @@ export class KvTable {
   }
 }
 
-/** A versionstamp is ten bytes in hex: the commit's number, then two bytes that number its changes. */
-function versionOf(versionstamp: string | null): number {
-  return versionstamp === null ? 0 : Number.parseInt(versionstamp.slice(0, -4), 16);
+/** Commits. The result is the new versionstamp, or why there is none. */
+async function outcomeOf(atomic: Deno.AtomicOperation): Promise<string | StorageError> {
+  try {
+    const result = await atomic.commit();
+    return result.ok ? result.versionstamp : new StorageError("io", "The commit was refused");
+  } catch (error) {
+    return storageErrorOf(error);
+  }
+}
+
+/**
+ * A versionstamp is ten opaque bytes, so the mark counts the commits. But a mark may lack the count, and
+ * peers then remember the number in the first eight bytes. So the version never falls below that number.
+ * It is 0 where it leaves no room to count on in safe integers, as with Deno Deploy.
+ */
+function numberIn(versionstamp: string | null): number {
+  const number = versionstamp === null ? 0 : Number.parseInt(versionstamp.slice(0, -4), 16);
+  return number <= Number.MAX_SAFE_INTEGER - 2 ** 40 ? number : 0;
 }

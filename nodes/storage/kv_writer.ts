@@ -6,8 +6,12 @@
  * take turns, one in each commit, and the small writes of other keys go between them: a key with many
  * megabytes does not delay the others. Writes to one address take effect in the order of submission. If
  * several of them are in one commit, the last one wins and all are acknowledged.
+ *
+ * While the disk is full, *ordinary* writes are refused. The others may use the reserve (`disk_space.ts`).
  */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import { assert, InvariantError } from "../../lib/dynamo/util/assert.ts";
+import type { DiskSpace } from "./disk_space.ts";
 import { storageErrorOf } from "./kv_errors.ts";
 import { type Change, CHANGE_BYTES, COMMIT_BYTES_MAX, type KvTable } from "./kv_table.ts";
 import type { Address } from "./record_address.ts";
@@ -24,6 +28,8 @@ const QUEUED_BYTES_MAX = 256 * 1_048_576;
  */
 const BUSY_WRITES = 10;
 const PAUSES_MAX = 3;
+/** A kind of failure is reported again only after so long without it. */
+const REPORT_PAUSE_MS = 60_000;
 
 /** The changes of one commit. */
 export class Batch {
@@ -33,6 +39,8 @@ export class Batch {
   readonly sets = new Map<Address, readonly ChunkSet[]>();
   /** By object: the targets of the hints that this batch adds. */
   readonly hinted = new Map<Address, readonly NodeId[]>();
+  /** If set, the batch is committed even without changes, and compacts so many bytes of the log. */
+  movedBytes: number | undefined;
 
   /** Null deletes. */
   set(address: Address, value: Uint8Array | null): void {
@@ -54,10 +62,20 @@ export interface Write {
   readonly bytes: number;
   /** The most mutations that it adds to a commit. */
   readonly mutations: number;
-  /** Adds its changes to the batch. All earlier writes are durable or in the same batch. */
+  /** Whether it must leave the reserve alone. The last write of a sequence speaks for all. */
+  readonly isOrdinary?: boolean | undefined;
+  /**
+   * Adds its changes to the batch. All earlier writes are durable, dropped, or in the same batch. It is
+   * called again if that batch found no room on the disk.
+   */
   stage(batch: Batch): void;
-  /** Called when the batch is durable, in the order of the writes, before any of them resolves. */
-  committed?(): void;
+  /**
+   * Called when the batch is durable, in the order of the writes, before any of them resolves. `isLate`:
+   * the write has been rejected, and has turned out to be durable all the same.
+   */
+  committed?(isLate: boolean): void;
+  /** Called instead, when it is certain that the write will never be durable. */
+  dropped?(): void;
 }
 
 /** Writes of which each is made only if the earlier ones became durable. */
@@ -80,9 +98,18 @@ export class KvWriter {
   #running: Promise<void> | null = null;
   #closed = false;
   #commits = 0;
-  #failure: string | null = null;
+  /** Why the last commit failed; null if it did not. */
+  #failure: StorageError | null = null;
+  readonly #lastFailedAt = new Map<StorageError["code"], number>();
+  /** How often the present commit has found the disk full. */
+  #attempts = 0;
 
-  constructor(readonly table: KvTable, readonly failed: (error: StorageError) => void) {}
+  /** `failed` is called when a kind of failure begins. `space` is null for a database without a file. */
+  constructor(
+    readonly table: KvTable,
+    readonly failed: (error: StorageError) => void,
+    readonly space: DiskSpace | null = null,
+  ) {}
 
   get queuedBytes(): number {
     return this.#queuedBytes;
@@ -92,19 +119,25 @@ export class KvWriter {
     return this.#commits;
   }
 
+  /** Why ordinary writes fail at present; null if they do not. */
   get failure(): string | null {
-    return this.#failure;
+    return this.space?.shortage ?? this.#failure?.message ?? null;
+  }
+
+  /** Whether the last commit failed. */
+  get hasFailed(): boolean {
+    return this.#failure !== null;
   }
 
   /** Resolves once all are durable. Rejects with {@link StorageError} if the last one is not. */
   submit(address: Address, ...writes: readonly [...Write[], Write]): Promise<void> {
     const bytes = bytesOf(writes);
-    if (this.#closed) return Promise.reject(new StorageError("closed", "The store is closed"));
+    if (this.#closed) return refuse(writes, new StorageError("closed", "The store is closed"));
     if (this.#queuedBytes > 0 && this.#queuedBytes + bytes > QUEUED_BYTES_MAX) {
       const message =
         `The store is overloaded: at most ${QUEUED_BYTES_MAX} bytes may wait for the ` +
         `disk, and ${this.#queuedBytes} bytes do`;
-      return Promise.reject(new StorageError("overloaded", message));
+      return refuse(writes, new StorageError("overloaded", message));
     }
     this.#queuedBytes += bytes;
     return new Promise((resolve, reject) => {
@@ -133,24 +166,93 @@ export class KvWriter {
 
   async #run(): Promise<void> {
     while (this.#short.length > 0 || this.#long.length > 0) {
-      const batch = new Batch();
-      const taken = this.#take(batch);
-      try {
-        await this.table.commit(batch.changes);
-        if (batch.changes.length > 0) this.#commits++;
-        this.#failure = null;
-        for (const { writes } of taken) for (const write of writes) write.committed?.();
-        for (const { sequence, writes } of taken) this.#onCommitted(sequence, writes);
-        if (taken.length >= BUSY_WRITES) await this.#gather();
-        else await pause(0);
-      } catch (error) {
-        const failure = storageErrorOf(error);
-        for (const { sequence } of taken) this.#onFailed(sequence, failure);
-        this.#failure = failure.message;
-        this.failed(failure);
-      }
+      if (this.space?.shortage) this.#refuseOrdinary(this.space);
+      if (await this.#commitNext() >= BUSY_WRITES) await this.#gather();
+      else await pause(0);
     }
+    assert(this.#queuedBytes === 0, "an idle writer has no bytes queued", this.#queuedBytes);
+    assert(this.#waiting.size === 0, "no write waits for an idle writer", this.#waiting.size);
     this.#running = null;
+  }
+
+  /** Returns the number of sequences that had a write in the commit. */
+  async #commitNext(): Promise<number> {
+    const { table } = this;
+    // What a write stages depends on the writes before it, so their fate must be known first.
+    const unsettled = table.isInDoubt ? await table.settle().then(() => null, failureOf) : null;
+    const batch = new Batch();
+    const taken = this.#take(batch);
+    const bytesBefore = table.bytesWritten;
+    let isInDoubt = unsettled === null;
+    let isRejected = false;
+    const onSettled = (hasHappened: boolean) => {
+      isInDoubt = false;
+      if (!isRejected) return;
+      for (const write of taken.flatMap(({ writes }) => writes)) {
+        if (hasHappened) write.committed?.(true);
+        else write.dropped?.();
+      }
+    };
+    try {
+      if (unsettled !== null) throw unsettled;
+      await table.commit(batch.changes, { movedBytes: batch.movedBytes, onSettled });
+    } catch (error) {
+      isRejected = true;
+      this.#onCommitFailed(taken, failureOf(error), isInDoubt);
+      return 0;
+    }
+    for (const { writes } of taken) for (const write of writes) write.committed?.(false);
+    for (const { sequence, writes } of taken) this.#onCommitted(sequence, writes);
+    if (batch.changes.length > 0 || batch.movedBytes !== undefined) {
+      this.#commits++;
+      this.#attempts = 0;
+      this.#failure = null;
+      this.space?.onCommitted(table.bytesWritten - bytesBefore);
+    }
+    return taken.length;
+  }
+
+  /** On a full disk, the writes that may use the reserve are made again while it lasts. */
+  #onCommitFailed(taken: readonly TakenWrites[], failure: StorageError, isInDoubt: boolean): void {
+    const sequences = taken.map(({ sequence }) => sequence);
+    const entitled = failure.code === "full" && !isInDoubt
+      ? sequences.filter((sequence) => !isOrdinary(sequence))
+      : [];
+    const isVital = entitled.some(({ address }) => address[0] === "m");
+    const isRepeated = entitled.length > 0 && this.space?.makeRoom(this.#attempts++, isVital);
+    const repeated = new Set(isRepeated ? entitled : []);
+    if (!isRepeated) this.#attempts = 0;
+    this.#short.unshift(...[...repeated].filter(({ writes }) => writes.length === 1));
+    this.#long.unshift(...[...repeated].filter(({ writes }) => writes.length > 1));
+    if (isRepeated && repeated.size === taken.length) return;
+    for (const { sequence, writes } of taken) {
+      if (!repeated.has(sequence)) this.#onFailed(sequence, failure, isInDoubt ? writes.length : 0);
+    }
+    if (!isRepeated) this.space?.measure();
+    this.#failure = failure;
+    this.#report(failure);
+  }
+
+  /** Rejects the ordinary writes that wait, unless the shortage has ended. */
+  #refuseOrdinary(space: DiskSpace): void {
+    // Each refusal can let further sequences of its address into the queues.
+    while (this.#short.some(isOrdinary) || this.#long.some(isOrdinary)) {
+      space.measure();
+      if (space.shortage === null) return;
+      const failure = new StorageError("full", space.shortage);
+      const refused = [...this.#short, ...this.#long].filter(isOrdinary);
+      this.#short = this.#short.filter((sequence) => !isOrdinary(sequence));
+      this.#long = this.#long.filter((sequence) => !isOrdinary(sequence));
+      for (const sequence of refused) this.#onFailed(sequence, failure, 0);
+      this.#report(failure);
+    }
+  }
+
+  #report(failure: StorageError): void {
+    const now = performance.now();
+    const before = this.#lastFailedAt.get(failure.code) ?? -Infinity;
+    this.#lastFailedAt.set(failure.code, now);
+    if (now - before > REPORT_PAUSE_MS) this.failed(failure);
   }
 
   /** Waits while writes keep coming. */
@@ -173,8 +275,10 @@ export class KvWriter {
     this.#release(sequence);
   }
 
-  #onFailed(sequence: WriteSequence, failure: StorageError): void {
+  /** `inDoubt`: so many of its next writes may still turn out to be durable. */
+  #onFailed(sequence: WriteSequence, failure: StorageError, inDoubt: number): void {
     this.#queuedBytes -= bytesOf(sequence.writes.slice(sequence.done));
+    for (const write of sequence.writes.slice(sequence.done + inDoubt)) write.dropped?.();
     sequence.reject(failure);
     this.#release(sequence);
   }
@@ -213,6 +317,21 @@ export class KvWriter {
     for (const write of turn) write.stage(batch);
     return taken;
   }
+}
+
+function isOrdinary({ writes }: WriteSequence): boolean {
+  return writes.at(-1)?.isOrdinary === true;
+}
+
+function refuse(writes: readonly Write[], error: StorageError): Promise<void> {
+  for (const write of writes) write.dropped?.();
+  return Promise.reject(error);
+}
+
+/** A broken invariant is no failure of the disk, and ends the node. */
+function failureOf(error: unknown): StorageError {
+  if (error instanceof InvariantError) throw error;
+  return storageErrorOf(error);
 }
 
 /** With 0, only until the event loop has read what has already arrived. */

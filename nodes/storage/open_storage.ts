@@ -1,14 +1,24 @@
 /** Opens a node's store: a file, or a database behind a KV Connect URL. */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { IdentityFile } from "./assigned_identity.ts";
-import { cannotOpen, checkFile, exists, isFile, lockFile, setAside } from "./kv_file.ts";
+import { type DiskGauge, DiskSpace } from "./disk_space.ts";
+import { KvConnection } from "./kv_connect.ts";
+import { KvDocuments } from "./kv_documents.ts";
+import { mayBeOutOfSpace } from "./kv_errors.ts";
+import { cannotOpen, checkFile, exists, isFile, isRemote, lockFile, setAside } from "./kv_file.ts";
+import { readIdentity, requireOwn } from "./kv_identity.ts";
 import { createDatabase, mendEncodings } from "./kv_layout.ts";
 import { KvStorage } from "./kv_storage.ts";
+import { KvTable } from "./kv_table.ts";
+import { makeShrinkable, pagesOfFile } from "./kv_vacuum.ts";
+import { KvWriter } from "./kv_writer.ts";
 import { UnreadableFrame } from "./record_frame.ts";
 import { type RecordStore, StorageError, type StorageReport } from "./storage.ts";
 
 /** For the frames of small records: 1.4 million with values of 100 bytes. Less data takes less. */
 const CACHE_BYTES_MAX = 512 * 1_048_576;
+/** A larger file that cannot shrink is copied only once a quarter of it is free: a copy delays the start. */
+const COPIED_BYTES_MAX = 64 * 1_048_576;
 
 /** The data id for a new store; null if none was assigned. */
 type AssignedId = () => Promise<string | null>;
@@ -30,6 +40,10 @@ export interface OpenStorageOptions {
   readonly setAside?: string;
   /** Opens the database; tests replace it. Default: `Deno.openKv`. */
   readonly openKv?: (location: string) => Promise<Deno.Kv>;
+  /** Measures the disk; tests replace it. */
+  readonly diskGauge?: DiskGauge;
+  /** How long a KV Connect service may take to answer. Default: 5 s. */
+  readonly answerMs?: number;
 }
 
 /**
@@ -40,13 +54,24 @@ export interface OpenStorageOptions {
 export async function openStorage(options: OpenStorageOptions): Promise<RecordStore> {
   const { location, cacheBytesMax = CACHE_BYTES_MAX, report = () => {} } = options;
   const openKv = options.openKv ?? Deno.openKv;
-  const open = async (path: string | null, dataId: AssignedId, release: () => void) => {
-    if (path !== null) await (exists(path) ? mendEncodings(path) : createDatabase(path));
-    const kv = await openKv(location).catch((error) => {
+  const open = async (space: DiskSpace | null, dataId: AssignedId, release: () => void) => {
+    const opened = await openKv(location).catch((error) => {
       throw cannotOpen(location, error);
     });
+    const connection = isRemote(location)
+      ? new KvConnection(opened, location, options.answerMs)
+      : null;
+    const kv = connection?.kv ?? opened;
     try {
-      return await KvStorage.open({ kv, path, dataId, cacheBytesMax, report, release });
+      return await KvStorage.open({
+        kv,
+        space,
+        connection,
+        dataId,
+        cacheBytesMax,
+        report,
+        release,
+      });
     } catch (error) {
       kv.close();
       throw error;
@@ -61,7 +86,9 @@ export async function openStorage(options: OpenStorageOptions): Promise<RecordSt
       );
     }
     return await open(null, noAssignedId, () => {}).catch((error) => {
-      throw error instanceof StorageError ? error : cannotOpen(location, error);
+      throw error instanceof StorageError && error.code !== "io"
+        ? error
+        : cannotOpen(location, error);
     });
   }
   const lock = await lockFile(location);
@@ -82,14 +109,19 @@ export async function openStorage(options: OpenStorageOptions): Promise<RecordSt
     if (options.setAside !== undefined && exists(location)) {
       await setFileAside("outdated", options.setAside);
     }
-    const damage = checkFile(location);
+    const space = new DiskSpace(location, options.diskGauge);
+    const damage = await withRoom(space, () => checkFile(location));
     if (damage !== null) await replaceDamaged(damage);
-    const store = await open(location, () => identity.read(), lock.release)
-      .catch(async (error) => {
-        if (!(error instanceof UnreadableFrame)) throw error;
-        await replaceDamaged(`its identity or log cannot be read: ${error.message}`);
-        return await open(location, noAssignedId, lock.release);
+    const openFile = (dataId: AssignedId) =>
+      withRoom(space, async () => {
+        await (exists(location) ? prepareFile(space) : createDatabase(location));
+        return await open(space, dataId, lock.release);
       });
+    const store = await openFile(() => identity.read()).catch(async (error) => {
+      if (!(error instanceof UnreadableFrame)) throw error;
+      await replaceDamaged(`its identity or log cannot be read: ${error.message}`);
+      return await openFile(noAssignedId);
+    });
     // The store has its data id now. The file can still exist if an earlier start crashed here.
     await identity.remove();
     return store;
@@ -97,4 +129,36 @@ export async function openStorage(options: OpenStorageOptions): Promise<RecordSt
     lock.release();
     throw isRefused || error instanceof StorageError ? error : cannotOpen(location, error);
   }
+}
+
+/** Repeats a step of the opening that fails on a full disk, with more of the reserve each time. */
+async function withRoom<T>(space: DiskSpace, step: () => T | Promise<T>): Promise<T> {
+  for (;;) {
+    try {
+      return await step();
+    } catch (error) {
+      if (!mayBeOutOfSpace(error) || !space.makeRoomToOpen()) throw error;
+    }
+  }
+}
+
+/** Mends the file, and lets it shrink from now on if it cannot yet. Throws as the opening does. */
+async function prepareFile(space: DiskSpace): Promise<void> {
+  const { path } = space;
+  mendEncodings(path);
+  const pages = pagesOfFile(path);
+  if (pages === null || pages.canShrink) return;
+  const usedBytes = pages.bytes - pages.freeBytes;
+  const isWorthCopying = usedBytes <= COPIED_BYTES_MAX || pages.freeBytes >= pages.bytes / 4;
+  if (!isWorthCopying || !space.hasRoomFor(usedBytes)) return;
+  // A file that is damaged, or is another program's, must stay as it is.
+  if (await isSoundStore(path)) await makeShrinkable(path);
+}
+
+/** False for an empty database. Throws as the opening does. */
+async function isSoundStore(path: string): Promise<boolean> {
+  using kv = await Deno.openKv(path);
+  await requireOwn(kv);
+  const { table } = await KvTable.open(kv, 0);
+  return await readIdentity(new KvDocuments(table, new KvWriter(table, () => {}))) !== null;
 }

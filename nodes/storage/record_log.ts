@@ -8,6 +8,7 @@
  * look there. They are removed in the order of their numbers, so an old record never outlives its
  * deletion.
  */
+import { assert } from "../../lib/dynamo/util/assert.ts";
 import type { LogExtent } from "./commit_mark.ts";
 import type { GroupReader } from "./group_reader.ts";
 import { KeyLists, type ListChange, type ListedPage } from "./key_lists.ts";
@@ -17,6 +18,7 @@ import { RecordDirectory } from "./record_directory.ts";
 import { isIntact, isSmallFrame, UnreadableFrame } from "./record_frame.ts";
 import {
   addressIn,
+  changeBytesIn,
   changesIn,
   earlierHeads,
   frameIn,
@@ -86,9 +88,10 @@ export class RecordLog {
   #extent = EMPTY_LOG;
   /** Pages before this one have no current record. */
   #firstCurrent = 1;
-  /** What each of the others costs, and their sum. */
-  readonly #costs = new Map<number, number>();
+  /** For each of the others: what it costs, and the size of its heads and frames. Then their sums. */
+  readonly #costs = new Map<number, readonly [bytes: number, changeBytes: number]>();
   #bytes = 0;
+  #changeBytes = 0;
 
   /** `cacheBytesMax`: the memory for pages. `garbageMin`: less garbage is left alone, in bytes. */
   constructor(readonly reader: GroupReader, cacheBytesMax: number, readonly garbageMin: number) {
@@ -103,6 +106,20 @@ export class RecordLog {
   /** The size of all frames. */
   get frameBytes(): number {
     return this.#directory.bytes;
+  }
+
+  /** What compaction can free: the heads and frames of records that were replaced or deleted. */
+  get deadBytes(): number {
+    return this.#changeBytes - this.#currentBytes;
+  }
+
+  get extent(): LogExtent {
+    return this.#extent;
+  }
+
+  /** The pages that may have current records: the first one, and the one after the last. */
+  get pagesInUse(): { first: number; end: number } {
+    return { first: this.#firstCurrent, end: this.#extent.end };
   }
 
   get cacheBytes(): number {
@@ -143,7 +160,7 @@ export class RecordLog {
         this.#enter(address, sizeIn(heads, head), placeIn(number, head));
         if (notable.size > 0) notable.delete(address);
       }
-      this.#addCost(number, size);
+      this.#addCost(number, size, heads);
       const page = read[i];
       if (page) findNotable(changesIn(page), isSound(page), notable);
     });
@@ -203,6 +220,11 @@ export class RecordLog {
     return this.#bytes > 2.5 * this.#currentBytes + 2 * this.garbageMin;
   }
 
+  /** Whether more than half of the log is garbage: then each commit should move some records. */
+  get isBehind(): boolean {
+    return this.#bytes > 2 * this.#currentBytes + this.garbageMin;
+  }
+
   /** Adds the changes to a commit. Only one commit may be in progress. `moveBytes`: how much it moves. */
   async stage(
     atomic: Deno.AtomicOperation,
@@ -220,7 +242,7 @@ export class RecordLog {
 
     const moved: RecordChange[] = [];
     let firstCurrent = this.#firstCurrent;
-    if (this.#bytes > 2 * this.#currentBytes + this.garbageMin) {
+    if (moveBytes > 0) {
       const end = Math.min(this.#extent.end, firstCurrent + MOVED_PAGES_MAX);
       const replaced = new Set(changes.map(([address]) => address));
       let bytesLeft = Math.min(moveBytes, bytesFree - lists.bytes);
@@ -249,6 +271,9 @@ export class RecordLog {
 
   /** The commit of these changes is durable. */
   committed({ pages, extent, firstCurrent, rewritten, lists }: LogChange): void {
+    const { end } = this.#extent;
+    assert(extent.end === end + pages.length, "a commit continues the log", extent.end, end);
+    assert(extent.first <= this.#firstCurrent, "only pages without current records are removed");
     this.#lists.committed(lists);
     for (const page of pages) this.#add(page);
     for (; this.#firstCurrent < firstCurrent; this.#firstCurrent++) {
@@ -256,11 +281,14 @@ export class RecordLog {
       this.#cache.delete(number);
       this.#checked.delete(number);
       this.#toRewrite.delete(number);
-      this.#bytes -= this.#costs.get(number) ?? 0;
+      const [bytes, changeBytes] = this.#costs.get(number) ?? [0, 0];
+      this.#bytes -= bytes;
+      this.#changeBytes -= changeBytes;
       this.#costs.delete(number);
     }
     this.#extent = extent;
     this.#toRewrite.delete(rewritten);
+    assert(this.deadBytes >= 0, "the log's pages hold all current records", this.deadBytes);
   }
 
   get #currentBytes(): number {
@@ -307,7 +335,7 @@ export class RecordLog {
       this.#enter(address, frame?.length ?? 0, placeIn(number, head))
     );
     if (sound) this.#cache.add(number, bytes);
-    this.#addCost(number, bytes.length);
+    this.#addCost(number, bytes.length, bytes);
     const isNotable = changes.some(([, frame]) => frame !== null && isNotableFrame(frame, sound));
     this.#lists.add({ number, size: bytes.length, isNotable, heads: headsIn(bytes) });
   }
@@ -318,9 +346,11 @@ export class RecordLog {
     else this.#directory.set(address, size, place);
   }
 
-  #addCost(number: number, size: number): void {
-    this.#costs.set(number, size + PAGE_COST);
+  #addCost(number: number, size: number, heads: Uint8Array): void {
+    const changeBytes = changeBytesIn(heads);
+    this.#costs.set(number, [size + PAGE_COST, changeBytes]);
     this.#bytes += size + PAGE_COST;
+    this.#changeBytes += changeBytes;
   }
 
   async #page(number: number, fromDisk = false): Promise<Uint8Array> {

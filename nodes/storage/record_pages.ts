@@ -158,6 +158,11 @@ export function isSound(page: Uint8Array): boolean {
   return uint32At(page, 4) === crc32(page.subarray(headsEnd(page)));
 }
 
+/** The size of a page's heads and frames. The heads are enough to tell. */
+export function changeBytesIn(page: Uint8Array): number {
+  return uint16At(page, 10) - HEADS_AT;
+}
+
 /** The copy of the earlier page's heads. */
 export function earlierHeads(page: unknown): Uint8Array | null {
   return page instanceof Uint8Array && page.length >= HEADS_AT

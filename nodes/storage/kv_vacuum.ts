@@ -1,0 +1,138 @@
+/**
+ * Gives the free pages of a database back to the file system. Deno KV has no call for that, so this goes
+ * through a connection of its own to SQLite.
+ *
+ * A file with *incremental vacuum* shrinks in small steps while it is in use
+ * (https://sqlite.org/pragma.html#pragma_auto_vacuum). That mode is set when a file is created, so a file
+ * without it has to be copied once. SQLite's own `VACUUM` would do that, but Deno allows it only to a
+ * process with all permissions.
+ */
+import { dirname } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import { syncFile } from "./durable_file.ts";
+import { exists, fileSize } from "./kv_file.ts";
+
+const INCREMENTAL = 2;
+/** A step blocks the process, so it ends after this time, and looks at the clock after so many pages. */
+const STEP_MS = 10;
+const PAGES_AT_ONCE = 16;
+/** How long a checkpoint waits for the reads that are in progress. */
+const BUSY_MS = 50;
+
+interface FilePages {
+  readonly bytes: number;
+  readonly freeBytes: number;
+  /** Whether the file has incremental vacuum. */
+  readonly canShrink: boolean;
+}
+
+/** Creates an empty database that can shrink. It is not durable yet. */
+export function createShrinkable(path: string): DatabaseSync {
+  const database = new DatabaseSync(path);
+  try {
+    database.exec(
+      `PRAGMA synchronous = OFF; PRAGMA journal_mode = MEMORY; PRAGMA auto_vacuum = ${INCREMENTAL}`,
+    );
+    return database;
+  } catch (error) {
+    database.close();
+    throw error;
+  }
+}
+
+/** Null if the file cannot be read at present. */
+export function pagesOfFile(path: string): FilePages | null {
+  return tryIn(path, pagesIn);
+}
+
+/** Copies the WAL into the database. Whether all of it was copied. `TRUNCATE` also frees the WAL's space. */
+export function checkpoint(path: string, mode: "RESTART" | "TRUNCATE"): boolean {
+  return tryIn(path, (database) => pragma(database, `wal_checkpoint(${mode})`) === 0) ?? false;
+}
+
+/** Removes free pages of about `bytesMax` at most. No commit may be in progress. */
+export function vacuumSome(path: string, bytesMax: number): "more" | "done" | "failed" {
+  return tryIn(path, (database) => {
+    const before = pagesIn(database);
+    if (!before.canShrink) return "done";
+    const until = performance.now() + STEP_MS;
+    let left: number;
+    database.exec("BEGIN IMMEDIATE");
+    do {
+      database.exec(`PRAGMA incremental_vacuum(${PAGES_AT_ONCE})`);
+      left = pagesIn(database).freeBytes;
+    } while (left > 0 && before.freeBytes - left < bytesMax && performance.now() < until);
+    database.exec("COMMIT");
+    return left > 0 ? "more" : "done";
+  }) ?? "failed";
+}
+
+/**
+ * Replaces a closed database by a copy that can shrink, and has no free pages. After a crash the path
+ * has the old file or the whole copy. If the copy cannot be made, the old file stays in use.
+ */
+export async function makeShrinkable(path: string): Promise<void> {
+  const draft = `${path}.draft`;
+  const removeDraft = () => Deno.remove(draft).catch(() => {});
+  try {
+    const { isFile, mode, uid, gid } = await Deno.lstat(path);
+    // A copy in place of a link would be on another disk than the one that was meant.
+    if (!isFile) return;
+    await removeDraft();
+    copyDatabase(path, draft);
+    // The last connection removes the WAL. One that is left belongs to the old file and would damage the copy.
+    if (exists(`${path}-wal`)) throw new Error("The database is still open");
+    if (mode !== null) await Deno.chmod(draft, mode);
+    if ((await Deno.stat(draft)).uid !== uid) await Deno.chown(draft, uid, gid);
+    await syncFile(draft);
+    await Deno.rename(draft, path);
+  } catch {
+    return await removeDraft();
+  }
+  await syncFile(dirname(path));
+}
+
+function copyDatabase(path: string, copyPath: string): void {
+  using source = new DatabaseSync(path);
+  using copy = createShrinkable(copyPath);
+  const schema = source
+    .prepare("SELECT type, name, sql FROM sqlite_master WHERE sql NOT NULL ORDER BY rowid").all();
+  copy.exec("BEGIN");
+  for (const { type, name, sql } of schema) {
+    copy.exec(String(sql));
+    if (type !== "table") continue;
+    const columns = source.prepare("SELECT name FROM pragma_table_info(?)").all(String(name));
+    const insert = copy.prepare(`INSERT INTO "${name}" VALUES (${columns.map(() => "?").join()})`);
+    const rows = source.prepare(`SELECT * FROM "${name}"`);
+    rows.setReadBigInts(true);
+    for (const row of rows.iterate()) insert.run(...Object.values(row));
+  }
+  copy.exec("COMMIT; PRAGMA journal_mode = WAL");
+}
+
+function pagesIn(database: DatabaseSync): FilePages {
+  const pageBytes = pragma(database, "page_size");
+  return {
+    bytes: pragma(database, "page_count") * pageBytes,
+    freeBytes: pragma(database, "freelist_count") * pageBytes,
+    canShrink: pragma(database, "auto_vacuum") === INCREMENTAL,
+  };
+}
+
+/** The first value of the result. */
+function pragma(database: DatabaseSync, statement: string): number {
+  return Number(Object.values(database.prepare(`PRAGMA ${statement}`).get() ?? {})[0]);
+}
+
+/** Null if SQLite fails. This work can wait, and a disk that fails shows in the commits. */
+function tryIn<T>(path: string, work: (database: DatabaseSync) => T): T | null {
+  // SQLite would create a file that is missing.
+  if (fileSize(path) === 0) return null;
+  try {
+    using database = new DatabaseSync(path);
+    database.exec(`PRAGMA busy_timeout = ${BUSY_MS}`);
+    return work(database);
+  } catch {
+    return null;
+  }
+}
