@@ -36,7 +36,9 @@ export class DiskAge {
     isReaping: boolean,
   ) {
     this.mayBeOld = boot.previous !== undefined && boot.condition !== undefined;
-    this.awaitsAnswer = this.mayBeOld && (isReaping || membership.era > 0);
+    // A node without peers asks nobody.
+    this.awaitsAnswer = this.mayBeOld && membership.peers.length > 0 &&
+      (isReaping || membership.era > 0);
     this.unheard = new Set(this.awaitsAnswer ? membership.peers : []);
   }
 

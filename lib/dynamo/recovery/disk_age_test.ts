@@ -1,12 +1,14 @@
 /** What a node does whose disk lags in eras, and which disks may lag. */
 import assert from "node:assert/strict";
 import { changeBy, IDS, inAllParts, KEY, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { Membership } from "../membership/membership.ts";
 import type { MembershipState } from "../membership/membership_state.ts";
 import type { Boot } from "../types/boot.ts";
 import type { ClusterConfig } from "../types/config.ts";
 import type { NodeId } from "../types/ids.ts";
 import type { LifeStatus } from "../types/life.ts";
 import type { PeerRequest } from "../types/peer_messages.ts";
+import { DiskAge } from "./disk_age.ts";
 
 const NOTHING: MembershipState = { members: [], tokens: [], registers: [] };
 const PEERS = IDS.slice(1);
@@ -137,4 +139,14 @@ Deno.test("no era is confirmed to a node that may not know of a new member", () 
   const plan = node.replica.membership.planVersion;
   assert.equal(node.refusalOf("n2", { ...mark, plan }), null);
   assert.equal(node.refusalOf("n2", { ...mark, plan: "another" }), "ring-moved");
+});
+
+Deno.test("a node that has started without peers withholds nothing from those that join", () => {
+  const { initialConfig } = new Restarted().replica;
+  const alone = { ...initialConfig, members: initialConfig.members.slice(0, 1) };
+  const membership = new Membership(alone, "n1");
+  const previous = { incarnation: 3, bootNumber: 6 };
+  const age = new DiskAge({ self: "n1", ...LIFE, previous, condition: "whole" }, membership, true);
+  membership.peers = ["n2"];
+  assert.equal(age.withholdsFrom("n2", true), false);
 });
