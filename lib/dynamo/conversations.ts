@@ -18,7 +18,8 @@ export interface Coordinator {
 
 /** Who is answered when a conversation has its outcome. */
 export type Origin =
-  | { readonly kind: "client"; readonly request: number }
+  /** `isLastResort`: the request was to be forwarded, and no other node has taken it. */
+  | { readonly kind: "client"; readonly request: number; readonly isLastResort?: true }
   /** A peer that forwarded a read. */
   | { readonly kind: "peer"; readonly request: number }
   /** Peers that forwarded a write: all copies of it are answered alike. */

@@ -130,7 +130,7 @@ export class Replica {
         if (this.node.registry.isBehind) this.parts.acts.wake();
         this.onScanFailed(event.id);
         this.outcomes.handle(
-          records.onFailed(event.id, event.reason, event.unreadable ?? false, out),
+          records.onFailed(event.id, event.reason, event.unreadable ?? false, out, event.full),
         );
         break;
       case "hints-scanned":

@@ -133,7 +133,7 @@ export class StorageCompletions {
   }
 
   private onChangeFailed(
-    { change, key, error }: StorageCompletion & { kind: "change-failed" },
+    { change, key, error, full }: StorageCompletion & { kind: "change-failed" },
   ): void {
     if (error.code === "storage-failed" || error.code === "record-damaged") {
       this.node.noteStorageFailure(key, error.message);
@@ -141,7 +141,8 @@ export class StorageCompletions {
     this.noteForeign(key);
     switch (change.kind) {
       case "write":
-        this.parts.writes.onChangeFailed(change.conversation, error);
+        if (full === undefined) this.parts.writes.onChangeFailed(change.conversation, error);
+        else this.parts.writes.onDiskFull(change.conversation, error, full.context);
         break;
       case "merge":
         if (change.repair !== undefined) this.parts.antiEntropy.onMergeFailed(change.repair);

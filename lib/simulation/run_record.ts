@@ -16,7 +16,7 @@ import { type Fence, RegisterLog } from "./register_log.ts";
 import { RemovalLog } from "./removal_log.ts";
 import type { History } from "./workload/history.ts";
 import type { Destroyed } from "./world/disk.ts";
-import type { Suspicion, Witness } from "./world/world.ts";
+import type { Forwarding, Suspicion, Witness } from "./world/world.ts";
 
 /** A copy that the simulator destroyed. */
 interface Destruction {
@@ -101,6 +101,7 @@ export class RunRecord implements Witness {
     readonly at: number;
   }[] = [];
   readonly suspicions: Suspicion[] = [];
+  readonly forwardings: Forwarding[] = [];
   registers = new RegisterLog();
   removals = new RemovalLog();
   /** The number of messages that were checked for such state. */
@@ -133,6 +134,7 @@ export class RunRecord implements Witness {
     copy.sentBeforeDurable.push(...this.sentBeforeDurable);
     copy.acknowledgedBehindFence.push(...this.acknowledgedBehindFence);
     copy.suspicions.push(...this.suspicions);
+    for (const forwarding of this.forwardings) copy.forwardings.push(forwarding);
     copy.registers = this.registers.clone();
     copy.removals = this.removals.clone();
     copy.messagesChecked = this.messagesChecked;
@@ -212,6 +214,10 @@ export class RunRecord implements Witness {
 
   fenced(node: number, fence: Fence): void {
     this.registers.fenced(node, fence);
+  }
+
+  forwarded(forwarding: Forwarding): void {
+    this.forwardings.push(forwarding);
   }
 
   suspected(suspicion: Suspicion): void {

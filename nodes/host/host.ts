@@ -301,8 +301,15 @@ export class Host {
 
   private storageFailed(id: number, error: unknown): void {
     const reason = error instanceof Error ? error.message : String(error);
-    const unreadable = error instanceof StorageError && error.code === "unreadable";
-    this.deliver({ kind: "storage-failed", id, reason, unreadable });
+    const code = error instanceof StorageError ? error.code : null;
+    const full = code === "full" ? { full: true } as const : {};
+    this.deliver({
+      kind: "storage-failed",
+      id,
+      reason,
+      unreadable: code === "unreadable",
+      ...full,
+    });
   }
 
   private setTimer(id: number, at: Micros): void {

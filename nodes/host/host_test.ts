@@ -267,6 +267,7 @@ Deno.test("the membership is saved as one document, and the replica gets the out
       id: 7,
       reason: "the disk is full",
       unreadable: false,
+      full: true,
     }],
   ];
   for (const [writeMeta, outcome] of disks) {

@@ -140,12 +140,12 @@ export const FAILURES: readonly Story[] = [
   {
     file: "disk_full.txt",
     about:
-      "The disk of n1 is full. It refuses to coordinate a put; a put through n2 does without it. It still reads.",
+      "The disk of n1 is full. The put that finds this out goes on without its copy; n1 passes the next one on. It still reads.",
     scenario: { nodes: 3, network: { latency: "1;other=1" } },
     faults: [{ kind: "disk-full", atMs: 10, forMs: 40, node: "n1" }],
     requests: [
       { atMs: 10, name: "ann", node: "n1", request: put("k", "v") },
-      { atMs: 20, name: "bob", node: "n2", request: put("k", "w") },
+      { atMs: 20, name: "bob", node: "n1", request: put("k", "w") },
       { atMs: 30, name: "eve", node: "n1", request: get("k") },
     ],
     fromMs: 10,

@@ -33,9 +33,11 @@ import type { Change, Read, StorageCompletion } from "./record_changes.ts";
 import {
   type Applied,
   deliveredBy,
+  failures,
   idleWork,
   outcomesAhead,
   settle,
+  type StoreFailure,
   type Work,
 } from "./record_work.ts";
 import { type SiblingBounds, siblingRefusal } from "./sibling_limits.ts";
@@ -58,9 +60,7 @@ interface RecordBounds extends SiblingBounds {
 interface RecordOwner {
   /** Draws an actor that was never used before: see `StoredRecord.actor`. */
   nextActor(): Actor;
-  /**
-   * Whether a record's actor may issue more dots: not where some of its dots may have been lost.
-   */
+  /** Whether a record's actor may issue more dots: not if some of them may have been lost. */
   mayReuse(actor: Actor): boolean;
   /** Writes that other nodes may have by now did not reach the disk. */
   onSentLost(): void;
@@ -84,18 +84,16 @@ interface PendingRead {
 export class LocalRecords {
   private readonly reads = new IdTable<PendingRead>();
   private readonly formerActors = new FormerActors();
-  /**
-   * Idle ones too, up to a bound: dropping many at once is cheaper than one by one (`id_table.ts`).
-   */
+  /** Idle ones too, up to a bound: dropping many at once is cheaper (`id_table.ts`). */
   private works = new Map<string, Work>();
   private worksBusy = 0;
   /** By the disk access that the work waits for. */
   private readonly workOf = new IdTable<Work>();
   /**
-   * Whether the last store failed. Until one succeeds, nothing is sent before it is stored: each loss
+   * How the last store failed. Until one succeeds, nothing is sent before it is stored: each loss
    * costs every key an actor.
    */
-  private isDiskFailing = false;
+  storeFailure: StoreFailure | null = null;
 
   constructor(
     private readonly versioning: Versioning,
@@ -216,7 +214,7 @@ export class LocalRecords {
     const work = this.workOf.take(id);
     if (work === undefined) return [];
     assert(work.record === work.stored, "what is stored is what was applied", work.key);
-    this.isDiskFailing = false;
+    this.storeFailure = null;
     if (work.hints !== null) this.owner.hints.settleChange(work.hints, true);
     if (work.before === null) this.owner.tombstones.onDoubt(work.key);
     else {
@@ -228,7 +226,13 @@ export class LocalRecords {
     return this.advance(work, out, settle(work));
   }
 
-  onFailed(id: number, reason: string, unreadable: boolean, out: Outbox): StorageCompletion[] {
+  onFailed(
+    id: number,
+    reason: string,
+    unreadable: boolean,
+    out: Outbox,
+    isFull = false,
+  ): StorageCompletion[] {
     this.owner.disk.onEnd(id, out.now);
     const waiting = this.reads.take(id);
     if (waiting !== undefined) {
@@ -241,7 +245,7 @@ export class LocalRecords {
     if (work === undefined) return [];
     return work.phase === "loading"
       ? this.onLoadFailed(work, reason, unreadable, out)
-      : this.onStoreFailed(work, reason, out);
+      : this.onStoreFailed(work, reason, isFull, out);
   }
 
   private withAhead(
@@ -263,7 +267,7 @@ export class LocalRecords {
       work.applied = changes.map((change) => this.apply(work, change, out));
       if (work.record !== before) {
         this.save(work, before, out);
-        completions.push(...outcomesAhead(work, !this.isDiskFailing));
+        completions.push(...outcomesAhead(work, this.storeFailure));
         return completions;
       }
       completions.push(...settle(work));
@@ -427,22 +431,20 @@ export class LocalRecords {
     return unreadable ? [...failed, { kind: "unreadable", key: work.key, reason }] : failed;
   }
 
-  private onStoreFailed(work: Work, reason: string, out: Outbox): StorageCompletion[] {
-    const { key, applied, waiting, sent } = work;
+  private onStoreFailed(
+    work: Work,
+    reason: string,
+    isFull: boolean,
+    out: Outbox,
+  ): StorageCompletion[] {
+    const { key, waiting, sent } = work;
     if (work.hints !== null) this.owner.hints.settleChange(work.hints, false);
     // Whether the disk has it is not known, so waiting changes start from a fresh load.
     this.end(work);
     if (sent.length > 0) this.owner.onSentLost();
-    this.isDiskFailing = true;
+    this.storeFailure = isFull ? "full" : "other";
     this.owner.tombstones.onDoubt(key);
-    const failed = applied.map(({ change, refusal }): StorageCompletion => ({
-      kind: "change-failed",
-      change,
-      key,
-      error: refusal ??
-        { code: "storage-failed", message: `Cannot store '${key}': ${reason}`, definite: false },
-    }));
     for (const change of waiting) this.change(key, change, out);
-    return failed;
+    return failures(work, reason, isFull);
   }
 }

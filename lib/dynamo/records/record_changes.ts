@@ -20,6 +20,8 @@ export type Change =
     readonly hintFor: NodeId | null;
     /** It is acknowledged once it is in memory. */
     readonly buffered: boolean;
+    /** No other node can coordinate it, so it is sent while it is stored even if the disk is full. */
+    readonly isLastResort?: boolean;
   }
   /** Siblings from elsewhere; `request` is the peer's request to answer, null for none. */
   | {
@@ -96,5 +98,7 @@ export type StorageCompletion =
     readonly change: Change;
     readonly key: string;
     readonly error: DynamoError;
+    /** The disk is full. Unless the error is definite, other nodes have a write, with this context. */
+    readonly full?: { readonly context: CausalContext | null };
   }
   | { readonly kind: "unreadable"; readonly key: string; readonly reason: string };

@@ -10,6 +10,8 @@ import type { Actor } from "../versions/clock.ts";
 import type { CausalContext, Siblings } from "../versions/versions.ts";
 import type { Change, StorageCompletion } from "./record_changes.ts";
 
+export type StoreFailure = "full" | "other";
+
 export interface Applied {
   readonly change: Change;
   readonly context: CausalContext | null;
@@ -80,11 +82,22 @@ export function settle(work: Work): StorageCompletion[] {
   );
 }
 
+/** Outcomes of all applied changes when their store has failed. A full disk has stored nothing. */
+export function failures(work: Work, reason: string, isFull: boolean): StorageCompletion[] {
+  const { key, applied, sent } = work;
+  const message = `Cannot store '${key}': ${reason}`;
+  const error = { code: "storage-failed", message, definite: isFull && sent.length === 0 } as const;
+  return applied.map(({ change, context, refusal }): StorageCompletion => {
+    const failed = { kind: "change-failed", change, key, error: refusal ?? error } as const;
+    return isFull && refusal === null ? { ...failed, full: { context } } : failed;
+  });
+}
+
 /**
  * What can be told while the store is under way: which changes are acknowledged from memory, and what the
  * writes have led to, if it may be sent. The other outcomes wait for the store.
  */
-export function outcomesAhead(work: Work, maySend: boolean): StorageCompletion[] {
+export function outcomesAhead(work: Work, failure: StoreFailure | null): StorageCompletion[] {
   const { key, record: { siblings }, applied } = work;
   const completions: StorageCompletion[] = [];
   const hasBuffered = applied.some(isBuffered);
@@ -95,7 +108,8 @@ export function outcomesAhead(work: Work, maySend: boolean): StorageCompletion[]
     work.applied = applied.filter((each) => !isBuffered(each));
   }
   work.buffered = hasBuffered ? siblings : NO_SIBLINGS;
-  if (maySend) {
+  // The writes of one store are sent together or not at all, because they are in one record.
+  if (failure === null || (failure === "full" && applied.some(isLastResort))) {
     for (const { change, refusal } of work.applied) {
       if (change.kind !== "write" || refusal !== null) continue;
       completions.push({ kind: "storing", conversation: change.conversation, siblings });
@@ -103,6 +117,10 @@ export function outcomesAhead(work: Work, maySend: boolean): StorageCompletion[]
   }
   work.sent = completions.length > 0 ? siblings : NO_SIBLINGS;
   return completions;
+}
+
+function isLastResort({ change }: Applied): boolean {
+  return change.kind === "write" && change.isLastResort === true;
 }
 
 function isBuffered({ change, refusal }: Applied): boolean {

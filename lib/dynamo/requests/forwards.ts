@@ -101,7 +101,8 @@ export class Forwards {
     const { origin } = conversation;
     this.node.conversations.end(forward.id);
     const timeoutMs = forward.remainingMs(this.node.out.now);
-    this.coordination.start({ ...forward.request, timeoutMs }, origin);
+    const last = origin.kind === "client" ? { ...origin, isLastResort: true } as const : origin;
+    this.coordination.start({ ...forward.request, timeoutMs }, last);
   }
 
   onReply(conversation: Conversation, forward: Forward, reply: PeerReply): void {
@@ -111,9 +112,9 @@ export class Forwards {
       forward.pending--;
       forward.reasons.push(reply.error.message);
       // A node that refuses because it is not an owner says who is, if it knows.
-      forward.addCandidates(
-        this.node.primariesOf(forward.key).filter((id) => id !== this.node.self),
-      );
+      const owners = this.node.primariesOf(forward.key).filter((id) => id !== this.node.self);
+      const { sloppy } = resolveOptions(forward.request, this.node.config);
+      forward.addCandidates(sloppy ? this.candidatesAmong(owners, sloppy) : owners);
       this.tryNext(conversation, forward);
     } else if (reply.status === "error") {
       this.end(conversation, forward, reply);
@@ -213,11 +214,7 @@ export class Forwards {
    * nothing was stored. So a later copy must be refused too, even if the reason is gone by then: this
    * node may own the key, or a removed node may have been let in again.
    */
-  refuseWrite(requestId: string, key: string): void {
-    this.refuseForGood(requestId, this.node.noOwnerError(key));
-  }
-
-  private refuseForGood(requestId: string, error: DynamoError): void {
+  refuseForGood(requestId: string, error: DynamoError): void {
     const { node } = this;
     for (const waiting of node.forwards.answer(requestId, { status: "error", error })) {
       node.refuse(waiting, error);

@@ -7,6 +7,8 @@
  * (a, 5) must learn of whatever became of (a, 4) as well. And a dot that was sent but is lost here in a
  * crash is not issued again, because each boot has actors of its own (`NodeContext.mayReuse`).
  *
+ * A coordinator whose disk turns out to be full counts as a replica that has failed: W others are needed.
+ *
  * Pure bookkeeping: `Writes` sends, this decides. A delete is a write of a tombstone.
  */
 import type { Placement } from "../ring/placement.ts";
@@ -21,10 +23,12 @@ import type { ResolvedOptions } from "./request_options.ts";
 export class PutCoordinator {
   readonly kind = "put";
   readonly responses: ReplicaResponses;
-  /** For the client's reply: what it has seen once this write is done. Null until it is committed here. */
+  /** For the client's reply: what it has seen once this write is done. Null until the disk has answered. */
   replyContext: CausalContext | null = null;
   /** All siblings of the key after the write, for the other replicas. Empty until they may have them. */
   siblings: Siblings = [];
+  /** Why this node has no copy, if its disk was full. */
+  diskError: DynamoError | null = null;
   /** When the client had its answer. */
   repliedAt: Micros | null = null;
 
@@ -99,6 +103,7 @@ export class PutCoordinator {
   failure(): DynamoError {
     const { answered, answeredPrimaries } = this.responses;
     const { w, pw } = this.options;
+    if (this.diskError !== null && answered === 0) return this.diskError;
     // Where primaries are lacking it is given up before W is in, though W could still be had.
     const lacksW = answered < w && !this.lacksPrimaries;
     const [needed, got] = lacksW ? [w, answered] : [pw, answeredPrimaries];

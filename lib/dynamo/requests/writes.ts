@@ -1,5 +1,11 @@
 /**
  * How a replica carries out writes: it commits and sends, lets `PutCoordinator` decide, and answers.
+ *
+ * A node whose disk is full steps aside. A write that has not left the node is passed on to another
+ * owner, as if it had never begun here. One that was sent while it was stored must not be made again,
+ * so it goes on without this node's copy. That costs an actor, so `LocalRecords` sends nothing ahead
+ * from then on unless no other node can coordinate. Every write tries the disk first, so the node is
+ * back at work as soon as it has room.
  */
 import type { Conversation, Origin } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
@@ -20,7 +26,7 @@ const TOMBSTONE_CONTENT_TYPE = "application/octet-stream";
 /** Forwards a write that this node must not make, or refuses it to the node that forwarded it. */
 interface WriteForwarder {
   start(request: PutRequest | DeleteRequest, origin: Origin, startedAt: Micros): void;
-  refuseWrite(requestId: string, key: string): void;
+  refuseForGood(requestId: string, error: DynamoError): void;
 }
 
 export class Writes {
@@ -42,7 +48,7 @@ export class Writes {
     const { now } = this.node.out;
     const isPrimary = this.node.isPrimaryOf(request.key);
     if (!this.mayCommit(isPrimary, options)) {
-      this.passOn({ ...request, context }, startedAt, origin);
+      this.passOn({ ...request, context }, startedAt, origin, this.node.noOwnerError(request.key));
       return;
     }
     const id = this.node.out.nextId();
@@ -62,6 +68,8 @@ export class Writes {
       contentType: isPut ? request.contentType : TOMBSTONE_CONTENT_TYPE,
       hintFor: own.standsInFor,
       buffered: this.node.config.durability === "buffered" && this.node.config.n > 1,
+      isLastResort: isLastResort(origin) ||
+        (this.node.records.storeFailure === "full" && !this.hasOtherOwner(request.key)),
     }, this.node.out);
     if (taken) this.node.watch(id, startedAt, options.timeoutMs);
     else {
@@ -79,11 +87,20 @@ export class Writes {
     return isPrimary || sloppy;
   }
 
-  /** An owner has to make the write, and this node is not one, or no longer. */
-  private passOn(request: PutRequest | DeleteRequest, startedAt: Micros, origin: Origin): void {
-    if (origin.kind === "forward") {
-      this.forwards?.refuseWrite(origin.requestId, request.key);
-    } else this.forwards?.start(request, origin, startedAt);
+  private hasOtherOwner(key: string): boolean {
+    const { node } = this;
+    return node.primariesOf(key).some((owner) => owner !== node.self && node.isUp(owner));
+  }
+
+  /** Another node has to make the write. A node that has forwarded it is told `why`. */
+  private passOn(
+    request: PutRequest | DeleteRequest,
+    startedAt: Micros,
+    origin: Origin,
+    why: DynamoError,
+  ): void {
+    if (origin.kind === "forward") this.forwards?.refuseForGood(origin.requestId, why);
+    else this.forwards?.start(request, origin, startedAt);
   }
 
   /** The write is on its way to this node's disk, and goes to the other replicas at the same time. */
@@ -181,6 +198,24 @@ export class Writes {
     this.refuse(conversation, put, error);
   }
 
+  /** The coordinator's disk had no room. `context` is the client's, should the write succeed. */
+  onDiskFull(id: number, error: DynamoError, context: CausalContext | null): void {
+    const { conversations, self } = this.node;
+    const conversation = conversations.find(id, PutCoordinator);
+    if (conversation === undefined) return;
+    const { coordinator: put, origin } = conversation;
+    if (put.siblings.length > 0) {
+      put.replyContext = context;
+      put.diskError = error;
+      this.onCallFailed(conversation, put, self, error.message);
+    } else if (error.definite && !isLastResort(origin)) {
+      conversations.end(id);
+      // After `overloaded`, nodes of every release ask the next owner.
+      const why = refusal("overloaded", `The disk of ${self} is full`);
+      this.passOn({ ...put.request, context: put.context }, put.startedAt, origin, why);
+    } else this.onChangeFailed(id, error);
+  }
+
   onTimeout(conversation: Conversation, put: PutCoordinator): void {
     if (put.repliedAt === null) this.fail(conversation, put, put.failure());
     this.conclude(put);
@@ -212,11 +247,15 @@ export class Writes {
 
   private conclude(
     put: PutCoordinator,
-    outcome: "ok" | DynamoError["code"] = put.enough ? "ok" : "quorum-not-met",
+    outcome: "ok" | DynamoError["code"] = put.enough ? "ok" : put.failure().code,
   ): void {
     this.node.conversations.end(put.id);
     this.node.noteRequest(put, put.request.method, outcome, put.options.w);
   }
+}
+
+function isLastResort(origin: Origin): boolean {
+  return origin.kind === "client" && origin.isLastResort === true;
 }
 
 /** Why a peer's answer counts as a failure, for error messages. */

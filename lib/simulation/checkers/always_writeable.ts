@@ -1,15 +1,18 @@
 /**
- * Checker 10, availability: with a sloppy quorum and W reachable nodes, a put succeeds (SOSP 2007,
- * sections 2.3 and 4.6).
+ * Checker 10, availability: with a sloppy quorum and W reachable nodes that have room on their disks, a
+ * put succeeds (SOSP 2007, sections 2.3 and 4.6). A strict put succeeds with W such owners.
+ *
+ * The exception is the coordinator. A put has only one, because a second could write it twice. So it may
+ * fail if the node that the client asks is down, frozen or waits for a slow disk. It may also fail if it
+ * is forwarded to an owner that is frozen or waits for a slow disk: then its outcome is indeterminate.
+ * A sloppy put must not be forwarded to a frozen owner that the sender already believes down. A full
+ * disk is no exception, not even the coordinator's.
  *
  * It examines only puts that nothing else can make fail: all faults are processes that are down or
- * disks that are slow, messages and other disks are fast compared to `patienceMs`, and no process
- * starts or stops during the put. A refusal because a limit on siblings or requests is reached is
- * allowed. So is that of a node whose record of the key was torn when it was killed: until it has the
- * record back, the client has to ask another node.
- *
- * A slow disk makes its node as good as unreachable. A coordinator cannot do without its own disk, so
- * with slow disks only puts count that are sent to an owner whose disk is fast.
+ * frozen, or disks that are slow or full; messages and other disks are fast compared to `patienceMs`;
+ * and no process starts or stops during the put. A refusal because a limit on siblings or requests is
+ * reached is allowed. So is that of a node whose record of the key was torn when it was killed: until it
+ * has the record back, the client has to ask another node.
  */
 import { parseDistribution, parseLegs, type Shape } from "../../random/latency.ts";
 import { endOf, type Fault, type FaultKind } from "../faults/faults.ts";
@@ -20,9 +23,11 @@ import type { Operation } from "../workload/history.ts";
 import { OPERATION_US_MAX } from "../world/disk.ts";
 import { always, type Checker, type Finding, labelOf } from "./checker.ts";
 
-/** Faults during which a sloppy quorum must accept every write. */
+/** Faults that leave the network and the running processes undisturbed. */
 export const CALM_FAULTS: readonly FaultKind[] = ["crash", "kill", "restart", "wipe", "disk-slow"];
-/** A replica is passed over after a quarter of the timeout, and so is a stand-in with a slow disk. */
+/** Further faults during which a sloppy quorum must accept writes. */
+export const OBSTACLES: readonly FaultKind[] = ["pause", "disk-full"];
+/** A replica is passed over after a quarter of the timeout, and so is a stand-in that is silent. */
 const SLOW_MAX = 2;
 const ALLOWED_REASONS = ["too-many-siblings", "overloaded", "invalid", "record-damaged"];
 /** More hints than any scenario creates. */
@@ -30,16 +35,20 @@ const HINTS_ENOUGH = 10_000;
 
 export const alwaysWriteable: Checker = {
   name: "always-writeable",
-  about: "with a sloppy quorum, W reachable nodes and a calm network, a put succeeds",
+  about: "with W reachable nodes that have room, and a calm network, a put succeeds, unless its " +
+    "coordinator is frozen or slow: also an owner that it was forwarded to",
   asserted: always,
   check({ scenario, history, record }) {
-    if (!isCalm(scenario)) return { examined: 0, findings: [] };
+    if (!isFast(scenario) || !hasOnly(scenario, [...CALM_FAULTS, ...OBSTACLES])) {
+      return { examined: 0, findings: [] };
+    }
     const findings: Finding[] = [];
     let examined = 0;
     for (const operation of history.operations) {
       if (operation.kind !== "put" || !shouldSucceed(operation, scenario, record)) continue;
       examined++;
       if (operation.outcome === "ok" || ALLOWED_REASONS.includes(operation.reason ?? "")) continue;
+      if (hasLostItsCoordinator(operation, scenario, record)) continue;
       findings.push({
         message: `${labelOf(operation)} at ${operation.node} ended ${operation.outcome} ` +
           `(${operation.reason}), although at least ${operation.options.w} nodes were reachable`,
@@ -52,7 +61,16 @@ export const alwaysWriteable: Checker = {
 };
 
 /** Whether only processes that are down can make a put fail. */
-export function isCalm({ config, faults, network, disk }: Scenario): boolean {
+export function isCalm(scenario: Scenario): boolean {
+  return scenario.config.sloppy && isFast(scenario) && hasOnly(scenario, CALM_FAULTS);
+}
+
+function hasOnly({ faults }: Scenario, kinds: readonly FaultKind[]): boolean {
+  return faults.every((fault) => kinds.includes(fault.kind));
+}
+
+/** Whether messages and disks are fast, and there is room for hints. */
+function isFast({ config, network, disk }: Scenario): boolean {
   const legs = parseLegs(network.latency);
   const slowestMs = Math.max(
     ...[legs.W, legs.A, legs.other].map(({ shape }) => longest(shape)),
@@ -60,9 +78,7 @@ export function isCalm({ config, faults, network, disk }: Scenario): boolean {
   ) + legs.remoteMs;
   const diskMs = longest(parseDistribution(disk.load).shape) +
     longest(parseDistribution(disk.store).shape);
-  return config.sloppy && config.hintsMax >= HINTS_ENOUGH &&
-    4 * slowestMs + 2 * diskMs < config.patienceMs / 2 &&
-    faults.every((fault) => CALM_FAULTS.includes(fault.kind));
+  return config.hintsMax >= HINTS_ENOUGH && 4 * slowestMs + 2 * diskMs < config.patienceMs / 2;
 }
 
 /** The largest value that can be drawn, ms; infinite if there is no bound. */
@@ -82,15 +98,33 @@ function shouldSucceed(
   { nodes, faults, config }: Scenario,
   { registers: { initialRing } }: RunRecord,
 ): boolean {
-  if (!options.sloppy || options.pw > 0 || options.timeoutMs < config.timeoutMs) return false;
-  const stopped = faults.filter(({ kind }) => kind !== "disk-slow");
+  if (options.pw > 0 || options.timeoutMs < config.timeoutMs) return false;
+  const stopped = faults.filter((fault) => "downMs" in fault || fault.kind === "restart");
   if (stopped.some((fault) => changesDuring(fault, startedAt, endedAt))) return false;
-  const slow = nodesOf(faults.filter((fault) => isSlowDuring(fault, startedAt, endedAt)));
-  if (slow.size > SLOW_MAX) return false;
-  if (slow.size > 0 && initialRing?.primariesOfKey(key).includes(node) !== true) return false;
+  const silent = nodesOf(faults.filter((fault) => isSilentDuring(fault, startedAt, endedAt)));
   const down = nodesOf(stopped.filter((fault) => isDownAt(fault, startedAt)));
-  const unreachable = slow.union(down);
-  return !unreachable.has(node) && nodes.length - unreachable.size >= options.w;
+  if (silent.size > SLOW_MAX || silent.has(node) || down.has(node)) return false;
+  const full = nodesOf(faults.filter((fault) => isFullDuring(fault, startedAt, endedAt)));
+  const unable = silent.union(down).union(full);
+  if (options.sloppy) return nodes.length - unable.size >= options.w;
+  // An owner that has started again takes no write before a peer has confirmed its disk.
+  if (stopped.some(({ atMs }) => atMs * US_PER_MS <= endedAt)) return false;
+  const owners = initialRing?.primariesOfKey(key) ?? [];
+  return owners.filter((owner) => !unable.has(owner)).length >= options.w;
+}
+
+/** Whether the put was forwarded to an owner that fell silent, and its sender could not know better. */
+function hasLostItsCoordinator(
+  { key, node, options, outcome, startedAt, endedAt }: Operation,
+  { faults }: Scenario,
+  { forwardings }: RunRecord,
+): boolean {
+  const silent = nodesOf(faults.filter((fault) => isSilentDuring(fault, startedAt, endedAt)));
+  return outcome === "indeterminate" &&
+    forwardings.some((each) =>
+      each.node === node && each.key === key && each.at >= startedAt && each.at <= endedAt &&
+      silent.has(each.to) && !(options.sloppy && each.isKnownFrozen)
+    );
 }
 
 function nodesOf(faults: readonly Fault[]): Set<string> {
@@ -112,8 +146,19 @@ function isDownAt(fault: Fault, at: number): boolean {
   return fault.atMs * US_PER_MS <= at && endOf(fault) * US_PER_MS >= at;
 }
 
-/** Whether a disk is slow at any time of the put, or still busy with accesses from before. */
-function isSlowDuring(fault: Fault, from: number, to: number): boolean {
-  return fault.kind === "disk-slow" && fault.atMs * US_PER_MS <= to &&
-    endOf(fault) * US_PER_MS + OPERATION_US_MAX >= from;
+/**
+ * Whether a process is frozen at any time of the put or shortly before, or its disk is slow or still busy
+ * with accesses from before.
+ */
+function isSilentDuring(fault: Fault, from: number, to: number): boolean {
+  if (fault.kind === "pause") return overlaps(fault, from - DETECTION_US, to);
+  return fault.kind === "disk-slow" && overlaps(fault, from - OPERATION_US_MAX, to);
+}
+
+function isFullDuring(fault: Fault, from: number, to: number): boolean {
+  return fault.kind === "disk-full" && overlaps(fault, from, to);
+}
+
+function overlaps(fault: Fault, from: number, to: number): boolean {
+  return fault.atMs * US_PER_MS <= to && endOf(fault) * US_PER_MS >= from;
 }

@@ -22,3 +22,30 @@ Deno.test("always-writeable: a node whose record was torn may refuse puts until 
   assert.equal(result.operations.failed, 1);
   assert.equal(result.checks.find(({ name }) => name === "always-writeable")?.examined, 1);
 });
+
+Deno.test("always-writeable: a put that is forwarded to an owner that has just frozen may fail", () => {
+  const operations = ["n2", "n3", "n4"].map((node, client) => (
+    { atUs: 501_000, client, act: "put", key: "k", node, options: {} }
+  ));
+  const outcomes = ["n1", "n2", "n3", "n4"].map((node) => {
+    const result = runScenario(parseScenario({
+      seed: 1,
+      nodes: 4,
+      config: { n: 1, r: 1, w: 1, sloppy: true, hintedHandoff: true, gossipIntervalMs: 1_000 },
+      workload: {
+        kind: "script",
+        clients: 3,
+        operations: operations.filter((each) => each.node !== node),
+      },
+      durationMs: 20_000,
+      faults: [{ kind: "pause", atMs: 500, node, forMs: 15_000 }],
+    }));
+    assert.deepEqual(result.violations, []);
+    const { examined = 0 } = result.checks.find(({ name }) => name === "always-writeable") ?? {};
+    return { examined, lost: result.operations.indeterminate };
+  });
+  // Only the owner's freeze costs puts, and the checker has looked at each of them.
+  const [owner, ...others] = outcomes.filter(({ lost }) => lost > 0);
+  assert.deepEqual([owner?.examined, others], [owner?.lost, []]);
+  assert.notEqual(owner, undefined);
+});

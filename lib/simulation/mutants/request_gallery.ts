@@ -1,5 +1,11 @@
 /** Mutants of requests: forwards, quorums, replies, timers and failure detection. */
 import { heartbeatsImpatient, patienceEndless } from "./core_mutants.ts";
+import {
+  forwardedToFrozen,
+  fullAndFrozen,
+  fullDiskCoordinates,
+  oneFullDisk,
+} from "./availability_mutants.ts";
 import type { Mutant } from "./mutant.ts";
 import {
   deleteReadsOne,
@@ -99,6 +105,28 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
     seeds: 200,
     limits: { kinds: ["crash"], calm: true },
     createHook: fallbacksUnused,
+  },
+  {
+    name: "full-disk-coordinates",
+    about: "a put fails when the disk of its coordinator is full",
+    story:
+      "this project had the bug. One full disk among four nodes failed puts that were sent to " +
+      "healthy nodes, because these forwarded them to the full one",
+    caughtBy: "always-writeable",
+    seeds: 1,
+    scenario: oneFullDisk,
+    createHook: fullDiskCoordinates,
+  },
+  {
+    name: "forwarded-to-frozen",
+    about: "a put is forwarded to an owner that is believed down",
+    story:
+      "a frozen process accepts connections and answers nothing. A write that was sent to it " +
+      "cannot be tried elsewhere, so each one waits for its whole timeout",
+    caughtBy: "always-writeable",
+    seeds: 1,
+    scenario: fullAndFrozen,
+    createHook: forwardedToFrozen,
   },
   {
     name: "failures-swallowed",

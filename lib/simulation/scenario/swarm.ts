@@ -12,7 +12,7 @@ import { type ClusterConfig, COORDINATOR_CHOICES } from "../../dynamo/types/conf
 import { below, pick, shuffled } from "../../dynamo/types/random.ts";
 import { parseDistribution, parseLegs } from "../../random/latency.ts";
 import { SeededRandom } from "../../random/seeded.ts";
-import { CALM_FAULTS } from "../checkers/always_writeable.ts";
+import { CALM_FAULTS, OBSTACLES } from "../checkers/always_writeable.ts";
 import { CLIENTS, type Fault, FAULT_KINDS, type FaultKind } from "../faults/faults.ts";
 import { type Act, ACTS, ROUTINGS } from "../workload/workload_plan.ts";
 import { parseScenario, type Scenario } from "./scenario.ts";
@@ -22,7 +22,7 @@ import { drawChurn, drawFault, type FaultDice } from "./swarm_faults.ts";
 export interface SwarmLimits {
   /** The kinds of faults that may occur; default: all. */
   readonly kinds?: readonly FaultKind[];
-  /** Only stopped processes and slow disks, with a fast network and a sloppy quorum; default: one seed in ten. */
+  /** Only stopped or frozen processes and slow or full disks, with a fast network and a sloppy quorum; default: one seed in ten. */
   readonly calm?: boolean;
   /** Members of a small cluster come and go, and the other faults begin while they do. */
   readonly churn?: boolean;
@@ -48,6 +48,10 @@ export function swarmScenario(seed: number, limits: SwarmLimits = {}): Scenario 
     ...limits,
     ...(calm ? { kinds: kinds.filter((kind) => CALM_FAULTS.includes(kind)) } : {}),
   });
+  if (calm && chance(random.child("has obstacles"), 0.5)) {
+    const obstacles = kinds.filter((kind) => OBSTACLES.includes(kind));
+    faults.push(...drawFaults(random.child("obstacles"), shape, load, { kinds: obstacles }));
+  }
   return parseScenario({
     name: `swarm ${seed}`,
     seed,

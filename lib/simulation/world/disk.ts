@@ -65,6 +65,8 @@ interface DiskHealth {
   storeFailures: number;
 }
 
+const NO_SPACE = "no space left on device";
+
 /** The data id of a machine's first disk. */
 export const FIRST_DATA_ID = "d1";
 
@@ -182,7 +184,7 @@ export class SimulatedDisk {
       failure = "input/output error";
       doneAnyway = changes && this.random.float() < 0.5;
     } else if (full && changes && request.kind !== "remove") {
-      failure = "no space left on device";
+      failure = NO_SPACE;
     }
     return { request, failure, doneAnyway };
   }
@@ -203,7 +205,8 @@ export class SimulatedDisk {
     }
     if (failure !== null) {
       if (isChange(request)) this.actorsRenewed++;
-      return { kind: "storage-failed", id, reason: failure };
+      const failed = { kind: "storage-failed", id, reason: failure } as const;
+      return failure === NO_SPACE ? { ...failed, full: true } : failed;
     }
     switch (request.kind) {
       case "store":

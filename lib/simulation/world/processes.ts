@@ -252,6 +252,18 @@ export class Processes {
     }
   }
 
+  private reportForward(
+    { id, replica }: Machine,
+    { key, to }: Observation & { type: "forward" },
+  ): void {
+    const { world } = this;
+    const { witness } = world.driver;
+    if (witness?.forwarded === undefined) return;
+    const isKnownFrozen = world.machine(world.indexOf(to)).isPaused &&
+      replica?.stats().peers[to]?.up === false;
+    witness.forwarded({ node: id, key, to, at: world.now, isKnownFrozen });
+  }
+
   private observe(machine: Machine, observation: Observation): void {
     const { world } = this;
     this.observations.set(observation.type, (this.observations.get(observation.type) ?? 0) + 1);
@@ -259,6 +271,7 @@ export class Processes {
       const { peer, cause } = observation;
       world.driver.witness?.suspected?.({ node: machine.index, peer, cause, at: world.now });
     }
+    if (observation.type === "forward") this.reportForward(machine, observation);
     world.tracer?.observed?.(machine.id, observation, world.now);
     if (observation.type === "old-directory" || observation.type === "disk-outdated") {
       const { index: node, boot } = machine;

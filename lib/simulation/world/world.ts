@@ -101,6 +101,16 @@ export interface Suspicion {
   readonly at: number;
 }
 
+/** A node has sent a request to another one, which is to coordinate it. */
+export interface Forwarding {
+  readonly node: string;
+  readonly key: string;
+  readonly to: string;
+  readonly at: number;
+  /** The receiver was paused, and the sender believed it down. */
+  readonly isKnownFrozen: boolean;
+}
+
 /** Gets what checkers need to know about nodes and their disks. `node`: its index. */
 export interface Witness {
   /** A node begins to store a record. It may send it at the same time. */
@@ -116,6 +126,7 @@ export interface Witness {
   /** A node's disk was replaced by one with this membership document. */
   diskReplaced?(node: number, document: MembershipDocument | null): void;
   suspected?(suspicion: Suspicion): void;
+  forwarded?(forwarding: Forwarding): void;
   /** A node told another one that it serves the range no more. */
   fenced?(node: number, fence: Fence): void;
   /** A node acknowledged a peer's write as an owner. `ring`: as it knows it. */

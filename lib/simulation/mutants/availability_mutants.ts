@@ -1,0 +1,69 @@
+/** Mutants that fail puts which other nodes could take, and the scenarios that show them. */
+import type { Writes } from "../../dynamo/requests/writes.ts";
+import type { ClusterConfig } from "../../dynamo/types/config.ts";
+import type { Fault } from "../faults/faults.ts";
+import { parseScenario, type Scenario } from "../scenario/scenario.ts";
+import { alterReplica } from "./core_mutants.ts";
+import { at } from "./scenarios.ts";
+
+/** A put fails when the disk of its coordinator is full. */
+export const fullDiskCoordinates = () =>
+  alterReplica(({ parts: { writes } }) => {
+    writes.onDiskFull = function (this: Writes, id, error) {
+      this.onChangeFailed(id, error);
+    };
+  });
+
+/** Requests are forwarded to owners whatever is believed of them. */
+export const forwardedToFrozen = () =>
+  alterReplica(({ parts: { forwards } }) => {
+    (forwards as unknown as { isWell(): boolean }).isWell = () => true;
+  });
+
+const FULL = { kind: "disk-full", atMs: 500, forMs: 60_000, node: "n2" } as const;
+
+/** From the fourth second on, each node in turn gets puts and deletes, while the disk of n2 is full. */
+export function oneFullDisk(
+  seed: number,
+  nodes = 4,
+  config: Partial<ClusterConfig> = {},
+  faults: readonly Fault[] = [FULL],
+): Scenario {
+  const operations = Array.from({ length: 120 }, (_, i) => ({
+    atUs: at(4_000 + 20 * i),
+    client: 0,
+    act: i % 11 === 10 ? "delete-blind" : "put",
+    key: `k${i % 13}`,
+    node: `n${(i + seed) % nodes + 1}`,
+    options: {},
+  }));
+  return parseScenario({
+    name: "one disk is full",
+    seed,
+    nodes,
+    config: {
+      n: 3,
+      r: 2,
+      w: 2,
+      sloppy: true,
+      hintedHandoff: true,
+      gossipIntervalMs: 50,
+      timeoutMs: 1_000,
+      ...config,
+    },
+    network: { latency: "1" },
+    workload: { kind: "script", clients: 1, operations },
+    durationMs: 60_000,
+    faults,
+  });
+}
+
+/** The disks of n2 and n4 are full, and n3 has been frozen for so long that all believe it down. */
+export function fullAndFrozen(seed: number): Scenario {
+  const frozen: Fault = { kind: "pause", atMs: 500, forMs: 60_000, node: "n3" };
+  const scenario = oneFullDisk(seed, 5, {}, [FULL, { ...FULL, node: "n4" }, frozen]);
+  const { workload } = scenario;
+  if (workload.kind !== "script") return scenario;
+  const operations = workload.operations.filter(({ node }) => node !== "n3");
+  return { ...scenario, workload: { ...workload, operations } };
+}
