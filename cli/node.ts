@@ -8,11 +8,13 @@
  */
 import { ConfigError } from "../lib/dynamo/types/config.ts";
 import { type Legs, parseLegs, SpecError } from "../lib/random/latency.ts";
-import { type NodeFlags, PORT_DEFAULT, readFlags, USAGE } from "../nodes/process/flags.ts";
-import { resolveSetup } from "../nodes/process/initial_config.ts";
+import { bypassProxyForLoopback } from "../nodes/http/loopback_proxy.ts";
+import { parseInitialConfigFile } from "../nodes/process/cluster_config_file.ts";
+import { type NodeFlags, readFlags, USAGE } from "../nodes/process/flags.ts";
 import { admit, JoinError } from "../nodes/process/join.ts";
-import { openLog } from "../nodes/process/log.ts";
-import { type NodeLog, type RunningNode, startNode } from "../nodes/process/node.ts";
+import { exitAfterOutput, openLog, printError, printLine } from "../nodes/process/log.ts";
+import type { NodeLog, NodeOptions, RunningNode } from "../nodes/process/node.ts";
+import { NodeRunner } from "../nodes/process/node_runner.ts";
 import { validateSecret } from "../nodes/process/secret.ts";
 import { StartError } from "../nodes/process/start_error.ts";
 import { isSystemError } from "./system_errors.ts";
@@ -26,19 +28,34 @@ async function main(): Promise<void> {
     console.log(USAGE);
     return;
   }
-  const log = openLog(flags.id);
-  const secret = await secretFrom("--secret-file", flags.secretFile, "DYNAMO_SECRET");
-  const ca = await readIfGiven("--ca", flags.ca);
-  const node = await start(flags, { log, secret, ca });
-  const stop = stopper(node);
+  bypassProxyForLoopback();
+  const options = await optionsOf(flags);
+  const path = flags.initialConfig;
+  const file = path === undefined
+    ? undefined
+    : parseInitialConfigFile(await readFile("--initial-config", path), path);
+  let isAnnounced = false;
+  const onStarted = async (node: RunningNode, log: NodeLog) => {
+    await node.settled;
+    await findPart(node, flags, { ...options, log });
+    const { url, service: { boot: { self: id } } } = node;
+    if (!isAnnounced) printLine(JSON.stringify({ ready: true, id, url, pid: Deno.pid }));
+    isAnnounced = true;
+  };
+  const runner = new NodeRunner({
+    ...options,
+    flags,
+    file,
+    openLog,
+    onStarted: (node, log) => void onStarted(node, log).catch(fail),
+    onFailed: fail,
+  });
+  const stop = () => void runner.stop().then(() => exitAfterOutput(0), fail);
   Deno.addSignalListener("SIGTERM", stop);
   // Ctrl-C reaches every process on the terminal. A child leaves the reaction to its parent.
   Deno.addSignalListener("SIGINT", flags.child ? () => {} : stop);
   if (flags.child) untilStdinCloses().then(stop);
-  await node.settled;
-  await findPart(node, flags, { log, secret, ca });
-  const { url, service: { boot: { self: id } } } = node;
-  console.log(JSON.stringify({ ready: true, id, url, pid: Deno.pid }));
+  runner.start();
 }
 
 interface Means {
@@ -76,44 +93,28 @@ async function findPart(node: RunningNode, flags: NodeFlags, means: Means): Prom
   }
 }
 
-async function start(flags: NodeFlags, { log, secret, ca }: Means): Promise<RunningNode> {
-  const kvToken = await secretFrom("--kv-token-file", flags.kvTokenFile, "DYNAMO_KV_TOKEN");
+async function optionsOf(flags: NodeFlags): Promise<NodeOptions> {
+  const { kv, weight, zone, allowOrigins, loss, allowFaults, seed } = flags;
   const cert = await readIfGiven("--cert", flags.cert);
   const key = await readIfGiven("--key", flags.key);
-  const tls = cert === undefined || key === undefined ? undefined : { cert, key };
-  const scheme = tls === undefined ? "http" : "https";
-  const { weight, zone } = flags;
-  return await startNode({
-    self: flags.id,
-    host: flags.host,
-    kv: flags.kv,
-    setup: (stored) =>
-      resolveSetup({
-        flags,
-        secret,
-        ca,
-        portDefault: PORT_DEFAULT,
-        ownUrl: (port) => `${scheme}://${urlHost(flags.host)}:${port}`,
-        anyPort: () => freePort(flags.host),
-        warn: (message) => log.warn(message),
-      }, stored),
+  return {
+    kv,
     joinAttributes: { weight, zone },
-    secret,
-    kvToken,
-    allowOrigins: flags.allowOrigins,
+    secret: await secretFrom("--secret-file", flags.secretFile, "DYNAMO_SECRET"),
+    kvToken: await secretFrom("--kv-token-file", flags.kvTokenFile, "DYNAMO_KV_TOKEN"),
+    allowOrigins,
     legs: legsFrom(flags.latency),
-    loss: flags.loss,
-    allowFaults: flags.allowFaults,
-    seed: flags.seed,
-    tls,
-    ca,
-    log,
+    loss,
+    allowFaults,
+    seed,
+    tls: cert === undefined || key === undefined ? undefined : { cert, key },
+    ca: await readIfGiven("--ca", flags.ca),
     onDefect: (error) => {
       // The state may be wrong. Everything that was acknowledged is on disk.
-      console.error("Internal error, the node stops:", error);
-      Deno.exit(EXIT_DEFECT);
+      printError(`Internal error, the node stops: ${Deno.inspect(error)}`);
+      exitAfterOutput(EXIT_DEFECT);
     },
-  });
+  };
 }
 
 function legsFrom(spec: string | undefined): Legs | undefined {
@@ -161,24 +162,11 @@ async function readFile(flag: string, path: string): Promise<string> {
   }
 }
 
-function freePort(hostname: string): number {
-  const listener = Deno.listen({ hostname, port: 0 });
-  const { port } = listener.addr as Deno.NetAddr;
-  listener.close();
-  return port;
-}
-
-function urlHost(host: string): string {
-  return host.includes(":") ? `[${host}]` : host;
-}
-
-function stopper(node: RunningNode): () => void {
-  return () => {
-    node.stop().then(() => Deno.exit(0), (error) => {
-      console.error("The node could not stop cleanly:", error);
-      Deno.exit(EXIT_DEFECT);
-    });
-  };
+function fail(error: unknown): void {
+  const expected = error instanceof ConfigError || error instanceof StartError ||
+    error instanceof JoinError || isSystemError(error);
+  printError(expected ? error.message : Deno.inspect(error));
+  exitAfterOutput(expected ? EXIT_USAGE : EXIT_DEFECT);
 }
 
 /** Resolves when the parent ends: then the pipe closes. */
@@ -190,13 +178,4 @@ async function untilStdinCloses(): Promise<void> {
   }
 }
 
-if (import.meta.main) {
-  try {
-    await main();
-  } catch (error) {
-    const expected = error instanceof ConfigError || error instanceof StartError ||
-      error instanceof JoinError || isSystemError(error);
-    console.error(expected ? error.message : error);
-    Deno.exit(expected ? EXIT_USAGE : EXIT_DEFECT);
-  }
-}
+if (import.meta.main) await main().catch(fail);

@@ -39,6 +39,8 @@ export interface Identity {
   readonly fixedConfig: ReturnType<typeof fixedPart>;
   /** Equal for all nodes with the same initial configuration. */
   readonly initialConfigId: string;
+  /** See {@link clusterIdsOf}. Older nodes do not send them. */
+  readonly clusterIds?: readonly string[];
 }
 
 /** The parts of a node that go into its answers. They are read again for each answer. */
@@ -78,15 +80,39 @@ export function openMethodsOf(service: IdentifiedNode): OpenMethods {
         memberStatus,
         fixedConfig,
         initialConfigId,
+        clusterIds: clusterIdsOf(service.initialConfig, service.replica.durableMembership),
       };
       return answer;
     },
   };
 }
 
-/** The id of an initial configuration: a digest of its fixed part and its ring, which is random. */
+/** A digest of the fixed settings and the first ring. Clusters that were founded alike share it. */
 export function initialConfigIdOf({ config, ring }: InitialClusterConfig): string {
   return md5(JSON.stringify([fixedPart(config), ring])).slice(0, 12);
+}
+
+/**
+ * What tells one founding of a cluster from another: the random id of its first member's first data
+ * directory. That is the first of these ids, and the cluster's id.
+ *
+ * The id of that member's present directory follows. A founder of release 0.1 made a new initial
+ * configuration on each new disk, so the members of one cluster may differ in the first id. Two nodes
+ * belong together if they have an id in common.
+ */
+export function clusterIdsOf(
+  initialConfig: InitialClusterConfig,
+  state?: MembershipState | undefined,
+): string[] {
+  const [first] = initialConfig.members;
+  const id = first?.dataId ?? initialConfigIdOf(initialConfig);
+  const present = state?.members.find(({ member }) => member.id === first?.id)?.member.dataId;
+  return present === undefined || present === id ? [id] : [id, present];
+}
+
+/** Whether another node's ids show another founding. A node that sends none is taken at its word. */
+export function isOtherFounding(own: readonly string[], theirs: unknown): boolean {
+  return Array.isArray(theirs) && !theirs.some((id) => own.includes(id));
 }
 
 /** The identity in an answer; null if the answer is malformed. */
@@ -103,7 +129,11 @@ export function parseIdentity(given: unknown): Identity | null {
 /** The difference between the other node's initial configuration and our own; null if there is none. */
 export function initialConfigDifference(
   own: InitialClusterConfig,
-  { fixedConfig, initialConfigId }: Identity,
+  state: MembershipState | undefined,
+  { fixedConfig, initialConfigId, clusterIds }: Pick<
+    Identity,
+    "fixedConfig" | "initialConfigId" | "clusterIds"
+  >,
 ): string | null {
   const ours = fixedPart(own.config);
   for (const name of Object.keys(ours) as (keyof ClusterConfig & keyof typeof ours)[]) {
@@ -111,6 +141,7 @@ export function initialConfigDifference(
       return `its ${name} is '${fixedConfig[name]}', this cluster's is '${ours[name]}'`;
     }
   }
-  if (initialConfigId === initialConfigIdOf(own)) return null;
-  return "it belongs to another cluster: start it with --join and an empty data directory";
+  const isOther = isOtherFounding(clusterIdsOf(own, state), clusterIds);
+  if (initialConfigId === initialConfigIdOf(own) && !isOther) return null;
+  return "it was founded apart from this one: start it with --join and an empty data directory";
 }

@@ -24,8 +24,10 @@ import { RpcServer } from "../rpc/server.ts";
 import type { RecordStore } from "../storage/storage.ts";
 import { DurableMembership } from "./durable_membership.ts";
 import { EventStream } from "./event_stream.ts";
+import { copyWarnings, whyNoQuorum } from "./fitness.ts";
 import { Host } from "./host.ts";
-import { openMethodsOf } from "./node_identity.ts";
+import { clusterIdsOf, openMethodsOf } from "./node_identity.ts";
+import { type ContactListener, PeerContacts } from "./peer_contacts.ts";
 import { RequestMeter } from "./request_meter.ts";
 
 /** A client can set a longer timeout than the default. A peer then waits at most this many times longer. */
@@ -56,7 +58,8 @@ interface ServiceOptions {
   readonly allowFaults?: boolean | undefined;
   readonly seed?: string | undefined;
   /** Warnings for the operator, for example that a file was set aside. */
-  readonly warnings?: () => readonly string[];
+  readonly warnings?: (namesKeys: boolean) => readonly string[];
+  readonly contacts?: ContactListener;
   /** Called when the replica throws; the process should end. */
   readonly onDefect: (error: unknown) => void;
 }
@@ -80,11 +83,13 @@ export class NodeService {
   readonly faults: Faults | null;
   readonly meter = new RequestMeter();
   private readonly durable: DurableMembership;
-  private readonly memberStatusListeners = new Set<() => void>();
-  private lastMemberStatus: MemberStatus | null;
+  private readonly contacts: PeerContacts;
+  private readonly membershipListeners = new Set<() => void>();
   private readonly closers: { close(): void }[] = [];
   private readonly startedAtMs = performance.now();
   private state: "serving" | "stopping" = "serving";
+  /** Whether it has told a client since its start that a write succeeded. */
+  hasAcknowledged = false;
 
   constructor(private readonly options: ServiceOptions) {
     const { initialConfig, store, secret, ca, membership } = options;
@@ -95,12 +100,14 @@ export class NodeService {
     const known = membership === undefined ? {} : { membership };
     this.boot = { self: this.started.id, ...store.opening, hints, ...known };
     const random = SeededRandom.from(options.seed ?? crypto.randomUUID());
+    this.contacts = new PeerContacts(this, options.contacts);
     this.peers = new RpcClient({
       initialConfig,
       boot: this.boot,
       memberOf: this.memberOf,
       secret,
       ca,
+      handshake: this.contacts,
     });
     this.caller = new KnownValueCaller(this.peers, store);
     const { self } = this.boot;
@@ -116,18 +123,19 @@ export class NodeService {
       () => this.onMembershipSaved(),
     );
     this.durable = new DurableMembership(initialConfig, this.replica);
-    this.lastMemberStatus = this.memberStatus;
     this.rpc = new RpcServer(
       initialConfig,
       envelopeOf(initialConfig, this.boot),
       environment.listener,
       openMethodsOf(this),
+      this.contacts,
     );
     this.tokens = new ContextTokens(options.sealSecret);
     this.events = new EventStream(this.boot.self, (listener) => this.host.watch(listener));
     this.host.observe((observation) => {
       this.meter.observe(observation);
-      if (observation.type === "member") this.peers.onMember(observation.member);
+      this.contacts.observe(observation);
+      if (observation.type === "member") this.peers.onMembership();
     });
   }
 
@@ -183,17 +191,34 @@ export class NodeService {
     return this.membership.memberStatus(this.boot.self);
   }
 
-  /** Calls the listener whenever {@link memberStatus} has changed. Returns a function to unsubscribe. */
+  /** Calls the listener whenever a membership has become durable. Returns a function to unsubscribe. */
+  onMembership(listener: () => void): () => void {
+    this.membershipListeners.add(listener);
+    return () => this.membershipListeners.delete(listener);
+  }
+
+  /** Likewise, whenever {@link memberStatus} has changed. */
   onMemberStatus(listener: () => void): () => void {
-    this.memberStatusListeners.add(listener);
-    return () => this.memberStatusListeners.delete(listener);
+    let last = this.memberStatus;
+    return this.onMembership(() => {
+      if (this.memberStatus === last) return;
+      last = this.memberStatus;
+      listener();
+    });
   }
 
   private onMembershipSaved(): void {
-    const { memberStatus } = this;
-    if (memberStatus === this.lastMemberStatus) return;
-    this.lastMemberStatus = memberStatus;
-    for (const listener of [...this.memberStatusListeners]) listener();
+    this.peers.onMembership();
+    for (const listener of [...this.membershipListeners]) listener();
+  }
+
+  get clusterIds(): string[] {
+    return clusterIdsOf(this.initialConfig, this.replica.durableMembership);
+  }
+
+  /** The other active members. */
+  get peerIds(): readonly NodeId[] {
+    return this.replica.membership.peers;
   }
 
   /** A current or former member, so that it can be called; null for a node that never was one. */
@@ -222,6 +247,27 @@ export class NodeService {
     return "the node is asking its peers what they remember of it";
   }
 
+  /** The fault of its own for which clients should prefer other nodes; null if it has none. */
+  whyUnfit(): string | null {
+    const { memberStatus, store: { failure } } = this;
+    if (memberStatus === "left") return "the node has left the cluster";
+    if (memberStatus === "removed") return "the node was removed from the cluster";
+    return this.whyNotReady() ?? this.contacts.refusal ??
+      (failure === null ? null : `the node's storage fails: ${failure}`);
+  }
+
+  /** Why the default quorums cannot be met with this node's help; null if they can. */
+  whyNoQuorum(): string | null {
+    const { replica, membership, boot: { self } } = this;
+    const { status, waitingFor } = replica.recovery;
+    if (status !== "settled") {
+      return `the node's disk counts for no read yet: it waits for ${waitingFor.join(", ")}`;
+    }
+    const { peers } = replica.stats();
+    const up = this.members.map(({ id }) => id).filter((id) => id === self || peers[id]?.up);
+    return whyNoQuorum(this.config, membership.ring, new Set(up));
+  }
+
   /** Messages that injected latency and faults hold back. */
   get messagesDelayed(): number {
     return this.calls?.messagesDelayed ?? 0;
@@ -231,8 +277,10 @@ export class NodeService {
     return Math.round(performance.now() - this.startedAtMs);
   }
 
-  /** The answer to `GET /status`. */
-  status(): Record<string, unknown> {
+  /** The answer to `GET /status`. Without `namesKeys`, its warnings name no key. */
+  status(
+    { namesKeys }: { readonly namesKeys: boolean } = { namesKeys: true },
+  ): Record<string, unknown> {
     const { initialConfig, self, boot, replica, options } = this;
     const { keys, bytesOnDisk } = this.store.stats();
     const { requestsInFlight, counters, crowdedKeys, hints, peers, antiEntropy } = replica.stats();
@@ -240,12 +288,13 @@ export class NodeService {
     return {
       id: self.id,
       cluster: initialConfig.config.cluster,
+      clusterId: this.clusterIds[0],
       url: self.url,
       pid: Deno.pid,
       incarnation: boot.incarnation,
       dataId: boot.dataId,
       uptimeMs: this.uptimeMs,
-      ready: this.whyNotReady() === null,
+      ready: this.whyUnfit() === null,
       config: initialConfig.config,
       ringVersion: this.membership.ring.version,
       memberStatus: this.memberStatus,
@@ -270,7 +319,13 @@ export class NodeService {
       faults: this.faults?.settings ?? null,
       counters,
       memory: { rssBytes: rss, heapUsedBytes: heapUsed },
-      warnings: [...options.warnings?.() ?? [], ...this.siblingWarnings(crowdedKeys)],
+      warnings: [
+        ...this.store.failure === null ? [] : [`the storage fails: ${this.store.failure}`],
+        ...options.warnings?.(namesKeys) ?? [],
+        ...copyWarnings(this.config, this.members.length),
+        ...this.contacts.warnings,
+        ...this.siblingWarnings(crowdedKeys, namesKeys),
+      ],
     };
   }
 
@@ -298,6 +353,7 @@ export class NodeService {
     const startedAtMs = performance.now();
     this.host.client(request, (reply) => {
       this.meter.answered(request.method, reply, performance.now() - startedAtMs);
+      if (reply.status === "written") this.hasAcknowledged = true;
       answer(reply);
     });
   }
@@ -318,11 +374,12 @@ export class NodeService {
     await this.store.close();
   }
 
-  private siblingWarnings(crowded: readonly string[]): string[] {
+  private siblingWarnings(crowded: readonly string[], namesKeys: boolean): string[] {
     if (crowded.length === 0) return [];
     const shown = crowded.slice(0, 3).map((key) => `'${key.slice(0, 60)}'`).join(", ");
+    const examples = namesKeys ? `, for example ${shown}` : "";
     return [
-      `${crowded.length} keys have ${this.config.siblingsWarn} siblings or more, for example ${shown}: ` +
+      `${crowded.length} keys have ${this.config.siblingsWarn} siblings or more${examples}: ` +
       "clients should send the context of their last read with each write",
     ];
   }

@@ -7,6 +7,7 @@
  * timeouts, and the members' addresses, can change at every start. The data ids of the members'
  * directories are assigned here too; see `assigned_identity.ts`.
  */
+import { closest } from "fastest-levenshtein";
 import { makeInitialRing } from "../../lib/dynamo/ring/initial_ring.ts";
 import type { RingMember, RingState } from "../../lib/dynamo/ring/ring_state.ts";
 import {
@@ -239,4 +240,48 @@ export function parseInitialConfig(text: string, path: string): InitialClusterCo
     }
   }
   return { config: clusterConfig(config), members, ring };
+}
+
+/**
+ * Parses a file that a person may have written. Unlike a newer peer's answer, it must have no unknown
+ * key: a misspelt setting would keep its default in silence. Throws {@link ConfigError}.
+ */
+export function parseInitialConfigFile(text: string, path: string): InitialClusterConfig {
+  const content = text.replace(/^\ufeff/, "");
+  const initialConfig = parseInitialConfig(content, path);
+  const json = JSON.parse(content) as InitialClusterConfig;
+  const defaults: Readonly<Record<string, unknown>> = { ...clusterConfig() };
+  const requireKeys = (place: string, given: object, known: readonly string[]) => {
+    const unknown = Object.keys(given ?? {}).find((key) => !known.includes(key));
+    if (unknown === undefined) return;
+    throw new ConfigError(
+      `${path} has the unknown key '${unknown}'${place}: did you mean '${
+        closest(unknown, [...known])
+      }'?`,
+    );
+  };
+  requireKeys("", json, ["config", "members", "ring"]);
+  requireKeys(" in config", json.config, Object.keys(defaults));
+  requireKeys(" in ring", json.ring, [
+    "partitioning",
+    "partitions",
+    "tokens",
+    "members",
+    "segments",
+  ]);
+  for (const member of [...json.members, ...json.ring.members ?? []]) {
+    requireKeys(" in a member", member, ["id", "url", "weight", "zone", "dataId"]);
+  }
+  for (const token of json.ring.tokens) {
+    requireKeys(" in a token", token, ["position", "owner", "epoch"]);
+  }
+  for (const [name, value] of Object.entries(json.config)) {
+    if (typeof value === typeof defaults[name]) continue;
+    throw new ConfigError(
+      `${name} in ${path} must be a ${typeof defaults[name]}: current value is ${
+        JSON.stringify(value)
+      }`,
+    );
+  }
+  return initialConfig;
 }

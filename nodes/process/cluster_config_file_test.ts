@@ -1,6 +1,11 @@
 import assert from "node:assert/strict";
 import { type ClusterConfig, ConfigError } from "../../lib/dynamo/types/config.ts";
-import { makeInitialConfig, parseInitialConfig, reopenedConfig } from "./cluster_config_file.ts";
+import {
+  makeInitialConfig,
+  parseInitialConfig,
+  parseInitialConfigFile,
+  reopenedConfig,
+} from "./cluster_config_file.ts";
 
 const URLS = ["http://127.0.0.1:9100", "http://127.0.0.1:9101", "http://127.0.0.1:9102"];
 
@@ -153,4 +158,20 @@ Deno.test("a configuration without data ids is accepted, and an invalid data id 
     refusal(() => parseInitialConfig(JSON.stringify(wrong), "cluster.json")),
     /the dataId of member 'n1' must be text/,
   );
+});
+
+Deno.test("a file with an unknown key is refused with the right one; a peer's answer is not", () => {
+  const whole = makeInitialConfig({}, URLS);
+  const text = (changes: object) => JSON.stringify({ ...whole, ...changes });
+  const why = (changes: object) => refusal(() => parseInitialConfigFile(text(changes), "f.json"));
+  const misspelt = { config: { ...whole.config, slopy: false } };
+  assert.match(
+    why(misspelt),
+    /f\.json has the unknown key 'slopy' in config: did you mean 'sloppy'/,
+  );
+  assert.match(why({ members: [{ ...whole.members[0], zones: "a" }] }), /did you mean 'zone'/);
+  assert.match(why({ confg: {} }), /did you mean 'config'/);
+  assert.match(why({ config: { sloppy: "false" } }), /sloppy in f\.json must be a boolean/);
+  assert.equal(parseInitialConfig(text(misspelt), "a peer").config.sloppy, true);
+  assert.deepEqual(parseInitialConfigFile(`\ufeff${text({})}`, "f.json"), whole);
 });

@@ -3,18 +3,28 @@
  * commands, because a cluster starts many nodes and that library takes time to load.
  */
 import { parseArgs } from "node:util";
-import { type ClusterConfig, ConfigError, requireInteger } from "../../lib/dynamo/types/config.ts";
+import {
+  type ClusterConfig,
+  clusterConfig,
+  CONFIG_BOUNDS,
+  ConfigError,
+  fixedPart,
+  requireInteger,
+  tunablePart,
+} from "../../lib/dynamo/types/config.ts";
 import { LOSS_MAX } from "../../lib/simulation/scenario/cluster_fits.ts";
 import { WEIGHT_MAX } from "./cluster_config_file.ts";
+import { HOST_DEFAULT, isWildcardUrl, PORT_DEFAULT } from "./own_address.ts";
 
-const HOST_DEFAULT = "127.0.0.1";
-export const PORT_DEFAULT = 9101;
+export const ID_DEFAULT = "n1";
+/** A node that founds a cluster alone keeps one copy, unless it is told otherwise. */
+const DEFAULTS = clusterConfig({ n: 1 });
 
+/** What is undefined was not given: the node's disk or a default decides. */
 export interface NodeFlags {
   readonly help: boolean;
-  readonly id: string;
-  readonly host: string;
-  /** Undefined: the port in the node's URL in the initial configuration. */
+  readonly id: string | undefined;
+  readonly host: string | undefined;
   readonly port: number | undefined;
   readonly kv: string;
   readonly initialConfig: string | undefined;
@@ -44,19 +54,24 @@ export const USAGE = `One node of a Dynamo cluster.
 
   deno task node --id n1 --port 9101 [--join URL | --initial-config FILE] [options]
 
-Without --join and --initial-config it creates a cluster of one node. With --join and a new id it joins
-the cluster: ranges of keys move to it while all nodes continue to serve requests.
+On an empty disk, without --join and --initial-config, it founds a cluster of one node. That cluster keeps
+ONE copy of each key for good, unless you give --n 3. With --join and a new id it joins the cluster: ranges
+of keys move to it while all nodes continue to serve requests.
 
-  --id ID              the node's id in the cluster (default: n1)
+The disk remembers the cluster, the id, the address and the settings, so a restart needs only --kv, and the
+files of secret, token and certificates. A member that restarts at another address tells the others.
+
+  --id ID              the node's id in the cluster (default: ${ID_DEFAULT})
   --host ADDR          the address to listen on (default: ${HOST_DEFAULT}); beyond loopback it needs a secret
   --port PORT          the port to listen on; 0 for any free port (default: the port of its URL in the
                        initial configuration, or ${PORT_DEFAULT})
   --kv PATH_OR_URL     its data: a file, or a KV Connect service (default: data/ID/node.sqlite3)
-  --join URL           a running node of the cluster to join; it provides the initial configuration
+  --join URL           a node of the cluster to join; a new node waits until that node answers
   --no-admit           with --join: do not join, but wait until POST /membership/join adds the node
   --weight W           with --join: relative capacity, to which its share of the ring is proportional
                        (default: 1)
   --zone NAME          with --join: its zone; the replicas of a key are placed in different zones
+                       (default: none)
   --url URL            the URL at which others reach it (default: http://HOST:PORT)
   --initial-config FILE  the initial configuration, from a file
   --secret-file FILE   the cluster's secret; alternatively the environment variable DYNAMO_SECRET
@@ -65,16 +80,43 @@ the cluster: ranges of keys move to it while all nodes continue to serve request
   --ca FILE            certificates to trust in addition to the system's (PEM)
   --allow-origin URL   a web origin that may read answers; can be given several times
   --latency SPEC       delay messages to replicas: 'uniform(0,20)', 'W=exp(1);A,R,S=0.5', 'LNKD-DISK'
-  --loss SHARE         lose this share of the messages between nodes, 0 to ${LOSS_MAX}
+                       (default: none)
+  --loss SHARE         lose this share of the messages between nodes, 0 to ${LOSS_MAX} (default: 0)
   --allow-faults       allow /faults to inject faults
-  --seed TEXT          seed of the random numbers (latencies and choices)
+  --seed TEXT          seed of the random numbers for latencies and choices (default: random)
   --child              stop when standard input closes, and ignore Ctrl-C
 
-The cluster's configuration. Fixed when the cluster is created:
-  --cluster NAME  --n N  --partitioning NAME  --partitions Q  --tokens-per-node T  --mode NAME
-Can change at every start:
-  --r R  --w W  --pr PR  --pw PW  --strict  --timeout-ms MS  --patience-ms MS  --coordinator NAME
+Settings that are fixed when the cluster is founded:
+${settingLines(fixedPart(DEFAULTS))}
+
+Settings that can change at every start. A node that joins takes them from the cluster:
+${settingLines(tunablePart(DEFAULTS))}
 `;
+
+/** The flag of a setting, without its dashes. */
+export function flagOf(setting: string): string {
+  return setting.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+}
+
+/** The flag that turns a setting off. */
+function oppositeOf(setting: string): string {
+  return setting === "sloppy" ? "strict" : `no-${flagOf(setting)}`;
+}
+
+function settingLines(defaults: object): string {
+  const derived: Readonly<Record<string, string>> = {
+    r: "2, or 1 if N is 1",
+    w: "2, or 1 if N is 1",
+    patienceMs: "a quarter of the timeout",
+  };
+  return Object.entries(defaults).map(([name, value]) => {
+    const [on, off] = [`--${flagOf(name)}`, `--${oppositeOf(name)}`];
+    const [flag, shown] = typeof value === "boolean"
+      ? [`${on}, ${off}`, value ? on : off]
+      : [`${on} ${typeof value === "number" ? "NUMBER" : "NAME"}`, derived[name] ?? value];
+    return `  ${flag.padEnd(40)} (default: ${shown})`;
+  }).join("\n");
+}
 
 const TEXT = { type: "string" } as const;
 const SWITCH = { type: "boolean", default: false } as const;
@@ -102,30 +144,24 @@ const FLAGS = {
   "cert": TEXT,
   "key": TEXT,
   "ca": TEXT,
-  "cluster": TEXT,
-  "partitioning": TEXT,
-  "mode": TEXT,
-  "coordinator": TEXT,
-  "n": TEXT,
-  "r": TEXT,
-  "w": TEXT,
-  "pr": TEXT,
-  "pw": TEXT,
-  "strict": SWITCH,
-  "partitions": TEXT,
-  "tokens-per-node": TEXT,
-  "timeout-ms": TEXT,
-  "patience-ms": TEXT,
 } as const;
 
-type Values = Partial<Record<keyof typeof FLAGS, string | boolean | (string | boolean)[]>>;
+const SETTING_FLAGS = Object.fromEntries<typeof TEXT | typeof SWITCH>(
+  Object.entries(DEFAULTS).flatMap(([name, value]) =>
+    typeof value === "boolean"
+      ? [[flagOf(name), SWITCH], [oppositeOf(name), SWITCH]]
+      : [[flagOf(name), TEXT]] as [string, typeof TEXT | typeof SWITCH][]
+  ),
+);
+
+type Values = Readonly<Record<string, string | boolean | string[] | undefined>>;
 
 /** Throws {@link ConfigError} that names the flag, its value and what is allowed. */
 export function readFlags(args: readonly string[]): NodeFlags {
   const values = parsed(args);
   const text = (name: keyof typeof FLAGS) => values[name] as string | undefined;
-  const id = text("id") ?? "n1";
-  if (!/^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/.test(id)) {
+  const id = text("id");
+  if (id !== undefined && !/^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/.test(id)) {
     throw new ConfigError(
       `--id must be 1 to 64 of A-Z a-z 0-9 . _ - and start with a letter or digit: it is '${id}'`,
     );
@@ -138,21 +174,22 @@ export function readFlags(args: readonly string[]): NodeFlags {
   if ((text("cert") === undefined) !== (text("key") === undefined)) {
     throw new ConfigError("--cert and --key must be given together: one of them is missing");
   }
-  for (const name of ["no-admit", "weight", "zone"] as const) {
-    const isGiven = values[name] !== undefined && values[name] !== false;
-    if (!isGiven || text("join") !== undefined) continue;
-    throw new ConfigError(`--${name} is for a node that joins: it needs --join`);
+  const url = originOf("url", text("url"));
+  if (url !== undefined && isWildcardUrl(url)) {
+    throw new ConfigError(
+      `--url must be an address that others can call, not one for all interfaces: it is '${url}'`,
+    );
   }
   return {
     help: values.help === true,
     id,
-    host: text("host") ?? HOST_DEFAULT,
+    host: text("host"),
     port: wholeNumber("port", text("port"), 0, 65_535),
-    kv: text("kv") ?? `data/${id}/node.sqlite3`,
+    kv: text("kv") ?? `data/${id ?? ID_DEFAULT}/node.sqlite3`,
     initialConfig: text("initial-config"),
     join: urlOf("join", text("join")),
     admit: values["no-admit"] !== true,
-    url: originOf("url", text("url")),
+    url,
     weight: weightIn(text("weight")),
     zone: zoneIn(text("zone")),
     secretFile: text("secret-file"),
@@ -174,35 +211,37 @@ export function readFlags(args: readonly string[]): NodeFlags {
 
 function parsed(args: readonly string[]): Values {
   try {
-    return parseArgs({ args: [...args], options: FLAGS, strict: true }).values as Values;
+    return parseArgs({ args: [...args], options: { ...FLAGS, ...SETTING_FLAGS }, strict: true })
+      .values as Values;
   } catch (error) {
     throw new ConfigError(`${(error as Error).message}. See --help`);
   }
 }
 
+/** The settings that are given. `clusterConfig` checks names, and how the settings fit together. */
 function configIn(values: Values): Partial<ClusterConfig> {
-  const number = (name: keyof typeof FLAGS, min: number) =>
-    wholeNumber(name, values[name] as string | undefined, min, 1_000_000);
-  const given = {
-    cluster: values.cluster,
-    partitioning: values.partitioning,
-    mode: values.mode,
-    coordinator: values.coordinator,
-    n: number("n", 1),
-    r: number("r", 1),
-    w: number("w", 1),
-    pr: number("pr", 0),
-    pw: number("pw", 0),
-    partitions: number("partitions", 1),
-    tokensPerNode: number("tokens-per-node", 1),
-    timeoutMs: number("timeout-ms", 1),
-    patienceMs: number("patience-ms", 1),
-    sloppy: values.strict === true ? false : undefined,
-  };
-  // `clusterConfig` checks the values of the names.
   return Object.fromEntries(
-    Object.entries(given).filter(([, value]) => value !== undefined),
-  ) as Partial<ClusterConfig>;
+    Object.keys(DEFAULTS).map((name) => [name, settingIn(values, name)])
+      .filter(([, value]) => value !== undefined),
+  );
+}
+
+function settingIn(values: Values, name: string): unknown {
+  const flag = flagOf(name);
+  const given = values[flag];
+  if (typeof given === "boolean") {
+    const isOff = values[oppositeOf(name)] === true;
+    if (given && isOff) {
+      throw new ConfigError(`--${flag} and --${oppositeOf(name)} cannot be combined`);
+    }
+    return given || isOff ? given : undefined;
+  }
+  if (typeof given !== "string") return undefined;
+  if (name in CONFIG_BOUNDS) {
+    const [least, most] = CONFIG_BOUNDS[name as keyof typeof CONFIG_BOUNDS];
+    return wholeNumber(flag, given, least, most);
+  }
+  return typeof DEFAULTS[name as keyof ClusterConfig] === "number" ? Number(given) : given;
 }
 
 function wholeNumber(
@@ -212,7 +251,7 @@ function wholeNumber(
   max: number,
 ): number | undefined {
   if (value === undefined) return undefined;
-  const number = /^\d{1,9}$/.test(value) ? Number(value) : NaN;
+  const number = /^\d{1,15}$/.test(value) ? Number(value) : NaN;
   if (Number.isNaN(number)) {
     throw new ConfigError(
       `--${name} must be a whole number from ${min} to ${max}: current value is '${value}'`,

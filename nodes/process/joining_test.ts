@@ -170,6 +170,7 @@ Deno.test("a node joins, restarts while the node it joined through is down, and 
     await until("n4 has left", async () => (await statusOf(url))["memberStatus"] === "left");
     await settled(test, urls);
     equal((await statusOf(url))["keys"], 0);
+    match((await (await fetch(`${url}/ready`)).json()).detail, /has left the cluster/);
     await readAll(first, 60);
     const counts = Object.values(countedTokens(await ringOf(first)));
     ok(Math.max(...counts) - Math.min(...counts) <= 1, `${counts}`);

@@ -75,7 +75,7 @@ Deno.test("data with another fixed configuration is not served", async () => {
     await first.end("SIGTERM");
     const { code, stderr } = await refusal(directory, ["--port", "0", "--mode", "lww"]);
     equal(code, 2);
-    match(stderr, /mode must be 'dvv', as in the store: current value is 'lww'/);
+    match(stderr, /mode must stay 'dvv'.*current value is 'lww'\. Leave --mode out/);
     const other = await refusal(directory, ["--port", "0", "--id", "n7"]);
     match(other.stderr, /id must be 'n1', as in the store: current value is 'n7'/);
     // Other parts of the configuration can change.
@@ -112,7 +112,7 @@ Deno.test("wrong flags are refused with what is allowed", async () => {
         [["--latency", "slow"], /--latency: .*unknown name 'slow'/],
         [["--nodes", "3"], /Unknown option '--nodes'/],
         [["--join", "n1"], /--join must be a URL/],
-        [["--weight", "2"], /--weight is for a node that joins: it needs --join/],
+        [["--weight", "2"], /--weight is for a node that joins: .* with --join/],
         [["--join", "http://127.0.0.1:9", "--weight", "0"], /--weight must be a number above 0/],
       ] as const
     ) {

@@ -3,6 +3,7 @@ import type { NodeService } from "../host/node_service.ts";
 import { jsonAnswer } from "../http/json_answer.ts";
 import { problem } from "../http/problems.ts";
 import type { RouteTable } from "./api_route.ts";
+import { trueOrFalse } from "./request_target.ts";
 
 export function healthRoutes(service: NodeService): RouteTable {
   return {
@@ -14,13 +15,20 @@ export function healthRoutes(service: NodeService): RouteTable {
     },
     "GET /ready": {
       access: "open",
-      summary: "Whether the node accepts requests",
+      summary: "Whether clients should use this node",
+      description:
+        "The answer is 503 for faults of this node itself. With `?quorum` it is also 503 while the " +
+        "default quorums cannot be met, or the node's disk is being checked or refilled. A rolling " +
+        "update waits for `/ready?quorum` before it stops the next node.",
+      query: { quorum: trueOrFalse("Also demand the default quorums. The name alone means true") },
       answers: {
-        200: { description: "It accepts requests", schema: "Ready" },
-        503: "The node is starting or stopping",
+        200: { description: "It is ready", schema: "Ready" },
+        503: "The node is starting or stopping, its peers refuse it, its storage fails, it has " +
+          "left or was removed; or there is no quorum",
       },
-      handle: () => {
-        const why = service.whyNotReady();
+      handle: (_, { query }) => {
+        const needsQuorum = (new URLSearchParams(query).get("quorum") ?? "false") !== "false";
+        const why = service.whyUnfit() ?? (needsQuorum ? service.whyNoQuorum() : null);
         return why === null ? jsonAnswer({ status: "ready" }) : problem("not-ready", why);
       },
     },

@@ -15,11 +15,14 @@ import type {
   Newcomer,
 } from "../../lib/dynamo/types/membership_plan.ts";
 import { objectOf, shownValue } from "../faults/fault_settings.ts";
+import { copyWarnings } from "../host/fitness.ts";
 import { type Identity, initialConfigDifference, parseIdentity } from "../host/node_identity.ts";
 import type { NodeService } from "../host/node_service.ts";
+import { isLoopback } from "../http/access.ts";
 import { jsonAnswer } from "../http/json_answer.ts";
 import { problem, problemOf } from "../http/problems.ts";
 import { requireWeight, requireZone } from "../process/cluster_config_file.ts";
+import { isWildcardUrl } from "../process/own_address.ts";
 import { askNode, OneShotCallError } from "../rpc/one_shot_call.ts";
 import { isNodeUrl } from "../rpc/validate_membership.ts";
 import { isNodeId } from "../rpc/validation.ts";
@@ -142,7 +145,20 @@ function describePlan(plan: MembershipPlan, service: NodeService): Record<string
     keys: estimate(keys),
     bytes: estimate(recordBytes),
     balance,
+    warnings: [
+      ...copyWarnings(service.config, Object.keys(balance.after).length),
+      ..."member" in act ? loopbackWarnings(act.member, service.members) : [],
+    ],
   };
+}
+
+/** A node on another machine cannot call a member that is known by a loopback address. */
+function loopbackWarnings(joining: Member, members: readonly Member[]): string[] {
+  const isLocal = ({ url }: Member) => isLoopback(new URL(url).hostname);
+  if (isLocal(joining)) return [];
+  return members.filter(isLocal).slice(0, 3).map(({ id, url }) =>
+    `'${id}' is known as ${url}, which other machines cannot reach: restart it with --url`
+  );
 }
 
 async function planOrCommit(
@@ -255,7 +271,11 @@ async function identifyNewNode(
   const zone = fields["zone"] === undefined ? undefined : requireZone(fields["zone"]);
   const refuse = (why: string) => new RefusedAct(`Cannot ${kind} with the node at ${url}: ${why}`);
   const identity = await identityAt(service, url, refuse);
-  const difference = initialConfigDifference(service.initialConfig, identity);
+  const difference = initialConfigDifference(
+    service.initialConfig,
+    service.replica.durableMembership,
+    identity,
+  );
   if (difference !== null) {
     throw refuse(`it is a node of another cluster, for ${difference}`);
   }
@@ -300,7 +320,7 @@ function planIdOf(given: unknown): string {
 }
 
 function urlOf(given: unknown): string {
-  if (isNodeUrl(given)) return new URL(given).origin;
+  if (isNodeUrl(given) && !isWildcardUrl(given)) return new URL(given).origin;
   throw new ConfigError(
     `url must be where the node listens, such as http://127.0.0.1:9106: current value is ${
       shownValue(given)

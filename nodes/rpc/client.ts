@@ -8,6 +8,8 @@ import {
   dynamoErrorIn,
   type Envelope,
   envelopeOf,
+  type Handshake,
+  NO_HANDSHAKE,
   parseEnvelope,
   refuseEnvelope,
   RpcCode,
@@ -27,6 +29,7 @@ interface RpcClientOptions {
   readonly secret: string | null;
   /** Certificates to trust beside the system's, PEM. */
   readonly ca?: string | undefined;
+  readonly handshake?: Handshake;
 }
 
 interface Peer {
@@ -42,12 +45,13 @@ export class RpcClient implements PeerCaller {
 
   constructor(private readonly options: RpcClientOptions) {}
 
-  /** A node's membership has changed. If its address has changed too, its old link is closed. */
-  onMember(id: NodeId): void {
-    const peer = this.peers.get(id);
-    if (peer === undefined || peer.url === this.options.memberOf(id)?.url) return;
-    this.peers.delete(id);
-    peer.link.close();
+  /** The membership has changed. Links to members whose addresses have changed are closed. */
+  onMembership(): void {
+    for (const [id, peer] of this.peers) {
+      if (peer.url === this.options.memberOf(id)?.url) continue;
+      this.peers.delete(id);
+      peer.link.close();
+    }
   }
 
   call(
@@ -95,25 +99,28 @@ export class RpcClient implements PeerCaller {
   }
 
   private newPeer(member: Member): Peer {
-    const { secret, ca, initialConfig, boot } = this.options;
-    const envelope = JSON.stringify({ ...envelopeOf(initialConfig, boot), to: member.id });
-    const validateEnvelope = (given: string | undefined) =>
-      validatePeerEnvelope(given, member.id, initialConfig.config.cluster);
-    const link = new PeerLink(
-      { url: member.url, secret, ca, envelope, validateEnvelope },
-      readReply,
-    );
+    const { secret, ca, initialConfig, boot, handshake = NO_HANDSHAKE } = this.options;
+    const own = { ...envelopeOf(initialConfig, boot), to: member.id };
+    const link = new PeerLink({
+      url: member.url,
+      secret,
+      ca,
+      // The introduction can change from one session to the next.
+      get envelope() {
+        return JSON.stringify({ ...own, ...handshake.introduction() });
+      },
+      validateEnvelope: (given) => {
+        const envelope = parseEnvelope(given);
+        return validatePeerEnvelope(envelope, member.id, own.cluster) ??
+          handshake.onCallee(envelope as Envelope);
+      },
+    }, readReply);
     return { link, url: member.url };
   }
 }
 
 /** What is wrong with the envelope of `peer`'s answers; null if nothing is. */
-function validatePeerEnvelope(
-  given: string | undefined,
-  peer: NodeId,
-  cluster: string,
-): string | null {
-  const envelope = parseEnvelope(given);
+function validatePeerEnvelope(envelope: unknown, peer: NodeId, cluster: string): string | null {
   const refused = refuseEnvelope(envelope, cluster);
   if (refused !== null) return `another cluster answers: ${refused.message}`;
   const { sender } = envelope as Envelope;

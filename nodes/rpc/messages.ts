@@ -60,6 +60,32 @@ export interface Envelope {
   readonly to?: NodeId;
 }
 
+/** What a node adds to the envelope of a stream. Each field is optional, as older nodes send none. */
+export interface Introduction {
+  /** Names the founding of its cluster: see `clusterIdsOf`. */
+  readonly clusterIds?: readonly string[];
+  /** Where it is reached. */
+  readonly url?: string;
+  /** Its tunable settings. */
+  readonly settings?: Readonly<Record<string, unknown>>;
+}
+
+/** Introduces this node when a stream opens, and judges the node at the other end. */
+export interface Handshake {
+  introduction(): Introduction;
+  /** Why the node that opens a stream is refused; null if it is served. */
+  onCaller(envelope: Envelope & Introduction): string | null;
+  /** Why the node that has accepted a stream is not used; null if it is. */
+  onCallee(envelope: Envelope & Introduction): string | null;
+}
+
+/** For a node that tells and asks nothing beyond the envelope. */
+export const NO_HANDSHAKE: Handshake = {
+  introduction: () => ({}),
+  onCaller: () => null,
+  onCallee: () => null,
+};
+
 export interface RpcError {
   readonly code: number;
   readonly message: string;

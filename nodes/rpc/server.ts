@@ -16,7 +16,9 @@ import {
   BATCH_CALLS_LIMIT,
   type Envelope,
   ENVELOPE_HEADER,
+  type Handshake,
   JSON_LINES,
+  NO_HANDSHAKE,
   parseEnvelope,
   refuseEnvelope,
   RPC_BYTES_MAX,
@@ -76,6 +78,7 @@ export class RpcServer {
       initialConfig: () => ({ initialConfig }),
       identify: () => ({ id: envelope.sender }),
     },
+    private readonly handshake: Handshake = NO_HANDSHAKE,
   ) {
     this.writer = new RpcWriter(envelope);
   }
@@ -110,16 +113,28 @@ export class RpcServer {
       return respondWithMessages(body, (line, send) => this.onMessage(line, context, send));
     }
     const envelope = parseEnvelope(header);
-    const refused = refuseEnvelope(envelope, this.initialConfig.config.cluster) ??
-      this.refuseTarget(envelope as Envelope);
+    const refused = this.refuseStream(envelope);
     if (refused !== null) return jsonResponse(this.writer.error("null", refused), HTTP_CONFLICT);
     const context = { writer: this.bareWriter, from: (envelope as Envelope).sender };
     const response = respondWithMessages(
       body,
       (message, send) => this.onMessage(message, context, send),
     );
-    response.headers.set(ENVELOPE_HEADER, JSON.stringify(this.envelope));
+    const own = { ...this.envelope, ...this.handshake.introduction() };
+    response.headers.set(ENVELOPE_HEADER, JSON.stringify(own));
     return response;
+  }
+
+  private refuseStream(given: unknown): RpcError | null {
+    const envelope = given as Envelope;
+    // The name is compared last, so that the handshake hears of callers from all other clusters.
+    const malformed = refuseEnvelope(given, String(envelope?.cluster));
+    if (malformed !== null) return malformed;
+    const otherName = refuseEnvelope(given, this.initialConfig.config.cluster);
+    const otherNode = this.refuseTarget(envelope);
+    const message = otherNode === null ? this.handshake.onCaller(envelope) : null;
+    return otherName ?? otherNode ??
+      (message === null ? null : { code: RpcCode.otherCluster, message });
   }
 
   private refuseTarget({ to }: Envelope): RpcError | null {
@@ -189,26 +204,21 @@ export class RpcServer {
     context: CallContext,
     done: (result: Message | null) => void,
   ): void {
-    const id = idOf(call);
-    if (!isObject(call) || id === undefined || call["jsonrpc"] !== "2.0") {
+    if (!isCall(call)) {
       done(context.writer.error("null", {
         code: RpcCode.invalidRequest,
-        message:
-          'a call must be an object with "jsonrpc":"2.0", a method, and a string or number as id',
+        message: 'a call must be an object with "jsonrpc":"2.0" and a method as text; its id is ' +
+          "a string, a number or null, and its params are an object or a list",
       }));
       return;
     }
-    const finish = id === null ? () => done(null) : done;
-    const idText = typeof id === "number" ? `${id}` : JSON.stringify(id);
-    const params = call["params"] ?? {};
-    const { method } = call;
-    if (!isObject(params)) {
-      const message = "params must be an object";
-      finish(context.writer.error(idText, { code: RpcCode.invalidParams, message }));
-      return;
-    }
+    const { id, method } = call;
+    const finish = id === undefined ? () => done(null) : done;
+    const idText = typeof id === "number" ? `${id}` : JSON.stringify(id ?? null);
+    const params = call.params ?? {};
     if (isOpenMethod(method)) {
-      finish(this.openMethod(method, idText, context, params["envelope"]));
+      const envelope = isObject(params) ? params["envelope"] : undefined;
+      finish(this.openMethod(method, idText, context, envelope));
       return;
     }
     const request = this.peerRequest(method, params, context);
@@ -223,7 +233,7 @@ export class RpcServer {
     }
     this.callsInProgress++;
     this.charactersInProgress += characters;
-    const from = context.from ?? (params["envelope"] as Envelope).sender;
+    const from = context.from ?? (params as { envelope: Envelope }).envelope.sender;
     const { brief } = request as GetRequest;
     this.onPeer(from, request, (reply) => {
       this.callsInProgress--;
@@ -268,8 +278,8 @@ export class RpcServer {
   }
 
   private peerRequest(
-    method: unknown,
-    params: Record<string, unknown>,
+    method: string,
+    params: object,
     { from }: CallContext,
   ): PeerRequest | RpcError {
     if (!isPeerMethod(method)) {
@@ -279,6 +289,9 @@ export class RpcServer {
           [...OPEN_METHODS, ...METHOD_NAMES].join(", ")
         }: it is '${shown(method)}'`,
       };
+    }
+    if (!isObject(params)) {
+      return { code: RpcCode.invalidParams, message: "params must be an object" };
     }
     const refused = from === null
       ? refuseEnvelope(params["envelope"], this.initialConfig.config.cluster)
@@ -297,12 +310,20 @@ function isOpenMethod(method: unknown): method is OpenMethod {
   return OPEN_METHODS.includes(method as OpenMethod);
 }
 
-/** The call's id; null for a notification, undefined if it is invalid. */
-function idOf(call: unknown): string | number | null | undefined {
-  if (!isObject(call)) return undefined;
-  const { id } = call;
-  if (id === undefined) return null;
-  return typeof id === "number" || (typeof id === "string" && id.length <= 128) ? id : undefined;
+/** A request object of JSON-RPC 2.0. Without an id it is a notification. */
+interface Call {
+  readonly id?: string | number | null;
+  readonly method: string;
+  readonly params?: object | null;
+}
+
+function isCall(given: unknown): given is Call {
+  if (!isObject(given)) return false;
+  const { jsonrpc, id, method, params } = given;
+  const hasId = Number.isFinite(id) || id === undefined || id === null ||
+    (typeof id === "string" && id.length <= 128);
+  return jsonrpc === "2.0" && hasId && typeof method === "string" &&
+    (params === undefined || typeof params === "object");
 }
 
 function jsonResponse({ text }: Message, status = 200): Response {

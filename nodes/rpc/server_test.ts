@@ -168,7 +168,7 @@ for (
     ["null", "null", -32600],
     ["no version", '{"id":1,"method":"ping"}', -32600],
     ["an object as id", '{"jsonrpc":"2.0","id":{},"method":"ping"}', -32600],
-    ["params in a list", '{"jsonrpc":"2.0","id":1,"method":"ping","params":[]}', -32602],
+    ["params in a list", '{"jsonrpc":"2.0","id":1,"method":"replica.get","params":[]}', -32602],
     ["an unknown method", call("replica.drop", { envelope: ENVELOPE }), -32601],
     ["a method of every object", call("constructor", { envelope: ENVELOPE }), -32601],
     ["no envelope", call("replica.get", { key: "k" }), -32602],
@@ -195,3 +195,33 @@ for (
     deepEqual(asked, []);
   });
 }
+
+Deno.test("the examples of the JSON-RPC 2.0 specification get its answers", async () => {
+  type Answer = { id: unknown; error?: { code: number } };
+  const outline = (answer: Answer | Answer[]): unknown[] =>
+    Array.isArray(answer) ? answer.map(outline) : [answer.id, answer.error?.code ?? "result"];
+  const invalid = [null, -32600];
+  const examples = [
+    ['{"jsonrpc":"2.0","method":"subtract","params":[42,23],"id":1}', [1, -32601]],
+    ['{"jsonrpc":"2.0","method":"ping","params":[],"id":1}', [1, "result"]],
+    ['{"jsonrpc":"2.0","method":"replica.get","params":["k"],"id":1}', [1, -32602]],
+    ['{"jsonrpc":"2.0","method":"ping","id":null}', [null, "result"]],
+    ['{"jsonrpc":"2.0","method":"update","params":[1,2,3,4,5]}', null],
+    ['{"jsonrpc":"2.0","method":"foobar","id":"1"}', ["1", -32601]],
+    ['{"jsonrpc":"2.0","method":"foobar,"params":"bar","baz]', [null, -32700]],
+    ['{"jsonrpc":"2.0","method":1,"params":"bar"}', invalid],
+    ['{"jsonrpc":"2.0","method":"ping","params":"bar"}', invalid],
+    ["[]", invalid],
+    ["[1,2,3]", [invalid, invalid, invalid]],
+    [
+      '[{"jsonrpc":"2.0","method":"ping","id":"1"},{"jsonrpc":"2.0","method":"hello","params":[7]},' +
+      '{"foo":"boo"},{"jsonrpc":"2.0","method":"foo.get","params":{"name":"myself"},"id":"5"}]',
+      [["1", "result"], invalid, ["5", -32601]],
+    ],
+    ['[{"jsonrpc":"2.0","method":"notify_sum","params":[1,2,4]}]', null],
+  ] as const;
+  for (const [body, expected] of examples) {
+    const { response } = await post(body);
+    deepEqual(response.status === 204 ? null : outline(await response.json()), expected, body);
+  }
+});

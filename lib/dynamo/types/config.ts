@@ -6,7 +6,7 @@ import { type Partitioning, PARTITIONINGS } from "../ring/ring_state.ts";
 import { VERSION_MODES, type VersionMode } from "../versions/versions.ts";
 
 /** Fixed when the cluster is created, and stored on every node. */
-interface FixedConfig {
+export interface FixedConfig {
   readonly cluster: string;
   /** N, the replicas of a key. */
   readonly n: number;
@@ -243,6 +243,13 @@ export function timeoutMsMax({ tombstoneGraceMs, reapIntervalMs }: TunableConfig
 export function fixedPart(config: ClusterConfig): FixedConfig {
   const { cluster, n, partitioning, partitions, tokensPerNode, mode } = config;
   return { cluster, n, partitioning, partitions, tokensPerNode, mode };
+}
+
+/** The settings that may differ from start to start. */
+export function tunablePart(config: ClusterConfig): TunableConfig {
+  const fixed = fixedPart(config);
+  const tunables = Object.entries(config).filter(([name]) => !(name in fixed));
+  return Object.fromEntries(tunables) as unknown as TunableConfig;
 }
 
 export function requireInteger(name: string, value: number, least: number, most: number): void {

@@ -1,0 +1,43 @@
+/** Whether a cluster can do what its users expect: keep several copies, and meet its quorums. */
+import type { Ring } from "../../lib/dynamo/ring/ring.ts";
+import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
+import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+
+/** Warns if a cluster of so many members keeps fewer copies than people would assume. */
+export function copyWarnings({ n, r, w }: ClusterConfig, members: number): string[] {
+  if (n === 1 && members > 1) {
+    return [
+      `N is 1: each key is on only one of the ${members} members, and is lost with that member's ` +
+      "disk. N cannot change; for more copies, found a new cluster with --n 3",
+    ];
+  }
+  if (members >= n) return [];
+  const failing = members < Math.max(r, w) ? `, and requests need R=${r} and W=${w} of them` : "";
+  return [
+    `N is ${n}, but the cluster has only ${members} ${members === 1 ? "member" : "members"}: ` +
+    `there are fewer than ${n} copies of each key${failing}. Add nodes with --join`,
+  ];
+}
+
+/** Why the default quorums cannot be met for some key by the members that are `up`; null if they can. */
+export function whyNoQuorum(
+  { r, w, pr, pw, sloppy }: ClusterConfig,
+  ring: Ring,
+  up: ReadonlySet<NodeId>,
+): string | null {
+  const needed = Math.max(r, w);
+  const ownersNeeded = Math.max(pr, pw, sloppy ? 0 : needed);
+  for (const range of ring.ranges) {
+    const owners = ring.primaries(range);
+    const ownersUp = owners.filter((id) => up.has(id)).length;
+    // A stand-in takes the place of an owner, so there are never more replicas than owners.
+    const replicas = Math.min(owners.length, up.size);
+    if (replicas < needed) {
+      return `the default quorums need ${needed} replicas: some keys have ${replicas} within reach`;
+    }
+    if (ownersUp < ownersNeeded) {
+      return `the default quorums need ${ownersNeeded} owners: some keys have ${ownersUp} within reach`;
+    }
+  }
+  return null;
+}

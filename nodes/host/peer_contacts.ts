@@ -1,0 +1,186 @@
+/**
+ * What a node learns of other nodes when streams open and calls fail: who belongs to another cluster,
+ * who refuses it, why a peer cannot be reached, and whose settings differ. Each change is logged once.
+ */
+import { type ClusterConfig, tunablePart } from "../../lib/dynamo/types/config.ts";
+import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import type { Observation } from "../../lib/dynamo/types/observations.ts";
+import { type Envelope, type Handshake, type Introduction, shown } from "../rpc/messages.ts";
+import { isNodeUrl } from "../rpc/validate_membership.ts";
+import { isObject } from "../rpc/validation.ts";
+import { isOtherFounding } from "./node_identity.ts";
+
+/** The node whose contacts these are. It is read again for each use. */
+interface OwnNode {
+  readonly config: ClusterConfig;
+  readonly clusterIds: readonly string[];
+  readonly self: { readonly id: NodeId; readonly url: string };
+  /** The other active members. */
+  readonly peerIds: readonly NodeId[];
+  urlOf(id: NodeId): string | null;
+}
+
+export interface ContactListener {
+  readonly log: { info(message: string): void; warn(message: string): void };
+  /** A member of another cluster, which is reached at this URL, takes this node for one of its own. */
+  readonly onStranger?: (url: string) => void;
+}
+
+interface Contact {
+  isDown: boolean;
+  /** Why the last call failed; null after an answer. */
+  failure: string | null;
+  /** The failure that the log has last told of; null while the peer is reached. */
+  logged: string | null;
+  /** How its settings differ from this node's; null if they do not, or are not known. */
+  difference: string | null;
+}
+
+/** A stranger that has not called for so long is not warned of any more, in ms. */
+const STRANGER_MS = 60_000;
+const STRANGERS_MAX = 20;
+const WRONG_SECRET = /^HTTP 401\b/;
+const REFUSAL = /^HTTP 40[19]\b/;
+
+export class PeerContacts implements Handshake {
+  private readonly contacts = new Map<NodeId, Contact>();
+  /** When each stranger called last, by the warning about it. */
+  private readonly strangers = new Map<string, number>();
+  /** Whether a peer has accepted this node since its start. */
+  private wasAccepted = false;
+
+  constructor(private readonly node: OwnNode, private readonly listener?: ContactListener) {}
+
+  introduction(): Introduction {
+    const { clusterIds, self: { url }, config } = this.node;
+    return { clusterIds, url, settings: { ...tunablePart(config) } };
+  }
+
+  onCaller(envelope: Envelope & Introduction): string | null {
+    const refusal = this.judge(envelope);
+    if (refusal !== null) this.onStranger(envelope);
+    return refusal;
+  }
+
+  onCallee(envelope: Envelope & Introduction): string | null {
+    const refusal = this.judge(envelope);
+    if (refusal !== null) return refusal;
+    this.wasAccepted = true;
+    this.onReached(envelope.sender);
+    return null;
+  }
+
+  observe(observation: Observation): void {
+    if (observation.type === "node-up") this.onReached(observation.peer);
+    else if (observation.type === "node-down") {
+      this.contactOf(observation.peer).isDown = true;
+      this.tellFailure(observation.peer);
+    } else if (observation.type === "call-failed") {
+      this.contactOf(observation.to).failure = observation.reason;
+      this.tellFailure(observation.to);
+    }
+  }
+
+  /**
+   * Why the peers refuse this node, if the fault is its own; null otherwise. A node that was accepted
+   * since its start has not changed, so it is at fault only when it is alone against several.
+   */
+  get refusal(): string | null {
+    const failures = this.node.peerIds.map((id) => this.contacts.get(id)?.failure ?? "");
+    const hasWrongSecret = failures.some((failure) => WRONG_SECRET.test(failure));
+    const isAlone = failures.length > 1 && failures.every((failure) => REFUSAL.test(failure));
+    if (!isAlone && (this.wasAccepted || !hasWrongSecret)) return null;
+    return hasWrongSecret
+      ? "its peers refuse this node: it has another secret than they have"
+      : `its peers refuse this node: ${failures[0]}`;
+  }
+
+  get warnings(): string[] {
+    const ofPeers = this.node.peerIds.flatMap((id) => {
+      const { failure = null, difference = null } = this.contacts.get(id) ?? {};
+      const isRefused = failure !== null && REFUSAL.test(failure);
+      return [isRefused ? this.unreachable(id, failure) : null, difference];
+    });
+    this.forgetStrangers();
+    return [...ofPeers.filter((warning) => warning !== null), ...this.strangers.keys()];
+  }
+
+  private judge({ cluster, clusterIds, sender, settings }: Envelope & Introduction): string | null {
+    const { clusterIds: own, config, self } = this.node;
+    if (cluster !== config.cluster || isOtherFounding(own, clusterIds)) {
+      return `the nodes belong to different clusters: '${self.id}' to ${own[0]}, and ` +
+        `'${sender}' to ${shown(clusterIds?.[0] ?? cluster)}`;
+    }
+    if (this.node.urlOf(sender) !== null) this.compareSettings(sender, settings);
+    return null;
+  }
+
+  private compareSettings(peer: NodeId, settings: unknown): void {
+    const theirs = isObject(settings) ? settings : {};
+    const differences = Object.entries(tunablePart(this.node.config))
+      .filter(([name, own]) => name in theirs && theirs[name] !== own)
+      .map(([name, own]) => `${name} is ${shown(theirs[name])} there and ${own} here`);
+    const difference = differences.length === 0
+      ? null
+      : `'${peer}' has other settings: ${differences.join(", ")}. Each node follows its own; ` +
+        "restart one of them with the flags that make them equal";
+    const contact = this.contactOf(peer);
+    if (difference !== null && difference !== contact.difference) {
+      this.listener?.log.warn(difference);
+    }
+    contact.difference = difference;
+  }
+
+  private onStranger({ sender, url }: Envelope & Introduction): void {
+    const origin = isNodeUrl(url) ? new URL(url).origin : null;
+    const warning = `'${sender}' of another cluster takes this node for its member ` +
+      `'${this.node.self.id}', and is refused. To make this node that member, start it with ` +
+      `--join ${origin ?? "URL"} and an empty --kv. Otherwise give it another --port`;
+    this.forgetStrangers();
+    const isKnown = this.strangers.has(warning);
+    if (!isKnown && this.strangers.size >= STRANGERS_MAX) return;
+    if (!isKnown) this.listener?.log.warn(warning);
+    this.strangers.set(warning, performance.now());
+    if (origin !== null) this.listener?.onStranger?.(origin);
+  }
+
+  private forgetStrangers(): void {
+    for (const [warning, at] of this.strangers) {
+      if (performance.now() - at > STRANGER_MS) this.strangers.delete(warning);
+    }
+  }
+
+  private onReached(peer: NodeId): void {
+    const contact = this.contactOf(peer);
+    if (contact.logged !== null) this.listener?.log.info(`'${peer}' is reached again`);
+    contact.isDown = false;
+    contact.failure = contact.logged = null;
+  }
+
+  /** A single late answer is not worth a line: the peer must be believed down, or refuse. */
+  private tellFailure(peer: NodeId): void {
+    const contact = this.contactOf(peer);
+    const { failure, isDown, logged } = contact;
+    if (failure === null || failure === logged || !(isDown || REFUSAL.test(failure))) return;
+    // Calls to one silent peer fail in several ways, which would take turns in the log.
+    if (logged !== null && isSilence(failure) && isSilence(logged)) return;
+    contact.logged = failure;
+    if (this.node.peerIds.includes(peer)) this.listener?.log.warn(this.unreachable(peer, failure));
+  }
+
+  private unreachable(peer: NodeId, failure: string): string {
+    const why = WRONG_SECRET.test(failure) ? "it has another secret (HTTP 401)" : failure;
+    return `'${peer}' cannot be reached at ${this.node.urlOf(peer)}: ${why}`;
+  }
+
+  private contactOf(peer: NodeId): Contact {
+    const contact = this.contacts.get(peer) ??
+      { isDown: false, failure: null, logged: null, difference: null };
+    this.contacts.set(peer, contact);
+    return contact;
+  }
+}
+
+function isSilence(failure: string): boolean {
+  return /in time$|does not answer$|no longer used$|was replaced$/.test(failure);
+}

@@ -1,0 +1,92 @@
+/** The questions that a starting node asks other nodes. */
+import type { MembershipState } from "../../lib/dynamo/membership/membership_state.ts";
+import { ConfigError } from "../../lib/dynamo/types/config.ts";
+import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import { type Identity, initialConfigDifference, parseIdentity } from "../host/node_identity.ts";
+import { askNode, OneShotCallError } from "../rpc/one_shot_call.ts";
+import { validateMembership } from "../rpc/validate_membership.ts";
+import { type ClusterView, membershipIn, type PeerAnswer } from "./cluster_choice.ts";
+import { parseInitialConfig } from "./cluster_config_file.ts";
+
+export interface Credentials {
+  readonly secret: string | null;
+  /** Certificates to trust in addition to the system's, PEM. */
+  readonly ca: string | undefined;
+}
+
+/** How long to wait for a node that may not be running, in ms. */
+const IDENTIFY_MS = 1_000;
+
+export async function askCluster(url: string, credentials: Credentials): Promise<PeerAnswer> {
+  try {
+    const { initialConfig, membership } = await askNode(url, "initial-config", credentials);
+    const invalid = validateMembership(membership);
+    if (invalid !== null) return { kind: "refused", url, reason: invalid };
+    return {
+      kind: "cluster",
+      url,
+      initialConfig: parseInitialConfig(JSON.stringify(initialConfig ?? null), url),
+      state: membership as MembershipState,
+    };
+  } catch (error) {
+    if (error instanceof ConfigError) return { kind: "refused", url, reason: error.message };
+    if (!(error instanceof OneShotCallError)) throw error;
+    return { kind: error.isRefusal ? "refused" : "silent", url, reason: error.message };
+  }
+}
+
+/** The answer of one of these nodes that lists `id` as a member; undefined if none does. */
+export async function askClusterOf(
+  id: NodeId,
+  urls: readonly string[],
+  credentials: Credentials,
+): Promise<(PeerAnswer & ClusterView) | undefined> {
+  const answers = await Promise.all(urls.map((url) => askCluster(url, credentials)));
+  return answers.filter((answer) => answer.kind === "cluster")
+    .find((answer) => membershipIn(answer, id).isActive(id));
+}
+
+/** Null if no node answers at the address. */
+export async function identityAt(url: string, credentials: Credentials): Promise<Identity | null> {
+  try {
+    return parseIdentity(
+      await askNode(url, "identify", { ...credentials, timeoutMs: IDENTIFY_MS }),
+    );
+  } catch (error) {
+    if (error instanceof OneShotCallError) return null;
+    throw error;
+  }
+}
+
+/** Why other nodes cannot refill a member. If `isFinal`, waiting for them will not help. */
+export interface NoRefill {
+  readonly reason: string;
+  readonly isFinal: boolean;
+}
+
+/** Null if each range of the member has another owner that answers, and whose disk is complete. */
+export async function whyNoRefill(
+  id: NodeId,
+  cluster: ClusterView,
+  credentials: Credentials,
+): Promise<NoRefill | null> {
+  const membership = membershipIn(cluster, id);
+  const { ring } = membership;
+  const others = ring.rangesOf(id).map((range) =>
+    ring.primaries(range).filter((owner) => owner !== id && membership.isActive(owner))
+  );
+  if (others.some((owners) => owners.length === 0)) {
+    return { reason: "no other node has a copy of its keys", isFinal: true };
+  }
+  const complete = await Promise.all([...new Set(others.flat())].map(async (owner) => {
+    const identity = await identityAt(membership.entry(owner)?.member.url ?? "", credentials);
+    const isComplete = identity?.id === owner && identity.condition === "whole" &&
+      initialConfigDifference(cluster.initialConfig, cluster.state, identity) === null;
+    return isComplete ? owner : null;
+  }));
+  const lacking = others.find((owners) => !owners.some((owner) => complete.includes(owner)));
+  if (lacking === undefined) return null;
+  const reason = `some of its keys are only on ${lacking.join(", ")}, of which none answers with ` +
+    "complete data";
+  return { reason, isFinal: false };
+}

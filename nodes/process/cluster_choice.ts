@@ -1,0 +1,170 @@
+/** The first half of `start_decision.ts`: to which cluster a starting node belongs. */
+import { Membership } from "../../lib/dynamo/membership/membership.ts";
+import type { MembershipState } from "../../lib/dynamo/membership/membership_state.ts";
+import { makeInitialRing } from "../../lib/dynamo/ring/initial_ring.ts";
+import { clusterConfig, ConfigError, fixedPart } from "../../lib/dynamo/types/config.ts";
+import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
+import { SeededRandom } from "../../lib/random/seeded.ts";
+import {
+  clusterIdsOf,
+  type Identity,
+  initialConfigDifference,
+  initialConfigIdOf,
+} from "../host/node_identity.ts";
+import type { DiskMemory } from "./disk_memory.ts";
+import type { NodeFlags } from "./flags.ts";
+
+/** A cluster as a node, a file or a disk describes it. */
+export interface ClusterView {
+  readonly initialConfig: InitialClusterConfig;
+  readonly state?: MembershipState | undefined;
+}
+
+/** What came of asking the node at `url` for its cluster. */
+export type PeerAnswer =
+  & { readonly url: string }
+  & (
+    | (ClusterView & { readonly kind: "cluster" })
+    | { readonly kind: "silent" | "refused"; readonly reason: string }
+  );
+
+export interface StartFacts {
+  readonly flags: NodeFlags;
+  readonly hasSecret: boolean;
+  readonly disk: DiskMemory;
+  /** The content of `--initial-config`. */
+  readonly file?: InitialClusterConfig | undefined;
+  /** The answer of `--join`, or else of a node that may know this one as a member. */
+  readonly answer?: PeerAnswer | undefined;
+  /** Who answers at the address where the cluster knew this member. */
+  readonly occupant?: Identity | null;
+  /** The port to take for `--port 0`. */
+  readonly freePort: number;
+}
+
+export interface Choice extends ClusterView {
+  /** `rebuilt`: made again from the fixed settings, for a founder whose disk has nothing else. */
+  readonly origin: "founded" | "rebuilt" | "disk" | "given";
+  /** The disk had founded a cluster that was never used, and forgets it. */
+  readonly forgetsDisk?: boolean;
+  readonly warning?: string;
+}
+
+/** The cluster, or the reason to wait. Throws {@link ConfigError}. */
+export function chooseCluster(facts: StartFacts, id: NodeId): Choice | { readonly reason: string } {
+  const { flags, disk, file, answer } = facts;
+  if (file !== undefined) {
+    return chooseGiven(
+      facts,
+      id,
+      { initialConfig: file },
+      `--initial-config ${flags.initialConfig}`,
+    );
+  }
+  if (answer === undefined) return ownCluster(facts, id);
+  const isNew = disk.fixed === null || isUnused(disk, id);
+  if (answer.kind === "cluster") {
+    if (flags.join !== undefined) return chooseGiven(facts, id, answer, `--join ${answer.url}`);
+    const isClaimed = membershipIn(answer, id).isActive(id);
+    return isNew && isClaimed ? chooseGiven(facts, id, answer, answer.url) : ownCluster(facts, id);
+  }
+  if (flags.join === undefined) return ownCluster(facts, id);
+  const reason = `Cannot get the initial configuration from --join ${answer.url}: ${answer.reason}`;
+  if (disk.initialConfig !== null && !isNew) {
+    return { ...ownCluster(facts, id), warning: `${reason}; using the stored configuration` };
+  }
+  if (answer.kind === "refused") throw new ConfigError(reason);
+  return { reason: `waiting for --join ${answer.url} to answer: ${answer.reason}` };
+}
+
+/** The cluster that a file or a running node describes, if the disk allows it. */
+function chooseGiven(facts: StartFacts, id: NodeId, given: ClusterView, source: string): Choice {
+  const { disk } = facts;
+  const { initialConfig, state } = given;
+  if (disk.fixed === null || belongsTo(disk, given)) {
+    const isKept = disk.initialConfig !== null && facts.file === undefined;
+    return isKept
+      ? { initialConfig: disk.initialConfig, state, origin: "disk" }
+      : { initialConfig, state, origin: "given" };
+  }
+  if (isUnused(disk, id)) return { initialConfig, state, origin: "given", forgetsDisk: true };
+  const other = `${source} belongs to another cluster than this data`;
+  // A member on a new disk has founded a cluster there. This node's calls let it heal.
+  const known = disk.initialConfig === null || facts.file !== undefined
+    ? []
+    : new Membership(disk.initialConfig, id, disk.membership ?? undefined).entries();
+  const isAtMember = known.some(({ member }) =>
+    member.id !== id &&
+    (member.url === facts.answer?.url || member.id === initialConfig.members[0]?.id)
+  );
+  if (isAtMember) {
+    return { ...ownCluster(facts, id), warning: `${other}; using the stored configuration` };
+  }
+  throw new ConfigError(
+    `Cannot start '${id}': ${other}. Leave the flag out to go on with this data, or use an empty ` +
+      "--kv to become a node of that cluster",
+  );
+}
+
+/** Whether the data on the disk is of this cluster. */
+function belongsTo(disk: DiskMemory, { initialConfig, state }: ClusterView): boolean {
+  const other = {
+    fixedConfig: fixedPart(initialConfig.config),
+    initialConfigId: initialConfigIdOf(initialConfig),
+    clusterIds: clusterIdsOf(initialConfig, state),
+  };
+  if (disk.initialConfig !== null) {
+    return initialConfigDifference(disk.initialConfig, disk.membership?.state, other) === null;
+  }
+  // Without a stored configuration, the cluster must know the directory, or know of none.
+  if (JSON.stringify(disk.fixed?.config) !== JSON.stringify(other.fixedConfig)) return false;
+  const entries = [state, disk.membership?.state].flatMap((each) => each?.members ?? []);
+  const directories = [
+    ...initialConfig.members.map(({ dataId }) => dataId),
+    ...entries.flatMap(({ member, removedData = [] }) => [member.dataId ?? "", ...removedData]),
+  ];
+  return disk.condition !== "whole" || directories.includes(disk.dataId) ||
+    directories.includes(undefined);
+}
+
+/** Whether the disk has founded a cluster that has neither writes nor other members. */
+function isUnused({ holdsWrites, initialConfig, membership }: DiskMemory, id: NodeId): boolean {
+  const known = [
+    ...initialConfig?.members ?? [],
+    ...membership?.state.members.map(({ member }) => member) ?? [],
+    ...membership?.peers ?? [],
+  ];
+  return !holdsWrites && known.every((member) => member.id === id);
+}
+
+function ownCluster({ flags, disk }: StartFacts, id: NodeId): Choice {
+  if (disk.initialConfig !== null) return { initialConfig: disk.initialConfig, origin: "disk" };
+  const { state, peers = [] } = disk.membership ?? {};
+  const joined = state?.members.filter(({ asInitial }) => asInitial !== true) ?? [];
+  const others = [...peers, ...state?.members.map(({ member }) => member) ?? []];
+  const isOfFile = others.some((other) =>
+    other.id !== id && !joined.some(({ member }) => member.id === other.id)
+  );
+  if (isOfFile) {
+    throw new ConfigError(
+      `Cannot start '${id}' alone: its cluster began with several members, and this data does not ` +
+        "have their configuration. Start it once with --initial-config FILE or --join URL",
+    );
+  }
+  // N is 1 by default: W is not lowered for fewer nodes, so N = 3 would refuse every write.
+  const config = clusterConfig({ n: 1, ...flags.config, ...disk.fixed?.config });
+  // The ring follows from the name, so that it can be rebuilt. The URL is filled in later.
+  const random = SeededRandom.from(`${config.cluster}/${id}`).child("ring");
+  const initialConfig = {
+    config,
+    members: [{ id, url: "", weight: 1, dataId: disk.dataId }],
+    ring: makeInitialRing([{ id, weight: 1 }], config, random),
+  };
+  return { initialConfig, origin: disk.fixed === null ? "founded" : "rebuilt" };
+}
+
+/** The membership of a view, as this node would see it. */
+export function membershipIn({ initialConfig, state }: ClusterView, id: NodeId): Membership {
+  return new Membership(initialConfig, id, state && { state, marks: [] });
+}

@@ -1,0 +1,208 @@
+/** Nodes that are started by hand, as real processes: they know who they are, whatever happens around them. */
+import { deepEqual, equal, match, notEqual, ok } from "node:assert/strict";
+import { refusal, start, type Started, withDirectory } from "./node_under_test.ts";
+import { freePorts } from "./ports.ts";
+
+const KEYS = Array.from({ length: 12 }, (_, i) => `k${i}`);
+const QUICK = ["--gossip-interval-ms", "100", "--partitions", "8"];
+
+class Site {
+  readonly ports = freePorts("127.0.0.1", 4);
+  private readonly running = new Map<string, Started>();
+
+  constructor(readonly directory: string) {
+    Deno.writeTextFileSync(`${directory}/secret`, "the-cluster's-secret");
+    Deno.writeTextFileSync(`${directory}/other`, "quite-another-secret");
+  }
+
+  url = (place: number) => `http://127.0.0.1:${this.ports[place]}`;
+  kv = (disk: string) => `${this.directory}/${disk}.db`;
+  at = (id: string, place: number) => ["--id", id, "--port", `${this.ports[place]}`];
+  args = (disk: string, flags: string[]) => [
+    ...["--kv", this.kv(disk), "--secret-file", `${this.directory}/secret`],
+    ...flags,
+  ];
+
+  async start(disk: string, ...flags: string[]): Promise<void> {
+    this.running.set(disk, await start(this.directory, this.args(disk, flags)));
+  }
+
+  /** Returns the node's log. */
+  async stop(disk: string): Promise<string> {
+    const node = this.running.get(disk) as Started;
+    this.running.delete(disk);
+    equal(await node.end("SIGTERM"), 0);
+    return await node.stderr;
+  }
+
+  /** Members n1, n2, … on the disks a, b, …, which hold all {@link KEYS}. */
+  async found(members: number, n: number): Promise<void> {
+    await this.start("a", ...this.at("n1", 0), "--n", `${n}`, ...QUICK);
+    const joining = ["b", "c"].slice(0, members - 1);
+    await Promise.all(
+      joining.map((disk, i) =>
+        this.start(disk, ...this.at(`n${i + 2}`, i + 1), "--join", this.url(0))
+      ),
+    );
+    const headers = { authorization: "Bearer the-cluster's-secret" };
+    for (let place = 0; place < members; place++) {
+      await until("the joins end", async () => {
+        const view = await (await fetch(`${this.url(place)}/membership/transfers`, { headers }))
+          .json();
+        return view.left === 0 && view.members.length === members;
+      });
+    }
+    deepEqual(await this.each(0, "PUT", `?w=${n}`), [200]);
+  }
+
+  async code(place: number, path: string, method = "GET"): Promise<number> {
+    const response = await fetch(this.url(place) + path, {
+      method,
+      body: method === "PUT" ? "v" : null,
+    });
+    await response.body?.cancel();
+    return response.status;
+  }
+
+  /** The statuses with which the keys are answered. */
+  async each(place: number, method: string, suffix = ""): Promise<number[]> {
+    const codes = await Promise.all(
+      KEYS.map((key) => this.code(place, `/kv/${key}${suffix}`, method)),
+    );
+    return [...new Set(codes)].toSorted();
+  }
+
+  status = async (place: number) => await (await fetch(`${this.url(place)}/status`)).json();
+  warnings = async (place: number): Promise<string> =>
+    (await this.status(place)).warnings.join("\n");
+  whole = (place: number) =>
+    until("it is refilled", async () => {
+      const { keys, recovery } = await this.status(place);
+      return keys >= KEYS.length && recovery.status === "settled";
+    });
+
+  async close(): Promise<void> {
+    await Promise.all([...this.running.values()].map((node) => node.end("SIGKILL")));
+  }
+}
+
+function withSite(use: (site: Site) => Promise<void>): Promise<void> {
+  return withDirectory(async (directory) => {
+    const site = new Site(directory);
+    await use(site).finally(() => site.close());
+  });
+}
+
+/** A node that starts again within its process does not answer for a moment. */
+async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
+  const deadline = performance.now() + 60_000;
+  while (!await holds().catch(() => false)) {
+    ok(performance.now() < deadline, `not within a minute: ${what}`);
+    await new Promise((resolve) => setTimeout(resolve, 20));
+  }
+}
+
+function damage(path: string): void {
+  Deno.writeFileSync(path, Deno.readFileSync(path).fill(255, 4_096, 12_288));
+}
+
+Deno.test("three members outlast what their operator does", (t) =>
+  withSite(async (site) => {
+    await site.found(3, 3);
+    const { clusterId } = await site.status(1);
+
+    await t.step("a restart without flags, at another port, with another setting", async () => {
+      await site.stop("b");
+      await site.start("b", "--port", `${site.ports[3]}`, "--r", "1");
+      await until("n1 reaches it", async () => `${await site.each(0, "GET", "?r=3")}` === "200");
+      equal((await site.status(2)).members[1].url, site.url(3));
+      match(await site.warnings(0), /'n2' has other settings: r is 1 there and 2 here/);
+      await site.stop("b");
+      await site.start("b", ...site.at("n2", 1), "--r", "2");
+      await until("the warning ends", async () => await site.warnings(0) === "");
+    });
+
+    await t.step("a copy of a running member's disk does not take its place", async () => {
+      await site.stop("c");
+      Deno.copyFileSync(site.kv("c"), site.kv("copy"));
+      await site.start("c");
+      const twin = await refusal(site.directory, site.args("copy", ["--port", `${site.ports[3]}`]));
+      match(twin.stderr, /a node with this id is a member already and answers at/);
+    });
+
+    await t.step("a wrong secret makes only its own node unready", async () => {
+      await site.stop("c");
+      await site.start("c", "--secret-file", `${site.directory}/other`);
+      await until("n1 tells", async () => /'n3' .* another secret/.test(await site.warnings(0)));
+      deepEqual([await site.code(2, "/ready"), await site.code(2, "/health")], [503, 200]);
+      equal(await site.code(0, "/ready?quorum"), 200);
+      await site.stop("c");
+      await site.stop("b");
+      await until("n1 is alone", async () => await site.code(0, "/ready?quorum") === 503);
+      equal(await site.code(0, "/ready"), 200);
+      const log = await site.stop("a");
+      equal(log.match(/'n3' cannot be reached at \S+ it has another secret/g)?.length, 1, log);
+    });
+
+    await t.step("the founder heals on an empty disk, although it has refused puts", async () => {
+      await site.start("empty", ...site.at("n1", 0), "--n", "3", ...QUICK);
+      notEqual((await site.status(0)).clusterId, clusterId);
+      match(await site.warnings(0), /N is 3, but the cluster has only 1 member/);
+      equal(await site.code(0, "/ready?quorum"), 503);
+      equal(await site.code(0, "/kv/early", "PUT"), 503);
+      await Promise.all([site.start("b", "--join", site.url(0)), site.start("c")]);
+      await site.whole(0);
+      equal((await site.status(0)).clusterId, clusterId);
+      match(await site.stop("empty"), /'n1' starts again: the cluster of \S+ lists it as a member/);
+    });
+
+    await t.step("a damaged file is replaced, as its peers can refill it", async () => {
+      damage(site.kv("empty"));
+      await site.start("empty", "--port", `${site.ports[0]}`);
+      await site.whole(0);
+      match(await site.warnings(0), /was set aside as \S+damaged/);
+    });
+  }));
+
+Deno.test("with N=1, a stranger is not taken for a member, and a damaged file is kept", () =>
+  withSite(async (site) => {
+    await site.found(2, 1);
+    match(await site.warnings(0), /N is 1: each key is on only one of the 2 members/);
+    match(await site.stop("b"), /N is 1/);
+    await site.stop("a");
+    await site.start("stranger", ...site.at("n1", 0), ...QUICK);
+    equal(await site.code(0, "/kv/theirs", "PUT"), 200);
+    await site.start("b");
+    deepEqual(await site.each(1, "PUT", "-new?sloppy=false"), [200, 503]);
+    match(await site.warnings(1), /'n1' cannot be reached .* belong to different clusters/);
+    ok((await site.warnings(0)).includes(`--join ${site.url(1)} and an empty --kv`));
+    equal((await site.status(0)).keys, 1);
+    await site.stop("stranger");
+
+    damage(site.kv("a"));
+    const damaged = Deno.readFileSync(site.kv("a"));
+    const { code, stderr } = await refusal(site.directory, site.args("a", []));
+    equal(code, 2);
+    match(stderr, /^\S+a\.db is damaged .* no other node has a copy of its keys\. Restore .*\n$/);
+    deepEqual(Deno.readFileSync(site.kv("a")), damaged);
+  }));
+
+Deno.test("--join waits for its node, and says so", () =>
+  withSite(async (site) => {
+    const notYet = Promise.withResolvers<void>();
+    const placeholder = Deno.serve({
+      hostname: "127.0.0.1",
+      port: site.ports[0] as number,
+      onListen() {},
+    }, () => {
+      notYet.resolve();
+      return new Response(null, { status: 503 });
+    });
+    const joining = site.start("b", ...site.at("n2", 1), "--join", site.url(0));
+    await notYet.promise;
+    await placeholder.shutdown();
+    await site.start("a", ...site.at("n1", 0), ...QUICK);
+    await joining;
+    equal((await site.status(1)).memberStatus, "member");
+    match(await site.stop("b"), /waiting for --join \S+ to answer/);
+  }));

@@ -1,0 +1,231 @@
+/**
+ * Runs the node of a process. It gathers the facts for `start_decision.ts` and does what was decided.
+ *
+ * Some facts come out only while the node serves: members claim it, its disk is an outdated backup, or
+ * its peers know it at another address. Then it stops and starts again within the same process.
+ */
+import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
+import type { NodeService } from "../host/node_service.ts";
+import { askCluster, askClusterOf, identityAt, type NoRefill, whyNoRefill } from "./ask_peers.ts";
+import type { PeerAnswer, StartFacts } from "./cluster_choice.ts";
+import { type DiskMemory, readMemory, remember } from "./disk_memory.ts";
+import { ID_DEFAULT, type NodeFlags } from "./flags.ts";
+import { KnownPeersFile } from "./known_peers.ts";
+import { type NodeLog, type NodeOptions, type RunningNode, startNode } from "./node.ts";
+import { type NodeStore, openNodeStore } from "./node_store.ts";
+import { HOST_DEFAULT } from "./own_address.ts";
+import { decideStart, type NodeSetup } from "./start_decision.ts";
+import { StartError } from "./start_error.ts";
+
+interface RunnerOptions extends NodeOptions {
+  readonly flags: NodeFlags;
+  /** The content of `--initial-config`. */
+  readonly file: InitialClusterConfig | undefined;
+  readonly openLog: (id: string) => NodeLog;
+  /** Called for each life of the node. */
+  readonly onStarted: (node: RunningNode, log: NodeLog) => void;
+  /** The node has stopped, and cannot start again. */
+  readonly onFailed: (error: unknown) => void;
+}
+
+/** What a life has found out, for the next one. */
+interface Findings {
+  /** The answer of members that claim this node, which has acknowledged no write. */
+  readonly claim?: PeerAnswer | undefined;
+  /** Why the disk must be set aside. */
+  readonly outdated?: string;
+}
+
+const ASK_AGAIN_MS = 500;
+
+export class NodeRunner {
+  private flags: NodeFlags;
+  private log: NodeLog;
+  private readonly knownPeers: KnownPeersFile;
+  /** Null while the node starts. */
+  private node: RunningNode | null = null;
+  private starting: Promise<void> = Promise.resolve();
+  private isStopping = false;
+  private isCheckingClaim = false;
+  private hasCorrectedAddress = false;
+
+  constructor(private readonly options: RunnerOptions) {
+    this.flags = options.flags;
+    this.knownPeers = new KnownPeersFile(options.kv);
+    this.log = options.openLog(this.likelyId);
+  }
+
+  start(): void {
+    this.starting = this.live({}).catch(this.options.onFailed);
+  }
+
+  /** Stops the node. One that is still starting has told nobody anything, and need not be waited for. */
+  async stop(): Promise<void> {
+    this.isStopping = true;
+    await this.node?.stop();
+  }
+
+  /** The node's id as far as it is known without the store. */
+  private get likelyId(): string {
+    return this.flags.id ?? this.knownPeers.read().id ?? ID_DEFAULT;
+  }
+
+  private async live({ claim, outdated }: Findings): Promise<void> {
+    const opened = await openNodeStore({
+      kv: this.options.kv,
+      id: this.likelyId,
+      log: this.log,
+      outdated,
+      whyNoRefill: () => this.whyNoRefill(),
+    });
+    const { store, warnings } = opened;
+    try {
+      const stored = await readMemory(store);
+      const disk = claim === undefined ? stored : { ...stored, holdsWrites: false };
+      const setup = await this.decide(opened, disk, claim);
+      if (setup.self.id !== this.likelyId) this.log = this.options.openLog(setup.self.id);
+      const { log } = this;
+      this.node = await startNode(this.options, {
+        store,
+        setup,
+        log,
+        warnings,
+        onStranger: (url) => void this.checkClaim(url, { ...disk, ...setup.remembered }),
+        onService: (service) => this.watch(service, setup),
+      }, () => remember(store, disk, setup.remembered));
+      for (const warning of setup.warnings) log.warn(warning);
+    } catch (error) {
+      await store.close();
+      throw error;
+    }
+    this.options.onStarted(this.node, this.log);
+  }
+
+  private async decide(
+    opened: NodeStore,
+    disk: DiskMemory,
+    claim?: PeerAnswer,
+  ): Promise<NodeSetup> {
+    const { flags, options } = this;
+    const isLost = opened.isReplacement && options.file === undefined && flags.join === undefined;
+    for (let told = "";; await new Promise((resolve) => setTimeout(resolve, ASK_AGAIN_MS))) {
+      const facts = this.factsOf(disk, claim ?? await this.ask(disk));
+      let decision = decideStart(facts);
+      if (decision.kind === "start" && decision.formerUrl !== null) {
+        decision = decideStart({
+          ...facts,
+          occupant: await identityAt(decision.formerUrl, options),
+        });
+      }
+      if (decision.kind === "refuse") throw new StartError(decision.reason);
+      // A member whose file was just set aside must not found a cluster.
+      if (decision.kind === "start" && !(isLost && decision.role === "founder")) return decision;
+      const reason = decision.kind === "start" ? "waiting for a peer to answer" : decision.reason;
+      if (reason !== told) this.log.info(told = reason);
+    }
+  }
+
+  private factsOf(disk: DiskMemory, answer: PeerAnswer | undefined): StartFacts {
+    const { options: { file, secret } } = this;
+    const id = this.flags.id ?? disk.fixed?.id ?? this.likelyId;
+    const flags = { ...this.flags, id };
+    const freePort = flags.port === 0 ? freePortOn(flags.host ?? HOST_DEFAULT) : 0;
+    return { flags, hasSecret: secret !== null, disk, file, answer, freePort };
+  }
+
+  /** Asks the node of `--join`. A store that knows no peers asks those that it had before it. */
+  private async ask(disk: DiskMemory): Promise<PeerAnswer | undefined> {
+    const { flags: { join }, options } = this;
+    const joined = join === undefined ? undefined : await askCluster(join, options);
+    if (joined?.kind === "cluster" || options.file !== undefined || disk.membership !== null) {
+      return joined;
+    }
+    return await askClusterOf(this.likelyId, this.knownPeers.read().urls, options) ?? joined;
+  }
+
+  private async whyNoRefill(): Promise<NoRefill | null> {
+    const { likelyId: id, flags: { join }, options } = this;
+    const listed = options.file?.members.filter((member) => member.id !== id) ?? [];
+    const urls = new Set([
+      ...join === undefined ? [] : [join],
+      ...listed.map(({ url }) => url),
+      ...this.knownPeers.read().urls,
+    ]);
+    if (urls.size === 0) return { reason: "the node knows no peer to refill it", isFinal: true };
+    const cluster = await askClusterOf(id, [...urls], options);
+    if (cluster !== undefined) return await whyNoRefill(id, cluster, options);
+    return { reason: `no peer answers that knows '${id}'`, isFinal: options.file?.config.n === 1 };
+  }
+
+  private watch(service: NodeService, { self, role, remembered }: NodeSetup): void {
+    const notePeers = () => {
+      const urls = service.members.filter(({ id }) => id !== self.id).map(({ url }) => url);
+      this.knownPeers.write({ id: self.id, urls });
+    };
+    notePeers();
+    service.onMembership(() => {
+      notePeers();
+      // The disk may have lacked a later entry of this member, which wins over the announced one.
+      const isMisplaced = role === "member" && service.self.url !== self.url;
+      if (!isMisplaced || this.hasCorrectedAddress) return;
+      this.hasCorrectedAddress = true;
+      this.restart(service, `its peers know it as ${service.self.url}`, () => ({}));
+    });
+    service.host.observe((observation) => {
+      if (observation.type !== "disk-outdated") return;
+      const { reason, refillable } = observation;
+      this.restart(service, reason, () => {
+        if (!refillable) throw outdatedError(this.options.kv, reason);
+        // The empty store must not make the node forget its settings and its address.
+        const { host, port, url } = remembered.lastStart.address;
+        this.flags = { ...this.flags, id: self.id, host, port, url, config: service.config };
+        return { outdated: reason };
+      });
+    });
+  }
+
+  /** A node that has acknowledged no write and has no peers becomes the member that others take it for. */
+  private async checkClaim(url: string, disk: DiskMemory): Promise<void> {
+    const service = this.node?.service;
+    if (service === undefined || this.isCheckingClaim) return;
+    const isUnused = () =>
+      !disk.holdsWrites && !service.hasAcknowledged && service.peerIds.length === 0;
+    if (!isUnused() || this.options.file !== undefined) return;
+    this.isCheckingClaim = true;
+    const claim = await askClusterOf(service.boot.self, [url], this.options).catch(() => undefined);
+    this.isCheckingClaim = false;
+    const decision = decideStart(this.factsOf(disk, claim));
+    if (decision.kind !== "start" || decision.formerUrl === null || !isUnused()) return;
+    const why = `the cluster of ${url} lists it as a member, and it holds no writes of its own`;
+    // A request that was under way may still succeed while the node stops.
+    this.restart(service, why, () => isUnused() ? { claim } : {});
+  }
+
+  /** `findings` is called when the node has stopped. */
+  private restart(service: NodeService, why: string, findings: () => Findings): void {
+    this.starting = this.starting.then(async () => {
+      const { node } = this;
+      if (node?.service !== service || this.isStopping) return;
+      await node.stop();
+      if (this.isStopping) return;
+      this.node = null;
+      const found = findings();
+      this.log.warn(`'${service.boot.self}' starts again: ${why}`);
+      this.flags = { ...this.flags, port: Number(new URL(node.url).port) || this.flags.port };
+      await this.live(found);
+    }).catch(this.options.onFailed);
+  }
+}
+
+function outdatedError(kv: string, reason: string): StartError {
+  return new StartError(
+    `${kv} is outdated (${reason}): it would bring deleted keys back, and no other node has all of ` +
+      "its keys. Restore a newer backup; or restore all nodes from backups of one time; or move " +
+      "the file away to start without its data",
+  );
+}
+
+function freePortOn(hostname: string): number {
+  using listener = Deno.listen({ hostname, port: 0 });
+  return listener.addr.port;
+}

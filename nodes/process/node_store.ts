@@ -1,0 +1,86 @@
+/** Opens a node's store. A damaged file gives way to an empty one only if peers can refill that. */
+import { openStorage } from "../storage/open_storage.ts";
+import { type RecordStore, StorageError, type StorageReport } from "../storage/storage.ts";
+import type { NoRefill } from "./ask_peers.ts";
+import type { NodeLog } from "./node.ts";
+import { StartError } from "./start_error.ts";
+
+interface StoreOptions {
+  readonly kv: string;
+  readonly id: string;
+  readonly log: NodeLog;
+  /** Why the file is an outdated backup that must be set aside. */
+  readonly outdated: string | undefined;
+  /** Asks the peers; null if they can refill the node. */
+  readonly whyNoRefill: () => Promise<NoRefill | null>;
+}
+
+export interface NodeStore {
+  readonly store: RecordStore;
+  /** Whether the store has just taken the place of a file that was set aside. */
+  readonly isReplacement: boolean;
+  /** What the store has reported, for `/status`. */
+  readonly warnings: (namesKeys: boolean) => string[];
+}
+
+const WARNINGS_MAX = 20;
+/** How long a node with a damaged file waits for peers that may be starting too, in ms. */
+const REFILL_WAIT_MS = 20_000;
+const ASK_AGAIN_MS = 250;
+
+/** Throws {@link StartError}. */
+export async function openNodeStore(options: StoreOptions): Promise<NodeStore> {
+  const { kv, id, log, outdated } = options;
+  const reports: StorageReport[] = [];
+  try {
+    const store = await openStorage({
+      location: kv,
+      node: id,
+      ...outdated !== undefined && { setAside: outdated },
+      onDamage: (damage) => requireRefill(options, damage),
+      report: (report) => {
+        // A failing disk is warned of only while it fails.
+        const isLasting = report.kind === "file-set-aside" || report.kind === "record-unreadable";
+        if (isLasting && reports.length < WARNINGS_MAX) reports.push(report);
+        log.warn(describeReport(report, true));
+      },
+    });
+    return {
+      store,
+      isReplacement: reports.some(({ kind }) => kind === "file-set-aside"),
+      warnings: (namesKeys) => reports.map((report) => describeReport(report, namesKeys)),
+    };
+  } catch (error) {
+    if (error instanceof StorageError) throw new StartError(error.message);
+    throw error;
+  }
+}
+
+async function requireRefill({ kv, whyNoRefill }: StoreOptions, damage: string): Promise<void> {
+  const deadline = performance.now() + REFILL_WAIT_MS;
+  for (let why = await whyNoRefill(); why !== null; why = await whyNoRefill()) {
+    if (why.isFinal || performance.now() > deadline) {
+      throw new StartError(
+        `${kv} is damaged (${damage.replaceAll(/\s+/g, " ")}), and ${why.reason}. Restore the ` +
+          "file from a backup; or, if other members have its keys, start them and give --join " +
+          "URL; or move the file away to start without its data",
+      );
+    }
+    await new Promise((resolve) => setTimeout(resolve, ASK_AGAIN_MS));
+  }
+}
+
+function describeReport(report: StorageReport, namesKeys: boolean): string {
+  switch (report.kind) {
+    case "file-set-aside":
+      return `the store ${report.path} was set aside as ${report.movedTo}: ${report.reason}`;
+    case "record-unreadable": {
+      const { key, reason } = report.record;
+      return `a record cannot be read${namesKeys ? ` (key ${key ?? "unknown"}): ${reason}` : ""}`;
+    }
+    case "write-failed":
+      return `a write failed: ${report.reason}`;
+    case "orphans-removed":
+      return `${report.chunks} chunks of unfinished writes were removed`;
+  }
+}

@@ -1,0 +1,71 @@
+/**
+ * Where a node listens, and the URL that it tells its peers.
+ *
+ * The two can differ, as behind a proxy. A flag that is left out keeps its last value. The host or
+ * port of the URL follows a new `--host` or `--port` only if it was that of the old one.
+ */
+import { ConfigError } from "../../lib/dynamo/types/config.ts";
+
+export const HOST_DEFAULT = "127.0.0.1";
+export const PORT_DEFAULT = 9101;
+
+export interface Address {
+  readonly host: string;
+  readonly port: number;
+  readonly hasTls: boolean;
+  readonly url: string;
+}
+
+/** The parts of an address that the command line gives. */
+interface AddressFlags {
+  readonly host: string | undefined;
+  readonly port: number | undefined;
+  readonly url: string | undefined;
+  readonly cert: string | undefined;
+}
+
+/** `last` has what is known of the node's last address. Throws {@link ConfigError}. */
+export function ownAddress(flags: AddressFlags, last: Partial<Address>): Address {
+  const hasTls = flags.cert !== undefined;
+  if (last.hasTls === true && !hasTls && flags.url === undefined) {
+    throw new ConfigError(
+      `This node has served TLS, at ${last.url}: give --cert and --key again. To serve cleartext ` +
+        "from here on, give its new address with --url",
+    );
+  }
+  const host = flags.host ?? last.host ?? HOST_DEFAULT;
+  const lastPort = last.port ?? (last.url === undefined ? PORT_DEFAULT : portOf(last.url));
+  const port = flags.port ?? lastPort;
+  if (flags.url !== undefined) return { host, port, hasTls, url: flags.url };
+  const url = new URL(last.url ?? `http://${HOST_DEFAULT}:${lastPort}`);
+  if (portOf(url.href) === lastPort) {
+    if (hasTls) url.protocol = "https:";
+    url.port = `${port}`;
+  }
+  // Without a record of the last host, a name in the URL may well stand for the new one.
+  const followsHost = last.url === undefined ||
+    (last.host === undefined
+      ? flags.host !== undefined && /^[\d.]+$|^\[/.test(url.hostname)
+      : url.hostname === urlHost(isWildcard(last.host) ? HOST_DEFAULT : last.host));
+  if (followsHost && !isWildcard(host)) url.hostname = urlHost(host);
+  if (isWildcardUrl(url.href)) url.hostname = HOST_DEFAULT;
+  const isSame = last.url !== undefined && url.origin === new URL(last.url).origin;
+  return { host, port, hasTls, url: isSame ? last.url : url.origin };
+}
+
+/** Whether the host stands for all interfaces: a node can listen there, but cannot be called. */
+export function isWildcard(host: string): boolean {
+  return isWildcardUrl(`http://${urlHost(host)}`);
+}
+
+export function isWildcardUrl(url: string): boolean {
+  return ["0.0.0.0", "[::]"].includes(URL.parse(url)?.hostname ?? "");
+}
+
+export function urlHost(host: string): string {
+  return host.includes(":") && !host.startsWith("[") ? `[${host}]` : host;
+}
+
+export function portOf(url: string): number {
+  return Number(new URL(url).port) || (url.startsWith("https:") ? 443 : 80);
+}

@@ -1,0 +1,248 @@
+/**
+ * What a node starts as. This is one pure decision, from its flags, its disk and its peers' answer.
+ *
+ * | the disk has       | `--join` or `--initial-config` | otherwise                                  |
+ * | ------------------ | ------------------------------ | ------------------------------------------ |
+ * | nothing            | takes that cluster, or waits   | founds a cluster of one node               |
+ * | an unused founding | takes that cluster, or waits   | goes on, or follows members that claim it  |
+ * | a cluster          | goes on; another is refused    | goes on                                    |
+ *
+ * A node whose id is not a member's starts as a *non-member*: it stores nothing and forwards requests
+ * until a membership change lets it join.
+ */
+import { Membership } from "../../lib/dynamo/membership/membership.ts";
+import type {
+  MemberEntry,
+  MembershipDocument,
+} from "../../lib/dynamo/membership/membership_state.ts";
+import { ConfigError, fixedPart } from "../../lib/dynamo/types/config.ts";
+import type { Member, NodeId } from "../../lib/dynamo/types/ids.ts";
+import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
+import { copyWarnings } from "../host/fitness.ts";
+import { initialConfigDifference } from "../host/node_identity.ts";
+import { isLoopback } from "../http/access.ts";
+import { type Choice, chooseCluster, type ClusterView, type StartFacts } from "./cluster_choice.ts";
+import type { DiskMemory, LastStart, Remembered } from "./disk_memory.ts";
+import { ID_DEFAULT, type NodeFlags } from "./flags.ts";
+import { type Address, isWildcard, isWildcardUrl, ownAddress, portOf } from "./own_address.ts";
+import { requireFixed, settingsForStart } from "./start_settings.ts";
+
+export interface NodeSetup {
+  readonly kind: "start";
+  readonly role: "founder" | "member" | "non-member";
+  readonly self: Member;
+  /** What the disk must have before anybody hears of this start. */
+  readonly remembered: Remembered & {
+    readonly initialConfig: InitialClusterConfig;
+    readonly lastStart: LastStart;
+  };
+  /** Where the cluster knows this member with another address or disk; null if it does not. */
+  readonly formerUrl: string | null;
+  readonly warnings: readonly string[];
+}
+
+export type StartDecision = NodeSetup | {
+  readonly kind: "wait" | "refuse";
+  readonly reason: string;
+};
+
+export function decideStart(facts: StartFacts): StartDecision {
+  try {
+    const id = ownId(facts);
+    const cluster = chooseCluster(facts, id);
+    return "reason" in cluster ? { kind: "wait", ...cluster } : setUp(facts, id, cluster);
+  } catch (error) {
+    if (error instanceof ConfigError) return { kind: "refuse", reason: error.message };
+    throw error;
+  }
+}
+
+function ownId({ flags, disk: { fixed } }: StartFacts): NodeId {
+  const id = flags.id ?? fixed?.id ?? ID_DEFAULT;
+  if (fixed === null || fixed.id === id) return id;
+  throw new ConfigError(
+    `Cannot start on this data: id must be '${fixed.id}', as in the store: current value is ` +
+      `'${id}'. Use --id ${fixed.id}, or another --kv`,
+  );
+}
+
+function setUp(facts: StartFacts, id: NodeId, choice: Choice): NodeSetup {
+  const { flags, file } = facts;
+  const disk = choice.forgetsDisk === true ? withoutCluster(facts.disk) : facts.disk;
+  requireFixed(flags, choice.initialConfig.config);
+  const config = settingsForStart(flags, disk, choice.initialConfig.config, file !== undefined);
+  const membership = membershipOf(choice, disk, id);
+  const entry = membership.entry(id);
+  if (entry !== undefined && isOldDirectory(entry, disk)) {
+    throw new ConfigError(
+      `Cannot start '${id}' with this data: it was removed from the cluster, so its data may ` +
+        "include keys that were deleted since. Use an empty data directory (--kv), and join again",
+    );
+  }
+  const member = membership.isActive(id) ? entry?.member : undefined;
+  const isAlone = membership.isInitial && membership.peers.length === 0 && member !== undefined &&
+    file === undefined;
+  const address = addressOf({ ...facts, disk }, id, membership, isAlone);
+  const { url } = address;
+  requireAttributes(flags, member);
+  requireSecret(facts, address, membership.peers.length);
+  const members = choice.initialConfig.members.map((each) =>
+    each.id === id && (isAlone || each.url === "") ? { ...each, url } : each
+  );
+  // A rebuilt founder does not know where its peers call it. It tells them, unless it only guesses.
+  const isGuess = member?.url === "" && isWildcard(address.host) && flags.url === undefined;
+  const hasMoved = entry !== undefined && member !== undefined && member.url !== url && !isAlone;
+  if (hasMoved && !isGuess) announce(membership, entry, url);
+  const isReplaced = member !== undefined && member.dataId !== disk.dataId && file === undefined;
+  const formerUrl = (hasMoved || isReplaced) && member.url !== "" ? member.url : null;
+  if (formerUrl !== null) requireNoTwin(facts, choice, id, formerUrl);
+  const { weight = 1, zone } = flags;
+  const lastFile = file === undefined
+    ? disk.lastStart?.file
+    : { config: file.config, members: file.members };
+  return {
+    kind: "start",
+    role: member === undefined ? "non-member" : choice.origin === "founded" ? "founder" : "member",
+    self: { ...member ?? { id, weight, ...(zone === undefined ? {} : { zone }) }, url },
+    remembered: {
+      initialConfig: { config, members, ring: choice.initialConfig.ring },
+      fixed: { id, config: fixedPart(config) },
+      membership: storedForm(membership, disk),
+      lastStart: { address, wasMember: member !== undefined, ...lastFile && { file: lastFile } },
+    },
+    formerUrl,
+    warnings: [
+      ...choice.warning === undefined ? [] : [choice.warning],
+      ...member === undefined ? [] : copyWarnings(config, membership.peers.length + 1),
+      ...isWildcard(address.host) && isLoopback(new URL(url).hostname)
+        ? [`'${id}' tells others the address ${url}: nodes on other machines need its --url`]
+        : [],
+    ],
+  };
+}
+
+/** The disk as if it had never founded a cluster. The node goes on listening where it did. */
+function withoutCluster(disk: DiskMemory): DiskMemory {
+  const lastStart = disk.lastStart && { address: disk.lastStart.address, wasMember: false };
+  const forgotten = { initialConfig: null, fixed: null, membership: null };
+  return { ...disk, ...forgotten, condition: undefined, lastStart };
+}
+
+/** The stored membership, with what a peer has told. */
+function membershipOf({ initialConfig, state }: Choice, disk: DiskMemory, id: NodeId): Membership {
+  const membership = new Membership(initialConfig, id, disk.membership ?? undefined);
+  // A member keeps the era of its disk: only that shows whether the disk is an outdated backup.
+  if (state !== undefined) {
+    membership.merge(disk.condition === undefined ? state : { ...state, era: 0 });
+  }
+  return membership;
+}
+
+/** Null if nothing differs from the initial configuration and there is nothing else to store. */
+function storedForm(membership: Membership, disk: DiskMemory): MembershipDocument | null {
+  const document = membership.document();
+  const { peers } = disk.membership ?? {};
+  if (peers !== undefined) return { ...document, peers };
+  return membership.version === "" && document.marks.length === 0 ? disk.membership : document;
+}
+
+/** Whether the node was removed with this directory: it may hold keys that were deleted since. */
+function isOldDirectory(
+  { member, memberStatus, removedData }: MemberEntry,
+  disk: DiskMemory,
+): boolean {
+  if (removedData?.includes(disk.dataId) === true) return true;
+  // The membership need not know every directory that the node had.
+  return memberStatus === "removed" &&
+    (disk.condition !== undefined || member.dataId === disk.dataId);
+}
+
+function addressOf(
+  facts: StartFacts,
+  id: NodeId,
+  membership: Membership,
+  isAlone: boolean,
+): Address {
+  const { flags, disk: { lastStart }, file, freePort } = facts;
+  const isMember = membership.isActive(id);
+  const known = membership.entry(id)?.member.url || undefined;
+  const urlIn = (each?: Pick<InitialClusterConfig, "members">) =>
+    each?.members.find((member) => member.id === id)?.url;
+  const listed = urlIn(file);
+  let last: Partial<Address> = { ...known && { url: known } };
+  if (listed !== undefined && listed !== urlIn(lastStart?.file)) {
+    // The file has a new word on the URL. Flags then only say where to listen, as behind a proxy.
+    const url = lastStart?.file === undefined ? known ?? listed : listed;
+    const host = flags.host ?? lastStart?.address.host;
+    const port = flags.port || portOf(url);
+    return { ...ownAddress({ ...flags, host, port }, { url }), ...isUsable(flags, url) && { url } };
+  }
+  if (lastStart !== null) {
+    last = { ...lastStart.address, ...isMember && !lastStart.wasMember && last };
+  } else if (!isMember && known !== undefined) last = { port: portOf(known) };
+  const port = flags.port !== 0 ? flags.port : isMember && !isAlone && known ? undefined : freePort;
+  const address = ownAddress({ ...flags, port }, last);
+  const isUnknown = flags.url === undefined && last.url === undefined;
+  if (flags.join !== undefined && isUnknown && isWildcard(address.host)) {
+    throw new ConfigError(
+      `--url is required with --host ${address.host}: the other members need an address for '${id}'`,
+    );
+  }
+  return address;
+}
+
+function isUsable(flags: NodeFlags, url: string): boolean {
+  return flags.url === undefined && !isWildcardUrl(url);
+}
+
+/** Changes the member's entry. Its peers hear of it when it asks them what they remember. */
+function announce(membership: Membership, entry: MemberEntry, url: string): void {
+  const { asInitial: _, ...rest } = entry;
+  const moved = { ...rest, member: { ...entry.member, url }, version: entry.version + 1 };
+  membership.merge({ members: [moved], tokens: [], registers: [] });
+}
+
+function requireAttributes(flags: NodeFlags, member: Member | undefined): void {
+  // An operator who admits the node may choose other values than its flags.
+  if (member === undefined || !flags.admit) return;
+  for (const name of ["weight", "zone"] as const) {
+    if (flags[name] === undefined || flags[name] === member[name]) continue;
+    throw new ConfigError(
+      `--${name} is for a node that joins: '${member.id}' is a member with ${name} ` +
+        `${member[name] ?? "unset"}, and the current value is ${
+          flags[name]
+        }. Leave the flag out, ` +
+        "or let the node leave and start it with --join",
+    );
+  }
+}
+
+function requireSecret({ hasSecret }: StartFacts, { host }: Address, peers: number): void {
+  const advice = "in a file (--secret-file) or in the environment (DYNAMO_SECRET)";
+  if (hasSecret) return;
+  if (!isLoopback(host)) {
+    throw new ConfigError(
+      `Cannot listen on ${host} without a secret, as other machines can reach it: give the ` +
+        `cluster's secret ${advice}`,
+    );
+  }
+  if (peers === 0) return;
+  throw new ConfigError(
+    `Cannot start without the cluster's secret, with which its members authenticate: give it ${advice}`,
+  );
+}
+
+/** Two running nodes with one id would each be taken for the other. */
+function requireNoTwin(
+  { occupant }: StartFacts,
+  cluster: ClusterView,
+  id: NodeId,
+  url: string,
+): void {
+  if (occupant?.id !== id) return;
+  if (initialConfigDifference(cluster.initialConfig, cluster.state, occupant) !== null) return;
+  throw new ConfigError(
+    `Cannot start '${id}': a node with this id is a member already and answers at ${url}. Stop ` +
+      "that node, or use another --id",
+  );
+}

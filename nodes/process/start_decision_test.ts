@@ -1,0 +1,224 @@
+/** The decision of a start, over all combinations of flags, disks and answers. */
+import { deepEqual, equal, match, ok } from "node:assert/strict";
+import type { MemberEntry } from "../../lib/dynamo/membership/membership_state.ts";
+import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
+import type { PeerAnswer, StartFacts } from "./cluster_choice.ts";
+import { makeInitialConfig } from "./cluster_config_file.ts";
+import type { DiskMemory } from "./disk_memory.ts";
+import { readFlags } from "./flags.ts";
+import { decideStart, type NodeSetup } from "./start_decision.ts";
+
+const at = (port: number) => `http://127.0.0.1:${port}`;
+const NOTHING = { initialConfig: null, fixed: null, membership: null, lastStart: null };
+const empty = (dataId: string): DiskMemory => ({
+  ...NOTHING,
+  dataId,
+  condition: undefined,
+  holdsWrites: false,
+});
+
+function decide(args: string, disk: DiskMemory, more: Partial<StartFacts> = {}) {
+  const flags = readFlags(args.split(" ").filter(Boolean));
+  return decideStart({ flags, hasSecret: true, disk, freePort: 4444, ...more });
+}
+
+function started(args: string, disk: DiskMemory, more: Partial<StartFacts> = {}): NodeSetup {
+  const decision = decide(args, disk, more);
+  ok(decision.kind === "start", JSON.stringify(decision));
+  return decision;
+}
+
+function refused(args: string, disk: DiskMemory, more: Partial<StartFacts> = {}): string {
+  const decision = decide(args, disk, more);
+  ok(decision.kind === "refuse", `${args} is not refused`);
+  return decision.reason;
+}
+
+/** The disk after such a start, with writes. */
+function after(args: string, disk: DiskMemory, more: Partial<StartFacts> = {}): DiskMemory {
+  return {
+    ...disk,
+    ...started(args, disk, more).remembered,
+    condition: "whole",
+    holdsWrites: true,
+  };
+}
+
+const N2: MemberEntry = {
+  member: { id: "n2", url: at(2), weight: 1, dataId: "second" },
+  memberStatus: "member",
+  version: 1,
+};
+const state = { members: [N2], tokens: [], registers: [] };
+const FOUNDER = "--id n1 --port 1 --n 2";
+const lone = after(FOUNDER, empty("first"));
+const founder: DiskMemory = { ...lone, membership: { state, marks: [] } };
+const ours = { kind: "cluster", url: at(9), initialConfig: lone.initialConfig!, state } as const;
+const joined = after(`--id n2 --port 2 --join ${at(9)}`, empty("second"), { answer: ours });
+const elsewhere = after("--id n7 --port 7 --n 2", empty("foreign")).initialConfig!;
+const entryOf = ({ remembered, self }: NodeSetup) =>
+  remembered.membership?.state.members.find(({ member }) => member.id === self.id);
+
+Deno.test("each disk, with each source and each answer, starts as the table says", () => {
+  const disks = {
+    empty: empty("new"),
+    unused: { ...after(FOUNDER, empty("new")), holdsWrites: false },
+    "lone with writes": after(FOUNDER, empty("new")),
+    member: founder,
+    "member of 0.1": { ...founder, initialConfig: null, lastStart: null },
+  };
+  const answers: Record<string, PeerAnswer> = {
+    ours,
+    other: { kind: "cluster", url: at(9), initialConfig: elsewhere },
+    silent: { kind: "silent", url: at(9), reason: "connection refused" },
+    refused: { kind: "refused", url: at(9), reason: "HTTP 401" },
+  };
+  const outcome = (args: string, disk: DiskMemory, more: Partial<StartFacts>) => {
+    const decision = decide(`${FOUNDER} ${args}`, disk, more);
+    if (decision.kind !== "start") return decision.kind;
+    return `${decision.role} of ${decision.remembered.initialConfig.members[0]?.dataId}`;
+  };
+  const table = Object.entries(disks).map(([name, disk]) => [name, {
+    alone: outcome("", disk, {}),
+    told: Object.values(answers).map((answer) => outcome("", disk, { answer })).join(", "),
+    join: Object.values(answers).map((answer) => outcome(`--join ${at(9)}`, disk, { answer })).join(
+      ", ",
+    ),
+    file: [ours.initialConfig, elsewhere].map((file) =>
+      outcome("--initial-config f", disk, { file })
+    ).join(", "),
+  }]);
+  const four = (outcome: string) => Array(4).fill(outcome).join(", ");
+  const member = {
+    alone: "member of first",
+    told: four("member of first"),
+    join: "member of first, refuse, member of first, member of first",
+    file: "member of first, refuse",
+  };
+  deepEqual(Object.fromEntries(table), {
+    empty: {
+      alone: "founder of new",
+      told: "member of first, founder of new, founder of new, founder of new",
+      join: "member of first, non-member of foreign, wait, refuse",
+      file: "member of first, non-member of foreign",
+    },
+    unused: {
+      alone: "member of new",
+      told: "member of first, member of new, member of new, member of new",
+      join: "member of first, non-member of foreign, wait, refuse",
+      file: "member of first, non-member of foreign",
+    },
+    "lone with writes": {
+      alone: "member of new",
+      told: four("member of new"),
+      join: "refuse, refuse, member of new, member of new",
+      file: "refuse, refuse",
+    },
+    member,
+    "member of 0.1": { ...member, join: "member of first, refuse, wait, refuse" },
+  });
+});
+
+Deno.test("a restart without flags is the same start", () => {
+  const proxied = after(
+    "--id p --host 10.0.0.1 --port 5 --url https://proxy --n 3 --r 1 --strict",
+    empty("p"),
+  );
+  for (const disk of [founder, joined, proxied]) {
+    const { initialConfig, fixed, lastStart } = started("", disk).remembered;
+    deepEqual([initialConfig, fixed, lastStart], [disk.initialConfig, disk.fixed, disk.lastStart]);
+  }
+  equal(
+    started("", { ...founder, initialConfig: null, lastStart: null }).remembered.initialConfig
+      .config.n,
+    2,
+  );
+});
+
+Deno.test("what is fixed is refused, with the way out", () => {
+  match(refused("--n 3", founder), /n must stay '2'.* is '3'\. Leave --n out/);
+  match(refused("--tokens-per-node 3", joined), /Leave --tokens-per-node out/);
+  match(refused("--id n5", founder), /Use --id n1, or another --kv/);
+  match(refused("--zone attic", joined), /member with zone unset.*Leave the flag out/);
+  match(refused("", joined, { hasSecret: false }), /without the cluster's secret/);
+  const peers = [{ id: "n3", dataId: "third", incarnation: 1, bootNumber: 1, writes: 1 }];
+  const ofFile = { ...founder, initialConfig: null, membership: { state, marks: [], peers } };
+  match(refused("", ofFile), /Start it once with --initial-config FILE or --join URL/);
+});
+
+Deno.test("a setting changes only when somebody changes it", () => {
+  const configOf = (disk: DiskMemory) => disk.initialConfig!.config;
+  const strict = after("--strict --r 1 --timeout-ms 4000", joined);
+  const again = after(`--join ${at(9)}`, strict, { answer: ours });
+  deepEqual(configOf(again), {
+    ...configOf(joined),
+    sloppy: false,
+    r: 1,
+    timeoutMs: 4_000,
+    patienceMs: 1_000,
+  });
+  equal(configOf(after("--sloppy", again)).sloppy, true);
+  equal(configOf(after("--timeout-ms 8000", after("--patience-ms 70", again))).patienceMs, 70);
+
+  const file = makeInitialConfig({}, [at(1), at(2), at(3)]);
+  const flagged = after("--initial-config f --r 1", empty("new"), { file });
+  const edited = { ...file, config: { ...file.config, w: 3 } };
+  const { r, w } = configOf(after("--initial-config f", flagged, { file: edited }));
+  deepEqual([r, w], [1, 3]);
+});
+
+Deno.test("a member at another address changes its entry, unless a twin answers at the old one", () => {
+  const moved = started("--port 22", joined);
+  deepEqual(entryOf(moved), { ...N2, member: { ...N2.member, url: at(22) }, version: 2 });
+  equal(moved.formerUrl, at(2));
+  equal(entryOf(started("--host 10.0.0.2", founder))?.member.url, "http://10.0.0.2:1");
+  equal(entryOf(started("--port 0", joined))?.version, 1);
+  equal(started("--port 0", lone).self.url, at(4444));
+  equal(started("--port 0", lone).remembered.membership, null);
+  const proxied = after("--url https://proxy", joined);
+  equal(started("--port 23 --host 10.0.0.2", proxied).self.url, "https://proxy");
+  match(refused("", after("--cert c --key k", joined)), /has served TLS, at https:.*give --cert/);
+  // A founder of release 0.1 does not know where its peers call it.
+  const rebuilt = { ...founder, initialConfig: null, lastStart: null };
+  equal(entryOf(started("--host 0.0.0.0 --url http://a:1", rebuilt))?.member.url, "http://a:1");
+  equal(entryOf(started("--host 0.0.0.0", rebuilt)), undefined);
+});
+
+Deno.test("a file that moves all members changes no entry; another port alone is a proxy's", () => {
+  const file = makeInitialConfig({}, [at(1), at(2), at(3)]);
+  const members = file.members.map((member, i) => ({ ...member, url: at(11 + i) }));
+  const first = after("--initial-config f --port 1", empty("new"), { file });
+  const moved = started("--initial-config f --port 11", first, { file: { ...file, members } });
+  deepEqual([moved.self.url, moved.remembered.membership], [at(11), null]);
+  const { self, remembered } = started("--initial-config f --port 50", empty("new"), { file });
+  deepEqual([self.url, remembered.lastStart.address.port], [at(1), 50]);
+  equal(entryOf(started("--initial-config f --port 50", first, { file }))?.member.url, at(50));
+});
+
+Deno.test("a wildcard address is never advertised", () => {
+  for (const host of ["0.0.0.0", "::", "0"]) {
+    const { self, warnings } = started(`--host ${host} --port 1`, empty("new"));
+    equal(self.url, at(1));
+    match(warnings.join(), /other machines need its --url/);
+    equal(started(`--host ${host}`, joined).self.url, at(2));
+    match(
+      refused(`--id n3 --host ${host} --join ${at(9)}`, empty("new"), { answer: ours }),
+      /--url is required/,
+    );
+  }
+});
+
+Deno.test("a member goes on while another member's address has a new founding", () => {
+  const anew: InitialClusterConfig = after(FOUNDER, empty("new")).initialConfig!;
+  const answer = { kind: "cluster", url: at(1), initialConfig: anew } as const;
+  const { role, warnings } = started(`--join ${at(1)}`, joined, { answer });
+  equal(role, "member");
+  match(warnings.join(), /belongs to another cluster than this data; using the stored/);
+});
+
+Deno.test("a member keeps the era of its disk; a new disk takes the cluster's", () => {
+  const answer = { ...ours, state: { ...state, era: 9 } };
+  const eraOf = (disk: DiskMemory) =>
+    started(`--id n2 --join ${at(9)}`, disk, { answer }).remembered.membership?.state.era;
+  deepEqual([eraOf(joined), eraOf(empty("new"))], [undefined, 9]);
+});
