@@ -51,7 +51,7 @@ export class RunStore<R extends Numbered> {
     try {
       const damage = checkFile(path);
       if (damage !== null) {
-        await setAside(path, damage, (event) => {
+        await setAside(path, "damaged", damage, (event) => {
           if (event.kind !== "file-set-aside") return;
           report(`${path} was damaged (${event.reason}). It is now ${event.movedTo}`);
         });

@@ -8,7 +8,7 @@ import { validateMembership } from "../rpc/validate_membership.ts";
 import { type ClusterView, membershipIn, type PeerAnswer } from "./cluster_choice.ts";
 import { parseInitialConfig } from "./cluster_config_file.ts";
 
-export interface Credentials {
+interface Credentials {
   readonly secret: string | null;
   /** Certificates to trust in addition to the system's, PEM. */
   readonly ca: string | undefined;

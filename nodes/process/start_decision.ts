@@ -41,7 +41,7 @@ export interface NodeSetup {
   readonly warnings: readonly string[];
 }
 
-export type StartDecision = NodeSetup | {
+type StartDecision = NodeSetup | {
   readonly kind: "wait" | "refuse";
   readonly reason: string;
 };

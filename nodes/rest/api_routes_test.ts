@@ -251,7 +251,8 @@ Deno.test("queries and bodies take exactly the fields that are described", async
     const { paths, components: { schemas } } = await (await send("/openapi.json")).json();
     for (const { method, path, query, body } of rest.routes) {
       const hasFields = body !== undefined && body.type === undefined && body.schema !== "Anything";
-      if (query === undefined && !hasFields) continue;
+      // Probes may add parameters of their own to /ready.
+      if ((query === undefined && !hasFields) || path === "/ready") continue;
       const { parameters, requestBody } = paths[path][method.toLowerCase()];
       const allowed = hasFields
         ? fieldsOf(
