@@ -23,8 +23,25 @@ export class KvConnection {
   #probedAt = 0;
   #openProbes = 0;
 
-  /** `answerMs`: the deadline. */
-  constructor(kv: Deno.Kv, readonly url: string, readonly answerMs = ANSWER_MS) {
+  /** Waits for a database that is being opened, which asks the service too. `answerMs`: the deadline. */
+  static async of(
+    opening: Promise<Deno.Kv>,
+    url: string,
+    answerMs = ANSWER_MS,
+  ): Promise<KvConnection> {
+    const late = Promise.withResolvers<never>();
+    const timer = setTimeout(() => {
+      late.reject(silence(url, answerMs));
+      opening.then((kv) => kv.close(), () => {});
+    }, answerMs);
+    try {
+      return new KvConnection(await Promise.race([opening, late.promise]), url, answerMs);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  private constructor(kv: Deno.Kv, readonly url: string, readonly answerMs: number) {
     this.#inner = kv;
     const calls: Partial<Record<keyof Deno.Kv, unknown>> = {
       get: (key: Deno.KvKey) => this.#call(() => kv.get(key)),
@@ -63,14 +80,16 @@ export class KvConnection {
   }
 
   #call<T>(call: () => Promise<T>): Promise<T> {
-    return this.#isSilent ? Promise.reject(this.#silence()) : this.#withDeadline(call);
+    return this.#isSilent
+      ? Promise.reject(silence(this.url, this.answerMs))
+      : this.#withDeadline(call);
   }
 
   async #withDeadline<T>(call: () => Promise<T>): Promise<T> {
     const answer = call();
     const { promise, resolve, reject } = Promise.withResolvers<T>();
     const timer = setTimeout(() => {
-      const error = this.#silence();
+      const error = silence(this.url, this.answerMs);
       reject(error);
       // One request may hang while the service answers others.
       if (performance.now() - this.#answeredAt < this.answerMs / 2) return;
@@ -99,16 +118,14 @@ export class KvConnection {
     }
   }
 
-  #silence(): StorageError {
-    return new StorageError(
-      "io",
-      `The KV Connect service ${this.url} has not answered for ${this.answerMs / 1_000} s`,
-    );
-  }
-
   #close(): void {
     clearInterval(this.#watch);
     for (const reject of this.#waiting) reject(new StorageError("closed", "The store is closed"));
     this.#inner.close();
   }
+}
+
+function silence(url: string, answerMs: number): StorageError {
+  const message = `The KV Connect service ${url} has not answered for ${answerMs / 1_000} s`;
+  return new StorageError("io", message);
 }

@@ -55,13 +55,13 @@ export async function openStorage(options: OpenStorageOptions): Promise<RecordSt
   const { location, cacheBytesMax = CACHE_BYTES_MAX, report = () => {} } = options;
   const openKv = options.openKv ?? Deno.openKv;
   const open = async (space: DiskSpace | null, dataId: AssignedId, release: () => void) => {
-    const opened = await openKv(location).catch((error) => {
+    const opening = openKv(location).catch((error) => {
       throw cannotOpen(location, error);
     });
     const connection = isRemote(location)
-      ? new KvConnection(opened, location, options.answerMs)
+      ? await KvConnection.of(opening, location, options.answerMs)
       : null;
-    const kv = connection?.kv ?? opened;
+    const kv = connection?.kv ?? await opening;
     try {
       return await KvStorage.open({
         kv,

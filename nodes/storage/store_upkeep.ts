@@ -94,7 +94,9 @@ export class StoreUpkeep {
 
   async #giveBack(space: DiskSpace, urgency: Urgency): Promise<void> {
     const { commits } = this.documents.writer;
-    if (this.#isStopped || (urgency === "quiet" && commits === this.#commitsAtLook)) return;
+    if (urgency === "quiet" && commits === this.#commitsAtLook) return;
+    // Through the writer, so that a store that has closed leaves its file alone.
+    await this.#write({});
     const { freeBytes, bytes } = space.returnable();
     let hasMore = freeBytes > FREE_KEPT[urgency](bytes);
     if (urgency === "quiet" && !hasMore) this.#commitsAtLook = commits;

@@ -1,0 +1,62 @@
+/** When an opening sets a file aside, and how its caller can prevent that. */
+import assert from "node:assert/strict";
+import { dirname, join } from "node:path";
+import { IDENTITY_FILE, writeAssignedIdentity } from "./assigned_identity.ts";
+import { MARK_KEY } from "./commit_mark.ts";
+import { exists } from "./kv_file.ts";
+import { openStorage } from "./open_storage.ts";
+import type { StorageReport } from "./storage.ts";
+import { copyOf, inDatabase, withFile } from "./testing/kv_files_under_test.ts";
+import { put, recordFor } from "./testing/storage_under_test.ts";
+
+const DAMAGES: Record<string, (location: string) => Promise<void>> = {
+  "no database": (location) => Deno.writeFile(location, new Uint8Array(8_192).fill(7)),
+  "a missing mark": (location) => inDatabase(location, (kv) => kv.delete(MARK_KEY)),
+  "a damaged mark": (location) =>
+    inDatabase(location, (kv) => kv.set(MARK_KEY, new Uint8Array(40))),
+};
+
+/** Returns the data id. */
+async function storeOneRecord(location: string): Promise<string> {
+  const store = await openStorage({ location });
+  await put(store, recordFor("k", "v"));
+  await store.close();
+  return store.dataId;
+}
+
+for (const [name, damage] of Object.entries(DAMAGES)) {
+  Deno.test(`opening: a file with ${name} is set aside only if the caller agrees`, async () => {
+    await withFile(async (location) => {
+      const dataId = await storeOneRecord(location);
+      await damage(location);
+      await writeAssignedIdentity(dirname(location), { cluster: "c", node: "n1", dataId });
+      const files = await copyOf(location);
+      const refusal = new Error("No peer can refill it");
+      await assert.rejects(
+        openStorage({ location, onDamage: () => Promise.reject(refusal) }),
+        (error) => error === refusal,
+      );
+      assert.deepEqual(await copyOf(location), files);
+      assert.ok(exists(join(dirname(location), IDENTITY_FILE)));
+
+      const store = await openStorage({ location, onDamage: () => Promise.resolve() });
+      await store.close();
+      assert.equal(store.count(), 0);
+      assert.notEqual(store.dataId, dataId);
+    });
+  });
+}
+
+Deno.test("opening: an outdated file is set aside on request, and is not called damaged", async () => {
+  await withFile(async (location) => {
+    const dataId = await storeOneRecord(location);
+    const reports: StorageReport[] = [];
+    const store = await openStorage({ location, setAside: "old", report: (r) => reports.push(r) });
+    await store.close();
+    assert.equal(store.count(), 0);
+    assert.notEqual(store.dataId, dataId);
+    const [report] = reports;
+    assert.ok(report?.kind === "file-set-aside" && report.reason === "old");
+    assert.ok(report.movedTo.includes(".outdated-") && exists(report.movedTo));
+  });
+});

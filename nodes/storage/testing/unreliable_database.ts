@@ -1,0 +1,75 @@
+/** For tests: Deno KV with commits that fail in every way that a disk or a KV Connect service can. */
+import type { SeededRandom } from "../../../lib/random/seeded.ts";
+import { MARK_KEY } from "../commit_mark.ts";
+
+const FAULTS = [
+  /** Nothing is written. */
+  "full",
+  "failed",
+  /** The commit happens, and its answer is lost. */
+  "lost-answer",
+  /** The same, and the mark cannot be read at first. */
+  "doubt",
+  /** The request is held up, and arrives just before a later one. */
+  "late",
+  /** The commit happens or not, and nothing else does until the next opening. */
+  "crash",
+] as const;
+
+export class UnreliableDatabase {
+  /** The share of commits with a fault. */
+  rate = 0;
+  hasCrashed = false;
+  readonly faults = new Set<string>();
+  #kv: Deno.Kv | null = null;
+  #isMarkAway = false;
+  #held: (() => Promise<unknown>)[] = [];
+
+  constructor(readonly random: SeededRandom) {}
+
+  /** The database without faults. */
+  get kv(): Deno.Kv {
+    return this.#kv as Deno.Kv;
+  }
+
+  readonly openKv = async (path: string): Promise<Deno.Kv> => {
+    const kv = this.#kv = await Deno.openKv(path);
+    this.hasCrashed = this.#isMarkAway = false;
+    this.#held = [];
+    const get = async (key: Deno.KvKey) => {
+      const isAway = key === MARK_KEY && this.#isMarkAway;
+      if (isAway) this.#isMarkAway = false;
+      if (isAway || this.hasCrashed) throw new Error("connection reset");
+      return await kv.get(key);
+    };
+    const atomic = () => {
+      const operation = kv.atomic();
+      const commit = operation.commit.bind(operation);
+      return Object.assign(operation, { commit: () => this.#commit(commit) });
+    };
+    return new Proxy(kv, {
+      get: (_, name) =>
+        name === "get" ? get : name === "atomic" ? atomic : Reflect.get(kv, name)?.bind(kv),
+    });
+  };
+
+  heal(): void {
+    this.rate = 0;
+    this.#isMarkAway = false;
+  }
+
+  async #commit(commit: () => Promise<unknown>): Promise<unknown> {
+    if (this.hasCrashed) throw new Error("connection reset");
+    if (this.random.float() < 0.5) await this.#held.shift()?.();
+    if (this.random.float() >= this.rate) return await commit();
+    const fault = FAULTS[this.random.uint32() % FAULTS.length] as typeof FAULTS[number];
+    this.faults.add(fault);
+    if (fault === "full") throw new Error("database or disk is full");
+    if (fault === "late") this.#held.push(commit);
+    if (fault === "lost-answer" || fault === "doubt") await commit();
+    if (fault === "crash" && this.random.float() < 0.5) await commit();
+    this.#isMarkAway = fault === "doubt";
+    this.hasCrashed = fault === "crash";
+    throw new Error("connection reset");
+  }
+}
