@@ -381,10 +381,7 @@ export class LocalRecords {
     return own !== undefined && owner.mayReuse(own) ? own : owner.nextActor();
   }
 
-  /**
-   * A hint past the bound is refused, so that none has to be dropped: the coordinator asks the next
-   * node.
-   */
+  /** A hint past the bound is refused, so that none is dropped: the next node is asked. */
   private hintRefusal({ key, record, stored }: Work, target: NodeId | null): DynamoError | null {
     if (target === null || hintOf(record, target) !== undefined) return null;
     // Changes that are applied together are stored together: the book does not count their hints

@@ -1,7 +1,7 @@
 /**
  * What becomes of a disk that lags by two eras (`disk_age.ts`). The node asks every peer for its view of
- * the membership and the state of its disk, again and again until it can decide. It stores nothing of
- * that, so another start finds the same evidence.
+ * the membership and the state of its disk, again and again until it can decide. It never stores their
+ * era, so another start finds the same evidence.
  *
  * Three kinds of disks lag without being backups, and go on: one without records, such as that of a node
  * that has left; one of a removed node, which stays out anyway; and a new one in a member's place that
@@ -63,9 +63,12 @@ export class AgeInquiry {
     deadlines.add(out.now + TICK_MS * MICROS_PER_MS, { kind: "disk-age" });
   }
 
-  /** The peers that the disk knows may all be gone, so the present members are learned from others too. */
+  /** The node itself learns only who the other members are: its host needs their addresses. */
   onTold(state: MembershipState): void {
-    this.findings?.view.merge(state);
+    if (this.findings === null) return;
+    this.findings.view.merge(state);
+    const members = state.members.filter(({ member }) => member.id !== this.node.self);
+    this.node.registry.learn({ members, tokens: [], registers: [] });
   }
 
   private ask(peer: NodeId): void {
@@ -85,7 +88,7 @@ export class AgeInquiry {
     this.asked.delete(peer);
     if (findings === null || reply?.status !== "boot") return;
     const state = reply.membership?.state;
-    if (state !== undefined) findings.view.merge(state);
+    if (state !== undefined) this.onTold(state);
     findings.disks.set(peer, { status: reply.lifeStatus, era: state?.era ?? 0 });
     this.decide(findings);
   }

@@ -150,3 +150,14 @@ Deno.test("a node that has started without peers withholds nothing from those th
   membership.peers = ["n2"];
   assert.equal(age.withholdsFrom("n2", true), false);
 });
+
+Deno.test("a suspect learns where the members are that have joined since, and asks them", () => {
+  const node = new Restarted();
+  const member = { id: "n6", url: "http://n6", weight: 1 };
+  const members = [{ member, memberStatus: "member", version: 1 } as const];
+  node.meet(["n2"], { ...ofEra(9), members });
+  node.pass(250);
+  assert.ok(node.calls("boot.check").some(({ to }) => to === "n6"));
+  const { membership } = node.replica;
+  assert.deepEqual([membership.entry("n6")?.member, membership.era], [member, OWN_ERA]);
+});
