@@ -35,7 +35,7 @@ const READ_BYTES = 16_384;
 export const SOCKET_PATH_BYTES_MAX = 103;
 
 /** Listens at `host:port` and forwards to the server at `socketPath`. Rejects if it cannot listen. */
-// deno-lint-ignore require-await
+// deno-lint-ignore require-await -- so that a taken port is a rejection
 export async function openTlsFront(
   { cert, key }: TlsOptions,
   hostname: string,

@@ -25,7 +25,7 @@ export function apiRoutes(service: NodeService, options: RouteOptions): readonly
   const routes: readonly ApiRoute[] = routesIn({
     ...kvRoutes(service),
     ...ringRoutes(service),
-    ...stateRoutes(service),
+    ...stateRoutes(service, options),
     ...healthRoutes(service),
     ...descriptionRoutes(service, options, () => routes),
     ...debugRoutes(service),
@@ -37,13 +37,16 @@ export function apiRoutes(service: NodeService, options: RouteOptions): readonly
   return routes;
 }
 
-function stateRoutes(service: NodeService): RouteTable {
+function stateRoutes(service: NodeService, { maySeeKeys }: RouteOptions): RouteTable {
   return {
     "GET /status": {
       access: "open",
       summary: "The node's state",
+      description:
+        "If the node has a token for `/kv`, the warnings name keys only for a request with that token " +
+        "or the cluster's secret.",
       answers: { 200: { description: "The node's current state", schema: "Status" } },
-      handle: () => jsonAnswer(service.status()),
+      handle: (request) => jsonAnswer(service.status({ namesKeys: maySeeKeys(request) })),
     },
     "GET /latencies": {
       access: "open",
