@@ -7,7 +7,7 @@ import { randomBytes } from "node:crypto";
 import { isOutOfSpace } from "./kv_errors.ts";
 import { fileSize } from "./kv_file.ts";
 
-const BLOCK_BYTES = 262_144;
+const BLOCK_BYTES = 131_072;
 
 export class DiskReserve {
   readonly #path: string;
@@ -27,10 +27,10 @@ export class DiskReserve {
   growTo(bytes: number): boolean {
     const before = this.bytes;
     try {
+      // Zeros take no space on a file system that compresses.
+      const block = randomBytes(BLOCK_BYTES);
       for (let size = before; size < bytes; size += BLOCK_BYTES) {
-        // Zeros take no space on a file system that compresses.
-        const block = randomBytes(Math.min(BLOCK_BYTES, bytes - size));
-        Deno.writeFileSync(this.#path, block, { append: true });
+        Deno.writeFileSync(this.#path, block.subarray(0, bytes - size), { append: true });
       }
       return true;
     } catch (error) {

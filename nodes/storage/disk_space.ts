@@ -11,7 +11,7 @@
 import { statfsSync } from "node:fs";
 import { dirname } from "node:path";
 import { DiskReserve } from "./disk_reserve.ts";
-import { bytesOnDisk, fileSize } from "./kv_file.ts";
+import { fileSize } from "./kv_file.ts";
 import { checkpoint, pagesOfFile, vacuumSome } from "./kv_vacuum.ts";
 import { GARBAGE_MIN } from "./record_log.ts";
 
@@ -31,7 +31,7 @@ const VITAL_BYTES = 256 * KIB;
 const RELEASED_BYTES = 64 * KIB;
 /** About what a commit adds to the WAL beside its values. */
 const COMMIT_BYTES = 32 * KIB;
-/** The disk is measured again after commits of this size. */
+/** A disk with little room is measured again after commits of this size. */
 const MEASURE_BYTES = 256 * KIB;
 /** A checkpoint leaves a WAL of this size its space, so that no other program can take it. */
 const KEPT_WAL_BYTES = 512 * KIB;
@@ -43,7 +43,8 @@ export class DiskSpace {
   readonly #reserve: DiskReserve;
   readonly #reserveMax: number;
   #shortage: string | null = null;
-  #unmeasuredBytes = 0;
+  /** How much commits may write until the disk is measured again. */
+  #bytesUntilMeasure = 0;
   /** Free pages in a file that cannot shrink. Commits use them first. */
   #reusableBytes = 0;
 
@@ -86,14 +87,15 @@ export class DiskSpace {
 
   /** A commit with values of this size is durable, and no other is in progress. */
   onCommitted(bytes: number): void {
-    this.#unmeasuredBytes += bytes + COMMIT_BYTES;
-    if (this.#unmeasuredBytes < MEASURE_BYTES) return;
-    this.#unmeasuredBytes = 0;
+    this.#bytesUntilMeasure -= bytes + COMMIT_BYTES;
+    if (this.#bytesUntilMeasure > 0) return;
     const isDiskSmall = this.#reserveMax < RESERVE_MAX;
     if (this.#shortage !== null || (isDiskSmall && this.#walBytes > this.#reserveMax / 2)) {
       this.#checkpoint();
     }
     this.measure();
+    const isRoomy = !isDiskSmall && this.#shortage === null && this.hasRoomFor(2 * RESERVE_MAX);
+    this.#bytesUntilMeasure = isRoomy ? this.#reserve.bytes / 2 : MEASURE_BYTES;
   }
 
   /**
@@ -134,7 +136,7 @@ export class DiskSpace {
   }
 
   #wantedReserve(): number {
-    const steps = 1 + Math.floor(bytesOnDisk(this.path) / RESERVE_STEP);
+    const steps = 1 + Math.floor((fileSize(this.path) + this.#walBytes) / RESERVE_STEP);
     return Math.min(this.#reserveMax, steps * RESERVE_STEP);
   }
 

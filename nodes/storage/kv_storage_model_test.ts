@@ -14,7 +14,7 @@ import { withFile } from "./testing/kv_files_under_test.ts";
 import { get } from "./testing/storage_under_test.ts";
 import { UnreliableDatabase } from "./testing/unreliable_database.ts";
 
-const [FIRST_SEED = 1, LAST_SEED = FIRST_SEED] = (Deno.env.get("STORAGE_SEEDS") ?? "1-4").split("-")
+const [FIRST_SEED = 1, LAST_SEED = FIRST_SEED] = (Deno.env.get("STORAGE_SEEDS") ?? "1-6").split("-")
   .map(Number);
 const ROUNDS = 60;
 const MIB = 1_048_576;
@@ -24,18 +24,18 @@ const LARGE_SIZES = [12_288, 12_288, 12_288, 65_537, 65_537, 524_289];
 const CHUNK_BYTES = 65_536;
 const SIBLINGS_MAX = 4;
 
-Deno.test("storage: it agrees with a model, whatever becomes of its commits", async () => {
+Deno.test("storage: it agrees with a model, whatever becomes of its commits", async (t) => {
   const faults = new Set<string>();
+  // A broken invariant ends the whole test, and the name of the step still shows the seed.
   for (let seed = FIRST_SEED; seed <= LAST_SEED; seed++) {
-    await withFile(async (location) => {
-      const run = new ModelRun(location, SeededRandom.from(seed));
-      await run.run().catch((cause) => {
-        throw new Error(`Seed ${seed} fails. Repeat it with STORAGE_SEEDS=${seed}`, { cause });
-      });
-      for (const fault of run.database.faults) faults.add(fault);
-    });
+    await t.step(`STORAGE_SEEDS=${seed}`, () =>
+      withFile(async (location) => {
+        const run = new ModelRun(location, SeededRandom.from(seed));
+        await run.run();
+        for (const fault of run.database.faults) faults.add(fault);
+      }));
   }
-  if (LAST_SEED - FIRST_SEED >= 3) assert.equal(faults.size, 6, "every fault has happened");
+  if (LAST_SEED > FIRST_SEED) assert.equal(faults.size, 6, "every fault has happened");
 });
 
 class ModelRun {
@@ -64,11 +64,7 @@ class ModelRun {
       for (let round = 1; round <= ROUNDS; round++) {
         this.database.rate = this.#pick([0, 0.1, 0.3]);
         this.#disk.free = this.#chance(0.1) ? 0 : Infinity;
-        const keys = new Set(Array.from({ length: this.#pick([1, 3, 8]) }, () => this.#key()));
-        await Promise.all([
-          ...[...keys].map((key) => this.#change(key)),
-          this.#chance(0.2) && this.#store.upkeep.round(),
-        ]);
+        await this.#round();
         if (this.database.hasCrashed || this.#chance(0.05) || round === ROUNDS) {
           await this.#reopen();
         }
@@ -109,12 +105,26 @@ class ModelRun {
     assert.equal(chunks.length, chunksOf(records), "no chunk is left over");
   }
 
-  /** Reads a key and changes it, as a replica does. */
-  async #change(key: string): Promise<void> {
-    const old = await get(this.#store, key).catch((error) => {
-      if (!this.database.hasCrashed) throw error;
-    });
-    if (old === undefined) return;
+  /** Reads some keys and changes them, as a replica does. A key whose write failed is taken again. */
+  async #round(): Promise<void> {
+    const drawn = Array.from({ length: this.#pick([1, 3, 8]) }, () => this.#pick(this.#keys));
+    const failed = this.#keys.filter((key) => this.#model.get(key)?.length !== 1);
+    const keys = [...new Set([...drawn, ...failed])];
+    // All reads end before the first draw for a write, so that their timing does not change the run.
+    const olds = await Promise.all(keys.map((key) => get(this.#store, key)));
+    await Promise.all([
+      ...keys.map((key, i) => this.#change(key, olds[i] ?? null)),
+      this.#chance(0.2) && this.#store.upkeep.round(),
+    ]);
+    const hinted = await this.#store.scanHints("n2", { limit: 1_000 });
+    for (const [key, [record, ...others]] of this.#model) {
+      if (others.length > 0) continue;
+      const isListed = hinted.some((place) => place.key === key);
+      assert.equal(isListed, record?.hintFor !== undefined, `the hint of ${Deno.inspect(key)}`);
+    }
+  }
+
+  async #change(key: string, old: StoredRecord | null): Promise<void> {
     this.#check(key, old);
     const next = this.#chance(0.2) ? null : this.#successorOf(key, old);
     const none = { key, siblings: [] };
@@ -161,12 +171,11 @@ class ModelRun {
     const allowed = this.#model.get(key) ?? [];
     const match = allowed.find((record) => stampsOf(record) === stampsOf(found));
     const expected = allowed.map(stampsOf).join(" or ");
-    assert.ok(match !== undefined, `'${key}' has ${stampsOf(found)}, and should have ${expected}`);
+    assert.ok(
+      match !== undefined,
+      `${Deno.inspect(key)} has ${stampsOf(found)}, and should have ${expected}`,
+    );
     assert.deepEqual(found, match);
-  }
-
-  #key(): string {
-    return this.#pick(this.#keys);
   }
 
   #pick<T>(choices: readonly T[]): T {

@@ -23,6 +23,7 @@ export class UnreliableDatabase {
   readonly faults = new Set<string>();
   #kv: Deno.Kv | null = null;
   #isMarkAway = false;
+  #deck: typeof FAULTS[number][] = [];
   #held: (() => Promise<unknown>)[] = [];
 
   constructor(readonly random: SeededRandom) {}
@@ -62,7 +63,9 @@ export class UnreliableDatabase {
     if (this.hasCrashed) throw new Error("connection reset");
     if (this.random.float() < 0.5) await this.#held.shift()?.();
     if (this.random.float() >= this.rate) return await commit();
-    const fault = FAULTS[this.random.uint32() % FAULTS.length] as typeof FAULTS[number];
+    // Drawn like cards, so that a short run has every kind too.
+    if (this.#deck.length === 0) this.#deck = [...FAULTS];
+    const [fault = "failed"] = this.#deck.splice(this.random.uint32() % this.#deck.length, 1);
     this.faults.add(fault);
     if (fault === "full") throw new Error("database or disk is full");
     if (fault === "late") this.#held.push(commit);
