@@ -57,6 +57,7 @@ async function upgrade(released: string, order: readonly string[]): Promise<void
       await untilMoreWrites(ledger);
     });
     await assertNothingLost(cluster, ledger);
+    await assertOneClusterId(cluster);
   } catch (error) {
     console.error(`Output of the nodes:\n${output.slice(-40).join("\n")}`);
     throw error;
@@ -124,4 +125,13 @@ async function assertNothingLost(cluster: HandStartedCluster, ledger: Ledger): P
   const { lost, surfaced, strangers } = await verify(view, ledger);
   assert.deepEqual({ lost, surfaced, strangers }, { lost: [], surfaced: [], strangers: [] });
   assert.ok(convergence.converged, JSON.stringify(convergence));
+}
+
+async function assertOneClusterId(cluster: HandStartedCluster): Promise<void> {
+  const clusterIdOf = async (id: string) =>
+    (await cluster.ask<{ clusterId?: unknown }>(cluster.member(id), "/status")).clusterId;
+  await until("all nodes report the same clusterId", async () => {
+    const ids = await Promise.all(cluster.nodes.map(({ id }) => clusterIdOf(id)));
+    return ids.every((id) => typeof id === "string" && id !== "" && id === ids[0]);
+  });
 }

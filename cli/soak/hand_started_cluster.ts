@@ -220,8 +220,9 @@ export function freePort(): number {
 
 function flagsOf(settings: object): string[] {
   return Object.entries(settings).flatMap(([name, value]) => {
-    if (name === "sloppy") return value === false ? ["--strict"] : [];
-    return value === undefined ? [] : [flagOf(name), `${value}`];
+    const flag = flagOf(name);
+    if (value === false) return [name === "sloppy" ? "--strict" : flag.replace("--", "--no-")];
+    return value === undefined ? [] : value === true ? [flag] : [flag, `${value}`];
   });
 }
 
