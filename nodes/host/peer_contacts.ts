@@ -41,6 +41,7 @@ const STRANGER_MS = 60_000;
 const STRANGERS_MAX = 20;
 const WRONG_SECRET = /^HTTP 401\b/;
 const REFUSAL = /^HTTP 40[19]\b/;
+const NO_STREAM = /^HTTP 40[19]\b|^connection refused/;
 
 export class PeerContacts implements Handshake {
   private readonly contacts = new Map<NodeId, Contact>();
@@ -71,7 +72,7 @@ export class PeerContacts implements Handshake {
   }
 
   observe(observation: Observation): void {
-    if (observation.type === "node-up") this.onReached(observation.peer);
+    if (observation.type === "node-up") this.onHeardOf(observation.peer);
     else if (observation.type === "node-down") {
       this.contactOf(observation.peer).isDown = true;
       this.tellFailure(observation.peer);
@@ -97,9 +98,11 @@ export class PeerContacts implements Handshake {
 
   get warnings(): string[] {
     const ofPeers = this.node.peerIds.flatMap((id) => {
-      const { failure = null, difference = null } = this.contacts.get(id) ?? {};
-      const isRefused = failure !== null && REFUSAL.test(failure);
-      return [isRefused ? this.unreachable(id, failure) : null, difference];
+      const { failure, isDown, logged, difference } = this.contactOf(id);
+      // A peer that is down shows as such. One that is alive and cannot be called would not show.
+      const isOneWay = !isDown && logged !== null;
+      const isWarned = failure !== null && (isOneWay || REFUSAL.test(failure));
+      return [isWarned ? this.unreachable(id, failure) : null, difference];
     });
     this.forgetStrangers();
     return [...ofPeers.filter((warning) => warning !== null), ...this.strangers.keys()];
@@ -148,6 +151,14 @@ export class PeerContacts implements Handshake {
     for (const [warning, at] of this.strangers) {
       if (performance.now() - at > STRANGER_MS) this.strangers.delete(warning);
     }
+  }
+
+  /** A peer that calls this node may still be out of its reach. A new stream shows that it is not. */
+  private onHeardOf(peer: NodeId): void {
+    const contact = this.contactOf(peer);
+    contact.isDown = false;
+    contact.failure = null;
+    if (!NO_STREAM.test(contact.logged ?? "")) this.onReached(peer);
   }
 
   private onReached(peer: NodeId): void {

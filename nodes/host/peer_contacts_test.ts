@@ -1,0 +1,40 @@
+import { deepEqual, equal } from "node:assert/strict";
+import { clusterConfig } from "../../lib/dynamo/types/config.ts";
+import type { Observation } from "../../lib/dynamo/types/observations.ts";
+import type { Envelope } from "../rpc/messages.ts";
+import { PeerContacts } from "./peer_contacts.ts";
+
+function contactsOfN1() {
+  const lines: string[] = [];
+  const note = (line: string) => void lines.push(line);
+  const contacts = new PeerContacts({
+    config: clusterConfig(),
+    clusterIds: ["first"],
+    self: { id: "n1", url: "http://a" },
+    peerIds: ["n2"],
+    urlOf: () => "http://b",
+  }, { log: { info: note, warn: note } });
+  const failAndBeHeard = (reason: string) => {
+    contacts.observe({ type: "call-failed", to: "n2", reason } as Observation);
+    contacts.observe({ type: "node-down", peer: "n2" } as Observation);
+    contacts.observe({ type: "node-up", peer: "n2" } as Observation);
+  };
+  return { contacts, lines, failAndBeHeard };
+}
+
+Deno.test("a peer that is heard of but refuses connections is not reached again", () => {
+  const { contacts, lines, failAndBeHeard } = contactsOfN1();
+  for (let i = 0; i < 3; i++) failAndBeHeard("connection refused");
+  deepEqual(contacts.warnings, []);
+  contacts.observe({ type: "call-failed", to: "n2", reason: "connection refused" } as Observation);
+  const warning = "'n2' cannot be reached at http://b: connection refused";
+  deepEqual([lines, contacts.warnings], [[warning], [warning]]);
+  contacts.onCallee({ cluster: clusterConfig().cluster, sender: "n2" } as Envelope);
+  deepEqual([lines, contacts.warnings], [[warning, "'n2' is reached again"], []]);
+});
+
+Deno.test("a silent peer is reached again when it is heard of, as its stream stays open", () => {
+  const { lines, failAndBeHeard } = contactsOfN1();
+  failAndBeHeard("no answer in time");
+  equal(lines.at(-1), "'n2' is reached again");
+});
