@@ -218,6 +218,15 @@ function randomSeed(): string {
  * of another program, because a wrong guess would misplace every key.
  */
 export function parseInitialConfig(text: string, path: string): InitialClusterConfig {
+  return withSettings(parseOutline(text, path));
+}
+
+function withSettings({ config, members, ring }: InitialClusterConfig): InitialClusterConfig {
+  return { config: clusterConfig(config), members, ring };
+}
+
+/** The JSON as it is written, if it has the three parts. Its settings are not checked yet. */
+function parseOutline(text: string, path: string): InitialClusterConfig {
   const refuse = (reason: string): never => {
     throw new ConfigError(`${path} is not a cluster's initial configuration: ${reason}`);
   };
@@ -239,7 +248,7 @@ export function parseInitialConfig(text: string, path: string): InitialClusterCo
       refuse(`the dataId of member '${member.id}' must be text`);
     }
   }
-  return { config: clusterConfig(config), members, ring };
+  return json as InitialClusterConfig;
 }
 
 /**
@@ -247,9 +256,7 @@ export function parseInitialConfig(text: string, path: string): InitialClusterCo
  * key: a misspelt setting would keep its default in silence. Throws {@link ConfigError}.
  */
 export function parseInitialConfigFile(text: string, path: string): InitialClusterConfig {
-  const content = text.replace(/^\ufeff/, "");
-  const initialConfig = parseInitialConfig(content, path);
-  const json = JSON.parse(content) as InitialClusterConfig;
+  const json = parseOutline(text.replace(/^\ufeff/, ""), path);
   const defaults: Readonly<Record<string, unknown>> = { ...clusterConfig() };
   const requireKeys = (place: string, given: object, known: readonly string[]) => {
     const unknown = Object.keys(given ?? {}).find((key) => !known.includes(key));
@@ -283,5 +290,5 @@ export function parseInitialConfigFile(text: string, path: string): InitialClust
       }`,
     );
   }
-  return initialConfig;
+  return withSettings(json);
 }

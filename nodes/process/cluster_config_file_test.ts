@@ -172,6 +172,7 @@ Deno.test("a file with an unknown key is refused with the right one; a peer's an
   assert.match(why({ members: [{ ...whole.members[0], zones: "a" }] }), /did you mean 'zone'/);
   assert.match(why({ confg: {} }), /did you mean 'config'/);
   assert.match(why({ config: { sloppy: "false" } }), /sloppy in f\.json must be a boolean/);
+  assert.match(why({ config: { n: "1" } }), /n in f\.json must be a number: current value is "1"/);
   assert.equal(parseInitialConfig(text(misspelt), "a peer").config.sloppy, true);
   assert.deepEqual(parseInitialConfigFile(`\ufeff${text({})}`, "f.json"), whole);
 });
