@@ -32,6 +32,7 @@ export type PeerAnswer =
 export interface StartFacts {
   readonly flags: NodeFlags;
   readonly hasSecret: boolean;
+  readonly hasKvToken: boolean;
   readonly disk: DiskMemory;
   /** The content of `--initial-config`. */
   readonly file?: InitialClusterConfig | undefined;

@@ -14,6 +14,8 @@ export interface LastStart {
   readonly address: Address;
   /** A node that is admitted later may get another URL from the operator. */
   readonly wasMember: boolean;
+  /** Whether `/kv` demanded a token. */
+  readonly hasKvToken?: true;
   /** What the file of `--initial-config` said. Only what changes in it counts as given. */
   readonly file?: Pick<InitialClusterConfig, "config" | "members">;
 }

@@ -37,6 +37,8 @@ export interface NodeFlags {
   readonly zone: string | undefined;
   readonly secretFile: string | undefined;
   readonly kvTokenFile: string | undefined;
+  /** Whether `/kv` is meant to be open, although it has demanded a token. */
+  readonly dropsKvToken: boolean;
   readonly latency: string | undefined;
   readonly loss: number | undefined;
   readonly allowFaults: boolean;
@@ -76,6 +78,7 @@ files of secret, token and certificates. A member that restarts at another addre
   --initial-config FILE  the initial configuration, from a file
   --secret-file FILE   the cluster's secret; alternatively the environment variable DYNAMO_SECRET
   --kv-token-file FILE a token that clients must send to /kv; alternatively DYNAMO_KV_TOKEN
+  --no-kv-token        open /kv to every client on a node that has demanded a token
   --cert FILE --key FILE   serve TLS with this certificate and key (PEM)
   --ca FILE            certificates to trust in addition to the system's (PEM)
   --allow-origin URL   a web origin that may read answers; can be given several times
@@ -135,6 +138,7 @@ const FLAGS = {
   "zone": TEXT,
   "secret-file": TEXT,
   "kv-token-file": TEXT,
+  "no-kv-token": SWITCH,
   "latency": TEXT,
   "loss": TEXT,
   "allow-faults": SWITCH,
@@ -194,6 +198,7 @@ export function readFlags(args: readonly string[]): NodeFlags {
     zone: zoneIn(text("zone")),
     secretFile: text("secret-file"),
     kvTokenFile: text("kv-token-file"),
+    dropsKvToken: values["no-kv-token"] === true,
     latency: text("latency"),
     loss: lossIn(text("loss")),
     allowFaults: values["allow-faults"] === true,

@@ -72,6 +72,18 @@ class Site {
     return [...new Set(codes)].toSorted();
   }
 
+  /** Answers 503 at the place until the first request has come. */
+  async untilAsked(place: number): Promise<void> {
+    const asked = Promise.withResolvers<void>();
+    const address = { hostname: "127.0.0.1", port: this.ports[place] as number, onListen() {} };
+    const placeholder = Deno.serve(address, () => {
+      asked.resolve();
+      return new Response(null, { status: 503 });
+    });
+    await asked.promise;
+    await placeholder.shutdown();
+  }
+
   status = async (place: number) => await (await fetch(`${this.url(place)}/status`)).json();
   warnings = async (place: number): Promise<string> =>
     (await this.status(place)).warnings.join("\n");
@@ -162,6 +174,18 @@ Deno.test("three members outlast what their operator does", (t) =>
       await site.whole(0);
       match(await site.warnings(0), /was set aside as \S+damaged/);
     });
+
+    await t.step("a joined member without its store waits for its silent peers", async () => {
+      await Promise.all(["empty", "b", "c"].map((disk) => site.stop(disk)));
+      Deno.removeSync(site.kv("c"));
+      const asked = site.untilAsked(0);
+      const starting = site.start("c", ...site.at("n3", 2));
+      await asked;
+      await site.start("b");
+      await starting;
+      equal((await site.status(2)).clusterId, clusterId);
+      match(await site.stop("c"), /waiting for a peer of 'n3'.* delete \S+c\.db\.peers/);
+    });
   }));
 
 Deno.test("with N=1, a stranger is not taken for a member, and a damaged file is kept", () =>
@@ -189,18 +213,9 @@ Deno.test("with N=1, a stranger is not taken for a member, and a damaged file is
 
 Deno.test("--join waits for its node, and says so", () =>
   withSite(async (site) => {
-    const notYet = Promise.withResolvers<void>();
-    const placeholder = Deno.serve({
-      hostname: "127.0.0.1",
-      port: site.ports[0] as number,
-      onListen() {},
-    }, () => {
-      notYet.resolve();
-      return new Response(null, { status: 503 });
-    });
+    const asked = site.untilAsked(0);
     const joining = site.start("b", ...site.at("n2", 1), "--join", site.url(0));
-    await notYet.promise;
-    await placeholder.shutdown();
+    await asked;
     await site.start("a", ...site.at("n1", 0), ...QUICK);
     await joining;
     equal((await site.status(1)).memberStatus, "member");

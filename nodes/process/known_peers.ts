@@ -11,10 +11,12 @@ import { isFile } from "../storage/kv_file.ts";
 interface KnownPeers {
   readonly id?: NodeId;
   readonly urls: readonly string[];
+  /** Whether another node founded the cluster, so that this one's usual command founds none. */
+  readonly hasJoined?: boolean;
 }
 
 export class KnownPeersFile {
-  private readonly path: string | null;
+  readonly path: string | null;
   private written = "";
 
   constructor(kv: string) {
@@ -24,8 +26,8 @@ export class KnownPeersFile {
   read(): KnownPeers {
     try {
       this.written = this.path === null ? "" : Deno.readTextFileSync(this.path);
-      const { id, urls } = JSON.parse(this.written);
-      return isNodeId(id) && urls.every(isNodeUrl) ? { id, urls } : { urls: [] };
+      const { id, urls, hasJoined } = JSON.parse(this.written);
+      return isNodeId(id) && urls.every(isNodeUrl) ? { id, urls, hasJoined } : { urls: [] };
     } catch {
       return { urls: [] };
     }

@@ -106,8 +106,11 @@ export class NodeRunner {
     disk: DiskMemory,
     claim?: PeerAnswer,
   ): Promise<NodeSetup> {
-    const { flags, options } = this;
-    const isLost = opened.isReplacement && options.file === undefined && flags.join === undefined;
+    const { options, likelyId, knownPeers } = this;
+    const { id, urls, hasJoined } = knownPeers.read();
+    const wasJoined = hasJoined === true && id === likelyId && urls.length > 0;
+    const forPeers = `waiting for a peer of '${likelyId}' to answer, as its store is empty. To ` +
+      `found a new cluster instead, delete ${knownPeers.path} and start again`;
     for (let told = "";; await new Promise((resolve) => setTimeout(resolve, ASK_AGAIN_MS))) {
       const facts = this.factsOf(disk, claim ?? await this.ask(disk));
       let decision = decideStart(facts);
@@ -118,19 +121,21 @@ export class NodeRunner {
         });
       }
       if (decision.kind === "refuse") throw new StartError(decision.reason);
-      // A member whose file was just set aside must not found a cluster.
-      if (decision.kind === "start" && !(isLost && decision.role === "founder")) return decision;
-      const reason = decision.kind === "start" ? "waiting for a peer to answer" : decision.reason;
+      // A member that has lost its store must not found a cluster, which would call its keys absent.
+      const mayFound = !opened.isReplacement && !wasJoined;
+      if (decision.kind === "start" && (mayFound || decision.role !== "founder")) return decision;
+      const reason = decision.kind === "start" ? forPeers : decision.reason;
       if (reason !== told) this.log.info(told = reason);
     }
   }
 
   private factsOf(disk: DiskMemory, answer: PeerAnswer | undefined): StartFacts {
-    const { options: { file, secret } } = this;
+    const { options: { file, secret, kvToken } } = this;
     const id = this.flags.id ?? disk.fixed?.id ?? this.likelyId;
     const flags = { ...this.flags, id };
     const freePort = flags.port === 0 ? freePortOn(flags.host ?? HOST_DEFAULT) : 0;
-    return { flags, hasSecret: secret !== null, disk, file, answer, freePort };
+    const [hasSecret, hasKvToken] = [secret !== null, kvToken !== null];
+    return { flags, hasSecret, hasKvToken, disk, file, answer, freePort };
   }
 
   /** Asks the node of `--join`. A store that knows no peers asks those that it had before it. */
@@ -158,9 +163,10 @@ export class NodeRunner {
   }
 
   private watch(service: NodeService, { self, role, remembered }: NodeSetup): void {
+    const hasJoined = remembered.initialConfig.members[0]?.id !== self.id;
     const notePeers = () => {
       const urls = service.members.filter(({ id }) => id !== self.id).map(({ url }) => url);
-      this.knownPeers.write({ id: self.id, urls });
+      this.knownPeers.write({ id: self.id, urls, hasJoined });
     };
     notePeers();
     service.onMembership(() => {

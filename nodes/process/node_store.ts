@@ -56,24 +56,38 @@ export async function openNodeStore(options: StoreOptions): Promise<NodeStore> {
   }
 }
 
-async function requireRefill({ kv, whyNoRefill }: StoreOptions, damage: string): Promise<void> {
+async function requireRefill(
+  { kv, log, whyNoRefill }: StoreOptions,
+  damage: string,
+): Promise<void> {
   const deadline = performance.now() + REFILL_WAIT_MS;
+  let isTold = false;
   for (let why = await whyNoRefill(); why !== null; why = await whyNoRefill()) {
     if (why.isFinal || performance.now() > deadline) {
       throw new StartError(
-        `${kv} is damaged (${damage.replaceAll(/\s+/g, " ")}), and ${why.reason}. Restore the ` +
+        `${kv} is damaged (${oneLine(damage)}), and ${why.reason}. Restore the ` +
           "file from a backup; or, if other members have its keys, start them and give --join " +
           "URL; or move the file away to start without its data",
       );
     }
+    if (!isTold) {
+      log.info(`${kv} is damaged: waiting for peers that can refill it, as ${why.reason}`);
+    }
+    isTold = true;
     await new Promise((resolve) => setTimeout(resolve, ASK_AGAIN_MS));
   }
+}
+
+function oneLine(text: string): string {
+  return text.replaceAll(/\s+/g, " ");
 }
 
 function describeReport(report: StorageReport, namesKeys: boolean): string {
   switch (report.kind) {
     case "file-set-aside":
-      return `the store ${report.path} was set aside as ${report.movedTo}: ${report.reason}`;
+      return `the store ${report.path} was set aside as ${report.movedTo}: ${
+        oneLine(report.reason)
+      }`;
     case "record-unreadable": {
       const { key, reason } = report.record;
       return `a record cannot be read${namesKeys ? ` (key ${key ?? "unknown"}): ${reason}` : ""}`;

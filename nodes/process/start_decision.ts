@@ -86,6 +86,7 @@ function setUp(facts: StartFacts, id: NodeId, choice: Choice): NodeSetup {
   const { url } = address;
   requireAttributes(flags, member);
   requireSecret(facts, address, membership.peers.length);
+  requireKvToken(facts);
   const members = choice.initialConfig.members.map((each) =>
     each.id === id && (isAlone || each.url === "") ? { ...each, url } : each
   );
@@ -108,17 +109,49 @@ function setUp(facts: StartFacts, id: NodeId, choice: Choice): NodeSetup {
       initialConfig: { config, members, ring: choice.initialConfig.ring },
       fixed: { id, config: fixedPart(config) },
       membership: storedForm(membership, disk),
-      lastStart: { address, wasMember: member !== undefined, ...lastFile && { file: lastFile } },
+      lastStart: {
+        address,
+        wasMember: member !== undefined,
+        ...lastFile && { file: lastFile },
+        ...facts.hasKvToken && { hasKvToken: true },
+      },
     },
     formerUrl,
     warnings: [
       ...choice.warning === undefined ? [] : [choice.warning],
       ...member === undefined ? [] : copyWarnings(config, membership.peers.length + 1),
-      ...isWildcard(address.host) && isLoopback(new URL(url).hostname)
-        ? [`'${id}' tells others the address ${url}: nodes on other machines need its --url`]
-        : [],
+      ...addressWarnings(id, address, hasMoved ? formerUrl : null),
+      ...opensKv(facts) ? ["/kv has demanded a token, and is open to every client"] : [],
     ],
   };
+}
+
+/** Why peers may not find the node at this address. */
+function addressWarnings(
+  id: NodeId,
+  { host, port, url }: Address,
+  movedFrom: string | null,
+): string[] {
+  const warnings: string[] = [];
+  const isLocalUrl = isLoopback(new URL(url).hostname);
+  if (isWildcard(host) && isLocalUrl) {
+    warnings.push(
+      `'${id}' tells others the address ${url}: nodes on other machines need its --url`,
+    );
+  }
+  if (isLoopback(host) && !isLocalUrl && portOf(url) === port) {
+    warnings.push(
+      `'${id}' listens on ${host} only, and others call it at ${url}: unless a proxy forwards ` +
+        "their calls, give --host",
+    );
+  }
+  if (movedFrom !== null) {
+    warnings.push(
+      `'${id}' has moved from ${movedFrom} to ${url}, and tells its peers. If they have all moved ` +
+        "too, start it with --join and the new URL of one of them",
+    );
+  }
+  return warnings;
 }
 
 /** The disk as if it had never founded a cluster. The node goes on listening where it did. */
@@ -178,7 +211,10 @@ function addressOf(
     return { ...ownAddress({ ...flags, host, port }, { url }), ...isUsable(flags, url) && { url } };
   }
   if (lastStart !== null) {
-    last = { ...lastStart.address, ...isMember && !lastStart.wasMember && last };
+    // The URL of the admission is the one on this disk: a later one belongs to another last start.
+    const stored = facts.disk.membership?.state.members.find(({ member }) => member.id === id);
+    const admitted = stored?.memberStatus === "member" ? { url: stored.member.url } : last;
+    last = { ...lastStart.address, ...isMember && !lastStart.wasMember && admitted };
   } else if (!isMember && known !== undefined) last = { port: portOf(known) };
   const port = flags.port !== 0 ? flags.port : isMember && !isAlone && known ? undefined : freePort;
   const address = ownAddress({ ...flags, port }, last);
@@ -229,6 +265,25 @@ function requireSecret({ hasSecret }: StartFacts, { host }: Address, peers: numb
   if (peers === 0) return;
   throw new ConfigError(
     `Cannot start without the cluster's secret, with which its members authenticate: give it ${advice}`,
+  );
+}
+
+function opensKv({ disk, hasKvToken }: StartFacts): boolean {
+  return disk.lastStart?.hasKvToken === true && !hasKvToken;
+}
+
+function requireKvToken(facts: StartFacts): void {
+  const { dropsKvToken, child } = facts.flags;
+  if (dropsKvToken && facts.hasKvToken) {
+    throw new ConfigError(
+      "--no-kv-token cannot be combined with --kv-token-file or DYNAMO_KV_TOKEN",
+    );
+  }
+  // The launcher has no flag for a token, so its children cannot follow the advice.
+  if (!opensKv(facts) || dropsKvToken || child) return;
+  throw new ConfigError(
+    "This node has demanded a token for /kv: give --kv-token-file or DYNAMO_KV_TOKEN again. To " +
+      "serve every client from here on, give --no-kv-token",
   );
 }
 

@@ -19,7 +19,7 @@ const empty = (dataId: string): DiskMemory => ({
 
 function decide(args: string, disk: DiskMemory, more: Partial<StartFacts> = {}) {
   const flags = readFlags(args.split(" ").filter(Boolean));
-  return decideStart({ flags, hasSecret: true, disk, freePort: 4444, ...more });
+  return decideStart({ flags, hasSecret: true, hasKvToken: false, disk, freePort: 4444, ...more });
 }
 
 function started(args: string, disk: DiskMemory, more: Partial<StartFacts> = {}): NodeSetup {
@@ -165,6 +165,7 @@ Deno.test("a setting changes only when somebody changes it", () => {
   const edited = { ...file, config: { ...file.config, w: 3 } };
   const { r, w } = configOf(after("--initial-config f", flagged, { file: edited }));
   deepEqual([r, w], [1, 3]);
+  equal(configOf(after("--initial-config f --child", flagged, { file })).r, 2);
 });
 
 Deno.test("a member at another address changes its entry, unless a twin answers at the old one", () => {
@@ -182,6 +183,39 @@ Deno.test("a member at another address changes its entry, unless a twin answers 
   const rebuilt = { ...founder, initialConfig: null, lastStart: null };
   equal(entryOf(started("--host 0.0.0.0 --url http://a:1", rebuilt))?.member.url, "http://a:1");
   equal(entryOf(started("--host 0.0.0.0", rebuilt)), undefined);
+});
+
+Deno.test("a backup from before a move is called where it listens", () => {
+  const admitted = after(`--id n2 --port 2 --join ${at(9)}`, empty("second"), {
+    answer: { ...ours, state: { ...state, members: [] } },
+  });
+  const backup = { ...admitted, membership: { state, marks: [] } };
+  const members = [{ ...N2, member: { ...N2.member, url: at(22) }, version: 2 }];
+  const answer = { ...ours, state: { ...state, members } };
+  const restored = started(`--join ${at(9)}`, backup, { answer });
+  deepEqual([restored.remembered.lastStart.address.port, restored.self.url], [2, at(2)]);
+  equal(entryOf(restored)?.version, 3);
+});
+
+Deno.test("a member says when its peers may not find it", () => {
+  match(started("--port 22", joined).warnings.join(), /has moved from \S+:2 to \S+:22.* --join/);
+  deepEqual(started("", joined).warnings, []);
+  const remote = { ...after("--host 10.0.0.2", joined), lastStart: null };
+  match(started("", remote).warnings.join(), /call it at http:..10.0.0.2:2.* give --host/);
+  deepEqual(started("--host 10.0.0.2", remote).warnings, []);
+  deepEqual(started("", after("--url https://proxy", joined)).warnings, []);
+});
+
+Deno.test("a token for /kv is dropped only on purpose", () => {
+  const guarded = after("", joined, { hasKvToken: true });
+  match(refused("", guarded), /give --kv-token-file.* --no-kv-token/);
+  started("", guarded, { hasKvToken: true });
+  started("", after("--no-kv-token", guarded));
+  match(refused("--no-kv-token", guarded, { hasKvToken: true }), /cannot be combined/);
+  // The launcher has no flag for a token.
+  match(started("--child", guarded).warnings.join(), /open to every client/);
+  const unused = { ...after(FOUNDER, empty("new"), { hasKvToken: true }), holdsWrites: false };
+  match(refused(`--join ${at(9)}`, unused, { answer: ours }), /--no-kv-token/);
 });
 
 Deno.test("a file that moves all members changes no entry; another port alone is a proxy's", () => {

@@ -33,7 +33,8 @@ export function settingsForStart(
   offered: ClusterConfig,
   isOfFile: boolean,
 ): ClusterConfig {
-  const lastFile = lastStart?.file?.config;
+  // The launcher gives all its settings in the file, and has no other way to undo a node's own.
+  const lastFile = flags.child ? undefined : lastStart?.file?.config;
   const edited = Object.entries(isOfFile ? offered : {})
     .filter(([name, value]) => lastFile?.[name as keyof ClusterConfig] !== value);
   const { patienceMs, ...kept } = {
