@@ -31,6 +31,7 @@ interface RemovalOwner {
 export class Removal {
   /** Why this node takes part in nothing, for people; null while it does. */
   private reason: string | null = null;
+  private isReported = false;
 
   constructor(private readonly node: RemovalOwner) {
     this.judge();
@@ -58,15 +59,16 @@ export class Removal {
   }
 
   onRing(): void {
-    const { isRemoved } = this;
     this.judge();
-    if (!isRemoved) this.report();
+    this.report();
   }
 
-  /** Tells people of a member's directory that has to be replaced. */
+  /** Tells people, once, of a member's directory that has to be replaced. */
   report(): void {
     const { membership, self, out } = this.node;
-    if (this.isRemoved && membership.isActive(self)) out.emit({ type: "old-directory" });
+    const isOld = this.isRemoved && membership.isActive(self);
+    if (isOld && !this.isReported) out.emit({ type: "old-directory" });
+    this.isReported = isOld;
   }
 
   refuse(request: number): void {

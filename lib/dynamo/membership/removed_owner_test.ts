@@ -206,3 +206,14 @@ Deno.test("a removed node knows after a restart that it was removed", () => {
     assert.equal(harness.replica.stats().deadlines, before - 1, "and rests");
   }
 });
+
+Deno.test("a directory that knows of its removal is reported once when its node is a member again", () => {
+  const harness = started();
+  tell(harness, FIRST, { memberStatus: "removed", removedData: ["d1"] });
+  for (const version of [8, 9]) {
+    tell(harness, FIRST, { memberStatus: "member", removedData: ["d1"], version });
+    tell(harness, SECOND, { memberStatus: "leaving", version });
+  }
+  const told = harness.take("emit").filter(({ observation: { type } }) => type === "old-directory");
+  assert.equal(told.length, 1);
+});
