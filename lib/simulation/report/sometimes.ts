@@ -33,6 +33,7 @@ const SOMETIMES = {
   "node believed down": "the failure detector suspected a node",
   "trees differed": "anti-entropy found keys to repair",
   "disk replaced and filled": "a node with an empty or older disk recovered from its peers",
+  "old backup set aside": "a node found its disk older than the last reaping",
   "removed node still running": "a node was removed, and its process went on",
   "tombstone reaped": "the tombstone of a deleted key was removed",
   "owners differed": "the owners of a key differed when the faults ended",
@@ -95,6 +96,7 @@ export function sometimesOf({ scenario, simulation, driver }: FinishedRun): Some
       (sum, { replica }) => sum + (replica?.stats().counters.keysRepaired ?? 0),
       0,
     ),
+    "old backup set aside": seen("disk-outdated"),
     "disk replaced and filled": seen("recovering") > 0 ? seen("caught-up") : 0,
     "removed node still running":
       simulation.machines.filter(({ id, replica }) =>

@@ -16,7 +16,7 @@ import { CALM_FAULTS, OBSTACLES } from "../checkers/always_writeable.ts";
 import { CLIENTS, type Fault, FAULT_KINDS, type FaultKind } from "../faults/faults.ts";
 import { type Act, ACTS, ROUTINGS } from "../workload/workload_plan.ts";
 import { parseScenario, type Scenario } from "./scenario.ts";
-import { drawChurn, drawFault, type FaultDice } from "./swarm_faults.ts";
+import { drawChurn, drawFault, drawOldBackup, type FaultDice } from "./swarm_faults.ts";
 
 /** Restrictions on the random scenarios. */
 export interface SwarmLimits {
@@ -42,8 +42,10 @@ export function swarmScenario(seed: number, limits: SwarmLimits = {}): Scenario 
   for (let i = 0; limits.churn === true && !suitsChurn(shape); i++) {
     shape = drawShape(shapes.child(`${i}`), limits, calm);
   }
-  const load = drawLoad(random.child("load"), shape);
   const kinds = limits.kinds ?? FAULT_KINDS;
+  const hasOldBackup = !calm && kinds.includes("restore") && suitsOldBackup(shape) &&
+    chance(random.child("old backup"), 0.5);
+  const load = drawLoad(random.child("load"), shape, hasOldBackup);
   const faults = drawFaults(random.child("faults"), shape, load, {
     ...limits,
     ...(calm ? { kinds: kinds.filter((kind) => CALM_FAULTS.includes(kind)) } : {}),
@@ -116,6 +118,11 @@ function suitsChurn(
   return isSmall && spares.length > 0 && w > 1 && r + w > n;
 }
 
+/** Tombstones are reaped in short eras, and a disk may be lost. */
+function suitsOldBackup({ config: { reapIntervalMs, timeoutMs, w } }: Shape): boolean {
+  return reapIntervalMs !== undefined && timeoutMs <= 250 && w > 1;
+}
+
 /** Nodes that may join: in half of the seeds with gossip, which a join needs. */
 function drawSpares(
   random: SeededRandom,
@@ -159,26 +166,32 @@ const LONG_FACTOR = 8;
 
 type Shape = ReturnType<typeof drawShape>;
 
-function drawLoad(random: SeededRandom, shape: Shape) {
-  const clients = between(random, 1, 12);
+/** An old backup needs keys that stay deleted for the grace time and some eras, and clients after that. */
+const OLD_BACKUP = { horizonMs: 5 * GRACE_MS, keys: 24, clients: 1, operations: 90 };
+
+function drawLoad(random: SeededRandom, shape: Shape, hasOldBackup: boolean) {
+  const clients = hasOldBackup ? OLD_BACKUP.clients : between(random, 1, 12);
   // A few histories last much longer than the grace time of tombstones.
   const length = chance(random.child("length"), LONG_SHARE) ? LONG_FACTOR : 1;
-  const operations = between(random, 20, OPERATIONS_MAX) * length;
+  const operations = hasOldBackup
+    ? OLD_BACKUP.operations
+    : between(random, 20, OPERATIONS_MAX) * length;
   // The operations are spread over the horizon, so that faults occur during operations.
-  const horizonMs = between(random, 2, 40) * 100 * length;
-  const thinkMs = horizonMs * clients / operations * random.float();
+  const horizonMs = hasOldBackup ? OLD_BACKUP.horizonMs : between(random, 2, 40) * 100 * length;
+  const thinkMs = horizonMs * clients / operations * (hasOldBackup ? 1 : random.float());
   const acts = Object.fromEntries(
     ACTS.map((act) => [act, chance(random, 0.7) ? between(random, 1, 10) : 0]),
   ) as Record<Act, number>;
   acts.get += 1;
   acts.put += 1;
+  if (hasOldBackup) acts.delete += 20;
   // The checkers cannot know what a delete without context covers. Half of the seeds have none, so that
   // the checks are stricter.
   if (chance(random, 0.5)) acts["delete-blind"] = 0;
   const workload = {
     clients,
     operations,
-    keys: between(random, 1, 6),
+    keys: hasOldBackup ? OLD_BACKUP.keys : between(random, 1, 6),
     think: `exp(${(1 / Math.max(0.05, thinkMs)).toPrecision(4)})`,
     acts,
     routing: pick(random, ROUTINGS),
@@ -186,7 +199,7 @@ function drawLoad(random: SeededRandom, shape: Shape) {
       ? Array.from({ length: between(random, 1, 3) }, () => drawOptions(random, shape))
       : [],
   };
-  return { workload, horizonMs };
+  return { workload, horizonMs, hasOldBackup };
 }
 
 type Load = ReturnType<typeof drawLoad>;
@@ -288,10 +301,11 @@ function drawFaults(
     horizonMs: load.horizonMs,
   };
   const share = pick(random, [0, 0.1, 0.25, 0.25, 0.5]);
-  if (limits.churn === true) return drawChurn(limits.kinds ?? FAULT_KINDS, dice);
+  const old = load.hasOldBackup ? drawOldBackup(dice) : [];
+  if (limits.churn === true) return [...drawChurn(limits.kinds ?? FAULT_KINDS, dice), ...old];
   return (limits.kinds ?? FAULT_KINDS)
     .filter(() => chance(random, limits.kinds === undefined ? share : 0.8))
     .flatMap((kind) =>
       Array.from({ length: between(random, 1, 4) }, () => drawFault(kind, dice)).flat()
-    );
+    ).concat(old);
 }
