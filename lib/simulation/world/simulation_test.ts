@@ -136,6 +136,7 @@ Deno.test("a full disk stores nothing but can be read; a wiped disk has another 
     { kind: "wipe", atMs: 5_000, node: "n2", downMs: 100 },
   ]);
   assert.deepEqual(answers.map(statusOf), ["written", "written", "read"]);
+  assert.match(JSON.stringify(answers[1]), /"acks":\["n[23]","n[23]"\]/);
   const [n1, n2] = world.machines;
   assert.ok(n1?.disk.peek("k"));
   assert.ok(n2?.disk.peek("k"), "it is filled again from the other replicas");
