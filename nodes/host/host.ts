@@ -15,6 +15,7 @@ import type { Micros, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { Observation } from "../../lib/dynamo/types/observations.ts";
 import type { PeerReply, PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
 import { IdTable } from "../../lib/dynamo/util/id_table.ts";
+import { printError } from "../process/output.ts";
 import type { PeerCaller } from "../rpc/peer_caller.ts";
 import { type RecordStore, StorageError } from "../storage/storage.ts";
 import { Queue } from "./queue.ts";
@@ -68,6 +69,7 @@ export class Host {
     isWatched: false,
     push: (effect: Effect) => this.effects.push(effect),
   };
+  private hasListenerFailed = false;
   private watchers = 0;
   private timer: ReturnType<typeof setTimeout> | undefined;
   /** Both in ms of `performance.now()`. `ringsAt` is infinite while no timer is set. */
@@ -217,8 +219,21 @@ export class Host {
         this.setTimer(effect.id, effect.at);
         break;
       case "emit":
-        for (const listener of this.listeners) listener(effect.observation);
+        this.emit(effect.observation);
         break;
+    }
+  }
+
+  /** Listeners do side jobs, such as metrics. The replica's state does not depend on them. */
+  private emit(observation: Observation): void {
+    for (const listener of this.listeners) {
+      try {
+        listener(observation);
+      } catch (error) {
+        if (this.hasListenerFailed) continue;
+        this.hasListenerFailed = true;
+        printError(`A listener to the node's events has failed: ${Deno.inspect(error)}`);
+      }
     }
   }
 

@@ -335,3 +335,17 @@ Deno.test("a scan past every cache reaches the store as one, and says what is da
   deepEqual(asked, [{ limit: 10 }, { limit: 10, fromDisk: true }]);
   host.stop();
 });
+
+Deno.test("a listener that throws stops neither the replica nor other listeners", {
+  // The line about it is written in the background.
+  sanitizeOps: false,
+}, () => {
+  const replica = new ScriptedReplica(() => [{ kind: "emit", observation: { type: "caught-up" } }]);
+  const host = new Host(replica, storeWith({}), NO_PEERS, fail);
+  let heard = 0;
+  host.observe(() => fail("the test's listener fails on purpose"));
+  host.observe(() => heard++);
+  host.start();
+  host.start();
+  equal(heard, 2);
+});

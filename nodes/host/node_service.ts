@@ -252,7 +252,7 @@ export class NodeService {
     const { memberStatus, store: { failure } } = this;
     if (memberStatus === "left") return "the node has left the cluster";
     if (memberStatus === "removed") return "the node was removed from the cluster";
-    return this.whyNotReady() ?? this.contacts.refusal ??
+    return this.whyNotReady() ?? this.replica.diskSuspicion ?? this.contacts.refusal ??
       (failure === null ? null : `the node's storage fails: ${failure}`);
   }
 

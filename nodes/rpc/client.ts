@@ -50,7 +50,7 @@ export class RpcClient implements PeerCaller {
     for (const [id, peer] of this.peers) {
       if (peer.url === this.options.memberOf(id)?.url) continue;
       this.peers.delete(id);
-      peer.link.close();
+      peer.link.close("the address is no longer used");
     }
   }
 

@@ -99,10 +99,9 @@ export class PeerLink {
   }
 
   /** Fails all pending calls and closes the connections. */
-  close(): void {
+  close(reason = "the node is stopping"): void {
     this.isClosed = true;
     clearTimeout(this.sweeper);
-    const reason = "the node is stopping";
     this.session?.drop(reason);
     for (const session of [...this.retired]) session.drop(reason);
     this.failQueued(reason, () => true);
