@@ -26,6 +26,14 @@ export async function withRelease(
     }
     const unpacking = await failureOf("tar", ["-xf", archive], project);
     if (unpacking !== null) throw new Error(`Cannot unpack release ${commit}: ${unpacking}`);
+    // A release may need packages that this version has dropped. Only missing ones are fetched.
+    const cache = ["cache", "--quiet", "--frozen", join("cli", "node.ts")];
+    const fetching = await failureOf(Deno.execPath(), cache, project);
+    if (fetching !== null) {
+      throw new Error(
+        `Cannot fetch the packages of release ${commit}, which needs a network once: ${fetching}`,
+      );
+    }
     await work(project);
   });
 }
