@@ -7,7 +7,7 @@
  */
 import { join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { RUN_NODE } from "./node_process.ts";
+import { RUN_NODE } from "./node_runtime.ts";
 
 const PROJECT = fileURLToPath(new URL("../..", import.meta.url));
 const SOURCE = join("cli", "node.ts");
