@@ -1,4 +1,4 @@
-/** ARCHITECTURE.md names the checker, a mutant and a scope of each guarantee: they must exist. */
+/** docs/guarantees.md names the checker, a mutant and a scope of each guarantee: they must exist. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { CHECKERS } from "../lib/simulation/checkers/mod.ts";
@@ -7,7 +7,7 @@ import { mutantNamed } from "../lib/simulation/mutants/mutants.ts";
 import { PROJECT } from "./sources.ts";
 
 Deno.test("the promises: every checker is named, with mutants and scopes that exist", async () => {
-  const text = await Deno.readTextFile(join(PROJECT, "ARCHITECTURE.md"));
+  const text = await Deno.readTextFile(join(PROJECT, "docs/guarantees.md"));
   const section = /## What is promised[\s\S]*?(?=\n## )/.exec(text)?.[0] ?? "";
   const named = (word: string) =>
     [...section.matchAll(new RegExp(`\\b${word}s?((?:,?\\s+\`[a-z-]+\`)+)`, "gi"))]
