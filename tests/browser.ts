@@ -1,6 +1,6 @@
 /** The browser of the tests: the Chromium that `deno task test` finds, without background traffic. */
 import { type Browser, chromium } from "playwright-core";
-import { findChromium } from "../cli/find_chromium.ts";
+import { findChromium } from "../tools/find_chromium.ts";
 
 const FLAGS: readonly string[] = [
   "--no-sandbox",

@@ -35,6 +35,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   "islands": ["islands", "components", "lib"],
   "routes": ["routes", "islands", "components", "nodes", "lib", "static", "deno.json"],
   "cli": ["cli", "nodes", "lib", "routes", "deno.json"],
+  "tools": ["tools", "cli", "nodes", "lib", "routes", "deno.json"],
 };
 
 const isBelow = (path: string, room: string) => path === room || path.startsWith(`${room}/`);

@@ -2,7 +2,7 @@
  * Compares the processor time of the nodes of this checkout with those of another one, such as a clone
  * of an earlier commit, under the same load:
  *
- *     deno run -A --cached-only cli/bench/pairs.ts OTHER_CHECKOUT [--rounds 20] [--operations 1000]
+ *     deno run -A --cached-only tools/bench/pairs.ts OTHER_CHECKOUT [--rounds 20] [--operations 1000]
  *         [--keys 100000]
  *
  * Both clusters run at the same time and take turns, so that whatever else the machine does affects
@@ -11,9 +11,9 @@
  */
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { runBenchLoad } from "./load.ts";
-import { usageOf } from "./process_usage.ts";
-import { formatQuartiles, quartilesOf } from "./quartiles.ts";
+import { runBenchLoad } from "../../cli/bench/load.ts";
+import { usageOf } from "../../cli/bench/process_usage.ts";
+import { formatQuartiles, quartilesOf } from "../../cli/bench/quartiles.ts";
 
 type Launcher = typeof import("../../nodes/cluster/launcher.ts");
 

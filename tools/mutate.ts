@@ -10,7 +10,14 @@ import { isEquivalent } from "./mutate/equivalents.ts";
 import { BrokenBaseline, Examination } from "./mutate/examination.ts";
 import { mutated, type Mutation, mutationsOf, switched } from "./mutate/mutations.ts";
 import { Sandbox, sourcesBelow, testsBelow } from "./mutate/sandbox.ts";
-import { EXIT_REFUSED, fail, integer, newCommand, readArguments, writeAll } from "./options.ts";
+import {
+  EXIT_REFUSED,
+  fail,
+  integer,
+  newCommand,
+  readArguments,
+  writeAll,
+} from "../cli/options.ts";
 
 interface Flags {
   readonly sample: number;

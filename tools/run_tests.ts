@@ -75,7 +75,7 @@ async function runLanes(start: Start): Promise<number> {
   const { PRIORITY_BELOW_NORMAL, PRIORITY_LOW } = constants.priority;
   // Higher numbers are lower priorities.
   setPriority(computing.pid, Math.min(getPriority() + PRIORITY_BELOW_NORMAL, PRIORITY_LOW));
-  const others = start([`--ignore=${[...COMPUTING, "cli/test.ts"]}`], "piped");
+  const others = start([`--ignore=${COMPUTING}`], "piped");
   const held = others.stdout.pipeThrough(new TransformStream({}, {}, { highWaterMark: Infinity }));
   const first = await computing.status;
   await held.pipeTo(Deno.stdout.writable, { preventClose: true });

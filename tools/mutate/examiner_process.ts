@@ -1,7 +1,7 @@
 /** The parent's side of an examiner (`examiner.ts`). */
 import type { Answer, Orders, Readiness } from "./examiner.ts";
 
-const EXAMINER = "cli/mutate/examiner.ts";
+const EXAMINER = "tools/mutate/examiner.ts";
 /** A mistake may use all memory: then the process ends, which is noticed. */
 const MEMORY_MAX = "--v8-flags=--max-old-space-size=2048";
 

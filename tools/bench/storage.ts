@@ -2,7 +2,7 @@
  * The speed of one node's storage, without network or protocol: stores of 100-byte values under
  * random keys while the store grows, with several numbers in flight, then loads and memory.
  *
- *     deno run -A cli/bench/storage.ts [--keys 100000] [--seconds 3] [--dir DIR]
+ *     deno run -A tools/bench/storage.ts [--keys 100000] [--seconds 3] [--dir DIR]
  *
  * The number of stores in flight matters for group commit: they can share one commit.
  */
