@@ -22,7 +22,7 @@ import {
   OPERATIONS,
   runRounds,
 } from "./bench/rounds.ts";
-import { measureScale, type ScaleRows, writeScaleReport } from "./bench/scale.ts";
+import { markdownTable, measureScale, type ScaleRows } from "./bench/scale.ts";
 import { runSimulationBench } from "./bench/simulation_process.ts";
 import {
   type BenchedSystem,
@@ -125,7 +125,7 @@ function readFlags(): Flags {
     )
     .option("--compare <file>", "compare the store with an earlier run, saved with --json")
     .option("--profile <dir>", "leave a processor profile of each node, and sum them up")
-    .option("--scale", "instead, measure with many keys and nodes, into docs/performance.md")
+    .option("--scale", "instead, measure with many keys and nodes")
     .addOption(
       counts("--scale-keys <list>", "numbers of keys", 10_000_000, [10_000, 100_000, 1_000_000]),
     )
@@ -213,10 +213,7 @@ const flags = readFlags();
 if (flags.scale === true) {
   const scale = await benchScale(flags);
   if (flags.json === true) print(JSON.stringify({ scale }));
-  else {
-    await writeScaleReport(scale);
-    print("docs/performance.md has the new tables and plots. Format them with `deno fmt`.");
-  }
+  else print(`${markdownTable(scale.keys)}\n\n${markdownTable(scale.nodes)}`);
   Deno.exit();
 }
 const wants = (part: Flags["only"]) => flags.only === undefined || flags.only === part;

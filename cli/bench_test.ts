@@ -5,7 +5,6 @@ import { HttpConnection, httpRequest } from "./bench/http_connection.ts";
 import { type BenchLoad, runBenchLoad } from "./bench/load.ts";
 import { busyMsIn, cpuMsIn, residentBytesIn, usageOf } from "./bench/process_usage.ts";
 import { summarise } from "./bench/profiles.ts";
-import { withScaleReport } from "./bench/scale.ts";
 import type { BenchRow } from "./bench/rounds.ts";
 
 async function withServer(
@@ -180,23 +179,6 @@ Deno.test("profiles are summed up by function and by file, without idle time", (
     ["(garbage collector)", 6],
     ["@hono/node/1.2.3", 4],
   ]);
-});
-
-Deno.test("the page on performance gets new tables between its marks", () => {
-  const page = "# Page\n\n<!-- bench --scale -->\nold\n<!-- end -->\n\nMore\n";
-  const written = withScaleReport(page, {
-    keys: [{ keys: 10_000, operation: "put", opsPerSecond: 1_234 }],
-    nodes: [{ nodes: 3, operation: "get", cpuMsPerOperation: null }],
-  });
-  assert.match(written, /^# Page\n\n<!-- bench --scale -->\n\n!\[[^]*\n<!-- end -->\n\nMore\n$/);
-  for (
-    const line of [
-      "(scale-keys.svg)\n\n| keys   | operation | operations/s |\n",
-      "| 10,000 | put       | 1,234        |\n",
-      `| 3     | get       | -${" ".repeat(20)}|\n`,
-    ]
-  ) assert.ok(written.includes(line), written);
-  assert.doesNotMatch(written, /old/);
 });
 
 Deno.test("a load counts failures separately and reports the first one", async () => {

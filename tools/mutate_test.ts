@@ -1,9 +1,16 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
+import { DEVELOPMENT_LOCK } from "./set_up.ts";
 
 async function mutate(...args: string[]) {
   const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "-A", fileURLToPath(new URL("./mutate.ts", import.meta.url)), ...args],
+    args: [
+      "run",
+      "-A",
+      DEVELOPMENT_LOCK,
+      fileURLToPath(new URL("./mutate.ts", import.meta.url)),
+      ...args,
+    ],
   }).output();
   const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
   return { code, out: text(stdout), err: text(stderr) };

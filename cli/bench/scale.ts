@@ -1,9 +1,5 @@
-/**
- * How cost grows with the number of keys and of nodes. The results are tables and plots in
- * docs/performance.md.
- */
-import type { PlotSpec, Row } from "../../lib/experiments/experiment.ts";
-import { plotSvg } from "../../lib/experiments/report/plot_svg.ts";
+/** How cost grows with the number of keys and of nodes. */
+import type { Row } from "../../lib/experiments/experiment.ts";
 import { usageOf } from "./process_usage.ts";
 import { type BenchOptions, type BenchRow, runRounds } from "./rounds.ts";
 import { type BenchedSystem, startDynamo } from "./systems.ts";
@@ -35,33 +31,6 @@ const KEYS = 2_000;
 /** How long idle nodes are watched, in durations of a load. */
 const IDLE_DURATIONS = 5;
 const QUORUM = { r: 2, w: 2, situation: "calm" } as const;
-
-const PLOTS: readonly PlotSpec[] = [
-  {
-    name: "keys",
-    title: "Operations a second by number of keys",
-    from: "keys",
-    mark: "line",
-    x: "keys",
-    y: "opsPerSecond",
-    color: "operation",
-    xLabel: "keys in the store",
-    yLabel: "operations/s",
-    xScale: "log",
-  },
-  {
-    name: "nodes",
-    title: "Processor time of an operation by number of nodes",
-    from: "nodes",
-    mark: "line",
-    x: "nodes",
-    y: "cpuMsPerOperation",
-    color: "operation",
-    xLabel: "nodes",
-    yLabel: "ms of all nodes",
-    xScale: "log",
-  },
-];
 
 export async function measureScale(
   options: ScaleOptions,
@@ -128,19 +97,6 @@ async function rowsOfNodes(
   }
 }
 
-/** The plots as SVG, by name. */
-function scalePlots(rows: ScaleRows): Map<string, string> {
-  const drawn = {
-    rows: [],
-    series: { keys: [...rows.keys], nodes: [...rows.nodes] },
-    reference: null,
-  };
-  return new Map(PLOTS.flatMap((plot) => {
-    const svg = plotSvg(plot, drawn);
-    return svg === null ? [] : [[plot.name, svg]];
-  }));
-}
-
 function loadOf({ rounds, durationMs, warmUp }: ScaleOptions): BenchOptions {
   return {
     operations: ["put", "get"],
@@ -180,28 +136,6 @@ function rounded(value: number | null): number | null {
   return value === null || Number.isNaN(value) ? null : Number(value.toPrecision(3));
 }
 
-const DOCS = new URL("../../docs/", import.meta.url);
-const REPORT = /(<!-- bench --scale -->\n)[^]*(<!-- end -->)/;
-
-/** Puts tables and plots into docs/performance.md. */
-export async function writeScaleReport(rows: ScaleRows): Promise<void> {
-  const page = new URL("performance.md", DOCS);
-  await Deno.writeTextFile(page, withScaleReport(await Deno.readTextFile(page), rows));
-  for (const [name, svg] of scalePlots(rows)) {
-    await Deno.writeTextFile(new URL(fileOf(name), DOCS), svg);
-  }
-}
-
-/** The page with the tables, and links to the plots, between its two marks. */
-export function withScaleReport(page: string, rows: ScaleRows): string {
-  const parts = PLOTS.map(({ name, title, from }) =>
-    `![${title}](${fileOf(name)})\n\n${markdownTable(rows[from as keyof ScaleRows])}\n`
-  );
-  return page.replace(REPORT, `$1\n${parts.join("\n")}\n$2`);
-}
-
-const fileOf = (plot: string) => `scale-${plot}.svg`;
-
 const TITLES: Readonly<Record<string, string>> = {
   opsPerSecond: "operations/s",
   cpuMsPerOperation: "ms of processor time",
@@ -212,7 +146,7 @@ const TITLES: Readonly<Record<string, string>> = {
 };
 
 /** As `deno fmt` formats it. */
-function markdownTable(rows: readonly Row[]): string {
+export function markdownTable(rows: readonly Row[]): string {
   const columns = Object.keys(rows[0] ?? {});
   const lines = [
     columns.map((column) => TITLES[column] ?? column),

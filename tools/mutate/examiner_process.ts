@@ -1,4 +1,5 @@
 /** The parent's side of an examiner (`examiner.ts`). */
+import { DEVELOPMENT_LOCK } from "../set_up.ts";
 import type { Answer, Orders, Readiness } from "./examiner.ts";
 
 const EXAMINER = "tools/mutate/examiner.ts";
@@ -16,7 +17,15 @@ export class ExaminerProcess {
 
   static start(folder: string, orders: Orders, signal: AbortSignal): ExaminerProcess {
     const child = new Deno.Command(Deno.execPath(), {
-      args: ["run", "-A", "--cached-only", MEMORY_MAX, EXAMINER, JSON.stringify(orders)],
+      args: [
+        "run",
+        "-A",
+        "--cached-only",
+        DEVELOPMENT_LOCK,
+        MEMORY_MAX,
+        EXAMINER,
+        JSON.stringify(orders),
+      ],
       cwd: folder,
       stdin: "piped",
       stdout: "piped",

@@ -1,8 +1,7 @@
 /** A copy of the project in a temporary directory, whose sources may contain mistakes. */
-import { dirname, join, relative } from "node:path";
-import { fileURLToPath } from "node:url";
+import { join, relative } from "node:path";
+import { DEVELOPMENT_LOCK, PROJECT } from "../set_up.ts";
 
-const PROJECT = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const SKIPPED = new Set([".git", "node_modules", "data", "out"]);
 
 export class Sandbox {
@@ -21,7 +20,7 @@ export class Sandbox {
   /** Whether the type checker accepts a file. */
   async hasRightTypes(file: string, signal: AbortSignal): Promise<boolean> {
     const { success } = await new Deno.Command(Deno.execPath(), {
-      args: ["check", "--cached-only", file],
+      args: ["check", "--cached-only", DEVELOPMENT_LOCK, file],
       cwd: this.root,
       stdin: "null",
       stdout: "null",

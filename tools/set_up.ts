@@ -1,0 +1,56 @@
+/** What tests and tools need beyond the product: the development packages, and a browser. */
+import { dirname } from "node:path";
+import { fileURLToPath } from "node:url";
+import { findChromium, isFile } from "./find_chromium.ts";
+
+export const PROJECT = dirname(dirname(fileURLToPath(import.meta.url)));
+/**
+ * Pins the product's packages and the development packages. `deno task` downloads all that is in
+ * `deno.lock`, for users too, so whatever imports a development package runs with this flag.
+ */
+export const DEVELOPMENT_LOCK = "--lock=tools/deno.lock";
+const PACKAGE = "chromium-headless-shell";
+
+/** Downloads the development packages that are not in Deno's cache yet. */
+export async function fetchPackages(): Promise<void> {
+  if (await run([Deno.execPath(), "install", "--quiet", DEVELOPMENT_LOCK], {}) === 0) return;
+  fail("Cannot download the development packages. They need a network once");
+}
+
+/** An installed Chromium. As root on a system like Debian, it installs the smallest one otherwise. */
+export async function chromium(): Promise<string> {
+  const given = Deno.env.get("CHROMIUM_PATH");
+  if (given !== undefined && given !== "" && !await isFile(given)) {
+    fail(`CHROMIUM_PATH must be the path of Chromium or Chrome: there is no file '${given}'`);
+  }
+  return await findChromium() ?? await installChromium();
+}
+
+async function installChromium(): Promise<string> {
+  const install = ["apt-get", "install", "--yes", "--no-install-recommends", PACKAGE];
+  const advice = `Install it with\n  sudo apt-get update && sudo ${install.join(" ")}\n` +
+    "or set CHROMIUM_PATH to an installed Chromium or Chrome";
+  if (Deno.build.os !== "linux" || Deno.uid() !== 0 || !await isFile("/usr/bin/apt-get")) {
+    fail(`The dashboard's tests need Chromium, and none was found. ${advice}`);
+  }
+  console.error(`No Chromium was found: installing ${PACKAGE}`);
+  const env = { DEBIAN_FRONTEND: "noninteractive" };
+  if (await run(install, env) !== 0) {
+    // The package lists may be missing or outdated.
+    await run(["apt-get", "update"], env);
+    if (await run(install, env) !== 0) fail(`Installing ${PACKAGE} failed. ${advice}`);
+  }
+  return await findChromium() ?? fail(`${PACKAGE} is installed but not on PATH. ${advice}`);
+}
+
+/** Runs a command on this terminal. Resolves with its exit code. */
+async function run(command: readonly string[], env: Record<string, string>): Promise<number> {
+  const [program = "", ...args] = command;
+  const child = new Deno.Command(program, { args, env, cwd: PROJECT, stdin: "null" }).spawn();
+  return (await child.status).code;
+}
+
+function fail(message: string): never {
+  console.error(`error: ${message}`);
+  Deno.exit(2);
+}
