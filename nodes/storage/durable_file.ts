@@ -1,5 +1,6 @@
 /** Files that survive a loss of power. A new file needs two syncs: of its content, and of its directory. */
 import { dirname } from "node:path";
+import { operatingSystem } from "../process/operating_system.ts";
 
 /** Writes a file, and resolves once its content and its name are durable. */
 export async function writeDurably(
@@ -13,9 +14,11 @@ export async function writeDurably(
 
 /** Makes the content of a file durable, or the names in a directory. */
 export async function syncFile(path: string): Promise<void> {
+  const write = !operatingSystem().syncsWithoutWriteAccess;
   let file: Deno.FsFile;
   try {
-    file = await Deno.open(path);
+    if (write && (await Deno.stat(path)).isDirectory) return;
+    file = await Deno.open(path, { read: true, write });
   } catch (error) {
     // A process may have the permission for a file and not for its directory.
     if (error instanceof Deno.errors.NotCapable) return;

@@ -17,7 +17,7 @@ export function storageErrorOf(error: unknown): StorageError {
 }
 
 export function isOutOfSpace(error: unknown): boolean {
-  return /disk is full|No space left|quota/i.test(String(error));
+  return /disk is full|No space left|not enough space|quota/i.test(String(error));
 }
 
 /** Whether a full disk can be the cause. SQLite has other words where it cannot create a file beside the database. */
