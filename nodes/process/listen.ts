@@ -5,6 +5,8 @@ import { isFile } from "../storage/kv_file.ts";
 import { StartError } from "./start_error.ts";
 import type { TlsOptions } from "./tls_front.ts";
 
+const LOOPBACK = "127.0.0.1";
+
 interface ListenOptions {
   readonly host: string;
   /** The certificate to serve TLS; without it the node serves cleartext. */
@@ -34,32 +36,38 @@ export async function listen(
       return new Response(null, { status: 500 });
     },
   };
-  try {
-    if (tls === undefined) {
-      const server = new LastingServer<Deno.NetAddr>({
-        serve: (signal, handler, addr) =>
-          Deno.serve({ ...common, signal, hostname: host, port: addr?.port ?? port }, handler),
-        warn,
-      }, fetch);
-      return { port: server.addr.port, close: () => server.close() };
-    }
-    const { openTlsFront, socketPathIn } = await import("./tls_front.ts");
-    const path = await socketPathIn(isFile(kv) ? dirname(kv) : null);
-    const server = new LastingServer<Deno.UnixAddr>({
+  const serveAt = (hostname: string, port: number) =>
+    new LastingServer<Deno.NetAddr>({
+      serve: (signal, handler, addr) =>
+        Deno.serve({ ...common, signal, hostname, port: addr?.port ?? port }, handler),
+      warn,
+    }, fetch);
+  const serveOnSocket = (path: string) =>
+    new LastingServer<Deno.UnixAddr>({
       serve: (signal, handler, addr) => {
         if (addr !== null) removeSocket(path);
         return Deno.serve({ ...common, signal, path }, handler);
       },
       warn,
     }, fetch);
-    const front = await openTlsFront(tls, host, port, path).catch(async (error) => {
+  try {
+    if (tls === undefined) {
+      const server = serveAt(host, port);
+      return { port: server.addr.port, close: () => server.close() };
+    }
+    const { openTlsFront, socketPathIn } = await import("./tls_front.ts");
+    const path = isFile(kv) ? socketPathIn(dirname(kv)) : null;
+    const server = path === null ? serveAt(LOOPBACK, 0) : serveOnSocket(path);
+    const { addr } = server;
+    const inner = "port" in addr ? { host: LOOPBACK, port: addr.port, noDelay: true } : addr;
+    const front = await openTlsFront(tls, host, port, inner).catch(async (error) => {
       await server.close();
       throw error;
     });
     const close = async () => {
       await front.close();
       await server.close();
-      removeSocket(path);
+      if (path !== null) removeSocket(path);
     };
     return { port: front.port, close };
   } catch (error) {

@@ -1,6 +1,7 @@
 /**
  * A TLS proxy in front of the node's server. `node:tls` negotiates HTTP/2 or 1.1 by ALPN, and pipes
- * the decrypted bytes to a `Deno.serve` on a unix socket.
+ * the decrypted bytes to a `Deno.serve` on a unix socket. Where there can be no such socket, that
+ * server listens on a free port of the loopback interface.
  *
  * `Deno.serve` supports TLS itself, but never sets TCP_NODELAY on such connections. An answer over 4 KB
  * then takes 44 ms; through this proxy it takes 0.4 to 0.8 ms (measured on Deno 2.9.6).
@@ -9,9 +10,11 @@
  * descriptors never accepts again, and reports no error.
  */
 import { Buffer } from "node:buffer";
-import { connect, type Socket } from "node:net";
+import { connect, type NetConnectOpts, type Socket } from "node:net";
+import { join } from "node:path";
 import { Duplex } from "node:stream";
 import { createServer, type TLSSocket } from "node:tls";
+import { operatingSystem } from "./operating_system.ts";
 
 export interface TlsOptions {
   /** PEM. */
@@ -31,20 +34,18 @@ const CONNECTIONS_MAX = 4_096;
 const PAUSE_MS = 100;
 /** The size of a TLS record. */
 const READ_BYTES = 16_384;
-/** The longest path of a unix socket, in bytes, that every system allows. */
-export const SOCKET_PATH_BYTES_MAX = 103;
 
-/** Listens at `host:port` and forwards to the server at `socketPath`. Rejects if it cannot listen. */
+/** Listens at `host:port` and forwards to the server at `inner`. Rejects if it cannot listen. */
 // deno-lint-ignore require-await -- so that a taken port is a rejection
 export async function openTlsFront(
   { cert, key }: TlsOptions,
   hostname: string,
   port: number,
-  socketPath: string,
+  inner: NetConnectOpts,
 ): Promise<TlsFront> {
   const server = createServer(
     { cert, key, ALPNProtocols: ["h2", "http/1.1"] },
-    (outer) => pipeBothWays(outer, connect({ path: socketPath })),
+    (outer) => pipeBothWays(outer, connect(inner)),
   );
   // A failed handshake is an error of the client.
   server.on("tlsClientError", (_, socket) => socket.destroy());
@@ -123,12 +124,8 @@ function pipeBothWays(outer: TLSSocket, inner: Socket): void {
   }
 }
 
-/** A path for the socket: in `directory` if that is short enough, else in a temporary directory. */
-export async function socketPathIn(directory: string | null): Promise<string> {
-  const name = `tls-${crypto.randomUUID().slice(0, 8)}.sock`;
-  if (directory !== null) {
-    const path = `${directory}/${name}`;
-    if (Buffer.byteLength(path) <= SOCKET_PATH_BYTES_MAX) return path;
-  }
-  return `${await Deno.makeTempDir({ prefix: "dynamo-" })}/${name}`;
+/** A path for the socket in `directory`; null if the system allows none of that length. */
+export function socketPathIn(directory: string): string | null {
+  const path = join(directory, `tls-${crypto.randomUUID().slice(0, 8)}.sock`);
+  return Buffer.byteLength(path) <= operatingSystem().socketPathBytesMax ? path : null;
 }

@@ -26,7 +26,7 @@ async function exchange(url: string, ca: string | undefined, text: string): Prom
 
 Deno.test("peers use HTTP/2 through the proxy, and accept only a certificate that they trust", async () => {
   const directory = await Deno.makeTempDir({ prefix: "dynamo-tls-" });
-  const path = await socketPathIn(directory);
+  const path = socketPathIn(directory) as string;
   const server = Deno.serve(
     { path, onListen: () => {} },
     ({ url, body }) =>
@@ -35,7 +35,7 @@ Deno.test("peers use HTTP/2 through the proxy, and accept only a certificate tha
         ({ text: { length } }, send) => send(plainMessage(JSON.stringify({ length, url }))),
       ),
   );
-  const front = await openTlsFront({ cert: CERT, key: KEY }, "127.0.0.1", 0, path);
+  const front = await openTlsFront({ cert: CERT, key: KEY }, "127.0.0.1", 0, { path });
   const url = `https://localhost:${front.port}`;
   try {
     // More than a socket's buffers hold.
@@ -55,7 +55,7 @@ Deno.test("a taken port is reported", async () => {
   const { port } = listener.addr as Deno.NetAddr;
   let code = "";
   try {
-    await openTlsFront({ cert: CERT, key: KEY }, "127.0.0.1", port, "unused");
+    await openTlsFront({ cert: CERT, key: KEY }, "127.0.0.1", port, { path: "unused" });
   } catch (error) {
     code = (error as { code: string }).code;
   }
