@@ -16,6 +16,8 @@ import {
   type RunningCluster,
 } from "../nodes/cluster/launcher.ts";
 import { describeExit } from "../nodes/cluster/node_process.ts";
+import { readLines } from "../nodes/cluster/text_lines.ts";
+import { operatingSystem } from "../nodes/process/operating_system.ts";
 import { PORT_MAX } from "../nodes/process/ports.ts";
 import {
   clusterFlags,
@@ -77,7 +79,7 @@ function untilAskedToEnd(): { readonly asked: Promise<Deno.Signal>; readonly sig
   const aborter = new AbortController();
   const { promise, resolve } = Promise.withResolvers<Deno.Signal>();
   // A terminal sends SIGINT to npx, deno and all children at once, and some of them forward it too.
-  for (const name of endSignals()) {
+  for (const name of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
     Deno.addSignalListener(name, () => {
       resolve(name);
       aborter.abort(new LaunchError("failed", `Ended by ${name} before all nodes were ready`));
@@ -86,8 +88,16 @@ function untilAskedToEnd(): { readonly asked: Promise<Deno.Signal>; readonly sig
   return { asked: promise, signal: aborter.signal };
 }
 
-function endSignals(): Deno.Signal[] {
-  return Deno.build.os === "windows" ? ["SIGINT"] : ["SIGINT", "SIGTERM", "SIGHUP"];
+/** What the user does to restart the nodes that are down. */
+function howToRestart(): string {
+  return operatingSystem().hasUnixSignals ? `kill -USR2 ${Deno.pid}` : "the Enter key";
+}
+
+/** Not the Enter key everywhere: a Unix shell stops a job that reads the terminal in the background. */
+function onAskedToRestart(listener: () => void): void {
+  if (operatingSystem().hasUnixSignals) Deno.addSignalListener("SIGUSR2", listener);
+  // The cluster also runs without a standard input.
+  else readLines(Deno.stdin.readable, listener).catch(() => {});
 }
 
 function report(cluster: RunningCluster, { node, before }: NodeChange): void {
@@ -96,7 +106,7 @@ function report(cluster: RunningCluster, { node, before }: NodeChange): void {
   } else if (node.state === "crashed" && node.exit !== null) {
     say(
       `node ${node.id} (pid ${node.exit.pid}) ended unexpectedly: ${describeExit(node.exit)}. ` +
-        `Restart it with: kill -USR2 ${Deno.pid}`,
+        `Restart it with: ${howToRestart()}`,
     );
   } else if (before === "starting" && node.state === "running") {
     say(`node ${node.id} is running again at ${node.url}, pid ${node.pid}`);
@@ -119,6 +129,7 @@ async function restartAll(cluster: RunningCluster): Promise<void> {
 function describe(cluster: RunningCluster, tookMs: number, unusedId: string): string {
   const { n, r, w } = cluster.initialConfig.config;
   const [first, second, third] = [0, 1, 2].map((i) => cluster.nodes[i % cluster.nodes.length]);
+  const { curl, kill, shellWord } = operatingSystem();
   const width = Math.max(...cluster.nodes.map((node) => node.id.length));
   return [
     `Cluster ${cluster.id}: ${cluster.nodes.length} nodes, N=${n} R=${r} W=${w}, ` +
@@ -127,14 +138,14 @@ function describe(cluster: RunningCluster, tookMs: number, unusedId: string): st
     ...cluster.nodes.map((node) => `  ${node.id.padEnd(width)}  ${node.url}  pid ${node.pid}`),
     "",
     "Store a value on one node, read it on another, and see which nodes keep it:",
-    `  curl -X PUT --data-binary hello ${first?.url}/kv/greeting`,
-    `  curl -i ${second?.url}/kv/greeting`,
-    `  curl ${third?.url}/ring/greeting`,
-    `Kill a node, then read again:  kill -9 ${first?.pid}`,
-    `Restart nodes that are down:   kill -USR2 ${Deno.pid}`,
+    `  ${curl} -X PUT --data-binary hello ${first?.url}/kv/greeting`,
+    `  ${curl} -i ${second?.url}/kv/greeting`,
+    `  ${curl} ${third?.url}/ring/greeting`,
+    `Kill a node, then read again:  ${kill} ${first?.pid}`,
+    `Restart nodes that are down:   ${howToRestart()}`,
     "Add a node:",
-    `  deno task node --id ${unusedId} --port 0 --join ${first?.url} \\`,
-    `    --secret-file ${cluster.secretFile}`,
+    `  deno task node --id ${unusedId} --port 0 --join ${first?.url} ` +
+    `--secret-file ${shellWord(cluster.secretFile)}`,
     `API documentation:             ${first?.url}/docs`,
     "",
     cluster.temporary
@@ -194,12 +205,10 @@ async function main(): Promise<void> {
   }
   for (const failure of cluster.failures) {
     say(
-      `${failure}\nThe other nodes serve without it. Start it later with: kill -USR2 ${Deno.pid}`,
+      `${failure}\nThe other nodes serve without it. Start it later with: ${howToRestart()}`,
     );
   }
-  if (Deno.build.os !== "windows") {
-    Deno.addSignalListener("SIGUSR2", () => void restartAll(cluster));
-  }
+  onAskedToRestart(() => void restartAll(cluster));
   const tookMs = performance.now() - begunMs;
   print(json ? asJson(cluster) : describe(cluster, tookMs, await cluster.unusedId()));
   await asked;

@@ -15,6 +15,7 @@ import { admit, JoinError } from "../nodes/process/join.ts";
 import { exitAfterOutput, openLog, printError, printLine } from "../nodes/process/log.ts";
 import type { NodeLog, NodeOptions, RunningNode } from "../nodes/process/node.ts";
 import { NodeRunner } from "../nodes/process/node_runner.ts";
+import { obeyParent } from "../nodes/process/parent_pipe.ts";
 import { validateSecret } from "../nodes/process/secret.ts";
 import { StartError } from "../nodes/process/start_error.ts";
 import { isSystemError } from "./system_errors.ts";
@@ -54,7 +55,7 @@ async function main(): Promise<void> {
   Deno.addSignalListener("SIGTERM", stop);
   // Ctrl-C reaches every process on the terminal. A child leaves the reaction to its parent.
   Deno.addSignalListener("SIGINT", flags.child ? () => {} : stop);
-  if (flags.child) untilStdinCloses().then(stop);
+  if (flags.child) obeyParent().then(stop);
   runner.start();
 }
 
@@ -167,15 +168,6 @@ function fail(error: unknown): void {
     error instanceof JoinError || isSystemError(error);
   printError(expected ? error.message : Deno.inspect(error));
   exitAfterOutput(expected ? EXIT_USAGE : EXIT_DEFECT);
-}
-
-/** Resolves when the parent ends: then the pipe closes. */
-async function untilStdinCloses(): Promise<void> {
-  try {
-    for await (const _ of Deno.stdin.readable);
-  } catch {
-    // A broken pipe is closed too.
-  }
 }
 
 if (import.meta.main) await main().catch(fail);

@@ -17,6 +17,7 @@ import {
   HistoryWriter,
 } from "../lib/simulation/workload/history_file.ts";
 import { LaunchError } from "../nodes/cluster/launcher.ts";
+import { operatingSystem } from "../nodes/process/operating_system.ts";
 import {
   clusterFlags,
   EXIT_REFUSED,
@@ -156,7 +157,7 @@ function untilAskedToEnd(): AbortSignal {
     aborter.abort(new LaunchError("failed", "Ended before all nodes were ready"));
   };
   Deno.addSignalListener("SIGINT", onSignal);
-  if (Deno.build.os !== "windows") Deno.addSignalListener("SIGTERM", onSignal);
+  Deno.addSignalListener("SIGTERM", onSignal);
   return aborter.signal;
 }
 
@@ -165,9 +166,7 @@ function commandAgain(seed: string): string {
   const given = Deno.args.filter((arg, i) =>
     arg !== "--seed" && !arg.startsWith("--seed=") && Deno.args[i - 1] !== "--seed"
   );
-  const words = [...given, "--seed", seed].map((word) =>
-    /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`
-  );
+  const words = [...given, "--seed", seed].map(operatingSystem().shellWord);
   return `deno task soak ${words.join(" ")}`;
 }
 

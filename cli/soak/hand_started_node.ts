@@ -11,7 +11,7 @@ import { startTimeoutMs } from "../../nodes/cluster/start_timeout.ts";
 import { readLines } from "../../nodes/cluster/text_lines.ts";
 
 const STDERR_LINES_MAX = 10;
-/** How long a node may take to end after SIGTERM before it is killed. */
+/** How long a node may take to stop before it is killed. */
 const STOP_GRACE_MS = 10_000;
 
 interface NodeOptions {
@@ -98,15 +98,17 @@ export class HandStartedNode {
     this.isEnding = true;
     // Its connections break before the process is gone.
     this.become(signal === "SIGTERM" ? "stopped" : "killed");
-    this.send(signal);
-    const timer = setTimeout(() => this.send("SIGKILL"), STOP_GRACE_MS);
+    // On Windows, SIGTERM would kill the node. It stops in the same way when its pipe closes.
+    if (signal === "SIGTERM") this.child.stdin.close().catch(() => {});
+    else this.kill();
+    const timer = setTimeout(() => this.kill(), STOP_GRACE_MS);
     await this.exited;
     clearTimeout(timer);
   }
 
-  private send(signal: Deno.Signal): void {
+  private kill(): void {
     try {
-      this.child?.kill(signal);
+      this.child?.kill("SIGKILL");
     } catch {
       // The process has ended by itself.
     }

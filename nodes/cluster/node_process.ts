@@ -4,10 +4,12 @@
  *
  * A child's stdin is a pipe that only the launcher holds. However the launcher ends, even by SIGKILL,
  * the system closes the pipe and the child ends. A child that is stopped by SIGSTOP does not notice
- * that, so {@link PauseWatchdog} continues it.
+ * that, so {@link PauseWatchdog} continues it. See `parent_pipe.ts` for the child's side.
  */
-import { join } from "node:path";
+import { dirname, join, relative, resolve } from "node:path";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import { operatingSystem } from "../process/operating_system.ts";
+import { ORDERS, PAUSED_LINE } from "../process/parent_pipe.ts";
 import { LaunchError } from "./launch_error.ts";
 import { ALLOCATOR, RUN_NODE } from "./node_runtime.ts";
 import { explain, quoted, withoutColours } from "./start_failures.ts";
@@ -54,8 +56,11 @@ export class NodeChild {
   private readonly child: Deno.ChildProcess;
   private readonly stderrLines: string[] = [];
   private onReadyLine: () => void = () => {};
-  /** The last signal that the launcher sent. */
-  private signalSent: Deno.Signal | null = null;
+  private onPausedLine: () => void = () => {};
+  private isEndedByLauncher = false;
+  private watchdog: PauseWatchdog | null = null;
+  private watchdogStopped: Promise<void> = Promise.resolve();
+  private readonly stdin: WritableStreamDefaultWriter<Uint8Array>;
 
   /**
    * Starts the process. `onOutput` gets each line that it writes to stderr. `others` is how many nodes
@@ -63,13 +68,13 @@ export class NodeChild {
    */
   constructor(start: NodeStart, onOutput: (line: string) => void, others = 0) {
     this.child = new Deno.Command(Deno.execPath(), {
-      args: argumentsOf(start),
-      env: { ...ALLOCATOR, ...Deno.env.toObject(), NO_COLOR: "1" },
+      ...commandOf(start),
       stdin: "piped",
       stdout: "piped",
       stderr: "piped",
     }).spawn();
     this.pid = this.child.pid;
+    this.stdin = this.child.stdin.getWriter();
     const readyLine = new Promise<void>((resolve) => this.onReadyLine = resolve);
     this.exited = this.watch(onOutput);
     this.ready = this.untilReady(start, readyLine, startTimeoutMs(databaseOf(start), others));
@@ -77,16 +82,58 @@ export class NodeChild {
     this.ready.catch(() => {});
   }
 
-  /** Sends a signal. Does nothing if the process is gone already. */
-  send(signal: Deno.Signal): void {
-    this.signalSent = signal;
-    sendSignal(this.child, signal);
+  /** Ends the process at once. Does nothing if it is gone already. */
+  kill(): void {
+    this.isEndedByLauncher = true;
+    // Before the signal, so that the watchdog cannot signal a process id that is free again.
+    this.stopWatchdog();
+    sendSignal(this.child, "SIGKILL");
+  }
+
+  /** Asks the node to complete its requests and end. On Windows, SIGTERM would kill it instead. */
+  stop(): void {
+    this.isEndedByLauncher = true;
+    this.closeStdin();
+  }
+
+  /** Resolves when the node answers nothing any more, or is gone. */
+  pause(): Promise<unknown> {
+    if (operatingSystem().hasUnixSignals) {
+      this.watchdog = new PauseWatchdog(this.pid);
+      return Promise.resolve(sendSignal(this.child, "SIGSTOP"));
+    }
+    const paused = new Promise<void>((resolve) => this.onPausedLine = resolve);
+    this.order("pause");
+    return Promise.race([paused, this.exited]);
+  }
+
+  async resume(): Promise<void> {
+    if (!operatingSystem().hasUnixSignals) return await this.order("resume");
+    sendSignal(this.child, "SIGCONT");
+    await this.stopWatchdog();
+  }
+
+  /** The pipe fails only if the process has ended, which `exited` reports. */
+  private order(name: keyof typeof ORDERS): Promise<void> {
+    return this.stdin.write(Uint8Array.of(ORDERS[name])).catch(() => {});
+  }
+
+  /** The pipe may be closed already, or its process may have ended. Neither does harm. */
+  private closeStdin(): Promise<void> {
+    return this.stdin.close().catch(() => {});
+  }
+
+  private stopWatchdog(): Promise<void> {
+    if (this.watchdog !== null) this.watchdogStopped = this.watchdog.stop();
+    this.watchdog = null;
+    return this.watchdogStopped;
   }
 
   private async watch(onOutput: (line: string) => void): Promise<NodeExit> {
     const outputs = [
       readLines(this.child.stdout, (line) => {
         if (isReadyLine(line)) this.onReadyLine();
+        if (line === PAUSED_LINE) this.onPausedLine();
       }),
       readLines(this.child.stderr, (coloured) => {
         const line = withoutColours(coloured);
@@ -96,9 +143,7 @@ export class NodeChild {
       }),
     ];
     const { code, signal } = await this.child.status;
-    await Promise.all(outputs);
-    // Closing the pipe of an ended process may fail, which does no harm.
-    await this.child.stdin.close().catch(() => {});
+    await Promise.all([...outputs, this.stopWatchdog(), this.closeStdin()]);
     return { pid: this.pid, code, signal, stderrTail: this.stderrLines.join("\n") };
   }
 
@@ -114,8 +159,8 @@ export class NodeChild {
     const first = await Promise.race([readyLine, this.exited, late]);
     clearTimeout(timer);
     if (first === undefined) return;
-    const isEndedByLauncher = this.signalSent !== null && first !== "late";
-    if (first === "late") this.send("SIGKILL");
+    const isEndedByLauncher = this.isEndedByLauncher && first !== "late";
+    if (first === "late") this.kill();
     throw isEndedByLauncher
       ? new LaunchError("failed", `Node ${start.id} was stopped before it served`)
       : failureOf(start, first === "late" ? timeoutMs : first, this.stderrLines.join("\n"));
@@ -154,7 +199,29 @@ function sendSignal(child: Deno.ChildProcess, signal: Deno.Signal): void {
   }
 }
 
-function argumentsOf(start: NodeStart): string[] {
+function commandOf(start: NodeStart): Deno.CommandOptions {
+  const env: Record<string, string> = { ...ALLOCATOR, ...Deno.env.toObject(), NO_COLOR: "1" };
+  if (!start.directory.includes(",")) return { args: argumentsOf(start, (path) => path), env };
+  // Commas separate the paths of a permission, and Deno has no escape for them. So the node runs in
+  // the cluster's directory, and its permissions are relative. Deno compares them with the real path
+  // of that directory, without symbolic links.
+  const base = dirname(start.directory);
+  const cwd = Deno.realPathSync(base);
+  const real = (path: string) => join(cwd, relative(base, path));
+  const moved: NodeStart = {
+    ...start,
+    directory: real(start.directory),
+    initialConfigFile: real(start.initialConfigFile),
+    secretFile: real(start.secretFile),
+    profileDir: start.profileDir === undefined ? undefined : resolve(start.profileDir),
+  };
+  if (env.DENO_DIR) env.DENO_DIR = resolve(env.DENO_DIR);
+  return { args: argumentsOf(moved, (path) => relative(cwd, path)), env, cwd };
+}
+
+/** `permitted` gives a path as it is written in a permission. */
+function argumentsOf(start: NodeStart, permitted: (path: string) => string): string[] {
+  const pathList = (...paths: string[]) => paths.map(permitted).join(",");
   const { hostname, port } = new URL(start.url);
   return [
     ...RUN_NODE,
@@ -187,11 +254,6 @@ function argumentsOf(start: NodeStart): string[] {
 
 const databaseOf = ({ directory }: NodeStart) => join(directory, NODE_DATABASE);
 
-/** Commas separate the paths of a permission. A comma inside a path is doubled. */
-function pathList(...paths: string[]): string {
-  return paths.map((path) => path.replaceAll(",", ",,")).join(",");
-}
-
 function isReadyLine(line: string): boolean {
   try {
     return JSON.parse(line).ready === true;
@@ -209,7 +271,7 @@ export function describeExit(exit: NodeExit): string {
  * Continues a paused node when the launcher is gone. A stopped process cannot notice that its stdin
  * closes. This shell waits on a pipe of its own and can. It continues the node, which then ends.
  */
-export class PauseWatchdog {
+class PauseWatchdog {
   private readonly shell: Deno.ChildProcess;
 
   constructor(pid: number) {

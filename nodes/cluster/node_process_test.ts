@@ -54,7 +54,7 @@ Deno.test("a node killed by the system is reported differently from one killed b
   const system = await failureAt(freePort(), ({ pid }) => Deno.kill(pid, "SIGKILL"));
   assert.equal(system.reason, "out-of-memory");
   assert.match(system.message, /^Node n1 could not start: the system killed it \(SIGKILL\), most/);
-  const launcher = await failureAt(freePort(), (child) => child.send("SIGKILL"));
+  const launcher = await failureAt(freePort(), (child) => child.kill());
   assert.equal(launcher.reason, null);
   assert.equal(launcher.message, "Node n1 was stopped before it served");
 });

@@ -130,17 +130,17 @@ export class RunningCluster {
     await this.find(id).kill();
   }
 
-  /** SIGTERM: the node completes its requests first. Resolves when the process is gone. */
+  /** The node completes its requests first. Resolves when the process is gone. */
   async stop(id: NodeId): Promise<void> {
     await this.find(id).stop();
   }
 
-  /** SIGSTOP: connections stay open but nothing is answered, like a long pause of the machine. */
-  pause(id: NodeId): Promise<void> {
-    return Promise.try(() => this.find(id).pause());
+  /** Connections stay open but nothing is answered, like a long pause of the machine. */
+  async pause(id: NodeId): Promise<void> {
+    await this.find(id).pause();
   }
 
-  /** SIGCONT. */
+  /** Ends a pause. */
   async resume(id: NodeId): Promise<void> {
     await this.find(id).resume();
   }

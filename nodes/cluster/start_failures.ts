@@ -6,6 +6,7 @@
  * process's own output follows after an empty line.
  */
 import { stripVTControlCharacters } from "node:util";
+import { operatingSystem } from "../process/operating_system.ts";
 
 /** Fetches everything that the tasks need. */
 const FETCH_COMMAND = "npx --yes deno@2.9 task fetch";
@@ -40,7 +41,8 @@ interface Pattern {
 }
 
 /** How to choose another directory. */
-export const ELSEWHERE = "with --data, or with TMPDIR where the data is temporary.";
+export const ELSEWHERE =
+  `with --data, or with ${operatingSystem().temporaryVariable} where the data is temporary.`;
 const PACKAGE =
   /(?:not found in cache: "|for package "|npm package ')((?:@[^/"']+\/)?[^@"']+)(?:@[^"']*)?["']/;
 
@@ -55,13 +57,13 @@ const PATTERNS: readonly Pattern[] = [
   },
   {
     cause: "port-taken",
-    output: /port is taken|address (already )?in use|EADDRINUSE/i,
+    output: /port is taken|address (already )?in use|EADDRINUSE|os error 10048/i,
     why: ({ port }) => `${port === undefined ? "its port" : `port ${port}`} is taken`,
     advice: "Stop the program that listens there, or choose another port.",
   },
   {
     cause: "disk-full",
-    output: /No space left|disk is full|ENOSPC|disk quota/i,
+    output: /No space left|not enough space|disk is full|ENOSPC|disk quota/i,
     why: ({ directory }) =>
       `the disk ${directory === undefined ? "" : `that holds ${directory} `}is full`,
     advice: `Free some space, or choose a directory on another disk: ${ELSEWHERE}`,
@@ -77,7 +79,7 @@ const PATTERNS: readonly Pattern[] = [
   {
     cause: "not-writable",
     output:
-      /Permission denied|Read-only file system|readonly database|cannot be written|EACCES|EROFS/i,
+      /Permission denied|Access is denied|Read-only file system|readonly database|cannot be written|EACCES|EROFS/i,
     why: ({ directory }) => `${directory ?? "its data directory"} cannot be written`,
     advice: `Change its permissions, or choose another directory: ${ELSEWHERE}`,
   },

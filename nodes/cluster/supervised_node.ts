@@ -8,13 +8,7 @@
  */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { LaunchError } from "./launch_error.ts";
-import {
-  describeExit,
-  NodeChild,
-  type NodeExit,
-  type NodeStart,
-  PauseWatchdog,
-} from "./node_process.ts";
+import { describeExit, NodeChild, type NodeExit, type NodeStart } from "./node_process.ts";
 
 export type NodeState = "starting" | "running" | "paused" | "stopped" | "killed" | "crashed";
 
@@ -34,7 +28,7 @@ export interface NodeProcess {
   readonly exit: NodeExit | null;
 }
 
-/** How long a node may take to end after SIGTERM before it is killed. */
+/** How long a node may take to stop before it is killed. */
 const STOP_GRACE_MS = 5_000;
 
 interface NodeListeners {
@@ -48,8 +42,6 @@ export class SupervisedNode {
   private state: NodeState = "stopped";
   private child: NodeChild | null = null;
   private exit: NodeExit | null = null;
-  private watchdog: PauseWatchdog | null = null;
-  private watchdogStopped: Promise<void> = Promise.resolve();
   private closed = false;
   /** The action in progress. Meanwhile other actions are refused. */
   private action: string | null = null;
@@ -77,19 +69,22 @@ export class SupervisedNode {
     else await this.during("kill", () => this.end("SIGKILL", "killed"));
   }
 
-  /** SIGTERM: the node completes its requests first. Resolves when the process is gone. */
+  /** The node completes its requests first. Resolves when the process is gone. */
   async stop(): Promise<void> {
     this.require("stop", ["running"]);
     await this.during("stop", () => this.end("SIGTERM", "stopped"));
   }
 
-  /** SIGSTOP: the node keeps its memory and its connections, but answers nothing. */
-  pause(): void {
+  /** The node keeps its memory and its connections, but answers nothing. */
+  async pause(): Promise<void> {
     this.require("pause", ["running"]);
-    this.suspend();
+    const child = this.child as NodeChild;
+    // The state changes first, so that whoever closes the node meanwhile resumes it.
+    const paused = child.pause();
+    this.become("paused");
+    await paused;
   }
 
-  /** SIGCONT. */
   async resume(): Promise<void> {
     this.require("resume", ["paused"]);
     await this.during("resume", () => this.unpause());
@@ -130,7 +125,6 @@ export class SupervisedNode {
     this.closed = true;
     if (this.state === "paused" && how === "SIGTERM") await this.unpause();
     await this.end(how, how === "SIGTERM" ? "stopped" : "killed");
-    await this.watchdogStopped;
   }
 
   private async launch(others = 0): Promise<void> {
@@ -158,7 +152,6 @@ export class SupervisedNode {
     if (this.child !== child) return;
     this.child = null;
     this.exit = exit;
-    this.stopWatchdog();
     this.become(this.endState);
   }
 
@@ -167,10 +160,9 @@ export class SupervisedNode {
     const child = this.child;
     if (child === null) return;
     this.endState = state;
-    // Before the signal, so that the watchdog does not continue a process that is being killed.
-    await this.stopWatchdog();
-    child.send(signal);
-    const timer = setTimeout(() => child.send("SIGKILL"), STOP_GRACE_MS);
+    if (signal === "SIGKILL") child.kill();
+    else child.stop();
+    const timer = setTimeout(() => child.kill(), STOP_GRACE_MS);
     await child.exited;
     clearTimeout(timer);
   }
@@ -180,24 +172,9 @@ export class SupervisedNode {
     await this.end("SIGTERM", "stopped");
   }
 
-  private suspend(): void {
-    const child = this.child as NodeChild;
-    this.watchdog = new PauseWatchdog(child.pid);
-    child.send("SIGSTOP");
-    this.become("paused");
-  }
-
   private async unpause(): Promise<void> {
-    await this.stopWatchdog();
-    this.child?.send("SIGCONT");
+    await this.child?.resume();
     if (this.child !== null) this.become("running");
-  }
-
-  private stopWatchdog(): Promise<void> {
-    const { watchdog } = this;
-    this.watchdog = null;
-    if (watchdog !== null) this.watchdogStopped = watchdog.stop();
-    return this.watchdogStopped;
   }
 
   private become(state: NodeState): void {

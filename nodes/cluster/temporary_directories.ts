@@ -8,6 +8,7 @@
  * its locks, which the system releases however a process ends.
  */
 import { basename, join } from "node:path";
+import { operatingSystem } from "../process/operating_system.ts";
 import { NODE_DATABASE } from "./node_process.ts";
 
 const PREFIX = "dynamo-";
@@ -49,16 +50,13 @@ async function sweepOne(directory: string): Promise<void> {
   const marked = await Deno.readTextFile(join(directory, MARK));
   const name = basename(directory);
   if (name !== marked && name !== marked + REMOVING_SUFFIX) return;
-  const lock = await lockOf(join(directory, LOCK));
-  if (lock === null) return;
-  try {
-    if (await hasLiveNode(directory)) return;
-    const removing = join(directory, "..", marked + REMOVING_SUFFIX);
-    if (removing !== directory) await Deno.rename(directory, removing);
-    await Deno.remove(removing, { recursive: true });
-  } finally {
-    lock.close();
-  }
+  using lock = await lockOf(join(directory, LOCK));
+  if (lock === null || await hasLiveNode(directory)) return;
+  // There the renaming itself fails if another launcher has opened the lock meanwhile.
+  if (!operatingSystem().renamesOpenDirectories) lock.close();
+  const removing = join(directory, "..", marked + REMOVING_SUFFIX);
+  if (removing !== directory) await Deno.rename(directory, removing);
+  await Deno.remove(removing, { recursive: true });
 }
 
 /** Nodes end shortly after their launcher, so some may still be running. */

@@ -2,16 +2,19 @@
  * Finds the process that listens on a port, so that an error "address in use" can name it.
  *
  * Linux needs two steps: `/proc/net/tcp` has the socket's inode, and the process has a file descriptor
- * that links to `socket:[inode]` (proc(5)). Other systems need `lsof`. Processes of other users are not
- * visible; then the result is null.
+ * that links to `socket:[inode]` (proc(5)). macOS needs `lsof`. Processes of other users are not
+ * visible, and on Windows none is; then the result is null.
  */
 import { basename } from "node:path";
+import { operatingSystem } from "./operating_system.ts";
 
 const LISTENING = "0A";
 
 /** "pid 4711 (deno cli/node.ts)"; null if it cannot be found. */
 export async function holderOf(port: number): Promise<string | null> {
-  const pid = Deno.build.os === "linux" ? await pidFromProc(port) : await pidFromLsof(port);
+  const { processTable } = operatingSystem();
+  if (processTable === null) return null;
+  const pid = processTable === "proc" ? await pidFromProc(port) : await pidFromLsof(port);
   if (pid === null) return null;
   const program = await programOf(pid);
   return program === null ? `pid ${pid}` : `pid ${pid} (${program})`;
@@ -80,7 +83,7 @@ const SCRIPT = /\.([cm]?[jt]sx?|py|rb|pl|php|sh|jar)$/;
 
 /** "deno cli/node.ts": the program and its script, without the flags. */
 async function programOf(pid: number): Promise<string | null> {
-  const [program, ...args] = Deno.build.os === "linux"
+  const [program, ...args] = operatingSystem().processTable === "proc"
     ? (await Deno.readTextFile(`/proc/${pid}/cmdline`).catch(() => "")).split("\0")
     : (await commandFromPs(pid)).split(" ");
   if (program === undefined || program === "") return null;
