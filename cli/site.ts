@@ -16,7 +16,7 @@ import { createDashboard } from "../routes/(_server)/dashboard.ts";
 import { Laboratory } from "../routes/(_server)/runs/laboratory.ts";
 import { EXERCISES, LESSONS } from "../routes/(_server)/lessons.ts";
 import { EXIT_REFUSED, fail, newCommand, readArguments, writeAll } from "./options.ts";
-import { relativePage, siteFiles } from "./site/static_page.ts";
+import { relativePage, reportInSite, siteFiles } from "./site/static_page.ts";
 
 interface Flags {
   readonly out: string;
@@ -121,7 +121,9 @@ async function main(): Promise<void> {
     for (const { id } of LESSONS) {
       await write(join(out, "learn", `${id}.json`), await read(`/learn/${id}.json`));
     }
-    for (const [name, html] of reports) await write(join(out, "reports", name, "index.html"), html);
+    for (const [name, html] of reports) {
+      await write(join(out, "reports", name, "index.html"), reportInSite(html));
+    }
   } catch (error) {
     if (
       !(error instanceof Deno.errors.PermissionDenied || error instanceof Deno.errors.NotADirectory)

@@ -7,7 +7,7 @@ import type { RunPlan } from "../lib/experiments/run_plan.ts";
 import { runPoint } from "../lib/experiments/runner.ts";
 import { launchBrowser } from "./browser.ts";
 import { checkPage, hydrated } from "./dashboard_session.ts";
-import { PROJECT } from "./sources.ts";
+import { filesBelow, PROJECT } from "./sources.ts";
 
 const TYPES: Readonly<Record<string, string>> = {
   css: "text/css",
@@ -58,6 +58,13 @@ Deno.test("the static site works below any path: a lesson, the time machine, a r
   assert.ok(success, new TextDecoder().decode(stderr));
   const refused = await site("--out", folder, "--reports", join(reports, "none"));
   assert.equal(refused.code, 2);
+
+  // Only a browser with a window asks for icons, and it logs an error for one that is missing.
+  for await (const file of filesBelow(folder)) {
+    if (!file.endsWith(".html")) continue;
+    const [, icon = ""] = /<link rel="icon" href="(.*?)"/.exec(await Deno.readTextFile(file)) ?? [];
+    assert.equal(join(file, "..", icon), join(folder, "icon.svg"), `the icon of ${file}`);
+  }
 
   const server = serveFiles(folder, "/courses/dynamo/");
   const base = `http://127.0.0.1:${server.addr.port}/courses/dynamo/`;

@@ -58,6 +58,14 @@ export function relativePage(html: string, path: string, pages: readonly string[
     .replaceAll('"/assets/', `"${root}assets/`);
 }
 
+/** A browser asks for `/favicon.ico` if a page names no icon, and that lies outside the site. */
+const iconLink = (root: string) => `<link rel="icon" href="${root}icon.svg" type="image/svg+xml">`;
+
+/** A report as the page `reports/NAME/index.html`. */
+export function reportInSite(html: string): string {
+  return html.replace("</title>", `</title>${iconLink("../../")}`);
+}
+
 /** The site's own files, and the list of its reports if there are any. */
 export function siteFiles(reports: readonly string[]): Readonly<Record<string, string>> {
   const list = reports.toSorted().map((name) => `<li><a href="${name}/">${name}</a></li>`).join(
@@ -72,6 +80,7 @@ export function siteFiles(reports: readonly string[]): Readonly<Record<string, s
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <title>Experiments · Dynamo Simulator</title>
+${iconLink("../")}
 <h1>Experiments</h1>
 <ul>
 ${list}
