@@ -1,98 +1,114 @@
 /**
  * `deno task test` and `deno task test:long`: fetches what the tests need, and runs them. The first
  * leaves out the files named `*_long_test.ts`; the second, which passes `--long`, runs only those.
- * Other arguments go to `deno test`: `deno task test lib/dynamo --filter merge`.
+ * Other arguments go to one `deno test`: `deno task test lib/dynamo --filter merge`.
  *
- * Without arguments the tests run in two lanes. Those with clusters and browsers run one at a time:
- * they need ports and answers in time, and leave the cores idle for half of the run. Those that only
- * compute run beside them, at a lower priority. Their output comes first.
+ * Without arguments, batches of files run side by side in lanes, and types are not checked. Each lane
+ * has ports and a temporary directory of its own. Batches that only compute run at a low priority, so
+ * that they take the time that clusters and browsers leave. The last line is `N passed, N failed`.
  */
 import { constants, getPriority, setPriority } from "node:os";
-import { join } from "node:path";
+import { stripVTControlCharacters } from "node:util";
 import { bypassProxyForLoopback } from "../nodes/http/loopback_proxy.ts";
+import { shareOfFreePorts } from "../nodes/process/ports.ts";
 import { chromium, DEVELOPMENT_LOCK, fetchPackages, PROJECT } from "./set_up.ts";
+import {
+  type Batch,
+  countsOf,
+  isLong,
+  isTest,
+  NOT_SOURCE,
+  planOf,
+  projectFiles,
+} from "./test_plan.ts";
 
-/** Tests that start no cluster and no browser. */
-const COMPUTING = [
-  "lib",
-  "islands",
-  "components",
-  "nodes/storage",
-  "cli/bench/",
-  "cli/exercise_test.ts",
-  "cli/pbs_test.ts",
-  "cli/simulate_test.ts",
-];
-const NOT_SOURCE = new Set([".git", "node_modules", "data", "dist", "out", "tmp"]);
+const TEST = ["test", "-A", "--cached-only", DEVELOPMENT_LOCK];
+const SANITIZERS = ["--sanitize-ops", "--sanitize-resources"];
+/** Lanes of each kind. More than this would gain little: the longest batch decides. */
+const LANES = Math.min(navigator.hardwareConcurrency, 4);
+const EXIT_STOPPED = 130;
 
-async function* testFiles(folder = ""): AsyncGenerator<string> {
-  for await (const { name, isDirectory } of Deno.readDir(join(PROJECT, folder))) {
-    if (folder === "" && NOT_SOURCE.has(name)) continue;
-    if (isDirectory) yield* testFiles(`${folder}${name}/`);
-    else if (/_test\.tsx?$/.test(name)) yield folder + name;
-  }
+interface Result {
+  readonly batch: Batch;
+  readonly passed: number;
+  readonly failed: number;
+  readonly output: string;
 }
 
-/** Starts `deno test` with these arguments. */
-type Start = (args: readonly string[], stdout: "inherit" | "piped") => Deno.ChildProcess;
+const running = new Set<Deno.ChildProcess>();
+let isStopped = false;
 
-/** Runs all tests. Resolves with the exit code of the first lane that failed, or 0. */
-async function runLanes(start: Start, files: readonly string[]): Promise<number> {
-  const computes = (file: string) => COMPUTING.some((place) => file.startsWith(place));
-  const computing = start(["--parallel", ...files.filter(computes)], "inherit");
-  const { PRIORITY_BELOW_NORMAL, PRIORITY_LOW } = constants.priority;
+function startTests(args: readonly string[], options: Deno.CommandOptions): Deno.ChildProcess {
+  const child = new Deno.Command(Deno.execPath(), {
+    args: [...TEST, ...SANITIZERS, ...args],
+    cwd: PROJECT,
+    ...options,
+  }).spawn();
+  running.add(child);
+  child.status.then(() => running.delete(child));
+  return child;
+}
+
+function lowerPriority(pid: number): void {
+  const { PRIORITY_LOW } = constants.priority;
   // Higher numbers are lower priorities.
-  setPriority(computing.pid, Math.min(getPriority() + PRIORITY_BELOW_NORMAL, PRIORITY_LOW));
-  const others = start(files.filter((file) => !computes(file)), "piped");
-  const held = others.stdout.pipeThrough(new TransformStream({}, {}, { highWaterMark: Infinity }));
-  const first = await computing.status;
-  await held.pipeTo(Deno.stdout.writable, { preventClose: true });
-  const second = await others.status;
-  // The last summary must not be taken for that of all tests.
-  if (!first.success && second.success) {
-    console.error("error: not all tests passed: see the first part of the output");
-  }
-  return first.code || second.code;
+  setPriority(pid, Math.min(getPriority() + PRIORITY_LOW, PRIORITY_LOW));
 }
 
-async function main(): Promise<void> {
+/** Takes batches from the queue until it is empty. A batch's output is printed when it ends. */
+async function runLane(lane: number, queue: Batch[], isComputing: boolean): Promise<Result[]> {
+  const results: Result[] = [];
+  const TMPDIR = await Deno.makeTempDir({ prefix: "t-" });
+  const env = { TMPDIR, ...shareOfFreePorts(lane, 2 * LANES) };
+  for (let batch = queue.shift(); batch !== undefined && !isStopped; batch = queue.shift()) {
+    const pipes = { stdin: "null", stdout: "piped", stderr: "piped" } as const;
+    const child = startTests(["--no-check", ...batch], { env, ...pipes });
+    if (isComputing) lowerPriority(child.pid);
+    const { success, stdout, stderr } = await child.output();
+    const output = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes)).join("");
+    console.log(output.trimEnd());
+    results.push({ batch, output, ...countsOf(stripVTControlCharacters(output), success) });
+  }
+  await Deno.remove(TMPDIR, { recursive: true });
+  return results;
+}
+
+/** Resolves with the exit code. */
+async function runLanes(files: readonly string[]): Promise<number> {
+  const { waiting, computing } = planOf(files);
+  const lanes = Array.from({ length: LANES }, (_, i) => [
+    runLane(i, waiting, false),
+    runLane(LANES + i, computing, true),
+  ]);
+  const results = (await Promise.all(lanes.flat())).flat();
+  if (isStopped) return EXIT_STOPPED;
+  for (const { batch, output } of results.filter(({ failed }) => failed > 0)) {
+    const [, failures = batch.join("\n")] = stripVTControlCharacters(output)
+      .match(/^ FAILURES \n\n([^]*?)\n\n/m) ?? [];
+    console.log(`\nFailed (the reasons are above):\n${failures}`);
+  }
+  const total = (count: "passed" | "failed") => results.reduce((sum, each) => sum + each[count], 0);
+  console.log(`\n${total("passed")} passed, ${total("failed")} failed`);
+  return total("failed") === 0 ? 0 : 1;
+}
+
+async function main(): Promise<number> {
   bypassProxyForLoopback();
-  const isLong = Deno.args[0] === "--long";
-  const given = Deno.args.slice(isLong ? 1 : 0);
-  const all = (await Array.fromAsync(testFiles())).toSorted();
-  const wanted = all.filter((file) => /_long_test\.tsx?$/.test(file) === isLong);
-  const ignored = all.filter((file) => !wanted.includes(file));
+  const wantsLong = Deno.args[0] === "--long";
+  const given = Deno.args.slice(wantsLong ? 1 : 0);
+  const files = projectFiles().filter(isTest);
   await fetchPackages();
-  const env = { CHROMIUM_PATH: await chromium() };
-  const running = new Set<Deno.ChildProcess>();
-  const start: Start = (args, stdout) => {
-    const child = new Deno.Command(Deno.execPath(), {
-      args: [
-        "test",
-        "-A",
-        "--cached-only",
-        DEVELOPMENT_LOCK,
-        "--sanitize-ops",
-        "--sanitize-resources",
-        ...args,
-      ],
-      cwd: PROJECT,
-      env,
-      stdout,
-    }).spawn();
-    running.add(child);
-    child.status.then(() => running.delete(child));
-    return child;
-  };
+  Deno.env.set("CHROMIUM_PATH", await chromium());
   // Ctrl-C also reaches the tests. They stop what they have started, and this process waits for
   // them.
-  Deno.addSignalListener("SIGINT", () => {});
-  Deno.addSignalListener("SIGTERM", () => running.forEach((child) => child.kill("SIGTERM")));
-  Deno.exit(
-    given.length === 0 && !isLong
-      ? await runLanes(start, wanted)
-      : (await start([`--ignore=${[...NOT_SOURCE, ...ignored]}`, ...given], "inherit").status).code,
-  );
+  Deno.addSignalListener("SIGINT", () => isStopped = true);
+  Deno.addSignalListener("SIGTERM", () => {
+    isStopped = true;
+    running.forEach((child) => child.kill("SIGTERM"));
+  });
+  if (given.length === 0) return runLanes(files.filter((file) => isLong(file) === wantsLong));
+  const ignored = [...NOT_SOURCE, ...files.filter((file) => isLong(file) !== wantsLong)];
+  return (await startTests([`--ignore=${ignored}`, ...given], {}).status).code;
 }
 
-if (import.meta.main) await main();
+if (import.meta.main) Deno.exit(await main());

@@ -13,7 +13,7 @@ const PACKAGE = "chromium-headless-shell";
 
 /** Downloads the development packages that are not in Deno's cache yet. */
 export async function fetchPackages(): Promise<void> {
-  if (await run([Deno.execPath(), "install", "--quiet", DEVELOPMENT_LOCK], {}) === 0) return;
+  if (await run([Deno.execPath(), "install", "--quiet", DEVELOPMENT_LOCK]) === 0) return;
   fail("Cannot download the development packages. They need a network once");
 }
 
@@ -44,7 +44,10 @@ async function installChromium(): Promise<string> {
 }
 
 /** Runs a command on this terminal. Resolves with its exit code. */
-async function run(command: readonly string[], env: Record<string, string>): Promise<number> {
+export async function run(
+  command: readonly string[],
+  env: Record<string, string> = {},
+): Promise<number> {
   const [program = "", ...args] = command;
   const child = new Deno.Command(program, { args, env, cwd: PROJECT, stdin: "null" }).spawn();
   return (await child.status).code;

@@ -11,6 +11,8 @@ import { holderOf } from "./port_holder.ts";
 /** Ports for `port: 0`: above those of common services, below the ephemeral ranges of Linux and macOS. */
 const FREE_PORT_MIN = 12_000;
 const FREE_PORT_MAX = 31_999;
+/** `2/4` limits free ports to the second of four parts, for programs that run side by side. */
+const SHARE_VARIABLE = "DYNAMO_FREE_PORTS_SHARE";
 export const PORT_MAX = 65_535;
 const ATTEMPTS_MAX = 2_000;
 
@@ -23,9 +25,11 @@ interface TakenPort {
 /** `count` free ports at `host`, consecutive if possible. Throws if there are not enough. */
 export function freePorts(host: string, count: number): number[] {
   const found: number[] = [];
+  const [least, most] = freePortRange();
+  const randomPort = () => least + Math.floor(Math.random() * (most - least + 1));
   let port = randomPort();
   for (let attempt = 0; attempt < ATTEMPTS_MAX && found.length < count; attempt++) {
-    const next = port + 1 > FREE_PORT_MAX ? FREE_PORT_MIN : port + 1;
+    const next = port + 1 > most ? least : port + 1;
     const free = !found.includes(port) && listenErrorOf(host, port) === null;
     if (free) found.push(port);
     // After a taken port, a random one: another launcher may be taking consecutive ports from here.
@@ -33,15 +37,30 @@ export function freePorts(host: string, count: number): number[] {
   }
   if (found.length < count) {
     throw new Error(
-      `Cannot find ${count} free ports on ${host} from ${FREE_PORT_MIN} to ${FREE_PORT_MAX}: ` +
+      `Cannot find ${count} free ports on ${host} from ${least} to ${most}: ` +
         `found ${found.length}`,
     );
   }
   return found;
 }
 
-function randomPort(): number {
-  return FREE_PORT_MIN + Math.floor(Math.random() * (FREE_PORT_MAX - FREE_PORT_MIN + 1));
+/**
+ * The environment for the `index`-th of `count` programs that must not take each other's ports. A port
+ * looks free to others until its node has started, and while that node is down.
+ */
+export function shareOfFreePorts(index: number, count: number): Record<string, string> {
+  return { [SHARE_VARIABLE]: `${index + 1}/${count}` };
+}
+
+function freePortRange(): [least: number, most: number] {
+  const { state } = Deno.permissions.querySync({ name: "env", variable: SHARE_VARIABLE });
+  const share = (state === "granted" ? Deno.env.get(SHARE_VARIABLE) : undefined) ?? "1/1";
+  const [i = 0, n = 0] = /^\d\d?\/\d\d?$/.test(share) ? share.split("/").map(Number) : [];
+  if (i < 1 || i > n) {
+    throw new Error(`${SHARE_VARIABLE} must be i/n with i from 1 to n: current value is ${share}`);
+  }
+  const size = Math.floor((FREE_PORT_MAX + 1 - FREE_PORT_MIN) / n);
+  return [FREE_PORT_MIN + (i - 1) * size, FREE_PORT_MIN + i * size - 1];
 }
 
 /** The ports on which this process cannot listen at `host`. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { readLines } from "../cluster/text_lines.ts";
-import { freePorts, takenPorts } from "./ports.ts";
+import { freePorts, shareOfFreePorts, takenPorts } from "./ports.ts";
 
 const HOST = "127.0.0.1";
 
@@ -14,6 +14,27 @@ Deno.test("free ports are distinct, usable, and outside the ephemeral range", ()
   assert.equal(new Set([...ports, ...others]).size, 16);
   for (const listener of listeners) listener.close();
   for (const port of [...ports, ...others]) assert.ok(port >= 12_000 && port < 32_000, `${port}`);
+});
+
+Deno.test("programs with different shares find their free ports in different ranges", async () => {
+  const ports = JSON.stringify(new URL("./ports.ts", import.meta.url));
+  // The test only looks at the numbers. Listening would take ports from tests that run beside it.
+  const script = `import { freePorts } from ${ports};
+    Deno.listen = () => ({ close() {} });
+    console.log(JSON.stringify(freePorts("${HOST}", 200)));`;
+  const inShare = async (index: number) => {
+    const env = shareOfFreePorts(index, 80);
+    const { stdout, stderr } = await new Deno.Command(Deno.execPath(), {
+      args: ["eval", script],
+      env,
+    }).output();
+    return new TextDecoder().decode(stdout.length > 0 ? stdout : stderr);
+  };
+  for (const [index, least] of [[0, 12_000], [79, 31_750]] as const) {
+    const found: number[] = JSON.parse(await inShare(index));
+    assert.equal(found.filter((port) => port >= least && port < least + 250).length, 200);
+  }
+  assert.match(await inShare(80), /must be i\/n with i from 1 to n: current value is 81\/80/);
 });
 
 Deno.test("a taken port is reported with its process, a free one is not reported", async () => {

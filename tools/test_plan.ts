@@ -1,0 +1,67 @@
+/** Which test files there are, and which of them may run at the same time. */
+import { join } from "node:path";
+import { PROJECT } from "./set_up.ts";
+
+/** What lies at the top of a checkout and is not part of the repository. */
+export const NOT_SOURCE = [".git", "node_modules", "data", "dist", "out", "tmp"];
+/** Tests that start no cluster and no browser, and expect no answer in time. */
+const COMPUTING = [
+  "lib/",
+  "islands/",
+  "components/",
+  "nodes/storage/",
+  "tools/",
+  "cli/bench/",
+  "cli/exercise_test.ts",
+  "cli/pbs_test.ts",
+  "cli/simulate_test.ts",
+  "tests/house_rules_test.ts",
+  "tests/structure_test.ts",
+];
+/** Each file in these places takes seconds, so it gets a process of its own. */
+const WHOLE_SYSTEM = /^(tests|cli)\/[^/]+$|_long_test\.ts$/;
+
+/** The files of one `deno test`. */
+export type Batch = readonly string[];
+
+interface Plan {
+  /** They need ports and answers in time, and wait for much of their run. */
+  readonly waiting: Batch[];
+  /** They only need the processor. */
+  readonly computing: Batch[];
+}
+
+export const isTest = (file: string): boolean => /_test\.tsx?$/.test(file);
+export const isLong = (file: string): boolean => /_long_test\.tsx?$/.test(file);
+
+/** The TypeScript files, by their sorted paths from the project's root. */
+export function projectFiles(folder = ""): string[] {
+  return [...Deno.readDirSync(join(PROJECT, folder))].flatMap(({ name, isDirectory }) => {
+    if (folder === "" && NOT_SOURCE.includes(name)) return [];
+    if (isDirectory) return projectFiles(`${folder}${name}/`);
+    return /\.tsx?$/.test(name) ? [folder + name] : [];
+  }).toSorted();
+}
+
+/** Short batches come last, so that the lanes end at about the same time. */
+export function planOf(files: readonly string[]): Plan {
+  const alone = files.filter((file) => WHOLE_SYSTEM.test(file)).toReversed();
+  const byRoom = Map.groupBy(
+    files.filter((file) => !WHOLE_SYSTEM.test(file)),
+    (file) => file.split("/").slice(0, -1).slice(0, 2).join("/"),
+  );
+  const batches = [...alone.map((file) => [file]), ...byRoom.values()];
+  const computes = (batch: Batch) =>
+    batch.every((file) => COMPUTING.some((place) => file.startsWith(place)));
+  return {
+    waiting: batches.filter((batch) => !computes(batch)),
+    computing: batches.filter(computes),
+  };
+}
+
+/** The counts of a run of `deno test`. One that ends badly without a failed test counts as one. */
+export function countsOf(output: string, success: boolean): { passed: number; failed: number } {
+  const [, passed = 0, failed = 0] =
+    [...output.matchAll(/^(?:ok|FAILED) \| (\d+) passed.*? \| (\d+) failed/gm)].at(-1) ?? [];
+  return { passed: Number(passed), failed: Math.max(Number(failed), success ? 0 : 1) };
+}

@@ -1,0 +1,20 @@
+import assert from "node:assert/strict";
+import { countsOf, isLong, isTest, planOf, projectFiles } from "./test_plan.ts";
+
+Deno.test("test plan: every test file is in exactly one batch", () => {
+  const files = projectFiles().filter(isTest);
+  assert.ok(files.includes("tools/test_plan_test.ts") && files.some(isLong));
+  const { waiting, computing } = planOf(files);
+  assert.deepEqual([...waiting, ...computing].flat().toSorted(), files);
+  assert.ok(waiting.flat().includes("tests/cluster_test.ts"));
+  assert.ok(computing.flat().includes("lib/simulation/regressions_test.ts"));
+});
+
+Deno.test("test plan: a run that ends badly is a failure, whatever it has printed", () => {
+  const good = "ok | 12 passed (3 steps) | 0 failed | 1 ignored (2s)\n";
+  const bad = "FAILED | 4 passed | 2 failed (1 step) (1m2s)\n";
+  assert.deepEqual(countsOf(good, true), { passed: 12, failed: 0 });
+  assert.deepEqual(countsOf(good + bad, false), { passed: 4, failed: 2 });
+  assert.deepEqual(countsOf(good, false), { passed: 12, failed: 1 });
+  assert.deepEqual(countsOf("error: Module not found", false), { passed: 0, failed: 1 });
+});
