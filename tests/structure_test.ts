@@ -74,8 +74,13 @@ Deno.test("structure: every file that an import or a URL names exists", async ()
   assert.deepEqual(missing, []);
 });
 
-/** Files whose exports are for users of the project: the client library's types. */
-const PUBLIC = new Set(["lib/client/client.ts"]);
+/** Files whose exports are for users of the project: the package's exports, and the client by its path. */
+const PUBLIC = new Set([
+  "lib/client/client.ts",
+  "lib/client/mod.ts",
+  "lib/simulation/mod.ts",
+  "nodes/client/mod.ts",
+]);
 
 function unusedExports(files: readonly Source[]): string[] {
   const used = new Set<string>();

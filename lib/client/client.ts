@@ -1,5 +1,5 @@
 /**
- * A client of the store: get, put, delete and update over the nodes' REST API, in Deno and in browsers.
+ * A client of the store: get, put, delete and update over the nodes' REST API.
  *
  * It never throws because of the store or the network: each operation returns its outcome. If a node
  * does not answer, the client tries another one. It repeats a write only if the first attempt certainly
@@ -8,7 +8,7 @@
  */
 import type { CoordinatorChoice } from "../dynamo/types/config.ts";
 import type { FloatSource } from "../random/seeded.ts";
-import { type Answer, attemptHttp, type NodeRequest, wrongHeader } from "./http.ts";
+import { type Answer, attemptHttp, type NodeRequest, readToken, wrongHeader } from "./http.ts";
 import {
   type ContextToken,
   type GetResult,
@@ -44,6 +44,13 @@ export interface ClientOptions {
    * one, like a session that reads before it writes. 0: none.
    */
   readonly rememberContexts?: number;
+  /** The token of the nodes' `--kv-token-file`. White space around it is ignored. */
+  readonly token?: string | undefined;
+  /**
+   * The certificates to trust in place of the system's, as PEM text: a CA's, or a node's self-signed
+   * one. Only `dynamo-simulator/client` takes it, in Node.js and Deno, and not together with `fetch`.
+   */
+  readonly ca?: string | undefined;
   /** Deno's own sends even loopback requests to `HTTP_PROXY`, unless `NO_PROXY` names the nodes. */
   readonly fetch?: (url: string, init: RequestInit) => Promise<Response>;
   /** The source of random choices. */
@@ -98,15 +105,23 @@ const TEXT = "text/plain; charset=utf-8";
 export class DynamoClient {
   private readonly selection: NodeSelection;
   private readonly contexts = new Map<string, ContextToken>();
+  private readonly token: string | null;
   private ring: RingView | null = null;
   private ringAskedMs = -Infinity;
   private ringFetch: Promise<void> | null = null;
 
-  /** Throws {@link RangeError} if no node is given. */
+  /** Throws {@link RangeError} if no node is given, or if `token` or `ca` cannot be used. */
   constructor(private readonly options: ClientOptions) {
     if (options.nodes.length === 0) {
       throw new RangeError("nodes must have at least one URL: it is empty");
     }
+    if (options.ca !== undefined) {
+      throw new RangeError(
+        "ca works only with dynamo-simulator/client in Node.js and Deno. A browser decides itself " +
+          "which certificates it trusts: add the certificate there, and leave ca out",
+      );
+    }
+    this.token = options.token === undefined ? null : readToken(options.token);
     const random = options.random ?? { float: Math.random };
     this.selection = new NodeSelection(options.nodes.map(withoutSlash), random);
   }
@@ -260,7 +275,10 @@ export class DynamoClient {
   private async attempt(request: NodeRequest, node: string): Promise<Answer> {
     const startedMs = performance.now();
     this.selection.sent(node);
-    const answer = await attemptHttp(this.options.fetch ?? fetch, request);
+    const answer = await attemptHttp(this.options.fetch ?? fetch, {
+      ...request,
+      secret: this.token,
+    });
     const nowMs = performance.now();
     if ("response" in answer && !isProxyFailure(answer.response)) {
       this.selection.answered(node, nowMs - startedMs);

@@ -6,7 +6,7 @@ export interface NodeRequest {
   readonly url: string;
   readonly headers?: Readonly<Record<string, string>> | undefined;
   readonly body?: Uint8Array | undefined;
-  /** The cluster's secret, which `/membership`, `/faults`, `/debug` and `/anti-entropy` need. */
+  /** The cluster's secret, which `/membership`, `/faults` and others need, or the token of `/kv`. */
   readonly secret?: string | null | undefined;
   /** Whether `fetch` may send the request twice. Default: only a GET. */
   readonly isIdempotent?: boolean;
@@ -19,6 +19,11 @@ export interface NodeRequest {
 export type Answer = { readonly response: Response } | Refusal;
 
 export type Fetch = (url: string, init: RequestInit) => Promise<Response>;
+
+/** A {@link Fetch} rejects with this if it has made no connection, so that nothing was sent. */
+export class NotConnected extends Error {
+  override name = "NotConnected";
+}
 
 /** Returns the node's answer, whatever its status, or why there is none. Never rejects. */
 export async function attemptHttp(fetch: Fetch, request: NodeRequest): Promise<Answer> {
@@ -45,7 +50,8 @@ export async function attemptHttp(fetch: Fetch, request: NodeRequest): Promise<A
       return refused("timed-out", `${origin(url)} did not answer within ${shown} ms`, false);
     }
     const reason = reasonOf(error);
-    return refused("unreachable", `${origin(url)}: ${reason}`, isUndelivered(reason));
+    const definite = error instanceof NotConnected || isUndelivered(reason);
+    return refused("unreachable", `${origin(url)}: ${reason}`, definite);
   } finally {
     clearTimeout(timer);
     signal?.removeEventListener("abort", stop);
@@ -54,7 +60,8 @@ export async function attemptHttp(fetch: Fetch, request: NodeRequest): Promise<A
 
 /** Why `fetch` cannot send a request to this URL; null if it can. */
 function wrongUrl(url: string): string | null {
-  const protocol = URL.parse(url)?.protocol;
+  // Node.js has `URL.parse` only from 20.18.
+  const protocol = URL.canParse(url) ? new URL(url).protocol : null;
   if (protocol === "http:" || protocol === "https:") return null;
   return `a node's URL must begin with http:// or https:// and name a host: it is '${url}'`;
 }
@@ -69,6 +76,13 @@ export function wrongHeader(headers: Readonly<Record<string, string>> = {}): str
     }
   }
   return null;
+}
+
+/** The token as it is sent. Throws {@link RangeError}, whose message does not show the token. */
+export function readToken(given: string): string {
+  const token = typeof given === "string" ? given.trim() : "";
+  if (/^[!-~]+$/.test(token)) return token;
+  throw new RangeError("token must be a string of printable ASCII without spaces, and not empty");
 }
 
 function initOf(request: NodeRequest, signal: AbortSignal): RequestInit {

@@ -1,0 +1,18 @@
+/**
+ * `dynamo-simulator/client`: the client of the store. Everything that is exported here is a promise to
+ * users. Node.js and Deno get the same with connections of its own, from `nodes/client/mod.ts`.
+ */
+export { DynamoClient } from "./client.ts";
+export type {
+  ClientOptions,
+  ContextToken,
+  DeleteOptions,
+  GetOptions,
+  GetResult,
+  PutOptions,
+  PutResult,
+  RequestError,
+  Resolver,
+  Sibling,
+  Value,
+} from "./client.ts";

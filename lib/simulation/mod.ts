@@ -1,0 +1,53 @@
+/**
+ * `dynamo-simulator/simulation`: runs and checks a scenario in one's own tests. Everything that is
+ * exported here is a promise to users.
+ */
+import type { Fault } from "./faults/faults.ts";
+import { runScenario as run } from "./run.ts";
+import { parseScenario, type ScenarioInput } from "./scenario/scenario.ts";
+
+/** The fields of faults that have a default. `operations` is that of `disk-failing`. */
+type Defaulted = "how" | "torn" | "operations";
+type WithDefaults<F> = F extends Fault
+  ? Omit<F, Defaulted> & Partial<Pick<F, Extract<keyof F, Defaulted>>>
+  : never;
+
+/** The content of a scenario file (docs/simulation.md). Every field is optional. */
+export interface Scenario extends Omit<ScenarioInput, "faults"> {
+  readonly faults?: readonly WithDefaults<Fault>[];
+}
+
+export interface ScenarioResult {
+  /** True if no guarantee was violated and the run proves something. */
+  readonly ok: boolean;
+  /** Why the run proves nothing, as when no write succeeded; otherwise null. */
+  readonly unproven: string | null;
+  /** The first violations of each guarantee that the scenario's settings give. */
+  readonly violations: readonly { readonly checker: string; readonly message: string }[];
+  /** Every checker. One that is not `asserted` only counts what the settings allow. */
+  readonly checks: readonly {
+    readonly name: string;
+    readonly asserted: boolean;
+    readonly examined: number;
+    readonly found: number;
+  }[];
+  /** The clients' operations, by outcome. */
+  readonly operations: Readonly<Record<"total" | "ok" | "failed" | "indeterminate", number>>;
+  readonly virtualMs: number;
+  /** The same for the same scenario and release, on every machine. */
+  readonly traceHash: string;
+}
+
+/**
+ * Runs a scenario to its end in virtual time, and checks it. A violation is part of the result. An
+ * invalid scenario throws an error that names the field, its value and what is allowed.
+ */
+export function runScenario(scenario: Scenario): ScenarioResult {
+  const result = run(parseScenario(scenario));
+  const { ok, unproven, virtualMs, traceHash } = result;
+  const { byKind: _byKind, ...operations } = result.operations;
+  const violations = result.violations.map(({ checker, message }) => ({ checker, message }));
+  const checks = result.checks
+    .map(({ name, asserted, examined, found }) => ({ name, asserted, examined, found }));
+  return { ok, unproven, violations, checks, operations, virtualMs, traceHash };
+}

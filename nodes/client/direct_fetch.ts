@@ -1,0 +1,68 @@
+/**
+ * As much of `fetch` as the client needs, over `node:http`, for Node.js and Deno.
+ *
+ * Their own `fetch` does not do. That of Node.js takes no CA. That of Deno refuses the usual self-signed
+ * certificate, which is its own CA, and hands requests with their token to `HTTP_PROXY`. And neither
+ * says reliably whether a request that failed was sent, which decides whether a write may be repeated.
+ */
+import { Buffer } from "node:buffer";
+import http from "node:http";
+import https from "node:https";
+import { type Fetch, NotConnected } from "../../lib/client/http.ts";
+
+/** Servers and firewalls drop idle connections, and a write on a dropped one is indeterminate. */
+const IDLE_MS = 4_000;
+
+/** `ca`: the certificates to trust in place of the system's. Idle connections keep no program alive. */
+export function directFetch(ca: string | undefined): Fetch {
+  const pooling = { keepAlive: true, timeout: IDLE_MS, noDelay: true };
+  const plain = new http.Agent(pooling);
+  const secure = new https.Agent(ca === undefined ? pooling : { ...pooling, ca });
+  return async (url, { method = "GET", headers, body, signal }) => {
+    const bytes = body instanceof ReadableStream
+      ? new Uint8Array(await new Response(body).arrayBuffer())
+      : body as Uint8Array | undefined;
+    const isSecure = new URL(url).protocol === "https:";
+    const request = (isSecure ? https : http).request(url, {
+      method,
+      headers: Object.fromEntries(new Headers(headers)),
+      agent: isSecure ? secure : plain,
+      signal: signal ?? undefined,
+    });
+    return responseOf(await send(request, bytes, isSecure ? "secureConnect" : "connect"));
+  };
+}
+
+/** Rejects with {@link NotConnected} if a new connection fails before its event `connected`. */
+function send(
+  request: http.ClientRequest,
+  body: Uint8Array | undefined,
+  connected: "connect" | "secureConnect",
+): Promise<http.IncomingMessage> {
+  return new Promise((resolve, reject) => {
+    let isConnecting = false;
+    request.once("socket", (socket) => {
+      // The agent also hands a connection straight to a waiting request, without `reusedSocket`.
+      isConnecting = socket.connecting;
+      if (isConnecting) socket.once(connected, () => isConnecting = false);
+    });
+    request.on("error", (error) => reject(isConnecting ? new NotConnected(wordsOf(error)) : error));
+    request.once("response", resolve);
+    request.end(body);
+  });
+}
+
+/** A name with several addresses fails with an error for each, and no message of its own. */
+function wordsOf(error: Error): string {
+  return error instanceof AggregateError ? error.errors.map(wordsOf).join("; ") : error.message;
+}
+
+/** Rejects if the connection ends before the body does. */
+async function responseOf(message: http.IncomingMessage): Promise<Response> {
+  const chunks: Buffer[] = [];
+  for await (const chunk of message) chunks.push(chunk);
+  const headers = Object.entries(message.headers)
+    .map(([name, value]): [string, string] => [name, String(value)]);
+  const body = chunks.length === 0 ? null : Buffer.concat(chunks);
+  return new Response(body, { status: message.statusCode as number, headers });
+}

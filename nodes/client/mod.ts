@@ -1,0 +1,16 @@
+/** `dynamo-simulator/client` in Node.js and Deno. Its types are those of `lib/client/mod.ts`. */
+import { type ClientOptions, DynamoClient as PortableClient } from "../../lib/client/mod.ts";
+import { directFetch } from "./direct_fetch.ts";
+
+export class DynamoClient extends PortableClient {
+  constructor({ ca, ...options }: ClientOptions) {
+    if (ca !== undefined && options.fetch !== undefined) {
+      throw new RangeError("ca cannot be given with fetch, which makes its own connections");
+    }
+    // A path in place of the text is the usual mistake. The message shows nothing, as it may be a key.
+    if (ca !== undefined && !String(ca).includes("-----BEGIN CERTIFICATE-----")) {
+      throw new RangeError("ca must be the text of a PEM file: it has no BEGIN CERTIFICATE line");
+    }
+    super({ ...options, fetch: options.fetch ?? directFetch(ca) });
+  }
+}

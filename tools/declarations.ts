@@ -1,0 +1,118 @@
+/**
+ * The types of a module as one declaration file: its exports, and only those types that they mention.
+ *
+ * TypeScript and Deno write a file for each module. Those would put the whole simulator into a user's
+ * type check, with imports of packages that the user does not have.
+ */
+import { dirname, resolve } from "node:path";
+import ts from "typescript";
+
+/** Throws if a public type cannot stand in one file: it comes from a package, or its name is taken. */
+export function declarationsOf(entry: string): string {
+  const program = ts.createProgram([entry], {
+    target: ts.ScriptTarget.ES2023,
+    module: ts.ModuleKind.Preserve,
+    allowImportingTsExtensions: true,
+    declaration: true,
+    emitDeclarationOnly: true,
+    strict: true,
+    exactOptionalPropertyTypes: true,
+    types: [],
+    // `deno check` does that.
+    noCheck: true,
+  });
+  const collector = new Collector(program);
+  const names = collector.statementsOf(entry).flatMap(exportedBy);
+  for (const name of names) collector.add(entry, name);
+  const exported = names.map((name) => collector.isValue(name) ? name : `type ${name}`);
+  return `${collector.texts().join("\n")}\nexport { ${exported.join(", ")} };\n`;
+}
+
+class Collector {
+  private readonly emitted = new Map<string, readonly ts.Statement[]>();
+  private readonly found = new Map<string, ts.Statement>();
+
+  constructor(private readonly program: ts.Program) {}
+
+  /** The statements of a module's own declaration file. */
+  statementsOf(path: string): readonly ts.Statement[] {
+    const known = this.emitted.get(path);
+    if (known !== undefined) return known;
+    const source = this.program.getSourceFile(path);
+    if (source === undefined) {
+      throw new Error(`A public type comes from ${path}, which is not ours`);
+    }
+    let text = "";
+    this.program.emit(source, (_name, written) => text = written);
+    const { statements } = ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
+    this.emitted.set(path, statements);
+    return statements;
+  }
+
+  /** Adds what the name means in that module. A global or a type parameter adds nothing. */
+  add(path: string, name: string): void {
+    for (const statement of this.statementsOf(path)) {
+      const from = originOf(statement, name);
+      if (from !== null) return this.add(resolve(dirname(path), from), name);
+      if (!declaredBy(statement).includes(name) || this.found.get(name) === statement) continue;
+      if (this.found.has(name)) throw new Error(`Two public declarations are named ${name}`);
+      this.found.set(name, statement);
+      for (const mentioned of mentionedBy(statement)) this.add(path, mentioned);
+    }
+  }
+
+  isValue(name: string): boolean {
+    const statement = this.found.get(name) as ts.Statement;
+    return !ts.isInterfaceDeclaration(statement) && !ts.isTypeAliasDeclaration(statement);
+  }
+
+  /** Each declaration with its own comment, and without `export`. */
+  texts(): string[] {
+    return [...this.found.values()].map((statement) => {
+      const comment = ts.getJSDocCommentsAndTags(statement).find(ts.isJSDoc)?.getText();
+      const code = statement.getText().replace(/^export /, "");
+      return comment === undefined ? code : `${comment}\n${code}`;
+    });
+  }
+}
+
+function declaredBy(statement: ts.Statement): string[] {
+  const declarations: readonly ts.Node[] = ts.isVariableStatement(statement)
+    ? statement.declarationList.declarations
+    : [statement];
+  return declarations.flatMap((each) => (each as ts.NamedDeclaration).name?.getText() ?? []);
+}
+
+/** The names between the braces of an import or an export. */
+function listedBy(statement: ts.Statement): string[] {
+  const list = ts.isImportDeclaration(statement)
+    ? statement.importClause?.namedBindings
+    : ts.isExportDeclaration(statement)
+    ? statement.exportClause
+    : undefined;
+  if (list === undefined || !("elements" in list)) return [];
+  return list.elements.map(({ name }) => name.text);
+}
+
+function exportedBy(statement: ts.Statement): string[] {
+  if (!statement.getText().startsWith("export ")) return [];
+  return [...listedBy(statement), ...declaredBy(statement)];
+}
+
+/** The module from which the statement imports or exports the name; null if it does not. */
+function originOf(statement: ts.Statement, name: string): string | null {
+  if (!listedBy(statement).includes(name)) return null;
+  const { moduleSpecifier } = statement as ts.ExportDeclaration;
+  return moduleSpecifier !== undefined && ts.isStringLiteral(moduleSpecifier)
+    ? moduleSpecifier.text
+    : null;
+}
+
+function mentionedBy(node: ts.Node, names: string[] = []): string[] {
+  if (ts.isImportTypeNode(node)) throw new Error(`A public type is inferred: ${node.getText()}`);
+  if (ts.isTypeReferenceNode(node)) names.push(node.typeName.getText());
+  if (ts.isTypeQueryNode(node)) names.push(node.exprName.getText());
+  if (ts.isExpressionWithTypeArguments(node)) names.push(node.expression.getText());
+  ts.forEachChild(node, (child) => void mentionedBy(child, names));
+  return names;
+}
