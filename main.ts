@@ -11,6 +11,7 @@ import { launchCluster } from "./nodes/cluster/launcher.ts";
 import { fetchPackages } from "./nodes/cluster/package_cache.ts";
 import { LastingServer } from "./nodes/http/lasting_server.ts";
 import { onDemand } from "./nodes/http/on_demand.ts";
+import { operatingSystem } from "./nodes/process/operating_system.ts";
 import { exitAfterOutput, printError as say, printLine as print } from "./nodes/process/output.ts";
 import { holderOf } from "./nodes/process/port_holder.ts";
 import { PORT_MAX } from "./nodes/process/ports.ts";
@@ -69,11 +70,12 @@ async function printDemoHelp({ live }: Registered): Promise<void> {
   if (live.failure !== null) return say(`The demo cluster did not start.\n${live.failure}`);
   const [first, second] = live.summary().nodes;
   if (first === undefined || second === undefined) return;
+  const { curl } = operatingSystem();
   print(
     [
       `Cluster ${DEMO.name}: ${DEMO.nodes} nodes, N=${DEMO.n} R=${DEMO.r} W=${DEMO.w}. Try:`,
-      `  curl -X PUT --data-binary hello ${first.url}/kv/greeting`,
-      `  curl ${second.url}/kv/greeting`,
+      `  ${curl} -X PUT --data-binary hello ${first.url}/kv/greeting`,
+      `  ${curl} ${second.url}/kv/greeting`,
       `Its secret, for the nodes' /debug and /membership, is in: ${live.cluster?.secretFile}`,
     ].join("\n"),
   );
@@ -131,9 +133,7 @@ async function main(): Promise<void> {
 /** Resolves at the first signal to end; later ones are ignored. */
 
 function endOnSignals(): Promise<void> {
-  const signals: Deno.Signal[] = Deno.build.os === "windows"
-    ? ["SIGINT"]
-    : ["SIGINT", "SIGTERM", "SIGHUP"];
+  const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
   const { promise, resolve } = Promise.withResolvers<void>();
   for (const signal of signals) Deno.addSignalListener(signal, () => resolve());
   return promise;

@@ -184,7 +184,7 @@ function untilInterrupted(): AbortSignal {
     stop.abort();
   };
   Deno.addSignalListener("SIGINT", onSignal);
-  if (Deno.build.os !== "windows") Deno.addSignalListener("SIGTERM", onSignal);
+  Deno.addSignalListener("SIGTERM", onSignal);
   return stop.signal;
 }
 

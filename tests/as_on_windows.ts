@@ -6,7 +6,7 @@ import { behaveAsOn } from "../nodes/process/operating_system.ts";
 
 behaveAsOn("windows");
 
-const { addSignalListener, open, Command } = Deno;
+const { addSignalListener, open, readTextFileSync, systemMemoryInfo, Command } = Deno;
 const denied = () => new Deno.errors.PermissionDenied("Access is denied. (os error 5)");
 
 Deno.addSignalListener = (signal, listener) => {
@@ -22,6 +22,17 @@ Deno.open = async (path, options) => {
   }
   if (!options?.write && !options?.append) file.sync = () => Promise.reject(denied());
   return file;
+};
+
+// Locks are mandatory. The launcher reads its lock file only while another one holds the lock.
+Deno.readTextFileSync = (path) => {
+  if (String(path).endsWith(".lock")) throw new Error("The file is locked. (os error 33)");
+  return readTextFileSync(path);
+};
+
+Deno.systemMemoryInfo = () => {
+  const info = systemMemoryInfo();
+  return { ...info, free: info.available, available: 0 };
 };
 
 Deno.Command = class extends Command {

@@ -53,8 +53,8 @@ async function onWindows(
       return pattern.exec(output) ?? assert.fail(`${pattern} is not in:\n${output}`);
     });
   } finally {
-    if (!hasEnded) child.kill("SIGKILL");
-    await Promise.all([ended, child.status]);
+    await child[Symbol.asyncDispose]();
+    await ended;
     await child.stdin.close().catch(() => {});
   }
 }
@@ -64,9 +64,13 @@ Deno.test("Windows: a cluster starts, shows commands of that system, and restart
     const data = join(root, "my data");
     const flags = ["--nodes", "3", "--port", "0", "--data", data];
     await onWindows(["cli/cluster.ts", ...flags], async (child, printed) => {
-      const [help = ""] = await printed(/Cluster [^]*Ctrl-C/);
-      assert.doesNotMatch(help, /kill -|curl -|\\\n/);
+      const [help = ""] = await printed(/^[^]*Ctrl-C/);
+      assert.doesNotMatch(help, /warning|kill -|curl -|\\\n/);
       assert.ok(help.includes(`--secret-file "${join(data, "secret")}"`));
+      await onWindows(["cli/cluster.ts", ...flags], async (second, printed) => {
+        await printed(/another launcher is running a cluster in it/);
+        assert.equal((await second.status).code, 2);
+      });
       const [, pid] = await printed(/taskkill \/F \/PID (\d+)/);
       Deno.kill(Number(pid), "SIGKILL");
       await printed(/Restart it with: the Enter key/);
@@ -163,6 +167,22 @@ for (
       }
     }));
 }
+
+Deno.test("Windows: PATH is split at semicolons, and a program ends in .exe", () =>
+  withDirectory(async (root) => {
+    const [program, browser] = [join(root, "find.ts"), join(root, "chromium.exe")];
+    await Deno.writeTextFile(browser, "");
+    await Deno.writeTextFile(
+      program,
+      `import { findChromium } from "${import.meta.resolve("../tools/find_chromium.ts")}";
+      Deno.env.delete("CHROMIUM_PATH");
+      Deno.env.set("PATH", ${JSON.stringify(`C:\\Windows;${root}`)});
+      console.log("found " + await findChromium());`,
+    );
+    await onWindows([program], async (_, printed) => {
+      assert.equal((await printed(/found (.*)/))[1], browser);
+    });
+  }));
 
 Deno.test("macOS: the path of a socket has at most 103 bytes", () => {
   using _ = behaveAsOn("darwin");

@@ -1,5 +1,6 @@
 /** Finds Chromium: the one in `CHROMIUM_PATH`, or the first known one on PATH. */
-import { join } from "node:path";
+import { isAbsolute, join } from "node:path";
+import { operatingSystem } from "../nodes/process/operating_system.ts";
 
 /** The headless shell comes first: it is the smallest and starts fastest. */
 const PROGRAMS: readonly string[] = [
@@ -10,17 +11,22 @@ const PROGRAMS: readonly string[] = [
   "google-chrome-stable",
   "/Applications/Google Chrome.app/Contents/MacOS/Google Chrome",
   "/Applications/Chromium.app/Contents/MacOS/Chromium",
+  "C:/Program Files/Google/Chrome/Application/chrome.exe",
+  "C:/Program Files (x86)/Microsoft/Edge/Application/msedge.exe",
 ];
 
 /** The path of Chromium; null when there is none. */
 export async function findChromium(): Promise<string | null> {
   const given = Deno.env.get("CHROMIUM_PATH");
   if (given !== undefined && given !== "") return given;
-  const directories = (Deno.env.get("PATH") ?? "").split(":").filter((path) => path !== "");
+  const { pathDelimiter, programSuffix } = operatingSystem();
+  const directories = (Deno.env.get("PATH") ?? "").split(pathDelimiter).filter((path) =>
+    path !== ""
+  );
   for (const program of PROGRAMS) {
-    const paths = program.startsWith("/")
+    const paths = isAbsolute(program)
       ? [program]
-      : directories.map((directory) => join(directory, program));
+      : directories.map((directory) => join(directory, program + programSuffix));
     for (const path of paths) {
       if (await isFile(path)) return path;
     }

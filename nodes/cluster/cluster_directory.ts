@@ -279,7 +279,7 @@ function lockDirectory(directory: string): Deno.FsFile {
   const file = openLockFile(path);
   if (!file.tryLockSync(true)) {
     file.close();
-    const holder = Deno.readTextFileSync(path).trim();
+    const holder = holderIn(path);
     throw new LaunchError(
       "refused",
       `Cannot use ${directory}: ${
@@ -294,6 +294,15 @@ function lockDirectory(directory: string): Deno.FsFile {
     // On a full disk the lock holds all the same; the process id is there for people.
   }
   return file;
+}
+
+/** The process id in a lock file; empty if it cannot be read, as on Windows while it is locked. */
+function holderIn(path: string): string {
+  try {
+    return Deno.readTextFileSync(path).trim();
+  } catch {
+    return "";
+  }
 }
 
 function openLockFile(path: string): Deno.FsFile {

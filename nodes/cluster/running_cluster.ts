@@ -8,6 +8,7 @@ import type { Member, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import { warningsOf, whyImpossible } from "../../lib/simulation/scenario/cluster_fits.ts";
 import type { FaultRequest } from "../faults/fault_settings.ts";
+import { availableMemory } from "../process/operating_system.ts";
 import { freePorts } from "../process/ports.ts";
 import { readSecret } from "../process/secret.ts";
 import type { ClusterDirectory } from "./cluster_directory.ts";
@@ -99,7 +100,7 @@ export class RunningCluster {
     const cluster = { config, nodes: this.nodes.length, latency: this.options.latency };
     // A cluster that exists may get more nodes from elsewhere, so it is not refused.
     const impossible = this.reopened ? whyImpossible(cluster) : null;
-    const warnings = warningsOf(cluster, Deno.systemMemoryInfo().available);
+    const warnings = warningsOf(cluster, availableMemory());
     return impossible === null ? warnings : [`No request can succeed: ${impossible}.`, ...warnings];
   }
 

@@ -34,7 +34,7 @@ async function readOrder(closed: () => void): Promise<Order> {
 
 async function main(): Promise<void> {
   // Ctrl-C on a terminal reaches every process of the group. The dashboard ends this one.
-  if (Deno.build.os !== "windows") Deno.addSignalListener("SIGINT", () => {});
+  Deno.addSignalListener("SIGINT", () => {});
   const stop = new AbortController();
   const { plan, done, workers } = await readOrder(() => stop.abort());
   let saidMs = -Infinity;

@@ -67,6 +67,13 @@ export function operatingSystem(): OperatingSystem {
   return current === "linux" ? LINUX : MACOS;
 }
 
+/** The memory that new processes can have, in bytes. */
+export function availableMemory(): number {
+  const { available, free } = Deno.systemMemoryInfo();
+  // On Windows, Deno reports it as `free`, and `available` is 0.
+  return available || free;
+}
+
 /** For tests: this process behaves as on another system, until the result is disposed of. */
 export function behaveAsOn(name: typeof Deno.build.os): Disposable {
   const before = current;

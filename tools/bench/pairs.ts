@@ -10,6 +10,7 @@
  * are written first, and gets read all of them; otherwise they read those of the last round.
  */
 import { resolve } from "node:path";
+import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { runBenchLoad } from "../../cli/bench/load.ts";
 import { usageOf } from "../../cli/bench/process_usage.ts";
@@ -30,7 +31,7 @@ const OPERATIONS = ["put", "get"] as const;
 
 async function start(checkout: string): Promise<Cluster> {
   const { launchCluster }: Launcher = await import(
-    `file://${resolve(checkout)}/nodes/cluster/launcher.ts`
+    pathToFileURL(resolve(checkout, "nodes/cluster/launcher.ts")).href
   );
   const cluster = await launchCluster({ nodes: 3, port: 0, config: { n: 3, r: 2, w: 2 } });
   return {

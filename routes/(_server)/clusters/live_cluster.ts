@@ -24,6 +24,7 @@ import type { NodeId } from "../../../lib/dynamo/types/ids.ts";
 import type { LaunchOptions, NodeChange, NodeProcess } from "../../../nodes/cluster/launcher.ts";
 import { ProblemError } from "../../../nodes/http/problems.ts";
 import { warningsOf } from "../../../lib/simulation/scenario/cluster_fits.ts";
+import { availableMemory } from "../../../nodes/process/operating_system.ts";
 import { ClusterRecorder } from "./cluster_recorder.ts";
 import { InjectedFaults } from "./injected_faults.ts";
 import type { LaunchedCluster } from "./launched_cluster.ts";
@@ -169,7 +170,7 @@ export class LiveCluster {
     const nodes = this.#cluster?.nodes.length ?? this.options.nodes;
     if (this.#warned.nodes !== nodes) {
       const cluster = { config: this.#config, nodes, latency: this.options.latency };
-      this.#warned = { nodes, warnings: warningsOf(cluster, Deno.systemMemoryInfo().available) };
+      this.#warned = { nodes, warnings: warningsOf(cluster, availableMemory()) };
     }
     return this.#warned.warnings;
   }
