@@ -189,7 +189,7 @@ export function readFlags(args: readonly string[]): NodeFlags {
     id,
     host: text("host"),
     port: wholeNumber("port", text("port"), 0, 65_535),
-    kv: text("kv") ?? `data/${id ?? ID_DEFAULT}/node.sqlite3`,
+    kv: storeLocation(text("kv")) ?? `data/${id ?? ID_DEFAULT}/node.sqlite3`,
     initialConfig: text("initial-config"),
     join: urlOf("join", text("join")),
     admit: values["no-admit"] !== true,
@@ -212,6 +212,12 @@ export function readFlags(args: readonly string[]): NodeFlags {
     ca: text("ca"),
     config: configIn(values),
   };
+}
+
+/** SQLite would read `file:` as a URI, and keep the data elsewhere than its lock, or only in memory. */
+function storeLocation(given: string | undefined): string | undefined {
+  if (!given?.startsWith("file:")) return given;
+  throw new ConfigError(`--kv must be a path, not a file: URL: current value is ${given}`);
 }
 
 function parsed(args: readonly string[]): Values {

@@ -109,6 +109,7 @@ Deno.test("wrong flags are refused with what is allowed", async () => {
     for (
       const [args, message] of [
         [["--port", "70000"], /--port must be a whole number from 0 to 65535/],
+        [["--kv", "file:data?mode=memory"], /--kv must be a path, not a file: URL/],
         [["--latency", "slow"], /--latency: .*unknown name 'slow'/],
         [["--nodes", "3"], /Unknown option '--nodes'/],
         [["--join", "n1"], /--join must be a URL/],
