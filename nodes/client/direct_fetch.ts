@@ -15,7 +15,8 @@ const IDLE_MS = 4_000;
 
 /** `ca`: the certificates to trust in place of the system's. Idle connections keep no program alive. */
 export function directFetch(ca: string | undefined): Fetch {
-  const pooling = { keepAlive: true, timeout: IDLE_MS, noDelay: true };
+  // Without `proxyEnv`, Deno's agents obey NODE_USE_ENV_PROXY.
+  const pooling = { keepAlive: true, timeout: IDLE_MS, noDelay: true, proxyEnv: {} };
   const plain = new http.Agent(pooling);
   const secure = new https.Agent(ca === undefined ? pooling : { ...pooling, ca });
   return async (url, { method = "GET", headers, body, signal }) => {
@@ -23,12 +24,18 @@ export function directFetch(ca: string | undefined): Fetch {
       ? new Uint8Array(await new Response(body).arrayBuffer())
       : body as Uint8Array | undefined;
     const isSecure = new URL(url).protocol === "https:";
-    const request = (isSecure ? https : http).request(url, {
-      method,
-      headers: Object.fromEntries(new Headers(headers)),
-      agent: isSecure ? secure : plain,
-      signal: signal ?? undefined,
-    });
+    let request: http.ClientRequest;
+    try {
+      request = (isSecure ? https : http).request(url, {
+        method,
+        headers: Object.fromEntries(new Headers(headers)),
+        agent: isSecure ? secure : plain,
+        signal: signal ?? undefined,
+      });
+    } catch (error) {
+      // For example, Deno lacks a permission.
+      throw new NotConnected(wordsOf(error as Error));
+    }
     return responseOf(await send(request, bytes, isSecure ? "secureConnect" : "connect"));
   };
 }
@@ -40,9 +47,11 @@ function send(
   connected: "connect" | "secureConnect",
 ): Promise<http.IncomingMessage> {
   return new Promise((resolve, reject) => {
-    let isConnecting = false;
+    let isConnecting = true;
     request.once("socket", (socket) => {
-      // The agent also hands a connection straight to a waiting request, without `reusedSocket`.
+      // Deno sends a request with this mark again when its connection breaks or it is aborted, and a
+      // write would be made twice (https://github.com/denoland/deno/issues/36786).
+      request.reusedSocket = false;
       isConnecting = socket.connecting;
       if (isConnecting) socket.once(connected, () => isConnecting = false);
     });
