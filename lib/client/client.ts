@@ -117,7 +117,7 @@ export class DynamoClient {
     }
     if (options.ca !== undefined) {
       throw new RangeError(
-        "ca works only with dynamo-simulator/client in Node.js and Deno. A browser decides itself " +
+        "ca works only with dynamo-simulator/client in Deno and Node.js. A browser decides itself " +
           "which certificates it trusts: add the certificate there, and leave ca out",
       );
     }
