@@ -6,6 +6,7 @@
  * all commands that start or simulate one.
  */
 import { Command, CommanderError, InvalidArgumentError, Option } from "commander";
+import { DEPRECATED_SETTING_FLAGS } from "../lib/deprecated_names.ts";
 import type { ConfigError } from "../lib/dynamo/types/config.ts";
 import {
   type ClusterSetting,
@@ -101,7 +102,15 @@ export function clusterFlags(
       .argParser(integer(1, NODES_MAX)),
   );
   add("Cluster", new Option("--name <name>", `the cluster's name ${usual("random")}`));
-  for (const setting of CONFIG_SETTINGS) add(setting.group, configFlag(setting));
+  for (const setting of CONFIG_SETTINGS) {
+    add(setting.group, configFlag(setting));
+    const deprecated = DEPRECATED_SETTING_FLAGS[setting.name];
+    if (deprecated === undefined) continue;
+    command.addOption(
+      configFlag({ ...setting, name: deprecated as ClusterSetting["name"] }).hideHelp()
+        .conflicts(setting.name),
+    );
+  }
   add(
     "Ring",
     new Option("--weights <list>", LAUNCH_ABOUT.weights).argParser(positives(WEIGHT_MAX)),
@@ -134,7 +143,8 @@ export function initialConfigOptions(flags: ClusterFlags): InitialConfigOptions 
   const { nodes, name, weights, zones, seed } = flags;
   const values = flags as Readonly<Record<string, unknown>>;
   const config = CONFIG_SETTINGS.map((setting) => {
-    const value = values[setting.name];
+    const value = values[setting.name] ??
+      values[DEPRECATED_SETTING_FLAGS[setting.name] ?? setting.name];
     const isText = setting.input.kind === "flag" && value !== undefined;
     return [setting.name, isText ? value === "true" : value];
   });

@@ -107,10 +107,12 @@ const RETIRED = [
   "complaints?|complain|complaintAbout\\w*|NodeKeeper|weigh|rosters?|Rosters?|proven",
 ].join("|");
 
+/** The names that a release offered keep working, so their list and its test must spell them. */
+const MAY_USE_RETIRED = /^(lib\/deprecated_names|tests\/(deprecated_names|house_rules)_test)\.ts$/;
+
 Deno.test("house: no retired name is used", async () => {
   const retired = new RegExp(`(?<![\\w$])(${RETIRED})(?![\\w$])`);
-  const files = (await sources())
-    .filter(({ path }) => path !== "tests/house_rules_test.ts");
+  const files = (await sources()).filter(({ path }) => !MAY_USE_RETIRED.test(path));
   assert.deepEqual(violations(files, retired, () => true), []);
 });
 

@@ -3,6 +3,7 @@
  * batches, because a loaded cluster emits thousands of events per second and a page shows dozens.
  */
 import { type ReadonlySignal, signal } from "@preact/signals";
+import { DEPRECATED_EVENTS } from "../../lib/deprecated_names.ts";
 import { describeDownCause } from "../../lib/dynamo/gossip/down_cause.ts";
 import type { ProtocolEvent } from "./api.ts";
 import { formatMs, plural } from "./format.ts";
@@ -84,6 +85,8 @@ export const SAMPLE_MAX = 3;
 /** A node that is down is called several times a second. The feed has each cause once in this time. */
 const SAME_FAILURE_MS = 10_000;
 
+const DEPRECATED_TYPES = new Set(Object.values(DEPRECATED_EVENTS));
+
 export class FeedModel {
   readonly #entries = signal<readonly FeedEntry[]>([]);
   readonly #dropped = signal(0);
@@ -112,6 +115,8 @@ export class FeedModel {
   }
 
   add(event: ProtocolEvent): void {
+    // The same event also arrives under its current type.
+    if (DEPRECATED_TYPES.has(event.type)) return;
     if (event.type === "call-failed" && this.#hasFailure(event)) {
       this.#pendingDropped++;
       return;

@@ -4,6 +4,7 @@
  * A subscriber that reads too slowly loses events and is told how many. So a slow subscriber cannot
  * fill the node's memory.
  */
+import { DEPRECATED_EVENTS, withDeprecatedFields } from "../../lib/deprecated_names.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { Observation } from "../../lib/dynamo/types/observations.ts";
 
@@ -79,11 +80,20 @@ export class EventStream {
   /** This runs inside a step of the replica, where an exception would end the node. */
   private publish(observation: Observation): void {
     try {
-      const data = JSON.stringify({ ...observation, node: this.node, at: Date.now() });
-      this.send(`event: ${observation.type}\ndata: ${data}\n\n`);
+      const fields = observation.type === "member"
+        ? withDeprecatedFields(observation)
+        : observation;
+      const event = { ...fields, node: this.node, at: Date.now() };
+      this.sendEvent(event);
+      const type = DEPRECATED_EVENTS[observation.type];
+      if (type !== undefined) this.sendEvent({ ...event, type });
     } catch {
       for (const subscriber of this.subscribers) subscriber.dropped++;
     }
+  }
+
+  private sendEvent(event: { readonly type: string }): void {
+    this.send(`event: ${event.type}\ndata: ${JSON.stringify(event)}\n\n`);
   }
 
   private send(text: string): void {

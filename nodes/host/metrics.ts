@@ -7,6 +7,11 @@
  * units at the end of the name, `_total` for counters only, and `_timestamp_seconds` for points in time.
  */
 import { Counter, Gauge, Registry } from "prom-client";
+import {
+  DEPRECATED_EVENTS,
+  DEPRECATED_METRICS,
+  withDeprecatedFields,
+} from "../../lib/deprecated_names.ts";
 import type { Counters } from "../../lib/dynamo/counters.ts";
 import type { NodeService } from "./node_service.ts";
 import { metricBuckets, type RequestSeries } from "./request_meter.ts";
@@ -31,6 +36,8 @@ export async function renderMetrics(
 
 function counter(registry: Registry, name: string, help: string, value: number): void {
   new Counter({ name, help, registers: [registry] }).inc(value);
+  const deprecated = DEPRECATED_METRICS[name];
+  if (deprecated !== undefined) counter(registry, deprecated, `Deprecated: use ${name}`, value);
 }
 
 function gauge(registry: Registry, name: string, help: string, value: number): void {
@@ -88,10 +95,12 @@ function addMembership(registry: Registry, { membership }: NodeService): void {
   const members = new Gauge({
     name: "dynamo_members",
     help: "Current and former members, by member status",
-    labelNames: ["memberStatus"],
+    labelNames: Object.keys(withDeprecatedFields({ memberStatus: null })),
     registers: [registry],
   });
-  for (const { memberStatus } of membership.entries()) members.inc({ memberStatus });
+  for (const { memberStatus } of membership.entries()) {
+    members.inc(withDeprecatedFields({ memberStatus }));
+  }
   const left = membership.ring.steps.length;
   gauge(
     registry,
@@ -136,7 +145,11 @@ function addRequests(registry: Registry, { meter }: NodeService): void {
     labelNames: ["type"],
     registers: [registry],
   });
-  for (const [type, count] of meter.observed) events.inc({ type }, count);
+  for (const [type, count] of meter.observed) {
+    events.inc({ type }, count);
+    const deprecated = DEPRECATED_EVENTS[type];
+    if (deprecated !== undefined) events.inc({ type: deprecated }, count);
+  }
 }
 
 function addStorage(registry: Registry, { store }: NodeService): void {

@@ -7,6 +7,7 @@
  * join. So a node of another cluster, or with another initial configuration, never receives keys.
  */
 import { md5 } from "js-md5";
+import { withDeprecatedFields } from "../../lib/deprecated_names.ts";
 import type { MembershipState } from "../../lib/dynamo/membership/membership_state.ts";
 import type { DiskCondition } from "../../lib/dynamo/types/boot.ts";
 import { type ClusterConfig, fixedPart } from "../../lib/dynamo/types/config.ts";
@@ -82,7 +83,7 @@ export function openMethodsOf(service: IdentifiedNode): OpenMethods {
         initialConfigId,
         clusterIds: clusterIdsOf(service.initialConfig, service.replica.durableMembership),
       };
-      return answer;
+      return withDeprecatedFields(answer);
     },
   };
 }

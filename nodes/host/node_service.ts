@@ -2,6 +2,7 @@
  * A running node: the replica with its host loop, store, peers and RPC server. The server that listens
  * on the network (`node.ts`) and the REST interface (`rest.ts`) use it.
  */
+import { withDeprecatedFields } from "../../lib/deprecated_names.ts";
 import type { Membership } from "../../lib/dynamo/membership/membership.ts";
 import type { MembershipDocument } from "../../lib/dynamo/membership/membership_state.ts";
 import { Replica } from "../../lib/dynamo/replica.ts";
@@ -285,7 +286,7 @@ export class NodeService {
     const { keys, bytesOnDisk } = this.store.stats();
     const { requestsInFlight, counters, crowdedKeys, hints, peers, antiEntropy } = replica.stats();
     const { rss, heapUsed } = Deno.memoryUsage();
-    return {
+    return withDeprecatedFields({
       id: self.id,
       cluster: initialConfig.config.cluster,
       clusterId: this.clusterIds[0],
@@ -299,10 +300,9 @@ export class NodeService {
       ringVersion: this.membership.ring.version,
       memberStatus: this.memberStatus,
       recovery: replica.recovery,
-      members: this.membership.entries().map(({ member, memberStatus }) => ({
-        ...member,
-        memberStatus,
-      })),
+      members: this.membership.entries().map(({ member, memberStatus }) =>
+        withDeprecatedFields({ ...member, memberStatus })
+      ),
       latency: options.legs?.spec ?? null,
       loss: options.loss ?? 0,
       keys,
@@ -317,7 +317,7 @@ export class NodeService {
       antiEntropy,
       traffic: this.peers.traffic.methods,
       faults: this.faults?.settings ?? null,
-      counters,
+      counters: withDeprecatedFields(counters),
       memory: { rssBytes: rss, heapUsedBytes: heapUsed },
       warnings: [
         ...this.store.failure === null ? [] : [`the storage fails: ${this.store.failure}`],
@@ -326,7 +326,7 @@ export class NodeService {
         ...this.contacts.warnings,
         ...this.siblingWarnings(crowdedKeys, namesKeys),
       ],
-    };
+    });
   }
 
   /**

@@ -3,6 +3,7 @@
  * commands, because a cluster starts many nodes and that library takes time to load.
  */
 import { parseArgs } from "node:util";
+import { DEPRECATED_NODE_FLAGS } from "../../lib/deprecated_names.ts";
 import {
   type ClusterConfig,
   clusterConfig,
@@ -158,11 +159,16 @@ const SETTING_FLAGS = Object.fromEntries<typeof TEXT | typeof SWITCH>(
   ),
 );
 
+const HIDDEN_FLAGS = Object.fromEntries(
+  Object.entries(DEPRECATED_NODE_FLAGS)
+    .map(([name, deprecated]) => [deprecated, FLAGS[name as keyof typeof DEPRECATED_NODE_FLAGS]]),
+);
+
 type Values = Readonly<Record<string, string | boolean | string[] | undefined>>;
 
 /** Throws {@link ConfigError} that names the flag, its value and what is allowed. */
 export function readFlags(args: readonly string[]): NodeFlags {
-  const values = parsed(args);
+  const values = withCurrentNames(parsed(args));
   const text = (name: keyof typeof FLAGS) => values[name] as string | undefined;
   const id = text("id");
   if (id !== undefined && !/^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/.test(id)) {
@@ -222,11 +228,27 @@ function storeLocation(given: string | undefined): string | undefined {
 
 function parsed(args: readonly string[]): Values {
   try {
-    return parseArgs({ args: [...args], options: { ...FLAGS, ...SETTING_FLAGS }, strict: true })
+    return parseArgs({
+      args: [...args],
+      options: { ...FLAGS, ...SETTING_FLAGS, ...HIDDEN_FLAGS },
+      strict: true,
+    })
       .values as Values;
   } catch (error) {
     throw new ConfigError(`${(error as Error).message}. See --help`);
   }
+}
+
+function withCurrentNames(values: Values): Values {
+  const current = { ...values };
+  for (const [name, deprecated] of Object.entries(DEPRECATED_NODE_FLAGS)) {
+    if (values[deprecated] === undefined) continue;
+    if (values[name] !== undefined) {
+      throw new ConfigError(`--${deprecated} is a deprecated name of --${name}: give only one`);
+    }
+    current[name] = values[deprecated];
+  }
+  return current;
 }
 
 /** The settings that are given. `clusterConfig` checks names, and how the settings fit together. */

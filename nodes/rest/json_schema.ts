@@ -1,4 +1,5 @@
 /** Parts of JSON Schema, so that the schemas of the API read like their bodies. */
+import { withDeprecatedProperties } from "../../lib/deprecated_names.ts";
 import { ID_CHARACTERS_MAX } from "../rpc/validation.ts";
 
 export type Schema = Readonly<Record<string, unknown>>;
@@ -37,7 +38,10 @@ export const map = (values: Schema, description?: string): Schema => ({
 });
 export const object = (required: Fields, optional: Fields = {}, description?: string): Schema => ({
   ...ofType("object")(description),
-  properties: { ...required, ...optional },
+  properties: withDeprecatedProperties(
+    { ...required, ...optional },
+    (schema: Schema, note) => ({ ...schema, ...note }),
+  ),
   required: Object.keys(required),
 });
 /** The body of a request, which may have no other fields. */

@@ -6,6 +6,7 @@
  * A node that joins is first called at its address. It must know the cluster's secret and have the same
  * initial configuration, and it tells its own id.
  */
+import { withDeprecatedFieldsThroughout } from "../../lib/deprecated_names.ts";
 import type { AdminReply, MembershipOrder } from "../../lib/dynamo/types/admin.ts";
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import type { Member } from "../../lib/dynamo/types/ids.ts";
@@ -124,7 +125,7 @@ async function showTransfers(service: NodeService): Promise<Response> {
   // A launcher ends the process of a node that has left, so statuses are shown only once durable.
   const members = service.membership.entries()
     .map(({ member, memberStatus }) => ({ ...member, memberStatus }));
-  return jsonAnswer({ ...state, members });
+  return jsonAnswer(withDeprecatedFieldsThroughout({ ...state, members }));
 }
 
 /** The answer to a plan, with this node's estimate of what would be copied. */

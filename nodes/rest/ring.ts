@@ -1,4 +1,5 @@
 /** `/ring`: which nodes own which keys. A client may cache the answer until `ringVersion` changes. */
+import { withDeprecatedFields } from "../../lib/deprecated_names.ts";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import type { NodeService } from "../host/node_service.ts";
 import { jsonAnswer } from "../http/json_answer.ts";
@@ -36,10 +37,9 @@ function ringTable({ membership, members }: NodeService): Record<string, unknown
     n: ring.n,
     partitioning,
     partitions,
-    members: members.map((member) => ({
-      ...member,
-      memberStatus: membership.memberStatus(member.id),
-    })),
+    members: members.map((member) =>
+      withDeprecatedFields({ ...member, memberStatus: membership.memberStatus(member.id) })
+    ),
     tokens,
     // Only after a membership change, when the owners may differ from those that the tokens name.
     ...(segments === undefined ? {} : { segments }),

@@ -6,6 +6,10 @@
  * each line of the response is a result, sent as soon as it is available. So a call that waits for a
  * disk, or for the timeout of a dead node, does not delay others.
  */
+import {
+  DEPRECATED_INITIAL_CONFIG_METHOD,
+  withDeprecatedFieldsThroughout,
+} from "../../lib/deprecated_names.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import type { PeerReply, PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
@@ -52,7 +56,7 @@ export interface OpenMethods {
   readonly identify: () => object;
 }
 
-type OpenMethod = "ping" | "initial-config" | "identify";
+type OpenMethod = "ping" | "initial-config" | "identify" | typeof DEPRECATED_INITIAL_CONFIG_METHOD;
 const OPEN_METHODS: readonly OpenMethod[] = ["ping", "initial-config", "identify"];
 
 /** The request or stream that a call belongs to. */
@@ -272,6 +276,8 @@ export class RpcServer {
         return { status: "pong" };
       case "initial-config":
         return this.openMethods.initialConfig();
+      case DEPRECATED_INITIAL_CONFIG_METHOD:
+        return withDeprecatedFieldsThroughout(this.openMethods.initialConfig());
       case "identify":
         return this.openMethods.identify();
     }
@@ -307,7 +313,7 @@ export class RpcServer {
 }
 
 function isOpenMethod(method: unknown): method is OpenMethod {
-  return OPEN_METHODS.includes(method as OpenMethod);
+  return OPEN_METHODS.includes(method as OpenMethod) || method === DEPRECATED_INITIAL_CONFIG_METHOD;
 }
 
 /** A request object of JSON-RPC 2.0. Without an id it is a notification. */

@@ -1,5 +1,6 @@
 /** Schemas of the API for membership changes. See `schemas.ts`. */
 import { z } from "@hono/zod-openapi";
+import { withDeprecatedProperties } from "../../../lib/deprecated_names.ts";
 import { WEIGHT_MAX } from "../../../nodes/process/cluster_config_file.ts";
 import { problemResponses, response } from "./operation.ts";
 import { ClusterParams, formatValue } from "./schemas.ts";
@@ -58,9 +59,15 @@ export const ChangePlan = z.object({
   balance: z.object({ before: z.record(z.string(), Share), after: z.record(z.string(), Share) }),
 }).openapi("ChangePlan");
 
-export const Transfers = z.looseObject({
+/** An object in an answer, whose renamed fields also have their deprecated names. */
+const answerObject = <T extends Record<string, z.ZodType>>(fields: T) =>
+  z.looseObject(
+    withDeprecatedProperties(fields, (schema: z.ZodType, note) => schema.optional().openapi(note)),
+  );
+
+export const Transfers = answerObject({
   seenBy: z.string(),
-  members: z.array(z.looseObject({ id: z.string(), url: z.string(), memberStatus: z.string() })),
+  members: z.array(answerObject({ id: z.string(), url: z.string(), memberStatus: z.string() })),
   left: z.number().openapi({ description: "Number of ownership changes still to be made" }),
   moves: z.array(z.looseObject({})),
   orphanedReplicas: z.boolean(),

@@ -6,6 +6,7 @@
  * The dashboard follows the nodes' events only while there are subscribers. It polls the nodes from
  * the start, so that a page that is opened later shows what happened before.
  */
+import { withDeprecatedFields } from "../../../lib/deprecated_names.ts";
 import type {
   ActiveFault,
   ClusterDetail,
@@ -179,7 +180,8 @@ export class LiveCluster {
   #nodes(): NodeView[] {
     const launched = (this.#cluster?.nodes ?? []).map(({ id, url, pid, state, exit }) => {
       this.#launched.add(id);
-      return { ...this.#shown(id), url, isLaunched: true, pid, state, exit };
+      const shownExit = exit === null ? null : withDeprecatedFields(exit);
+      return { ...this.#shown(id), url, isLaunched: true, pid, state, exit: shownExit };
     });
     const others = this.#startedByHand().map(({ id, url }) => {
       const isHeard = Date.now() - (this.#statuses.get(id)?.at ?? 0) < HEARD_MS;

@@ -1,3 +1,4 @@
+import { withDeprecatedFieldsThroughout } from "../../../../lib/deprecated_names.ts";
 import { type OperationsOf, response } from "../../../(_server)/api/operation.ts";
 import { ClusterParams } from "../../../(_server)/api/schemas.ts";
 import { CHANGE_REFUSALS, Transfers } from "../../../(_server)/api/schemas_membership.ts";
@@ -7,7 +8,7 @@ import { jsonAnswer } from "../../../../nodes/http/json_answer.ts";
 
 export const handler = define.handlers({
   async GET(ctx) {
-    return jsonAnswer(await transfersOf(clusterOf(ctx)));
+    return jsonAnswer(withDeprecatedFieldsThroughout(await transfersOf(clusterOf(ctx))));
   },
 });
 
