@@ -3,6 +3,7 @@
  * check is shrunk, drawn and written to files, together with the command that replays it.
  */
 import { Option } from "commander";
+import { withDeprecatedFields } from "../lib/deprecated_names.ts";
 import {
   addOutcome,
   emptySummary,
@@ -138,6 +139,7 @@ async function main(): Promise<void> {
       `${
         JSON.stringify({
           ...summary,
+          sometimes: withDeprecatedFields(summary.sometimes),
           realMs: Math.round(realMs),
           seedsPerSecond,
           explanations: explanations.map(({ files }) => files),

@@ -3,6 +3,7 @@
  * hash. The same flags or the same file give the same run, event for event, on any machine.
  */
 import { Option } from "commander";
+import { withDeprecatedFields } from "../lib/deprecated_names.ts";
 import { type ClusterConfig, clusterConfig, ConfigError } from "../lib/dynamo/types/config.ts";
 import { FAULT_KINDS, type FaultKind } from "../lib/simulation/faults/faults.ts";
 import { TraceMemory, TraceWriter } from "../lib/simulation/report/trace.ts";
@@ -242,7 +243,11 @@ function main(): void {
   if (flags.save !== undefined) writeTo("save", flags.save, formatScenario(scenario));
   const { result, realMs } = run(scenario, flags);
   const text = flags.json === true
-    ? JSON.stringify({ ...result, realMs: Math.round(realMs) })
+    ? JSON.stringify({
+      ...result,
+      sometimes: withDeprecatedFields(result.sometimes),
+      realMs: Math.round(realMs),
+    })
     : describeRun(scenario, result, realMs);
   writeAll(Deno.stdout, `${text}\n`);
   Deno.exit(result.ok ? 0 : 1);
