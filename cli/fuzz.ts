@@ -77,7 +77,7 @@ async function fuzz(flags: Flags, limits: SwarmLimits): Promise<FuzzSummary> {
         summary = addOutcome(summary, outcome);
         if (outcome.violations.length > 0) announce(outcome, flags);
         const nowMs = performance.now();
-        if (nowMs < nextMs) return;
+        if (nowMs < nextMs || summary.seeds === flags.seeds) return;
         nextMs = nowMs + everyMs;
         const leftMs = (nowMs - begunMs) / summary.seeds * (flags.seeds - summary.seeds);
         const line =

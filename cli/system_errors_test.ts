@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { withDirectory } from "../tests/live_cluster.ts";
+import { freePorts } from "../nodes/process/ports.ts";
+import { statusOf, until, withDirectory } from "../tests/live_cluster.ts";
 
 const PROJECT = fileURLToPath(new URL("..", import.meta.url));
 
@@ -21,7 +22,6 @@ const COMMANDS = [
   "cli/simulate.ts --ops 10",
   "cli/fuzz.ts --seeds 1",
 ];
-const NODE = "cli/node.ts --id n1 --port 0 --kv :memory:";
 
 Deno.test("a command whose output nobody reads any more ends in silence", async () => {
   await withDirectory(async (directory) => {
@@ -38,9 +38,22 @@ Deno.test("a command whose output nobody reads any more ends in silence", async 
 });
 
 Deno.test("a full disk is named in one line", async () => {
-  for (const command of [...COMMANDS, NODE]) {
+  for (const command of COMMANDS) {
     const { code, said } = await shell(`"$DENO" run -A --cached-only ${command} > /dev/full`);
     assert.match(said, /^(error: )?No space left on device.*\n$/, command);
     assert.ok(code === 1 || code === 2);
   }
+});
+
+Deno.test("a node is no such command: it serves although its output goes to a full disk", async () => {
+  const [port] = freePorts("127.0.0.1", 1);
+  const node = `cli/node.ts --id n1 --port ${port} --kv :memory:`;
+  await using child = new Deno.Command("sh", {
+    args: ["-c", `exec "$0" run -A --cached-only ${node} > /dev/full 2>&1`, Deno.execPath()],
+    cwd: PROJECT,
+  }).spawn();
+  const isReady = () => statusOf(`http://127.0.0.1:${port}/ready`).catch(() => 0);
+  await until("the node is ready", async () => await isReady() === 200);
+  child.kill("SIGTERM");
+  assert.equal((await child.status).code, 0);
 });
