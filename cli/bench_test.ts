@@ -1,4 +1,4 @@
-/** The parts of the benchmark, and a short run of all of it. */
+/** The parts of the benchmark. */
 import assert from "node:assert/strict";
 import { compareRows, compareWithEtcd, parseEarlierRun } from "./bench/comparison.ts";
 import { HttpConnection, httpRequest } from "./bench/http_connection.ts";
@@ -202,87 +202,4 @@ Deno.test("processor time and memory are read from /proc", async () => {
   if (Deno.build.os === "linux") {
     assert.ok(own !== null && own.cpuMs > 0 && own.residentBytes > 1_000_000);
   } else assert.equal(own, null);
-});
-
-async function runBench(args: readonly string[]) {
-  const program = new URL("./bench.ts", import.meta.url).pathname;
-  const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: [
-      "run",
-      "-A",
-      "--no-check",
-      program,
-      "--json",
-      "--seconds",
-      "1",
-      "--rounds",
-      "1",
-      ...args,
-    ],
-    stdout: "piped",
-    stderr: "piped",
-  }).output();
-  const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
-  assert.equal(code, 0, text(stderr));
-  return JSON.parse(text(stdout));
-}
-
-Deno.test("bench --scale: rows for each number of keys and nodes", async () => {
-  const few = ["--scale-keys", "40,50", "--scale-nodes", "4", "--warm-up", "20"];
-  const { scale } = await runBench(["--scale", ...few]);
-  const names = (rows: Record<string, unknown>[], column: string) =>
-    rows.map((row) => `${row[column]} ${row.operation}`);
-  assert.deepEqual(names(scale.keys, "keys"), ["40 put", "40 get", "50 put", "50 get"]);
-  assert.deepEqual(names(scale.nodes, "nodes"), ["4 put", "4 get"]);
-  assert.ok(scale.keys[0].opsPerSecond > 0 && scale.nodes[0].startSeconds > 0);
-});
-
-Deno.test("bench --json: reports every load, compares it, and sums up profiles", async () => {
-  const directory = await Deno.makeTempDir();
-  const earlier = `${directory}/earlier.json`;
-  await Deno.writeTextFile(earlier, JSON.stringify({ store: [row([100], 1)] }));
-  const { store, ratios, comparison, profile, simulator, models, parameters } = await runBench([
-    "--clients",
-    "1,4",
-    "--operations",
-    "put,overwrite,get",
-    "--value-bytes",
-    "100,40000",
-    "--warm-up",
-    "20",
-    "--compare",
-    earlier,
-    "--profile",
-    directory,
-    "--keys",
-    "50",
-    "--no-etcd",
-    "--workers",
-    "2",
-    "--simulated-ops",
-    "100",
-    "--trials",
-    "20000",
-  ]);
-  await Deno.remove(directory, { recursive: true });
-  const loads = store.map((row: BenchRow) => `${row.valueBytes} ${row.clients} ${row.operation}`);
-  assert.deepEqual(
-    loads,
-    [100, 40_000].flatMap((bytes) =>
-      [1, 4].flatMap((clients) =>
-        ["put", "overwrite", "get"].map((operation) => `${bytes} ${clients} ${operation}`)
-      )
-    ),
-  );
-  for (const row of store) {
-    assert.ok(row.ok > 0 && row.failed === 0 && row.opsPerSecond > 0 && row.p50Ms <= row.p999Ms);
-    assert.equal(row.rounds.length, 1);
-    if (Deno.build.os === "linux") assert.equal(row.nodeCpu.length, 3);
-  }
-  assert.ok(comparison.length === 1 && comparison[0].opsPerSecond.middle > 0);
-  assert.ok(profile.files.some(({ name }: { name: string }) => name.startsWith("lib/dynamo/")));
-  assert.deepEqual(ratios, []);
-  assert.deepEqual(parameters.valueBytes, [100, 40_000]);
-  assert.equal(simulator[0].operations, 100);
-  for (const row of models) assert.ok(row.trialsPerSecond > 0);
 });

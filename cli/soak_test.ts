@@ -3,9 +3,7 @@ import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { PutResult } from "../lib/client/client.ts";
-import { type HistoryEntry, HistoryWriter } from "../lib/simulation/workload/history_file.ts";
 import { Ledger, setOfText, textOfSet } from "./soak/ledger.ts";
-import { describe } from "./soak/report.ts";
 import { runSoak } from "./soak/run.ts";
 
 const PROJECT = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -41,6 +39,15 @@ Deno.test("soak: acknowledged writes must exist, refused ones must not, the othe
   assert.deepEqual(ledger.compare("other", new Set()).lost, []);
 });
 
+/** Notes the acts, and ends the load when one more than `count` begins, however slow the machine is. */
+function endingAfter(count: number, acts: string[]) {
+  const enough = new AbortController();
+  const onAct = (act: string) => {
+    if (acts.push(act) > count) enough.abort();
+  };
+  return { seconds: 600, roundSeconds: 600, signal: enough.signal, onAct };
+}
+
 Deno.test("soak: no acknowledged write is lost while nodes are killed, paused and cut off", async () => {
   const acts: string[] = [];
   const report = await runSoak({
@@ -59,13 +66,11 @@ Deno.test("soak: no acknowledged write is lost while nodes are killed, paused an
     },
     clients: 16,
     keys: 64,
-    seconds: 8,
-    roundSeconds: 8,
+    ...endingAfter(6, acts),
     acts: ["kill", "pause", "cut"],
     actMs: 700,
     settleMs: 60_000,
     seed: "soak test",
-    onAct: (act) => void acts.push(act),
   });
   const told = JSON.stringify(report, null, 1);
   assert.deepEqual(report.verdict.lost, [], told);
@@ -98,13 +103,11 @@ Deno.test("soak: nothing is lost while a sixth node joins under load and leaves 
     },
     clients: 8,
     keys: 64,
-    seconds: 8,
-    roundSeconds: 8,
+    ...endingAfter(8, acts),
     acts: ["leave", "cut", "join", "kill"],
     actMs: 500,
     settleMs: 60_000,
     seed: "soak of a membership",
-    onAct: (act) => void acts.push(act),
   });
   const told = JSON.stringify(report, null, 1);
   assert.deepEqual(report.verdict.lost, [], told);
@@ -115,61 +118,6 @@ Deno.test("soak: nothing is lost while a sixth node joins under load and leaves 
   assert.ok(report.acts.join >= 1 && report.acts.leave >= 1, acts.join());
   assert.ok(acts.indexOf("join") < acts.indexOf("leave"), acts.join());
   assert.equal(report.nodes, 5 + report.acts.join - report.acts.leave, told);
-});
-
-Deno.test("soak: nothing is lost with wiped and restored disks and a stop of all nodes, in rounds", async () => {
-  const entries: HistoryEntry[] = [];
-  const rounds: number[] = [];
-  const report = await runSoak({
-    launch: {
-      nodes: 4,
-      port: 0,
-      config: {
-        timeoutMs: 1_000,
-        partitions: 16,
-        gossipIntervalMs: 200,
-        handoffIntervalMs: 200,
-        antiEntropyIntervalMs: 200,
-      },
-    },
-    clients: 4,
-    keys: 8,
-    seconds: 12,
-    roundSeconds: 6,
-    acts: ["wipe", "restore", "stop-all"],
-    actMs: 400,
-    settleMs: 60_000,
-    seed: "soak of disks",
-    onRound: (soFar) => void rounds.push(soFar.operations.acknowledged),
-    history: new HistoryWriter((entry) => void entries.push(entry)),
-  });
-  const told = JSON.stringify(report, null, 1);
-  assert.equal(report.ok, true, told);
-  assert.deepEqual([report.rounds, rounds.length], [2, 1]);
-  assert.ok(report.acts["stop-all"] > 0 && report.acts.wipe + report.acts.restore > 0, told);
-
-  // The figures add up, and the history has each operation twice.
-  const { operations: { gets, getsFailed, puts, acknowledged, failed, indeterminate } } = report;
-  const { requests: { whole, cut }, excluded, unserved } = report.availability;
-  const counted = [whole.gets, whole.puts, cut.gets, cut.puts];
-  const sum = (numbers: readonly number[]) => numbers.reduce((a, b) => a + b, 0);
-  const [asked, served] = [
-    sum(counted.map((each) => each.requests)),
-    sum(counted.map((each) => each.served)),
-  ];
-  assert.equal(asked + excluded, gets + puts);
-  assert.equal(served, gets - getsFailed + acknowledged);
-  assert.equal(served + sum(Object.values(unserved)), asked);
-  assert.equal(acknowledged + failed + indeterminate, puts);
-  assert.equal(entries.length, 2 * (gets + puts));
-  assert.equal(
-    entries.filter(({ type, f }) => type === "ok" && f === "write").length,
-    acknowledged,
-  );
-  assert.match(
-    describe(report),
-    new RegExp(`ok {4}every owner has all ${acknowledged} acknowledged`),
-  );
 });
 
 Deno.test("soak: a wrong flag is rejected before anything starts", async () => {

@@ -2,6 +2,31 @@
 import { type Browser, chromium } from "playwright-core";
 import { findChromium } from "../tools/find_chromium.ts";
 
+const DISABLED_FEATURES: readonly string[] = [
+  // A full Chromium draws parts of each window as pages, which takes a second of processor time.
+  "InitialWebUI",
+  "PreloadTopChromeWebUI",
+  "SpareRendererForSitePerProcess",
+  "WebUIOmniboxAimPopup",
+  "WebUIOmniboxFullPopup",
+  "WebUIOmniboxPopup",
+  "WebUIReloadButton",
+  // This list replaces Playwright's. Of that one, these cause traffic or disturb automation.
+  "AimEnabled",
+  "AvoidCorsURLLoaderRestartOnRedirect",
+  "AvoidUnnecessaryBeforeUnloadCheckSync",
+  "DestroyProfileOnBrowserClose",
+  "HttpsFirstBalancedModeAutoEnable",
+  "HttpsUpgrades",
+  "LensOverlay",
+  "MediaRouter",
+  "NetworkTimeServiceQuerying",
+  "OptimizationHints",
+  "PaintHolding",
+  "PreconnectToSearch",
+  "ThirdPartyStoragePartitioning",
+];
+
 const FLAGS: readonly string[] = [
   "--no-sandbox",
   "--disable-gpu",
@@ -10,6 +35,7 @@ const FLAGS: readonly string[] = [
   "--disable-background-networking",
   "--disable-component-update",
   "--disable-sync",
+  `--disable-features=${DISABLED_FEATURES}`,
 ];
 
 /** Throws with instructions if there is no Chromium. */

@@ -71,7 +71,7 @@ function start({ nodes, operations, hasWireCheck }: Setting) {
   };
 }
 
-function timed(setting: Setting): Omit<SimulationRow, "heapBytesPerOperation"> {
+export function timed(setting: Setting): Omit<SimulationRow, "heapBytesPerOperation"> {
   const begun = performance.now();
   const cpuBefore = process.cpuUsage();
   const { driver, simulation } = start(setting);

@@ -1,7 +1,9 @@
 /** For tests: a node as a process, started from the command line. */
 import { fileURLToPath } from "node:url";
+import { nodeProgram } from "../cluster/node_program.ts";
 
-const PROGRAM = fileURLToPath(new URL("../../cli/node.ts", import.meta.url));
+/** The bundle starts faster than the source. */
+const PROGRAM = await nodeProgram();
 const CONFIG = fileURLToPath(new URL("../../deno.json", import.meta.url));
 /** A start that takes longer counts as failed. */
 const READY_MS = 60_000;

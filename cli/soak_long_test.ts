@@ -1,0 +1,60 @@
+/** A soak of several rounds with real processes. */
+import assert from "node:assert/strict";
+import { type HistoryEntry, HistoryWriter } from "../lib/simulation/workload/history_file.ts";
+import { describe } from "./soak/report.ts";
+import { runSoak } from "./soak/run.ts";
+
+Deno.test("soak: nothing is lost with wiped and restored disks and a stop of all nodes, in rounds", async () => {
+  const entries: HistoryEntry[] = [];
+  const rounds: number[] = [];
+  const report = await runSoak({
+    launch: {
+      nodes: 4,
+      port: 0,
+      config: {
+        timeoutMs: 1_000,
+        partitions: 16,
+        gossipIntervalMs: 200,
+        handoffIntervalMs: 200,
+        antiEntropyIntervalMs: 200,
+      },
+    },
+    clients: 4,
+    keys: 8,
+    seconds: 12,
+    roundSeconds: 6,
+    acts: ["wipe", "restore", "stop-all"],
+    actMs: 400,
+    settleMs: 60_000,
+    seed: "soak of disks",
+    onRound: (soFar) => void rounds.push(soFar.operations.acknowledged),
+    history: new HistoryWriter((entry) => void entries.push(entry)),
+  });
+  const told = JSON.stringify(report, null, 1);
+  assert.equal(report.ok, true, told);
+  assert.deepEqual([report.rounds, rounds.length], [2, 1]);
+  assert.ok(report.acts["stop-all"] > 0 && report.acts.wipe + report.acts.restore > 0, told);
+
+  // The figures add up, and the history has each operation twice.
+  const { operations: { gets, getsFailed, puts, acknowledged, failed, indeterminate } } = report;
+  const { requests: { whole, cut }, excluded, unserved } = report.availability;
+  const counted = [whole.gets, whole.puts, cut.gets, cut.puts];
+  const sum = (numbers: readonly number[]) => numbers.reduce((a, b) => a + b, 0);
+  const [asked, served] = [
+    sum(counted.map((each) => each.requests)),
+    sum(counted.map((each) => each.served)),
+  ];
+  assert.equal(asked + excluded, gets + puts);
+  assert.equal(served, gets - getsFailed + acknowledged);
+  assert.equal(served + sum(Object.values(unserved)), asked);
+  assert.equal(acknowledged + failed + indeterminate, puts);
+  assert.equal(entries.length, 2 * (gets + puts));
+  assert.equal(
+    entries.filter(({ type, f }) => type === "ok" && f === "write").length,
+    acknowledged,
+  );
+  assert.match(
+    describe(report),
+    new RegExp(`ok {4}every owner has all ${acknowledged} acknowledged`),
+  );
+});
