@@ -6,7 +6,8 @@
  * standard input closes.
  */
 import { Option } from "commander";
-import { EXIT_REFUSED, fail, integer, newCommand, readArguments } from "./cli/options.ts";
+import { userCommand } from "./cli/dynamo/user_command.ts";
+import { EXIT_REFUSED, fail, integer, readArguments } from "./cli/options.ts";
 import { launchCluster } from "./nodes/cluster/launcher.ts";
 import { fetchPackages } from "./nodes/cluster/package_cache.ts";
 import { LastingServer } from "./nodes/http/lasting_server.ts";
@@ -35,7 +36,7 @@ interface StartOptions {
 }
 
 function readOptions(): StartOptions {
-  const command = newCommand("start", "The dashboard, with a demo cluster, until Ctrl-C.")
+  const command = userCommand("start", "The dashboard, with a demo cluster, until Ctrl-C.")
     .addOption(
       new Option("--port <port>", "the port of the dashboard; 0 for any free one")
         .argParser(integer(0, PORT_MAX)).default(PORT_DEFAULT),
@@ -131,7 +132,6 @@ async function main(): Promise<void> {
 }
 
 /** Resolves at the first signal to end; later ones are ignored. */
-
 function endOnSignals(): Promise<void> {
   const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
   const { promise, resolve } = Promise.withResolvers<void>();

@@ -39,15 +39,8 @@ import {
   simulationTable,
   storeTable,
 } from "./bench/tables.ts";
-import {
-  EXIT_REFUSED,
-  fail,
-  integer,
-  items,
-  newCommand,
-  readArguments,
-  writeAll,
-} from "./options.ts";
+import { userCommand } from "./dynamo/user_command.ts";
+import { EXIT_REFUSED, fail, integer, items, readArguments, writeAll } from "./options.ts";
 
 interface Flags {
   readonly clients: number[];
@@ -80,7 +73,7 @@ const step = (text: string) => {
 };
 
 function readFlags(): Flags {
-  const command = newCommand("bench", "Measures the store, and etcd if it is installed.");
+  const command = userCommand("bench", "Measures the store, and etcd if it is installed.");
   const count = (flags: string, description: string, most: number, least = 1) =>
     new Option(flags, description).argParser(integer(least, most));
   const counts = (flags: string, description: string, most: number, initial: number[]) =>

@@ -19,6 +19,7 @@ import { describeExit } from "../nodes/cluster/node_process.ts";
 import { readLines } from "../nodes/cluster/text_lines.ts";
 import { operatingSystem } from "../nodes/process/operating_system.ts";
 import { PORT_MAX } from "../nodes/process/ports.ts";
+import { userCommand } from "./dynamo/user_command.ts";
 import {
   clusterFlags,
   decimal,
@@ -29,7 +30,6 @@ import {
   initialConfigOptions,
   integer,
   latencySpec,
-  newCommand,
   readArguments,
   writeAll,
 } from "./options.ts";
@@ -39,7 +39,10 @@ const print = (text: string) => writeAll(Deno.stdout, `${text}\n`);
 
 function readOptions(): { readonly launch: LaunchOptions; readonly json: boolean } {
   const command = clusterFlags(
-    newCommand("cluster", "A Dynamo cluster of real node processes on this machine, until Ctrl-C."),
+    userCommand(
+      "cluster",
+      "A Dynamo cluster of real node processes on this machine, until Ctrl-C.",
+    ),
   )
     .addHelpText(
       "after",

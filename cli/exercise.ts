@@ -11,8 +11,9 @@ import { type Siblings, type Versioning, versioning } from "../lib/dynamo/versio
 import { type RunOptions, runScenario } from "../lib/simulation/run.ts";
 import { swarmScenario } from "../lib/simulation/scenario/swarm.ts";
 import { stateless } from "../lib/simulation/world/fault_hook.ts";
+import { userCommand } from "./dynamo/user_command.ts";
 import { explain } from "./fuzz/explain.ts";
-import { EXIT_REFUSED, fail, integer, newCommand, readArguments, writeAll } from "./options.ts";
+import { EXIT_REFUSED, fail, integer, readArguments, writeAll } from "./options.ts";
 
 interface Flags {
   readonly seeds: number;
@@ -46,7 +47,7 @@ function rulesWith(merge: Merge): Versioning {
 }
 
 async function main(): Promise<void> {
-  const command = newCommand(
+  const command = userCommand(
     "exercise",
     "Runs random clusters with your own merge function, and checks that nothing is lost.",
   )

@@ -16,6 +16,7 @@ import { type Result, resultOf } from "../lib/experiments/report/result.ts";
 import { pointsOf, type Shard, SHARDS_MAX } from "../lib/experiments/runner.ts";
 import { SpecError } from "../lib/random/latency.ts";
 import { environmentOf } from "../nodes/experiments/environment.ts";
+import { userCommand } from "./dynamo/user_command.ts";
 import {
   DirectoryError,
   mergeRuns,
@@ -31,7 +32,7 @@ import {
   type RunFlags,
   runInto,
 } from "./experiment/run.ts";
-import { EXIT_REFUSED, fail, integer, newCommand, readArguments, writeAll } from "./options.ts";
+import { EXIT_REFUSED, fail, integer, readArguments, writeAll } from "./options.ts";
 
 /** A check of the experiment or one of its points has failed. */
 const EXIT_CHECKS = 1;
@@ -51,7 +52,7 @@ const say = (text: string) => writeAll(Deno.stderr, text);
 let act: () => void | Promise<void> = () => {};
 
 function readCommandLine(): void {
-  const command = newCommand(
+  const command = userCommand(
     "experiment",
     "Reproduces published figures, and runs other experiments.",
   );

@@ -6,8 +6,9 @@ import { Option } from "commander";
 import type { Scope } from "../lib/simulation/explore/scope.ts";
 import { SCOPES } from "../lib/simulation/explore/scopes.ts";
 import { type Progress, Search } from "../lib/simulation/explore/search.ts";
+import { userCommand } from "./dynamo/user_command.ts";
 import { explain } from "./fuzz/explain.ts";
-import { EXIT_REFUSED, fail, integer, newCommand, readArguments, writeAll } from "./options.ts";
+import { EXIT_REFUSED, fail, integer, readArguments, writeAll } from "./options.ts";
 
 interface Flags {
   readonly deviations: number;
@@ -34,7 +35,7 @@ const STATES_AT_ONCE = 256;
 const CLEAR = "\r\x1b[K";
 
 function readFlags(): { readonly flags: Flags; readonly scopes: readonly Scope[] } {
-  const command = newCommand(
+  const command = userCommand(
     "explore",
     "Explores the orders of events in small clusters, those with the fewest deviations first.",
   );

@@ -12,10 +12,11 @@ import {
 } from "../lib/simulation/scenario/fuzz.ts";
 import { type SwarmLimits, swarmScenario } from "../lib/simulation/scenario/swarm.ts";
 import { duration } from "./duration.ts";
+import { userCommand } from "./dynamo/user_command.ts";
+import { kindsOf } from "./faults_flag.ts";
 import { explain } from "./fuzz/explain.ts";
 import { fuzzOnWorkers } from "./fuzz/pool.ts";
-import { EXIT_REFUSED, fail, integer, newCommand, readArguments, writeAll } from "./options.ts";
-import { kindsOf } from "./simulate.ts";
+import { EXIT_REFUSED, fail, integer, readArguments, writeAll } from "./options.ts";
 import { describeFuzz } from "./simulation_report.ts";
 
 interface Flags {
@@ -38,7 +39,7 @@ const SEEDS_MAX = 100_000_000;
 const CLEAR = "\r\x1b[K";
 
 function readFlags(): Flags {
-  const command = newCommand("fuzz", "Runs many random scenarios, and shrinks those that fail.");
+  const command = userCommand("fuzz", "Runs many random scenarios, and shrinks those that fail.");
   const number = (flags: string, about: string, least: number, most: number, otherwise: number) =>
     new Option(flags, about).argParser(integer(least, most)).default(otherwise);
   command

@@ -17,17 +17,11 @@ import {
 } from "../lib/experiments/load/thresholds.ts";
 import { quoted } from "../lib/experiments/report/shell_text.ts";
 import { KEY_PATTERNS, type KeyPattern } from "../lib/experiments/workload/keys.ts";
+import { userCommand } from "./dynamo/user_command.ts";
+import { onInterrupt } from "./interrupts.ts";
 import { writeLoadReport } from "./load/report_files.ts";
 import { progressLine, summaryOf } from "./load/summary.ts";
-import {
-  decimal,
-  EXIT_REFUSED,
-  fail,
-  integer,
-  newCommand,
-  readArguments,
-  writeAll,
-} from "./options.ts";
+import { decimal, EXIT_REFUSED, fail, integer, readArguments, writeAll } from "./options.ts";
 
 const EXIT_THRESHOLD = 1;
 const EXIT_STOPPED = 130;
@@ -65,17 +59,13 @@ URLs:
   http://127.0.0.1:8080/bucket          any server that takes PUT and GET of /bucket/KEY
   'http://127.0.0.1:8080/{key}?a=b'     the same, with the key in the place of {key}
 
-Ctrl-C ends the load and shows what was measured. Exits with 1 if a threshold fails.
-
-Example:
-  deno task load http://127.0.0.1:9100 http://127.0.0.1:9101 --workload B --rate 500 \\
-    --seconds 60 --threshold 'p99<50ms' --threshold 'errors<0.1%'`;
+Ctrl-C ends the load and shows what was measured. Exits with 1 if a threshold fails.`;
 
 const print = (text: string) => writeAll(Deno.stdout, `${text}\n`);
 const say = (text: string) => writeAll(Deno.stderr, `${text}\n`);
 
 function readCommandLine(): { readonly urls: readonly string[]; readonly flags: Flags } {
-  const command = newCommand("load", "Puts load on a store and measures it.");
+  const command = userCommand("load", "Puts load on a store and measures it.");
   const count = (flags: string, about: string, least: number, most: number) =>
     new Option(flags, about).argParser(integer(least, most));
   const number = (flags: string, about: string, least: number, most: number) =>
@@ -179,12 +169,7 @@ function settingsOf(flags: Flags): LoadSettings {
 /** The first Ctrl-C ends the load, the second one the command. */
 function untilInterrupted(): AbortSignal {
   const stop = new AbortController();
-  const onSignal = () => {
-    if (stop.signal.aborted) Deno.exit(EXIT_STOPPED);
-    stop.abort();
-  };
-  Deno.addSignalListener("SIGINT", onSignal);
-  Deno.addSignalListener("SIGTERM", onSignal);
+  onInterrupt(() => stop.abort());
   return stop.signal;
 }
 

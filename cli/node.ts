@@ -18,6 +18,7 @@ import { NodeRunner } from "../nodes/process/node_runner.ts";
 import { obeyParent } from "../nodes/process/parent_pipe.ts";
 import { validateSecret } from "../nodes/process/secret.ts";
 import { StartError } from "../nodes/process/start_error.ts";
+import { examplesOf } from "./dynamo/commands.ts";
 import { isSystemError } from "./system_errors.ts";
 
 const EXIT_USAGE = 2;
@@ -26,7 +27,7 @@ const EXIT_DEFECT = 70;
 async function main(): Promise<void> {
   const flags = readFlags(Deno.args);
   if (flags.help) {
-    console.log(USAGE);
+    console.log(`${USAGE}\n${examplesOf("node")}`);
     return;
   }
   bypassProxyForLoopback();

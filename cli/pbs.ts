@@ -23,16 +23,9 @@ import {
   type WarsTally,
 } from "../lib/experiments/wars/wars.ts";
 import { type Legs, parseLegs, PROFILES, SpecError } from "../lib/random/latency.ts";
-import {
-  decimal,
-  EXIT_REFUSED,
-  fail,
-  integer,
-  items,
-  newCommand,
-  readArguments,
-  writeAll,
-} from "./options.ts";
+import { childUrl } from "../nodes/process/installation.ts";
+import { userCommand } from "./dynamo/user_command.ts";
+import { decimal, EXIT_REFUSED, fail, integer, items, readArguments, writeAll } from "./options.ts";
 
 interface Flags {
   readonly profile?: string;
@@ -57,7 +50,7 @@ const print = (text: string) => writeAll(Deno.stdout, `${text}\n`);
 const PROFILE_NAMES = PROFILES.map((profile) => profile.name);
 
 function readFlags(): Flags {
-  const command = newCommand("pbs", "Latency and staleness of quorums, by the WARS model.");
+  const command = userCommand("pbs", "Latency and staleness of quorums, by the WARS model.");
   const number = (flags: string, description: string, least: number, most: number) =>
     new Option(flags, description).argParser(decimal(least, most));
   command
@@ -154,8 +147,7 @@ async function run(model: WarsModel, flags: Flags): Promise<WarsTally> {
   try {
     return await runWarsOnWorkers(model, flags.trials, flags.seed, {
       workers: flags.workers,
-      createWorker: () =>
-        new Worker(new URL("./wars_worker.ts", import.meta.url), { type: "module" }),
+      createWorker: () => new Worker(childUrl("cli/wars_worker.ts"), { type: "module" }),
       signal: stop.signal,
       onProgress: (done) => {
         if (!isWatched) return;

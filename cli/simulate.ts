@@ -5,7 +5,7 @@
 import { Option } from "commander";
 import { withDeprecatedFields } from "../lib/deprecated_names.ts";
 import { type ClusterConfig, clusterConfig, ConfigError } from "../lib/dynamo/types/config.ts";
-import { FAULT_KINDS, type FaultKind } from "../lib/simulation/faults/faults.ts";
+import { FAULT_KINDS } from "../lib/simulation/faults/faults.ts";
 import { TraceMemory, TraceWriter } from "../lib/simulation/report/trace.ts";
 import {
   exportTrace,
@@ -22,6 +22,8 @@ import {
 import { faultsFor } from "../lib/simulation/scenario/swarm.ts";
 import { HistoryExport } from "../lib/simulation/workload/history_file.ts";
 import { CLIENTS_MAX, OPERATIONS_MAX } from "../lib/simulation/workload/workload_plan.ts";
+import { userCommand } from "./dynamo/user_command.ts";
+import { kindsOf } from "./faults_flag.ts";
 import {
   clusterFlags,
   EXIT_REFUSED,
@@ -29,9 +31,7 @@ import {
   flagged,
   initialConfigOptions,
   integer,
-  items,
   latencySpec,
-  newCommand,
   readArguments,
   writeAll,
 } from "./options.ts";
@@ -59,7 +59,7 @@ interface Flags {
 const STEPS_AT_ONCE = 200_000;
 
 function readFlags(): { readonly flags: Flags; readonly scenario: Scenario } {
-  const command = newCommand("simulate", "One deterministic run in virtual time, and its checks.");
+  const command = userCommand("simulate", "One deterministic run in virtual time, and its checks.");
   clusterFlags(command, "seed for everything random in the run, a whole number (default: 1)");
   const number = (flags: string, about: string, most: number, otherwise: number) =>
     new Option(flags, about).argParser(integer(1, most)).default(otherwise);
@@ -173,22 +173,6 @@ function seedOf(text: string): number {
   fail(
     `--seed must be a whole number from 0 to ${Number.MAX_SAFE_INTEGER}: it is '${text}'`,
     EXIT_REFUSED,
-  );
-}
-
-/** The faults in a list. Exits with 2 for an unknown fault. */
-export function kindsOf(list: string): readonly FaultKind[] {
-  if (list === "none") return [];
-  if (list === "all") return FAULT_KINDS;
-  const refuse = (why: string) =>
-    fail(`--faults must be none, all, or some of ${FAULT_KINDS.join(", ")}: ${why}`, EXIT_REFUSED);
-  return items(list).map((name) =>
-    FAULT_KINDS.find((kind) => kind === name) ??
-      refuse(
-        name === "none" || name === "all"
-          ? `it is '${list}', but '${name}' must be alone`
-          : `'${name}' is unknown`,
-      )
   );
 }
 

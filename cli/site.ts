@@ -9,13 +9,15 @@
 import { basename, dirname, join } from "node:path";
 import { CATALOGUE } from "../lib/experiments/catalogue/catalogue.ts";
 import { ENGINES } from "../lib/experiments/experiment.ts";
+import { fetchPackages } from "../nodes/cluster/package_cache.ts";
 import { RunStore } from "../nodes/experiments/run_store.ts";
 import { buildAssets } from "../routes/(_server)/assets.ts";
 import { ClusterRegistry } from "../routes/(_server)/clusters/registry.ts";
 import { createDashboard } from "../routes/(_server)/dashboard.ts";
 import { Laboratory } from "../routes/(_server)/runs/laboratory.ts";
 import { EXERCISES, LESSONS } from "../routes/(_server)/lessons.ts";
-import { EXIT_REFUSED, fail, newCommand, readArguments, writeAll } from "./options.ts";
+import { userCommand } from "./dynamo/user_command.ts";
+import { EXIT_REFUSED, fail, readArguments, writeAll } from "./options.ts";
 import { relativePage, reportInSite, siteFiles } from "./site/static_page.ts";
 
 interface Flags {
@@ -41,7 +43,7 @@ const PAGES: readonly string[] = [
 ];
 
 function readFlags(): Flags {
-  const command = newCommand("site", "Writes the pages that need no server as static files.")
+  const command = userCommand("site", "Writes the pages that need no server as static files.")
     .option("--out <dir>", "directory for the site, which is created", "out/site")
     .option(
       "--reports <dir>",
@@ -53,7 +55,7 @@ function readFlags(): Flags {
 
 /** The dashboard, without a cluster and without a socket. */
 async function pageSource() {
-  const assets = await buildAssets(() => Promise.resolve());
+  const assets = await buildAssets(fetchPackages);
   if (assets.warning !== null) fail(assets.warning, 1);
   const unavailable = () => Promise.reject(new Error("A static site has no server"));
   const laboratory = await Laboratory.open(

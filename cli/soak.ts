@@ -18,6 +18,8 @@ import {
 } from "../lib/simulation/workload/history_file.ts";
 import { LaunchError } from "../nodes/cluster/launcher.ts";
 import { operatingSystem } from "../nodes/process/operating_system.ts";
+import { userCommand } from "./dynamo/user_command.ts";
+import { onInterrupt } from "./interrupts.ts";
 import {
   clusterFlags,
   EXIT_REFUSED,
@@ -26,7 +28,6 @@ import {
   initialConfigOptions,
   integer,
   items,
-  newCommand,
   readArguments,
   writeAll,
 } from "./options.ts";
@@ -55,7 +56,7 @@ function readOptions(): Options {
   const count = (flags: string, description: string, most: number, preset: number) =>
     new Option(flags, description).argParser(integer(1, most)).default(preset);
   const command = clusterFlags(
-    newCommand("soak", "Kills, pauses and cuts off nodes under load, then looks for lost writes."),
+    userCommand("soak", "Kills, pauses and cuts off nodes under load, then looks for lost writes."),
   )
     .addOption(count("--clients <count>", "number of clients", 1_000, 16))
     .addOption(count("--keys <count>", "number of keys that they write", 100_000, 256))
@@ -151,13 +152,8 @@ function sayFor(id: string, line: string): void {
 /** The first Ctrl-C aborts the signal: the load ends and is verified. The second one exits. */
 function untilAskedToEnd(): AbortSignal {
   const aborter = new AbortController();
-  const onSignal = () => {
-    // The nodes end when this process closes their pipes.
-    if (aborter.signal.aborted) Deno.exit(130);
-    aborter.abort(new LaunchError("failed", "Ended before all nodes were ready"));
-  };
-  Deno.addSignalListener("SIGINT", onSignal);
-  Deno.addSignalListener("SIGTERM", onSignal);
+  // After an exit, the nodes end because their pipes close.
+  onInterrupt(() => aborter.abort(new LaunchError("failed", "Ended before all nodes were ready")));
   return aborter.signal;
 }
 

@@ -12,7 +12,7 @@ import { readLines } from "../nodes/cluster/text_lines.ts";
 
 const PROJECT = fileURLToPath(new URL("..", import.meta.url));
 /** What lies at the top of a checkout and not in a fresh clone. */
-const NOT_CLONED = new Set([".git", "node_modules", "data", "out", "tmp"]);
+const NOT_CLONED = new Set([".git", "node_modules", "data", "dist", "out", "tmp"]);
 /** A registry that takes longer counts as unreachable. */
 const REGISTRY_MS = 10_000;
 /** No server listens at this address. */

@@ -3,7 +3,7 @@ import { dirname, join, normalize, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 
 export const PROJECT = dirname(dirname(fileURLToPath(import.meta.url)));
-const SKIPPED = new Set([".git", "node_modules", "data", "out", "tmp"]);
+const SKIPPED = new Set([".git", "node_modules", "data", "dist", "out", "tmp"]);
 
 export interface Source {
   /** Relative to the project's root, with slashes. */

@@ -29,13 +29,13 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
     "lib/dynamo",
   ],
   "nodes": ["nodes", "lib"],
-  "nodes/experiments": ["nodes", "lib", "deno.json"],
+  "nodes/process": ["nodes", "lib", "package.json"],
   "islands/models": ["islands/models", "lib"],
   "components": ["components", "islands/models", "lib"],
   "islands": ["islands", "components", "lib"],
-  "routes": ["routes", "islands", "components", "nodes", "lib", "static", "deno.json"],
-  "cli": ["cli", "nodes", "lib", "routes", "deno.json"],
-  "tools": ["tools", "cli", "nodes", "lib", "routes", "deno.json"],
+  "routes": ["routes", "islands", "components", "nodes", "lib", "static"],
+  "cli": ["cli", "nodes", "lib", "routes"],
+  "tools": ["tools", "cli", "nodes", "lib", "routes", "deno.json", "package.json"],
 };
 
 const isBelow = (path: string, room: string) => path === room || path.startsWith(`${room}/`);

@@ -3,6 +3,7 @@
  * on the machine affects all of them equally.
  */
 import { LatencyRecorder } from "../../lib/experiments/stats/histogram.ts";
+import { childUrl } from "../../nodes/process/installation.ts";
 import type { BenchLoad, BenchOperation, Contexts, LoadOutcome } from "./load.ts";
 import type { LoadMessage } from "./load_worker.ts";
 import { busyMs, type ProcessUsage, usageOf } from "./process_usage.ts";
@@ -99,7 +100,7 @@ export async function runRounds(
   // The same for all rounds: new ones would compile their code on the cores that the systems need.
   const workers = Array.from(
     { length: options.workers },
-    () => new Worker(new URL("./load_worker.ts", import.meta.url), { type: "module" }),
+    () => new Worker(childUrl("cli/bench/load_worker.ts"), { type: "module" }),
   );
   const stores = systems.map((system) =>
     new StoreUnderLoad(system, { ...options, keys: system.keys ?? options.keys }, workers)

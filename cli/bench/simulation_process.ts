@@ -1,25 +1,22 @@
 /**
- * Measures the simulator in its own process and prints the rows as JSON. The process has a young
- * generation that is large enough for a run; with V8's default, half of the time is garbage
- * collection.
+ * Measures the simulator in its own process. The process has a young generation that is large enough
+ * for a run; with V8's default, half of the time is garbage collection.
  */
 import { fileURLToPath } from "node:url";
-import { writeAll } from "../options.ts";
-import { benchSimulation, type SimulationRow } from "./simulation.ts";
+import { CACHED_ONLY } from "../../nodes/cluster/package_cache.ts";
+import { childUrl } from "../../nodes/process/installation.ts";
+import type { SimulationRow } from "./simulation.ts";
 
+const PROGRAM = fileURLToPath(childUrl("cli/bench/simulation_program.ts"));
 /** The same as for the tasks `simulate` and `fuzz`, plus access to the garbage collector. */
 const V8_FLAGS = "--v8-flags=--max-semi-space-size=64,--expose-gc";
 
 /** The rows for `deno task bench`. `operations`: of a run with five nodes. */
 export async function runSimulationBench(operations: number): Promise<SimulationRow[]> {
   const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "-A", V8_FLAGS, fileURLToPath(import.meta.url), String(operations)],
+    args: ["run", "-A", ...CACHED_ONLY, V8_FLAGS, PROGRAM, String(operations)],
   }).output();
   const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
   if (code !== 0) throw new Error(`The simulator's benchmark failed: ${text(stderr)}`);
   return JSON.parse(text(stdout)) as SimulationRow[];
-}
-
-if (import.meta.main) {
-  writeAll(Deno.stdout, `${JSON.stringify(benchSimulation(Number(Deno.args[0])))}\n`);
 }

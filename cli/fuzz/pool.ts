@@ -4,6 +4,7 @@
  */
 import type { SeedOutcome } from "../../lib/simulation/scenario/fuzz.ts";
 import type { SwarmLimits } from "../../lib/simulation/scenario/swarm.ts";
+import { childUrl } from "../../nodes/process/installation.ts";
 
 interface PoolOptions {
   readonly from: number;
@@ -24,7 +25,7 @@ export async function fuzzOnWorkers(options: PoolOptions): Promise<void> {
 }
 
 function serve(take: () => number | null, { limits, onOutcome }: PoolOptions): Promise<void> {
-  const worker = new Worker(new URL("./worker.ts", import.meta.url), { type: "module" });
+  const worker = new Worker(childUrl("cli/fuzz/worker.ts"), { type: "module" });
   const work = new Promise<void>((resolve, reject) => {
     const give = () => {
       const seed = take();

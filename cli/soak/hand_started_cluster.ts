@@ -22,7 +22,7 @@ import { nodeProgram } from "../../nodes/cluster/node_program.ts";
 import { untilSettled } from "../../nodes/live_scenario/membership.ts";
 import { makeInitialConfig, NODES_DEFAULT } from "../../nodes/process/cluster_config_file.ts";
 import { freePorts } from "../../nodes/process/ports.ts";
-import { HandStartedNode } from "./hand_started_node.ts";
+import { HandStartedNode, runByHand } from "./hand_started_node.ts";
 
 const FOUNDER = "n1";
 const JOINS_MS_MAX = 120_000;
@@ -228,7 +228,7 @@ function flagsOf(settings: object): string[] {
 
 /** Versions differ in the settings that they have flags for. */
 async function flagsKnownBy(program: string): Promise<string[]> {
-  const args = ["run", "-A", "--cached-only", program, "--help"];
+  const args = [...runByHand(program), "--help"];
   const { stdout } = await new Deno.Command(Deno.execPath(), { args, stdin: "null" }).output();
   return new TextDecoder().decode(stdout).match(/--[a-z-]+/g) ?? [];
 }

@@ -6,6 +6,9 @@ import { join } from "node:path";
 import { LaunchError, type NodeProcess } from "../../nodes/cluster/launcher.ts";
 import { HOST } from "../../nodes/cluster/cluster_ports.ts";
 import { NODE_DATABASE } from "../../nodes/cluster/node_process.ts";
+import { NODE_SOURCE } from "../../nodes/cluster/node_program.ts";
+import { ALLOCATOR, NODE_V8_FLAGS } from "../../nodes/cluster/node_runtime.ts";
+import { CACHED_ONLY } from "../../nodes/cluster/package_cache.ts";
 import { quoted } from "../../nodes/cluster/start_failures.ts";
 import { startTimeoutMs } from "../../nodes/cluster/start_timeout.ts";
 import { readLines } from "../../nodes/cluster/text_lines.ts";
@@ -61,8 +64,8 @@ export class HandStartedNode {
     // With --child the node ends when this process does, however that ends.
     const always = ["--kv", database, "--secret-file", secretFile, "--allow-faults", "--child"];
     const child = this.child = new Deno.Command(Deno.execPath(), {
-      args: ["run", "-A", "--cached-only", this.program, ...given, ...always],
-      env: { NO_COLOR: "1" },
+      args: [...runByHand(this.program), ...given, ...always],
+      env: { ...ALLOCATOR, ...Deno.env.toObject(), NO_COLOR: "1" },
       stdin: "piped",
       stdout: "piped",
       stderr: "piped",
@@ -128,4 +131,10 @@ export class HandStartedNode {
     this.state = state;
     this.options.onState();
   }
+}
+
+/** Deno's arguments for a node. A program of another version finds its own `deno.json`. */
+export function runByHand(program: string): string[] {
+  const libraries = program === NODE_SOURCE ? CACHED_ONLY : ["--cached-only"];
+  return ["run", "-A", ...libraries, NODE_V8_FLAGS, program];
 }

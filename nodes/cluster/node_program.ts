@@ -6,13 +6,13 @@
  * Deno's bundler writes the files if a source has changed since, which takes less than a second.
  */
 import { join, relative, resolve } from "node:path";
-import { fileURLToPath } from "node:url";
+import { IS_PACKAGE, ownPath, programPath } from "../process/installation.ts";
 import { RUN_NODE } from "./node_runtime.ts";
 
-const PROJECT = fileURLToPath(new URL("../..", import.meta.url));
-const SOURCE = join("cli", "node.ts");
-/** The source of the program. */
-export const NODE_SOURCE = join(PROJECT, SOURCE);
+const PROJECT = ownPath(".");
+const SOURCE = "cli/node.ts";
+/** The source of the program. The npm package has only its bundle. */
+export const NODE_SOURCE = programPath(SOURCE);
 /** In the project, and not in the repository. */
 const BUNDLE = join("tmp", "node", "node.js");
 /** They say which packages the bundle contains. */
@@ -24,6 +24,7 @@ type Sources = readonly (readonly [path: string, changedAtMs: number])[];
 
 /** The path of the bundle. Where it cannot be made, that of the source, which works as well. */
 export async function nodeProgram(project = PROJECT): Promise<string> {
+  if (IS_PACKAGE) return NODE_SOURCE;
   try {
     if (!await isCurrent(project)) await bundle(project);
     return join(project, BUNDLE);

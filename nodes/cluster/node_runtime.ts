@@ -8,9 +8,9 @@ import { CACHED_ONLY } from "./package_cache.ts";
  * The old one: between two collections V8 lets it grow to four times what is alive. With 2.2 times a node
  * under load takes 40 MB less.
  */
-const V8_FLAGS = "--max-semi-space-size=8,--heap-growing-percent=120";
+export const NODE_V8_FLAGS = "--v8-flags=--max-semi-space-size=8,--heap-growing-percent=120";
 /** How Deno runs a node. It never fetches code: the cache has all that it needs (`package_cache.ts`). */
-export const RUN_NODE = ["run", "--no-prompt", ...CACHED_ONLY, `--v8-flags=${V8_FLAGS}`];
+export const RUN_NODE = ["run", "--no-prompt", ...CACHED_ONLY, NODE_V8_FLAGS];
 /**
  * For glibc's allocator, unless this process has settings of its own. It gives every allocating thread an
  * arena, and each arena keeps its free memory: with two of them a node takes 3 MB less at its start and

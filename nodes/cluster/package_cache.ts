@@ -3,26 +3,28 @@
  * runs a launcher. If a package is still missing, `cli/fetch.ts` gets it in a separate process. Nodes
  * only read the cache.
  */
-import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { IS_PACKAGE, ownPath } from "../process/installation.ts";
 import { LaunchError } from "./launch_error.ts";
 import { withoutColours } from "./start_failures.ts";
 
-const PROJECT = fileURLToPath(new URL("../..", import.meta.url));
-const FETCH_PROGRAM = join(PROJECT, "cli", "fetch.ts");
-const DENO_CONFIG = join(PROJECT, "deno.json");
-const DENO_LOCK = join(PROJECT, "deno.lock");
+const FETCH_PROGRAM = ownPath("cli/fetch.ts");
+const DENO_CONFIG = ownPath("deno.json");
+const DENO_LOCK = ownPath("deno.lock");
 
 /**
  * Arguments of programs that must not fetch. The lock file has the packages' versions. Without it Deno
  * looks for the registry's lists of versions, which are not in the cache.
+ *
+ * The bundles of the npm package need no library, and must ignore the configuration of the user's project.
  */
-export const CACHED_ONLY: readonly string[] = [
-  "--cached-only",
-  `--lock=${DENO_LOCK}`,
-  "--frozen",
-  `--config=${DENO_CONFIG}`,
-];
+export const CACHED_ONLY: readonly string[] = IS_PACKAGE
+  ? ["--cached-only", "--no-config", "--no-lock", "--unstable-kv"]
+  : [
+    "--cached-only",
+    `--lock=${DENO_LOCK}`,
+    "--frozen",
+    `--config=${DENO_CONFIG}`,
+  ];
 
 let fetching: Promise<void> | undefined;
 

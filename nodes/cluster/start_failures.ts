@@ -50,7 +50,8 @@ const PACKAGE =
 const PATTERNS: readonly Pattern[] = [
   {
     cause: "package-missing",
-    output: /not found in cache|--cached-only|Failed (loading|caching).* package/,
+    output:
+      /not found in cache|--cached-only|Failed (loading|caching).* package|failed to download esbuild/,
     why: (_, output) =>
       `a package is missing from Deno's cache${bracketed(PACKAGE.exec(output)?.[1])}`,
     advice: `Connect to the network once and run: ${FETCH_COMMAND}`,

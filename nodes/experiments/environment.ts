@@ -1,13 +1,13 @@
 /** Where and how a run was made, as its result records it. */
-import denoJson from "../../deno.json" with { type: "json" };
 import { commandOf, type Environment } from "../../lib/experiments/report/result.ts";
 import type { RunPlan } from "../../lib/experiments/run_plan.ts";
+import { VERSION } from "../process/version.ts";
 
 /** `shard`: `i/n`, or null for the whole grid. */
 export function environmentOf(plan: RunPlan, shard: string | null): Omit<Environment, "points"> {
   const { deno, v8 } = Deno.version;
   return {
-    version: denoJson.version,
+    version: VERSION,
     runtime: `deno ${deno}, v8 ${v8}`,
     os: `${Deno.build.os} ${Deno.build.arch}`,
     cores: navigator.hardwareConcurrency,

@@ -9,6 +9,7 @@ import {
 } from "../../lib/experiments/runner.ts";
 import type { RunPlan } from "../../lib/experiments/run_plan.ts";
 import { clusterLauncher } from "../cluster/experiment_clusters.ts";
+import { childUrl } from "../process/installation.ts";
 import { runLiveScenario } from "./live_scenarios.ts";
 
 interface PointsOptions extends Omit<RunOptions, "seed"> {
@@ -27,7 +28,7 @@ export async function computePoints(
 ): Promise<void> {
   const { seed } = plan;
   if (prepared.engine !== "live") {
-    const newWorker = () => new Worker(new URL("./worker.ts", import.meta.url), { type: "module" });
+    const newWorker = () => new Worker(childUrl("nodes/experiments/worker.ts"), { type: "module" });
     return await runOnWorkers(prepared, plan, { seed, workers, newWorker, ...options });
   }
   // Only one cluster at a time, because real processes need the whole machine.

@@ -2,10 +2,11 @@
 import { fileURLToPath } from "node:url";
 import { CACHED_ONLY } from "../cluster/package_cache.ts";
 import { readLines } from "../cluster/text_lines.ts";
+import { childUrl } from "../process/installation.ts";
 import { LineSplitter } from "../rpc/line_splitter.ts";
 import type { Message, Order } from "./messages.ts";
 
-const PROGRAM = fileURLToPath(new URL("./points_process.ts", import.meta.url));
+const PROGRAM = fileURLToPath(childUrl("nodes/experiments/points_process.ts"));
 /** The longest point as JSON. */
 const POINT_CHARACTERS_MAX = 67_108_864;
 const STDERR_LINES_MAX = 20;

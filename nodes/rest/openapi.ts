@@ -1,6 +1,7 @@
 /** The description of the REST API (OpenAPI 3.1). Loaded when it is first requested. */
 import { KEY_BYTES_MAX } from "../../lib/dynamo/types/config.ts";
 import { BODY_LIMITS } from "../http/request_body.ts";
+import { VERSION } from "../process/version.ts";
 import { RPC_PATH } from "../rpc/messages.ts";
 import type { Answer, ApiRoute, Content } from "./api_route.ts";
 import { SCHEMAS } from "./openapi_schemas.ts";
@@ -43,7 +44,7 @@ export function describeApi(routes: readonly ApiRoute[], url: string) {
     openapi: "3.1.0",
     info: {
       title: "A Dynamo node",
-      version: "0.1.0",
+      version: VERSION,
       description:
         "Keys and values, the ring, the node's state and its administration. Errors are " +
         "problem details (RFC 9457). `?pretty` indents the JSON of any answer. A request that " +

@@ -1,10 +1,10 @@
 /**
  * The files that pages load: scripts, style sheets and fonts. The scripts are the islands, bundled
- * by Deno's bundler when the dashboard starts (measured: 40 ms). The files' path contains a hash of
- * their content, so browsers may cache them forever: a new version has a new path.
+ * by Deno's bundler when the dashboard of a clone starts, or when the npm package is built. The files'
+ * path contains a hash of their content, so browsers may cache them forever: a new version has a new path.
  */
 import { createHash } from "node:crypto";
-import { fileURLToPath } from "node:url";
+import { join, win32 } from "node:path";
 import sans from "@fontsource-variable/ibm-plex-sans/files/ibm-plex-sans-latin-wght-normal.woff2" with {
   type: "bytes",
 };
@@ -14,6 +14,7 @@ import mono from "@fontsource/ibm-plex-mono/files/ibm-plex-mono-latin-400-normal
 import pico from "@picocss/pico/css/pico.min.css" with { type: "text" };
 import { LaunchError } from "../../nodes/cluster/launch_error.ts";
 import { explain, withoutColours } from "../../nodes/cluster/start_failures.ts";
+import { IS_PACKAGE, ownPath, SCRIPTS_FOLDER } from "../../nodes/process/installation.ts";
 import experiments from "../../static/experiments.css" with { type: "text" };
 import app from "../../static/app.css" with { type: "text" };
 import cluster from "../../static/cluster.css" with { type: "text" };
@@ -90,6 +91,7 @@ const CSS = "text/css; charset=utf-8";
  */
 export async function buildAssets(fetchMissing: () => Promise<void>): Promise<Assets> {
   try {
+    if (IS_PACKAGE) return gather(await readBuiltScripts(), null);
     return gather(await bundleIslands().catch(retryAfterFetch(fetchMissing)), null);
   } catch (error) {
     return gather(new Map(), warningFor(error));
@@ -140,26 +142,37 @@ export function gather(bundles: Bundles, warning: string | null): Assets {
   };
 }
 
+/** How the islands are bundled, at the start of a clone's dashboard and in the build of the package. */
+export const ISLAND_BUNDLING: Deno.bundle.Options = {
+  entrypoints: [...ISLANDS.map((name) => `${name}.tsx`), ...WORKERS.map((name) => `${name}.ts`)]
+    .map((file) => ownPath(`islands/${file}`)),
+  platform: "browser",
+  format: "esm",
+  codeSplitting: true,
+  minify: true,
+};
+
 /** Bundles the islands. Throws the bundler's errors. */
 export async function bundleIslands(): Promise<Bundles> {
-  const result = await Deno.bundle({
-    entrypoints: [...ISLANDS.map((name) => `${name}.tsx`), ...WORKERS.map((name) => `${name}.ts`)]
-      .map((file) => fileURLToPath(new URL(`../../islands/${file}`, import.meta.url))),
-    // Nothing is written there, but the names of shared chunks are relative to it.
-    outputDir: "bundle",
-    platform: "browser",
-    format: "esm",
-    codeSplitting: true,
-    minify: true,
-    write: false,
-  });
+  // Nothing is written to the directory, but the names of shared chunks are relative to it.
+  const result = await Deno.bundle({ ...ISLAND_BUNDLING, outputDir: "bundle", write: false });
   if (!result.success) throw new Error(result.errors.map((error) => error.text).join("; "));
   return new Map(
     (result.outputFiles ?? []).map((file) => [
-      file.path.slice(file.path.lastIndexOf("/") + 1),
+      // The rules of Windows accept both kinds of slash.
+      win32.basename(file.path),
       file.contents ?? new Uint8Array(),
     ]),
   );
+}
+
+async function readBuiltScripts(): Promise<Bundles> {
+  const folder = ownPath(SCRIPTS_FOLDER);
+  const bundles = new Map<string, Uint8Array>();
+  for await (const { name } of Deno.readDir(folder)) {
+    bundles.set(name, await Deno.readFile(join(folder, name)));
+  }
+  return bundles;
 }
 
 function contentHash(files: ReadonlyMap<string, Asset>): string {

@@ -2,7 +2,7 @@
 import { join, relative } from "node:path";
 import { DEVELOPMENT_LOCK, PROJECT } from "../set_up.ts";
 
-const SKIPPED = new Set([".git", "node_modules", "data", "out"]);
+const SKIPPED = new Set([".git", "node_modules", "data", "dist", "out"]);
 
 export class Sandbox {
   private constructor(readonly root: string) {}

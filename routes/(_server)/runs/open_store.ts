@@ -1,21 +1,17 @@
 /**
  * Opens the database of the runs.
  *
- * By default it is in the project's directory, below `data/`, which Git ignores. So it is easy to find,
- * nothing is left elsewhere, and deleting the directory deletes all runs. If that directory cannot be
- * written, or another dashboard has it, runs are kept in memory until this dashboard ends.
+ * By default it is below `data/`: in a clone, where Git ignores it, or for the npm package in the working
+ * directory. So it is easy to find, and deleting the directory deletes all runs. If that directory cannot
+ * be written, or another dashboard has it, runs are kept in memory until this dashboard ends.
  */
-import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { resolve } from "node:path";
 import { RunStore } from "../../../nodes/experiments/run_store.ts";
+import { IS_PACKAGE, ownPath } from "../../../nodes/process/installation.ts";
 import { StorageError } from "../../../nodes/storage/storage.ts";
 import type { RunRecord } from "./run_record.ts";
 
-const DEFAULT_DIRECTORY = join(
-  fileURLToPath(new URL("../../..", import.meta.url)),
-  "data",
-  "dashboard",
-);
+const DEFAULT_DIRECTORY = resolve(IS_PACKAGE ? "." : ownPath("."), "data", "dashboard");
 
 /** Throws {@link StorageError} if a given directory cannot be used. */
 export async function openRunStore(

@@ -1,4 +1,4 @@
-import denoJson from "../../../deno.json" with { type: "json" };
+import { VERSION } from "../../../nodes/process/version.ts";
 import type { RunScripts } from "../../../islands/page_run.tsx";
 import type { State } from "../define.ts";
 
@@ -7,5 +7,5 @@ export async function pageRunScripts({ isStatic, assets }: State): Promise<RunSc
   const { scriptOf } = await assets;
   const [runs, points] = [scriptOf("run_worker"), scriptOf("points_worker")];
   if (!isStatic || runs === null || points === null) return null;
-  return { runs, points, version: denoJson.version };
+  return { runs, points, version: VERSION };
 }

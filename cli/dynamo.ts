@@ -1,0 +1,73 @@
+/**
+ * `dynamo <command>`, the program that the npm package installs. Node.js runs it, and it starts the
+ * command's own program with Deno. So only that command is loaded, with the runtime flags that it needs.
+ */
+import process from "node:process";
+import { closest, distance } from "fastest-levenshtein";
+import { CACHED_ONLY } from "../nodes/cluster/package_cache.ts";
+import { IS_PACKAGE, programPath } from "../nodes/process/installation.ts";
+import { VERSION } from "../nodes/process/version.ts";
+import { type CommandName, COMMANDS } from "./dynamo/commands.ts";
+import { denoBinary } from "./dynamo/deno_binary.js";
+import { runInForeground } from "./dynamo/foreground.ts";
+import { runtimeOf } from "./dynamo/runtime.ts";
+
+const EXIT_REFUSED = 2;
+const TYPOS_MAX = 2;
+const NAMES = Object.keys(COMMANDS) as CommandName[];
+
+const OVERVIEW = `Usage: dynamo <command> [options]
+
+Amazon's Dynamo as real processes, in a deterministic simulator and in the browser.
+
+Commands:
+${NAMES.map((name) => `  ${name.padEnd(12)}${COMMANDS[name].summary}`).join("\n")}
+
+Options:
+  -h, --help     show this overview; after a command, its flags and examples
+  -V, --version  print the version
+
+Examples:
+  dynamo start
+  dynamo simulate --help`;
+
+function print(text: string): number {
+  console.log(text);
+  return 0;
+}
+
+function refuse(word: string): number {
+  const isFlag = word.startsWith("-");
+  const guess = closest(word.toLowerCase(), isFlag ? ["--help", "--version"] : NAMES);
+  const hint = distance(word.toLowerCase(), guess) <= TYPOS_MAX ? ` Did you mean '${guess}'?` : "";
+  console.error(`error: unknown ${isFlag ? "option" : "command"} '${word}'.${hint}`);
+  console.error("(dynamo --help lists all commands)");
+  return EXIT_REFUSED;
+}
+
+async function run(word: string, args: readonly string[]): Promise<number> {
+  const name = NAMES.find((each) => each === word);
+  if (name === undefined) return refuse(word);
+  const { flags, env } = runtimeOf(name);
+  const program = programPath(COMMANDS[name].program);
+  try {
+    return await runInForeground(
+      IS_PACKAGE ? denoBinary() : process.execPath,
+      ["run", "-A", ...CACHED_ONLY, ...flags, program, ...args],
+      // The package pins its Deno, so Deno need not look for a newer one.
+      { ...env, ...process.env, DENO_NO_UPDATE_CHECK: "1" },
+    );
+  } catch (error) {
+    console.error(`error: ${(error as Error).message}`);
+    return 1;
+  }
+}
+
+async function main([word = "help", ...args]: readonly string[]): Promise<number> {
+  if (["--version", "-V", "-v"].includes(word)) return print(VERSION);
+  if (!["--help", "-h", "help"].includes(word)) return await run(word, args);
+  const [topic, ...subcommands] = args;
+  return topic === undefined ? print(OVERVIEW) : await run(topic, [...subcommands, "--help"]);
+}
+
+process.exitCode = await main(process.argv.slice(2));

@@ -1,0 +1,130 @@
+/**
+ * The commands for users. Each is `dynamo NAME` in the package and a task in a clone.
+ *
+ * Texts name a command as a task, here and everywhere else. The build changes them for the package.
+ */
+
+interface UserCommand {
+  /** The source of its program. */
+  readonly program: string;
+  /** One line for the overview. */
+  readonly summary: string;
+  /** Arguments, each with what they do. */
+  readonly examples: readonly (readonly [about: string, args: string])[];
+}
+
+export const COMMANDS = {
+  start: {
+    program: "main.ts",
+    summary: "Start the dashboard and a cluster of five nodes",
+    examples: [
+      ["Serve the dashboard at http://127.0.0.1:8000/", ""],
+      ["Use any free port, and start no cluster", "--port 0 --no-cluster"],
+    ],
+  },
+  cluster: {
+    program: "cli/cluster.ts",
+    summary: "Run a cluster of node processes until Ctrl-C",
+    examples: [
+      ["Run three nodes that keep their data", "--nodes 3 --data data/three"],
+      ["Make stale reads likely", "--r 1 --w 1 --latency 'exp(0.1)'"],
+    ],
+  },
+  node: {
+    program: "cli/node.ts",
+    summary: "Run one node, for clusters on several machines",
+    examples: [
+      ["Found a cluster that keeps three copies of each key", "--id n1 --port 9101 --n 3"],
+      ["Add a node to it", "--id n2 --port 9102 --join http://127.0.0.1:9101"],
+    ],
+  },
+  load: {
+    program: "cli/load.ts",
+    summary: "Put load on a store, also on others, and check thresholds",
+    examples: [
+      ["Load a node for ten seconds", "http://127.0.0.1:9100 --seconds 10"],
+      [
+        "Check a limit at a fixed rate",
+        "http://127.0.0.1:9100 --workload B --rate 500 --threshold 'p99<50ms'",
+      ],
+    ],
+  },
+  pbs: {
+    program: "cli/pbs.ts",
+    summary: "Predict staleness and latency of reads and writes (WARS model)",
+    examples: [
+      ["Predict one quorum", "--profile LNKD-DISK --n 3 --r 1 --w 1"],
+      ["Rank all quorums", "--profile YMMR --consistent 0.999 --after-ms 10"],
+    ],
+  },
+  simulate: {
+    program: "cli/simulate.ts",
+    summary: "Simulate a cluster deterministically in virtual time and check the result",
+    examples: [
+      ["Run with faults, and save the scenario", "--faults loss,partition,kill --save run.json"],
+      ["Repeat that run exactly", "--replay run.json"],
+    ],
+  },
+  fuzz: {
+    program: "cli/fuzz.ts",
+    summary: "Simulate many seeds with random clusters, workloads and faults",
+    examples: [
+      ["Run 200 seeds", "--seeds 200"],
+      ["Let members come and go", "--seeds 200 --churn"],
+    ],
+  },
+  explore: {
+    program: "cli/explore.ts",
+    summary: "Explore the orders of events in small clusters, and check every run",
+    examples: [
+      ["Take a quick look at all scopes", "--deviations 1"],
+      ["Explore one scope for a minute at most", "wiped-disk --seconds 60"],
+    ],
+  },
+  exercise: {
+    program: "cli/exercise.ts",
+    summary: "Check a merge function of your own in random clusters",
+    examples: [["Check the function merge(a, b) that merge.ts exports", "merge.ts --seeds 50"]],
+  },
+  experiment: {
+    program: "cli/experiment.ts",
+    summary: "Run experiments and compare the results with published figures",
+    examples: [
+      ["List the experiments", "list"],
+      ["Run one, and write its report", "run sibling-explosion --out out/siblings"],
+    ],
+  },
+  site: {
+    program: "cli/site.ts",
+    summary: "Write lessons, time machine and reports as static files",
+    examples: [
+      ["Write the pages", "--out out/site"],
+      ["Add the report of an experiment", "--out out/site --reports out/siblings"],
+    ],
+  },
+  soak: {
+    program: "cli/soak.ts",
+    summary: "Run node processes under faults and check that no acknowledged write is lost",
+    examples: [
+      ["Run for 20 seconds", "--seconds 20"],
+      ["Include wiped disks, old backups, joins and leaves", "--seconds 1200 --acts all"],
+    ],
+  },
+  bench: {
+    program: "cli/bench.ts",
+    summary: "Run benchmarks, also of etcd if it is installed",
+    examples: [
+      ["Measure the store with 64 clients", "--only store --clients 64"],
+      ["Measure the simulator", "--only simulator"],
+    ],
+  },
+} as const satisfies Readonly<Record<string, UserCommand>>;
+
+export type CommandName = keyof typeof COMMANDS;
+
+/** The last section of a command's help. */
+export function examplesOf(name: CommandName): string {
+  const examples = COMMANDS[name].examples
+    .map(([about, args]) => `  # ${about}\n  deno task ${name} ${args}`.trimEnd());
+  return `Examples:\n${examples.join("\n")}`;
+}

@@ -1,0 +1,9 @@
+import type { Command } from "commander";
+import { newCommand } from "../options.ts";
+import { type CommandName, examplesOf } from "./commands.ts";
+
+/** A command whose help shows how to call it, and ends with examples. Its subcommands show them too. */
+export function userCommand(name: CommandName, description: string): Command {
+  return newCommand(`deno task ${name}`, description)
+    .addHelpText("afterAll", `\n${examplesOf(name)}`);
+}

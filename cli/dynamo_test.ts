@@ -1,0 +1,59 @@
+/** The command `dynamo`, run from its source. `tests/package_long_test.ts` tests the installed one. */
+import assert from "node:assert/strict";
+import denoJson from "../deno.json" with { type: "json" };
+import packageJson from "../package.json" with { type: "json" };
+import { CACHED_ONLY } from "../nodes/cluster/package_cache.ts";
+import { ownPath } from "../nodes/process/installation.ts";
+import { type CommandName, COMMANDS } from "./dynamo/commands.ts";
+import { runtimeOf } from "./dynamo/runtime.ts";
+
+const NAMES = Object.keys(COMMANDS) as CommandName[];
+
+async function dynamo(...args: string[]): Promise<{ code: number; out: string; err: string }> {
+  const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
+    args: ["run", "-A", ...CACHED_ONLY, ownPath("cli/dynamo.ts"), ...args],
+    env: { NO_COLOR: "1" },
+  }).output();
+  return { code, out: new TextDecoder().decode(stdout), err: new TextDecoder().decode(stderr) };
+}
+
+Deno.test("dynamo: every command is a task with the same program and runtime settings", () => {
+  for (const name of NAMES) {
+    const { flags, env } = runtimeOf(name);
+    const { program, summary } = COMMANDS[name];
+    const variables = Object.entries(env).map(([variable, value]) => `${variable}=${value}`);
+    assert.deepEqual(denoJson.tasks[name], {
+      description: summary,
+      command: [...variables, "deno run -A --cached-only", ...flags, program].join(" "),
+    });
+  }
+});
+
+Deno.test("dynamo: prints its version, and an overview of all commands", async () => {
+  assert.deepEqual(await dynamo("--version"), {
+    code: 0,
+    out: `${packageJson.version}\n`,
+    err: "",
+  });
+  const { code, out } = await dynamo();
+  assert.equal(code, 0);
+  for (const name of NAMES) assert.match(out, new RegExp(`^  ${name} +\\w`, "m"));
+});
+
+Deno.test("dynamo: suggests a command only if one is close to the unknown word", async () => {
+  const close = await dynamo("simlate");
+  assert.equal(close.code, 2);
+  assert.match(close.err, /^error: unknown command 'simlate'\. Did you mean 'simulate'\?/);
+  const far = await dynamo("constructor");
+  assert.equal(far.code, 2);
+  assert.match(far.err, /^error: unknown command 'constructor'\.\n/);
+});
+
+Deno.test("dynamo: a command gets its arguments, and its exit code comes back", async () => {
+  const help = await dynamo("help", "pbs");
+  assert.equal(help.code, 0);
+  assert.match(help.out, /^Usage: deno task pbs .*\nExamples:\n.*deno task pbs --profile/s);
+  const refused = await dynamo("pbs", "--n", "a b");
+  assert.equal(refused.code, 2);
+  assert.match(refused.err, /'a b' is invalid/);
+});

@@ -1,0 +1,21 @@
+/** Ctrl-C for commands that first finish their work, and exit at once when they are asked again. */
+
+/**
+ * A terminal sends its signal to every process of the command, and `dynamo` also forwards it. A signal
+ * that follows the first one within this time is such a copy.
+ */
+const COPY_MS_MAX = 500;
+const EXIT_INTERRUPTED = 130;
+
+/** The first SIGINT or SIGTERM calls `onFirst`. A later one ends the process. */
+export function onInterrupt(onFirst: () => void): void {
+  let firstAtMs: number | undefined;
+  const onSignal = () => {
+    if (firstAtMs === undefined) {
+      firstAtMs = performance.now();
+      onFirst();
+    } else if (performance.now() - firstAtMs > COPY_MS_MAX) Deno.exit(EXIT_INTERRUPTED);
+  };
+  Deno.addSignalListener("SIGINT", onSignal);
+  Deno.addSignalListener("SIGTERM", onSignal);
+}

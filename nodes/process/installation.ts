@@ -1,0 +1,47 @@
+/**
+ * Where the project's own files are. A clone runs the TypeScript sources. The npm package runs bundles
+ * below `dist/`, which `tools/build.ts` writes under the paths of their sources.
+ *
+ * A node does not import this module: it is a bundle in a clone too.
+ */
+import { fileURLToPath } from "node:url";
+
+const HERE = import.meta.url;
+const DIST = "/dist/";
+
+export const IS_PACKAGE: boolean = HERE.endsWith(".js");
+const ROOT = IS_PACKAGE
+  ? new URL(HERE.slice(0, HERE.lastIndexOf(DIST) + DIST.length))
+  : new URL("../../", HERE);
+
+/** The workers and child processes of the commands. Each is an entry point of the build. */
+export const CHILD_PROGRAMS = [
+  "cli/bench/load_worker.ts",
+  "cli/bench/simulation_program.ts",
+  "cli/fuzz/worker.ts",
+  "cli/wars_worker.ts",
+  "nodes/experiments/points_process.ts",
+  "nodes/experiments/worker.ts",
+] as const;
+
+/** The folder in `dist/` with the scripts of the pages. */
+export const SCRIPTS_FOLDER = "scripts";
+
+/** The path of a file in the clone, or in the package's `dist/`. */
+export function ownPath(path: string): string {
+  return fileURLToPath(new URL(path, ROOT));
+}
+
+/** The path of the program with this source. */
+export function programPath(source: string): string {
+  return fileURLToPath(urlOf(source));
+}
+
+/** The URL of a worker or child program. */
+export function childUrl(source: typeof CHILD_PROGRAMS[number]): URL {
+  return urlOf(source);
+}
+
+function urlOf(source: string): URL {
+  return new URL(IS_PACKAGE ? source.replace(/\.ts$/, ".js") : source, ROOT);
+}

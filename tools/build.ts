@@ -1,0 +1,83 @@
+/**
+ * Builds `dist/`, the content of the npm package. `npm install` and `npm pack` run this program.
+ *
+ * The bundles contain every library, so the package depends on nothing but Deno. A program keeps the
+ * path of its source, which is how `nodes/process/installation.ts` finds it.
+ */
+import { basename, dirname, join, resolve } from "node:path";
+import { COMMANDS } from "../cli/dynamo/commands.ts";
+import { CHILD_PROGRAMS, ownPath, SCRIPTS_FOLDER } from "../nodes/process/installation.ts";
+import { ISLAND_BUNDLING } from "../routes/(_server)/assets.ts";
+import { buildExports } from "./build_exports.ts";
+import { licencesOf } from "./build_licences.ts";
+
+const DIST = ownPath("dist");
+const EXPORTS = join(DIST, "lib");
+const NODE = COMMANDS.node.program;
+/** A program that is named by the path of its source would be missing from the package. */
+const SOURCE_URL = /new URL\("[^"]*\.tsx?", import\.meta\.url\)/;
+/** The bundler names a library's file by its path in Deno's cache on this machine. */
+const LIBRARY_FILE = /(\.\.\/[^"\n]*?\/npm\/[^/"\n]+\/)[^"\n]+/g;
+
+/** The paths of the files that are in the bundles. */
+const sources: string[] = [];
+
+async function build(options: Deno.bundle.Options, header = ""): Promise<void> {
+  const { success, errors, outputFiles = [] } = await Deno.bundle({
+    ...options,
+    format: "esm",
+    // The maps only tell which libraries are in the bundles.
+    sourcemap: "external",
+    write: false,
+  });
+  if (!success) throw new Error(errors.map((error) => error.text).join("; "));
+  for (const file of outputFiles) {
+    if (file.path.endsWith(".map")) {
+      const map: { sources: string[] } = JSON.parse(file.text());
+      sources.push(...map.sources.map((source) => resolve(dirname(file.path), source)));
+    } else await write(file.path, header + file.text());
+  }
+}
+
+async function write(path: string, bundle: string): Promise<void> {
+  check(path, bundle);
+  const text = withInstalledCommands(bundle).replace(LIBRARY_FILE, (file, cache) => {
+    // Fonts are in no map, and the exports have none.
+    sources.push(resolve(file));
+    return file.replace(cache, "npm:");
+  });
+  await Deno.mkdir(dirname(path), { recursive: true });
+  await Deno.writeTextFile(path, text, { mode: text.startsWith("#!") ? 0o755 : 0o644 });
+}
+
+function check(path: string, text: string): void {
+  const [sourceUrl] = SOURCE_URL.exec(text) ?? [];
+  if (sourceUrl !== undefined) throw new Error(`Use childUrl in place of ${sourceUrl}`);
+  if (basename(path).startsWith("chunk-") && text.includes("import.meta.main")) {
+    throw new Error("A program that another one imports would never run: move what they share");
+  }
+}
+
+/** Help, messages, pages and reports name commands as tasks, which only a clone has. */
+function withInstalledCommands(text: string): string {
+  return text.replaceAll("deno task ", "dynamo ");
+}
+
+function programs(sources: readonly string[], outputDir: string): Deno.bundle.Options {
+  return { entrypoints: sources.map(ownPath), outputDir, platform: "deno", codeSplitting: true };
+}
+
+await Deno.remove(DIST, { recursive: true }).catch((error) => {
+  if (!(error instanceof Deno.errors.NotFound)) throw error;
+});
+const commands = Object.values(COMMANDS).map(({ program }) => program);
+await build(programs(["cli/dynamo.ts"], DIST), "#!/usr/bin/env node\n");
+await build(programs([...commands.filter((path) => path !== NODE), ...CHILD_PROGRAMS], DIST));
+// A node shares no file with the other programs, so that it loads only its own code.
+await build(programs([NODE], join(DIST, dirname(NODE))));
+await build({ ...ISLAND_BUNDLING, outputDir: join(DIST, SCRIPTS_FOLDER) });
+await buildExports(EXPORTS);
+for (const { name } of [...Deno.readDirSync(EXPORTS)]) {
+  await write(join(EXPORTS, name), await Deno.readTextFile(join(EXPORTS, name)));
+}
+await Deno.writeTextFile(join(DIST, "THIRD_PARTY_LICENSES.txt"), await licencesOf(sources));

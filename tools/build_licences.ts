@@ -1,0 +1,50 @@
+/** Collects the licences of the libraries, styles and fonts that the package's bundles contain. */
+import { existsSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import packageJson from "../package.json" with { type: "json" };
+
+interface Manifest {
+  readonly name?: string;
+  readonly version?: string;
+  readonly license?: string;
+  readonly author?: string | { readonly name: string };
+}
+
+const LICENCE_FILE = /^(licen[cs]e|copying|notice)/i;
+
+/** One text with a section for each npm package that has one of these files. */
+export async function licencesOf(files: readonly string[]): Promise<string> {
+  const sections = new Set<string>();
+  for (const folder of new Set(files.map(dirname))) {
+    const { root, manifest } = await packageAround(folder);
+    if (manifest.name !== packageJson.name) sections.add(await sectionOf(root, manifest));
+  }
+  return ["The files in this folder contain the following software.", ...[...sections].sort()]
+    .join(`\n\n${"-".repeat(80)}\n`) + "\n";
+}
+
+async function packageAround(folder: string): Promise<{ root: string; manifest: Manifest }> {
+  const path = join(folder, "package.json");
+  const manifest: Manifest = existsSync(path) ? JSON.parse(await Deno.readTextFile(path)) : {};
+  // A folder inside a package may have a manifest too. Deno's cache names the top one by its version.
+  if (manifest.name === packageJson.name || basename(folder) === manifest.version) {
+    return { root: folder, manifest };
+  }
+  if (dirname(folder) === folder) throw new Error("A bundled file belongs to no package");
+  return await packageAround(dirname(folder));
+}
+
+async function licenceFilesIn(folder: string): Promise<string[]> {
+  return (await Array.fromAsync(Deno.readDir(folder)))
+    .filter(({ name, isFile }) => isFile && LICENCE_FILE.test(name))
+    .map(({ name }) => join(folder, name)).sort();
+}
+
+async function sectionOf(root: string, manifest: Manifest): Promise<string> {
+  const { name, version, license = "see below", author } = manifest;
+  const files = await licenceFilesIn(root);
+  const texts = await Promise.all(files.map((file) => Deno.readTextFile(file)));
+  const by = typeof author === "object" ? author.name : author ?? "its authors";
+  const text = texts.length > 0 ? texts.join("\n").trim() : `By ${by}. It has no licence file.`;
+  return `${name} ${version} (${license})\n\n${text}`;
+}
