@@ -14,6 +14,7 @@ import { dirname, join, resolve } from "node:path";
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
+import { FORMAT1_INITIAL_CONFIG, FORMAT1_MEMBER_LIST } from "../migration/format1_cluster.ts";
 import { parseInitialConfig } from "../process/cluster_config_file.ts";
 import { IDENTITY_FILE, writeAssignedIdentity } from "../storage/assigned_identity.ts";
 import { syncFile, writeDurably } from "../storage/durable_file.ts";
@@ -73,9 +74,7 @@ export class ClusterDirectory {
     const lock = lockDirectory(directory);
     try {
       const stored = await readStored(directory);
-      const memberList = stored === null
-        ? INITIAL_MEMBER_LIST
-        : await readMemberList(join(directory, MEMBER_LIST));
+      const memberList = stored === null ? INITIAL_MEMBER_LIST : await readMemberList(directory);
       if (temporary) {
         await mark(directory);
         await sweep(dirname(directory));
@@ -185,9 +184,10 @@ export class ClusterDirectory {
 const UNFINISHED: readonly string[] = [LOCK, MARK, SECRET, INITIAL_CONFIG_DRAFT];
 
 async function readStored(directory: string): Promise<InitialClusterConfig | null> {
-  const path = join(directory, INITIAL_CONFIG);
   const entries = [...Deno.readDirSync(directory)];
-  if (entries.some(({ name }) => name === INITIAL_CONFIG)) {
+  for (const file of [INITIAL_CONFIG, FORMAT1_INITIAL_CONFIG]) {
+    if (!entries.some(({ name }) => name === file)) continue;
+    const path = join(directory, file);
     return parseInitialConfig(await Deno.readTextFile(path), path);
   }
   const foreign = entries.filter((entry) => !isUnfinished(directory, entry))
@@ -207,9 +207,13 @@ function isUnfinished(directory: string, { name, isDirectory }: Deno.DirEntry): 
   return [...Deno.readDirSync(join(directory, name))].every((held) => held.name === IDENTITY_FILE);
 }
 
-async function readMemberList(path: string): Promise<MemberList> {
-  const text = await readIfThere(path);
-  return text === null ? INITIAL_MEMBER_LIST : parseMemberList(text, path);
+async function readMemberList(directory: string): Promise<MemberList> {
+  for (const file of [MEMBER_LIST, FORMAT1_MEMBER_LIST]) {
+    const path = join(directory, file);
+    const text = await readIfThere(path);
+    if (text !== null) return parseMemberList(text, path);
+  }
+  return INITIAL_MEMBER_LIST;
 }
 
 /**

@@ -147,7 +147,11 @@ function ownCluster({ flags, disk }: StartFacts, id: NodeId): Choice {
   const isOfFile = others.some((other) =>
     other.id !== id && !joined.some(({ member }) => member.id === other.id)
   );
-  if (isOfFile) {
+  const { migrated, config: fixed } = disk.fixed ?? {};
+  // A store of format 1 does not remember its peers. A name that a launcher drew shows that it had a file.
+  const isLaunched = migrated !== undefined && flags.config.cluster === undefined &&
+    /^dynamo-[0-9a-f]{6}$/.test(fixed?.cluster ?? "");
+  if (isOfFile || isLaunched || migrated?.hasOtherFounders === true) {
     throw new ConfigError(
       `Cannot start '${id}' alone: its cluster began with several members, and this data does not ` +
         "have their configuration. Start it once with --initial-config FILE or --join URL",
@@ -157,9 +161,11 @@ function ownCluster({ flags, disk }: StartFacts, id: NodeId): Choice {
   const config = clusterConfig({ n: 1, ...flags.config, ...disk.fixed?.config });
   // The ring follows from the name, so that it can be rebuilt. The URL is filled in later.
   const random = SeededRandom.from(`${config.cluster}/${id}`).child("ring");
+  // The copies that other nodes of format 1 have name no data id, and the cluster's id follows from that.
+  const hasDataId = migrated?.wasAlone !== false;
   const initialConfig = {
     config,
-    members: [{ id, url: "", weight: 1, dataId: disk.dataId }],
+    members: [{ id, url: "", weight: 1, ...hasDataId && { dataId: disk.dataId } }],
     ring: makeInitialRing([{ id, weight: 1 }], config, random),
   };
   return { initialConfig, origin: disk.fixed === null ? "founded" : "rebuilt" };

@@ -20,6 +20,7 @@ import type { Member } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { requireFits } from "../../lib/simulation/scenario/cluster_fits.ts";
+import { isOfFormat1, withPresentSettings } from "../migration/format1_cluster.ts";
 import { isNodeId } from "../rpc/validation.ts";
 import { drawDataId } from "../storage/assigned_identity.ts";
 
@@ -221,7 +222,9 @@ export function parseInitialConfig(text: string, path: string): InitialClusterCo
   return withSettings(parseOutline(text, path));
 }
 
-function withSettings({ config, members, ring }: InitialClusterConfig): InitialClusterConfig {
+function withSettings(json: InitialClusterConfig): InitialClusterConfig {
+  if (isOfFormat1(json)) return withPresentSettings(json);
+  const { config, members, ring } = json;
   return { config: clusterConfig(config), members, ring };
 }
 

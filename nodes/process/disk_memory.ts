@@ -20,11 +20,23 @@ export interface LastStart {
   readonly file?: Pick<InitialClusterConfig, "config" | "members">;
 }
 
+/** What the migration of a store of format 1 found out. The node's first start uses and drops it. */
+interface Migrated {
+  /** No other node can have the cluster's initial configuration. */
+  readonly wasAlone: boolean;
+  /** The data names another member that never joined, so the cluster began with several. */
+  readonly hasOtherFounders: boolean;
+}
+
 /** The documents in the store. Each is null until it is written. */
 export interface Remembered {
   /** With this node's present settings. Release 0.1 stored it only after `--join`. */
   readonly initialConfig: InitialClusterConfig | null;
-  readonly fixed: { readonly id: NodeId; readonly config: FixedConfig } | null;
+  readonly fixed: {
+    readonly id: NodeId;
+    readonly config: FixedConfig;
+    readonly migrated?: Migrated;
+  } | null;
   /** Null while nothing has changed since the initial configuration. */
   readonly membership: MembershipDocument | null;
   readonly lastStart: LastStart | null;
@@ -71,6 +83,11 @@ export async function remember(
   old: Remembered,
   next: Remembered,
 ): Promise<void> {
+  const { incarnation, condition } = store;
+  if (old.fixed?.migrated !== undefined && condition !== undefined) {
+    // Peers will remember this start, so the next one has to be confirmed by them.
+    await store.saveDiskState({ incarnation, condition });
+  }
   for (const name of NAMES) {
     if (JSON.stringify(old[name]) === JSON.stringify(next[name])) continue;
     await store.writeMeta(DOCUMENTS[name], next[name]);

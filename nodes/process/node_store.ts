@@ -1,4 +1,5 @@
 /** Opens a node's store. A damaged file gives way to an empty one only if peers can refill that. */
+import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import { openStorage } from "../storage/open_storage.ts";
 import { type RecordStore, StorageError, type StorageReport } from "../storage/storage.ts";
 import type { NoRefill } from "./ask_peers.ts";
@@ -9,6 +10,8 @@ interface StoreOptions {
   readonly kv: string;
   readonly id: string;
   readonly log: NodeLog;
+  /** The content of `--initial-config`. */
+  readonly file?: InitialClusterConfig | undefined;
   /** Why the file is an outdated backup that must be set aside. */
   readonly outdated: string | undefined;
   /** Asks the peers; null if they can refill the node. */
@@ -36,13 +39,15 @@ export async function openNodeStore(options: StoreOptions): Promise<NodeStore> {
     const store = await openStorage({
       location: kv,
       node: id,
+      initialConfig: options.file,
       ...outdated !== undefined && { setAside: outdated },
       onDamage: (damage) => requireRefill(options, damage),
       report: (report) => {
         // A failing disk is warned of only while it fails.
         const isLasting = report.kind === "file-set-aside" || report.kind === "record-unreadable";
         if (isLasting && reports.length < WARNINGS_MAX) reports.push(report);
-        log.warn(describeReport(report, true));
+        const isNews = report.kind === "migrating" || report.kind === "migrated";
+        log[isNews ? "info" : "warn"](describeReport(report, true));
       },
     });
     return {
@@ -96,5 +101,10 @@ function describeReport(report: StorageReport, namesKeys: boolean): string {
       return `a write failed: ${report.reason}`;
     case "orphans-removed":
       return `${report.chunks} chunks of unfinished writes were removed`;
+    case "migrating":
+      return `migrating ${report.path} from store format ${report.format}`;
+    case "migrated":
+      return `migrated and checked ${report.records} records of ${report.path}; the old file is ` +
+        `kept as ${report.keptAs}, and may be deleted`;
   }
 }

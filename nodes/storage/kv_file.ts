@@ -11,7 +11,7 @@ import { DatabaseSync } from "node:sqlite";
 import { StorageError, type StorageReport } from "./storage.ts";
 
 /** The suffixes of the files that belong to an SQLite database. */
-const SUFFIXES = ["", "-wal", "-shm", "-journal"];
+export const SUFFIXES = ["", "-wal", "-shm", "-journal"];
 
 interface LockedFile {
   readonly path: string;

@@ -15,9 +15,13 @@ import type { KvDocuments } from "./kv_documents.ts";
 import { kvKey, metaAddress } from "./record_address.ts";
 import { UnreadableFrame } from "./record_frame.ts";
 import { StorageError } from "./storage.ts";
-
-/** The version of the format on the disk. Stores with another format are refused. */
-const FORMAT = 5;
+import {
+  FORMAT,
+  formatInIdentity,
+  IDENTITY,
+  MIGRATED_FORMAT,
+  requireFormat,
+} from "./store_format.ts";
 
 /** The identity as it is stored. */
 interface IdentityDocument {
@@ -27,13 +31,13 @@ interface IdentityDocument {
   readonly bootNumber: number;
   readonly condition?: DiskCondition;
   readonly refilled?: true;
+  /** No peer can remember an earlier opening: the store was migrated, and has not saved a state since. */
+  readonly migrated?: true;
   readonly format: typeof FORMAT;
 }
 
 /** The identity of this opening: the part of a boot that comes from this document. */
 type OpenedAs = Omit<Boot, "self" | "membership" | "hints" | "writes">;
-
-const NAME = "identity";
 
 export class KvIdentity {
   private constructor(
@@ -57,11 +61,11 @@ export class KvIdentity {
       ? { dataId: await assignedId() ?? drawDataId(), incarnation: 1, bootNumber, format: FORMAT }
       : { ...found, incarnation: found.incarnation + 1, bootNumber };
     await write(documents, next);
-    const { format: _, ...opened } = next;
+    const { format: _, migrated, ...opened } = next;
     const identity = new KvIdentity(
       documents,
       next,
-      found === null ? opened : {
+      found === null || migrated ? opened : {
         ...opened,
         previous: { incarnation: found.incarnation, bootNumber: found.bootNumber },
       },
@@ -77,7 +81,7 @@ export class KvIdentity {
   /** Resolves once durable. The next opening gets a higher incarnation than the one that is saved. */
   async save(state: DiskState): Promise<void> {
     const incarnation = Math.max(this.current.incarnation, state.incarnation);
-    const { refilled: _, ...current } = this.current;
+    const { refilled: _refilled, migrated: _migrated, ...current } = this.current;
     const next: IdentityDocument = { ...current, ...state, incarnation };
     await write(this.documents, next);
     this.current = next;
@@ -86,29 +90,37 @@ export class KvIdentity {
 
 /** Null for a new store. Throws `UnreadableFrame` and {@link StorageError}. */
 export async function readIdentity(documents: KvDocuments): Promise<IdentityDocument | null> {
-  const found = await documents.read(metaAddress(NAME));
+  const found = await documents.read(metaAddress(IDENTITY));
   if (found === null) return null;
   const identity = JSON.parse(found.json) as IdentityDocument;
-  if (identity.format !== FORMAT) {
-    throw new StorageError(
-      "cannot-open",
-      `The store was written by another version of this program: its format must be ${FORMAT}, current ` +
-        `value is ${JSON.stringify(identity.format)}. Use that version or an empty directory`,
-    );
-  }
+  requireFormat(identity.format ?? null);
   // The commit of the identity wrote a mark too. Without it, pages at the log's end could be lost unnoticed.
   if (!documents.table.hadMark) throw new UnreadableFrame("the mark of its last commit is lost");
   return identity;
 }
 
 async function write(documents: KvDocuments, identity: IdentityDocument): Promise<void> {
-  await documents.write(metaAddress(NAME), NAME, JSON.stringify(identity));
+  await documents.write(metaAddress(IDENTITY), IDENTITY, JSON.stringify(identity));
 }
 
-/** Throws {@link StorageError} `cannot-open` unless the database is empty or has an identity. */
+/** Lets a new store go on as the one that it was migrated from. */
+export async function writeMigratedIdentity(
+  documents: KvDocuments,
+  { dataId, incarnation }: Pick<IdentityDocument, "dataId" | "incarnation">,
+  condition: DiskCondition | undefined,
+): Promise<void> {
+  const identity = { dataId, incarnation, bootNumber: 0, ...condition && { condition } };
+  await write(documents, { ...identity, migrated: true, format: FORMAT });
+}
+
+/** Throws {@link StorageError} `cannot-open` unless the database is empty or a store of this format. */
 export async function requireOwn(kv: Deno.Kv): Promise<void> {
-  if ((await kv.get(kvKey(metaAddress(NAME)))).versionstamp !== null) return;
+  const { value, versionstamp } = await kv.get(kvKey(metaAddress(IDENTITY)));
+  if (versionstamp !== null) return requireFormat(formatInIdentity(value));
   for await (const { key } of kv.list({ prefix: [] }, { limit: 1 })) {
+    // Format 1 may have its identity in its journal.
+    const [page] = await Array.fromAsync(kv.list({ prefix: ["j"] }, { limit: 1 }));
+    if (page?.key[1] instanceof Uint8Array) requireFormat(MIGRATED_FORMAT);
     throw new StorageError(
       "cannot-open",
       `The database belongs to another program: it has a key ${Deno.inspect(key)} and no identity`,

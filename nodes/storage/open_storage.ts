@@ -1,5 +1,6 @@
 /** Opens a node's store: a file, or a database behind a KV Connect URL. */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import { IdentityFile } from "./assigned_identity.ts";
 import { type DiskGauge, DiskSpace } from "./disk_space.ts";
 import { KvConnection } from "./kv_connect.ts";
@@ -14,6 +15,7 @@ import { makeShrinkable, pagesOfFile } from "./kv_vacuum.ts";
 import { KvWriter } from "./kv_writer.ts";
 import { UnreadableFrame } from "./record_frame.ts";
 import { type RecordStore, StorageError, type StorageReport } from "./storage.ts";
+import { formatOfFile, MIGRATED_FORMAT, requireFormat } from "./store_format.ts";
 
 /** For the frames of small records: 1.4 million with values of 100 bytes. Less data takes less. */
 const CACHE_BYTES_MAX = 512 * 1_048_576;
@@ -29,6 +31,8 @@ export interface OpenStorageOptions {
   readonly location: string;
   /** The node of the store. A new store takes the data id that was assigned to this node. */
   readonly node?: NodeId;
+  /** The cluster that the node was given. It helps to migrate a store that does not remember its own. */
+  readonly initialConfig?: InitialClusterConfig | undefined;
   readonly cacheBytesMax?: number;
   readonly report?: (report: StorageReport) => void;
   /**
@@ -49,7 +53,7 @@ export interface OpenStorageOptions {
 /**
  * Opens the store and increases its incarnation. Throws {@link StorageError}: `in-use` if another
  * process has the store open, otherwise `cannot-open`. A damaged file is set aside and reported; that
- * is not an error, unless `onDamage` throws one.
+ * is not an error, unless `onDamage` throws one. A file of format 1 is migrated.
  */
 export async function openStorage(options: OpenStorageOptions): Promise<RecordStore> {
   const { location, cacheBytesMax = CACHE_BYTES_MAX, report = () => {} } = options;
@@ -106,12 +110,23 @@ export async function openStorage(options: OpenStorageOptions): Promise<RecordSt
     await setFileAside("damaged", reason);
   };
   try {
+    // Every later step may write, so a store of another version is refused first.
+    const format = formatOfFile(location);
+    if (format !== MIGRATED_FORMAT) requireFormat(format);
     if (options.setAside !== undefined && exists(location)) {
       await setFileAside("outdated", options.setAside);
     }
     const space = new DiskSpace(location, options.diskGauge);
     const damage = await withRoom(space, () => checkFile(location));
     if (damage !== null) await replaceDamaged(damage);
+    if (format === MIGRATED_FORMAT && exists(location)) {
+      const { migrateStore } = await import("../migration/migrate_store.ts");
+      const { initialConfig } = options;
+      await migrateStore({ path: location, report, openKv, initialConfig }).catch((error) => {
+        if (!(error instanceof UnreadableFrame)) throw error;
+        return replaceDamaged(`it cannot be migrated, as ${error.message}`);
+      });
+    }
     const openFile = (dataId: AssignedId) =>
       withRoom(space, async () => {
         await (exists(location) ? prepareFile(space) : createDatabase(location));

@@ -172,7 +172,7 @@ export interface StorageStats {
   readonly queuedBytes: number;
 }
 
-/** A problem that an operator should know about. The store continues to work. */
+/** Something that an operator should know about. The store continues to work. */
 export type StorageReport =
   | {
     readonly kind: "file-set-aside";
@@ -182,7 +182,14 @@ export type StorageReport =
   }
   | { readonly kind: "record-unreadable"; readonly record: UnreadableRecord }
   | { readonly kind: "write-failed"; readonly reason: string }
-  | { readonly kind: "orphans-removed"; readonly chunks: number };
+  | { readonly kind: "orphans-removed"; readonly chunks: number }
+  | { readonly kind: "migrating"; readonly path: string; readonly format: number }
+  | {
+    readonly kind: "migrated";
+    readonly path: string;
+    readonly records: number;
+    readonly keptAs: string;
+  };
 
 type StorageErrorCode =
   /** The record is damaged: neither present nor absent. */

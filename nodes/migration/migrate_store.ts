@@ -1,0 +1,242 @@
+/**
+ * Migrates a store file from format 1.
+ *
+ * The records are copied into a draft beside the file, and read back from there. Then the old file gets a
+ * second name, and the draft takes its place in one rename. So whenever the process is killed, the store's
+ * path has either the whole old store or the whole new one, and a draft that is left is made again.
+ */
+import { dirname } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
+import { syncFile } from "../storage/durable_file.ts";
+import { KvDocuments } from "../storage/kv_documents.ts";
+import { mayBeOutOfSpace } from "../storage/kv_errors.ts";
+import { bytesOnDisk, checkFile, exists, SUFFIXES } from "../storage/kv_file.ts";
+import { writeMigratedIdentity } from "../storage/kv_identity.ts";
+import { createDatabase } from "../storage/kv_layout.ts";
+import { KvStorage } from "../storage/kv_storage.ts";
+import { KvTable } from "../storage/kv_table.ts";
+import { KvWriter } from "../storage/kv_writer.ts";
+import { type Address, metaAddress, positionAt } from "../storage/record_address.ts";
+import { UnreadableFrame } from "../storage/record_frame.ts";
+import { LOST } from "../storage/record_pages.ts";
+import { type RecordStore, StorageError, type StorageReport } from "../storage/storage.ts";
+import { IDENTITY, MIGRATED_FORMAT, requireFormat } from "../storage/store_format.ts";
+import { convertDocuments, RecordEvidence } from "./format1_documents.ts";
+import { Format1Reader, type OldRecord } from "./format1_reader.ts";
+
+/** Records, and characters of their values, that are written or read back at once. */
+const BATCH_RECORDS = 1_000;
+const BATCH_CHARACTERS = 4 * 1_048_576;
+const CACHE_BYTES = 16 * 1_048_576;
+/** Deno KV closes its file in another thread. */
+const CLOSING_MS_MAX = 10_000;
+const POLL_MS = 5;
+
+interface Migration {
+  readonly path: string;
+  readonly report: (report: StorageReport) => void;
+  readonly openKv: (location: string) => Promise<Deno.Kv>;
+  readonly initialConfig: InitialClusterConfig | undefined;
+}
+
+interface OldIdentity {
+  readonly dataId: string;
+  readonly incarnation: number;
+  readonly format: unknown;
+}
+
+/**
+ * The caller must hold the file's lock. Throws {@link UnreadableFrame} if the journal or a document of the
+ * node is damaged, and otherwise {@link StorageError}. Then the file still has all that it had.
+ */
+export async function migrateStore(migration: Migration): Promise<void> {
+  const { path: given, report } = migration;
+  const path = Deno.lstatSync(given).isSymlink ? Deno.realPathSync(given) : given;
+  const draft = `${path}.migrating`;
+  try {
+    report({ kind: "migrating", path, format: MIGRATED_FORMAT });
+    removeDatabase(draft);
+    const records = await writeDraft(path, { ...migration, path: draft });
+    await untilClosed(draft);
+    const damage = checkFile(draft);
+    if (damage !== null) throw new Error(`the new file is damaged: ${damage}`);
+    await untilClosed(path);
+    await syncFile(draft);
+    const keptAs = await keep(path);
+    await Deno.rename(draft, path);
+    await syncFile(dirname(path));
+    report({ kind: "migrated", path, records, keptAs });
+  } catch (error) {
+    try {
+      removeDatabase(draft);
+    } catch {
+      // The first error tells the cause, and the next attempt removes the draft.
+    }
+    if (error instanceof UnreadableFrame) throw error;
+    const mebibytes = Math.ceil(bytesOnDisk(path) / 1_048_576) + 8;
+    const advice = mayBeOutOfSpace(error)
+      ? `The disk seems to be full: free ${mebibytes} MiB for the copy, and start again`
+      : "Remove the cause, and start again";
+    throw new StorageError(
+      "cannot-open",
+      `Cannot migrate ${path} from format ${MIGRATED_FORMAT} (${(error as Error).message}). ` +
+        `The file still has all its data. ${advice}`,
+    );
+  }
+}
+
+/** Returns the number of records. */
+async function writeDraft(source: string, draft: Migration): Promise<number> {
+  using old = new Format1Reader(source);
+  const identity = old.meta<OldIdentity>(IDENTITY);
+  if (identity === undefined) throw new UnreadableFrame("it has no identity");
+  if (identity.format !== MIGRATED_FORMAT) requireFormat(identity.format);
+  await createDatabase(draft.path);
+  const { mode } = Deno.statSync(source);
+  // Whoever could not read the old file must not be able to read the new one.
+  if (mode !== null) await Deno.chmod(draft.path, mode & 0o777).catch(() => {});
+  const { evidence, damaged } = await withStore(draft, (store) => copyRecords(old, store, draft));
+  const { documents, condition } = convertDocuments(
+    old,
+    identity.dataId,
+    evidence,
+    draft.initialConfig,
+  );
+  {
+    using kv = await draft.openKv(draft.path);
+    const { table } = await KvTable.open(kv, CACHE_BYTES);
+    // A damaged record stays unreadable, so that it is repaired from other nodes and never called absent.
+    for (let at = 0; at < damaged.length; at += BATCH_RECORDS) {
+      await table.commit(damaged.slice(at, at + BATCH_RECORDS).map((address) => [address, LOST]));
+    }
+    const all = new KvDocuments(table, new KvWriter(table, () => {}));
+    try {
+      for (const [name, json] of Object.entries(documents)) {
+        if (json !== undefined) await all.write(metaAddress(name), name, JSON.stringify(json));
+      }
+      await writeMigratedIdentity(all, identity, condition);
+    } finally {
+      await all.writer.close();
+    }
+  }
+  return await withStore(draft, async (store) => {
+    for (const [name, json] of Object.entries(documents)) {
+      requireEqual(await store.readMeta(name), json, `the document '${name}'`);
+    }
+    return await compareRecords(old, store);
+  });
+}
+
+async function copyRecords(
+  old: Format1Reader,
+  store: RecordStore,
+  { report }: Migration,
+): Promise<{ evidence: RecordEvidence; damaged: Address[] }> {
+  const evidence = new RecordEvidence();
+  const damaged: Address[] = [];
+  await forEachRecord(old, async ([address, record]) => {
+    const position = positionAt(address);
+    if (record instanceof UnreadableFrame) {
+      damaged.push(address);
+      const { key, message: reason } = record;
+      return report({ kind: "record-unreadable", record: { position, key, reason } });
+    }
+    evidence.note(record);
+    await store.store(record, position, { add: record.hintFor?.map(({ node }) => node) ?? [] });
+  });
+  return { evidence, damaged };
+}
+
+/** Returns the number of records. Throws unless the store has exactly those of the old one. */
+async function compareRecords(old: Format1Reader, store: RecordStore): Promise<number> {
+  let [records, hints] = [0, 0];
+  await forEachRecord(old, async ([address, record]) => {
+    records++;
+    if (record instanceof UnreadableFrame) return;
+    hints += record.hintFor?.length ?? 0;
+    requireEqual(await store.load(record.key, positionAt(address)), record, "a record");
+  });
+  requireEqual([store.count(), store.stats().hints], [records, hints], "the number of records");
+  return records;
+}
+
+function requireEqual(copy: unknown, original: unknown, what: string): void {
+  if (!isDeepStrictEqual(copy, original)) throw new Error(`${what} differs in the new file`);
+}
+
+async function forEachRecord(
+  old: Format1Reader,
+  work: (each: OldRecord) => Promise<void>,
+): Promise<void> {
+  const batch: OldRecord[] = [];
+  let characters = 0;
+  for (const each of old.records()) {
+    batch.push(each);
+    const [, record] = each;
+    if (record instanceof UnreadableFrame) continue;
+    for (const { value } of record.siblings) characters += value?.length ?? 0;
+    if (batch.length < BATCH_RECORDS && characters < BATCH_CHARACTERS) continue;
+    await Promise.all(batch.splice(0).map(work));
+    characters = 0;
+  }
+  await Promise.all(batch.map(work));
+}
+
+async function withStore<T>(
+  { path, openKv }: Migration,
+  work: (store: RecordStore) => Promise<T>,
+): Promise<T> {
+  const kv = await openKv(path);
+  const store = await KvStorage.open({
+    kv,
+    space: null,
+    connection: null,
+    dataId: () => Promise.resolve(null),
+    cacheBytesMax: CACHE_BYTES,
+    report: () => {},
+    release: () => {},
+  }).catch((error) => {
+    kv.close();
+    // Damage of the draft must not pass for damage of the old file.
+    throw new Error(error.message);
+  });
+  try {
+    return await work(store);
+  } finally {
+    await store.close();
+  }
+}
+
+/** The last connection to close moves the WAL into the file, and removes it. Only then can the file move. */
+async function untilClosed(path: string): Promise<void> {
+  const deadline = performance.now() + CLOSING_MS_MAX;
+  while (exists(`${path}-wal`)) {
+    if (performance.now() > deadline) {
+      throw new Error(`${path}-wal stays: the disk is full, or another program has the file open`);
+    }
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+  }
+}
+
+/** Gives the old file a second name, and returns it. A file of an earlier migration is not replaced. */
+async function keep(path: string): Promise<string> {
+  const { ino } = Deno.statSync(path);
+  for (let number = 1;; number++) {
+    const kept = `${path}.format-${MIGRATED_FORMAT}${number === 1 ? "" : `.${number}`}`;
+    if (!exists(kept)) {
+      // Not every file system has hard links.
+      await Deno.link(path, kept).catch(async () => {
+        await Deno.copyFile(path, `${kept}.draft`);
+        await syncFile(`${kept}.draft`);
+        await Deno.rename(`${kept}.draft`, kept);
+      });
+    } else if (!ino || Deno.statSync(kept).ino !== ino) continue;
+    await syncFile(dirname(path));
+    return kept;
+  }
+}
+
+function removeDatabase(path: string): void {
+  for (const suffix of SUFFIXES) if (exists(path + suffix)) Deno.removeSync(path + suffix);
+}
