@@ -52,7 +52,9 @@ async function assertOneCluster(urls: readonly string[], secret: string): Promis
       recovery.status === "settled" && all.every((other) => other.id === id || peers[other.id]?.up)
     );
   });
-  assert.equal(new Set((await statuses()).map(({ clusterId }) => clusterId)).size, 1);
+  const all = await statuses();
+  assert.equal(new Set(all.map(({ clusterId }) => clusterId)).size, 1);
+  assert.doesNotMatch(all.flatMap(({ warnings }) => warnings).join("\n"), /siblingBytesMax/);
 }
 
 /** Changes the ports in the launcher's files to free ones. */

@@ -7,6 +7,8 @@ import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config
 
 export const FORMAT1_INITIAL_CONFIG = "founding.json";
 export const FORMAT1_MEMBER_LIST = "roster.json";
+/** The defaults that have changed since. A founder keeps them, because its peers have stored them. */
+export const FORMAT1_DEFAULTS = { siblingBytesMax: 32 * 1_048_576 };
 
 /** Whether a launcher of format 1 wrote it: all of its settings are there, and no data ids. */
 export function isOfFormat1({ config, members }: InitialClusterConfig): boolean {

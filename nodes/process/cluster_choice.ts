@@ -12,6 +12,7 @@ import {
   initialConfigDifference,
   initialConfigIdOf,
 } from "../host/node_identity.ts";
+import { FORMAT1_DEFAULTS } from "../migration/format1_cluster.ts";
 import type { DiskMemory } from "./disk_memory.ts";
 import type { NodeFlags } from "./flags.ts";
 
@@ -158,7 +159,12 @@ function ownCluster({ flags, disk }: StartFacts, id: NodeId): Choice {
     );
   }
   // N is 1 by default: W is not lowered for fewer nodes, so N = 3 would refuse every write.
-  const config = clusterConfig({ n: 1, ...flags.config, ...disk.fixed?.config });
+  const config = clusterConfig({
+    n: 1,
+    ...migrated && FORMAT1_DEFAULTS,
+    ...flags.config,
+    ...fixed,
+  });
   // The ring follows from the name, so that it can be rebuilt. The URL is filled in later.
   const random = SeededRandom.from(`${config.cluster}/${id}`).child("ring");
   // The copies that other nodes of format 1 have name no data id, and the cluster's id follows from that.
