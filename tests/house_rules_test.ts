@@ -112,11 +112,9 @@ const MAY_USE_RETIRED = /^(lib\/deprecated_names|tests\/(deprecated_names|house_
 
 Deno.test("house: no retired name is used", async () => {
   const retired = new RegExp(`(?<![\\w$])(${RETIRED})(?![\\w$])`);
-  const files = (await sources())
+  const files = (await sources()).filter(({ path }) => !MAY_USE_RETIRED.test(path))
     // Stored data of format 1 has some of these names.
-    .filter(({ path }) => !path.startsWith("nodes/migration/format1_")).filter(({ path }) =>
-      !MAY_USE_RETIRED.test(path)
-    );
+    .filter(({ path }) => !path.startsWith("nodes/migration/format1_"));
   assert.deepEqual(violations(files, retired, () => true), []);
 });
 
