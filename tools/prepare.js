@@ -1,17 +1,50 @@
 /** npm runs this with Node.js before it packs the package or installs it from Git. It starts the build. */
 import { spawnSync } from "node:child_process";
-import { copyFileSync, mkdirSync } from "node:fs";
+import { copyFileSync, cpSync, existsSync, mkdirSync, realpathSync, unlinkSync } from "node:fs";
+import { basename, join } from "node:path";
 import process from "node:process";
 import { denoBinary } from "../cli/dynamo/deno_binary.js";
 
+const LOCK = "tmp/build.lock";
+const { env } = process;
+
+/**
+ * @param {string} program
+ * @param {string[]} args
+ */
+function run(program, args) {
+  // Standard output belongs to npm, which prints the name of the packed file there.
+  const { status, error } = spawnSync(program, args, { stdio: ["ignore", 2, 2] });
+  if (error !== undefined) throw error;
+  if (status !== 0) process.exit(status ?? 1);
+}
+
+/** `npm pack` in a fresh clone installs nothing first, and neither does a global install from Git. */
+function installDeno() {
+  const here = ["--global=false", "--prefix=.", "--no-dry-run", "--no-save", "--include=optional"];
+  run(process.execPath, [env.npm_execpath, "install", "--ignore-scripts", "--no-audit", ...here]);
+}
+
+/**
+ * For a global install from Git, npm links the package's place to a temporary clone, unpacks the package
+ * through that link, and deletes the clone. A directory with Deno in it must take the place of the link.
+ * npm prepares the clone twice, and sets `_PACOTE_NO_PREPARE_` only the first time.
+ */
+function replaceLinkToTemporaryClone() {
+  const clone = realpathSync(".");
+  const isLastStep = basename(clone).startsWith("git-clone") && !env._PACOTE_NO_PREPARE_;
+  if (env.npm_config_global !== "true" || !isLastStep) return;
+  const lib = process.platform === "win32" ? "" : "lib";
+  const place = join(env.npm_config_global_prefix, lib, "node_modules", env.npm_package_name);
+  if (!existsSync(place) || realpathSync(place) !== clone) return;
+  unlinkSync(place);
+  cpSync("node_modules/@deno", join(place, "node_modules/@deno"), { recursive: true });
+}
+
+if (!existsSync("node_modules/@deno")) installDeno();
 // The build needs the users' packages and TypeScript, which Deno adds to this copy of their lock file.
 // With the development lock file it would download every tool.
-const LOCK = "tmp/build.lock";
 mkdirSync("tmp", { recursive: true });
 copyFileSync("deno.lock", LOCK);
-
-const args = ["run", "-A", "--quiet", `--lock=${LOCK}`, "tools/build.ts"];
-// Standard output belongs to npm, which prints the name of the packed file there.
-const { status, error } = spawnSync(denoBinary(), args, { stdio: ["ignore", 2, 2] });
-if (error !== undefined) throw error;
-process.exitCode = status ?? 1;
+run(denoBinary(), ["run", "-A", "--quiet", `--lock=${LOCK}`, "tools/build.ts"]);
+replaceLinkToTemporaryClone();
