@@ -4,8 +4,7 @@
  */
 import process from "node:process";
 import { closest, distance } from "fastest-levenshtein";
-import { CACHED_ONLY } from "../nodes/cluster/package_cache.ts";
-import { IS_PACKAGE, programPath } from "../nodes/process/installation.ts";
+import { CACHED_ONLY, IS_PACKAGE, programPath } from "../nodes/process/installation.ts";
 import { VERSION } from "../nodes/process/version.ts";
 import { type CommandName, COMMANDS } from "./dynamo/commands.ts";
 import { denoBinary } from "./dynamo/deno_binary.js";

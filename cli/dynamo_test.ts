@@ -2,8 +2,7 @@
 import assert from "node:assert/strict";
 import denoJson from "../deno.json" with { type: "json" };
 import packageJson from "../package.json" with { type: "json" };
-import { CACHED_ONLY } from "../nodes/cluster/package_cache.ts";
-import { ownPath } from "../nodes/process/installation.ts";
+import { CACHED_ONLY, ownPath } from "../nodes/process/installation.ts";
 import { type CommandName, COMMANDS } from "./dynamo/commands.ts";
 import { runtimeOf } from "./dynamo/runtime.ts";
 

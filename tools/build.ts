@@ -53,6 +53,9 @@ async function write(path: string, bundle: string): Promise<void> {
 function check(path: string, text: string): void {
   const [sourceUrl] = SOURCE_URL.exec(text) ?? [];
   if (sourceUrl !== undefined) throw new Error(`Use childUrl in place of ${sourceUrl}`);
+  if (text.startsWith("#!") && /\bDeno\.\w/.test(text)) {
+    throw new Error("Node.js runs cli/dynamo.ts, so it must import nothing that uses Deno's API");
+  }
   if (basename(path).startsWith("chunk-") && text.includes("import.meta.main")) {
     throw new Error("A program that another one imports would never run: move what they share");
   }

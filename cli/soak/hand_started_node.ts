@@ -8,10 +8,10 @@ import { HOST } from "../../nodes/cluster/cluster_ports.ts";
 import { NODE_DATABASE } from "../../nodes/cluster/node_process.ts";
 import { NODE_SOURCE } from "../../nodes/cluster/node_program.ts";
 import { ALLOCATOR, NODE_V8_FLAGS } from "../../nodes/cluster/node_runtime.ts";
-import { CACHED_ONLY } from "../../nodes/cluster/package_cache.ts";
 import { quoted } from "../../nodes/cluster/start_failures.ts";
 import { startTimeoutMs } from "../../nodes/cluster/start_timeout.ts";
 import { readLines } from "../../nodes/cluster/text_lines.ts";
+import { CACHED_ONLY } from "../../nodes/process/installation.ts";
 
 const STDERR_LINES_MAX = 10;
 /** How long a node may take to stop before it is killed. */

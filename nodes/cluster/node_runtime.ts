@@ -1,5 +1,5 @@
 /** The settings of the runtime with which a node runs. */
-import { CACHED_ONLY } from "./package_cache.ts";
+import { CACHED_ONLY } from "../process/installation.ts";
 
 /**
  * The young generation: with 16 MB a node takes more memory and no less processor time. With 4 MB it is

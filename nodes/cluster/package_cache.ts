@@ -3,28 +3,12 @@
  * runs a launcher. If a package is still missing, `cli/fetch.ts` gets it in a separate process. Nodes
  * only read the cache.
  */
-import { IS_PACKAGE, ownPath } from "../process/installation.ts";
+import { ownPath } from "../process/installation.ts";
 import { LaunchError } from "./launch_error.ts";
 import { withoutColours } from "./start_failures.ts";
 
 const FETCH_PROGRAM = ownPath("cli/fetch.ts");
 const DENO_CONFIG = ownPath("deno.json");
-const DENO_LOCK = ownPath("deno.lock");
-
-/**
- * Arguments of programs that must not fetch. The lock file has the packages' versions. Without it Deno
- * looks for the registry's lists of versions, which are not in the cache.
- *
- * The bundles of the npm package need no library, and must ignore the configuration of the user's project.
- */
-export const CACHED_ONLY: readonly string[] = IS_PACKAGE
-  ? ["--cached-only", "--no-config", "--no-lock", "--unstable-kv"]
-  : [
-    "--cached-only",
-    `--lock=${DENO_LOCK}`,
-    "--frozen",
-    `--config=${DENO_CONFIG}`,
-  ];
 
 let fetching: Promise<void> | undefined;
 

@@ -21,6 +21,11 @@ const MESSAGES: readonly [message: string, cause: FailureCause, why: RegExp][] =
     /\(@esbuild\/linux-x64\)/,
   ],
   [
+    "failed to download esbuild package tarball @esbuild/linux-x64@0.25.5 from http://127.0.0.1:1/",
+    "package-missing",
+    /a package is missing/,
+  ],
+  [
     "Cannot listen on 127.0.0.1:9101: the port is taken. Give another --port",
     "port-taken",
     /port 9101 is taken/,

@@ -1,8 +1,7 @@
 /** The dashboard's side of a process that computes points. */
 import { fileURLToPath } from "node:url";
-import { CACHED_ONLY } from "../cluster/package_cache.ts";
 import { readLines } from "../cluster/text_lines.ts";
-import { childUrl } from "../process/installation.ts";
+import { CACHED_ONLY, childUrl } from "../process/installation.ts";
 import { LineSplitter } from "../rpc/line_splitter.ts";
 import type { Message, Order } from "./messages.ts";
 

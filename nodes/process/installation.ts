@@ -2,7 +2,7 @@
  * Where the project's own files are. A clone runs the TypeScript sources. The npm package runs bundles
  * below `dist/`, which `tools/build.ts` writes under the paths of their sources.
  *
- * A node does not import this module: it is a bundle in a clone too.
+ * Node.js runs this module too, for `dynamo`. A node does not import it, being a bundle also in a clone.
  */
 import { fileURLToPath } from "node:url";
 
@@ -26,6 +26,21 @@ export const CHILD_PROGRAMS = [
 
 /** The folder in `dist/` with the scripts of the pages. */
 export const SCRIPTS_FOLDER = "scripts";
+
+/**
+ * Arguments of programs that must not fetch. The lock file has the packages' versions. Without it Deno
+ * looks for the registry's lists of versions, which are not in the cache.
+ *
+ * The bundles of the npm package need no library, and must ignore the configuration of the user's project.
+ */
+export const CACHED_ONLY: readonly string[] = IS_PACKAGE
+  ? ["--cached-only", "--no-config", "--no-lock", "--unstable-kv"]
+  : [
+    "--cached-only",
+    `--lock=${ownPath("deno.lock")}`,
+    "--frozen",
+    `--config=${ownPath("deno.json")}`,
+  ];
 
 /** The path of a file in the clone, or in the package's `dist/`. */
 export function ownPath(path: string): string {
