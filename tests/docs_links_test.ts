@@ -1,0 +1,37 @@
+/** Links in Markdown files lead somewhere. Those to other sites are not followed. */
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { join, posix } from "node:path";
+import { anchorsOf, linksOf, type Page, pageOf, pages } from "./markdown.ts";
+import { PROJECT } from "./sources.ts";
+
+function brokenLinks(all: readonly Page[]): string[] {
+  const leadsSomewhere = (from: Page, link: string) => {
+    const [file = "", anchor] = decodeURI(link).split("#");
+    const path = file === "" ? from.path : posix.join(posix.dirname(from.path), file);
+    const target = all.find((page) => page.path === path);
+    if (target === undefined) return existsSync(join(PROJECT, path));
+    return anchor === undefined || anchorsOf(target).includes(anchor);
+  };
+  return all.flatMap((page) =>
+    linksOf(page).filter((link) => !/^[a-z]+:/.test(link) && !leadsSomewhere(page, link))
+      .map((link) => `${page.path}: ${link}`)
+  );
+}
+
+Deno.test("docs: every link, anchor and picture exists", async () => {
+  const all = await pages();
+  assert.ok(all.flatMap(linksOf).length > 50, "the rule must apply to some links");
+  assert.deepEqual(brokenLinks(all), []);
+});
+
+Deno.test("docs: the check of links finds the broken ones in example pages", () => {
+  const good = "[a](b.md#the-r-of-n--3) [b](#top) [c](../LICENSE) [d](https://example.com/x)";
+  const bad = "[e](b.md#comment) ![f](none.png) [g](#none)\n\n[h]: none.md";
+  const found = brokenLinks([
+    pageOf("docs/a.md", `# Top\n${good} \`[code](no.md)\`\n${bad}\n`),
+    pageOf("docs/b.md", "## The `r` of N = 3\n```sh\n# comment\n[i](no.md)\n```\n"),
+  ]);
+  const expected = ["b.md#comment", "none.png", "#none", "none.md"];
+  assert.deepEqual(found, expected.map((link) => `docs/a.md: ${link}`));
+});

@@ -1,0 +1,62 @@
+/** Reads the project's Markdown files: their blocks of code, their links and their headings. */
+import { relative } from "node:path";
+import { filesBelow, PROJECT } from "./sources.ts";
+
+export interface Page {
+  /** Relative to the project's root, with slashes. */
+  readonly path: string;
+  readonly blocks: readonly Block[];
+  /** The text outside of the blocks. */
+  readonly prose: string;
+}
+
+interface Block {
+  readonly language: string;
+  /** The words after the language, such as `no-run` or `file=merge.ts`. */
+  readonly marks: readonly string[];
+  readonly code: string;
+}
+
+const FENCED = /^( *)```(.*)\n([\s\S]*?)^\1```$/gm;
+
+export async function pages(): Promise<Page[]> {
+  const found: Page[] = [];
+  for await (const file of filesBelow(PROJECT)) {
+    if (!file.endsWith(".md")) continue;
+    const path = relative(PROJECT, file).replaceAll("\\", "/");
+    found.push(pageOf(path, await Deno.readTextFile(file)));
+  }
+  return found.sort((a, b) => a.path.localeCompare(b.path));
+}
+
+export function pageOf(path: string, text: string): Page {
+  const blocks = [...text.matchAll(FENCED)].map(([, indent = "", info = "", code = ""]) => {
+    const [language = "", ...marks] = info.trim().split(/\s+/);
+    return { language, marks, code: code.replaceAll(new RegExp(`^${indent}`, "gm"), "") };
+  });
+  return { path, blocks, prose: text.replaceAll(FENCED, "") };
+}
+
+/** Whether the tests run the block's commands. */
+export function isRun({ language, marks }: Block): boolean {
+  return language === "sh" && !marks.includes("no-run");
+}
+
+/** The targets of links and pictures, inline or by reference. */
+export function linksOf({ prose }: Page): string[] {
+  const links = /\]\(([^)\s]+)[^)]*\)|^\[[^\]]+\]: +(\S+)|\b(?:src|href)="([^"]+)"/gm;
+  return [...prose.replaceAll(/`[^`]*`/g, "").matchAll(links)]
+    .map(([, inline, defined, inTag]) => inline ?? defined ?? inTag ?? "");
+}
+
+/** The anchors that GitHub gives to the headings. */
+export function anchorsOf({ prose }: Page): string[] {
+  const counts = new Map<string, number>();
+  return [...prose.matchAll(/^#+ +(.*)$/gm)].map(([, heading = ""]) => {
+    const anchor = heading.replaceAll(/\]\([^)]*\)/g, "").toLowerCase()
+      .replaceAll(/[^\p{L}\p{N} _-]/gu, "").replaceAll(" ", "-");
+    const earlier = counts.get(anchor) ?? 0;
+    counts.set(anchor, earlier + 1);
+    return earlier === 0 ? anchor : `${anchor}-${earlier}`;
+  });
+}
