@@ -63,7 +63,7 @@ async function moveToFreePorts(directory: string): Promise<void> {
   for (const { name } of Deno.readDirSync(directory)) {
     if (!name.endsWith(".json")) continue;
     const text = await Deno.readTextFile(join(directory, name));
-    const moved = text.replaceAll(/:2341(\d)"/g, (_, number) => `:${ports[number]}"`);
+    const moved = text.replaceAll(/(127\.0\.0\.1):\d+/g, (_, host) => `${host}:${ports.pop()}`);
     await Deno.writeTextFile(join(directory, name), moved);
   }
 }

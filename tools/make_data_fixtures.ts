@@ -12,7 +12,7 @@ import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { brotliCompressSync, constants } from "node:zlib";
 
-/** Below the ports that the system hands out: a launcher's joined node keeps its port for good. */
+/** The first port. The test moves the nodes to free ones. */
 const PORT = 23_410;
 const CONTEXT = "x-dynamo-context";
 

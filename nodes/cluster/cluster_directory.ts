@@ -7,6 +7,7 @@
  *     DIR/n1/identity.json, until the node's first start: see `assigned_identity.ts`
  *     DIR/members.json, once a node has joined or is gone
  *
+ * The files of store format 1 have other names: see `migration/format1_cluster.ts`.
  * A temporary directory also contains a mark: see `temporary_directories.ts`.
  */
 import { randomBytes } from "node:crypto";
