@@ -35,6 +35,8 @@ async function assertWhole(url: string, written: Written): Promise<void> {
   for (const key of ["early-siblings", "early-deleted", "early-large"]) {
     assert.deepEqual(await put(key, { [CONTEXT]: (await read(url, key)).context }), ["new"]);
   }
+  // A context that the release gave to a client is as good as a new one.
+  assert.deepEqual(await put("early-0", { [CONTEXT]: written["early-0"]?.context ?? "" }), ["new"]);
   assert.deepEqual(await put("early-replaced", {}), ["new", "second"]);
 }
 

@@ -75,6 +75,7 @@ export class NodeRunner {
       kv: this.options.kv,
       id: this.likelyId,
       log: this.log,
+      file: this.options.file,
       outdated,
       whyNoRefill: () => this.whyNoRefill(),
     });

@@ -53,6 +53,8 @@ type Payload = readonly [
 
 export class ContextTokens {
   private readonly hash: SipHash;
+  /** Clients may still have tokens from the time of store format 1, whose seal is an HMAC. */
+  private readonly firstKey: Buffer;
   private readonly scratch = Buffer.alloc(SCRATCH_BYTES);
 
   /** Nodes with the same secret can open each other's tokens. */
@@ -60,6 +62,7 @@ export class ContextTokens {
     // A derived key, so that a seal tells nothing about the secret itself.
     const key = createHmac("sha256", secret).update("dynamo context token v2").digest();
     this.hash = new SipHash(key.subarray(0, SIP_BYTES));
+    this.firstKey = createHmac("sha256", secret).update("dynamo context token v1").digest();
   }
 
   seal(key: string, context: CausalContext, fastest?: NodeId): SealedContext {
@@ -92,12 +95,18 @@ export class ContextTokens {
     const length = bytes.length - SIP_BYTES;
     const given = Buffer.from(bytes.subarray(length));
     this.hash.append(bytes, length);
-    if (!timingSafeEqual(bytes.subarray(length), given)) {
+    const plain = bytes.subarray(0, length);
+    if (!timingSafeEqual(bytes.subarray(length), given) && !this.isFirstSeal(plain, given)) {
       throw new TokenError(
-        "the context was changed, or comes from another cluster or an older version",
+        "the context was changed, or comes from another cluster",
       );
     }
-    return openPayload(key, bytes.subarray(0, length));
+    return openPayload(key, plain);
+  }
+
+  private isFirstSeal(plain: Buffer, given: Buffer): boolean {
+    const seal = createHmac("sha256", this.firstKey).update(plain).digest();
+    return timingSafeEqual(seal.subarray(0, SIP_BYTES), given);
   }
 
   private sealText(text: string): string {
