@@ -113,6 +113,8 @@ Deno.test("load: Ctrl-C ends it with the figures so far", async () => {
   const process = start(`${store.url}/bucket`, "--workload", "gets", "--seconds", "3600");
   await until("the load reads", () => store.gets > 100);
   process.kill("SIGINT");
+  // Like the copy that `dynamo` forwards. The system would merge two signals of one kind.
+  process.kill("SIGTERM");
   const { code, out, err } = await ended(process);
   assert.equal(code, 0, err);
   assert.match(out, /stopped early/);

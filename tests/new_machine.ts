@@ -32,6 +32,8 @@ export interface NewMachine extends AsyncDisposable {
 
 /** A process group of npx, Deno's task runner and the task itself. */
 export interface Task {
+  /** The process that was started, which leads the group. */
+  readonly pid: number;
   /** The standard output so far. */
   readonly stdout: () => string;
   /** The standard error so far. */
@@ -136,7 +138,8 @@ function startProxy(registry: string): Deno.HttpServer<Deno.NetAddr> {
   );
 }
 
-async function copyCheckout(
+/** Copies what a fresh clone would have, with the changes that are not committed. */
+export async function copyCheckout(
   from: string,
   to: string,
   without: ReadonlySet<string> = NOT_CLONED,
@@ -168,6 +171,7 @@ export function runTask(
   const ended = Promise.all([child.status, output.closed, errors.closed])
     .then(([status]) => status);
   return {
+    pid: child.pid,
     stdout: output.text,
     stderr: errors.text,
     untilOutput: async (pattern) => {

@@ -1,0 +1,168 @@
+/**
+ * The npm package, installed from the packed file and from a Git URL. The clone is gone before anything
+ * runs, and the commands have an empty cache and no network.
+ */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { COMMANDS } from "../cli/dynamo/commands.ts";
+import { ALLOCATOR, NODE_V8_FLAGS } from "../nodes/cluster/node_runtime.ts";
+import { VERSION } from "../nodes/process/version.ts";
+import { untilRunning } from "./dashboard_process.ts";
+import {
+  fingerprintOf,
+  install,
+  type Installed,
+  makeClone,
+  outputOf,
+} from "./installed_package.ts";
+import { isAlive, until, withDirectory } from "./live_cluster.ts";
+import type { Task } from "./new_machine.ts";
+
+const CLIENT_PROGRAM = `
+import { DynamoClient } from "dynamo-simulator/client";
+const client = new DynamoClient({ nodes: [process.argv[2]] });
+await client.put("greeting", "hello");
+const { siblings } = await client.get("greeting");
+console.log(JSON.stringify(siblings.map(({ value }) => new TextDecoder().decode(value))));
+`;
+
+async function textAt(url: string, init?: RequestInit): Promise<string> {
+  const answer = await fetch(url, init);
+  const text = await answer.text();
+  assert.ok(answer.ok, `${url} answers ${text.slice(0, 300)}`);
+  return text;
+}
+
+async function whileRunning(task: Task, work: (task: Task) => Promise<void>): Promise<void> {
+  try {
+    await work(task);
+  } finally {
+    await task.end();
+  }
+}
+
+/** Runs `work` with the URL of a node, while the dashboard is up. */
+function withDashboard(user: Installed, work: (node: string) => Promise<void>): Promise<void> {
+  return whileRunning(user.start("start", "--port", "0"), async (task) => {
+    const [url] = await task.untilOutput(/http:\/\/127\.0\.0\.1:\d+(?=\/)/);
+    const script = /src="(\/assets\/[^"]+\.js)"/.exec(await textAt(`${url}/`))?.[1];
+    assert.ok((await textAt(url + script)).length > 1_000);
+    await untilRunning(`${url}/api/clusters/demo`);
+    const { nodes } = JSON.parse(await textAt(`${url}/api/clusters/demo`));
+    assert.equal(nodes.length, 5);
+    for (const path of ["metrics", "docs", "openapi.json"]) await textAt(`${nodes[0].url}/${path}`);
+    await textAt(`${url}/api/runs`, {
+      method: "POST",
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify({ experiment: "sibling-explosion" }),
+    });
+    assert.match(await textAt(`${url}/api/runs/1/events`), /"state":"done"/);
+    await work(nodes[0].url);
+    assert.ok((await Deno.stat(join(user.cwd, "data", "dashboard"))).isDirectory);
+    assert.equal(task.stderr(), "");
+  });
+}
+
+async function writesReport({ cwd, dynamo }: Installed): Promise<void> {
+  await dynamo("experiment", "run", "sibling-explosion", "--out", "report");
+  const report = await Deno.readTextFile(join(cwd, "report", "report.html"));
+  assert.match(report, /dynamo experiment run sibling-explosion/);
+}
+
+async function runsOtherCommands({ cwd, dynamo, start }: Installed): Promise<void> {
+  const run = (line: string) => dynamo(...line.split(" "));
+  assert.match(await run("pbs --profile YMMR --trials 1000000 --workers 2"), /YMMR/);
+  assert.match(await run("simulate --ops 100"), /trace hash/);
+  assert.match(await run("fuzz --seeds 2"), /failing seeds: none/);
+  assert.match(await run("explore wiped-disk --deviations 0"), /wiped-disk/);
+  assert.match(await run("site --reports report"), /1 reports are in/);
+  const soak = "soak --nodes 4 --seconds 1 --act-ms 300 --keys 8 --acts kill,no-flags --json";
+  assert.equal(JSON.parse(await run(soak)).ok, true);
+  const bench = "bench --no-etcd --clients 2 --seconds 1 --rounds 1 --keys 10 --warm-up 0 " +
+    "--workers 2 --simulated-ops 100 --trials 100 --json";
+  const { store, simulator, models } = JSON.parse(await run(bench));
+  assert.ok(store.length > 0 && simulator.length > 0 && models.length > 0);
+
+  await Deno.writeTextFile(join(cwd, "merge.ts"), "export const merge = (a: unknown[]) => a;");
+  const exercise = start("exercise", "merge.ts");
+  assert.equal((await exercise.ended).code, 1, exercise.stderr());
+  assert.match(exercise.stdout(), /replay: dynamo simulate --replay/);
+}
+
+/** Signals go to the command alone, and not to its process group. */
+async function passesSignalsOn({ start }: Installed): Promise<void> {
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGKILL"] as const) {
+    const flags = ["--nodes", "1", "--n", "1", "--r", "1", "--w", "1", "--port", "0", "--json"];
+    await whileRunning(start("cluster", ...flags), async (task) => {
+      const { pid, nodes: [node] } = JSON.parse((await task.untilOutput(/^\{.*\}$/m))[0]);
+      Deno.kill(task.pid, "SIGUSR2");
+      await until("the launcher answers", () => task.stderr().includes("all nodes are running"));
+      Deno.kill(task.pid, signal);
+      assert.equal((await task.ended).code, signal === "SIGKILL" ? 137 : 0, task.stderr());
+      await until("all have ended", async () => !await isAlive(pid) && !await isAlive(node.pid));
+    });
+  }
+}
+
+function runsNode({ start }: Installed): Promise<void> {
+  return whileRunning(start("node", "--id", "solo", "--port", "0"), async (task) => {
+    const { url, pid } = JSON.parse((await task.untilOutput(/^\{"ready":true.*\}$/m))[0]);
+    await textAt(`${url}/kv/key`, { method: "PUT", body: "value" });
+    if (Deno.build.os !== "linux") return;
+    const read = async (file: string) =>
+      (await Deno.readTextFile(`/proc/${pid}/${file}`)).split("\0");
+    assert.ok((await read("cmdline")).includes(NODE_V8_FLAGS));
+    assert.ok((await read("environ")).includes(`MALLOC_ARENA_MAX=${ALLOCATOR.MALLOC_ARENA_MAX}`));
+  });
+}
+
+Deno.test("package: it installs in both ways, and works with the clone gone", async (t) => {
+  await withDirectory(async (root) => {
+    const clone = join(root, "clone");
+    const url = await makeClone(clone);
+    await outputOf(clone, "npm", "install", "--ignore-scripts", "--no-audit");
+    const file = (await outputOf(clone, "npm", "pack", "--silent", "--pack-destination=..")).trim();
+    assert.equal(await outputOf(clone, "git", "status", "--porcelain"), "");
+    assert.match(await outputOf(clone, "npx", "--yes", "deno@2.9", "task", "pbs", "-h"), /Usage/);
+    const project = await install(join(root, "from file"), join(root, file), "project");
+    const global = await install(join(root, "from-git"), url, "global");
+    await Deno.remove(clone, { recursive: true });
+    const fingerprints = () => [project, global].map(({ files }) => fingerprintOf(files));
+    const before = fingerprints();
+    // The configuration of a user's own project must not matter.
+    const config = { imports: { "node:path": "./missing.ts" }, nodeModulesDir: "auto" };
+    await Deno.writeTextFile(join(project.cwd, "deno.json"), JSON.stringify(config));
+
+    await t.step("from Git, in an empty directory: dashboard, load and report", async () => {
+      assert.equal(await global.dynamo("--version"), `${VERSION}\n`);
+      await withDashboard(global, async (node) => {
+        assert.match(await global.dynamo("load", node, "--keys=5", "--operations=50"), /get \.+:/);
+      });
+      await writesReport(global);
+    });
+    await t.step("from the file, in a project: dashboard, Node.js client and report", async () => {
+      await Deno.writeTextFile(join(project.cwd, "client.mjs"), CLIENT_PROGRAM);
+      await withDashboard(project, async (node) => {
+        assert.match(await outputOf(project.cwd, "node", "client.mjs", node), /"hello"/);
+      });
+      await writesReport(project);
+    });
+    await t.step("every help names the installed command, with examples", async () => {
+      for (const name of Object.keys(COMMANDS)) {
+        const help = await project.dynamo(name, "--help");
+        assert.match(help, new RegExp(`\nExamples:\n.*\n  dynamo ${name}\\b`));
+        assert.doesNotMatch(help, /deno task/);
+      }
+    });
+    await t.step("a node has the launcher's runtime settings", () => runsNode(project));
+    await t.step("the other commands run", () => runsOtherCommands(project));
+    await t.step("signals arrive, and no process is left", () => passesSignalsOn(global));
+    await t.step("the package is unchanged, and has the licences of its libraries", async () => {
+      assert.deepEqual(fingerprints(), before);
+      const text = await Deno.readTextFile(join(global.files, "dist", "THIRD_PARTY_LICENSES.txt"));
+      for (const name of ["hono", "preact", "d3-scale", "@fontsource/ibm-plex-mono"]) {
+        assert.match(text, new RegExp(`^${name} \\d`, "m"));
+      }
+    });
+  });
+});
