@@ -95,26 +95,25 @@ Deno.test("axe finds no violation on any page of the experiments, in each of the
     await post("/api/runs", long);
     await post("/api/runs", long);
     await post("/api/runs/4/stop", {});
-    for (const { name, ...look } of LOOKS) {
-      const paths = [
-        "/experiments",
-        "/experiments/own",
-        "/runs",
-        "/runs/1",
-        "/runs/3",
-        "/runs/4",
-        "/runs/compare?run=1&run=2",
-      ];
-      for (const path of paths) {
-        // The content security policy would block axe; its results do not depend on the policy.
-        const page = await open(path, { ...look, bypassCSP: true });
-        await checkPage(page, `${path}, ${name}`);
-        for (const tab of await page.locator("button[role=tab]").all()) {
-          await tab.click();
-          await checkPage(page, `${path}, ${await tab.innerText()}, ${name}`);
+    const checkPages = async (paths: readonly string[]) => {
+      for (const { name, ...look } of LOOKS) {
+        for (const path of paths) {
+          // The content security policy would block axe; its results do not depend on the policy.
+          const page = await open(path, { ...look, bypassCSP: true });
+          await checkPage(page, `${path}, ${name}`);
+          for (const tab of await page.locator("button[role=tab]").all()) {
+            await tab.click();
+            await checkPage(page, `${path}, ${await tab.innerText()}, ${name}`);
+          }
+          await page.context().close();
         }
-        await page.context().close();
       }
+    };
+    // The pages that show run 3 come first, since it takes every core while it runs.
+    await checkPages(["/experiments", "/runs", "/runs/3"]);
+    await post("/api/runs/3/stop", {});
+    await checkPages(["/experiments/own", "/runs/1", "/runs/4", "/runs/compare?run=1&run=2"]);
+    for (const { name, ...look } of LOOKS) {
       const form = await open("/experiments/response-times", { ...look, bypassCSP: true });
       await hydrated(form);
       await form.click("text=more parameters");

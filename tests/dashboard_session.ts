@@ -44,6 +44,21 @@ export async function inBrowser(
   assert.deepEqual(problems, []);
 }
 
+/** A test whose steps share a dashboard and a browser. Each step's pages are closed after it. */
+export function testInBrowser(
+  name: string,
+  args: string[],
+  steps: Readonly<Record<string, (session: Session) => Promise<void>>>,
+): void {
+  Deno.test(name, (t) =>
+    inBrowser(args, async (session) => {
+      for (const [step, body] of Object.entries(steps)) {
+        await t.step(step, () => body(session));
+        for (const context of session.browser.contexts()) await context.close();
+      }
+    }));
+}
+
 /** Waits until the page is hydrated. */
 export async function hydrated(page: Page): Promise<void> {
   await page.waitForSelector("#island[data-live]", { state: "attached" });
@@ -53,6 +68,20 @@ export async function hydrated(page: Page): Promise<void> {
 export async function openTab(page: Page, tab: TabId): Promise<void> {
   await page.click(`#${tab}-tab`);
   await page.waitForSelector(`#${tab}:not(.tab-hidden)`, { state: "attached" });
+}
+
+/** Stores a value with the form of a cluster's page. */
+export async function put(page: Page, key: string, value: string): Promise<void> {
+  await page.fill(".key-form [name=key]", key);
+  await page.fill(".key-form [name=value]", value);
+  await page.click(".key-form [value=put]");
+  await page.waitForSelector(`.outcome h3:text-is("Stored: ${key}")`);
+}
+
+/** Reads the key that is in that form. */
+export async function get(page: Page): Promise<void> {
+  await page.click(".key-form [value=get]");
+  await page.waitForSelector(".key-form [value=get][aria-busy=false]");
 }
 
 /** Fills the load form, unfolding what is folded, and starts the load. */

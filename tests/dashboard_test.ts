@@ -3,30 +3,9 @@
  * finds a Chromium.
  */
 import assert from "node:assert/strict";
-import type { Page } from "playwright-core";
 import { startDashboard } from "./dashboard_process.ts";
-import {
-  checkPage,
-  hydrated,
-  inBrowser,
-  loadEnded,
-  openTab,
-  startLoad,
-} from "./dashboard_session.ts";
-import { TABS } from "../islands/models/cluster_model.ts";
+import { get, hydrated, inBrowser, openTab, put, testInBrowser } from "./dashboard_session.ts";
 import { until } from "./live_cluster.ts";
-
-async function put(page: Page, key: string, value: string): Promise<void> {
-  await page.fill(".key-form [name=key]", key);
-  await page.fill(".key-form [name=value]", value);
-  await page.click(".key-form [value=put]");
-  await page.waitForSelector(`.outcome h3:text-is("Stored: ${key}")`);
-}
-
-async function get(page: Page): Promise<void> {
-  await page.click(".key-form [value=get]");
-  await page.waitForSelector(".key-form [value=get][aria-busy=false]");
-}
 
 Deno.test("a cluster is launched, a key is stored and shown on the ring, and survives a killed node", async () => {
   await inBrowser(["--no-cluster"], async ({ open }) => {
@@ -81,8 +60,10 @@ Deno.test("a cluster is launched, a key is stored and shown on the ring, and sur
   });
 });
 
-Deno.test("siblings are shown side by side with their history, and one write reconciles them", async () => {
-  await inBrowser([], async ({ open, dashboard }) => {
+testInBrowser("the demo cluster", [], {
+  "siblings are shown side by side with their history, and one write reconciles them": async (
+    { open, dashboard },
+  ) => {
     await dashboard.ready("demo");
     const page = await open("/clusters/demo");
     await hydrated(page);
@@ -129,74 +110,9 @@ Deno.test("siblings are shown side by side with their history, and one write rec
     await page.waitForSelector(".waterfall .replayed", { state: "attached" });
     await page.waitForSelector(".replay button:text-is('Replay')");
     await until("nothing is left on the ring", async () => !await isDrawn());
-  });
-});
+  },
 
-Deno.test("axe finds no violation, and no content is too wide, in light, dark and narrow windows", async () => {
-  await inBrowser([], async ({ open, dashboard }) => {
-    await dashboard.ready("demo");
-    const killing = await fetch(`${dashboard.url}/api/clusters/demo/nodes/n5/kill`, {
-      method: "POST",
-    });
-    assert.equal(killing.status, 200);
-    await killing.body?.cancel();
-    const looks = [
-      { name: "light", colorScheme: "light" as const, viewport: { width: 1280, height: 720 } },
-      { name: "dark", colorScheme: "dark" as const, viewport: { width: 1440, height: 900 } },
-      { name: "narrow", colorScheme: "light" as const, viewport: { width: 390, height: 844 } },
-      { name: "narrow dark", colorScheme: "dark" as const, viewport: { width: 390, height: 844 } },
-    ];
-    for (const { name, ...look } of looks) {
-      // The content security policy would block axe; its results do not depend on the policy.
-      const options = { ...look, bypassCSP: true };
-      const front = await open("/", options);
-      await hydrated(front);
-      await front.click("summary:text-is('Ring')");
-      await front.fill("[name=r]", "1");
-      await checkPage(front, `front page, ${name}`);
-      await front.context().close();
-
-      const page = await open("/clusters/demo", options);
-      await hydrated(page);
-      const key = name.replace(" ", "-");
-      await put(page, key, "one");
-      await page.uncheck("[name=useContext]");
-      await put(page, key, "two");
-      // With a node down, fallbacks take its writes, so a read may return both only in the end.
-      await until("both siblings are read", async () => {
-        await get(page);
-        return await page.isVisible(".siblings");
-      });
-      await checkPage(page, `siblings, ${name}`);
-      await page.click("[aria-label='Close what is selected']");
-      await openTab(page, "load");
-      await startLoad(page, { seconds: "1", name: key });
-      await loadEnded(page, key);
-      for (const tab of TABS) {
-        await openTab(page, tab);
-        await checkPage(page, `tab ${tab}, ${name}`, `#${tab}`);
-      }
-      await page.context().close();
-
-      const missing = await open("/clusters/nowhere", options);
-      await checkPage(missing, `error page, ${name}`);
-      await missing.context().close();
-
-      const style = await open("/style", options);
-      await hydrated(style);
-      await style.click("text=Network and repair");
-      await checkPage(style, `style page, ${name}`);
-      await style.context().close();
-
-      const api = await open("/api/docs", options);
-      await checkPage(api, `API page, ${name}`);
-      await api.context().close();
-    }
-  });
-});
-
-Deno.test("the pages work without scripts", async () => {
-  await inBrowser([], async ({ open, dashboard }) => {
+  "the pages work without scripts": async ({ open, dashboard }) => {
     await dashboard.ready("demo");
     const page = await open("/clusters/demo", { javaScriptEnabled: false });
     await page.fill(".key-form [name=key]", "plain");
@@ -208,7 +124,7 @@ Deno.test("the pages work without scripts", async () => {
     assert.equal(await page.innerText(".outcome pre.value"), "old web");
     await page.click("button[aria-label='Kill n2']");
     assert.match(await page.innerText("tr.is-killed"), /n2/);
-  });
+  },
 });
 
 Deno.test("the page answers while the cluster starts, a taken port is refused, a signal ends all", async () => {

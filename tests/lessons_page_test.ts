@@ -1,10 +1,12 @@
 /** Lessons and exercises in a real browser. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { checkPage, hydrated, inBrowser } from "./dashboard_session.ts";
+import { checkPage, hydrated, testInBrowser } from "./dashboard_session.ts";
 
-Deno.test("a lesson is done from start to end, a bug is found, and a teacher saves the answers", async () => {
-  await inBrowser(["--no-cluster"], async ({ open }) => {
+testInBrowser("the lessons", ["--no-cluster"], {
+  "a lesson is done from start to end, a bug is found, and a teacher saves the answers": async (
+    { open },
+  ) => {
     const page = await open("/learn");
     await hydrated(page);
     await checkPage(page, "lessons");
@@ -38,11 +40,11 @@ Deno.test("a lesson is done from start to end, a bug is found, and a teacher sav
       "vector-clock-per-node",
       "vector-clock-per-node",
     ]);
-  });
-});
+  },
 
-Deno.test("a teacher's own lesson opens from a file and from a link; mistakes are named", async () => {
-  await inBrowser(["--no-cluster"], async ({ open, dashboard }) => {
+  "a teacher's own lesson opens from a file and from a link; mistakes are named": async (
+    { open, dashboard },
+  ) => {
     const page = await open("/learn/own", { colorScheme: "dark" });
     await hydrated(page);
     const choose = async (text: string) =>
@@ -65,5 +67,5 @@ Deno.test("a teacher's own lesson opens from a file and from a link; mistakes ar
     await student.click("text=Both writes");
     await student.waitForSelector(".time-machine");
     await checkPage(student, "own lesson, narrow");
-  });
+  },
 });

@@ -23,29 +23,38 @@ async function scriptSizes(url: string, sizes = new Map<string, number>()) {
 /** Of the style sheets together, compressed. */
 const MAX_STYLE_BYTES = 40_000;
 
-Deno.test("style sheets are served compressed, and a page loads less than 40 KB of them", async () => {
-  await using dashboard = await startDashboard(["--no-cluster"]);
-  const page = await (await fetch(dashboard.url)).text();
-  const links = [...page.matchAll(/<link rel="stylesheet" href="([^"]+)"/g)];
-  assert.ok(links.length > 1);
-  let total = 0;
-  for (const [, path = ""] of links) {
-    const response = await fetch(dashboard.url + path, { headers: { "accept-encoding": "gzip" } });
-    assert.equal(response.headers.get("content-encoding"), "gzip", path);
-    total += gzipSync(await response.text()).length;
-  }
-  assert.ok(total < MAX_STYLE_BYTES, `${total} bytes`);
-});
-
-Deno.test("scripts are served compressed, and no page loads more than 150 KB of them", async () => {
+Deno.test("the weight of pages", async (t) => {
   await using dashboard = await startDashboard([]);
-  for (const path of PAGES) {
-    const page = await (await fetch(`${dashboard.url}/${path}`)).text();
-    const script = /<script[^>]* src="([^"]+)"/.exec(page)?.[1];
-    assert.ok(script !== undefined, `/${path} has no script`);
-    const sizes = [...(await scriptSizes(new URL(script, dashboard.url).href)).values()];
-    assert.ok(sizes.length > 1, `/${path}: imports were not found`);
-    const total = sizes.reduce((sum, size) => sum + size, 0);
-    assert.ok(total < MAX_SCRIPT_BYTES, `/${path} loads ${total} bytes`);
-  }
+  await t.step(
+    "style sheets are served compressed, and a page loads less than 40 KB of them",
+    async () => {
+      const page = await (await fetch(dashboard.url)).text();
+      const links = [...page.matchAll(/<link rel="stylesheet" href="([^"]+)"/g)];
+      assert.ok(links.length > 1);
+      let total = 0;
+      for (const [, path = ""] of links) {
+        const response = await fetch(dashboard.url + path, {
+          headers: { "accept-encoding": "gzip" },
+        });
+        assert.equal(response.headers.get("content-encoding"), "gzip", path);
+        total += gzipSync(await response.text()).length;
+      }
+      assert.ok(total < MAX_STYLE_BYTES, `${total} bytes`);
+    },
+  );
+
+  await t.step(
+    "scripts are served compressed, and no page loads more than 150 KB of them",
+    async () => {
+      for (const path of PAGES) {
+        const page = await (await fetch(`${dashboard.url}/${path}`)).text();
+        const script = /<script[^>]* src="([^"]+)"/.exec(page)?.[1];
+        assert.ok(script !== undefined, `/${path} has no script`);
+        const sizes = [...(await scriptSizes(new URL(script, dashboard.url).href)).values()];
+        assert.ok(sizes.length > 1, `/${path}: imports were not found`);
+        const total = sizes.reduce((sum, size) => sum + size, 0);
+        assert.ok(total < MAX_SCRIPT_BYTES, `/${path} loads ${total} bytes`);
+      }
+    },
+  );
 });

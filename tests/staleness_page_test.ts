@@ -1,40 +1,41 @@
 /** The staleness page in a real browser, with its workers. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { checkPage, hydrated, inBrowser } from "./dashboard_session.ts";
+import { checkPage, hydrated, testInBrowser } from "./dashboard_session.ts";
 
-Deno.test("a staleness target is met, checked by simulation, shared as a link, and started as a cluster", async () => {
-  await inBrowser(["--no-cluster"], async ({ open }) => {
-    const page = await open("/pbs", { colorScheme: "dark" });
-    await hydrated(page);
-    // Without a limit for writes, W = 3 allows the fastest reads.
-    await page.fill("[name=consistent]", "100");
-    await page.fill("[name=read]", "1");
-    await page.fill("[name=write]", "");
-    await page.waitForSelector(".verdict:has-text('R = 1, W = 3 meets the target')");
-    await page.waitForSelector("text=2,000,000 trials");
-    await checkPage(page, "staleness, dark");
+testInBrowser("the staleness page", ["--no-cluster"], {
+  "a staleness target is met, checked by simulation, shared as a link, and started as a cluster":
+    async ({ open }) => {
+      const page = await open("/pbs", { colorScheme: "dark" });
+      await hydrated(page);
+      // Without a limit for writes, W = 3 allows the fastest reads.
+      await page.fill("[name=consistent]", "100");
+      await page.fill("[name=read]", "1");
+      await page.fill("[name=write]", "");
+      await page.waitForSelector(".verdict:has-text('R = 1, W = 3 meets the target')");
+      await page.waitForSelector("text=2,000,000 trials");
+      await checkPage(page, "staleness, dark");
 
-    await page.click(".quorum-grid a:has-text('R 1, W 1')");
-    await page.waitForSelector("h2:text-is('R = 1, W = 1')");
-    await page.click("text=Check by simulation");
-    await page.waitForSelector(".curve-dot >> nth=3");
-    const linked = await open(new URL(page.url()).pathname + new URL(page.url()).search);
-    assert.equal(await linked.inputValue("[name=read]"), "1");
-    await linked.waitForSelector("h2:text-is('R = 1, W = 1')");
+      await page.click(".quorum-grid a:has-text('R 1, W 1')");
+      await page.waitForSelector("h2:text-is('R = 1, W = 1')");
+      await page.click("text=Check by simulation");
+      await page.waitForSelector(".curve-dot >> nth=3");
+      const linked = await open(new URL(page.url()).pathname + new URL(page.url()).search);
+      assert.equal(await linked.inputValue("[name=read]"), "1");
+      await linked.waitForSelector("h2:text-is('R = 1, W = 1')");
 
-    await page.fill("[name=n]", "0");
-    await page.waitForSelector(".field-error:has-text('from 1 to 10')");
-    await page.fill("[name=n]", "3");
-    await page.click("text=Start this cluster");
-    await page.waitForURL("**/clusters/*");
-    await page.click(".cluster-head .fold summary");
-    await page.waitForSelector(".facts code:has-text('LNKD-DISK')");
-  });
-});
+      await page.fill("[name=n]", "0");
+      await page.waitForSelector(".field-error:has-text('from 1 to 10')");
+      await page.fill("[name=n]", "3");
+      await page.click("text=Start this cluster");
+      await page.waitForURL("**/clusters/*");
+      await page.click(".cluster-head .fold summary");
+      await page.waitForSelector(".facts code:has-text('LNKD-DISK')");
+    },
 
-Deno.test("measured latencies are dropped in as CSV, and a narrow page has no findings", async () => {
-  await inBrowser(["--no-cluster"], async ({ open }) => {
+  "measured latencies are dropped in as CSV, and a narrow page has no findings": async (
+    { open },
+  ) => {
     const page = await open("/pbs", { viewport: { width: 390, height: 800 } });
     await hydrated(page);
     await page.click("text=Use your own measurements");
@@ -52,5 +53,5 @@ Deno.test("measured latencies are dropped in as CSV, and a narrow page has no fi
       document.querySelector<HTMLInputElement>("[name=latency]")?.value === "W=4;A=1;R=1;S=1"
     );
     await checkPage(page, "staleness, narrow");
-  });
+  },
 });

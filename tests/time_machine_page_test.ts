@@ -4,7 +4,7 @@ import { Buffer } from "node:buffer";
 import type { Page } from "playwright-core";
 import { runScenario } from "../lib/simulation/run.ts";
 import { parseScenarioText } from "../lib/simulation/scenario/scenario.ts";
-import { checkPage, hydrated, inBrowser } from "./dashboard_session.ts";
+import { checkPage, hydrated, testInBrowser } from "./dashboard_session.ts";
 
 const hashOf = async (page: Page) =>
   await page.locator("[data-trace-hash]").getAttribute("data-trace-hash");
@@ -16,8 +16,8 @@ async function show(page: Page, example: string): Promise<void> {
   await page.waitForSelector(".time-now:not(:has([aria-busy]))");
 }
 
-Deno.test("the time machine: step, change, compare, share and replay a run", async () => {
-  await inBrowser(["--no-cluster"], async ({ open }) => {
+testInBrowser("the time machine", ["--no-cluster"], {
+  "step, change, compare, share and replay a run": async ({ open }) => {
     const page = await open("/simulate");
     await show(page, "A node fails");
     await page.waitForSelector(".marks li >> nth=3");
@@ -67,11 +67,9 @@ Deno.test("the time machine: step, change, compare, share and replay a run", asy
     assert.equal(await hashOf(second), changed);
     assert.equal(await second.innerText(".time-now"), at);
     await checkPage(second, "time machine, dark and narrow");
-  });
-});
+  },
 
-Deno.test("the time machine: a message says what caused it; bad links and files say what is wrong", async () => {
-  await inBrowser(["--no-cluster"], async ({ open }) => {
+  "a message says what caused it; bad links and files say what is wrong": async ({ open }) => {
     const page = await open("/simulate");
     await show(page, "A put and a get");
     for (let i = 0; i < 4; i++) await page.keyboard.press("ArrowRight");
@@ -95,5 +93,5 @@ Deno.test("the time machine: a message says what caused it; bad links and files 
     await page.waitForSelector("[role=alert]:has-text('nodes must be')");
     const broken = await open("/simulate#run=abc");
     await broken.waitForSelector("[role=alert]:has-text('This link is incomplete')");
-  });
+  },
 });

@@ -98,6 +98,7 @@ async function main(): Promise<number> {
   const given = Deno.args.slice(wantsLong ? 1 : 0);
   const files = projectFiles().filter(isTest);
   await fetchPackages();
+  Deno.env.set("DENO_NO_UPDATE_CHECK", "1");
   Deno.env.set("CHROMIUM_PATH", await chromium());
   // Ctrl-C also reaches the tests. They stop what they have started, and this process waits for
   // them.

@@ -19,7 +19,7 @@ const COMPUTING = [
   "tests/structure_test.ts",
 ];
 /** Each file in these places takes seconds, so it gets a process of its own. */
-const WHOLE_SYSTEM = /^(tests|cli)\/[^/]+$|_long_test\.ts$/;
+const WHOLE_SYSTEM = /^(tests|cli|nodes\/cluster|nodes\/process)\/[^/]+$|_long_test\.ts$/;
 
 /** The files of one `deno test`. */
 export type Batch = readonly string[];

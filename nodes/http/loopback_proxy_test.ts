@@ -8,7 +8,13 @@ const LOCAL = { hostname: "127.0.0.1", port: 0, onListen: () => {} };
 async function proxiedBy(args: string[], more: Record<string, string> = {}): Promise<string[]> {
   const seen: string[] = [];
   await using proxy = Deno.serve(LOCAL, ({ url }) => (seen.push(url), new Response()));
-  const env: Record<string, string> = { NO_PROXY: "", no_proxy: "", ...more };
+  // Once a day Deno itself asks for its latest version, rightly through the proxy.
+  const env: Record<string, string> = {
+    NO_PROXY: "",
+    no_proxy: "",
+    DENO_NO_UPDATE_CHECK: "1",
+    ...more,
+  };
   for (const name of ["HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY"]) {
     env[name] = env[name.toLowerCase()] = `http://127.0.0.1:${proxy.addr.port}`;
   }

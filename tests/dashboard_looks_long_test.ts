@@ -1,0 +1,77 @@
+/** Every tab of a cluster's page, and the pages around it, in four looks. */
+import assert from "node:assert/strict";
+import { TABS } from "../islands/models/cluster_model.ts";
+import {
+  checkPage,
+  get,
+  hydrated,
+  inBrowser,
+  loadEnded,
+  openTab,
+  put,
+  startLoad,
+} from "./dashboard_session.ts";
+import { until } from "./live_cluster.ts";
+
+Deno.test("axe finds no violation, and no content is too wide, in light, dark and narrow windows", async () => {
+  await inBrowser([], async ({ open, dashboard }) => {
+    await dashboard.ready("demo");
+    const killing = await fetch(`${dashboard.url}/api/clusters/demo/nodes/n5/kill`, {
+      method: "POST",
+    });
+    assert.equal(killing.status, 200);
+    await killing.body?.cancel();
+    const looks = [
+      { name: "light", colorScheme: "light" as const, viewport: { width: 1280, height: 720 } },
+      { name: "dark", colorScheme: "dark" as const, viewport: { width: 1440, height: 900 } },
+      { name: "narrow", colorScheme: "light" as const, viewport: { width: 390, height: 844 } },
+      { name: "narrow dark", colorScheme: "dark" as const, viewport: { width: 390, height: 844 } },
+    ];
+    for (const { name, ...look } of looks) {
+      // The content security policy would block axe; its results do not depend on the policy.
+      const options = { ...look, bypassCSP: true };
+      const front = await open("/", options);
+      await hydrated(front);
+      await front.click("summary:text-is('Ring')");
+      await front.fill("[name=r]", "1");
+      await checkPage(front, `front page, ${name}`);
+      await front.context().close();
+
+      const page = await open("/clusters/demo", options);
+      await hydrated(page);
+      const key = name.replace(" ", "-");
+      await put(page, key, "one");
+      await page.uncheck("[name=useContext]");
+      await put(page, key, "two");
+      // With a node down, fallbacks take its writes, so a read may return both only in the end.
+      await until("both siblings are read", async () => {
+        await get(page);
+        return await page.isVisible(".siblings");
+      });
+      await checkPage(page, `siblings, ${name}`);
+      await page.click("[aria-label='Close what is selected']");
+      await openTab(page, "load");
+      await startLoad(page, { seconds: "1", name: key });
+      await loadEnded(page, key);
+      for (const tab of TABS) {
+        await openTab(page, tab);
+        await checkPage(page, `tab ${tab}, ${name}`, `#${tab}`);
+      }
+      await page.context().close();
+
+      const missing = await open("/clusters/nowhere", options);
+      await checkPage(missing, `error page, ${name}`);
+      await missing.context().close();
+
+      const style = await open("/style", options);
+      await hydrated(style);
+      await style.click("text=Network and repair");
+      await checkPage(style, `style page, ${name}`);
+      await style.context().close();
+
+      const api = await open("/api/docs", options);
+      await checkPage(api, `API page, ${name}`);
+      await api.context().close();
+    }
+  });
+});
