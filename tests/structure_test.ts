@@ -35,7 +35,17 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   "islands": ["islands", "components", "lib"],
   "routes": ["routes", "islands", "components", "nodes", "lib", "static"],
   "cli": ["cli", "nodes", "lib", "routes"],
-  "tools": ["tools", "cli", "nodes", "lib", "routes", "deno.json", "package.json"],
+  "tools": [
+    "tools",
+    "tests/survey",
+    "tests/live_cluster.ts",
+    "cli",
+    "nodes",
+    "lib",
+    "routes",
+    "deno.json",
+    "package.json",
+  ],
 };
 
 const isBelow = (path: string, room: string) => path === room || path.startsWith(`${room}/`);

@@ -1,0 +1,118 @@
+/** The files and links that each release made still work. `tools/record_release.ts` records them. */
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { gunzipSync } from "node:zlib";
+import { readLesson } from "../islands/models/lessons/lesson.ts";
+import { pbsAddress, pbsState } from "../islands/models/pbs_model.ts";
+import { readLink, readLinkedLesson } from "../islands/models/timeline/link.ts";
+import { readResult } from "../lib/experiments/report/result.ts";
+import { mutantNamed } from "../lib/simulation/mutants/mutants.ts";
+import { runScenario } from "../lib/simulation/run.ts";
+import { parseScenario, parseScenarioText } from "../lib/simulation/scenario/scenario.ts";
+import { editable } from "../lib/simulation/timeline/timeline.ts";
+import { until, withDirectory } from "./live_cluster.ts";
+import { PROJECT } from "./sources.ts";
+import { Checkout } from "./survey/checkout.ts";
+import { serveDashboard } from "./survey/dashboard_api.ts";
+import { FIXTURES, releases } from "./survey/released_names.ts";
+
+const readJson = (...path: string[]) => JSON.parse(Deno.readTextFileSync(join(...path)));
+
+/** Declares a test for each release that made this file. */
+function testEach(file: string, title: string, test: (dir: string) => void | Promise<void>): void {
+  const found = releases().filter((release) => existsSync(join(FIXTURES, release, file)));
+  assert.notDeepEqual(found, [], `no release has ${file}`);
+  for (const release of found) {
+    Deno.test(`${release}: ${title}`, () => test(join(FIXTURES, release)));
+  }
+}
+
+/** `actual` has all that `expected` has, and may have more fields. */
+function assertKeeps(actual: unknown, expected: unknown, path = ""): void {
+  if (typeof expected !== "object" || expected === null) {
+    return assert.equal(actual, expected, `${path} is ${actual} instead of ${expected}`);
+  }
+  assert.ok(typeof actual === "object" && actual !== null, `${path} is missing`);
+  if (Array.isArray(expected)) assert.equal((actual as unknown[]).length, expected.length, path);
+  for (const [name, value] of Object.entries(expected)) {
+    assertKeeps((actual as Record<string, unknown>)[name], value, `${path}.${name}`);
+  }
+}
+
+testEach("scenario.json", "a scenario with all faults is read unchanged, and runs", (dir) => {
+  const scenario = parseScenarioText(Deno.readTextFileSync(join(dir, "scenario.json")));
+  assertKeeps(scenario, readJson(dir, "scenario.json"));
+  const { violations, operations } = runScenario(scenario);
+  assert.deepEqual([violations, operations.total], [[], 50]);
+});
+
+testEach("shard1", "the shards of an experiment are merged", (dir) =>
+  withDirectory(async (out) => {
+    const shards = ["shard1", "shard2"].map((shard) => join(dir, shard));
+    await new Checkout(PROJECT, out).run("cli/experiment.ts", ["merge", ...shards, "--out", out]);
+    const rows = shards.flatMap((shard) => readResult(readJson(shard, "result.json")).rows);
+    assert.equal(rows.length, 2);
+    assertKeeps(readJson(out, "result.json").rows, rows);
+  }));
+
+testEach("shard1", "an experiment that was stopped goes on", (dir) =>
+  withDirectory(async (out) => {
+    // Without its shard, the first half is a whole run that was stopped after one point.
+    const points = Deno.readTextFileSync(join(dir, "shard1", "points.jsonl"))
+      .replace('"shard":"1/2"', '"shard":null');
+    Deno.writeTextFileSync(join(out, "points.jsonl"), points);
+    const args = ["run", "sibling-explosion", "--set", "writes=10", "--resume", "--out", out];
+    await new Checkout(PROJECT, out).run("cli/experiment.ts", args);
+    const [, kept, added] = Deno.readTextFileSync(join(out, "points.jsonl")).split("\n");
+    assertKeeps(JSON.parse(kept as string), JSON.parse(points.split("\n")[1] as string));
+    assert.equal(JSON.parse(added as string).index, 1);
+  }));
+
+testEach(
+  "dashboard",
+  "the dashboard shows, compares and resumes its runs",
+  (dir) =>
+    withDirectory(async (data) => {
+      for (const { name } of Deno.readDirSync(join(dir, "dashboard"))) {
+        const bytes = gunzipSync(Deno.readFileSync(join(dir, "dashboard", name)));
+        Deno.writeFileSync(join(data, name.replace(/\.gz$/, "")), bytes);
+      }
+      await using server = await serveDashboard(new Checkout(PROJECT, data), data);
+      const text = async (path: string, method = "GET") => {
+        const response = await fetch(`${server.announced}${path}`, { method });
+        const body = await response.text();
+        assert.ok(response.ok, `${path}: ${body}`);
+        return body;
+      };
+      const json = async (path: string) => JSON.parse(await text(path));
+      assertKeeps(await json("/api/runs"), readJson(dir, "runs.json"));
+      assertKeeps(await json("/api/runs/1/files/result.json"), readJson(dir, "run1_result.json"));
+      assert.match(await text("/runs/compare?run=1&run=2"), /<svg/);
+      await text("/api/runs/3/resume", "POST");
+      await until("run 3 is done", async () => (await json("/api/runs/3")).state === "done");
+      const { rows } = await json("/api/runs/3/files/result.json");
+      assert.equal(new Set(rows.map(({ quorums }: { quorums: string }) => quorums)).size, 4);
+    }),
+);
+
+testEach("lesson.json", "a lesson and an exercise are read unchanged", (dir) => {
+  for (const file of ["lesson.json", "exercise.json"]) {
+    assertKeeps(readLesson(readJson(dir, file)), readJson(dir, file), file);
+  }
+});
+
+testEach("links.json", "shared links open", async (dir) => {
+  const { run, lesson, staleness, bugs } = readJson(dir, "links.json");
+  assert.equal(readLesson(await readLinkedLesson(lesson)).id, "hints");
+  assert.equal(pbsAddress(pbsState(new URLSearchParams(staleness))), staleness);
+  assert.deepEqual(bugs.filter((name: string) => mutantNamed(name) === undefined), []);
+  const linked = await readLink(run);
+  assert.ok(linked !== null);
+  const opened = editable(parseScenario(linked.scenario));
+  const workload = { ...opened.workload, operations: linked.operations };
+  const { operations, faults } = runScenario(
+    parseScenario({ ...opened, faults: linked.faults, workload }),
+  );
+  assert.deepEqual([operations.total, faults], [1, { crash: 1 }]);
+});

@@ -1,0 +1,7 @@
+/** The part of `released_interface_test.ts` whose commands take long. */
+import assert from "node:assert/strict";
+import { missingNames } from "./survey/released_names.ts";
+
+Deno.test("released fields of soak, bench and explore are all there", async () => {
+  assert.deepEqual(await missingNames("long_outputs"), []);
+});

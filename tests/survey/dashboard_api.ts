@@ -1,0 +1,71 @@
+/** Surveys the dashboard: its pages, and its API with a cluster that changes. */
+import { join } from "node:path";
+import { until } from "../live_cluster.ts";
+import type { Checkout, Server } from "./checkout.ts";
+import { Caller } from "./http.ts";
+import type { Names } from "./names.ts";
+
+const CLUSTER = "/api/clusters/c";
+/** The pages that link to all others. */
+const INDEXES = ["/", "/clusters/c", "/learn", "/learn/bugs", "/experiments"];
+
+interface Cluster {
+  readonly state: string;
+  readonly nodes: readonly { readonly status: unknown; readonly exit: unknown }[];
+}
+
+/** Starts a dashboard without a cluster. It announces its URL. */
+export function serveDashboard(checkout: Checkout, data: string): Promise<Server> {
+  const keepsRuns = checkout.has("routes/api/runs");
+  const flags = ["--port", "0", "--no-cluster", ...keepsRuns ? ["--data", data] : []];
+  return checkout.serve("main.ts", flags, /http:\/\/127\.0\.0\.1:\d+(?=\/)/);
+}
+
+export async function surveyDashboard(checkout: Checkout, names: Names): Promise<void> {
+  await using server = await serveDashboard(checkout, join(checkout.scratch, "dashboard"));
+  const api = new Caller(names, "dashboard", server.announced);
+  names.addOperations("dashboard", await api.get("/api/openapi.json"));
+  const untilCluster = (what: string, holds: (cluster: Cluster) => boolean) =>
+    until(what, async () => holds(await api.get(CLUSTER)));
+  await api.peek("POST /api/clusters", { body: { name: "c", nodes: 3, partitions: 8 } });
+  await untilCluster(
+    "the status of all nodes",
+    ({ state, nodes }) => state === "running" && nodes.every(({ status }) => status !== null),
+  );
+  await using events = await api.follow(`${CLUSTER}/events`);
+  await api.add("POST /api/clusters", { body: { nodes: 0 } });
+  await api.add("GET /api/clusters/none");
+  await api.add(`PUT ${CLUSTER}/kv/a?w=3`, { body: "one" });
+  await api.add(`GET ${CLUSTER}/kv/a?r=3`, { headers: { accept: "application/json" } });
+  await api.add(`GET ${CLUSTER}/ring/a`);
+  await api.peek(`POST ${CLUSTER}/load`, { body: { operation: "put", count: 20 } });
+  await until(
+    "the end of the load",
+    async () => (await api.get<{ state: string }>(`${CLUSTER}/load/1`)).state === "done",
+  );
+  await api.add(`GET ${CLUSTER}/load/1`);
+  await addPages(api, names);
+  await api.add(`GET ${CLUSTER}/transfers`);
+
+  await api.add(`POST ${CLUSTER}/nodes?plan=true`);
+  await api.peek(`POST ${CLUSTER}/nodes/n3/kill`, {});
+  await untilCluster("the end of n3", ({ nodes }) => nodes.some(({ exit }) => exit !== null));
+  await api.add(`GET ${CLUSTER}`);
+  await api.add("GET /api/clusters");
+  await using later = await api.follow(`${CLUSTER}/events`);
+  await later.add(["cluster"]);
+  await api.add(`DELETE ${CLUSTER}/nodes/n3`);
+
+  await events.add(["nodes", "ring", "load"], 1);
+}
+
+async function addPages(api: Caller, names: Names): Promise<void> {
+  for (const index of INDEXES) {
+    const response = await fetch(`${api.url}${index}`);
+    const html = await response.text();
+    if (!response.ok) continue;
+    for (const [, path] of html.matchAll(/<a [^>]*?href="(\/[^"?#]*)/g)) {
+      if (!path?.includes("/load/")) names.add(`page ${path}`);
+    }
+  }
+}
