@@ -11,13 +11,12 @@ import { SeededRandom } from "../lib/random/seeded.ts";
 import { withCluster } from "./live_cluster.ts";
 import { put } from "./rest_calls.ts";
 
-/** Long delays, so that the machine's own latency is small in comparison. */
-const LATENCY = "uniform(0,1000)";
+/** Long delays, so that a busy machine's own latency is small in comparison. */
+const LATENCY = "uniform(0,4000)";
 /** Much longer than the slowest reply, so that no replica is skipped. */
 const TIMEOUT_MS = 60_000;
 /** The mean's standard error is then 2%. */
 const PUTS = 128;
-const IN_FLIGHT = 32;
 const SAMPLES = 100_000;
 
 function sampledMeanMs(): number {
@@ -34,18 +33,16 @@ function sampledMeanMs(): number {
 Deno.test("the mean latency of puts with W=3 and N=4 agrees with sampling", async () => {
   const config = { n: 4, r: 1, w: 3, timeoutMs: TIMEOUT_MS };
   await withCluster({ nodes: 4, config, latency: LATENCY }, async (cluster) => {
-    const tookMs: number[] = [];
-    let next = 0;
-    const client = async () => {
-      while (next < PUTS) {
-        const i = next++;
+    const timePuts = (query: string) =>
+      Promise.all(Array.from({ length: PUTS }, async (_, i) => {
         const askedMs = performance.now();
-        const answer = await put(cluster.nodes[i % 4]?.url ?? "", `key-${i}`, "x");
-        tookMs.push(performance.now() - askedMs);
+        const answer = await put(cluster.nodes[i % 4]?.url ?? "", `key-${i}`, "x", { query });
         assert.equal(answer.status, 200, answer.text);
-      }
-    };
-    await Promise.all(Array.from({ length: IN_FLIGHT }, client));
+        return performance.now() - askedMs;
+      }));
+    // These wait for no leg. They open the connections, and the nodes compile their code.
+    await timePuts("w=1");
+    const tookMs = await timePuts("w=3");
     const meanMs = tookMs.reduce((sum, ms) => sum + ms, 0) / PUTS;
     const ratio = meanMs / sampledMeanMs();
     assert.ok(ratio > 0.85 && ratio < 1.15, `mean ${meanMs.toFixed(1)} ms, ratio ${ratio}`);
