@@ -2,19 +2,17 @@
  * `deno task check`: the checks that run no test. Formatter and linter see all code. The type checker
  * sees the source, without the tests and their helpers.
  */
-import { join } from "node:path";
-import { DEVELOPMENT_LOCK, fetchPackages, PROJECT, run } from "./set_up.ts";
+import { DEVELOPMENT_LOCK, fetchPackages, run } from "./set_up.ts";
 import { isTest, projectFiles } from "./test_plan.ts";
-
-const read = (file: string) => JSON.parse(Deno.readTextFileSync(join(PROJECT, file)));
+import { readJson, usersLock } from "./users_lock.ts";
 
 /** Users must download no development package, and tests must run with the versions that users get. */
 function lockErrors(): string[] {
-  const [users, tests] = [read("deno.lock"), read("tools/deno.lock")];
-  const misplaced = Object.values<string>(read("deno.json").scopes["./"])
-    .map((target) => target.replace(/^npm:\/?|\/$/g, ""))
-    .filter((name) => `npm:${name}` in users.specifiers)
-    .map((name) => `deno.lock has the development package ${name}: run git checkout deno.lock`);
+  const [users, tests] = [usersLock(), readJson("tools/deno.lock")];
+  const misplaced = Object.keys(readJson("deno.lock").npm).filter((name) => !(name in users.npm))
+    .map((name) =>
+      `deno.lock has ${name}, which users do not need: run deno run -A tools/users_lock.ts`
+    );
   const untested = Object.keys(users.npm).filter((name) => !(name in tests.npm))
     .map((name) => `tools/deno.lock lacks ${name}: copy deno.lock over it, and run this again`);
   return [...misplaced, ...untested];

@@ -1,0 +1,47 @@
+/**
+ * Takes the development packages out of `deno.lock`, where a `deno test` or `deno check` without
+ * `--lock=tools/deno.lock` puts them: `deno run -A tools/users_lock.ts`.
+ */
+import { join } from "node:path";
+import { PROJECT } from "./set_up.ts";
+
+interface Lock {
+  /** From `npm:name@version` to the version in the package's id. */
+  readonly specifiers: Readonly<Record<string, string>>;
+  /** By id. A dependency is named by its id, or by its name if that is enough. */
+  readonly npm: Readonly<
+    Record<string, { dependencies?: string[]; optionalDependencies?: string[] }>
+  >;
+}
+
+export const readJson = (file: string) => JSON.parse(Deno.readTextFileSync(join(PROJECT, file)));
+
+const nameOf = (id: string) => id.slice(0, id.indexOf("@", 1));
+
+/** The lock with only what these targets of an import map need. */
+export function lockFor(targets: readonly string[], lock: Lock): Lock {
+  const wanted = new Set(
+    targets.map((target) => target.replace("npm:/", "npm:").replace(/\/$/, "")),
+  );
+  const specifiers = Object.entries(lock.specifiers).filter(([each]) => wanted.has(each));
+  const needed = new Set(
+    specifiers.map(([each, version]) => `${nameOf(each.slice("npm:".length))}@${version}`),
+  );
+  for (const id of needed) {
+    const { dependencies = [], optionalDependencies = [] } = lock.npm[id] ?? {};
+    for (const name of [...dependencies, ...optionalDependencies]) {
+      needed.add(Object.keys(lock.npm).find((other) => nameOf(other) === name) ?? name);
+    }
+  }
+  const npm = Object.entries(lock.npm).filter(([id]) => needed.has(id));
+  return { ...lock, specifiers: Object.fromEntries(specifiers), npm: Object.fromEntries(npm) };
+}
+
+/** What `deno.lock` should be. */
+export function usersLock(): Lock {
+  return lockFor(Object.values(readJson("deno.json").imports), readJson("deno.lock"));
+}
+
+if (import.meta.main) {
+  Deno.writeTextFileSync(join(PROJECT, "deno.lock"), `${JSON.stringify(usersLock(), null, 2)}\n`);
+}
