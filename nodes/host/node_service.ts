@@ -49,6 +49,7 @@ interface ServiceOptions {
   readonly joinAttributes?: JoinAttributes | undefined;
   readonly store: RecordStore;
   readonly secret: string | null;
+  readonly kvToken?: string | null;
   /** The key that seals context tokens: the cluster's secret, or a key of this node alone. */
   readonly sealSecret: string;
   readonly ca?: string | undefined;
@@ -169,6 +170,10 @@ export class NodeService {
   /** Certificates to trust in addition to the system's, PEM. */
   get ca(): string | undefined {
     return this.options.ca;
+  }
+
+  get requiresToken(): boolean {
+    return Boolean(this.options.kvToken);
   }
 
   get secret(): string | null {

@@ -13,6 +13,8 @@ import { isOtherFounding } from "./node_identity.ts";
 /** The node whose contacts these are. It is read again for each use. */
 interface OwnNode {
   readonly config: ClusterConfig;
+  /** Whether its `/kv` demands a token. A member that does not would give every key away. */
+  readonly requiresToken: boolean;
   readonly clusterIds: readonly string[];
   readonly self: { readonly id: NodeId; readonly url: string };
   /** The other active members. */
@@ -53,8 +55,13 @@ export class PeerContacts implements Handshake {
   constructor(private readonly node: OwnNode, private readonly listener?: ContactListener) {}
 
   introduction(): Introduction {
-    const { clusterIds, self: { url }, config } = this.node;
-    return { clusterIds, url, settings: { ...tunablePart(config) } };
+    const { clusterIds, self: { url } } = this.node;
+    return { clusterIds, url, settings: this.settings };
+  }
+
+  private get settings(): Record<string, unknown> {
+    const { config, requiresToken } = this.node;
+    return { ...tunablePart(config), requiresToken };
   }
 
   onCaller(envelope: Envelope & Introduction): string | null {
@@ -120,7 +127,7 @@ export class PeerContacts implements Handshake {
 
   private compareSettings(peer: NodeId, settings: unknown): void {
     const theirs = isObject(settings) ? settings : {};
-    const differences = Object.entries(tunablePart(this.node.config))
+    const differences = Object.entries(this.settings)
       .filter(([name, own]) => name in theirs && theirs[name] !== own)
       .map(([name, own]) => `${name} is ${shown(theirs[name])} there and ${own} here`);
     const difference = differences.length === 0

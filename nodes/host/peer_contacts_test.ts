@@ -1,4 +1,4 @@
-import { deepEqual, equal } from "node:assert/strict";
+import { deepEqual, equal, match } from "node:assert/strict";
 import { clusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { Observation } from "../../lib/dynamo/types/observations.ts";
 import type { Envelope } from "../rpc/messages.ts";
@@ -9,6 +9,7 @@ function contactsOfN1() {
   const note = (line: string) => void lines.push(line);
   const contacts = new PeerContacts({
     config: clusterConfig(),
+    requiresToken: true,
     clusterIds: ["first"],
     self: { id: "n1", url: "http://a" },
     peerIds: ["n2"],
@@ -37,4 +38,14 @@ Deno.test("a silent peer is reached again when it is heard of, as its stream sta
   const { lines, failAndBeHeard } = contactsOfN1();
   failAndBeHeard("no answer in time");
   equal(lines.at(-1), "'n2' is reached again");
+});
+
+Deno.test("a member that serves keys without the token is warned of", () => {
+  const { contacts } = contactsOfN1();
+  const settings = { ...contacts.introduction().settings, requiresToken: false };
+  contacts.onCaller({ protocol: 8, cluster: "dynamo", sender: "n2", incarnation: 1, settings });
+  match(
+    contacts.warnings.join(),
+    /'n2' has other settings: requiresToken is false there and true here/,
+  );
 });

@@ -30,7 +30,7 @@ interface Kind {
 
 const KINDS: Record<ProblemCode, Kind> = {
   "invalid": { status: 400, title: "The request is malformed or out of range" },
-  "unauthorized": { status: 401, title: "The secret is missing or wrong" },
+  "unauthorized": { status: 401, title: "The token or the secret is missing or wrong" },
   "forbidden": { status: 403, title: "The request comes from another site" },
   "forbidden-host": { status: 403, title: "The Host header does not name this machine" },
   "faults-not-allowed": { status: 403, title: "The node does not allow fault injection" },

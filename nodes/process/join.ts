@@ -99,6 +99,8 @@ function passingCause(error: NodeError): string | null {
   if (isPlanOutdated(error) || code === "unknown-plan") return "is busy with another change";
   // Nodes that start together may join through each other.
   if (message.endsWith("which is not a member itself")) return "is not a member";
+  // On a busy machine, the member's call to this node can be late.
+  if (/no answer within \d+ ms$/.test(message)) return "has no answer from this node";
   return isPassingStatus(status) && code !== "removed" ? "is not ready" : null;
 }
 

@@ -71,6 +71,11 @@ Deno.test("the admission waits for the member, and names each cause and warning 
   );
 });
 
+Deno.test("the admission goes on if the member's call to the node was late", async () => {
+  const late = () => problem("act-refused", "Cannot join with the node: no answer within 5000 ms");
+  deepEqual(await joinWith([late, plan, plan]), ["has no answer from this node", "N is 1"]);
+});
+
 Deno.test("a commit whose answer was lost admits the node", async () => {
   const already = () =>
     problem("act-refused", `Cannot join as a node with this id is a member already, at ${OWN_URL}`);
