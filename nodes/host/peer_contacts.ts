@@ -15,6 +15,7 @@ interface OwnNode {
   readonly config: ClusterConfig;
   /** Whether its `/kv` demands a token. A member that does not would give every key away. */
   readonly requiresToken: boolean;
+  readonly uptimeMs: number;
   readonly clusterIds: readonly string[];
   readonly self: { readonly id: NodeId; readonly url: string };
   /** The other active members. */
@@ -30,6 +31,7 @@ export interface ContactListener {
 
 interface Contact {
   isDown: boolean;
+  wasReached: boolean;
   /** Why the last call failed; null after an answer. */
   failure: string | null;
   /** The failure that the log has last told of; null while the peer is reached. */
@@ -41,6 +43,8 @@ interface Contact {
 /** A stranger that has not called for so long is not warned of any more, in ms. */
 const STRANGER_MS = 60_000;
 const STRANGERS_MAX = 20;
+/** Nodes that start together do not warn of each other for so long, in ms. */
+const STARTING_MS = 5_000;
 const WRONG_SECRET = /^HTTP 401\b/;
 const REFUSAL = /^HTTP 40[19]\b/;
 const NO_STREAM = /^HTTP 40[19]\b|^connection refused/;
@@ -172,6 +176,7 @@ export class PeerContacts implements Handshake {
     const contact = this.contactOf(peer);
     if (contact.logged !== null) this.listener?.log.info(`'${peer}' is reached again`);
     contact.isDown = false;
+    contact.wasReached = true;
     contact.failure = contact.logged = null;
   }
 
@@ -180,8 +185,10 @@ export class PeerContacts implements Handshake {
     const contact = this.contactOf(peer);
     const { failure, isDown, logged } = contact;
     if (failure === null || failure === logged || !(isDown || REFUSAL.test(failure))) return;
-    // Calls to one silent peer fail in several ways, which would take turns in the log.
-    if (logged !== null && isSilence(failure) && isSilence(logged)) return;
+    if (logged !== null && causeOf(failure) === causeOf(logged)) return;
+    const mayBeStarting = causeOf(failure) === "gone" && !contact.wasReached &&
+      this.node.uptimeMs < STARTING_MS;
+    if (mayBeStarting) return;
     contact.logged = failure;
     if (this.node.peerIds.includes(peer)) this.listener?.log.warn(this.unreachable(peer, failure));
   }
@@ -193,12 +200,17 @@ export class PeerContacts implements Handshake {
 
   private contactOf(peer: NodeId): Contact {
     const contact = this.contacts.get(peer) ??
-      { isDown: false, failure: null, logged: null, difference: null };
+      { isDown: false, wasReached: false, failure: null, logged: null, difference: null };
     this.contacts.set(peer, contact);
     return contact;
   }
 }
 
-function isSilence(failure: string): boolean {
-  return /in time$|does not answer$|no longer used$|was replaced$/.test(failure);
+/** Calls fail in several ways for one cause, and these would take turns in the log. */
+function causeOf(failure: string): string {
+  if (/in time$|does not answer$|no longer used$|was replaced$/.test(failure)) return "silent";
+  const isGone = /^connection refused|was lost$|has closed the connection$|is stopping/.test(
+    failure,
+  );
+  return isGone ? "gone" : failure;
 }

@@ -4,12 +4,13 @@ import type { Observation } from "../../lib/dynamo/types/observations.ts";
 import type { Envelope } from "../rpc/messages.ts";
 import { PeerContacts } from "./peer_contacts.ts";
 
-function contactsOfN1() {
+function contactsOfN1(uptimeMs = 60_000) {
   const lines: string[] = [];
   const note = (line: string) => void lines.push(line);
   const contacts = new PeerContacts({
     config: clusterConfig(),
     requiresToken: true,
+    uptimeMs,
     clusterIds: ["first"],
     self: { id: "n1", url: "http://a" },
     peerIds: ["n2"],
@@ -48,4 +49,15 @@ Deno.test("a member that serves keys without the token is warned of", () => {
     contacts.warnings.join(),
     /'n2' has other settings: requiresToken is false there and true here/,
   );
+});
+
+Deno.test("a peer that ends takes one line, and none while the nodes start together", () => {
+  for (const [uptimeMs, count] of [[60_000, 1], [100, 0]] as const) {
+    const { contacts, lines } = contactsOfN1(uptimeMs);
+    contacts.observe({ type: "node-down", peer: "n2" } as Observation);
+    for (const reason of ["the connection was lost", "connection refused"]) {
+      contacts.observe({ type: "call-failed", to: "n2", reason } as Observation);
+    }
+    equal(lines.length, count);
+  }
 });
