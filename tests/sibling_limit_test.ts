@@ -36,11 +36,12 @@ Deno.test("a key with 8 MiB of siblings is read, hinted, repaired, transferred a
     const down = (await view.primaries(KEY))[2] as string;
     await cluster.kill(down);
     for (let i = 0; i < SIBLINGS; i++) {
-      const put = await client.put(KEY, valueOf(i));
+      // Both live primaries must have each sibling, since either may coordinate the next put.
+      const put = await client.put(KEY, valueOf(i), { pw: 2 });
       assert.equal(put.outcome, "ok", JSON.stringify(put));
     }
     const refused = await client.put(KEY, valueOf(99));
-    assert.ok(refused.outcome === "failed");
+    assert.ok(refused.outcome === "failed", JSON.stringify(refused));
     assert.deepEqual([refused.error.status, refused.error.code], [409, "too-many-siblings"]);
     assert.match(refused.error.message, /Read the key, merge its values, and put the result/);
 
