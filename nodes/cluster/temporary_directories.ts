@@ -53,7 +53,7 @@ async function sweepOne(directory: string): Promise<void> {
   using lock = await lockOf(join(directory, LOCK));
   if (lock === null || await hasLiveNode(directory)) return;
   // There the renaming itself fails if another launcher has opened the lock meanwhile.
-  if (!operatingSystem().renamesOpenDirectories) lock.close();
+  if (!operatingSystem().renamesOpenFiles) lock.close();
   const removing = join(directory, "..", marked + REMOVING_SUFFIX);
   if (removing !== directory) await Deno.rename(directory, removing);
   await Deno.remove(removing, { recursive: true });

@@ -11,7 +11,14 @@ import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config
 import { syncFile } from "../storage/durable_file.ts";
 import { KvDocuments } from "../storage/kv_documents.ts";
 import { mayBeOutOfSpace } from "../storage/kv_errors.ts";
-import { bytesOnDisk, checkFile, exists, SUFFIXES } from "../storage/kv_file.ts";
+import {
+  bytesOnDisk,
+  checkFile,
+  CLOSING_MS_MAX,
+  CLOSING_POLL_MS,
+  exists,
+  SUFFIXES,
+} from "../storage/kv_file.ts";
 import { writeMigratedIdentity } from "../storage/kv_identity.ts";
 import { createDatabase } from "../storage/kv_layout.ts";
 import { KvStorage } from "../storage/kv_storage.ts";
@@ -29,9 +36,6 @@ import { Format1Reader, type OldRecord } from "./format1_reader.ts";
 const BATCH_RECORDS = 1_000;
 const BATCH_CHARACTERS = 4 * 1_048_576;
 const CACHE_BYTES = 16 * 1_048_576;
-/** Deno KV closes its file in another thread. */
-const CLOSING_MS_MAX = 10_000;
-const POLL_MS = 5;
 
 interface Migration {
   readonly path: string;
@@ -215,7 +219,7 @@ async function untilClosed(path: string): Promise<void> {
     if (performance.now() > deadline) {
       throw new Error(`${path}-wal stays: the disk is full, or another program has the file open`);
     }
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    await new Promise((resolve) => setTimeout(resolve, CLOSING_POLL_MS));
   }
 }
 

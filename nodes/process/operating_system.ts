@@ -10,8 +10,8 @@ interface OperatingSystem {
   readonly socketPathBytesMax: number;
   /** Windows flushes only what is open for writing, and Deno cannot open a directory there. */
   readonly syncsWithoutWriteAccess: boolean;
-  /** Whether a directory can be renamed while a file in it is open. */
-  readonly renamesOpenDirectories: boolean;
+  /** Whether an open file, or the directory that holds it, can be renamed. */
+  readonly renamesOpenFiles: boolean;
   /** Where to learn about other processes: in /proc, from `lsof` and `ps`, or nowhere. */
   readonly processTable: "proc" | "lsof" | null;
   /** Between the directories of PATH. */
@@ -32,7 +32,7 @@ const LINUX: OperatingSystem = {
   hasUnixSignals: true,
   socketPathBytesMax: 107,
   syncsWithoutWriteAccess: true,
-  renamesOpenDirectories: true,
+  renamesOpenFiles: true,
   processTable: "proc",
   pathDelimiter: ":",
   programSuffix: "",
@@ -49,7 +49,7 @@ const WINDOWS: OperatingSystem = {
   hasUnixSignals: false,
   socketPathBytesMax: 0,
   syncsWithoutWriteAccess: false,
-  renamesOpenDirectories: false,
+  renamesOpenFiles: false,
   processTable: null,
   pathDelimiter: ";",
   programSuffix: ".exe",

@@ -8,10 +8,14 @@
  */
 import { dirname } from "node:path";
 import { DatabaseSync } from "node:sqlite";
+import { operatingSystem } from "../process/operating_system.ts";
 import { StorageError, type StorageReport } from "./storage.ts";
 
 /** The suffixes of the files that belong to an SQLite database. */
 export const SUFFIXES = ["", "-wal", "-shm", "-journal"];
+/** How long to wait for Deno KV, which closes its file in another thread. */
+export const CLOSING_MS_MAX = 10_000;
+export const CLOSING_POLL_MS = 5;
 
 interface LockedFile {
   readonly path: string;
@@ -60,10 +64,22 @@ export async function setAside(
   report: (report: StorageReport) => void,
 ): Promise<void> {
   const movedTo = `${path}.${label}-${new Date().toISOString().replaceAll(":", "-")}`;
-  for (const suffix of SUFFIXES) {
-    if (exists(path + suffix)) await Deno.rename(path + suffix, movedTo + suffix);
-  }
+  for (const suffix of SUFFIXES) await renameIfPresent(path + suffix, movedTo + suffix);
   report({ kind: "file-set-aside", path, movedTo, reason });
+}
+
+/** A database that is still closing may remove the file meanwhile. Windows renames no open file. */
+async function renameIfPresent(from: string, to: string): Promise<void> {
+  const deadline = performance.now() + CLOSING_MS_MAX;
+  while (exists(from)) {
+    try {
+      return await Deno.rename(from, to);
+    } catch (error) {
+      if (!exists(from)) return;
+      if (operatingSystem().renamesOpenFiles || performance.now() > deadline) throw error;
+    }
+    await new Promise((resolve) => setTimeout(resolve, CLOSING_POLL_MS));
+  }
 }
 
 /** The size of the database's files. */
