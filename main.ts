@@ -7,6 +7,7 @@
  */
 import { Option } from "commander";
 import { userCommand } from "./cli/dynamo/user_command.ts";
+import { warnOfIgnoredToken } from "./cli/ignored_token.ts";
 import { EXIT_REFUSED, fail, integer, readArguments } from "./cli/options.ts";
 import { launchCluster } from "./nodes/cluster/launcher.ts";
 import { fetchPackages } from "./nodes/cluster/package_cache.ts";
@@ -117,6 +118,7 @@ async function main(): Promise<void> {
     throw error;
   }
   const ending = endOnSignals();
+  warnOfIgnoredToken(say);
   print(`Dynamo Simulator: http://${HOST}:${server.addr.port}/`);
   print(
     options.cluster

@@ -20,6 +20,7 @@ import { readLines } from "../nodes/cluster/text_lines.ts";
 import { operatingSystem } from "../nodes/process/operating_system.ts";
 import { PORT_MAX } from "../nodes/process/ports.ts";
 import { userCommand } from "./dynamo/user_command.ts";
+import { warnOfIgnoredToken } from "./ignored_token.ts";
 import {
   clusterFlags,
   decimal,
@@ -192,6 +193,7 @@ async function main(): Promise<void> {
   for (const { id, from, to } of cluster.moved) {
     say(`node ${id} listens at ${to}; last time it was ${from}`);
   }
+  warnOfIgnoredToken(say);
   for (const warning of cluster.warnings) say(`warning: ${warning}`);
   for (const id of cluster.withoutData) {
     say(

@@ -1,0 +1,40 @@
+import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
+import { readLines } from "../nodes/cluster/text_lines.ts";
+
+/** The standard error of a program that is ended when it has printed its first line. */
+async function saidBy(program: string, args: string[], token: string): Promise<string> {
+  const child = new Deno.Command(Deno.execPath(), {
+    args: ["run", "-A", fileURLToPath(new URL(program, import.meta.url)), "--port", "0", ...args],
+    env: { DYNAMO_KV_TOKEN: token },
+    stdin: "null",
+    stdout: "piped",
+    stderr: "piped",
+  }).spawn();
+  const said: string[] = [];
+  let lines = 0;
+  await Promise.all([
+    readLines(child.stdout, () => void (lines++ === 0 && child.kill())),
+    readLines(child.stderr, (line) => void said.push(line)),
+    child.status,
+  ]);
+  return said.join("\n");
+}
+
+Deno.test("`cluster` and `start` warn that their nodes ignore DYNAMO_KV_TOKEN", async () => {
+  const data = await Deno.makeTempDir();
+  try {
+    const oneNode = ["--nodes", "1", "--n", "1", "--r", "1", "--w", "1", "--json"];
+    const [cluster, start, unset] = await Promise.all([
+      saidBy("./cluster.ts", oneNode, "the-clients-token"),
+      saidBy("../main.ts", ["--no-cluster", "--data", data], "the-clients-token"),
+      saidBy("./cluster.ts", oneNode, ""),
+    ]);
+    assert.match(cluster, /warning: DYNAMO_KV_TOKEN is ignored/);
+    assert.match(start, /warning: DYNAMO_KV_TOKEN is ignored/);
+    assert.doesNotMatch(cluster + start, /the-clients-token/);
+    assert.doesNotMatch(unset, /DYNAMO_KV_TOKEN/);
+  } finally {
+    await Deno.remove(data, { recursive: true });
+  }
+});
