@@ -16,7 +16,6 @@ import {
   type LaunchOptions,
   type NodeChange,
   type NodeProcess,
-  type RunningCluster,
 } from "../../nodes/cluster/launcher.ts";
 import { nodeProgram } from "../../nodes/cluster/node_program.ts";
 import { untilSettled } from "../../nodes/live_scenario/membership.ts";
@@ -27,8 +26,6 @@ import { HandStartedNode, runByHand } from "./hand_started_node.ts";
 const FOUNDER = "n1";
 const JOINS_MS_MAX = 120_000;
 const REQUEST_TIMEOUT_MS = 10_000;
-
-type ViewedPart = "nodes" | "node" | "secretFile";
 
 interface HandStartOptions
   extends Pick<LaunchOptions, "nodes" | "config" | "weights" | "zones" | "onOutput" | "signal"> {
@@ -96,8 +93,7 @@ export class HandStartedCluster {
   }
 
   view(): Promise<ClusterView> {
-    // A view needs only these parts of a launched cluster.
-    return ClusterView.of(this as Pick<RunningCluster, ViewedPart> as RunningCluster);
+    return ClusterView.of(this);
   }
 
   /** Calls `listener` at every change of a member's state. Returns a function that unsubscribes it. */

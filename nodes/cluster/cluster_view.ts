@@ -73,19 +73,21 @@ interface RequestedExchanges extends AntiEntropyState {
   readonly unreachable: readonly NodeId[];
 }
 
+type ViewedCluster = Pick<RunningCluster, "nodes" | "node" | "secretFile">;
+
 const REQUEST_TIMEOUT_MS = 10_000;
 const PAGE_KEYS = 1_000;
 
 export class ClusterView {
   private constructor(
-    private readonly cluster: RunningCluster,
+    private readonly cluster: ViewedCluster,
     private readonly secret: string,
     private readonly ring: { readonly ring: Ring } | undefined,
   ) {}
 
   /** `ring`: the current ring, if the caller follows it. Then no node is asked for a key's primaries. */
   static async of(
-    cluster: RunningCluster,
+    cluster: ViewedCluster,
     ring?: { readonly ring: Ring },
   ): Promise<ClusterView> {
     return new ClusterView(cluster, await readSecret(cluster.secretFile), ring);
