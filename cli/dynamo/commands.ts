@@ -34,8 +34,11 @@ export const COMMANDS = {
     program: "cli/node.ts",
     summary: "Run one node, for clusters on several machines",
     examples: [
-      ["Found a cluster that keeps three copies of each key", "--id n1 --port 9101 --n 3"],
-      ["Add a node to it", "--id n2 --port 9102 --join http://127.0.0.1:9101"],
+      [
+        "Found a cluster with three copies of each key, after: openssl rand -hex 16 > secret",
+        "--id n1 --port 9101 --secret-file secret --n 3",
+      ],
+      ["Add a node to it", "--id n2 --port 9102 --secret-file secret --join http://127.0.0.1:9101"],
     ],
   },
   load: {
