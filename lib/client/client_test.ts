@@ -282,6 +282,9 @@ Deno.test("a write fails with a 4xx, and is indeterminate with a 5xx that has no
 });
 
 Deno.test("after a timeout a write is indeterminate, and a read has failed", async () => {
+  // A node gets what is left of the timeout. With a clock that stands still, that is all of it.
+  performance.now = () => 0;
+  using _ = { [Symbol.dispose]: () => void Reflect.deleteProperty(performance, "now") };
   const pending: Reply[] = [];
   const { client } = clientOf(() => new Promise<Response>(() => pending.length), {
     timeoutMs: 30,
