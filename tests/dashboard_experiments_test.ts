@@ -32,6 +32,8 @@ Deno.test("an experiment is run from the form, stopped, resumed, compared, and f
       // Many small points: the first one is done soon, and the run can be stopped before the last.
       await page.fill('[name="set.rounds"]', "1");
       await page.fill('[name="set.operations"]', "800");
+      // The server's answer to the field before has as many points.
+      await page.waitForSelector('.run-form .curl:has-text("operations=800")');
       await page.waitForSelector("text=42 points");
       assert.match(
         await page.innerText(".run-form .curl"),
