@@ -76,7 +76,7 @@ testInBrowser("the time machine", ["--no-cluster"], {
     await page.click(".in-flight button:has-text('n1 → n2')");
     await page.waitForSelector(".message-story .causes li");
     await page.click("text=Lose it");
-    await page.waitForSelector(".marks li:has-text('loss')");
+    await page.waitForSelector(".marks li:has-text('from n1 to n2 are lost')");
 
     await show(page, "A stale read");
     await page.click("button[aria-label^='Why?'] >> nth=0");

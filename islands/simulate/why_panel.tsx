@@ -11,8 +11,8 @@ export function WhyPanel({ machine }: { readonly machine: TimeMachine }) {
       <h3>Why? {mark.text}</h3>
       {explanation === null ? <p aria-busy="true">Looking back</p> : (
         <>
-          {explanation.sentences.map(({ text, at }) => (
-            <p key={text}>
+          {explanation.sentences.map(({ text, at }, i) => (
+            <p key={i}>
               {text}{" "}
               <button type="button" class="quiet" onClick={() => machine.goTo(at)}>
                 {formatMs(at / 1_000)}

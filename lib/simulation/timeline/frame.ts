@@ -5,10 +5,10 @@
 import type { RingState } from "../../dynamo/ring/ring_state.ts";
 import type { MemberStatus } from "../../dynamo/types/ids.ts";
 import type { Siblings } from "../../dynamo/versions/versions.ts";
-import { describeFault } from "../faults/fault_driver.ts";
 import { areEqual, holdingsOf } from "../healing.ts";
 import type { Run } from "../run.ts";
 import type { Machine } from "../world/machine.ts";
+import { faultSentence } from "./fault_sentence.ts";
 
 export interface NodeFrame {
   readonly id: string;
@@ -91,7 +91,7 @@ export function frameOf({ simulation, driver }: Run, at: number): Frame {
     ring: { version: ring.version, state: ring.state, n: ring.n },
     phase: driver.phase,
     nodes: simulation.machines.map((machine) => nodeFrameOf(machine, ids)),
-    faults: [...simulation.faults.active.values()].map(describeFault),
+    faults: [...simulation.faults.active.values()].map(faultSentence),
     keys: shown.map(({ key, isEqual }) => {
       const owners = ring.primariesOfKey(key);
       return { key, isEqual, owners, copies: copiesOf(simulation.machines, key, owners) };

@@ -2,9 +2,9 @@
 import { labelOf } from "../checkers/checker.ts";
 import type { Evidence } from "../checkers/mod.ts";
 import { staleReads } from "../checkers/quorum_reads.ts";
-import { describeFault } from "../faults/fault_driver.ts";
 import type { RunResult } from "../run.ts";
 import type { Operation } from "../workload/history.ts";
+import { faultSentence } from "./fault_sentence.ts";
 import type { RecordedNote } from "./recorder.ts";
 
 export const MARK_KINDS = [
@@ -79,7 +79,7 @@ function markOfNote(note: RecordedNote): Mark[] {
   if ("fault" in note) {
     const { fault, text } = note;
     // The end of a fault has the same fault, but another text.
-    if (fault === null || text !== describeFault(fault)) return [];
+    if (fault === null || text !== faultSentence(fault)) return [];
     return [{
       at,
       kind: "fault",

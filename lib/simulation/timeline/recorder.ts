@@ -6,8 +6,10 @@
 import type { Effect, Event } from "../../dynamo/types/events.ts";
 import type { Observation } from "../../dynamo/types/observations.ts";
 import type { MessageLeg } from "../../random/latency.ts";
+import { describeFault } from "../faults/fault_driver.ts";
 import type { Fault } from "../faults/faults.ts";
 import type { TracedMessage, Tracer } from "../world/tracer.ts";
+import { faultSentence } from "./fault_sentence.ts";
 
 /** One step of a replica. Times are in virtual µs. */
 export interface RecordedStep {
@@ -138,7 +140,9 @@ export class Recorder implements Tracer {
   }
 
   acted(at: number, text: string, fault: Fault | null): void {
-    this.notes.push({ at, text, fault });
+    // The text of a fault's beginning lists its fields, as a trace needs them.
+    const begins = fault !== null && text === describeFault(fault);
+    this.notes.push({ at, text: begins ? faultSentence(fault) : text, fault });
   }
 
   private noteAccesses(step: RecordedStep): void {

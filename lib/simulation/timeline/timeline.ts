@@ -10,6 +10,7 @@
 import type { Scenario } from "../scenario/scenario.ts";
 import { operationsOf, withScript } from "../scenario/script.ts";
 import { Run, type RunResult } from "../run.ts";
+import type { Operation } from "../workload/history.ts";
 import { CLIENTS_MAX } from "../workload/workload_plan.ts";
 import type { FaultHook } from "../world/fault_hook.ts";
 import { type Frame, frameOf } from "./frame.ts";
@@ -120,6 +121,11 @@ export class Timeline {
 
   get marks(): readonly Mark[] {
     return this.ended?.marks ?? [];
+  }
+
+  /** The operations of the clients so far. */
+  get operations(): readonly Operation[] {
+    return this.run.driver.history.operations;
   }
 
   /** The finished run, with its history. */

@@ -1,15 +1,23 @@
 /**
  * Why did that happen? Explains a mark in two or three sentences made from what was recorded, names
- * its cause, and gives the scenario without that cause. Running it shows whether the explanation is
+ * its smallest cause, and gives the scenario without that cause. Running it shows whether the explanation is
  * right: then the anomaly is gone.
  */
 import { hadSeen } from "../checkers/causality.ts";
-import { labelOf } from "../checkers/checker.ts";
-import { describeFault } from "../faults/fault_driver.ts";
-import { endOf, type Fault } from "../faults/faults.ts";
+import { isExact, labelOf } from "../checkers/checker.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import type { History, Operation } from "../workload/history.ts";
 import type { ScriptedOperation } from "../workload/workload_plan.ts";
+import {
+  AFTERMATH_US,
+  type Cause,
+  counterpartOf,
+  rerun,
+  smallestCause,
+  triesFor,
+  withoutFaults,
+} from "./cause.ts";
+import { faultSentence } from "./fault_sentence.ts";
 import type { Mark } from "./marks.ts";
 import type { RecordedMessage } from "./recorder.ts";
 import type { Timeline } from "./timeline.ts";
@@ -32,8 +40,6 @@ export interface Explanation {
   } | null;
 }
 
-/** A fault is still felt after its end: nodes are suspected, disks incomplete. */
-const AFTERMATH_US = 1_000_000;
 /** After the arrival of a write its replica still has to store it. */
 const SPARE_US = 20_000;
 const SPARE_MS = 1_000;
@@ -52,7 +58,7 @@ export function explain(timeline: Timeline, mark: Mark): Explanation | null {
       return first === undefined ? null : whyRefused(timeline, first);
     case "lost":
     case "returned":
-      return first === undefined ? null : whyLost(timeline, first, others);
+      return first === undefined ? null : whyLost(timeline, mark, first, others);
     case "suspicion":
       return whySuspected(timeline, mark);
     case "fault":
@@ -69,7 +75,7 @@ function whyStale(timeline: Timeline, read: Operation, write: Operation): Explan
   const answered = copies.filter(({ node }) => read.acks.includes(node));
   const had = answered.find(({ storedAt }) => storedAt <= read.startedAt);
   if (had !== undefined && scenario.config.mode !== "dvv") {
-    return whyLost(timeline, write, read.returned.map((id) => operationOf(timeline, id)));
+    return whyReplaced(scenario, write, read.returned.map((id) => operationOf(timeline, id)));
   }
   const sentences: Sentence[] = [{
     text: `${labelOf(write)} was acknowledged by ${write.acks.join(", ")}; ${labelOf(read)} ` +
@@ -92,20 +98,29 @@ function whyStale(timeline: Timeline, read: Operation, write: Operation): Explan
           text: `The message with the write to ${node} was lost: ${lost.lost}.`,
           at: lost.endedAt,
         }
+        : lost !== undefined || node === write.coordinator
+        ? { text: `${node} got the write, but never stored it.`, at: write.endedAt }
         : { text: `${node} was not sent the write in time.`, at: write.endedAt },
     );
   }
+  const spokenOf = answered.flatMap(({ message }) => message === undefined ? [] : [message]);
+  const isGone = (other: Timeline) =>
+    counterpartOf(read, timeline, other)?.outcome === "ok" &&
+    !isMarked("stale", read, timeline, other);
+  const remedy = had === undefined ? readMore(timeline, read, isGone) : null;
+  if (remedy !== null) return { sentences, messages: spokenOf, remedy };
   if (had !== undefined) {
-    const text = `${had.node} had stored it, and lost its copy.`;
+    const text = `${had.node} had stored it, but did not return it.`;
     sentences.push({ text, at: read.startedAt });
   }
-  return {
-    sentences,
-    messages: answered.flatMap(({ message }) => message === undefined ? [] : [message]),
-    remedy: had === undefined
-      ? readMore(scenario, read)
-      : without(scenario, faultsDuring(scenario, write.startedAt, read.endedAt)),
-  };
+  const question = { from: write.startedAt, to: read.endedAt, nodes: read.acks, isGone };
+  return { ...blame(scenario, sentences, smallestCause(timeline, question)), messages: spokenOf };
+}
+
+/** Whether the other run has a mark of that kind for the same operation. */
+function isMarked(kind: Mark["kind"], operation: Operation, from: Timeline, to: Timeline): boolean {
+  const id = counterpartOf(operation, from, to)?.id;
+  return to.marks.some((mark) => mark.kind === kind && mark.operations[0] === id);
 }
 
 const operationOf = ({ finished }: Timeline, id: number) => finished.driver.history.get(id);
@@ -132,14 +147,28 @@ function copiesOf({ finished, recorder: { messages } }: Timeline, write: Operati
   });
 }
 
-/** With R = N the read asks a replica that has the write, whatever W was. */
-function readMore(scenario: Scenario, read: Operation): Explanation["remedy"] {
+/** The smallest R that helps; null if none does. A run that is too long to try them gets R = N. */
+function readMore(
+  timeline: Timeline,
+  read: Operation,
+  isGone: (other: Timeline) => boolean,
+): Explanation["remedy"] {
+  const { scenario } = timeline;
   const { n } = scenario.config;
-  const text = `if the read had waited for ${n} answers instead of ${read.options.r}`;
-  return changed(scenario, read, text, (operation) => ({
-    ...operation,
-    options: { ...operation.options, r: n },
-  }));
+  const waitingFor = (r: number) =>
+    changed(
+      scenario,
+      read,
+      `if the read had waited for ${r} answers instead of ${read.options.r}`,
+      (operation) => ({ ...operation, options: { ...operation.options, r } }),
+    );
+  for (let r = read.options.r + 1; r <= n; r++) {
+    if (r - read.options.r > triesFor(timeline)) return waitingFor(n);
+    const remedy = waitingFor(r);
+    const other = remedy === null ? null : rerun(timeline, remedy.scenario);
+    if (other !== null && isGone(other)) return remedy;
+  }
+  return null;
 }
 
 /** Whether the message brings the write to a replica. */
@@ -195,89 +224,125 @@ const endOfWrite = ({ startedAt, endedAt }: Operation) =>
 
 // Failures ------------------------------------------------------------------------------------------
 
-function whyRefused({ scenario }: Timeline, operation: Operation): Explanation {
-  const faults = faultsDuring(scenario, operation.startedAt, operation.endedAt);
-  const { id, kind, node, options, reason, startedAt } = operation;
-  const needed = kind === "get" ? `R = ${options.r} answers` : `W = ${options.w} acknowledgements`;
-  const sentences: Sentence[] = [{
-    text: `${kind} #${id} at ${node} needed ${needed}, and ended with: ${reason ?? "no answer"}.`,
-    at: operation.endedAt,
-  }];
-  if (faults.length === 0) {
-    sentences.push({
-      text: "No fault was active: the request had too little time, or too many were in progress.",
-      at: startedAt,
-    });
-    return { sentences, messages: [], remedy: null };
-  }
-  sentences.push({
-    text: `At that time: ${faults.map(describeFault).join("; ")}.`,
-    at: Math.max(...faults.map(({ atMs }) => atMs * 1_000)),
+/** Failures in which the client heard nothing from the node, so that R and W played no part. */
+const UNANSWERED: Readonly<Record<string, (node: string) => string>> = {
+  "refused": (node) => `never reached ${node}: the connection was refused`,
+  "reset": (node) => `got no answer: the connection to ${node} broke`,
+  "no answer": (node) => `got no answer from ${node} in time`,
+};
+
+function whyRefused(timeline: Timeline, operation: Operation): Explanation {
+  const { kind, node, options, startedAt, endedAt } = operation;
+  const reason = operation.reason ?? "no answer";
+  const unanswered = UNANSWERED[reason];
+  const needed = kind === "get" ? `R = ${options.r}` : `W = ${options.w}`;
+  const how = unanswered?.(node) ?? `reached ${node} with ${needed}, and ended with: ${reason}`;
+  const reasonIn = (other: Timeline) => counterpartOf(operation, timeline, other)?.reason;
+  const cause = smallestCause(timeline, {
+    from: startedAt,
+    to: endedAt,
+    nodes: [node],
+    canTell: (other) => Number.isFinite(counterpartOf(operation, timeline, other)?.endedAt),
+    isGone: (other) => {
+      const then = reasonIn(other);
+      return then === null || (unanswered !== undefined && then !== undefined && then !== reason);
+    },
   });
-  return { sentences, messages: [], remedy: without(scenario, faults) };
+  const sentences = [{ text: `${labelOf(operation)} ${how}.`, at: endedAt }];
+  const explanation = blame(timeline.scenario, sentences, cause);
+  const next = cause.other === null ? null : reasonIn(cause.other);
+  if (typeof next !== "string") return explanation;
+  const text = `Without that, it would have failed for another reason: ${next}.`;
+  return { ...explanation, sentences: [...explanation.sentences, { text, at: endedAt }] };
 }
 
 function whyLost(
-  { scenario }: Timeline,
+  timeline: Timeline,
+  { kind, at }: Mark,
+  operation: Operation,
+  others: readonly Operation[],
+): Explanation {
+  const { scenario } = timeline;
+  if (scenario.config.mode !== "dvv") return whyReplaced(scenario, operation, others);
+  const cause = smallestCause(timeline, {
+    from: operation.startedAt,
+    to: timeline.endAt,
+    nodes: operation.acks,
+    isGone: (other) => !isMarked(kind, operation, timeline, other),
+  });
+  // The checks excuse what faults alone destroy, so no mark is made for that.
+  const text = isExact(scenario)
+    ? "Correct nodes do not let this happen, so these nodes have a bug."
+    : "With buffered writes, a replica acknowledges a write that is only in its memory.";
+  return blame(scenario, [{ text, at }], cause);
+}
+
+/** The modes other than dotted version vectors drop concurrent writes by design. */
+function whyReplaced(
+  scenario: Scenario,
   write: Operation,
   others: readonly Operation[],
 ): Explanation {
-  const { mode } = scenario.config;
   const by = others.map((each) => `#${each.id}`).join(", ");
-  if (mode !== "dvv") {
-    const rule = mode === "lww"
-      ? "Last writer wins keeps only the version with the latest timestamp"
-      : "A plain vector clock cannot tell apart two writes through one coordinator";
-    return {
-      sentences: [{
-        text: `${rule}: ${by === "" ? "another write" : by} replaced ${labelOf(write)}, although ` +
-          `its client had not seen it.`,
-        at: write.endedAt,
-      }],
-      messages: [],
-      remedy: {
-        text: "with dotted version vectors",
-        scenario: { ...scenario, config: { ...scenario.config, mode: "dvv" } },
-      },
-    };
-  }
-  const faults = scenario.faults;
+  const rule = scenario.config.mode === "lww"
+    ? "Last writer wins keeps only the version with the latest timestamp"
+    : "A plain vector clock cannot tell apart two writes through one coordinator";
   return {
     sentences: [{
-      text: `Every copy of ${labelOf(write)} was destroyed or damaged before it was repaired.`,
+      text: `${rule}: ${by === "" ? "another write" : by} replaced ${labelOf(write)}, although ` +
+        `its client had not seen it.`,
       at: write.endedAt,
     }],
     messages: [],
-    remedy: faults.length === 0 ? null : without(scenario, faults),
+    remedy: {
+      text: "with dotted version vectors",
+      scenario: { ...scenario, config: { ...scenario.config, mode: "dvv" } },
+    },
   };
 }
 
-function whySuspected({ scenario }: Timeline, { at, text }: Mark): Explanation {
-  const faults = faultsDuring(scenario, 0, at);
-  const latest = faults.at(-1);
-  return {
-    sentences: latest === undefined
-      ? [{ text: `${text}: its answers took too long.`, at }]
-      : [{ text: `${text}, after this fault: ${describeFault(latest)}.`, at: latest.atMs * 1_000 }],
-    messages: [],
-    remedy: latest === undefined ? null : without(scenario, faults),
-  };
+function whySuspected(timeline: Timeline, { at, text, node }: Mark): Explanation {
+  // In another run the same suspicion may come a little later.
+  const countIn = ({ marks }: Timeline) =>
+    marks.filter((mark) => mark.text === text && mark.at <= at + AFTERMATH_US).length;
+  const words = text.split(" ");
+  const cause = smallestCause(timeline, {
+    from: at,
+    to: at,
+    nodes: timeline.finished.simulation.machines.map(({ id }) => id)
+      .filter((id) => id !== node && words.includes(id)),
+    isGone: (other) => countIn(other) < countIn(timeline),
+  });
+  const sentences = [{ text: `${text}, because calls failed or heartbeats were late.`, at }];
+  return blame(timeline.scenario, sentences, cause);
 }
 
 // Changing the scenario ---------------------------------------------------------------------------
 
-/** Faults that were active, or had left a trace, in that time. */
-function faultsDuring({ faults }: Scenario, from: number, to: number): readonly Fault[] {
-  return faults.filter((fault) =>
-    fault.atMs * 1_000 <= to && endOf(fault) * 1_000 >= from - AFTERMATH_US
-  );
-}
-
-function without(scenario: Scenario, faults: readonly Fault[]): Explanation["remedy"] {
+/** Adds the cause to what happened. Only a cause that another run has confirmed gets a remedy. */
+function blame(
+  scenario: Scenario,
+  happened: readonly Sentence[],
+  { faults, other }: Cause,
+): Explanation {
+  const lead = other === null
+    ? "This run is too long to test causes. The most likely one"
+    : faults.length === 1
+    ? "The cause"
+    : "One of the causes";
+  const causes = faults.length === 0
+    ? [{ text: "No fault was found to cause it.", at: happened[0]?.at ?? 0 }]
+    : faults.map((fault) => ({
+      text: `${lead}: ${
+        faultSentence(fault).replace(/^(For|The|An?|Up) /, (word) => word.toLowerCase())
+      }.`,
+      at: fault.atMs * 1_000,
+    }));
   const text = `without ${faults.length === 1 ? "this fault" : `these ${faults.length} faults`}`;
   return {
-    text,
-    scenario: { ...scenario, faults: scenario.faults.filter((fault) => !faults.includes(fault)) },
+    sentences: [...happened, ...causes],
+    messages: [],
+    remedy: other === null ? null : { text, scenario: withoutFaults(scenario, faults) },
   };
 }
 

@@ -1,0 +1,126 @@
+/** A fault as a sentence, for people who have not read the fields of a scenario file. */
+import type { MessageLeg } from "../../random/latency.ts";
+import { CLIENTS, type CutMode, type Fault, type Links } from "../faults/faults.ts";
+
+const LEG_NAMES: Readonly<Record<MessageLeg, string>> = {
+  W: "writes",
+  A: "acknowledgements",
+  R: "read requests",
+  S: "answers to reads",
+  other: "other messages",
+};
+
+const CUTS: Readonly<Record<CutMode, string>> = {
+  drop: "are lost",
+  refuse: "are refused",
+  hold: "are held back",
+};
+
+/** In the present tense and without a full stop, like the text of every mark. */
+export function faultSentence(fault: Fault): string {
+  const lasting = "forMs" in fault ? `For ${duration(fault.forMs)}, ` : "";
+  return lasting + whatHappens(fault);
+}
+
+function whatHappens(fault: Fault): string {
+  switch (fault.kind) {
+    case "loss":
+      return `${messages(fault, fault.probability)} are lost`;
+    case "duplicate":
+      return `${messages(fault, fault.probability)} arrive twice`;
+    case "reorder":
+      return `${messages(fault, fault.probability)} are up to ${duration(fault.byMs)} late`;
+    case "delay": {
+      const ms = Number(fault.latency);
+      const delay = Number.isNaN(ms) ? `a random time, ${fault.latency} ms` : duration(ms);
+      return `${messages(fault)} are delayed by ${delay}`;
+    }
+    case "priorities":
+      return `${messages(fault)} are faster on some links than on others`;
+    case "bandwidth":
+      return `${messages(fault)} are limited to ${fault.bytesPerSecond} bytes a second`;
+    case "clog":
+      return `${messages(fault)} ${CUTS.hold}`;
+    case "partition":
+      return `the network is split into ${
+        listed(fault.groups.map((ids) => `{${ids.join(", ")}}`))
+      }` +
+        `: messages between them ${CUTS[fault.how]}`;
+    case "partition-oneway":
+      return `${messages(fault)} ${CUTS[fault.how]}`;
+    case "flapping":
+      return `${messages(fault)} ${CUTS[fault.how]} during ${duration(fault.downMs)} of every ` +
+        duration(fault.periodMs);
+    case "crash":
+      return `${fault.node} crashes and is down for ${duration(fault.downMs)}`;
+    case "kill":
+      return `${fault.node} loses power and is down for ${duration(fault.downMs)}`;
+    case "restart":
+      return `${fault.node} restarts`;
+    case "pause":
+      return `${fault.node} is paused`;
+    case "slow-node":
+      return `${fault.node} needs ${duration(fault.stepMs)} for every event`;
+    case "wipe":
+      return `${fault.node} stops and comes back after ${
+        duration(fault.downMs)
+      } with an empty disk`;
+    case "restore":
+      return `${fault.node} stops and comes back after ${duration(fault.downMs)} with a backup ` +
+        `from ${duration(fault.agoMs)} earlier`;
+    case "disk-slow":
+      return `the disk of ${fault.node} takes ${rounded(fault.factor)} times as long`;
+    case "disk-failing": {
+      const accesses = fault.operations === "both" ? "loads and stores" : fault.operations;
+      return `${share(fault.probability)}${accesses} fail on the disk of ${fault.node}`;
+    }
+    case "disk-full":
+      return `the disk of ${fault.node} is full`;
+    case "disk-corrupt":
+      return `${
+        fault.records === 1 ? "A record becomes" : `Up to ${fault.records} records become`
+      } ` +
+        `unreadable on the disk of ${fault.node}`;
+    case "clock-skew":
+      return `the clock of ${fault.node} is ${duration(Math.abs(fault.byMs))} ` +
+        (fault.byMs < 0 ? "behind" : "ahead");
+    case "clock-jump":
+      return `The clock of ${fault.node} jumps ${fault.byMs < 0 ? "back" : "forward"} by ` +
+        duration(Math.abs(fault.byMs));
+    case "join":
+      return `${fault.node} begins to join the cluster`;
+    case "leave":
+      return `${fault.node} begins to leave the cluster`;
+    case "remove":
+      return fault.alive === true
+        ? `An operator asks to remove ${fault.node}, which is still running`
+        : `${fault.node} dies for good and is removed`;
+    case "replace":
+      return `${fault.node} dies for good, and ${fault.by} takes its place`;
+    case "return":
+      return `${fault.node} asks to join again after its removal`;
+  }
+}
+
+function messages({ from, to, legs }: Links, probability = 1): string {
+  const kinds = legs === undefined ? "messages" : listed(legs.map((leg) => LEG_NAMES[leg]));
+  const end = (word: string, ids?: readonly string[]) =>
+    ids === undefined
+      ? ""
+      : ` ${word} ${listed(ids.map((id) => id === CLIENTS ? "the clients" : id))}`;
+  return share(probability) + kinds + (end("from", from) + end("to", to) || " between nodes");
+}
+
+const share = (probability: number) =>
+  probability === 1 ? "" : `${rounded(100 * probability)}% of `;
+
+function listed(items: readonly string[]): string {
+  return items.length < 2 ? items.join("") : `${items.slice(0, -1).join(", ")} and ${items.at(-1)}`;
+}
+
+const rounded = (value: number) => Number(value.toPrecision(4));
+
+function duration(ms: number): string {
+  if (ms > 0 && ms < 0.1) return `${rounded(ms * 1_000)} µs`;
+  return ms < 1_000 ? `${rounded(ms)} ms` : `${rounded(ms / 1_000)} s`;
+}

@@ -1,0 +1,81 @@
+import assert from "node:assert/strict";
+import { FAULT_KINDS } from "../faults/faults.ts";
+import { parseScenario } from "../scenario/scenario.ts";
+import { faultsFor, swarmScenario } from "../scenario/swarm.ts";
+import { faultSentence } from "./fault_sentence.ts";
+import type { MarkKind } from "./marks.ts";
+import { Timeline } from "./timeline.ts";
+import { explain } from "./why.ts";
+
+const crash = (node: string, atMs = 10) => ({ kind: "crash", node, atMs, downMs: 200 });
+const SKEW = { kind: "clock-skew", node: "n1", atMs: 20, forMs: 200, byMs: 5 };
+
+/** Three nodes, a put at 1 ms, and a get through n1 at 50 ms. */
+function played(faults: readonly object[], config: object = {}): Timeline {
+  const request = (atUs: number, act: string) => ({ atUs, client: 0, act, key: "k", node: "n1" });
+  const timeline = Timeline.start(parseScenario({
+    nodes: 3,
+    config,
+    network: { latency: "1", clients: "0.5" },
+    durationMs: 2_000,
+    endWhenIdle: false,
+    workload: {
+      kind: "script",
+      clients: 1,
+      operations: [request(1_000, "put"), request(50_000, "get")],
+    },
+    faults,
+  }));
+  timeline.advance(Infinity);
+  return timeline;
+}
+
+function why(timeline: Timeline, kind: MarkKind = "refused") {
+  const mark = timeline.marks.find((each) => each.kind === kind);
+  assert.ok(mark !== undefined, `no mark '${kind}'`);
+  const { sentences = [], remedy = null } = explain(timeline, mark) ?? {};
+  return { texts: sentences.map(({ text }) => text), remedy };
+}
+
+Deno.test("why: a get sent to a dead node blames that crash, and neither R nor other faults", () => {
+  const { texts, remedy } = why(played([crash("n1"), crash("n2", 15), SKEW]));
+  assert.deepEqual(texts, [
+    "get #2 of k never reached n1: the connection was refused.",
+    "The cause: n1 crashes and is down for 200 ms.",
+  ]);
+  assert.equal(remedy?.text, "without this fault");
+  assert.deepEqual(remedy.scenario.faults, [crash("n2", 15), SKEW]);
+});
+
+Deno.test("why: a request that would have failed anyway says so", () => {
+  const { texts } = why(played([crash("n1"), crash("n2"), crash("n3")]));
+  assert.equal(texts[1], "The cause: n1 crashes and is down for 200 ms.");
+  assert.match(texts[2] ?? "", /^Without that, it would have failed for another reason/);
+});
+
+Deno.test("why: a missed quorum blames as few faults as it takes", () => {
+  const faults = [crash("n2"), SKEW, crash("n3")];
+  const one = why(played(faults));
+  assert.match(one.texts[0] ?? "", /reached n1 with R = 2/);
+  assert.equal(one.remedy?.text, "without this fault");
+  assert.ok(one.remedy.scenario.faults.some(({ kind }) => kind === "clock-skew"));
+  assert.deepEqual(why(played(faults, { r: 3 })).remedy?.scenario.faults, [SKEW]);
+});
+
+Deno.test("why: a suspicion blames the fault of the suspected node, not the latest one", () => {
+  const pause = { kind: "pause", node: "n3", atMs: 10, forMs: 1_900 };
+  const { texts, remedy } = why(played([pause, SKEW], { gossipIntervalMs: 50 }), "suspicion");
+  assert.equal(texts[1], "The cause: for 1.9 s, n3 is paused.");
+  assert.deepEqual(remedy?.scenario.faults, [SKEW]);
+});
+
+Deno.test("faults read as sentences, in marks, notes and frames", () => {
+  const delay = { kind: "delay", atMs: 0.5, forMs: 5, legs: ["W"], to: ["n2"], latency: "30" };
+  const timeline = played([delay]);
+  const sentence = "For 5 ms, writes to n2 are delayed by 30 ms";
+  assert.deepEqual(timeline.marks.map(({ text }) => text), [sentence]);
+  assert.deepEqual(timeline.frameAt(1_000).faults, [sentence]);
+  const faults = [1, 2, 3].flatMap((seed) => faultsFor(swarmScenario(seed), FAULT_KINDS));
+  assert.ok(faults.length > 0);
+  for (const fault of faults) assert.doesNotMatch(faultSentence(fault), /Ms\b|["[]|undefined|NaN/);
+});
