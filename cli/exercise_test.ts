@@ -4,30 +4,54 @@ import { fileURLToPath } from "node:url";
 
 const VERSIONS = new URL("../lib/dynamo/versions/versions.ts", import.meta.url).href;
 
-async function exercise(source: string, ...args: string[]) {
-  const folder = await Deno.makeTempDir();
-  const file = join(folder, "merge.ts");
-  await Deno.writeTextFile(file, source);
-  const script = fileURLToPath(new URL("./exercise.ts", import.meta.url));
-  const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "-A", script, file, "--out", folder, ...args],
-  }).output();
-  await Deno.remove(folder, { recursive: true });
+const SCRIPT = fileURLToPath(new URL("./exercise.ts", import.meta.url));
+const RIGHT =
+  `import { versioning } from "${VERSIONS}";\nexport const merge = versioning("dvv").merge;`;
+
+async function outputOf(program: string, args: string[]) {
+  const { code, stdout, stderr } = await new Deno.Command(program, { args }).output();
   const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
   return { code, out: text(stdout), err: text(stderr) };
 }
 
+/** Runs the exercise. After a failure it also runs the printed command, with each of `edits`. */
+async function exercise(source: string, args: string[] = [], edits: string[] = []) {
+  const folder = await Deno.makeTempDir({ prefix: "my work " });
+  const file = join(folder, "merge.ts");
+  await Deno.writeTextFile(file, source);
+  const first = await outputOf(Deno.execPath(), [
+    "run",
+    "-A",
+    SCRIPT,
+    file,
+    "--out",
+    folder,
+    ...args,
+  ]);
+  const [, printed] = /^replay: deno task exercise (.*)/m.exec(first.out) ?? [];
+  const replays = [];
+  for (const edit of edits) {
+    await Deno.writeTextFile(file, edit);
+    replays.push(
+      await outputOf("sh", ["-c", `"$0" run -A "$1" ${printed}`, Deno.execPath(), SCRIPT]),
+    );
+  }
+  await Deno.remove(folder, { recursive: true });
+  return { ...first, replays };
+}
+
 Deno.test("exercise: a merge that keeps the newest version loses writes, the store's own does not", async () => {
-  const newest = await exercise(
-    "export const merge = (a, b) => [...a, ...b].sort((x, y) => y.stampUs - x.stampUs).slice(0, 1);",
-  );
+  const source =
+    "export const merge = (a, b) => [...a, ...b].sort((x, y) => y.stampUs - x.stampUs).slice(0, 1);";
+  const newest = await exercise(source, [], [source, RIGHT]);
   assert.equal(newest.code, 1);
   assert.match(newest.out, /fails (no-lost-write|exact-siblings):/);
-  const right = await exercise(
-    `import { versioning } from "${VERSIONS}";\nexport const merge = versioning("dvv").merge;`,
-    "--seeds",
-    "10",
-  );
+  const call = /Your merge dropped a version .*\n {2}a += .+\n {2}b += .+\n {2}merge\(a, b\) = /;
+  assert.match(newest.out, call);
+  // The printed command fails until the function is repaired.
+  assert.deepEqual(newest.replays.map(({ code }) => code), [1, 0]);
+  assert.match(newest.replays[0]?.out ?? "", call);
+  const right = await exercise(RIGHT, ["--seeds", "10"]);
   assert.equal(right.code, 0, right.out);
   assert.match(right.out, /All 10 clusters passed/);
 });

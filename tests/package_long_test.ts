@@ -86,7 +86,10 @@ async function runsOtherCommands({ cwd, dynamo, start }: Installed): Promise<voi
   await Deno.writeTextFile(join(cwd, "merge.ts"), "export const merge = (a: unknown[]) => a;");
   const exercise = start("exercise", "merge.ts");
   assert.equal((await exercise.ended).code, 1, exercise.stderr());
-  assert.match(exercise.stdout(), /replay: dynamo simulate --replay/);
+  const [, replay = ""] = /replay: dynamo (exercise merge\.ts .*)/.exec(exercise.stdout()) ?? [];
+  const replayed = start(...replay.split(" "));
+  assert.equal((await replayed.ended).code, 1, replayed.stderr());
+  assert.match(replayed.stdout(), /The run fails/);
 }
 
 /** Signals go to the command alone, and not to its process group. */

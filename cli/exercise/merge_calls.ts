@@ -1,0 +1,142 @@
+/**
+ * Watches the calls of a student's merge function during a run, and finds one that shows what is
+ * wrong with it. A failed check speaks of replicas; the student needs inputs and a result.
+ */
+import { compareDots } from "../../lib/dynamo/versions/clock.ts";
+import {
+  sameDot,
+  sameSiblings,
+  type Siblings,
+  versioning,
+} from "../../lib/dynamo/versions/versions.ts";
+import { describeSiblings } from "../../lib/simulation/report/describe.ts";
+
+/** Given the versions that two replicas hold, the ones to keep. */
+export type Merge = (a: Siblings, b: Siblings) => Siblings;
+
+interface Call {
+  readonly a: Siblings;
+  readonly b: Siblings;
+  readonly result: Siblings;
+}
+
+/** What is wrong, and the lists that show it, each with its name. */
+interface Witness {
+  readonly text: string;
+  readonly lists: Readonly<Record<string, Siblings>>;
+}
+
+/** The function threw, or returned no list of versions. */
+export class MergeError extends Error {
+  override name = "MergeError";
+  constructor(readonly witness: Witness) {
+    super(witness.text);
+  }
+}
+
+/** The function as the store needs it: what it returns is checked, and sorted by dot. */
+export function checked(merge: Merge): Merge {
+  return (a, b) => {
+    const refuse = (how: string) => new MergeError({ text: `merge(a, b) ${how}`, lists: { a, b } });
+    let result: Siblings;
+    try {
+      // Copies, so that a function that sorts or extends its input changes no replica.
+      result = merge([...a], [...b]);
+    } catch (error) {
+      throw refuse(`threw ${error}`);
+    }
+    const versions = result instanceof Object && Symbol.iterator in result ? [...result] : null;
+    if (versions === null || !versions.every((version) => Array.isArray(version?.dot))) {
+      throw refuse("returned no list of versions");
+    }
+    return versions.sort((x, y) => compareDots(x.dot, y.dot));
+  };
+}
+
+export class MergeCalls {
+  private readonly calls: Call[] = [];
+  private thrown: Witness | undefined;
+
+  constructor(private readonly watched: Merge) {}
+
+  readonly merge: Merge = (a, b) => {
+    try {
+      const result = this.watched(a, b);
+      this.calls.push({ a, b, result });
+      return result;
+    } catch (error) {
+      if (error instanceof MergeError) this.thrown ??= error.witness;
+      throw error;
+    }
+  };
+
+  /** A call that breaks the law that the check's message names, or else the first wrong result. */
+  witnessOf(message: string): Witness | undefined {
+    const { calls, watched } = this;
+    const first = (find: (call: Call) => Witness | undefined) =>
+      calls.values().map(find).find((witness) => witness !== undefined);
+    const law = Object.entries(LAWS).find(([name]) => message.includes(`not ${name}`))?.[1];
+    const makers = new Map(calls.map((call) => [call.result, call]));
+    return this.thrown ?? first((call) => law?.(watched, call, makers.get(call.a))) ??
+      first(wrongResult);
+  }
+}
+
+/** `earlier` is the call whose result is this call's `a`. */
+type Law = (merge: Merge, call: Call, earlier: Call | undefined) => Witness | undefined;
+
+const LAWS: Readonly<Record<string, Law>> = {
+  idempotent(merge, { a }) {
+    const result = merge(a, a);
+    return sameSiblings(result, a) ? undefined : {
+      text: "merge is not idempotent: merge(a, a) must be a",
+      lists: { a, "merge(a, a)": result },
+    };
+  },
+  commutative(merge, { a, b, result }) {
+    const swapped = merge(b, a);
+    return sameSiblings(result, swapped) ? undefined : {
+      text: "merge is not commutative: the order of a and b must not matter",
+      lists: { a, b, "merge(a, b)": result, "merge(b, a)": swapped },
+    };
+  },
+  associative(merge, { b: c, result }, earlier) {
+    if (earlier === undefined) return undefined;
+    const { a, b } = earlier;
+    const other = merge(a, merge(b, c));
+    return sameSiblings(result, other) ? undefined : {
+      text: "merge is not associative: it must not matter which two are merged first",
+      lists: { a, b, c, "merge(merge(a, b), c)": result, "merge(a, merge(b, c))": other },
+    };
+  },
+};
+
+function wrongResult({ a, b, result }: Call): Witness | undefined {
+  const expected = versioning("dvv").merge(a, b);
+  const onlyIn = (these: Siblings, those: Siblings) =>
+    these.filter(({ dot }) => !those.some((other) => sameDot(other.dot, dot)));
+  const dropped = onlyIn(expected, result);
+  const kept = onlyIn(result, expected);
+  const how = dropped.length > 0
+    ? "dropped a version that nothing had replaced"
+    : kept.length > 0
+    ? "kept a version that another had replaced"
+    : result.length > expected.length
+    ? "returned a version twice"
+    : null;
+  return how === null
+    ? undefined
+    : { text: `merge ${how}`, lists: { a, b, "merge(a, b)": result, expected } };
+}
+
+export function describeWitness({ text, lists }: Witness): string {
+  const width = Math.max(...Object.keys(lists).map((name) => name.length));
+  return [
+    `Your ${text}:`,
+    ...Object.entries(lists).map(([name, list]) =>
+      `  ${name.padEnd(width)} = ${describeSiblings(list)}`
+    ),
+    "A version reads: value (dot over {clock}). † is a tombstone.",
+    "",
+  ].join("\n");
+}
