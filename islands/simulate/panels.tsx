@@ -22,6 +22,13 @@ export function MarksPanel(
   const past = useComputed(() => marks.filter(({ at }) => at <= machine.at.value).length);
   const middle = past.value;
   const from = Math.max(0, Math.min(middle - 100, marks.length - MARKS_SHOWN_MAX));
+  if (marks.length === 0 && run.violations.length > 0) {
+    return (
+      <EmptyState title="A check failed">
+        No client noticed it. Step through the messages, or read the findings in the tab Run.
+      </EmptyState>
+    );
+  }
   if (marks.length === 0) {
     return (
       <EmptyState title="Nothing unusual happened">

@@ -46,6 +46,34 @@ Deno.test("lessons: the right answers are true", () => {
   assert.ok(new Set(suspicions.map(({ at }) => at)).size >= 4);
 });
 
+Deno.test("lessons: neither its length nor its place gives the right answer away", () => {
+  for (const list of [LESSONS, EXERCISES]) {
+    let shortest = 0;
+    for (const { id, question: { answers, right } } of list) {
+      const lengths = answers.map(({ length }) => length);
+      assert.notEqual(lengths[right], Math.max(...lengths), `${id}: the longest answer is right`);
+      if (lengths[right] === Math.min(...lengths)) shortest++;
+    }
+    assert.ok(shortest <= list.length / 2, `the shortest answer is right ${shortest} times`);
+    for (const place of [0, 1, 2]) {
+      const count = list.filter(({ question }) => question.right === place).length;
+      assert.ok(count > 0 && count <= list.length / 2, `answer ${place} is right ${count} times`);
+    }
+  }
+});
+
+Deno.test("find the bug: in early-yes the power fails after the answer, and the write is lost", () => {
+  const lesson = EXERCISES.find(({ id }) => id === "early-yes");
+  assert.ok(lesson !== undefined);
+  const { finished, marks, result } = played(lesson, lesson.mutant);
+  const put = finished.driver.history.get(
+    marks.find(({ kind }) => kind === "lost")?.operations[0] ?? 0,
+  );
+  assert.ok(marks.some(({ text, at }) => text.includes("loses power") && at > put.endedAt));
+  // The page shows the first finding, which must name the symptom and not the bug.
+  assert.equal(result?.violations[0]?.checker, "no-lost-write");
+});
+
 Deno.test("find the bug: the named check notices the bug, and finds nothing without it", () => {
   assert.ok(EXERCISES.length >= 8);
   for (const lesson of EXERCISES) {
