@@ -1,6 +1,8 @@
 /** The static site, served below a path by a server that knows nothing but files. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
+import type { Page } from "playwright-core";
 import { preparePlan } from "../lib/experiments/prepare.ts";
 import { rowsToCsv } from "../lib/experiments/report/csv.ts";
 import type { RunPlan } from "../lib/experiments/run_plan.ts";
@@ -32,6 +34,21 @@ function serveFiles(folder: string, below: string) {
       return new Response(null, { status: 404 });
     }
   });
+}
+
+/** Every link must lead to a file of the site by its address alone, as it must in a new tab. */
+async function checkLinks(page: Page, base: string): Promise<void> {
+  const links = await page.locator("a[href]:visible").evaluateAll((all) =>
+    all.map((link) => (link as HTMLAnchorElement).href)
+  );
+  const own = links.filter((link) => link.startsWith(new URL(base).origin));
+  assert.ok(own.length > 0);
+  for (const link of new Set(own)) {
+    const answer = await fetch(link);
+    await answer.body?.cancel();
+    assert.equal(answer.status, 200, `${link} on ${page.url()}`);
+    assert.doesNotMatch(link, /\?.*\/$/);
+  }
 }
 
 /** The rows of a run, computed here. */
@@ -76,8 +93,15 @@ Deno.test("the static site works below any path: a lesson, the time machine, a r
       if (message.type() === "error") problems.push(message.text());
     });
     page.on("pageerror", (error) => problems.push(error.message));
+    const fromFile = await browser.newPage();
+    await fromFile.goto(pathToFileURL(join(folder, "learn", "siblings", "index.html")).href);
+    await fromFile.waitForSelector("[role=alert]:has-text('opened from a file')");
+    await fromFile.close();
+
     await page.goto(base);
     await hydrated(page);
+    assert.equal(await page.isVisible("text=opened from a file"), false);
+    await checkLinks(page, base);
     assert.deepEqual(await page.locator("nav li").allInnerTexts(), [
       "Learn",
       "Time machine",
@@ -90,15 +114,19 @@ Deno.test("the static site works below any path: a lesson, the time machine, a r
     await page.click("text=Both writes");
     await page.waitForSelector(".marks li:has-text('2 siblings')");
     await checkPage(page, "lesson of the static site");
+    await checkLinks(page, base);
     // This link was made by a script.
     await page.click("text=Next: A stale read");
     await page.waitForURL(`${base}learn/stale/`);
     await page.click("nav >> text=Staleness");
     await page.waitForSelector("text=2,000,000 trials");
     assert.equal(await page.isVisible("text=Start this cluster"), false);
+    await checkLinks(page, base);
 
     // An experiment runs in the page, and gives the rows of the same run elsewhere.
     await page.click("nav >> text=Experiments");
+    await hydrated(page);
+    await checkLinks(page, base);
     await page.click("text=With four replicas");
     await hydrated(page);
     assert.equal(await page.isVisible("text=Live"), false);

@@ -7,15 +7,38 @@
 const POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; " +
   "img-src 'self' data:; base-uri 'none'; form-action 'none'";
 
-/** Links that scripts make later are absolute: this makes them relative to the site when clicked. */
-const LINKS = `const root = new URL(document.documentElement.dataset.root, location.href);
-addEventListener("click", (event) => {
-  const link = event.target instanceof Element ? event.target.closest("a[href^='/']") : null;
-  if (link === null || event.defaultPrevented) return;
-  event.preventDefault();
-  const path = link.getAttribute("href").slice(1);
-  location.href = new URL(/\\.\\w+$/.test(path) ? path : path + "/", root);
-});
+/** An absolute link: its path without the first slash, and its query and fragment. */
+const LINK = /^\/(?!\/)([^?#]*)(.*)$/s;
+const FILE_OR_ROOT = /^$|\.\w+$/;
+
+const FROM_FILE =
+  "This page was opened from a file, so the browser does not run its simulations. " +
+  "Put the site on a file host, or run this in its folder and open the address shown: " +
+  "npx --yes serve .";
+
+/**
+ * Links that scripts make later are absolute. This script rewrites them as they appear, so that they
+ * also work in a new tab. It is no module, because browsers load no modules from files.
+ */
+const SCRIPT = `{
+  const root = new URL(document.documentElement.dataset.root, location.href);
+  const relink = () => {
+    for (const link of document.querySelectorAll("a[href^='/']:not([href^='//'])")) {
+      const [, path, rest] = ${LINK}.exec(link.getAttribute("href"));
+      link.setAttribute("href", root + path + (${FILE_OR_ROOT}.test(path) ? "" : "/") + rest);
+    }
+  };
+  const changes = { subtree: true, childList: true, attributeFilter: ["href"] };
+  new MutationObserver(relink).observe(document.body, changes);
+  relink();
+  if (location.protocol === "file:") {
+    const notice = document.createElement("p");
+    notice.className = "problem";
+    notice.setAttribute("role", "alert");
+    notice.textContent = ${JSON.stringify(FROM_FILE)};
+    document.querySelector("main").prepend(notice);
+  }
+}
 `;
 
 /** What starts processes has no place on a static site, nor has what only a server can answer. */
@@ -37,10 +60,9 @@ export function relativePage(html: string, path: string, pages: readonly string[
   const depth = path.split("/").filter((part) => part !== "").length;
   const root = depth === 0 ? "./" : "../".repeat(depth);
   const linked = (href: string) => {
-    const [place = "", fragment] = href.split("#");
-    const isFile = /\.\w+$/.test(place);
-    const target = place === "/" ? "" : place.slice(1) + (isFile ? "" : "/");
-    return root + target + (fragment === undefined ? "" : `#${fragment}`);
+    const [, place, rest] = LINK.exec(href) ?? [];
+    if (place === undefined) return href;
+    return root + place + (FILE_OR_ROOT.test(place) ? "" : "/") + rest;
   };
   const isKept = (href: string) => pages.includes(href);
   return html
@@ -52,7 +74,7 @@ export function relativePage(html: string, path: string, pages: readonly string[
     .replace("<head>", `<head><meta http-equiv="Content-Security-Policy" content="${POLICY}">`)
     .replace(
       "</head>",
-      `<link rel="stylesheet" href="${root}site.css"><script type="module" src="${root}site.js"></script></head>`,
+      `<link rel="stylesheet" href="${root}site.css"><script defer src="${root}site.js"></script></head>`,
     )
     .replace(/ (href|src)="(\/[^"]*)"/g, (_, name, href) => ` ${name}="${linked(href)}"`)
     .replaceAll('"/assets/', `"${root}assets/`);
@@ -71,7 +93,7 @@ export function siteFiles(reports: readonly string[]): Readonly<Record<string, s
   const list = reports.toSorted().map((name) => `<li><a href="${name}/">${name}</a></li>`).join(
     "\n",
   );
-  const files = { "site.js": LINKS, "site.css": STYLES };
+  const files = { "site.js": SCRIPT, "site.css": STYLES };
   if (reports.length === 0) return files;
   return {
     ...files,
