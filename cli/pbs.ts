@@ -2,7 +2,7 @@
  * `deno task pbs`: the latency of reads and writes and the staleness of reads, for any latencies
  * and quorums, by the WARS model of "Probabilistically Bounded Staleness" (VLDB 2012).
  */
-import { Option } from "commander";
+import { InvalidArgumentError, Option } from "commander";
 import { runWarsOnWorkers, TRIALS_MAX } from "../lib/experiments/wars/pool.ts";
 import {
   missedLimits,
@@ -12,7 +12,8 @@ import {
   type Target,
 } from "../lib/experiments/wars/quorum_choice.ts";
 import { type WarsReport, warsReport } from "../lib/experiments/wars/report.ts";
-import { legsFromCsv, SamplesError } from "../lib/experiments/wars/samples_csv.ts";
+import { DECIMAL_MARKS, type SampleOptions } from "../lib/experiments/wars/samples/measurements.ts";
+import { describeSamples, readSamples, SamplesError, type SamplesSummary } from "../lib/experiments/wars/samples/samples.ts";
 import {
   allQuorums,
   type Quorum,
@@ -22,12 +23,14 @@ import {
   type WarsModel,
   type WarsTally,
 } from "../lib/experiments/wars/wars.ts";
+import { fileText } from "../lib/file_text.ts";
+import { TIME_UNITS, type TimeUnit, timeUnitNamed } from "../lib/random/duration.ts";
 import { type Legs, parseLegs, PROFILES, SpecError } from "../lib/random/latency.ts";
 import { childUrl } from "../nodes/process/installation.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { decimal, EXIT_REFUSED, fail, integer, items, readArguments, writeAll } from "./options.ts";
 
-interface Flags {
+interface Flags extends SampleOptions {
   readonly profile?: string;
   readonly latency?: string;
   readonly samples?: string;
@@ -56,7 +59,10 @@ function readFlags(): Flags {
   command
     .option("--profile <name>", `latencies of a production system: ${PROFILE_NAMES.join(", ")}`)
     .option("--latency <spec>", "any latencies: 'exp(1)', or 'W=…;A=…;R=…;S=…'")
-    .option("--samples <file>", "measured latencies: a CSV in ms, columns W,A,R,S or a single one")
+    .option("--samples <file>", "measured latencies: a table with columns W,A,R,S or one for all, or the output of ping, wrk or HdrHistogram")
+    .option("--unit <unit>", "of the samples: ns, us, ms, s (default: the file's, else ms)", unit)
+    .option("--column <name>", "the column of the samples to read: its head, or its number from 1")
+    .addOption(new Option("--decimal <mark>", "the decimal mark in samples such as 1,250").choices(DECIMAL_MARKS))
     .addOption(count("--n <count>", "replicas, N", WARS_N_MAX).default(3))
     .addOption(count("--r <count>", "replies a read waits for, R", WARS_N_MAX).default(1))
     .addOption(count("--w <count>", "acknowledgements a write waits for, W", WARS_N_MAX).default(1))
@@ -93,10 +99,23 @@ function count(flags: string, description: string, most: number): Option {
   return new Option(flags, description).argParser(integer(1, most));
 }
 
+function unit(text: string): TimeUnit {
+  const found = timeUnitNamed(text);
+  if (found !== null) return found;
+  throw new InvalidArgumentError(`It must be one of ${TIME_UNITS.join(", ")}; us stands for µs.`);
+}
+
+const WAYS_OUT = {
+  unit: "Give the unit with --unit",
+  column: "Choose one with --column",
+  decimal: "Give --decimal comma or --decimal point",
+};
+
 /** The legs from the flags, with their name. Exits with 2 for invalid flags. */
 function readLegs(
-  { profile, latency, samples }: Flags,
-): { readonly name: string; readonly legs: Legs } {
+  flags: Flags,
+): { readonly name: string; readonly legs: Legs; readonly summary?: SamplesSummary } {
+  const { profile, latency, samples } = flags;
   const given = [profile, latency, samples].filter((source) => source !== undefined);
   if (given.length !== 1) {
     fail(
@@ -105,13 +124,21 @@ function readLegs(
       EXIT_REFUSED,
     );
   }
+  for (const option of ["unit", "column", "decimal"] as const) {
+    if (samples === undefined && flags[option] !== undefined) {
+      fail(`--${option} describes a file of samples, so it needs --samples`, EXIT_REFUSED);
+    }
+  }
   try {
     if (samples !== undefined) {
-      return { name: samples, legs: legsFromCsv(Deno.readTextFileSync(samples), samples) };
+      return { name: samples, ...readSamples(fileText(Deno.readFileSync(samples)), samples, flags) };
     }
     const name = profile ?? latency ?? "";
     return { name, legs: parseLegs(name) };
   } catch (error) {
+    if (error instanceof SamplesError && error.option !== undefined) {
+      fail(`${error.message}. ${WAYS_OUT[error.option]}.`, EXIT_REFUSED);
+    }
     const isInput = error instanceof SpecError || error instanceof SamplesError;
     if (isInput) fail(error.message, EXIT_REFUSED);
     if (samples !== undefined && error instanceof Error) {
@@ -232,8 +259,12 @@ function describeSuggestion(
 
 const flags = readFlags();
 requireWithinN(flags);
-const { name, legs } = readLegs(flags);
+const { name, legs, summary } = readLegs(flags);
 const target = targetOf(flags);
+if (summary !== undefined) {
+  // With --json, stdout holds the result alone, which is the same for the same measurements.
+  writeAll(flags.json === true ? Deno.stderr : Deno.stdout, `${describeSamples(summary)}\n\n`);
+}
 const { n, r, w, coordinator, seed } = flags;
 const tally = await run({
   n,

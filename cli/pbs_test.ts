@@ -59,6 +59,32 @@ Deno.test("pbs: names the next quorum to try when the chosen one misses the targ
   );
 });
 
+Deno.test("pbs --samples: says what it has read, and which flag resolves an ambiguity", async () => {
+  const file = await Deno.makeTempFile({ suffix: ".CSV" });
+  try {
+    await Deno.writeTextFile(file, "near;far\n700;9000\n300;8000\n");
+    const unclear = await pbs("--samples", file);
+    assert.equal(unclear.code, 2);
+    assert.match(unclear.err, /they are near, far\. Choose one with --column/);
+    const { out } = await pbs(
+      "--samples",
+      file,
+      "--column",
+      "far",
+      "--unit",
+      "us",
+      "--trials",
+      "1000",
+    );
+    assert.match(
+      out,
+      /^Read 2 latencies from column far in µs: median 8\.5 ms, largest 9 ms, 0 rows/,
+    );
+  } finally {
+    await Deno.remove(file);
+  }
+});
+
 Deno.test("pbs: invalid input exits with 2 and says what is allowed", async () => {
   const empty = await Deno.makeTempFile({ suffix: ".csv" });
   const cases: [string[], RegExp][] = [

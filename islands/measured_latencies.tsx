@@ -1,33 +1,58 @@
 /**
- * Takes latencies that somebody measured: pasted, chosen or dropped as CSV. They become a latency
+ * Takes latencies that somebody measured: pasted, chosen or dropped as a file. They become a latency
  * spec, so that the page's address holds them.
  */
 import { useSignal } from "@preact/signals";
-import { latencyFromSamples, SAMPLE_UNITS, type SampleUnit } from "./models/measured_samples.ts";
+import { DECIMAL_MARKS } from "../lib/experiments/wars/samples/measurements.ts";
+import { fileText } from "../lib/file_text.ts";
+import type { FieldValues } from "./models/fields.ts";
+import { latencyFromSamples } from "./models/measured_samples.ts";
 
 interface MeasuredLatenciesProps {
   readonly error: string | null;
+  /** What the server has read, for a browser without scripts. */
+  readonly summary: string | null;
   readonly onSpec: (latency: string) => void;
 }
 
+const UNITS: readonly string[] = ["ms", "µs", "ns", "s"];
 const EXAMPLE = "W,A,R,S\n2.1,0.4,0.3,0.4\n9.8,0.5,0.4,0.6";
 
-export function MeasuredLatencies({ error, onSpec }: MeasuredLatenciesProps) {
+export function MeasuredLatencies({ error, summary, onSpec }: MeasuredLatenciesProps) {
   const text = useSignal("");
-  const unit = useSignal<SampleUnit>("ms");
+  const fields = useSignal<FieldValues>({});
+  const told = useSignal(summary);
   const problem = useSignal(error);
   const read = () => {
-    const found = latencyFromSamples(text.value, unit.value);
+    const found = latencyFromSamples(text.value, fields.value);
+    told.value = "summary" in found ? found.summary : null;
     problem.value = "error" in found ? found.error : null;
     if ("latency" in found) onSpec(found.latency);
   };
   const take = async (file: File | undefined) => {
     if (file === undefined) return;
-    text.value = await file.text();
+    text.value = fileText(new Uint8Array(await file.arrayBuffer()));
     read();
   };
+  const control = (name: string) => ({
+    name,
+    value: fields.value[name] ?? "",
+    onInput: ({ currentTarget }: { readonly currentTarget: { readonly value: string } }) => {
+      fields.value = { ...fields.value, [name]: currentTarget.value };
+    },
+    onChange: () => text.value !== "" && read(),
+  });
+  const choice = (name: string, label: string, options: readonly string[]) => (
+    <label>
+      {label}
+      <select {...control(name)}>
+        <option value="">as in the file</option>
+        {options.map((each) => <option key={each} value={each}>{each}</option>)}
+      </select>
+    </label>
+  );
   return (
-    <details class="more measured" open={problem.value !== null || undefined}>
+    <details class="more measured" open={(problem.value ?? told.value) !== null || undefined}>
       <summary>Use your own measurements</summary>
       <form
         method="post"
@@ -43,7 +68,7 @@ export function MeasuredLatencies({ error, onSpec }: MeasuredLatenciesProps) {
         }}
       >
         <label>
-          Latencies of single messages, as CSV
+          Latencies of single messages
           <textarea
             name="samples"
             rows={5}
@@ -56,26 +81,23 @@ export function MeasuredLatencies({ error, onSpec }: MeasuredLatenciesProps) {
           />
         </label>
         {problem.value !== null && <p class="field-error" role="alert">{problem.value}</p>}
+        {told.value !== null && <p class="samples-read" role="status">{told.value}</p>}
         <small id="samples-why">
           One column for all messages, or four: W (write request), A (its acknowledgement), R (read
-          request), S (its response). Paste them, drop a file here, or choose one.
+          request), S (its response). The output of ping, wrk and HdrHistogram works too. Paste
+          them, drop a file here, or choose one.
         </small>
         <div class="measured-acts">
+          {choice("unit", "Unit", UNITS)}
           <label>
-            Unit
-            <select
-              name="unit"
-              value={unit.value}
-              onChange={(event) => unit.value = event.currentTarget.value as SampleUnit}
-            >
-              {SAMPLE_UNITS.map((each) => <option key={each} value={each}>{each}</option>)}
-            </select>
+            Column
+            <input type="text" size={12} placeholder="head or number" {...control("column")} />
           </label>
+          {choice("decimal", "Decimal mark", DECIMAL_MARKS)}
           <label class="js-only">
             File
             <input
               type="file"
-              accept=".csv,.txt,text/csv,text/plain"
               onChange={(event) => void take(event.currentTarget.files?.[0])}
             />
           </label>

@@ -34,13 +34,17 @@ export interface PbsPageProps {
   readonly answer: PbsAnswer | null;
   /** What was wrong with pasted samples. */
   readonly samplesError: string | null;
+  /** What was read from pasted samples. */
+  readonly samplesSummary: string | null;
   /** The addresses of the workers' scripts; null without scripts. */
   readonly scripts: { readonly trials: string; readonly simulation: string } | null;
 }
 
 const worker = (url: string | undefined) => () => new Worker(url ?? "", { type: "module" });
 
-export function PbsPage({ state, errors, answer, samplesError, scripts }: PbsPageProps) {
+export function PbsPage(
+  { state, errors, answer, samplesError, samplesSummary, scripts }: PbsPageProps,
+) {
   const session = useMemo(
     () =>
       new PbsSession(state, errors, answer, {
@@ -90,6 +94,7 @@ export function PbsPage({ state, errors, answer, samplesError, scripts }: PbsPag
       </form>
       <MeasuredLatencies
         error={samplesError}
+        summary={samplesSummary}
         onSpec={(latency) => change({ ...values, latency })}
       />
       {session.failure.value !== null && <p class="problem" role="alert">{session.failure.value}

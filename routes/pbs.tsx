@@ -1,5 +1,5 @@
 import { PbsPage, type PbsPageProps } from "../islands/pbs_page.tsx";
-import { latencyFromSamples, SAMPLE_UNITS } from "../islands/models/measured_samples.ts";
+import { latencyFromSamples } from "../islands/models/measured_samples.ts";
 import {
   answerOf,
   FIRST_TRIALS,
@@ -25,6 +25,7 @@ async function view(
   const props: PbsPageProps = {
     state,
     samplesError,
+    samplesSummary: url.searchParams.get("samples"),
     errors: "errors" in asked ? asked.errors : {},
     answer: "errors" in asked ? null : answerOf(
       runWars(asked.question, FIRST_TRIALS, SeededRandom.from(SEED)),
@@ -42,11 +43,11 @@ export const handler = define.handlers({
   /** Samples from the form of a browser without scripts. */
   async POST(ctx) {
     const form = await readForm(ctx.req);
-    const unit = SAMPLE_UNITS.find((each) => each === form.get("unit")) ?? "ms";
-    const found = latencyFromSamples(form.get("samples") ?? "", unit);
+    const found = latencyFromSamples(form.get("samples") ?? "", Object.fromEntries(form));
     if ("error" in found) return view(ctx, found.error);
     const state = pbsState(new URLSearchParams({ latency: found.latency }));
-    return ctx.redirect(`/pbs${pbsAddress(state)}`, 303);
+    const summary = new URLSearchParams({ samples: found.summary });
+    return ctx.redirect(`/pbs${pbsAddress(state)}&${summary}`, 303);
   },
 });
 

@@ -19,6 +19,7 @@ Deno.test("a wrong field is shown with its error, and samples become a latency",
   assert.equal(taken.status, 303);
   const address = taken.headers.get("Location") ?? "";
   assert.equal(new URLSearchParams(address.split("?")[1]).get("latency"), "W=4;A=1;R=1;S=1");
+  assert.match(await (await ask(address)).text(), /Read 4 latencies .* median 1 ms, largest 4 ms/);
   const refused = await submit("/pbs", { samples: "W,A\n1,2\n", unit: "ms" });
   assert.equal(refused.status, 400);
   assert.match(await refused.text(), /the columns must be W, A, R and S/);

@@ -52,6 +52,13 @@ testInBrowser("the staleness page", ["--no-cluster"], {
     await page.waitForFunction(() =>
       document.querySelector<HTMLInputElement>("[name=latency]")?.value === "W=4;A=1;R=1;S=1"
     );
+    await page.selectOption("[name=unit]", "");
+    await page.setInputFiles("[type=file]", {
+      name: "SHEET.TXT",
+      mimeType: "text/plain",
+      buffer: Buffer.from("\uFEFFhost\tlatency (µs)\r\na\t2500\r\n", "utf16le"),
+    });
+    await page.waitForSelector(".samples-read:has-text('in µs: median 2.5 ms')");
     await checkPage(page, "staleness, narrow");
   },
 });

@@ -1,25 +1,38 @@
-/** Measured latencies, as CSV text in some unit, as the latency spec that all forms take. */
+/** Measured latencies, as text, as the latency spec that all forms take. */
 import { measuredSpec } from "../../lib/experiments/wars/measured_spec.ts";
-import { legsFromCsv, SamplesError } from "../../lib/experiments/wars/samples_csv.ts";
-import { scaledLegs } from "../../lib/experiments/wars/scaled_legs.ts";
-
-const MS_PER_UNIT = { "ms": 1, "µs": 0.001, "s": 1_000 } as const;
-export type SampleUnit = keyof typeof MS_PER_UNIT;
-export const SAMPLE_UNITS: readonly SampleUnit[] = ["ms", "µs", "s"];
+import { DECIMAL_MARKS } from "../../lib/experiments/wars/samples/measurements.ts";
+import {
+  describeSamples,
+  readSamples,
+  SamplesError,
+} from "../../lib/experiments/wars/samples/samples.ts";
+import { timeUnitNamed } from "../../lib/random/duration.ts";
+import type { FieldValues } from "./fields.ts";
 
 /** What the samples are called in error messages. */
 const NAME = "your measurements";
 
+const WAYS_OUT = {
+  unit: "Choose the unit under “Unit”",
+  column: "Enter one under “Column”",
+  decimal: "Choose under “Decimal mark”",
+};
+
+/** `fields` are the form's `unit`, `column` and `decimal`; the file decides those that are empty. */
 export function latencyFromSamples(
   text: string,
-  unit: SampleUnit,
-): { readonly latency: string } | { readonly error: string } {
+  fields: FieldValues,
+): { readonly latency: string; readonly summary: string } | { readonly error: string } {
   try {
-    // A byte-order mark is not part of the first cell.
-    const legs = legsFromCsv(text.replace(/^\uFEFF/, ""), NAME);
-    return { latency: measuredSpec(scaledLegs(legs, MS_PER_UNIT[unit])) };
+    const { legs, summary } = readSamples(text, NAME, {
+      unit: timeUnitNamed(fields["unit"] ?? "") ?? undefined,
+      column: fields["column"]?.trim() || undefined,
+      decimal: DECIMAL_MARKS.find((mark) => mark === fields["decimal"]),
+    });
+    return { latency: measuredSpec(legs), summary: describeSamples(summary) };
   } catch (error) {
-    if (error instanceof SamplesError) return { error: error.message };
-    throw error;
+    if (!(error instanceof SamplesError)) throw error;
+    const { message, option } = error;
+    return { error: option === undefined ? message : `${message}. ${WAYS_OUT[option]}.` };
   }
 }

@@ -75,10 +75,18 @@ Deno.test("pbs page: each wrong field is named with what is allowed", () => {
 });
 
 Deno.test("pbs page: measurements are read in their unit; a mistake is named with its line", () => {
-  assert.deepEqual(latencyFromSamples("\uFEFF2\n2\n", "s"), { latency: "2000" });
-  assert.deepEqual(latencyFromSamples("500\n", "µs"), { latency: "0.5" });
-  for (const [text, message] of [["", /empty/], ["1\nfast\n", /line 2: 'fast'/]] as const) {
-    const found = latencyFromSamples(text, "ms");
+  assert.deepEqual(latencyFromSamples("\uFEFF2\n2\n", { unit: "s" }), {
+    latency: "2000",
+    summary: "Read 2 latencies in s: median 2000 ms, largest 2000 ms, 0 rows left out.",
+  });
+  assert.partialDeepStrictEqual(latencyFromSamples("500\n", { unit: "µs" }), { latency: "0.5" });
+  for (
+    const [text, message] of [["", /empty/], ["1\nfast\n", /line 2: 'fast'/], [
+      "x,y\n7,2",
+      /under “Column”/,
+    ]] as const
+  ) {
+    const found = latencyFromSamples(text, {});
     assert.ok("error" in found);
     assert.match(found.error, message);
   }

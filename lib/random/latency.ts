@@ -46,7 +46,7 @@ export interface Legs {
 }
 
 /** The longest time in a spec, ms: one day. */
-const LATENCY_MS_MAX = 86_400_000;
+export const LATENCY_MS_MAX = 86_400_000;
 const MIX_TERMS_MAX = 64;
 const MIX_DEPTH_MAX = 8;
 /** How far the sum of a mixture's weights may be from 1. */

@@ -36,7 +36,7 @@ export function columnsOf(rows: readonly Row[]): string[] {
   return [...new Set(rows.flatMap((row) => Object.keys(row)))];
 }
 
-interface CsvLine {
+export interface CsvLine {
   /** Where it begins, counted from 1. */
   readonly line: number;
   /** Without surrounding blanks. */
@@ -52,14 +52,10 @@ export class CsvError extends Error {
 }
 
 /**
- * The lines that hold anything; line ends inside cells become `\n`. The first line decides what
- * separates cells: a tab or a semicolon if it has one (where the comma is the decimal point,
- * spreadsheets write these), else a comma. Throws {@link CsvError}.
+ * The lines that hold anything; line ends inside cells become `\n`. Throws {@link CsvError}.
  */
-export function readCsv(text: string): CsvLine[] {
+export function readCsv(text: string, delimiter: string): CsvLine[] {
   const unixText = text.replaceAll(/\r\n?/g, "\n");
-  const [header = ""] = unixText.trimStart().split("\n", 1);
-  const delimiter = ["\t", ";"].find((each) => header.includes(each)) ?? ",";
   const { data, errors } = papa.parse(unixText, { delimiter, newline: "\n" });
   let line = 1;
   const lines = data.map((row): CsvLine => {

@@ -29,24 +29,24 @@ Deno.test("csv: reads any of the delimiters and line ends, and numbers the lines
   for (const delimiter of [";", "\t"]) {
     for (const end of ["\n", "\r\n", "\r"]) {
       const text = [`a${delimiter}b`, "", `1${delimiter} 2,5 `, ""].join(end);
-      assert.deepEqual(readCsv(text), expected, JSON.stringify(text));
+      assert.deepEqual(readCsv(text, delimiter), expected, JSON.stringify(text));
     }
   }
-  assert.deepEqual(readCsv('"two\nlines",b\n1,2'), [
+  assert.deepEqual(readCsv('"two\nlines",b\n1,2', ","), [
     { line: 1, cells: ["two\nlines", "b"] },
     { line: 3, cells: ["1", "2"] },
   ]);
-  assert.deepEqual(readCsv("  \n\n"), []);
-  assert.deepEqual(readCsv(""), []);
+  assert.deepEqual(readCsv("  \n\n", ","), []);
+  assert.deepEqual(readCsv("", ","), []);
 });
 
 Deno.test("csv: reads what it has written", () => {
   const cells = ["plain", "a,b", 'say "hi"', "two\nlines", "", "-1"];
-  assert.deepEqual(readCsv(toCsv(cells, [cells])).map((each) => each.cells), [cells, cells]);
+  assert.deepEqual(readCsv(toCsv(cells, [cells]), ",").map((each) => each.cells), [cells, cells]);
 });
 
 Deno.test("csv: a quote that is not closed is refused with its line", () => {
-  assert.throws(() => readCsv('a,b\n1,"2\n3,4\n'), (error) => {
+  assert.throws(() => readCsv('a,b\n1,"2\n3,4\n', ","), (error) => {
     return error instanceof CsvError && error.line === 2;
   });
 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { parseLegs, SPEC_CHARACTERS_MAX } from "../../random/latency.ts";
 import { SeededRandom } from "../../random/seeded.ts";
 import { measuredSpec } from "./measured_spec.ts";
-import { legsFromCsv } from "./samples_csv.ts";
+import { readSamples } from "./samples/samples.ts";
 import { allQuorums, runWars } from "./wars.ts";
 
 /** Four columns with long tails, as measured in production. */
@@ -17,7 +17,7 @@ function measured(rows: number): string {
 }
 
 Deno.test("measured spec: predicts what the samples themselves predict", () => {
-  const legs = legsFromCsv(measured(20_000), "own");
+  const legs = readSamples(measured(20_000), "own").legs;
   const spec = measuredSpec(legs);
   assert.ok(spec.length <= SPEC_CHARACTERS_MAX, `${spec.length} characters`);
   const trials = 200_000;
@@ -37,9 +37,9 @@ Deno.test("measured spec: predicts what the samples themselves predict", () => {
 });
 
 Deno.test("measured spec: one column is a spec for all legs, and equal samples are a constant", () => {
-  assert.equal(measuredSpec(legsFromCsv("5\n5\n5\n", "own")), "5");
-  assert.equal(measuredSpec(legsFromCsv("7", "own")), "7");
-  const spec = measuredSpec(legsFromCsv("1\n2\n3\n4\n", "own"));
+  assert.equal(measuredSpec(readSamples("5\n5\n5\n", "own").legs), "5");
+  assert.equal(measuredSpec(readSamples("7", "own").legs), "7");
+  const spec = measuredSpec(readSamples("1\n2\n3\n4\n", "own").legs);
   assert.match(spec, /^mix\(0\.06\*uniform\(1,1\.18\)\+/);
   assert.equal(parseLegs(spec).S.shape.kind, "mix");
 });

@@ -1,0 +1,41 @@
+/** What the readers of latency files take and return. */
+import type { TimeUnit } from "../../../random/duration.ts";
+import type { Leg } from "../../../random/latency.ts";
+
+export const DECIMAL_MARKS = ["point", "comma"] as const;
+export type DecimalMark = typeof DECIMAL_MARKS[number];
+
+/** What the user says where a file is ambiguous. */
+export interface SampleOptions {
+  /** The unit of numbers that have none of their own. */
+  readonly unit?: TimeUnit | undefined;
+  /** The head of the column to read, or its number from 1. */
+  readonly column?: string | undefined;
+  readonly decimal?: DecimalMark | undefined;
+}
+
+export interface Measurements {
+  readonly kind: "latencies" | "round trips" | "percentiles";
+  /** Equally likely latencies in ms: one list for all legs, or a list for each. */
+  readonly ms: ReadonlyMap<Leg | "all", readonly number[]>;
+  /** The number of values in the file. */
+  readonly count: number;
+  /** The units in the file; empty if it names none and ms is assumed. */
+  readonly units: readonly TimeUnit[];
+  /** The columns that were chosen, if there was a choice. */
+  readonly columns: readonly string[];
+  /** Rows that are neither empty, nor heads, nor read. */
+  readonly rowsLeftOut: number;
+  /** What the reader assumed, in whole sentences. */
+  readonly notes: readonly string[];
+}
+
+/** A line that cannot be read, counted from 1. */
+export class LineError extends Error {
+  override name = "LineError";
+
+  /** `option` is the one that lets the user resolve the ambiguity. */
+  constructor(readonly line: number, reason: string, readonly option?: keyof SampleOptions) {
+    super(reason);
+  }
+}

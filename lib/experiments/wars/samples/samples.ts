@@ -1,0 +1,102 @@
+/**
+ * Legs from a file of measured latencies, for the PBS page and the `pbs` command: a table with the
+ * columns W, A, R and S or with one for all of them, or the output of a measuring tool. The reader
+ * says what it has read, and refuses a file that it could read in two ways.
+ */
+import type { TimeUnit } from "../../../random/duration.ts";
+import { empiricalDistribution, type Leg, type Legs, legsFrom } from "../../../random/latency.ts";
+import { LineError, type Measurements, type SampleOptions } from "./measurements.ts";
+import { readTable } from "./table.ts";
+import { tableSamples } from "./table_samples.ts";
+import { toolSamples } from "./tool_output.ts";
+
+const SAMPLES_MAX = 1_000_000;
+const COLOUR_CODE = new RegExp(`${String.fromCharCode(27)}\\[[\\d;]*m`, "g");
+
+/** A file that cannot be used. The message names the line, counted from 1, and what is allowed. */
+export class SamplesError extends Error {
+  override name = "SamplesError";
+  /** The option that resolves the ambiguity. The page and the command each have a name for it. */
+  readonly option: keyof SampleOptions | undefined;
+
+  constructor(name: string, { line, message, option }: LineError) {
+    super(`Cannot read samples '${name}' at line ${line}: ${message}`);
+    this.option = option;
+  }
+}
+
+/** What was read, for the user to check. Times are as measured: round trips are not halved. */
+export interface SamplesSummary extends Omit<Measurements, "ms"> {
+  readonly medianMs: number;
+  readonly largestMs: number;
+}
+
+/** Reads the text; specs and messages call it `name`. Throws {@link SamplesError}. */
+export function readSamples(
+  text: string,
+  name: string,
+  options: SampleOptions = {},
+): { readonly legs: Legs; readonly summary: SamplesSummary } {
+  const { ms, ...about } = measurementsOf(text, name, options);
+  const distribution = (leg: Leg) => {
+    const values = ms.get(leg) ?? ms.get("all") ?? [];
+    return empiricalDistribution(
+      ms.has(leg) ? `${name}:${leg}` : name,
+      about.kind === "round trips" ? values.map((value) => value / 2) : values,
+    );
+  };
+  const sorted = Float64Array.from([...ms.values()].flat()).sort();
+  const at = (index: number) => sorted[index] as number;
+  const medianMs = (at((sorted.length - 1) >> 1) + at(sorted.length >> 1)) / 2;
+  return {
+    legs: legsFrom({
+      W: distribution("W"),
+      A: distribution("A"),
+      R: distribution("R"),
+      S: distribution("S"),
+    }),
+    summary: { ...about, medianMs, largestMs: at(sorted.length - 1) },
+  };
+}
+
+function measurementsOf(given: string, name: string, options: SampleOptions): Measurements {
+  // Pasted lists may have the brackets of JSON or Python, and DOS ends a file with Ctrl-Z.
+  const text = given.replaceAll("\uFEFF", "").replaceAll("\x1a", "").replaceAll(/\r\n?/g, "\n")
+    .replaceAll("\u00a0", " ").replaceAll(COLOUR_CODE, "")
+    .replace(/^(\s*)\[([\d\s.,eE+-]*)\]\s*$/, "$1$2");
+  try {
+    if (text.includes("\0")) {
+      throw new LineError(1, "the file is not text: save a workbook as CSV, or unpack an archive");
+    }
+    if (/^[\s,;]*$/.test(text)) {
+      throw new LineError(1, "the file is empty; at least one latency is needed");
+    }
+    const lines = text.split("\n");
+    if (lines.filter((line) => line.trim() !== "").length > SAMPLES_MAX + 1) {
+      throw new LineError(SAMPLES_MAX + 2, `at most ${SAMPLES_MAX} lines are allowed`);
+    }
+    return toolSamples(lines, options) ?? tableSamples(readTable(text), options);
+  } catch (error) {
+    throw error instanceof LineError ? new SamplesError(name, error) : error;
+  }
+}
+
+/** The summary in sentences: count, unit, median, largest, rows left out, and the assumptions. */
+export function describeSamples(summary: SamplesSummary): string {
+  const { kind, count, units, columns, medianMs, largestMs, rowsLeftOut, notes } = summary;
+  const ms = (value: number) => `${Number(value.toPrecision(4))} ms`;
+  const noun = count === 1 ? kind.replace(/ies$/, "y").replace(/s$/, "") : kind;
+  const from = columns.length === 0
+    ? ""
+    : ` from ${columns.length === 1 ? "column" : "columns"} ${columns.join(", ")}`;
+  return [
+    `Read ${count} ${noun}${from} in ${describeUnits(units)}:`,
+    `median ${ms(medianMs)}, largest ${ms(largestMs)},`,
+    `${rowsLeftOut} ${rowsLeftOut === 1 ? "row" : "rows"} left out.`,
+    ...notes,
+  ].join(" ");
+}
+
+function describeUnits(units: readonly TimeUnit[]): string {
+  return units.length === 0 ? "ms (assumed, as the file names no unit)" : units.join(" and ");
+}

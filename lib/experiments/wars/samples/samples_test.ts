@@ -1,0 +1,159 @@
+import assert from "node:assert/strict";
+import { fileText } from "../../../file_text.ts";
+import { type Leg, LEGS } from "../../../random/latency.ts";
+import type { SampleOptions } from "./measurements.ts";
+import { describeSamples, readSamples, SamplesError } from "./samples.ts";
+
+function values(text: string, options: SampleOptions = {}, leg: Leg = "W"): number[] {
+  const { shape } = readSamples(text, "m", options).legs[leg];
+  assert.ok(shape.kind === "empirical");
+  return [...shape.samples];
+}
+const told = (text: string) => describeSamples(readSamples(text, "m").summary);
+
+Deno.test("samples have four columns in any order and of any length, or one for all legs", () => {
+  const means = (text: string) => LEGS.map((leg) => readSamples(text, "m").legs[leg].mean());
+  assert.deepEqual(means("S,R,A,W\n1,2,3,4\n3,,,\n"), [4, 3, 2, 2]);
+  assert.deepEqual(means("\n1.5\n2.5\n"), [2, 2, 2, 2]);
+  assert.deepEqual(means("latency ms\n1e1\n"), [10, 10, 10, 10]);
+  for (
+    const text of [
+      "w;a;r;s\r\n1;2;3;4\r\n",
+      "W,A,R,S\n1,2,3,4\n1\n1\n1",
+      "W A R S\n1 2 3 4",
+      "n,W (ms),a_us,R [s],S (ms),\n1,1,2000,0.003,4,",
+      "W,A,R,S\nus,us,us,us\n1000,2000,3000,4000",
+      "W,1,1\nA,2,2\nR,3,3\nS,4",
+      "leg,latency\nW,1\nA,2\nR,3\nS,4",
+    ]
+  ) assert.deepEqual(means(text), [1, 2, 3, 4], text);
+});
+
+Deno.test("samples: every form of a table gives the same numbers", () => {
+  for (
+    const text of [
+      "Dauer\n4,07\n0,5\n12",
+      "Dauer,\n4,07,\n0,5,\n12,\n,",
+      "Latency, ms\n4,07\n0,5\n12",
+      "latency_us\n4070\n500\n12000",
+      "latencyNanos\n4070000\n500000\n12000000",
+      "Time in seconds\n0.00407\n5e-4\n0.012",
+      "Latency (μs)\n4 070\n500\n12 000",
+      'latency_us\n"4,070.0"\n500\n"12,000"',
+      "latency_us;\n4.070,0;\n500;\n12.000;",
+      "# latency_us\n4070\n# a pause\n500\n12000",
+      "All times in µs\nvalue\n4070\n500\n12000",
+      "Run of 30 s\n\nlatency\n4.07\n\nN/A\n0.5\n12\nEnd of report",
+      "Rack 7\n4.07\n0.5\n12",
+      "4.07ms\n500 us\n0.012 s",
+      "value,unit\n4070,us\n0.5,ms\n0.012,seconds",
+      "4.07, 0.5, 12",
+      "4,07, 0,5, 12",
+      "4,07; 0,5; 12;",
+      "4.07 0.5 12",
+      "[4.07, 0.5, 12]",
+      "latency_us,4070,500,12000",
+      "sep=;\nhost;ms\na;4,07\nb;0,5\nc;12",
+      "Samples,3\nhost,latency\na,4.07\nb,0.5\nhost,latency\nc,12\nAverage,5.52",
+      'when,status,delay\n2025-03-01 10:00,200,"4,07"\n2025-03-01 10:01,200,"0,5"\nx,503,12',
+      "1800000000\t4.07\n1800000004\t0.5\n1800000009\t12",
+      ",value\n0,4.07\n1,0.5\n2,12",
+      "seq  rtt (ms)\n1    4,07\n2    0,5\n3    12",
+      "| n | latency |\n|---|---|\n| 1 | 4.07 |\n| 2 | 0.5 |\n| 3 | 12 |",
+    ]
+  ) assert.deepEqual(values(text), [4.07, 0.5, 12], text);
+  assert.deepEqual(values("id,latency\n7,15\n9,25"), [15, 25]);
+});
+
+Deno.test("samples: the encodings of spreadsheets keep the µ", () => {
+  const text = "µs\n1500";
+  const units = [...text].map((character) => character.charCodeAt(0));
+  for (
+    const bytes of [
+      new TextEncoder().encode(`\uFEFF${text}`),
+      units,
+      [0xff, 0xfe, ...units.flatMap((unit) => [unit, 0])],
+      [0xfe, 0xff, ...units.flatMap((unit) => [0, unit])],
+      units.flatMap((unit) => [unit, 0]),
+    ]
+  ) assert.deepEqual(values(fileText(Uint8Array.from(bytes))), [1.5]);
+});
+
+Deno.test("samples: the summary says what was read and what was assumed", () => {
+  assert.equal(
+    told("Monday\nhost,latency_us\na,1000\nb,\nc,2000\nd,9000"),
+    "Read 3 latencies from column latency_us in µs: median 2 ms, largest 9 ms, 2 rows left out.",
+  );
+  assert.match(told("7"), /^Read 1 latency in ms \(assumed/);
+});
+
+Deno.test("samples: a message takes half of ping's round trip", () => {
+  const linux = "PING a (10.0.0.1) 56(84) bytes of data.\n" +
+    "64 bytes from a: icmp_seq=1 ttl=63 time=3.00 ms\n" +
+    "64 bytes from a: icmp_seq=3 ttl=63 time=1.00 ms\n" +
+    "3 packets transmitted, 2 received, time 2003ms\nrtt min/avg/max/mdev = 1/2/3/1 ms";
+  assert.deepEqual(values(linux), [1.5, 0.5]);
+  assert.match(told(linux), /^Read 2 round trips in ms: median 2 ms.* 3 rows left out.* half/);
+  const windows = "Antwort von a: Bytes=32 Zeit=3ms TTL=63\nReply from ::1: time<1ms\n" +
+    "Minimum = 1ms, Maximum = 3ms";
+  assert.deepEqual(values(windows), [1.5, 0.5]);
+});
+
+Deno.test("samples: a table of percentiles is a distribution", () => {
+  for (
+    const text of [
+      "  Latency  1ms  2ms  1.00s  80.00%\n Latency Distribution\n 50%  800.00us\n 90%  4.00ms",
+      "Value Percentile TotalCount 1/(1-Percentile)\n\n0.8 0.5 5 2\n4 0.9 9 10\n#[Max = 1000, n = 1]",
+      '"Value","Percentile","TotalCount"\n0.8,0.5,5\n4,0.9,9\n1000,1.0,10',
+      "percentile;latency_us\n50;800\n90;4000\n100;1000000",
+      "50% in 0.0008 secs\n90% in 0.004 secs\n100% in 1 secs",
+    ]
+  ) {
+    assert.match(told(text), /percentiles.*median 0\.8 ms, largest 1000 ms/, text);
+    const all = values(text);
+    assert.ok(Math.abs(all.filter((ms) => ms <= 2.4).length / all.length - 0.7) < 1e-4, text);
+  }
+});
+
+Deno.test("samples: an ambiguous file names the option that resolves it", () => {
+  const cases: [string, SampleOptions, number[]][] = [
+    ["get,put\n7,2\n3,4", { column: "PUT" }, [2, 4]],
+    ["7;2\n3;4", { column: "1" }, [7, 3]],
+    ["latency,count\n1,70\n2,30", { column: "latency" }, [1, 2]],
+    ["1,250\n2,500", { decimal: "comma" }, [1.25, 2.5]],
+    ["1,250\n2,500", { decimal: "point" }, [1250, 2500]],
+    ["500 us\n700", { unit: "µs" }, [0.5, 0.7]],
+    ["250000000", { unit: "ns" }, [250]],
+  ];
+  for (const [text, options, expected] of cases) {
+    assert.throws(() => values(text), { option: Object.keys(options)[0] }, text);
+    assert.deepEqual(values(text, options), expected, text);
+  }
+});
+
+Deno.test("samples: an error names the line, what is wrong and what is allowed", () => {
+  const cases: [string, RegExp][] = [
+    ["", /at line 1: the file is empty; at least one latency is needed/],
+    ["  \n\n", /at line 1: the file is empty/],
+    ["W,A,R\n1,2,3", /at line 1: the columns must be W, A, R and S.*: they are W, A, R/],
+    ["W,A,R,X\n1,2,3,4", /at line 1: the columns must be/],
+    ["W,A,R,S\n1,2,3,4\n1,2,3,4,5", /at line 3: it has 5 cells where line 1 has heads for 4/],
+    ["1\n-2", /at line 2: '-2' is not a latency: it must be a number, 0 or more/],
+    ["1\nfast", /at line 2: 'fast' is not a latency/],
+    ["1\nInfinity", /at line 2: 'Infinity' is not a latency/],
+    ["1\n2 kg", /at line 2: '2 kg' is not a latency/],
+    ["W,A,R,S\n1,2,,4", /at line 1: column R must have at least one latency/],
+    ['W,A,R,S\n1,2,3,"4\n', /at line 2: Quoted field unterminated/],
+    ["ms", /at line 1: the file has no latency/],
+    ["1,7\n2,3\n3,9\n4,2\n5,5", /'1,7' may be one number, or a row number and a latency/],
+    ["  Latency  1ms  2ms  9ms  80.00%", /run wrk with --latency/],
+    ["PK\x03\x04\0\0", /save a workbook as CSV/],
+  ];
+  for (const [text, message] of cases) {
+    assert.throws(
+      () => readSamples(text, "m"),
+      (error) => error instanceof SamplesError && message.test(error.message),
+      text,
+    );
+  }
+});

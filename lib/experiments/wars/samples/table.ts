@@ -1,0 +1,206 @@
+/** Finds the table in a text: its separator, its heads, and the rows between title and totals. */
+import { CsvError, type CsvLine, readCsv } from "../../report/csv.ts";
+import { countsUp, headOf, isMissing, isQuantity, namesAllLegs, namesLatency } from "./cells.ts";
+import { LineError } from "./measurements.ts";
+
+export interface Table {
+  readonly separator: string;
+  /** The rows above the heads. */
+  readonly titles: readonly CsvLine[];
+  readonly head: CsvLine | null;
+  readonly rows: readonly CsvLine[];
+  /** Titles, comments, repeated heads and totals. */
+  readonly rowsLeftOut: number;
+}
+
+/** Stands for the separator of a single column; no text contains it. */
+const NONE = "\x1f";
+/** The number of rows that decide the separator and the heads. */
+const PROBED = 100;
+/** A measurement that failed is no head, even in the first row. */
+const FAILED = /^(inf|infinity|timed out)$/i;
+const SUMMARY =
+  /^((sub|grand )?totals?|sum(me)?|gesamt|mean|average|avg|mittelwert|median|min(imum)?|max(imum)?|count|std ?dev|p\d\d+)\b/i;
+
+const filled = ({ cells }: CsvLine) => cells.filter((cell) => cell !== "");
+const hasNumber = ({ cells }: CsvLine) => cells.some(isQuantity);
+const isComment = ({ cells }: CsvLine) =>
+  /^(#|\/\/)/.test(cells[0] ?? "") && !isMissing(cells[0] ?? "");
+const isData = (row: CsvLine) => hasNumber(row) && !isComment(row);
+const isRule = ({ cells }: CsvLine) => /^([-=+:|\s]{3,}$|```)/.test(cells.join(""));
+const isUnit = (cell: string) => headOf(cell).unit !== null && headOf(cell).words === "";
+
+/** Reads a text whose lines end in `\n`. Throws {@link LineError}. */
+export function readTable(text: string): Table {
+  // Excel names its separator in a first line of this form.
+  const declared = /^"?sep=(.)"?\n/i.exec(text);
+  const body = declared === null ? text : text.slice(declared[0].length - 1);
+  const separator = declared?.[1] ?? separatorOf(body);
+  try {
+    const table = tableOf(split(body, separator), separator);
+    if (separator === NONE) requireOneColumn(table);
+    return turned(table);
+  } catch (error) {
+    if (error instanceof CsvError) throw new LineError(error.line, error.message);
+    throw error;
+  }
+}
+
+function split(text: string, separator: string): CsvLine[] {
+  if (separator === NONE) {
+    return text.split("\n").flatMap((line, i) => {
+      const cell = line.trim().replace(/(?<![,;])[,;]+$/, "").replace(/^"(.*)"$/, "$1").trim();
+      return cell === "" ? [] : [{ line: i + 1, cells: [cell] }];
+    });
+  }
+  if (separator !== " ") return readCsv(text, separator);
+  const lines = text.split("\n").map((line) =>
+    line.trim().replace(/^#\s+/, "#")
+      // A unit belongs to the number or head before it.
+      .replace(/ (?=[([]|[mnuµμ]s\b)|(?<=\d) (?=(s|[mnuµ]?sec\w*)\b)/g, "\u00a0")
+      .replace(/("[^"]*")|[ \t]+/g, (_, quoted?: string) => quoted ?? "\t")
+  );
+  return readCsv(lines.join("\n"), "\t");
+}
+
+/**
+ * Tries each separator on the first lines. Commas and spaces also occur inside numbers, so they
+ * separate only if the heads agree, or if the lines are not numbers as they stand.
+ */
+function separatorOf(text: string): string {
+  const lines = text.trimStart().split("\n", 10 * PROBED).filter((line) => line.trim() !== "")
+    .slice(0, PROBED);
+  const trial = (separator: string) => {
+    const all = lines.flatMap((line) => {
+      try {
+        return split(line, separator);
+      } catch (error) {
+        if (error instanceof CsvError) return [];
+        throw error;
+      }
+    });
+    const { head, rows } = tableOf(all, separator);
+    const data = rows.filter((row) =>
+      hasNumber(row) && (separator === NONE || row.cells.length > 1) &&
+      !(separator === " " && row.cells.some((cell) => cell.endsWith(",")))
+    );
+    const isUsual = 2 * data.length > rows.filter(hasNumber).length;
+    return { separator, head, data: isUsual ? data : [] };
+  };
+  const hasSpacedCommas = lines.some((line) => /\d,\d+, \d+,\d/.test(line));
+  const trials = ["\t", ";", "|", ...hasSpacedCommas ? [", "] : [], ",", " ", NONE].map(trial);
+  const legs = trials.find(({ head }) => head !== null && namesAllLegs(head.cells));
+  if (legs !== undefined) return legs.separator;
+  const most = Math.max(...trials.map(({ data }) => data.length));
+  const likely = trials.filter(({ data }) => 2 * data.length > most);
+  const isCertain = ({ separator, head, data }: typeof trials[number]) => {
+    if (separator !== "," && separator !== " ") return true;
+    if (head === null) return separator === " ";
+    const heads = filled(head);
+    // "Latency, ms" is one head, and so is any text with ", " above rows without that space.
+    const isProse = heads.slice(1).some(isUnit) ||
+      separator === "," && lines.some((line) => line.includes(`${heads[0]}, `));
+    return !isProse && head.cells.length > 1 && heads.at(-1) !== head.cells[0] &&
+      head.cells.length === data[0]?.cells.length;
+  };
+  return (likely.find(isCertain) ?? likely[0])?.separator ?? ",";
+}
+
+function tableOf(lines: readonly CsvLine[], separator: string): Table {
+  const all = lines.filter((row) => !isRule(row));
+  const start = bodyStart(all.slice(0, PROBED));
+  const titles = all.slice(0, start);
+  const head = takeHead(titles);
+  const key = (row: CsvLine | null) => row?.cells.join().toLowerCase();
+  const headKey = key(head);
+  const rows = all.slice(start).filter((row) =>
+    !isComment(row) && key(row) !== headKey && !/^(sub)?total\b/i.test(row.cells[0] ?? "")
+  );
+  while (rows.length > 1 && isFooter(rows.at(-1) as CsvLine, rows[0] as CsvLine)) rows.pop();
+  const rowsLeftOut = titles.length + all.length - start - rows.length;
+  return { separator, titles, head, rows, rowsLeftOut };
+}
+
+/** The index of the first row below the heads. */
+function bodyStart(rows: readonly CsvLine[]): number {
+  // A title may hold a number, as in "Samples;40", but it does not begin with one.
+  const end = rows.findIndex((row) => isQuantity(filled(row)[0] ?? ""));
+  const above = end === -1 ? rows.slice(0, 10) : rows.slice(0, end);
+  const named = above.findIndex((row) =>
+    !hasNumber(row) &&
+    (namesAllLegs(row.cells) ||
+      row.cells.some(namesLatency) && filled(row).length > 1 && !isComment(row))
+  );
+  const shapeOf = ({ cells }: CsvLine) => cells.map(isQuantity).join();
+  const data = rows.slice(named + 1).filter(isData);
+  const typical = data[data.length >> 1];
+  if (typical === undefined) return Math.max(named + 1, Math.min(1, rows.length));
+  let start = rows.findIndex((row, i) =>
+    i > named && isData(row) && (i === end || shapeOf(row) === shapeOf(typical))
+  );
+  const belongs = (row: CsvLine) =>
+    isData(row) && (named !== -1 || row.cells.length === typical.cells.length) ||
+    filled(row).some((cell) => isMissing(cell) || FAILED.test(cell));
+  while (start > named + 1 && belongs(rows[start - 1] as CsvLine)) start--;
+  return start;
+}
+
+/** Removes the heads from the rows above the numbers. Units may have a row of their own. */
+function takeHead(above: CsvLine[]): CsvLine | null {
+  const at = above.findLastIndex((row) => !isComment(row) || namesAllLegs(row.cells));
+  const isNamed = at !== -1 &&
+    above[at]?.cells.some((cell) => namesLatency(cell) || headOf(cell).leg !== null);
+  const [last] = above.splice(isNamed ? at : -1, 1);
+  if (last === undefined) return null;
+  const names = above.at(-1);
+  const isUnits = filled(last).some(isUnit) && !namesAllLegs(last.cells) &&
+    filled(last).every((cell) => isUnit(cell) || isMissing(cell));
+  if (names === undefined || !isUnits || names.cells.length < last.cells.length) return last;
+  above.pop();
+  const cells = names.cells.map((name, i) =>
+    last.cells[i] && headOf(name).unit === null ? `${name} (${last.cells[i]})` : name
+  );
+  return { line: names.line, cells };
+}
+
+/** A total, or a closing remark of several words. A single word may be a failed measurement. */
+function isFooter(row: CsvLine, first: CsvLine): boolean {
+  const isLabel = (cell: string, i: number) =>
+    SUMMARY.test(cell) && !SUMMARY.test(first.cells[i] ?? "");
+  if (row.cells.some(isLabel)) return true;
+  const [text = "", ...others] = filled(row);
+  const isRemark = /^\D\S*\s+\S|^\(?\d+ (rows|records|samples)/.test(text);
+  return isRemark && !hasNumber(row) && others.length <= 1;
+}
+
+/** `1,5`, `2,7`, `3,4` may be decimals, or row numbers with whole latencies. */
+function requireOneColumn({ rows }: Table): void {
+  const before = rows.map(({ cells }) => Number(/^(\d+),\d+$/.exec(cells[0] ?? "")?.[1]));
+  if (rows.length < 5 || !countsUp(before)) return;
+  const { line, cells } = rows[0] as CsvLine;
+  throw new LineError(
+    line,
+    `'${cells[0]}' may be one number, or a row number and a latency: write decimal points, ` +
+      "or a first line with two heads, such as n,latency",
+  );
+}
+
+/** Latencies that run along rows become columns: a single list, or a labelled row for each leg. */
+function turned(table: Table): Table {
+  const { head, rows } = table;
+  const [first] = rows;
+  if (first === undefined || rows.length > 4) return table;
+  const labels = rows.map(({ cells }) => cells[0] ?? "");
+  const isList = rows.length === 1 && filled(first).slice(1).every(isQuantity) &&
+    (head === null || 2 * filled(head).length <= filled(first).length);
+  if (!isList && !(head === null && namesAllLegs(labels))) return table;
+  const lists = rows.map((row) => isList ? filled(row) : row.cells);
+  const length = Math.max(...lists.map((list) => list.length));
+  const turnedRows = Array.from(
+    { length },
+    (_, i) => ({ line: first.line, cells: lists.map((list) => list[i] ?? "") }),
+  );
+  const label = hasNumber(turnedRows[0] as CsvLine) ? null : turnedRows.shift() as CsvLine;
+  const title = head === null ? null : { line: head.line, cells: [filled(head).join(", ")] };
+  return { ...table, head: label ?? title, rows: turnedRows };
+}
