@@ -8,6 +8,8 @@ import { CATALOGUE, experimentNamed, prepare } from "../lib/experiments/catalogu
 import { describeExperiment } from "../lib/experiments/catalogue/description.ts";
 import { type Engine, ENGINES } from "../lib/experiments/experiment.ts";
 import { customExperiment } from "../lib/experiments/custom/custom_experiment.ts";
+import { definitionWarnings } from "../lib/experiments/custom/definition.ts";
+import { fileText } from "../lib/file_text.ts";
 import { preparePlan } from "../lib/experiments/prepare.ts";
 import { parseJsonText } from "../lib/simulation/scenario/json_text.ts";
 import { ScenarioError } from "../lib/simulation/scenario/fields.ts";
@@ -202,11 +204,12 @@ async function runOne(name: string, flags: Flags, signal: AbortSignal): Promise<
 async function sourceOf(
   name: string,
 ): Promise<{ readonly experiment: string; readonly definition?: string }> {
-  if (!name.endsWith(".json")) return { experiment: name };
-  const text = await Deno.readTextFile(name).catch((error) => {
+  if (!/\.json$/i.test(name)) return { experiment: name };
+  const text = await Deno.readFile(name).then(fileText).catch((error) => {
     throw new ParameterError(`Cannot read ${name}: ${error.message}`);
   });
   const input = parseJsonText(text, name);
+  for (const warning of definitionWarnings(input)) writeAll(Deno.stderr, `warning: ${warning}\n`);
   return { experiment: customExperiment(input).name, definition: JSON.stringify(input) };
 }
 

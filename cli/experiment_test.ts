@@ -132,7 +132,7 @@ Deno.test("experiment run continues where it was stopped", async () => {
 
 Deno.test("experiment run takes a file that describes an experiment, and continues the same one only", async () => {
   await inTemporaryDirectory(async (dir) => {
-    const file = join(dir, "mine.json");
+    const file = join(dir, "mine.JSON");
     const out = join(dir, "run");
     const own = {
       name: "mine",
@@ -156,7 +156,7 @@ Deno.test("experiment run takes a file that describes an experiment, and continu
     await Deno.writeTextFile(file, '{\n  "question": "Why?",\n  faults: []\n}');
     const invalid = await experiment("run", file, "--out", out);
     assert.equal(invalid.code, 2);
-    assert.match(invalid.stderr, /mine\.json must be JSON, but it is invalid at line 3/);
+    assert.match(invalid.stderr, /mine\.JSON must be JSON, but it is invalid at line 3/);
   });
 });
 

@@ -15,6 +15,7 @@ import {
   LAUNCH_ABOUT,
   type SettingGroup,
 } from "../lib/experiments/cluster_settings.ts";
+import { withoutUnit } from "../lib/random/duration.ts";
 import { parseLegs, SpecError } from "../lib/random/latency.ts";
 import { bypassProxyForLoopback } from "../nodes/http/loopback_proxy.ts";
 import {
@@ -48,6 +49,11 @@ export function decimal(least: number, most: number): (text: string) => number {
       `It must be a number from ${least} to ${most}: '${text}' is not.`,
     );
   };
+}
+
+/** Lets a parser of ms take a time with a unit, such as `2s`. */
+export function timed(parse: (text: string) => number): (text: string) => number {
+  return (text) => parse(withoutUnit(text));
 }
 
 /** Parses a list such as `1,2,0.5`: numbers above 0 and at most `most`. */
@@ -130,9 +136,11 @@ function configFlag(
   switch (input.kind) {
     case "flag":
       return new Option(`${flag} [yes]`, text).choices(["true", "false"]).preset("true");
-    case "number":
+    case "number": {
+      const parse = (input.isWhole ? integer : decimal)(input.least, input.most);
       return new Option(`${flag} <${unit ?? "count"}>`, text)
-        .argParser((input.isWhole ? integer : decimal)(input.least, input.most));
+        .argParser(unit === "ms" ? timed(parse) : parse);
+    }
     default:
       return new Option(`${flag} <choice>`, text).choices("options" in input ? input.options : []);
   }

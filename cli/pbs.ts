@@ -13,7 +13,12 @@ import {
 } from "../lib/experiments/wars/quorum_choice.ts";
 import { type WarsReport, warsReport } from "../lib/experiments/wars/report.ts";
 import { DECIMAL_MARKS, type SampleOptions } from "../lib/experiments/wars/samples/measurements.ts";
-import { describeSamples, readSamples, SamplesError, type SamplesSummary } from "../lib/experiments/wars/samples/samples.ts";
+import {
+  describeSamples,
+  readSamples,
+  SamplesError,
+  type SamplesSummary,
+} from "../lib/experiments/wars/samples/samples.ts";
 import {
   allQuorums,
   type Quorum,
@@ -28,7 +33,16 @@ import { TIME_UNITS, type TimeUnit, timeUnitNamed } from "../lib/random/duration
 import { type Legs, parseLegs, PROFILES, SpecError } from "../lib/random/latency.ts";
 import { childUrl } from "../nodes/process/installation.ts";
 import { userCommand } from "./dynamo/user_command.ts";
-import { decimal, EXIT_REFUSED, fail, integer, items, readArguments, writeAll } from "./options.ts";
+import {
+  decimal,
+  EXIT_REFUSED,
+  fail,
+  integer,
+  items,
+  readArguments,
+  timed,
+  writeAll,
+} from "./options.ts";
 
 interface Flags extends SampleOptions {
   readonly profile?: string;
@@ -54,15 +68,23 @@ const PROFILE_NAMES = PROFILES.map((profile) => profile.name);
 
 function readFlags(): Flags {
   const command = userCommand("pbs", "Latency and staleness of quorums, by the WARS model.");
-  const number = (flags: string, description: string, least: number, most: number) =>
-    new Option(flags, description).argParser(decimal(least, most));
+  const parseMs = timed(decimal(0, 1e9));
+  const time = (flags: string, description: string) =>
+    new Option(flags, description).argParser(parseMs);
   command
     .option("--profile <name>", `latencies of a production system: ${PROFILE_NAMES.join(", ")}`)
     .option("--latency <spec>", "any latencies: 'exp(1)', or 'W=…;A=…;R=…;S=…'")
-    .option("--samples <file>", "measured latencies: a table with columns W,A,R,S or one for all, or the output of ping, wrk or HdrHistogram")
+    .option(
+      "--samples <file>",
+      "measured latencies: a table with columns W,A,R,S or one for all, or the output of ping, wrk or HdrHistogram",
+    )
     .option("--unit <unit>", "of the samples: ns, us, ms, s (default: the file's, else ms)", unit)
     .option("--column <name>", "the column of the samples to read: its head, or its number from 1")
-    .addOption(new Option("--decimal <mark>", "the decimal mark in samples such as 1,250").choices(DECIMAL_MARKS))
+    .addOption(
+      new Option("--decimal <mark>", "the decimal mark in samples such as 1,250").choices(
+        DECIMAL_MARKS,
+      ),
+    )
     .addOption(count("--n <count>", "replicas, N", WARS_N_MAX).default(3))
     .addOption(count("--r <count>", "replies a read waits for, R", WARS_N_MAX).default(1))
     .addOption(count("--w <count>", "acknowledgements a write waits for, W", WARS_N_MAX).default(1))
@@ -79,14 +101,15 @@ function readFlags(): Flags {
     )
     .addOption(
       new Option("--t <list>", "when to report P(consistent), ms after the write: 0,1,10")
-        .argParser((text) => items(text).map((item) => decimal(0, 1e9)(item))),
+        .argParser((text) => items(text).map(parseMs)),
     )
     .addOption(
-      number("--consistent <share>", "rank all quorums: the share of consistent reads …", 0, 1),
+      new Option("--consistent <share>", "rank all quorums: the share of consistent reads …")
+        .argParser(decimal(0, 1)),
     )
-    .addOption(number("--after-ms <ms>", "… this long after the write (default: 0) …", 0, 1e9))
-    .addOption(number("--read-ms <ms>", "… with p99.9 reads of at most …", 0, 1e9))
-    .addOption(number("--write-ms <ms>", "… and p99.9 writes of at most", 0, 1e9))
+    .addOption(time("--after-ms <ms>", "… this long after the write (default: 0) …"))
+    .addOption(time("--read-ms <ms>", "… with p99.9 reads of at most …"))
+    .addOption(time("--write-ms <ms>", "… and p99.9 writes of at most"))
     .addOption(
       count("--workers <count>", "cores to use", 1_024).default(navigator.hardwareConcurrency),
     )
@@ -131,7 +154,10 @@ function readLegs(
   }
   try {
     if (samples !== undefined) {
-      return { name: samples, ...readSamples(fileText(Deno.readFileSync(samples)), samples, flags) };
+      return {
+        name: samples,
+        ...readSamples(fileText(Deno.readFileSync(samples)), samples, flags),
+      };
     }
     const name = profile ?? latency ?? "";
     return { name, legs: parseLegs(name) };

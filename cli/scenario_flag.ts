@@ -1,24 +1,30 @@
 /** A flag that names a scenario file. Such a file determines a whole run. */
 import type { Command, Option } from "commander";
 import { ConfigError } from "../lib/dynamo/types/config.ts";
+import { fileText } from "../lib/file_text.ts";
 import { ScenarioError } from "../lib/simulation/scenario/fields.ts";
 import { parseScenarioText, type Scenario } from "../lib/simulation/scenario/scenario.ts";
-import { EXIT_REFUSED, fail } from "./options.ts";
+import { describeUnused, unusedSettings } from "../lib/simulation/scenario/unused_settings.ts";
+import { EXIT_REFUSED, fail, writeAll } from "./options.ts";
 
 /**
  * Reads the file of a flag such as `replay`. Exits with 2, naming the file or field, if it is
- * invalid.
+ * invalid, and warns of settings without effect.
  */
 export function readScenarioFile(flag: string, path: string): Scenario {
   let text: string;
   try {
-    text = Deno.readTextFileSync(path);
+    text = fileText(Deno.readFileSync(path));
   } catch (error) {
     const why = error instanceof Error ? error.message : `${error}`;
     fail(`Cannot read --${flag} '${path}': ${why}`, EXIT_REFUSED);
   }
   try {
-    return parseScenarioText(text);
+    const scenario = parseScenarioText(text);
+    for (const unused of unusedSettings(scenario)) {
+      writeAll(Deno.stderr, `warning: ${describeUnused(unused)}\n`);
+    }
+    return scenario;
   } catch (error) {
     if (error instanceof ConfigError || error instanceof ScenarioError) {
       fail(error.message, EXIT_REFUSED);

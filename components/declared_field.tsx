@@ -49,26 +49,28 @@ function DeclaredField(props: DeclaredFieldProps) {
 }
 
 function Control(props: DeclaredFieldProps) {
-  const { field: { name, input }, value, error, onValue } = props;
+  const { field: { name, input, unit }, value, error, onValue } = props;
   const common = {
     id: `${name}-input`,
     name,
     "aria-describedby": describedBy(props),
     "aria-invalid": error === undefined ? undefined : true,
   };
+  // A time is entered as text, because a number field refuses the unit in "10 ms".
+  if (input.kind === "number" && unit !== "ms") {
+    return (
+      <input
+        {...common}
+        type="number"
+        min={input.least}
+        max={input.most}
+        step={input.isWhole ? 1 : "any"}
+        value={value}
+        onInput={(event) => onValue(event.currentTarget.value)}
+      />
+    );
+  }
   switch (input.kind) {
-    case "number":
-      return (
-        <input
-          {...common}
-          type="number"
-          min={input.least}
-          max={input.most}
-          step={input.isWhole ? 1 : "any"}
-          value={value}
-          onInput={(event) => onValue(event.currentTarget.value)}
-        />
-      );
     case "choice":
       return (
         <select

@@ -1,4 +1,6 @@
 /** Form fields: a label, a control, and a one-line explanation. */
+import { useState } from "preact/hooks";
+import { durationMs } from "../lib/random/duration.ts";
 
 interface NumberFieldProps {
   readonly name: string;
@@ -27,6 +29,36 @@ export function NumberField(props: NumberFieldProps) {
       />
       <small>{props.why}</small>
     </label>
+  );
+}
+
+interface DurationInputProps {
+  readonly name?: string;
+  readonly initialMs: number;
+  readonly maxMs: number;
+  /** Called with valid times only. */
+  readonly onValue: (ms: number) => void;
+}
+
+/** A time of at least 1 ms, with or without a unit. */
+export function DurationInput({ name, initialMs, maxMs, onValue }: DurationInputProps) {
+  const [text, setText] = useState(`${initialMs}`);
+  const isValid = (given: string) => durationMs(given) >= 1 && durationMs(given) <= maxMs;
+  return (
+    <input
+      type="text"
+      name={name}
+      required
+      autoComplete="off"
+      value={text}
+      aria-invalid={isValid(text) ? undefined : true}
+      onInput={({ currentTarget: input }) => {
+        setText(input.value);
+        const problem = `Enter a time from 1 to ${maxMs} ms, such as 50 ms or 2 s.`;
+        input.setCustomValidity(isValid(input.value) ? "" : problem);
+        if (isValid(input.value)) onValue(durationMs(input.value));
+      }}
+    />
   );
 }
 

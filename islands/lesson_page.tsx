@@ -3,6 +3,10 @@ import { useSignal } from "@preact/signals";
 import { useEffect, useMemo } from "preact/hooks";
 import { LoadingState } from "../components/states.tsx";
 import { ScenarioError } from "../lib/simulation/scenario/fields.ts";
+import { parseScenario } from "../lib/simulation/scenario/scenario.ts";
+import { describeUnused, unusedSettings } from "../lib/simulation/scenario/unused_settings.ts";
+import { fileText } from "../lib/file_text.ts";
+import { UnusedSettingsNote } from "../components/unused_settings_note.tsx";
 import { type Lesson, readLesson } from "./models/lessons/lesson.ts";
 import { type Answered, keepAnswer } from "./models/lessons/progress.ts";
 import { LinkError, linkLesson, readLinkedLesson } from "./models/timeline/link.ts";
@@ -38,8 +42,18 @@ export function LessonPage({ lesson, list, next, script }: LessonPageProps) {
   }, []);
   const shown = lesson ?? own.value;
   if (shown !== null) {
+    const unused = lesson === null ? unusedSettings(parseScenario(shown.scenario)) : [];
     return (
-      <LessonView lesson={shown} list={list} next={next} script={script} isOwn={lesson === null} />
+      <>
+        <UnusedSettingsNote warnings={unused.map((each) => `scenario.${describeUnused(each)}`)} />
+        <LessonView
+          lesson={shown}
+          list={list}
+          next={next}
+          script={script}
+          isOwn={lesson === null}
+        />
+      </>
     );
   }
   return (
@@ -58,8 +72,9 @@ export function LessonPage({ lesson, list, next, script }: LessonPageProps) {
           type="file"
           accept=".json,application/json"
           onChange={async (event) => {
-            const text = await event.currentTarget.files?.[0]?.text();
-            if (text !== undefined) open(() => JSON.parse(text));
+            const bytes = await event.currentTarget.files?.[0]?.arrayBuffer();
+            if (bytes === undefined) return;
+            open(() => JSON.parse(fileText(new Uint8Array(bytes))));
           }}
         />
       </label>

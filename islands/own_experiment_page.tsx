@@ -3,6 +3,7 @@ import { useEffect, useMemo, useRef } from "preact/hooks";
 import { OutlookNote } from "../components/outlook_note.tsx";
 import { ProblemNote } from "../components/problem_note.tsx";
 import { RunTable } from "../components/run_table.tsx";
+import { UnusedSettingsNote } from "../components/unused_settings_note.tsx";
 import { OwnExperimentModel, type OwnExperimentStart } from "./models/own_experiment_model.ts";
 import type { RunView } from "./models/run_api.ts";
 import { RunsApi } from "./models/runs_api.ts";
@@ -111,6 +112,7 @@ function OwnForm({ model }: { readonly model: OwnExperimentModel }) {
         />
       </label>
       <ProblemNote problem={model.problem.value} />
+      <UnusedSettingsNote warnings={model.warnings.value} />
       <div class="run-bar">
         <button type="submit" aria-busy={model.busy.value}>Run</button>
         <OutlookNote outlook={model.outlook.value} />

@@ -1,4 +1,5 @@
 /** The form that injects a fault. It says what the fault does before it is injected. */
+import { DurationInput } from "../../components/fields.tsx";
 import type { ClusterModel } from "../models/cluster_model.ts";
 import { describeFault } from "../models/fault_words.ts";
 import { FAULT_KINDS, type FaultDraft, fieldsOf } from "../models/faults_model.ts";
@@ -29,21 +30,6 @@ export function FaultForm({ model }: { readonly model: ClusterModel }) {
       </select>
     </label>
   );
-  const number = (name: "ms" | "probability", label: string, max: number) => (
-    <label>
-      {label}
-      <input
-        type="number"
-        name={name}
-        min={name === "ms" ? 1 : 0}
-        max={max}
-        step="any"
-        required
-        value={draft[name]}
-        onInput={(event) => faults.change({ [name]: event.currentTarget.valueAsNumber })}
-      />
-    </label>
-  );
   return (
     <form
       class="fault-form"
@@ -66,8 +52,32 @@ export function FaultForm({ model }: { readonly model: ClusterModel }) {
           ["", "all"],
           ...ids.filter((each) => each !== draft.node).map((each) => [each, each] as const),
         ])}
-        {has("ms") && number("ms", "By, ms", 60_000)}
-        {has("probability") && number("probability", "Share, 0 to 1", 1)}
+        {has("ms") && (
+          <label>
+            By, ms
+            <DurationInput
+              name="ms"
+              initialMs={draft.ms}
+              maxMs={60_000}
+              onValue={(ms) => faults.change({ ms })}
+            />
+          </label>
+        )}
+        {has("probability") && (
+          <label>
+            Share, 0 to 1
+            <input
+              type="number"
+              name="probability"
+              min={0}
+              max={1}
+              step="any"
+              required
+              value={draft.probability}
+              onInput={(event) => faults.change({ probability: event.currentTarget.valueAsNumber })}
+            />
+          </label>
+        )}
       </div>
       <p class="small js-only">Effect: {describeFault(faults.order.value)}.</p>
       <button type="submit" aria-busy={faults.isBusy.value}>Inject</button>

@@ -10,6 +10,7 @@ import {
   type SettingGroup,
 } from "../../lib/experiments/cluster_settings.ts";
 import { quoted } from "../../lib/experiments/report/shell_text.ts";
+import { withoutUnit } from "../../lib/random/duration.ts";
 import { LOSS_MAX } from "../../lib/simulation/scenario/cluster_fits.ts";
 import { type ClusterConfig, clusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { Problem } from "./api.ts";
@@ -100,13 +101,16 @@ const ALWAYS: readonly string[] = ["nodes", "n", "r", "w"];
  */
 export function launchBodyOf(values: FieldValues): Readonly<Record<string, unknown>> {
   const body: Record<string, unknown> = {};
-  for (const { name, input, default: usual } of LAUNCH_FIELDS) {
+  for (const { name, input, unit, default: usual } of LAUNCH_FIELDS) {
     const text = (values[name] ?? usual).trim();
     if (text === "" || text === usual && !ALWAYS.includes(name)) continue;
     if (name === "zones") body[name] = itemsOf(text);
     else if (name === "weights") body[name] = itemsOf(text).map(numberOr);
-    else if (input.kind === "number") body[name] = numberOr(text);
-    else body[name] = input.kind === "flag" && /^(true|false)$/.test(text) ? text === "true" : text;
+    else if (input.kind === "number") {
+      body[name] = numberOr(unit === "ms" ? withoutUnit(text) : text);
+    } else {body[name] = input.kind === "flag" && /^(true|false)$/.test(text)
+        ? text === "true"
+        : text;}
   }
   return body;
 }

@@ -1,5 +1,7 @@
 /** The text that describes an experiment, what is wrong with it, and what it would do. */
-import { signal } from "@preact/signals";
+import { computed, signal } from "@preact/signals";
+import { definitionWarnings } from "../../lib/experiments/custom/definition.ts";
+import { ParameterError } from "../../lib/experiments/parameters.ts";
 import { ScenarioError } from "../../lib/simulation/scenario/fields.ts";
 import { parseJsonText } from "../../lib/simulation/scenario/json_text.ts";
 import type { Answer } from "./ask_api.ts";
@@ -16,10 +18,20 @@ export interface OwnExperimentStart {
 
 export class OwnExperimentModel extends RunQuestion {
   readonly text;
+  /** The settings without effect. Invalid text has none: it gets a problem instead. */
+  readonly warnings;
 
   constructor(start: OwnExperimentStart, api: RunStarter) {
     super(start, api);
     this.text = signal(start.text);
+    this.warnings = computed(() => {
+      try {
+        return definitionWarnings(parseJsonText(this.text.value, "the text"));
+      } catch (error) {
+        if (error instanceof ScenarioError || error instanceof ParameterError) return [];
+        throw error;
+      }
+    });
   }
 
   protected override ask<T>(

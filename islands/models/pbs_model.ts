@@ -17,6 +17,7 @@ import {
   type WarsCoordinator,
   type WarsTally,
 } from "../../lib/experiments/wars/wars.ts";
+import { durationMs } from "../../lib/random/duration.ts";
 import { type Legs, parseLegs, PROFILES, SpecError } from "../../lib/random/latency.ts";
 import { defaultsOf, type FieldDeclaration, type FieldValues } from "./fields.ts";
 import { formatCount, formatMs } from "./format.ts";
@@ -142,12 +143,12 @@ export function questionOf(
 ): { readonly question: PbsQuestion } | { readonly errors: FieldValues } {
   const errors: Record<string, string> = {};
   const numbers: Record<string, number | undefined> = {};
-  for (const { name, input } of PBS_FIELDS) {
+  for (const { name, input, unit } of PBS_FIELDS) {
     if (input.kind !== "number") continue;
     const text = values[name] ?? "";
     const isOptional = name === "read" || name === "write";
     if (text === "" && isOptional) continue;
-    const value = text === "" ? NaN : Number(text);
+    const value = text === "" ? NaN : unit === "ms" ? durationMs(text) : Number(text);
     const isWithin = value >= input.least && value <= input.most;
     if (isWithin && (!input.isWhole || Number.isInteger(value))) numbers[name] = value;
     else {

@@ -1,5 +1,6 @@
 /** Changes by hand at the shown instant. Each is an edit of the scenario, and can be taken back. */
 import { useSignal } from "@preact/signals";
+import { DurationInput } from "../../components/fields.tsx";
 import { formatMs } from "../models/format.ts";
 import { delayMessage, dropMessage, NODE_ACTS, nodeFault } from "../models/timeline/edits.ts";
 import { messageAt } from "../models/timeline/messages.ts";
@@ -59,12 +60,10 @@ function NodeActs({ machine, run }: PanelProps) {
         </label>
         <label>
           For, ms
-          <input
-            type="number"
-            min={1}
-            max={60_000}
-            value={duration.value}
-            onInput={(event) => duration.value = event.currentTarget.valueAsNumber || DURATION_MS}
+          <DurationInput
+            initialMs={DURATION_MS}
+            maxMs={60_000}
+            onValue={(ms) => duration.value = ms}
           />
         </label>
       </div>

@@ -1,6 +1,9 @@
 /** The run as a whole: its link, its file, and what the checkers found. */
 import { useSignal } from "@preact/signals";
 import { saveText } from "../../components/save_file.ts";
+import { describeUnused, unusedSettings } from "../../lib/simulation/scenario/unused_settings.ts";
+import { fileText } from "../../lib/file_text.ts";
+import { UnusedSettingsNote } from "../../components/unused_settings_note.tsx";
 import { formatScenario } from "../../lib/simulation/scenario/scenario.ts";
 import { formatCount } from "../models/format.ts";
 import { linkTo } from "../models/timeline/link.ts";
@@ -25,7 +28,7 @@ export function RunPanel(
     shared.value = "The address of this page now holds the run and this instant. Copy it.";
   };
   const openFile = async (file: File | undefined) => {
-    if (file !== undefined) machine.open(await file.text());
+    if (file !== undefined) machine.open(fileText(new Uint8Array(await file.arrayBuffer())));
   };
   return (
     <div class="run-panel">
@@ -72,6 +75,7 @@ export function RunPanel(
         </button>
       </p>
       {shared.value !== null && <p class="small" role="status">{shared.value}</p>}
+      <UnusedSettingsNote warnings={unusedSettings(run.scenario).map(describeUnused)} />
       <label>
         Open a scenario
         <input

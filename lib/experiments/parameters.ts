@@ -4,6 +4,7 @@
  * and what is allowed.
  */
 import { N_MAX } from "../dynamo/types/config.ts";
+import { withoutUnit } from "../random/duration.ts";
 import { parseLegs, SpecError } from "../random/latency.ts";
 
 /** What is wrong with one parameter; null: with the request as a whole. */
@@ -208,7 +209,10 @@ export function readParameters<P extends Parameters>(
   }
   const values: [string, ParameterValue][] = [];
   for (const [name, parameter] of Object.entries(parameters)) {
-    const text = given[name];
+    // Names end with their unit. A time may be given in another one, also in a list.
+    const text = name.endsWith("Ms")
+      ? given[name]?.split(",").map(withoutUnit).join()
+      : given[name];
     try {
       values.push([name, text === undefined ? parameter.default : parameter.parse(text)]);
     } catch (error) {

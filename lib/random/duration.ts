@@ -35,3 +35,9 @@ export function durationMs(text: string): number {
   const unit = name === "" ? "ms" : timeUnitNamed(name);
   return number === "" || unit === null ? NaN : inMs(Number(number), unit);
 }
+
+/** A duration with a unit as a plain number of ms. Other text stays, so that an error can show it. */
+export function withoutUnit(text: string): string {
+  const ms = durationMs(text);
+  return Number.isFinite(ms) && /\p{L}\s*$/u.test(text) ? `${ms}` : text;
+}

@@ -6,6 +6,8 @@
  *     mix(0.38*pareto(1.05,1.51)+0.62*exp(0.183))      weights add up to 1
  *     LNKD-DISK                a profile's name (`profiles.ts`)
  *
+ * A time may have a unit: `10 ms`, `uniform(500us,2ms)`.
+ *
  * A spec applies to all four legs, or to single ones: `W=…;A=…;R=…;S=…[;other=…][;remote=ms]`.
  * `A,R,S=…` sets several at once. A spec for all legs may come first: `LNKD-DISK;S=0`,
  * `exp(1);other=1`. On a single leg, a profile's name means that leg of the profile.
@@ -243,9 +245,9 @@ function readParameters(
     case "exp":
       return { kind: "exp", rate: readPositive(reader, "exp's rate (per ms)") };
     case "pareto": {
-      const xm = readPositive(reader, "pareto's xm (ms)");
+      const xm = readPositive(reader, "pareto's xm (ms)", "duration");
       comma();
-      return { kind: "pareto", xm, alpha: readPositive(reader, "pareto's alpha", 0.1) };
+      return { kind: "pareto", xm, alpha: readPositive(reader, "pareto's alpha", "number", 0.1) };
     }
   }
 }
@@ -318,7 +320,7 @@ function shapeOfLeg(profile: Profile, leg: Leg): Shape {
 
 function readMs(reader: SpecReader, name: string): number {
   const place = reader.place;
-  const ms = reader.number(name);
+  const ms = reader.duration(name);
   if (ms < 0 || ms > LATENCY_MS_MAX) {
     reader.fail(place, `${name} must be from 0 to ${LATENCY_MS_MAX} ms: it is ${ms}`);
   }
@@ -326,9 +328,14 @@ function readMs(reader: SpecReader, name: string): number {
 }
 
 /** Bounded at both ends, so that no sample overflows. */
-function readPositive(reader: SpecReader, name: string, least = 1e-9): number {
+function readPositive(
+  reader: SpecReader,
+  name: string,
+  kind: "number" | "duration" = "number",
+  least = 1e-9,
+): number {
   const place = reader.place;
-  const value = reader.number(name);
+  const value = reader[kind](name);
   if (value < least || value > 1e9) {
     reader.fail(place, `${name} must be above 0, from ${least} to 1e9: it is ${value}`);
   }

@@ -3,6 +3,8 @@
  * says where it is, what was found and what is allowed.
  */
 
+import { inMs, timeUnitNamed } from "./duration.ts";
+
 /** Longer than any sensible mixture. Specs come from outside, so there must be a limit. */
 export const SPEC_CHARACTERS_MAX = 4_096;
 
@@ -83,6 +85,15 @@ export class SpecReader {
       this.fail(place, `${name} must be a finite number: found ${text ?? this.found()}`);
     }
     return value;
+  }
+
+  /** Reads a number with an optional unit of time, and returns it in ms. */
+  duration(name: string): number {
+    const value = this.number(name);
+    const end = this.at;
+    const unit = timeUnitNamed(this.match(/[A-Za-zµμ]+/) ?? "");
+    if (unit === null) this.rewind(end);
+    return inMs(value, unit ?? "ms");
   }
 
   /** What comes next, for a message. */

@@ -7,6 +7,11 @@
 import { ConfigError } from "../../dynamo/types/config.ts";
 import { Fields, ScenarioError } from "../../simulation/scenario/fields.ts";
 import { parseScenario, type Scenario } from "../../simulation/scenario/scenario.ts";
+import {
+  describeUnused,
+  ignoredSettings,
+  unusedSettings,
+} from "../../simulation/scenario/unused_settings.ts";
 import type { Cell, PlotSpec } from "../experiment.ts";
 import { ParameterError, quorumsOf } from "../parameters.ts";
 import { type Figure, FIGURES } from "./figures.ts";
@@ -70,6 +75,17 @@ export function readDefinition(input: unknown): Definition {
       message: error.message,
     }]);
   }
+}
+
+/** The settings that have no effect at any point. Throws like {@link readDefinition}. */
+export function definitionWarnings(input: unknown): string[] {
+  const { points, scenario } = readDefinition(input);
+  const scenarios = points.map((point) => scenario(point, 1));
+  const ignored = scenarios.map((each) => new Set(ignoredSettings(each).map(({ field }) => field)));
+  const warnings = scenarios.flatMap(unusedSettings)
+    .filter(({ field }) => ignored.every((fields) => fields.has(field)))
+    .map((unused) => describeUnused(unused).replace(/^config\./, "cluster.config."));
+  return [...new Set(warnings)];
 }
 
 function read(input: unknown): Definition {

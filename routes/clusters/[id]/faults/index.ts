@@ -1,3 +1,4 @@
+import { withoutUnit } from "../../../../lib/random/duration.ts";
 import { fieldsOf } from "../../../../islands/models/faults_model.ts";
 import { parse } from "../../../(_server)/api/input.ts";
 import { FaultBody } from "../../../(_server)/api/schemas_faults.ts";
@@ -7,7 +8,9 @@ import { formObject, readForm } from "../../../(_server)/pages/forms.ts";
 export const handler = define.handlers({
   async POST(ctx) {
     const { live } = clusterOf(ctx);
-    const form = formObject(await readForm(ctx.req), ["ms", "probability"]);
+    const sent = await readForm(ctx.req);
+    if (sent.has("ms")) sent.set("ms", withoutUnit(sent.get("ms") ?? ""));
+    const form = formObject(sent, ["ms", "probability"]);
     // Without scripts the form sends the fields of every kind of fault.
     const used: readonly string[] = ["kind", "node", ...fieldsOf(form["kind"])];
     const order = Object.fromEntries(Object.entries(form).filter(([name]) => used.includes(name)));

@@ -1,0 +1,12 @@
+/** Warns of the settings in a file that have no effect. */
+export function UnusedSettingsNote({ warnings }: { readonly warnings: readonly string[] }) {
+  return (
+    <>
+      {warnings.map((warning) => (
+        <p key={warning} class="small" role="status">
+          <strong>Warning:</strong> {warning}.
+        </p>
+      ))}
+    </>
+  );
+}

@@ -1,0 +1,68 @@
+/**
+ * Settings of a scenario that cannot change its run. They are valid, so they get a warning and no
+ * error. Background work is off in a scenario by default, which makes them easy to write.
+ */
+import type { ClusterConfig } from "../../dynamo/types/config.ts";
+import { parseScenario, type Scenario } from "./scenario.ts";
+
+interface UnusedSetting {
+  /** Its path in the scenario, such as `config.phiThreshold`. */
+  readonly field: string;
+  readonly reason: string;
+}
+
+type Rule = readonly [isUnused: boolean, reason: string, names: readonly (keyof ClusterConfig)[]];
+
+/** The ignored settings that differ from their defaults. A saved scenario has all the others too. */
+export function unusedSettings(scenario: Scenario): UnusedSetting[] {
+  const usual = parseScenario({ nodes: scenario.nodes.length }).config;
+  const unchanged = (Object.keys(usual) as (keyof ClusterConfig)[])
+    .filter((name) => scenario.config[name] === usual[name]).map((name) => `config.${name}`);
+  return ignoredSettings(scenario).filter(({ field }) => !unchanged.includes(field));
+}
+
+/** The settings whose values do not matter in this scenario. */
+export function ignoredSettings(scenario: Scenario): UnusedSetting[] {
+  const { durationMs, faults } = scenario;
+  const settings = rulesFor(scenario).flatMap(([isUnused, reason, names]) =>
+    isUnused ? names.map((name) => ({ field: `config.${name}`, reason })) : []
+  );
+  const lateFaults = faults.flatMap(({ atMs }, i) =>
+    atMs > durationMs
+      ? [{ field: `faults[${i}]`, reason: `it begins after durationMs, ${durationMs}` }]
+      : []
+  );
+  return [...settings, ...lateFaults];
+}
+
+export function describeUnused({ field, reason }: UnusedSetting): string {
+  return `${field} has no effect, because ${reason}`;
+}
+
+function rulesFor({ config, workload }: Scenario): Rule[] {
+  const options = workload.kind === "mix"
+    ? workload.options
+    : workload.operations.map((operation) => operation.options);
+  const isSloppy = config.sloppy || options.some(({ sloppy }) => sloppy === true);
+  const partitioning = `partitioning is ${config.partitioning}`;
+  return [
+    [config.partitioning === "random-tokens", partitioning, ["partitions"]],
+    [config.partitioning === "equal-partitions", partitioning, ["tokensPerNode"]],
+    [!isSloppy, "only a sloppy quorum makes hints, and sloppy is false", [
+      "hintedHandoff",
+      "hintsMax",
+    ]],
+    [
+      !config.hintedHandoff,
+      "hintedHandoff is false",
+      ["handoffIntervalMs", "hintTtlMs", "handoffSendMax", "handoffReceiveMax"],
+    ],
+    [
+      config.gossipIntervalMs === 0,
+      "gossipIntervalMs is 0",
+      ["adaptiveGossip", "phiThreshold", "phiWindow"],
+    ],
+    [config.antiEntropyIntervalMs === 0, "antiEntropyIntervalMs is 0", ["antiEntropyKeysMax"]],
+    [config.reapIntervalMs === 0, "reapIntervalMs is 0", ["tombstoneGraceMs"]],
+  ];
+}

@@ -1,0 +1,34 @@
+import assert from "node:assert/strict";
+import { definitionWarnings } from "../../experiments/custom/definition.ts";
+import { formatScenario, parseScenario, parseScenarioText } from "./scenario.ts";
+import { describeUnused, unusedSettings } from "./unused_settings.ts";
+
+const warnings = (input: unknown) => unusedSettings(parseScenario(input)).map(describeUnused);
+
+Deno.test("a setting without effect is named with the setting that turns it off", () => {
+  assert.deepEqual(warnings({ config: { phiThreshold: 3 } }), [
+    "config.phiThreshold has no effect, because gossipIntervalMs is 0",
+  ]);
+  assert.deepEqual(warnings({ config: { phiThreshold: 3, gossipIntervalMs: 100 } }), []);
+  const config = { hintedHandoff: true };
+  assert.match(warnings({ config }).join(), /hintedHandoff .* sloppy is false/);
+  assert.deepEqual(warnings({ config, workload: { options: [{ sloppy: true }] } }), []);
+  const faults = [{ kind: "restart", node: "n1", atMs: 200 }];
+  assert.match(warnings({ durationMs: 100, faults }).join(), /^faults\[0\] .* after durationMs/);
+});
+
+Deno.test("the defaults in a saved scenario get no warning", () => {
+  const saved = formatScenario(
+    parseScenario({ nodes: 70, config: { partitioning: "random-tokens" } }),
+  );
+  assert.deepEqual(unusedSettings(parseScenarioText(saved)), []);
+});
+
+Deno.test("an experiment is warned of a setting that has no effect at any point", () => {
+  const varying = (vary: unknown) => definitionWarnings({ question: "Why?", vary });
+  const thresholds = { "cluster.config.phiThreshold": [8, 2] };
+  assert.deepEqual(varying(thresholds), [
+    "cluster.config.phiThreshold has no effect, because gossipIntervalMs is 0",
+  ]);
+  assert.deepEqual(varying({ ...thresholds, "cluster.config.gossipIntervalMs": [0, 100] }), []);
+});
