@@ -29,15 +29,15 @@ Deno.test("an experiment is run from the form, stopped, resumed, compared, and f
       await page.waitForSelector('[name="set.nodes"][aria-invalid="true"]');
       assert.match(await page.innerText(".field-error"), /from 1 to 100: it is '1000'/);
       await page.fill('[name="set.nodes"]', "9");
-      // Many small points: the first one is done soon, and the run can be stopped before the last.
+      // The first point is done soon, and all take long enough for a slow browser to stop the run.
       await page.fill('[name="set.rounds"]', "1");
-      await page.fill('[name="set.operations"]', "800");
+      await page.fill('[name="set.operations"]', "4000");
       // The server's answer to the field before has as many points.
-      await page.waitForSelector('.run-form .curl:has-text("operations=800")');
+      await page.waitForSelector('.run-form .curl:has-text("operations=4000")');
       await page.waitForSelector("text=42 points");
       assert.match(
         await page.innerText(".run-form .curl"),
-        /--set nodes=9 --set rounds=1 --set operations=800/,
+        /--set nodes=9 --set rounds=1 --set operations=4000/,
       );
       await page.click(".run-bar button");
 
@@ -67,7 +67,7 @@ Deno.test("an experiment is run from the form, stopped, resumed, compared, and f
       assert.match(await page.innerText("#checks"), /✓ passed/);
       await page.click(".compare-form button");
       await page.waitForSelector("text=solid: run 1, dashed: run 2");
-      assert.match(await page.innerText("[aria-labelledby=parameters-title]"), /800\s+200/);
+      assert.match(await page.innerText("[aria-labelledby=parameters-title]"), /4,?000\s+200/);
     });
 
     await inBrowser(args, async ({ open }) => {
