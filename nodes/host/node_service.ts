@@ -89,7 +89,7 @@ export class NodeService {
   readonly meter = new RequestMeter();
   readonly keyLimit: KeyLimit;
   private readonly durable: DurableMembership;
-  private readonly contacts: PeerContacts;
+  readonly contacts: PeerContacts;
   private readonly membershipListeners = new Set<() => void>();
   private readonly closers: { close(): void }[] = [];
   private readonly startedAtMs = performance.now();
@@ -267,6 +267,11 @@ export class NodeService {
 
   /** Why clients are refused; null if they are served. */
   whyNotReady(): string | null {
+    return this.whyNoExport() ?? this.contacts.claim;
+  }
+
+  /** Why an export is refused; null if it is served. */
+  whyNoExport(): string | null {
     const reason = this.whyNotServing();
     if (reason !== null || this.replica.isReady) return reason;
     return "the node is asking its peers what they remember of it";

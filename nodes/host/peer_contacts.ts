@@ -50,6 +50,8 @@ interface Contact {
 /** A stranger that has not called for so long is not warned of any more, in ms. */
 const STRANGER_MS = 60_000;
 const STRANGERS_MAX = 20;
+/** A claim ends when its members have not called for so long, in ms. */
+const CLAIM_MS = 30_000;
 /** Nodes that start together do not warn of each other for so long, in ms. */
 const STARTING_MS = 5_000;
 /** A peer that is heard of counts as up. It is told of when all calls to it have failed so long, in ms. */
@@ -63,6 +65,8 @@ export class PeerContacts implements Handshake {
   private readonly strangers = new Map<string, number>();
   /** Whether a peer has accepted this node since its start. */
   private wasAccepted = false;
+  /** The member that has claimed this node last, and the node's uptime then. */
+  private claimant: { readonly url: string; readonly atMs: number } | null = null;
 
   constructor(private readonly node: OwnNode, private readonly listener?: ContactListener) {}
 
@@ -147,6 +151,29 @@ export class PeerContacts implements Handshake {
       : `its peers refuse this node: ${failures[0]}`;
   }
 
+  /** The member at this URL has called, and has confirmed that its cluster lists this node. */
+  onClaim(url: string): void {
+    const isNew = this.claim === null;
+    this.claimant = { url, atMs: this.node.uptimeMs };
+    if (isNew && this.claim !== null) this.listener?.log.warn(this.claim, { event: "claimed" });
+  }
+
+  /**
+   * Why a node without peers refuses clients; null if nobody claims it. It would call the other
+   * cluster's keys absent, and acknowledge writes that never reach that cluster.
+   */
+  get claim(): string | null {
+    const { claimant, node } = this;
+    if (claimant === null || node.uptimeMs - claimant.atMs > CLAIM_MS) return null;
+    if (node.peerIds.length > 0) return null;
+    return `the cluster of ${claimant.url} lists '${node.self.id}' as a member, but this node is a ` +
+      "cluster of its own, so it refuses clients. Export still works: save its keys with " +
+      `'dynamo admin export --url ${node.self.url} --out FILE', start it with ` +
+      `--join ${claimant.url} and the member's own --kv or an empty one, and run ` +
+      `'dynamo admin import --url ${claimant.url} --in FILE'. If it is not that member, give it ` +
+      "another --port";
+  }
+
   get warnings(): string[] {
     const ofPeers = this.node.peerIds.flatMap((id) => {
       const { failure, isDown, logged, difference } = this.contactOf(id);
@@ -156,7 +183,7 @@ export class PeerContacts implements Handshake {
       return [isWarned ? this.unreachable(id, failure) : null, difference];
     });
     this.forgetStrangers();
-    return [...ofPeers.filter((warning) => warning !== null), ...this.strangers.keys()];
+    return [this.claim, ...ofPeers, ...this.strangers.keys()].filter((warning) => warning !== null);
   }
 
   private judge(envelope: Envelope & Introduction): string | null {
@@ -191,8 +218,10 @@ export class PeerContacts implements Handshake {
   private onStranger({ sender, url }: Envelope & Introduction): void {
     const origin = isNodeUrl(url) ? new URL(url).origin : null;
     const warning = `'${sender}' of another cluster takes this node for its member ` +
-      `'${this.node.self.id}', and is refused. To make this node that member, start it with ` +
-      `--join ${origin ?? "URL"} and an empty --kv. Otherwise give it another --port`;
+      `'${this.node.self.id}', and is refused. To make this node that member, export its keys, ` +
+      `and start it with --join ${
+        origin ?? "URL"
+      } and an empty --kv. Otherwise give it another --port`;
     this.forgetStrangers();
     const isKnown = this.strangers.has(warning);
     if (!isKnown && this.strangers.size >= STRANGERS_MAX) return;

@@ -93,3 +93,20 @@ Deno.test("a peer that ends takes one line, and none while the nodes start toget
     equal(lines.length, count);
   }
 });
+
+Deno.test("a claim holds while the node has no peers and the members keep calling", () => {
+  const { node, contacts, lines } = contactsOfN1();
+  const callAfter = (ms: number) => {
+    node.uptimeMs += ms;
+    contacts.onClaim("http://b");
+  };
+  callAfter(0);
+  deepEqual([contacts.claim, lines], [null, []]);
+  node.peerIds = [];
+  node.uptimeMs += 60_000;
+  for (const ms of [0, 20_000, 20_000]) callAfter(ms);
+  match(contacts.claim ?? "", /the cluster of http:..b lists 'n1' as a member/);
+  equal(lines.length, 1);
+  node.uptimeMs += 30_001;
+  deepEqual([contacts.claim, contacts.warnings], [null, []]);
+});

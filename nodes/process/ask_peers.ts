@@ -5,7 +5,12 @@ import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { type Identity, initialConfigDifference, parseIdentity } from "../host/node_identity.ts";
 import { askNode, OneShotCallError } from "../rpc/one_shot_call.ts";
 import { validateMembership } from "../rpc/validate_membership.ts";
-import { type ClusterView, membershipIn, type PeerAnswer } from "./cluster_choice.ts";
+import {
+  type ClusterAnswer,
+  type ClusterView,
+  membershipIn,
+  type PeerAnswer,
+} from "./cluster_choice.ts";
 import { parseInitialConfig } from "./cluster_config_file.ts";
 import { isCandidate } from "./founding.ts";
 
@@ -44,7 +49,7 @@ export async function askClusterOf(
   id: NodeId,
   urls: readonly string[],
   credentials: Credentials,
-): Promise<(PeerAnswer & ClusterView) | undefined> {
+): Promise<ClusterAnswer | undefined> {
   const answers = await Promise.all(urls.map((url) => askCluster(url, credentials)));
   return answers.filter((answer) => answer.kind === "cluster")
     .find((answer) => membershipIn(answer, id).isActive(id));

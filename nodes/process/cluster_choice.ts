@@ -26,7 +26,7 @@ export interface ClusterView {
 
 /** What came of asking the node at `url` for its cluster. */
 export type PeerAnswer = ClusterAnswer | NoCluster;
-type ClusterAnswer = ClusterView & { readonly kind: "cluster"; readonly url: string };
+export type ClusterAnswer = ClusterView & { readonly kind: "cluster"; readonly url: string };
 
 export interface StartFacts {
   readonly flags: NodeFlags;
@@ -39,6 +39,8 @@ export interface StartFacts {
   readonly answer?: PeerAnswer | undefined;
   /** The answers of the nodes of `--peers`. */
   readonly answers?: readonly PeerAnswer[];
+  /** The answers of members beyond that list that have called this node while it had no cluster. */
+  readonly callers?: readonly PeerAnswer[];
   /** Who answers at the address where the cluster knew this member. */
   readonly occupant?: Identity | null;
   /** The port to take for `--port 0`. */
@@ -95,11 +97,11 @@ function chooseAmong(
   facts: StartFacts,
   id: NodeId,
 ): Choice | Wait {
-  const { flags, disk, answers = [] } = facts;
-  const clusters = answers.filter((answer) => answer.kind === "cluster");
+  const { flags, disk, answers = [], callers = [] } = facts;
+  const listed = answers.filter((answer) => answer.kind === "cluster");
   if (hasCluster(facts, id)) {
-    const ours = clusters.filter((answer) => belongsTo(disk, answer));
-    const other = clusters.find((answer) => !ours.includes(answer));
+    const ours = listed.filter((answer) => belongsTo(disk, answer));
+    const other = listed.find((answer) => !ours.includes(answer));
     const warning = other &&
       `${other.url} of --peers belongs to another cluster than this data; using the stored ` +
         "configuration";
@@ -108,6 +110,11 @@ function chooseAmong(
       : chooseGiven(facts, id, merged(ours, id), "--peers");
     return { ...choice, ...warning !== undefined && { warning } };
   }
+  const knowsNode = (answer: ClusterView) => membershipIn(answer, id).entry(id) !== undefined;
+  // The operator's list comes first: a caller may be left over from a cluster that was given up.
+  const clusters = listed.length > 0
+    ? listed
+    : callers.filter((answer) => answer.kind === "cluster").filter(knowsNode);
   const [first] = clusters;
   if (first === undefined) {
     const own = candidateOf(flags, id, disk.dataId);
@@ -116,7 +123,7 @@ function chooseAmong(
     if ("reason" in founded) return founded;
     return { initialConfig: founded, origin: "founded", forgetsDisk: disk.fixed !== null };
   }
-  const knowing = clusters.filter((answer) => membershipIn(answer, id).entry(id) !== undefined);
+  const knowing = clusters.filter(knowsNode);
   const chosen = knowing[0] ?? first;
   const isSame = ({ initialConfig, state }: ClusterView) =>
     initialConfigDifference(initialConfig, state, identityOf(chosen)) === null;

@@ -6,6 +6,9 @@
  * its disk is the founding. The others then take the cluster from any node that has it. So a kill
  * leaves either no cluster or one that the restarted node hands out.
  *
+ * Members that are not listed may be alive although all listed nodes have empty disks. So a node first
+ * listens for their calls, and one that is called never becomes a candidate (`waiting_server.ts`).
+ *
  * The configuration records each candidate's data id. An empty disk that comes later has another, so
  * it is refilled before it answers reads.
  */
@@ -42,6 +45,17 @@ export interface Wait {
   readonly reason: string;
   /** The log tells only the first reason with this topic. Default: the reason. */
   readonly topic?: string;
+}
+
+const LISTEN_MS_MAX = 10_000;
+
+/**
+ * How long a node listens before it becomes a candidate, in ms. Each member calls a peer that it
+ * believes down once in every gossip interval, which can be four times as long if it is adaptive.
+ */
+export function listeningMs(flags: NodeFlags): number {
+  const { gossipIntervalMs, adaptiveGossip } = clusterConfig(flags.config);
+  return Math.min(LISTEN_MS_MAX, 3 * gossipIntervalMs * (adaptiveGossip ? 4 : 1));
 }
 
 /** Throws {@link ConfigError}. */

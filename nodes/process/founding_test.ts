@@ -1,10 +1,13 @@
 /** Nodes with `--peers`, as processes. */
-import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
 import { fileURLToPath } from "node:url";
+import { isDeepStrictEqual } from "node:util";
 import { MembershipClient } from "../../lib/client/membership_client.ts";
+import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import { until, withDirectory } from "../../tests/live_cluster.ts";
 import { nodeProgram } from "../cluster/node_program.ts";
 import { directFetch } from "../client/direct_fetch.ts";
+import { ENVELOPE_HEADER, JSON_LINES, PROTOCOL_VERSION } from "../rpc/messages.ts";
 import { CERT, KEY } from "../rpc/testing/certificates.ts";
 import { openStorage } from "../storage/open_storage.ts";
 import { askCluster } from "./ask_peers.ts";
@@ -106,6 +109,48 @@ class Nodes {
     const answer = await askCluster(this.urls[id]!, { secret: SECRET, ca: CERT });
     ok(answer.kind === "cluster", JSON.stringify(answer));
     return answer;
+  }
+
+  /** Opens a stream to a waiting node as the member n4 does, unless `changes` say otherwise. */
+  async callAsN4(id: string, changes: object = {}, secret = SECRET): Promise<void> {
+    const n4 = { protocol: PROTOCOL_VERSION, cluster: "dynamo", sender: "n4", incarnation: 1 };
+    const headers = {
+      "authorization": `Bearer ${secret}`,
+      "content-type": JSON_LINES,
+      [ENVELOPE_HEADER]: JSON.stringify({ ...n4, to: id, url: this.urls.n4, ...changes }),
+    };
+    const init = { method: "POST", headers, body: "" };
+    const response = await directFetch(CERT)(`${this.urls[id]}/rpc`, init);
+    await response.arrayBuffer();
+    equal(response.status, 503);
+  }
+
+  /** Founds a cluster that n4 joins. Returns its configuration. */
+  async foundAndGrow(): Promise<InitialClusterConfig> {
+    await Promise.all([this.startAll(), this.startN4().says(/is admitted;/)]);
+    await until("the join to end", async () => {
+      const client = new MembershipClient(SECRET, directFetch(undefined));
+      return (await client.transfers(this.urls.n4!)).left === 0;
+    });
+    return (await this.cluster("n4")).initialConfig;
+  }
+
+  startN4(): NodeProcess {
+    return this.start("n4", ["--url", this.urls.n4!]);
+  }
+
+  /** Waits until n4 reaches every founder as a member of the cluster with this configuration. */
+  async untilFoundersAreBack(initialConfig: InitialClusterConfig): Promise<void> {
+    for (const id of FOUNDERS) {
+      await until(`${id} to be back`, async () => {
+        const answer = await askCluster(this.urls[id]!, { secret: SECRET, ca: CERT });
+        return answer.kind === "cluster" && isDeepStrictEqual(answer.initialConfig, initialConfig);
+      });
+    }
+    await until("a put to reach all owners", async () => {
+      const puts = ["a", "b", "c", "d"].map((key) => this.status("n4", `/kv/${key}?w=3&pw=3`, PUT));
+      return (await Promise.all(puts)).every((status) => status === 200);
+    });
   }
 
   /** Every founder has the same configuration, and serves with all three copies. */
@@ -234,6 +279,65 @@ test("a kill at each step of the founding leaves one cluster", async (nodes) => 
   await nodes.startAll();
   await nodes.requireOneCluster();
   deepEqual((await nodes.cluster("n1")).initialConfig, founded);
+});
+
+test("founders on empty disks go back to the members that call them", async (nodes) => {
+  const initialConfig = await nodes.foundAndGrow();
+  const wipeFounders = () => Promise.all(FOUNDERS.map((id) => nodes.wipe(id)));
+  const logs = () => FOUNDERS.map((id) => nodes.running.get(id)!.log).join("\n");
+
+  // They start at the same moment, and listen for ten seconds at most.
+  await wipeFounders();
+  await nodes.startAll(FOUNDERS, ["--gossip-interval-ms", "4000"]);
+  doesNotMatch(logs(), /founded a cluster/);
+  equal(
+    (await nodes.cluster("n1")).initialConfig.members[0]?.dataId,
+    initialConfig.members[0]?.dataId,
+  );
+
+  // The only call arrives at n2, which is restarted. The caller is down until all are waiting.
+  await Promise.all([nodes.kill("n4"), wipeFounders()]);
+  await nodes.start("n2").says(/waiting for 'n1'/);
+  await nodes.callAsN4("n2");
+  await nodes.kill("n2");
+  await nodes.start("n2").says(/waiting for the cluster of 'n4' at .* delete \S+\.peers/);
+  await nodes.start("n3").says(/waiting for/);
+  await nodes.start("n1").says(/waiting for 'n2' at \S+ \([^(]*cluster of 'n4'[^(]*\): /);
+  await nodes.startN4().says(READY);
+  await nodes.untilFoundersAreBack(initialConfig);
+  doesNotMatch(logs(), /founded a cluster/);
+
+  // No member calls until they have founded a cluster, which no client has used.
+  await Promise.all([nodes.kill("n4"), wipeFounders()]);
+  await nodes.startAll();
+  await nodes.requireOneCluster();
+  const second = (await nodes.cluster("n1")).initialConfig.members[0]?.dataId;
+  await nodes.startN4().says(READY);
+  await nodes.untilFoundersAreBack(initialConfig);
+  doesNotMatch(JSON.stringify(await nodes.cluster("n1")), new RegExp(`"${second}"`));
+
+  // A second cluster that holds a write keeps it.
+  await Promise.all([nodes.kill("n4"), wipeFounders()]);
+  await nodes.startAll();
+  await nodes.requireOneCluster();
+  equal(await nodes.status("n1", "/kv/theirs?w=3", PUT), 200);
+  nodes.startN4();
+  for (const id of FOUNDERS) {
+    await nodes.running.get(id)!.says(/'n4' of another cluster takes this node .* export its keys/);
+  }
+  equal(await nodes.status("n1", "/kv/theirs?r=3"), 200);
+});
+
+test("calls of strangers do not hinder a founding", async (nodes) => {
+  const named = ["--cluster", "dynamo"];
+  await Promise.all(["n1", "n2"].map((id) => nodes.start(id, named).says(/waiting for/)));
+  for (const id of ["n1", "n2"]) {
+    await nodes.callAsN4(id, {}, `not-${SECRET}`);
+    const others = [{ to: "n9" }, { cluster: "other" }, { sender: "n3" }, { sender: null }];
+    for (const changes of others) await nodes.callAsN4(id, changes);
+  }
+  await nodes.startAll(["n3"]);
+  await nodes.running.get("n1")!.says(/founded a cluster/);
 });
 
 test(

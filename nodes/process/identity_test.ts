@@ -1,5 +1,6 @@
 /** Nodes that are started by hand, as real processes: they know who they are, whatever happens around them. */
 import { deepEqual, doesNotMatch, equal, match, notEqual, ok } from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { withDirectory } from "../../tests/live_cluster.ts";
 import { refusal, start, type Started } from "./node_under_test.ts";
 import { freePorts } from "./ports.ts";
@@ -83,6 +84,19 @@ class Site {
     });
     await asked.promise;
     await placeholder.shutdown();
+  }
+
+  /** Runs a command of `dynamo admin`. Returns what it wrote on stderr. */
+  async admin(command: string): Promise<string> {
+    const program = fileURLToPath(new URL("../../cli/admin.ts", import.meta.url));
+    const args = [...command.split(" "), "--secret-file", "secret"];
+    const { code, stderr } = await new Deno.Command(Deno.execPath(), {
+      args: ["run", "-A", program, ...args],
+      cwd: this.directory,
+    }).output();
+    const text = new TextDecoder().decode(stderr);
+    equal(code, 0, text);
+    return text;
   }
 
   status = async (place: number) => await (await fetch(`${this.url(place)}/status`)).json();
@@ -212,6 +226,34 @@ Deno.test("with N=1, a stranger is not taken for a member, and a damaged file is
     equal(code, 2);
     match(stderr, /^\S+a\.db is damaged .* no other node has a copy of its keys\. Restore .*\n$/);
     deepEqual(Deno.readFileSync(site.kv("a")), damaged);
+  }));
+
+Deno.test("a lone node with writes refuses clients when members claim it, and its advice works", () =>
+  withSite(async (site) => {
+    await site.found(3, 3);
+    await site.stop("a");
+    // It takes its write at another port, so that it has it before the members call.
+    await site.start("lone", ...site.at("n1", 3));
+    equal(await site.code(3, "/kv/early", "PUT"), 200);
+    await site.stop("lone");
+    await site.start("lone", ...site.at("n1", 0));
+    await until("it is claimed", async () => await site.code(0, "/ready") === 503);
+    for (const method of ["GET", "PUT", "DELETE"]) deepEqual(await site.each(0, method), [503]);
+    equal(await site.code(0, "/health"), 200);
+
+    const { detail } = await (await fetch(`${site.url(0)}/kv/early`)).json();
+    const advice =
+      /'dynamo admin (export .*?)', start it with --join (\S+) .* 'dynamo admin (import .*?)'/;
+    match(detail, advice);
+    const [, exporting = "", member = "", importing = ""] = advice.exec(detail) ?? [];
+    match(await site.warnings(0), advice);
+    match(await site.admin(exporting), /warning: .* this node is a cluster of its own/);
+    match(await site.stop("lone"), advice);
+    await site.start("empty", ...site.at("n1", 0), "--join", member);
+    await site.whole(0);
+    await site.admin(importing);
+    equal(await site.code(0, "/kv/early"), 200);
+    deepEqual(await site.each(0, "GET"), [200]);
   }));
 
 Deno.test("--join waits for its node, and says so", () =>

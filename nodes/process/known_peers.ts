@@ -1,18 +1,25 @@
 /**
  * The addresses of a node's peers, in a small file beside its store. When the store is damaged, they
- * are all that tells whom to ask whether the node can be refilled. The file is only a hint: a node
- * works without it.
+ * are all that tells whom to ask whether the node can be refilled. A node without a cluster keeps the
+ * members there that have called it. The file is only a hint: a node works without it.
  */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { isNodeUrl } from "../rpc/validate_membership.ts";
 import { isNodeId } from "../rpc/validation.ts";
 import { isFile } from "../storage/disk/kv_file.ts";
 
+/** A member that has called a node without a cluster. Release 0.1 does not tell its URL. */
+export interface Caller {
+  readonly id: NodeId;
+  readonly url?: string;
+}
+
 interface KnownPeers {
   readonly id?: NodeId;
   readonly urls: readonly string[];
   /** Whether another node founded the cluster, so that this one's usual command founds none. */
   readonly hasJoined?: boolean;
+  readonly callers?: readonly Caller[];
 }
 
 export class KnownPeersFile {
@@ -26,16 +33,17 @@ export class KnownPeersFile {
   read(): KnownPeers {
     try {
       this.written = this.path === null ? "" : Deno.readTextFileSync(this.path);
-      const { id, urls, hasJoined } = JSON.parse(this.written);
-      return isNodeId(id) && urls.every(isNodeUrl) ? { id, urls, hasJoined } : { urls: [] };
+      const { id, urls, hasJoined, callers = [] } = JSON.parse(this.written);
+      const isValid = isNodeId(id) && urls.every(isNodeUrl) && callers.every(isCaller);
+      return isValid ? { id, urls, hasJoined, callers } : { urls: [] };
     } catch {
       return { urls: [] };
     }
   }
 
-  write(peers: Required<KnownPeers>): void {
+  write(peers: KnownPeers & { readonly id: NodeId }): void {
     const text = `${JSON.stringify(peers)}\n`;
-    const isNeedless = this.written === "" && peers.urls.length === 0;
+    const isNeedless = this.written === "" && peers.urls.length === 0 && !peers.callers;
     if (this.path === null || text === this.written || isNeedless) return;
     try {
       Deno.writeTextFileSync(`${this.path}.draft`, text);
@@ -45,4 +53,8 @@ export class KnownPeersFile {
       // The disk may be full. The next change of the membership tries again.
     }
   }
+}
+
+function isCaller({ id, url }: Caller): boolean {
+  return isNodeId(id) && (url === undefined || isNodeUrl(url));
 }

@@ -6,6 +6,7 @@
  */
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import type { NodeService } from "../host/node_service.ts";
+import { isFile } from "../storage/disk/kv_file.ts";
 import {
   askCluster,
   askClusterOf,
@@ -14,6 +15,7 @@ import {
   type NoRefill,
   whyNoRefill,
 } from "./ask_peers.ts";
+import { type ClaimFacts, reactToClaim } from "./claims.ts";
 import {
   belongsTo,
   hasCluster,
@@ -24,7 +26,7 @@ import {
 import { changesBetween, readCredentials } from "./credentials.ts";
 import { type DiskMemory, readMemory, remember } from "./disk_memory.ts";
 import { ID_DEFAULT, type NodeFlags } from "./flags.ts";
-import { candidateOf, type Wait } from "./founding.ts";
+import { candidateOf } from "./founding.ts";
 import { KnownPeersFile } from "./known_peers.ts";
 import { type NodeLog, type NodeOptions, type RunningNode, startNode } from "./node.ts";
 import { type NodeStore, openNodeStore } from "./node_store.ts";
@@ -57,6 +59,8 @@ interface Findings {
 const ASK_AGAIN_MS = 250;
 /** The time between two looks for peers that `--peers` lists at a new address. */
 const LOOK_AGAIN_MS = 2_000;
+/** The least time between two checks of one caller's claim. */
+const CHECK_AGAIN_MS = 1_000;
 
 export class NodeRunner {
   private flags: NodeFlags;
@@ -67,7 +71,8 @@ export class NodeRunner {
   private waiting: WaitingServer | null = null;
   private starting: Promise<void> = Promise.resolve();
   private isStopping = false;
-  private isCheckingClaim = false;
+  /** The URLs of callers whose claims are being checked, or have just been. */
+  private readonly claimants = new Set<string>();
   private hasCorrectedAddress = false;
 
   constructor(private options: RunnerOptions) {
@@ -163,7 +168,8 @@ export class NodeRunner {
     if (decision.kind === "refuse") throw new StartError(decision.reason);
     if (flags.port === 0) this.flags = { ...flags, port: facts.freePort };
     const address = ownAddress(this.flags, disk.lastStart?.address ?? {});
-    return await openWaitingServer(this.options, address, this.log);
+    const { likelyId: id, knownPeers, log } = this;
+    return await openWaitingServer(this.options, address, { id, flags, knownPeers, log });
   }
 
   private async decide(
@@ -182,7 +188,10 @@ export class NodeRunner {
         ? this.factsOf(disk, claim ?? await this.ask(disk))
         : {
           ...this.factsOf(disk, undefined),
-          answers: [...await this.askListed(waiting !== null), ...moved ? [moved] : []],
+          answers: claim
+            ? [claim]
+            : [...await this.askListed(waiting !== null), ...moved ? [moved] : []],
+          callers: await this.askCallers(waiting),
         };
       let decision = decideStart(facts);
       if (decision.kind === "start" && decision.formerUrl !== null) {
@@ -193,8 +202,11 @@ export class NodeRunner {
       }
       if (decision.kind === "refuse") throw new StartError(decision.reason);
       // A member that has lost its store must not found a cluster, which would call its keys absent.
-      const mayFound = !opened.isReplacement && !wasJoined;
-      if (decision.kind === "start" && (mayFound || decision.role !== "founder")) {
+      const veto = opened.isReplacement || wasJoined ? forPeers : waiting?.whyNoFounding() ?? null;
+      if (decision.kind === "start" && decision.role === "founder" && veto !== null) {
+        decision = { kind: "wait", reason: veto };
+      }
+      if (decision.kind === "start") {
         if (waiting === null || waiting.candidate === null) return decision;
         // The founder may have lost its disk since it answered, and found again on this node's word
         // that it has no cluster. So the node stops saying that, and acts only on later answers.
@@ -202,9 +214,7 @@ export class NodeRunner {
         continue;
       }
       if (waiting !== null) waiting.candidate = candidateOf(this.flags, likelyId, disk.dataId);
-      const { reason, topic = reason }: Wait = decision.kind === "start"
-        ? { reason: forPeers }
-        : decision;
+      const { reason, topic = reason } = decision;
       if (!told.has(topic)) this.log.info(reason);
       told.add(topic);
       await pause(ASK_AGAIN_MS);
@@ -220,6 +230,11 @@ export class NodeRunner {
     const urls = new Set([...this.listedUrls, ...needsAnswer ? this.knownPeers.read().urls : []]);
     const options = { ...this.options, ...!needsAnswer && { timeoutMs: IDENTIFY_MS } };
     return Promise.all([...urls].map((url) => askCluster(url, options)));
+  }
+
+  private askCallers(waiting: WaitingServer | null): Promise<PeerAnswer[]> {
+    const urls = waiting?.callers.flatMap(({ url }) => url ?? []) ?? [];
+    return Promise.all(urls.map((url) => askCluster(url, this.options)));
   }
 
   /**
@@ -314,21 +329,36 @@ export class NodeRunner {
     });
   }
 
-  /** A node that has acknowledged no write and has no peers becomes the member that others take it for. */
-  private async checkClaim(url: string, disk: DiskMemory): Promise<void> {
+  /** Asks a caller of another cluster whether that cluster lists this node, and acts on it. */
+  private async checkClaim(url: string, started: ClaimFacts["disk"]): Promise<void> {
     const service = this.node?.service;
-    if (service === undefined || this.isCheckingClaim) return;
-    const isUnused = () =>
-      !disk.holdsWrites && !service.hasAcknowledged && service.peerIds.length === 0;
-    if (!isUnused() || (this.options.file ?? this.flags.peers) !== undefined) return;
-    this.isCheckingClaim = true;
-    const claim = await askClusterOf(service.boot.self, [url], this.options).catch(() => undefined);
-    this.isCheckingClaim = false;
-    const decision = decideStart(this.factsOf(disk, claim));
-    if (decision.kind !== "start" || decision.formerUrl === null || !isUnused()) return;
+    if (service === undefined || this.claimants.has(url)) return;
+    const { store, replica, boot: { self: id } } = service;
+    const holdsWrites = () => started.holdsWrites || service.hasAcknowledged;
+    const isEmpty = () =>
+      store.count() === 0 && replica.recovery.status === "settled" && isFile(this.options.kv);
+    if (service.peerIds.length > 0 && !isEmpty()) return;
+    this.claimants.add(url);
+    const claim = await askClusterOf(id, [url], this.options).catch(() => undefined);
+    setTimeout(() => this.claimants.delete(url), CHECK_AGAIN_MS);
+    if (claim === undefined) return;
+    const membership = { marks: [], ...started.membership, state: replica.durableMembership };
+    const disk = { ...started, membership, holdsWrites: holdsWrites() };
+    const facts = { ...this.factsOf(disk, claim), disk, answer: claim, isEmpty: isEmpty() };
     const why = `the cluster of ${url} lists it as a member, and it holds no writes of its own`;
     // A request that was under way may still succeed while the node stops.
-    this.restart(service, why, () => isUnused() ? { claim } : {});
+    switch (reactToClaim(facts, id)) {
+      case "follow":
+        return this.restart(service, why, () => holdsWrites() ? {} : { claim });
+      case "start-over":
+        return this.restart(service, why, () => {
+          if (!isEmpty()) return {};
+          this.flags = { ...this.flags, id, ...started.lastStart?.address };
+          return { claim, outdated: why };
+        });
+      case "refuse-clients":
+        return service.contacts.onClaim(url);
+    }
   }
 
   /** `findings` is called when the node has stopped. */

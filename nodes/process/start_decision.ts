@@ -167,7 +167,7 @@ function addressWarnings(
 }
 
 /** The disk as if it had never founded a cluster. The node goes on listening where it did. */
-function withoutCluster(disk: DiskMemory): DiskMemory {
+export function withoutCluster(disk: DiskMemory): DiskMemory {
   const lastStart = disk.lastStart && { address: disk.lastStart.address, wasMember: false };
   const forgotten = { initialConfig: null, fixed: null, membership: null };
   return { ...disk, ...forgotten, condition: undefined, lastStart };

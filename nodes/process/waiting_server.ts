@@ -1,51 +1,106 @@
-/** What a node with `--peers` answers until it has a cluster: it is alive, not ready, and has none. */
+/**
+ * What a node with `--peers` answers until it has a cluster: it is alive, not ready, and has none.
+ *
+ * It also notes the members that call it as one of theirs. Their cluster exists, so from the first such
+ * call on the node is no candidate for a founding, also after a restart.
+ */
+import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { jsonAnswer } from "../http/json_answer.ts";
 import { problem } from "../http/problems.ts";
 import { plainMessage } from "../rpc/attachments.ts";
-import { ENVELOPE_HEADER, JSON_LINES, RPC_PATH, RpcCode } from "../rpc/messages.ts";
+import {
+  type Envelope,
+  ENVELOPE_HEADER,
+  type Introduction,
+  JSON_LINES,
+  parseEnvelope,
+  refuseEnvelope,
+  RPC_PATH,
+  RpcCode,
+} from "../rpc/messages.ts";
 import { respondWithMessages } from "../rpc/stream.ts";
+import { isNodeUrl } from "../rpc/validate_membership.ts";
+import { mayBelongTo } from "./claims.ts";
 import type { Credentials } from "./credentials.ts";
-import type { Candidate } from "./founding.ts";
+import type { NodeFlags } from "./flags.ts";
+import { type Candidate, listeningMs } from "./founding.ts";
+import type { Caller, KnownPeersFile } from "./known_peers.ts";
 import { listen } from "./listen.ts";
 import type { NodeLog, NodeOptions } from "./node.ts";
 import type { Address } from "./own_address.ts";
 import { BearerCheck } from "./secret.ts";
 
 const NO_CLUSTER = "the node has no cluster yet, and waits for its peers";
+const CALLERS_MAX = 16;
 
 export interface WaitingServer {
   /** What the node tells its peers. Null while it may be about to take a cluster. */
   candidate: Candidate | null;
+  /** The members beyond `--peers` that have called, the latest last. */
+  callers: readonly Caller[];
+  /** Why the node may neither found a cluster nor let another node found one; null if it may. */
+  whyNoFounding(): string | null;
   useCredentials(credentials: Credentials): void;
   close(): Promise<void>;
+}
+
+interface WaitingNode {
+  readonly id: NodeId;
+  readonly flags: NodeFlags;
+  readonly knownPeers: KnownPeersFile;
+  readonly log: NodeLog;
 }
 
 /** Throws `StartError`. */
 export async function openWaitingServer(
   options: NodeOptions,
   { host, port }: Address,
-  log: NodeLog,
+  { id, flags, knownPeers, log }: WaitingNode,
 ): Promise<WaitingServer> {
+  const stored = knownPeers.read();
+  const known = stored.id === id ? stored : { urls: [] };
+  const listensUntilMs = performance.now() + listeningMs(flags);
   const peers = new BearerCheck(options.secret, options.secondSecret);
   const server: WaitingServer = {
     candidate: null,
+    callers: known.callers ?? [],
+    whyNoFounding: () => {
+      if (server.callers.length > 0) return waitingForCallers(server.callers, id, knownPeers.path);
+      const isListening = performance.now() < listensUntilMs;
+      return isListening
+        ? "listening for members of an existing cluster before one is founded"
+        : null;
+    },
     useCredentials: ({ secret, secondSecret, tls }) => {
       peers.accept(secret, secondSecret);
       if (tls !== undefined) listening.use?.(tls);
     },
     close: () => listening.close(),
   };
+  const noteCall = (envelope: unknown) => {
+    const caller = callerIn(envelope, id, flags);
+    if (caller === null) return;
+    if (server.callers.some((each) => each.id === caller.id && each.url === caller.url)) return;
+    const others = server.callers.filter((each) => each.id !== caller.id);
+    const callers = server.callers = [...others, caller].slice(-CALLERS_MAX);
+    knownPeers.write({ ...known, id, callers });
+    log.info(waitingForCallers(callers, id, knownPeers.path));
+  };
   const answer = ({ url, headers, body }: Request): Response => {
     const path = URL.parse(url)?.pathname;
     if (path === "/health") return jsonAnswer({ status: "alive" });
+    const hasSecret = peers.passes(headers.get("authorization"));
+    if (path === RPC_PATH && hasSecret) noteCall(parseEnvelope(headers.get(ENVELOPE_HEADER)));
     // A member's stream has an envelope, and a starting node's single call has none.
     const isAsked = path === RPC_PATH && !headers.has(ENVELOPE_HEADER) &&
       headers.get("content-type")?.startsWith(JSON_LINES) === true;
     if (!isAsked || server.candidate === null) return problem("not-ready", NO_CLUSTER);
-    if (!peers.passes(headers.get("authorization"))) {
+    if (!hasSecret) {
       const detail = `${RPC_PATH} needs 'Authorization: Bearer' with the cluster's secret`;
       return problem("unauthorized", detail, {}, { "www-authenticate": 'Bearer realm="dynamo"' });
     }
+    const why = server.whyNoFounding();
+    if (why !== null) return problem("not-ready", `the node is ${why}`);
     return respondWithMessages(body, (_, send) => {
       // With this code, a node of any release that joins through this one asks again.
       const error = { code: RpcCode.overloaded, message: NO_CLUSTER, data: server.candidate };
@@ -58,5 +113,29 @@ export async function openWaitingServer(
     (request) => Promise.resolve(answer(request)),
     options.onDefect,
   );
+  if (server.callers.length > 0) log.info(waitingForCallers(server.callers, id, knownPeers.path));
   return server;
+}
+
+/** The member whose stream has this envelope; null if the stream is no reason not to found a cluster. */
+function callerIn(given: unknown, id: NodeId, flags: NodeFlags): Caller | null {
+  const envelope = given as Envelope & Introduction;
+  if (refuseEnvelope(given, String(envelope?.cluster)) !== null) return null;
+  const { sender, to = id, cluster, url } = envelope;
+  // A listed node is asked in any case. It may lose its disk after its call, and be a candidate again.
+  const isListed = flags.peers?.some((peer) => peer.id === sender);
+  if (isListed || to !== id || !mayBelongTo(flags, cluster)) return null;
+  return { id: sender, ...isNodeUrl(url) && { url: new URL(url).origin } };
+}
+
+function waitingForCallers(callers: readonly Caller[], id: NodeId, file: string | null): string {
+  const names = callers.map((each) =>
+    `'${each.id}' at ${each.url ?? "an unknown address (add it to --peers)"}`
+  );
+  return `waiting for the cluster of ${
+    names.join(", ")
+  }, which has called '${id}' as its member. ` +
+    `To found a new cluster instead, stop that cluster's nodes, ${
+      file === null ? "" : `delete ${file}, `
+    }and start '${id}' again`;
 }

@@ -24,7 +24,7 @@ export function healthRoutes(service: NodeService): RouteTable {
       answers: {
         200: { description: "It is ready", schema: "Ready" },
         503: "The node is starting or stopping, its peers refuse it, its storage fails, it has " +
-          "left or was removed; or there is no quorum",
+          "left or was removed, or it is alone and another cluster claims it; or there is no quorum",
       },
       handle: (_, { query }) => {
         service.polledAtMs = performance.now();

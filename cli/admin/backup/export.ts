@@ -11,7 +11,12 @@ import { RingReader } from "./ring_reader.ts";
 export async function exportCluster(access: Access, { out }: { out: string }): Promise<number> {
   access.requireSecret();
   const startedAt = new Date().toISOString();
-  const { members, reached: [{ status: { cluster, config } }] } = await findMembers(access);
+  const { members, reached: [{ status }] } = await findMembers(access);
+  const { cluster, config } = status;
+  // A node that another cluster claims is exported alone, which must not pass for that cluster's backup.
+  if (members.length === 1 && !status.ready) {
+    say(...status.warnings.map((each) => `warning: ${each}`));
+  }
   const settings = SETTINGS.parse(config);
   const reader = new RingReader(access, members, versioning(settings.mode));
   const text = new ExportText();
