@@ -14,6 +14,7 @@ import {
   EXIT_REFUSED,
   fail,
   integer,
+  items,
   newCommand,
   readArguments,
   writeAll,
@@ -59,8 +60,12 @@ function readFlags(): Flags {
   command
     .addOption(number("--sample <count>", "number of mistakes", 1, 100_000, 100))
     .option("--seed <seed>", "which mistakes", "1")
-    .option("--below <path>", "a folder of the project", "lib/dynamo")
-    .option("--tests <path>", "a folder whose tests are to notice them", "lib/dynamo")
+    .option(
+      "--below <paths>",
+      "folders or files of the project, with commas between them",
+      "lib/dynamo",
+    )
+    .option("--tests <paths>", "folders or files whose tests are to notice them", "lib/dynamo")
     .addOption(
       number("--fuzz-seeds <count>", "seeds for mistakes that tests miss", 0, FUZZ_SEEDS_MAX, 150),
     )
@@ -73,9 +78,9 @@ function readFlags(): Flags {
   return command.opts<Flags>();
 }
 
-async function candidatesBelow(folder: string): Promise<Candidate[]> {
+async function candidatesBelow(paths: string): Promise<Candidate[]> {
   const found: Candidate[] = [];
-  for (const [file, text] of await sourcesBelow(folder)) {
+  for (const [file, text] of await sourcesBelow(items(paths))) {
     const lines = text.split("\n");
     for (const mutation of mutationsOf(text)) {
       const { start, end } = mutation.host;
@@ -117,7 +122,7 @@ async function mutate(flags: Flags, stop: AbortController): Promise<Result[]> {
   if (sample.length === 0) {
     fail(`--below must hold code to break: '${flags.below}' has none`, EXIT_REFUSED);
   }
-  const tests = [...await testsBelow(flags.tests), "tests/transcripts_test.ts"];
+  const tests = [...await testsBelow(items(flags.tests)), "tests/transcripts_test.ts"];
   const orders = { tests, fuzzSeeds: flags.fuzzSeeds };
   const caughtBy = new Map<Candidate, string | null>();
   const sandbox = await Sandbox.create();
@@ -197,7 +202,11 @@ async function main(): Promise<void> {
   } catch (error) {
     if (error instanceof BrokenBaseline) fail(error.message, 1);
     if (!(error instanceof Deno.errors.NotFound)) throw error;
-    fail(`--below must be a folder of the project: '${flags.below}' is not`, EXIT_REFUSED);
+    const given = `'${flags.below}' or '${flags.tests}'`;
+    fail(
+      `--tests and --below must name folders or files of the project: ${given} does not`,
+      EXIT_REFUSED,
+    );
   }
   if (results.length === 0) fail("Stopped before any mistake was tried", EXIT_STOPPED);
   const missed = results.filter(({ caughtBy }) => caughtBy === null);

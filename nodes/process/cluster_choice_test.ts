@@ -4,7 +4,7 @@ import type { MemberStatus } from "../../lib/dynamo/types/ids.ts";
 import type { PeerAnswer } from "./cluster_choice.ts";
 import type { DiskMemory } from "./disk_memory.ts";
 import { readFlags } from "./flags.ts";
-import { candidateOf } from "./founding.ts";
+import { candidateOf, listeningMs } from "./founding.ts";
 import { decideStart, type NodeSetup } from "./start_decision.ts";
 
 const at = (node: number) => `http://127.0.0.1:${node}`;
@@ -103,6 +103,29 @@ Deno.test("each node, with each disk and each set of answers, starts as the tabl
       : `${decision.kind}: ${decision.reason}`;
     match(outcome, expected, `row ${row}: ${outcome}`);
   }
+});
+
+Deno.test("a node takes the cluster of a caller that knows it, unless a listed node has one", () => {
+  const clusterOf = (answers: PeerAnswer[], callers: PeerAnswer[]) => {
+    const facts = { hasSecret: true, hasKvToken: false, disk: empty("new"), freePort: 0 };
+    const decision = decideStart({
+      ...facts,
+      flags: flagsOf(`--id n1 ${PEERS}`),
+      answers,
+      callers,
+    });
+    return decision.kind === "start"
+      ? decision.remembered.initialConfig.members[0]?.dataId
+      : decision.kind;
+  };
+  equal(clusterOf([silent(2), none(3)], [silent(5), foreign(6), ours(4)]), "disk1");
+  equal(clusterOf([silent(2), none(3)], [silent(5), foreign(6)]), "wait");
+  equal(clusterOf([foreign(2), none(3)], [ours(4)]), "foreign");
+});
+
+Deno.test("a node listens for three of the longest gossip intervals, and at most 10 s", () => {
+  const lines = ["", "--gossip-interval-ms 100 --adaptive-gossip", "--gossip-interval-ms 5000"];
+  deepEqual(lines.map((line) => listeningMs(flagsOf(`--id n1 ${line}`))), [3_000, 1_200, 10_000]);
 });
 
 Deno.test("the founding records each founder's disk, weight and zone", () => {

@@ -3,6 +3,7 @@
  * sampled.
  */
 interface Equivalent {
+  /** Its path in `lib/dynamo`, or in the project if it begins with a slash. */
   readonly file: string;
   /** The whole expression or statement that is mutated; null for every number on the line. */
   readonly code: string | null;
@@ -311,6 +312,11 @@ export const EQUIVALENTS: readonly Equivalent[] = [
   ...ASSERTING.map(([file, code]) => ({ file, code, reason: "It only asserts." })),
 ];
 
+/** The path in the project of an entry's file. */
+export function pathOf(file: string): string {
+  return file.startsWith("/") ? file.slice(1) : `lib/dynamo/${file}`;
+}
+
 /** True if the entry names this code of its file, which begins on this line. */
 export function namesCode(entry: Equivalent, line: string, code: string): boolean {
   const isSame = entry.code === null ? /^[\d_]+$/.test(code) : entry.code === code;
@@ -319,6 +325,5 @@ export function namesCode(entry: Equivalent, line: string, code: string): boolea
 
 /** True if a mutation of this code, which begins on this line, is known to change nothing. */
 export function isEquivalent(path: string, line: string, code: string): boolean {
-  const file = path.replace("lib/dynamo/", "");
-  return EQUIVALENTS.some((entry) => entry.file === file && namesCode(entry, line, code));
+  return EQUIVALENTS.some((entry) => pathOf(entry.file) === path && namesCode(entry, line, code));
 }

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { EQUIVALENTS, namesCode } from "./equivalents.ts";
+import { EQUIVALENTS, namesCode, pathOf } from "./equivalents.ts";
 import { mutationsOf } from "./mutations.ts";
 
-/** Returns the code and the line of each mutation of a file of the core; none if the file is gone. */
+/** Returns the code and the line of each mutation of a file; none if the file is gone. */
 function mutationsIn(file: string): { readonly line: string; readonly code: string }[] {
-  const url = new URL(`../../lib/dynamo/${file}`, import.meta.url);
+  const url = new URL(`../../${pathOf(file)}`, import.meta.url);
   const text = existsSync(url) ? Deno.readTextFileSync(url) : "";
   const lines = text.split("\n");
   return mutationsOf(text).map(({ line, host }) => ({

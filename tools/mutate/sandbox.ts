@@ -45,21 +45,29 @@ async function copyFolder(from: string, to: string): Promise<void> {
   }
 }
 
-/** The sources below a folder of the project, without tests: path → text. */
-export async function sourcesBelow(folder: string): Promise<Map<string, string>> {
+/** The sources in these folders and files of the project, without tests: path → text. */
+export async function sourcesBelow(paths: readonly string[]): Promise<Map<string, string>> {
   const found = new Map<string, string>();
-  for (const file of await filesBelow(folder)) {
+  for (const file of await filesIn(paths)) {
     if (!isTest(file)) found.set(file, await Deno.readTextFile(join(PROJECT, file)));
   }
   return found;
 }
 
-/** The paths of the test files below a folder of the project. */
-export async function testsBelow(folder: string): Promise<string[]> {
-  return (await filesBelow(folder)).filter(isTest);
+/** The paths of the test files in these folders and files of the project. */
+export async function testsBelow(paths: readonly string[]): Promise<string[]> {
+  return (await filesIn(paths)).filter(isTest);
 }
 
 const isTest = (file: string) => file.endsWith("_test.ts");
+
+async function filesIn(paths: readonly string[]): Promise<string[]> {
+  const found = await Promise.all(paths.map(async (path) => {
+    const { isFile } = await Deno.stat(join(PROJECT, path));
+    return isFile ? [relative(PROJECT, join(PROJECT, path))] : await filesBelow(path);
+  }));
+  return [...new Set(found.flat())].filter((file) => file.endsWith(".ts"));
+}
 
 async function filesBelow(folder: string): Promise<string[]> {
   const entries = await Array.fromAsync(Deno.readDir(join(PROJECT, folder)));
@@ -67,7 +75,7 @@ async function filesBelow(folder: string): Promise<string[]> {
   for (const { name, isDirectory } of entries.toSorted((a, b) => a.name < b.name ? -1 : 1)) {
     const path = relative(PROJECT, join(PROJECT, folder, name));
     if (isDirectory) found.push(...await filesBelow(path));
-    else if (name.endsWith(".ts")) found.push(path);
+    else found.push(path);
   }
   return found;
 }
