@@ -128,6 +128,15 @@ Deno.test("a node listens for three of the longest gossip intervals, and at most
   deepEqual(lines.map((line) => listeningMs(flagsOf(`--id n1 ${line}`))), [3_000, 1_200, 10_000]);
 });
 
+Deno.test("an unused founding gives way to a list of several, and a stranger in a list is named", () => {
+  const founded = started(`--id n1 ${PEERS}`, unused, [none(2), none(3)]);
+  equal(founded.remembered.initialConfig.config.n, 3);
+  const alone = decide(`--id n1 --peers n1=${at(1)}`, unused, [], false);
+  equal(alone.kind === "start" && alone.role, "member");
+  const { warnings } = started(`--id n1 ${PEERS}`, member, [ours(2), foreign(3)]);
+  match(warnings.join(), /^\S+:3 of --peers belongs to another cluster/);
+});
+
 Deno.test("the founding records each founder's disk, weight and zone", () => {
   const line = `--id n1 ${PEERS} --zone a --seed s`;
   const answers = [none(2, `${PEERS} --zone b --weight 2`), none(3)];

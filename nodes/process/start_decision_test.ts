@@ -1,8 +1,10 @@
 /** The decision of a start, over all combinations of flags, disks and answers. */
-import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { deepEqual, equal, match, notEqual, ok } from "node:assert/strict";
 import type { MemberEntry } from "../../lib/dynamo/membership/membership_state.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
-import type { PeerAnswer, StartFacts } from "./cluster_choice.ts";
+import { type Identity, initialConfigIdOf } from "../host/node_identity.ts";
+import { FORMAT1_DEFAULTS } from "../migration/format1_cluster.ts";
+import { belongsTo, type PeerAnswer, type StartFacts } from "./cluster_choice.ts";
 import { makeInitialConfig } from "./cluster_config_file.ts";
 import type { DiskMemory } from "./disk_memory.ts";
 import { readFlags } from "./flags.ts";
@@ -56,6 +58,12 @@ const founder: DiskMemory = { ...lone, membership: { state, marks: [] } };
 const ours = { kind: "cluster", url: at(9), initialConfig: lone.initialConfig!, state } as const;
 const joined = after(`--id n2 --port 2 --join ${at(9)}`, empty("second"), { answer: ours });
 const elsewhere = after("--id n7 --port 7 --n 2", empty("foreign")).initialConfig!;
+const JOIN = `--join ${at(9)}`;
+/** The cluster's answer, with another entry for n2. */
+const telling = (changes: Partial<MemberEntry>) => ({
+  ...ours,
+  state: { ...state, members: [{ ...N2, ...changes }] },
+});
 const entryOf = ({ remembered, self }: NodeSetup) =>
   remembered.membership?.state.members.find(({ member }) => member.id === self.id);
 
@@ -255,4 +263,117 @@ Deno.test("a member keeps the era of its disk; a new disk takes the cluster's", 
   const eraOf = (disk: DiskMemory) =>
     started(`--id n2 --join ${at(9)}`, disk, { answer }).remembered.membership?.state.era;
   deepEqual([eraOf(joined), eraOf(empty("new"))], [undefined, 9]);
+});
+
+Deno.test("an unused founding is forgotten with its settings and its URL", () => {
+  const unused = { ...after("--id n1 --port 5", empty("new")), holdsWrites: false };
+  const { self, remembered } = started(JOIN, unused, { answer: ours });
+  deepEqual([remembered.initialConfig.config.n, self.url], [2, at(1)]);
+});
+
+Deno.test("a node alone founds with one copy, and only then rewrites its founding URL", () => {
+  const { config, members, ring } = started("--port 1", empty("new")).remembered.initialConfig;
+  deepEqual([config.n, members[0]?.weight, ring.members[0]?.weight], [1, 1, 1]);
+  notEqual(config.siblingBytesMax, FORMAT1_DEFAULTS.siblingBytesMax);
+  const urlAfterMove = (disk: DiskMemory) =>
+    started("--port 5", disk).remembered.initialConfig.members[0]?.url;
+  deepEqual([lone, founder].map(urlAfterMove), [at(5), at(1)]);
+});
+
+Deno.test("only a member is warned of too few copies, and an open address needs a secret", () => {
+  match(started("", lone).warnings.join(), /N is 2, but the cluster has only 1 member:/);
+  const answer = { ...ours, state: { ...state, members: [] } };
+  const { self, warnings } = started(`--id n3 ${JOIN}`, empty("new"), { answer });
+  deepEqual([self.weight, warnings], [1, []]);
+  match(refused("--host 10.0.0.1", lone, { hasSecret: false }), /Cannot listen on 10.0.0.1/);
+});
+
+Deno.test("a node takes the URL of its admission once, and a former member only the port", () => {
+  const proxy = { member: { ...N2.member, url: "https://proxy:7" } };
+  const membership = { state: telling(proxy).state, marks: [] };
+  const waiting = after(`--id n2 --port 2 ${JOIN}`, empty("second"), {
+    answer: { ...ours, state: { ...state, members: [] } },
+  });
+  equal(started("", { ...waiting, membership }).self.url, "https://proxy:7");
+  equal(started("", { ...joined, membership }).self.url, at(2));
+  const answer = telling({ ...proxy, memberStatus: "left" });
+  equal(started(`--id n2 ${JOIN}`, empty("new"), { answer }).self.url, at(7));
+  const open = `--id n3 --host 0.0.0.0 --url http://a:1 ${JOIN}`;
+  equal(started(open, empty("new"), { answer: ours }).self.url, "http://a:1");
+  equal(entryOf(started("--host 0.0.0.0 --port 22", joined))?.member.url, at(22));
+});
+
+Deno.test("a file's URL counts when it changes, and yields to --url", () => {
+  const file = makeInitialConfig({}, [at(1), at(2), at(3)]);
+  const first = after("--initial-config f", empty("new"), { file });
+  const moved = after("--initial-config f --port 50", first, { file });
+  const members = file.members.map((member, i) => ({ ...member, url: at(11 + i) }));
+  equal(started("--initial-config f", moved, { file: { ...file, members } }).self.url, at(11));
+  equal(started("--initial-config f", { ...moved, lastStart: null }, { file }).self.url, at(50));
+  const flagged = "--initial-config f --host 10.0.0.2 --url https://proxy";
+  const { host, url } = started(flagged, empty("new"), { file }).remembered.lastStart.address;
+  deepEqual([host, url], ["10.0.0.2", "https://proxy"]);
+});
+
+Deno.test("a member on a new disk is refused while a twin of its cluster answers", () => {
+  const args = `--id n2 ${JOIN}`;
+  const formerUrls = [
+    started(args, empty("new"), { answer: ours }),
+    started(args, joined, { answer: ours }),
+    started("--initial-config f", empty("new"), { file: ours.initialConfig }),
+  ].map(({ formerUrl }) => formerUrl);
+  deepEqual(formerUrls, [at(2), null, null]);
+  const twin = {
+    id: "n2",
+    fixedConfig: joined.fixed?.config,
+    initialConfigId: initialConfigIdOf(ours.initialConfig),
+  } as Identity;
+  match(refused(args, empty("new"), { answer: ours, occupant: twin }), /is a member already/);
+  for (const occupant of [{ ...twin, id: "n3" }, { ...twin, clusterIds: ["other"] }]) {
+    equal(started(args, empty("new"), { answer: ours, occupant }).role, "member");
+  }
+});
+
+Deno.test("a directory that was removed stays out after its id has joined again", () => {
+  const readmitted = { member: { ...N2.member, dataId: "third" }, version: 3 };
+  const answer = telling({ ...readmitted, removedData: ["second"] });
+  match(refused(JOIN, joined, { answer }), /it was removed from the cluster/);
+  equal(started(`--id n2 ${JOIN}`, empty("third"), { answer }).role, "member");
+});
+
+Deno.test("another founding is put up with at a member's address, or under a member's id", () => {
+  const anew = after(FOUNDER, empty("new")).initialConfig!;
+  for (const [url, initialConfig] of [[at(1), elsewhere], [at(9), anew]] as const) {
+    const answer = { kind: "cluster", url, initialConfig } as const;
+    equal(started(`--join ${url}`, joined, { answer }).role, "member");
+  }
+});
+
+Deno.test("data without a configuration belongs to a cluster like it that knows its directory", () => {
+  const bare = { ...joined, initialConfig: null, membership: null };
+  const config = { ...ours.initialConfig.config, n: 3 };
+  const unlike = { ...ours, initialConfig: { ...ours.initialConfig, config } };
+  const unknowing = telling({ member: { ...N2.member, dataId: "third" } });
+  deepEqual([ours, unlike, unknowing].map((view) => belongsTo(bare, view)), [true, false, false]);
+});
+
+Deno.test("a migrated store is rebuilt alone only if nothing shows that it had other founders", () => {
+  const LAUNCHED = "dynamo-0a1b2c";
+  const bare = (cluster: string, migrated?: { wasAlone: boolean; hasOtherFounders: boolean }) => ({
+    ...lone,
+    ...NOTHING,
+    fixed: { id: "n1", config: { ...lone.fixed!.config, cluster }, ...migrated && { migrated } },
+  });
+  const alone = { wasAlone: true, hasOtherFounders: false };
+  match(refused("", bare(LAUNCHED, alone)), /began with several members/);
+  match(refused("", bare("c", { ...alone, hasOtherFounders: true })), /began with several members/);
+  started(`--cluster ${LAUNCHED}`, bare(LAUNCHED, alone));
+  started("", bare(LAUNCHED));
+  const rebuilt = (wasAlone: boolean) => {
+    const { config, members } =
+      started("", bare("c", { ...alone, wasAlone })).remembered.initialConfig;
+    return [config.siblingBytesMax, members[0]?.dataId];
+  };
+  const { siblingBytesMax } = FORMAT1_DEFAULTS;
+  deepEqual([true, false].map(rebuilt), [[siblingBytesMax, "first"], [siblingBytesMax, undefined]]);
 });
