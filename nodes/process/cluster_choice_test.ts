@@ -123,9 +123,14 @@ Deno.test("a node takes the cluster of a caller that knows it, unless a listed n
   equal(clusterOf([foreign(2), none(3)], [ours(4)]), "foreign");
 });
 
-Deno.test("a node listens for three of the longest gossip intervals, and at most 10 s", () => {
-  const lines = ["", "--gossip-interval-ms 100 --adaptive-gossip", "--gossip-interval-ms 5000"];
-  deepEqual(lines.map((line) => listeningMs(flagsOf(`--id n1 ${line}`))), [3_000, 1_200, 10_000]);
+Deno.test("a node listens for three of the longest gossip intervals, within 1 to 10 s", () => {
+  const lines = ["0", "100 --adaptive-gossip", "1000", "5000"];
+  deepEqual(lines.map((line) => listeningMs(flagsOf(`--gossip-interval-ms ${line}`))), [
+    1_000,
+    1_200,
+    3_000,
+    10_000,
+  ]);
 });
 
 Deno.test("an unused founding gives way to a list of several, and a stranger in a list is named", () => {

@@ -47,6 +47,7 @@ export interface Wait {
   readonly topic?: string;
 }
 
+const LISTEN_MS_MIN = 1_000;
 const LISTEN_MS_MAX = 10_000;
 
 /**
@@ -55,7 +56,8 @@ const LISTEN_MS_MAX = 10_000;
  */
 export function listeningMs(flags: NodeFlags): number {
   const { gossipIntervalMs, adaptiveGossip } = clusterConfig(flags.config);
-  return Math.min(LISTEN_MS_MAX, 3 * gossipIntervalMs * (adaptiveGossip ? 4 : 1));
+  const intervalMs = gossipIntervalMs * (adaptiveGossip ? 4 : 1);
+  return Math.min(LISTEN_MS_MAX, Math.max(LISTEN_MS_MIN, 3 * intervalMs));
 }
 
 /** Throws {@link ConfigError}. */
