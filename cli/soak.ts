@@ -82,7 +82,7 @@ function readOptions(): Options {
   command.addHelpText(
     "after",
     `\nActs:\n${listed(ACTS.filter((act) => !isOperatorAct(act)))}\n\n` +
-      "Acts on a cluster that is started by hand, in a second part of the run. Each happens at\n" +
+      "Acts on clusters that are started by hand, in later parts of the run. Each happens at\n" +
       `least once, even if the load then lasts longer:\n${listed(ACTS.filter(isOperatorAct))}`,
   );
   readArguments(command);

@@ -36,7 +36,7 @@ Deno.test("soak: hand-started nodes stand every act of an operator, after a part
   const output: string[] = [];
   const report = await runSoak(shortSoak(acts, output));
   assert.equal(report.ok, true, `${describe(report)}\n${output.slice(-40).join("\n")}`);
-  assert.equal(report.rounds, 2);
+  assert.equal(report.rounds, 3);
   assert.deepEqual(acts.filter((act) => isOperatorAct(act) && report.acts[act] === 0), []);
 });
 
@@ -46,5 +46,22 @@ Deno.test("soak: a release that takes a stranger for a member fails that act", a
     const report = await runSoak({ ...shortSoak(["stranger"]), nodeProgram });
     assert.equal(report.ok, false);
     assert.match(describe(report), /FAIL {2}stranger of n1: the stranger (acknowledged|stores) /);
+  });
+});
+
+Deno.test("soak: a release that lets empty directories become a second cluster fails those acts", async () => {
+  await withRelease("e82594cd", async (project) => {
+    const nodeProgram = join(project, "cli", "node.ts");
+    const failures = [
+      ["refound", /FAIL {2}refound of n1, n2: n1 belongs to a second cluster/],
+      ["lone", /FAIL {2}lone of n1: after 5 s, it is still a ready cluster of its own/],
+    ] as const;
+    for (const [act, failure] of failures) {
+      const settleMs = act === "lone" ? 5_000 : 60_000;
+      assert.match(
+        describe(await runSoak({ ...shortSoak([act]), nodeProgram, settleMs })),
+        failure,
+      );
+    }
   });
 });

@@ -4,7 +4,7 @@ import { withDirectory } from "./live_cluster.ts";
 import { PROJECT } from "./sources.ts";
 
 /** The commits that were released. */
-type Release = "036b341" | "04a3087";
+type Release = "036b341" | "04a3087" | "e82594cd";
 
 /**
  * Runs `work` with a temporary directory that has the files of a release. A program in it uses the

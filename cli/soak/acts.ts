@@ -24,17 +24,27 @@ const ABOUT_OPERATOR_ACTS = {
   "full-disk": "a node's disk is full for a while",
 } as const;
 
+/** What happens to nodes that were started with `--peers`. */
+const ABOUT_LISTED_ACTS = {
+  refound: "all nodes of --peers start on empty directories, while the other members run",
+  lone: "a node starts without --peers on an empty directory, and takes writes before members call",
+} as const;
+
 /** Every act, and what it does. */
-export const ABOUT_ACTS = { ...ABOUT_FAULTS, ...ABOUT_OPERATOR_ACTS };
+export const ABOUT_ACTS = { ...ABOUT_FAULTS, ...ABOUT_OPERATOR_ACTS, ...ABOUT_LISTED_ACTS };
 export type FaultAct = keyof typeof ABOUT_FAULTS;
-export type OperatorAct = keyof typeof ABOUT_OPERATOR_ACTS;
+export type OperatorAct = keyof typeof ABOUT_OPERATOR_ACTS | keyof typeof ABOUT_LISTED_ACTS;
 export type Act = FaultAct | OperatorAct;
 export const ACTS = Object.keys(ABOUT_ACTS) as readonly Act[];
 export const ACTS_DEFAULT: readonly Act[] = ["kill", "pause", "cut"];
 
 /** Acts that destroy what a disk has stored. */
-export const DESTROYING: readonly Act[] = ["wipe", "restore", "old-backup"];
+export const DESTROYING: readonly Act[] = ["wipe", "restore", "old-backup", "refound"];
 
 export function isOperatorAct(act: Act): act is OperatorAct {
-  return act in ABOUT_OPERATOR_ACTS;
+  return act in ABOUT_OPERATOR_ACTS || needsPeers(act);
+}
+
+export function needsPeers(act: Act): boolean {
+  return act in ABOUT_LISTED_ACTS;
 }

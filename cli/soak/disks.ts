@@ -16,6 +16,11 @@ export class Backup {
     await replaceDirectory(this.directory, this.copy);
   }
 
+  /** Leaves the node without a directory, as if its volume were not mounted. */
+  async takeAway(): Promise<void> {
+    await Deno.rename(this.directory, this.copy);
+  }
+
   async putBack(): Promise<void> {
     await replaceDirectory(this.copy, this.directory);
     await Deno.remove(this.copy, { recursive: true });

@@ -1,6 +1,7 @@
 /**
  * A cluster that is made as people make one on several machines: n1 founds it, and the other nodes
- * come with `--join`, one after another.
+ * come with `--join`, one after another. Or as few nodes as the quorums allow found it with `--peers`,
+ * and the others come with the same list.
  */
 import { askForJson } from "../../lib/client/node_requests.ts";
 import { makeInitialRing } from "../../lib/dynamo/ring/initial_ring.ts";
@@ -31,10 +32,14 @@ interface HandStartOptions
   extends Pick<LaunchOptions, "nodes" | "config" | "weights" | "zones" | "onOutput" | "signal"> {
   /** The path of `cli/node.ts` of another version. Default: this version. */
   readonly program?: string | undefined;
+  /** Starts all nodes with `--peers`. One more is added if otherwise all would be listed. */
+  readonly hasList?: boolean;
 }
 
 export class HandStartedCluster {
   private readonly members = new Map<string, HandStartedNode>();
+  /** The nodes of `--peers`. */
+  readonly listed: HandStartedNode[] = [];
   /** Nodes of other foundings. */
   private readonly strangers: HandStartedNode[] = [];
   private readonly listeners = new Set<(change: NodeChange) => void>();
@@ -106,11 +111,16 @@ export class HandStartedCluster {
   async start(node: HandStartedNode): Promise<void> {
     const { weight = 1, zone } = this.initialConfig.members.find(({ id }) => id === node.id) ?? {};
     const { initialConfigFile } = this.directory;
+    const own = { weight: weight === 1 ? undefined : weight, zone };
+    if (this.listed.length > 0) {
+      const peers = this.listed.map(({ id, url }) => `${id}=${url}`).join(",");
+      return await node.start([...this.settingFlags, ...flagsOf({ peers, ...own })]);
+    }
     await node.start(
       node.id === FOUNDER
         // The file has the founder's first address.
         ? this.founderFlags ?? ["--initial-config", initialConfigFile, "--url", node.url]
-        : flagsOf({ join: this.founder.url, weight: weight === 1 ? undefined : weight, zone }),
+        : flagsOf({ join: this.founder.url, ...own }),
     );
   }
 
@@ -160,19 +170,35 @@ export class HandStartedCluster {
   private async begin(): Promise<void> {
     const { initialConfig: { config, members }, options } = this;
     await Deno.writeTextFile(this.secretFile, this.secret, { mode: 0o600 });
+    await (options.hasList === true ? this.foundTogether(config) : this.foundAlone(config));
+    while (this.members.size < Math.max(members.length, this.listed.length + 1)) {
+      options.signal?.throwIfAborted();
+      await this.join();
+    }
+    await this.untilJoined();
+  }
+
+  private get settingFlags(): string[] {
+    const { cluster, n } = this.initialConfig.config;
+    return flagsOf({ ...this.options.config, cluster, n });
+  }
+
+  private async foundTogether({ r, w, pr, pw }: ClusterConfig): Promise<void> {
+    while (this.listed.length < Math.max(r, w, pr, pw)) {
+      this.listed.push(this.addMember(this.program));
+    }
+    await Promise.all(this.listed.map((node) => this.start(node)));
+  }
+
+  private async foundAlone(config: ClusterConfig): Promise<void> {
+    const { options, settingFlags: flags } = this;
     const founder = this.addMember(this.program);
-    const flags = flagsOf({ ...options.config, cluster: config.cluster, n: config.n });
     const known = await flagsKnownBy(this.program);
     const hasFlagsForAll = options.weights === undefined && options.zones === undefined &&
       flags.every((word) => !word.startsWith("--") || known.includes(word));
     if (hasFlagsForAll) this.founderFlags = flags;
     else await this.writeInitialConfig(config, founder);
     await this.start(founder);
-    while (this.members.size < members.length) {
-      options.signal?.throwIfAborted();
-      await this.join();
-    }
-    await this.untilJoined();
   }
 
   private async writeInitialConfig(config: ClusterConfig, { id, url }: HandStartedNode) {

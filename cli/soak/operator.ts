@@ -5,6 +5,7 @@
  */
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { SeededRandom } from "../../lib/random/seeded.ts";
+import { BACKUP_PATH, type RecordPage } from "../../nodes/backup/messages.ts";
 import { forEachConcurrently } from "../../nodes/cluster/cluster_convergence.ts";
 import type { ClusterView } from "../../nodes/cluster/cluster_view.ts";
 import type { OperatorAct } from "./acts.ts";
@@ -41,6 +42,8 @@ interface OperatorOptions {
 }
 
 interface Status {
+  readonly clusterId: string;
+  readonly ready: boolean;
   readonly config: ClusterConfig;
   readonly members: readonly { readonly id: string; readonly url: string }[];
 }
@@ -74,30 +77,42 @@ export class Operator {
 
   /** Whether all checks have passed. */
   private async attempt(act: OperatorAct): Promise<boolean> {
-    const { cluster, random, onAct, onDisturbed, onFailure } = this.options;
-    const [chosen = cluster.founder] = shuffled(this.members, random);
-    // Only a founder's id, with the same settings, gives another founding the same ring.
-    const node = act === "stranger" ? cluster.founder : chosen;
-    onAct(act, [node.id]);
-    onDisturbed([node.id]);
+    const { cluster, onAct, onDisturbed, onFailure } = this.options;
+    const nodes = this.nodesFor(act);
+    const [node = cluster.founder] = nodes;
+    const ids = nodes.map(({ id }) => id);
+    onAct(act, ids);
+    onDisturbed(ids);
     const { port } = node;
     try {
-      await this.act(act, node);
+      await this.act(act, node, nodes);
       await this.requireMember(node);
       return true;
     } catch (error) {
-      onFailure({ act, node: node.id, why: (error as Error).message });
+      onFailure({ act, node: ids.join(", "), why: (error as Error).message });
       // The disks can be compared only if the node runs.
       await node.end("SIGKILL");
       node.port = port;
       await cluster.start(node);
       return false;
     } finally {
-      onDisturbed([node.id]);
+      onDisturbed(ids);
     }
   }
 
-  private act(act: OperatorAct, node: HandStartedNode): Promise<void> {
+  private nodesFor(act: OperatorAct): HandStartedNode[] {
+    const { cluster, random } = this.options;
+    const drawn = shuffled(this.members, random);
+    if (act === "refound") return cluster.listed;
+    // Only a founder's id, with the same settings, gives another founding the same ring.
+    return act === "stranger" || act === "lone" ? [cluster.founder] : drawn.slice(0, 1);
+  }
+
+  private act(
+    act: OperatorAct,
+    node: HandStartedNode,
+    nodes: readonly HandStartedNode[],
+  ): Promise<void> {
     switch (act) {
       case "no-flags":
         return this.restartWithoutFlags(node);
@@ -109,6 +124,10 @@ export class Operator {
         return this.restoreOldBackup(node);
       case "full-disk":
         return this.fillDisk(node);
+      case "refound":
+        return this.emptyFounders(nodes);
+      case "lone":
+        return this.startAlone(node);
     }
   }
 
@@ -131,10 +150,13 @@ export class Operator {
     await this.options.cluster.start(node);
   }
 
-  private async putStrangerAt(node: HandStartedNode): Promise<void> {
+  /** Runs `check` while a cluster of one node, which holds the keys `theirs`, has the founder's port. */
+  private async withStrangerAt(
+    node: HandStartedNode,
+    theirs: readonly string[],
+    check: (stranger: HandStartedNode) => Promise<void>,
+  ): Promise<void> {
     const { cluster } = this.options;
-    const theirs = await this.probes.newKeys(node.id, KEYS);
-    const ours = await this.probes.newKeys(node.id, KEYS);
     const stranger = cluster.newStranger();
     try {
       // It takes its writes at another port, so that it has them before the members call it.
@@ -143,6 +165,20 @@ export class Operator {
       await Promise.all([stranger.end("SIGTERM"), node.end("SIGTERM")]);
       stranger.port = node.port;
       await stranger.start(cluster.foundingFlags);
+      await check(stranger);
+    } finally {
+      await stranger.end("SIGKILL");
+    }
+    await cluster.start(node);
+    const why = await this.whyNotAbsent(theirs, "keys of the stranger");
+    if (why !== null) throw new CheckFailure(why);
+  }
+
+  private async putStrangerAt(node: HandStartedNode): Promise<void> {
+    const { cluster } = this.options;
+    const theirs = await this.probes.newKeys(node.id, KEYS);
+    const ours = await this.probes.newKeys(node.id, KEYS);
+    await this.withStrangerAt(node, theirs, async (stranger) => {
       await this.wait();
       const through = clientOf(this.otherThan(node));
       const puts = await forEachConcurrently(ours, (key) => through.put(key, "ours", this.toAll));
@@ -156,12 +192,71 @@ export class Operator {
       );
       const leaked = keys.filter(({ key }) => ours.includes(key)).length;
       if (leaked > 0) throw new CheckFailure(`the stranger stores ${leaked} of ${KEYS} puts`);
+    });
+  }
+
+  private async startAlone(node: HandStartedNode): Promise<void> {
+    const { cluster } = this.options;
+    const theirs = await this.probes.newKeys(node.id, KEYS);
+    await this.withStrangerAt(node, theirs, async (lone) => {
+      await this.probes.until(async () => {
+        const { ready } = await cluster.ask<Status>(lone, "/status");
+        return ready ? "it is still a ready cluster of its own" : null;
+      });
+      await this.wait();
+      const client = clientOf(lone);
+      const results = [await client.get("any", { r: 1 }), await client.put("any", "", { w: 1 })];
+      if (results.some(({ outcome }) => outcome === "ok")) throw new CheckFailure("it serves /kv");
+      const { mark } = await cluster.ask<RecordPage>(lone, BACKUP_PATH);
+      const query = new URLSearchParams({ since: mark });
+      const { records } = await cluster.ask<RecordPage>(lone, `${BACKUP_PATH}?${query}`);
+      if (records.length === 0) throw new CheckFailure("an export gets none of its keys");
+    });
+  }
+
+  private async emptyFounders(nodes: readonly HandStartedNode[]): Promise<void> {
+    const { cluster } = this.options;
+    const idAt = async (node: HandStartedNode) =>
+      (await cluster.ask<Status>(node, "/status")).clusterId;
+    const clusterId = await idAt(cluster.founder);
+    await this.withoutVolumes(nodes, async () => {
+      for (const node of nodes) {
+        if (await idAt(node) === clusterId) continue;
+        throw new CheckFailure(`${node.id} belongs to a second cluster`);
+      }
+      await this.wait();
+    });
+  }
+
+  /**
+   * Starts the nodes together on empty directories, and runs `check`. Then their volumes come back, one
+   * at a time: the directory that gives way must not have the only copy of a write.
+   */
+  private async withoutVolumes(
+    nodes: readonly HandStartedNode[],
+    check: () => Promise<void>,
+  ): Promise<void> {
+    const { cluster } = this.options;
+    await this.requireRedundant();
+    const missing = new Map(nodes.map((node) => [node, new Backup(node.process.data)]));
+    const mount = async (node: HandStartedNode) => {
+      await node.end("SIGKILL");
+      await missing.get(node)?.putBack();
+      missing.delete(node);
+      await cluster.start(node);
+    };
+    await Promise.all(nodes.map((node) => node.end("SIGKILL")));
+    await Promise.all([...missing.values()].map((volume) => volume.takeAway()));
+    try {
+      await Promise.all(nodes.map((node) => cluster.start(node)));
+      await check();
+      for (const node of nodes) {
+        await mount(node);
+        await this.requireRedundant();
+      }
     } finally {
-      await stranger.end("SIGKILL");
+      await Promise.all([...missing.keys()].map(mount));
     }
-    await cluster.start(node);
-    const why = await this.whyNotAbsent(theirs, "keys of the stranger");
-    if (why !== null) throw new CheckFailure(why);
   }
 
   private async restoreOldBackup(node: HandStartedNode): Promise<void> {

@@ -6,7 +6,8 @@
  * within minutes, and neither memory nor disks grow with the duration.
  *
  * Faults befall a launched cluster. The acts of operators need nodes that were started by hand, so they
- * get a cluster of their own afterwards. The two parts share the time by their numbers of acts.
+ * get clusters of their own afterwards: one with `--join`, and one with `--peers`. The parts share the
+ * time by their numbers of acts.
  */
 import { clusterConfig } from "../../lib/dynamo/types/config.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
@@ -26,6 +27,7 @@ import {
   DESTROYING,
   type FaultAct,
   isOperatorAct,
+  needsPeers,
   type OperatorAct,
 } from "./acts.ts";
 import {
@@ -175,14 +177,17 @@ class Soak {
 
   async run(faults: readonly FaultAct[], byOperator: readonly OperatorAct[]): Promise<SoakReport> {
     const { seconds, acts, signal, onRound } = this.options;
-    if (byOperator.length === 0) return await this.withFaults(faults, seconds);
-    const faultSeconds = seconds * faults.length / acts.length;
-    if (faults.length > 0) {
-      const report = await this.withFaults(faults, faultSeconds);
-      if (!report.ok || signal?.aborted === true) return report;
-      onRound?.(report);
+    const parts = [byOperator.filter((act) => !needsPeers(act)), byOperator.filter(needsPeers)]
+      .filter((some) => some.length > 0);
+    if (parts.length === 0) return await this.withFaults(faults, seconds);
+    const secondsOf = (some: readonly Act[]) => seconds * some.length / acts.length;
+    let report = faults.length === 0 ? null : await this.withFaults(faults, secondsOf(faults));
+    for (const some of parts) {
+      if (report !== null && (!report.ok || signal?.aborted === true)) break;
+      if (report !== null) onRound?.(report);
+      report = await this.withOperator(some, secondsOf(some));
     }
-    return await this.withOperator(byOperator, seconds - faultSeconds);
+    return report as SoakReport;
   }
 
   private get launch(): LaunchOptions {
@@ -227,7 +232,8 @@ class Soak {
     const { launch, options: { actMs, settleMs, signal, nodeProgram, onFailedAct } } = this;
     const reaping = acts.includes("old-backup") ? quickReaping(clusterConfig(launch.config)) : {};
     const config = { ...launch.config, ...reaping };
-    const cluster = await HandStartedCluster.start({ ...launch, config, program: nodeProgram });
+    const how = { config, program: nodeProgram, hasList: acts.some(needsPeers) };
+    const cluster = await HandStartedCluster.start({ ...launch, ...how });
     try {
       const watched = this.watch(cluster, await cluster.view());
       const operator = new Operator({
