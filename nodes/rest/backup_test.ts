@@ -72,6 +72,42 @@ test("a malformed batch or another mode writes nothing", async (node) => {
   equal(node.service.store.count(), 0);
 });
 
+test("malformed requests are refused with their cause", async (node) => {
+  const [low, high] = ["1", "2"].map((digit) => digit.repeat(32));
+  const queries = [
+    [`from=${low}&to=${low}`, /after from/],
+    [`from=${high}&to=${low}`, /after from/],
+    ["to=1", /32 lower-case/],
+    [`since=${"m".repeat(257)}`, /since/],
+  ] as const;
+  for (const [query, cause] of queries) {
+    match(
+      (await problemOf(await node.send(`/backup/records?${query}`, { headers }))).detail,
+      cause,
+    );
+  }
+  const records = Array(1_000).fill({ key: "k", siblings: [VERSION] });
+  const bodies = [
+    [[], /must be an object/],
+    [{ mode: "dvv", records: [], ["x".repeat(99)]: 1 }, /unknown field 'x{60}'/],
+    [{ mode: "dvv", records: {} }, /must be a list/],
+    [{ mode: "dvv", records: [...records, records[0]] }, /at most 1000$/],
+  ] as const;
+  for (const [json, cause] of bodies) {
+    const init = { method: "POST", headers, body: JSON.stringify(json) };
+    match((await problemOf(await node.send("/backup/records", init))).detail, cause);
+  }
+  equal((await post(node, records)).status, 200);
+});
+
+test("a node that another cluster claims is exported, and takes no import", async (node) => {
+  await node.put("/kv/k", "v");
+  node.service.contacts.onClaim("http://member");
+  const { records } = await page(node);
+  equal(records.length, 1);
+  equal((await problemOf(await post(node, records))).type, "not-ready");
+});
+
 test("at the limit of keys, new ones are refused and known ones merged", async (node) => {
   const records = ["known", "new"].map((key) => ({ key, siblings: [VERSION] }));
   await post(node, records.slice(0, 1));

@@ -1,0 +1,196 @@
+/** What `admin export` writes and says, and how its file comes to be. */
+import { deepEqual, equal, match, notEqual, rejects } from "node:assert/strict";
+import { withDirectory } from "../../../tests/live_cluster.ts";
+import type { Access } from "../access.ts";
+import { exportCluster } from "./export.ts";
+import { openInput, writeOutput } from "./files.ts";
+import { DOWN, known, record, replacing, ScriptedMembers } from "./members_under_test.ts";
+
+/** Takes the place of the process's outputs, signals and exit. */
+function capturing() {
+  const stack = new DisposableStack();
+  const seen = {
+    stdout: "",
+    stderr: "",
+    interrupt: () => {},
+    exit: Promise.withResolvers<unknown>(),
+  };
+  for (const name of ["stdout", "stderr"] as const) {
+    // A sink may take fewer bytes than it is given.
+    const writeSync = (bytes: Uint8Array) => {
+      seen[name] += new TextDecoder().decode(bytes.subarray(0, 50));
+      return Math.min(50, bytes.length);
+    };
+    stack.use(replacing(Deno[name], "writeSync", writeSync));
+    stack.use(replacing(Deno[name], "write", (bytes) => Promise.resolve(writeSync(bytes))));
+  }
+  stack.use(replacing(Deno, "addSignalListener", (_, listener) => seen.interrupt = listener));
+  stack.use(replacing(Deno, "exit", seen.exit.resolve as typeof Deno.exit));
+  return Object.assign(seen, { [Symbol.dispose]: () => stack.dispose() });
+}
+
+interface Case {
+  readonly ids?: readonly string[];
+  readonly ready?: boolean;
+  readonly isJson?: boolean;
+  readonly hasSecret?: boolean;
+}
+
+/** Exports a cluster of which only n1 answers. */
+async function exported(out: string, given: Case = {}) {
+  const { ids = ["n1"], ready = true, isJson = false, hasSecret = true } = given;
+  using members = new ScriptedMembers(({ id }) =>
+    id === "n1" ? { records: [record("1")] } : { failure: DOWN }
+  );
+  const settings = { mode: "dvv", siblingsMax: 9, siblingBytesMax: 99 };
+  const status = {
+    id: "n1",
+    cluster: "c",
+    ready,
+    config: { n: 3, r: 2, w: 2, pr: 0, pw: 0, ...settings },
+    ringVersion: "",
+    recovery: { status: "settled", waitingFor: [] },
+    members: ids.map((id) => known(id)),
+    keys: 1,
+    bytesOnDisk: null,
+    hints: {},
+    peers: {},
+    antiEntropy: { ready: true },
+    warnings: ["it is claimed"],
+  };
+  const access = {
+    urls: ["http://n1"],
+    isJson,
+    timeoutMs: members.timeoutMs,
+    requireSecret: () => equal(hasSecret, true, "this needs the secret"),
+    ask: (url: string, path: string) =>
+      url === "http://n1" && path === "/status" ? Promise.resolve(status) : members.ask(url, path),
+  };
+  using seen = capturing();
+  equal(await exportCluster(access as unknown as Access, { out }), 0);
+  return { stdout: seen.stdout, stderr: seen.stderr.replace(/^.*\r.\[K/s, "") };
+}
+
+const namesIn = (directory: string) => [...Deno.readDirSync(directory)].map(({ name }) => name);
+
+Deno.test("export: standard output has only the data, and a file leaves it to the result", async () => {
+  const { stdout, stderr } = await exported("-");
+  const [head, line, end, ...rest] = stdout.trimEnd().split("\n").map((text) => JSON.parse(text));
+  deepEqual([head.format, head.version, head.cluster, head.siblingsMax], [
+    "dynamo-export",
+    1,
+    "c",
+    9,
+  ]);
+  deepEqual(line, { key: "1", siblings: record("1").siblings });
+  deepEqual([end.end, end.keys, end.unreachable, rest], [true, 1, [], []]);
+  equal(stderr, "Exported 1 key.\n");
+  equal((await exported("-", { isJson: true })).stderr, '{"keys":1,"unreachable":[]}\n');
+  await withDirectory(async (directory) => {
+    const out = `${directory}/file`;
+    deepEqual(await exported(out), { stdout: `Exported 1 key to ${out}.\n`, stderr: "" });
+  });
+  await rejects(exported("-", { hasSecret: false }), /needs the secret/);
+});
+
+Deno.test("export: it warns of members that it missed, and of a lone node that is not ready", async () => {
+  const { stdout, stderr } = await exported("-", { ids: ["n1", "n2"], ready: false });
+  match(stdout, /"unreachable":\["n2"\]/);
+  match(
+    stderr,
+    /^warning: n2 was not read completely: it is down\nwarning: only writes with W of 2 or more/,
+  );
+  match((await exported("-", { ready: false })).stderr, /^warning: it is claimed\n/);
+});
+
+Deno.test("export: a file is private, and is synced before and after it gets its name", () =>
+  withDirectory(async (directory) => {
+    using _seen = capturing();
+    const [out, link] = [`${directory}/file`, `${directory}/link`];
+    await Deno.writeTextFile(out, "earlier");
+    await Deno.symlink(out, link);
+    const steps: string[] = [];
+    const { sync, close } = Deno.FsFile.prototype;
+    using _sync = replacing(Deno.FsFile.prototype, "sync", function (this: Deno.FsFile) {
+      steps.push(
+        `sync of a ${this.statSync().isFile ? "file" : "directory"}: ${Deno.readTextFileSync(out)}`,
+      );
+      return sync.call(this);
+    });
+    using _close = replacing(Deno.FsFile.prototype, "close", function (this: Deno.FsFile) {
+      steps.push("close");
+      close.call(this);
+    });
+    await writeOutput(link, (write) => write("later"));
+    deepEqual(steps, ["sync of a file: earlier", "close", "sync of a directory: later", "close"]);
+    deepEqual([Deno.statSync(out).mode! & 0o777, Deno.lstatSync(link).isSymlink], [0o600, true]);
+  }));
+
+Deno.test("export: a failure or Ctrl-C leaves the earlier file, and nothing else", () =>
+  withDirectory(async (directory) => {
+    using seen = capturing();
+    const out = `${directory}/file`;
+    await Deno.writeTextFile(out, "earlier");
+    const failing = writeOutput(out, (write) => write("half").then(() => Promise.reject(DOWN)));
+    await rejects(failing, /it is down/);
+    deepEqual(namesIn(directory), ["file"]);
+    const idle = seen.interrupt = () => {};
+    const interrupted = writeOutput(out, async () => {
+      match(namesIn(directory).sort().join(), /^file,file\.\w{8}\.partial$/);
+      notEqual(seen.interrupt, idle);
+      seen.interrupt();
+      equal(await seen.exit.promise, 130);
+      deepEqual(namesIn(directory), ["file"]);
+    });
+    await rejects(interrupted, {
+      exitCode: 1,
+      message: `cannot write ${out}: No such file or directory`,
+    });
+    equal(await Deno.readTextFile(out), "earlier");
+  }));
+
+Deno.test("export: it writes into a pipe, and says which output cannot be written", () =>
+  withDirectory(async (directory) => {
+    using _seen = capturing();
+    const pipe = `${directory}/pipe`;
+    await new Deno.Command("mkfifo", { args: [pipe] }).output();
+    using reader = await Deno.open(pipe, { read: true, write: true });
+    await writeOutput(pipe, (write) => write("data"));
+    equal(Deno.statSync(pipe).isFifo, true);
+    equal(await reader.read(new Uint8Array(9)), 4);
+    await rejects(writeOutput(`${directory}/none/file`, (write) => write("")), { exitCode: 2 });
+    using _broken = replacing(
+      Deno.stdout,
+      "write",
+      () => Promise.reject(new Error("Broken pipe (os error 32)")),
+    );
+    await rejects(writeOutput("-", (write) => write("data")), {
+      message: "cannot write the output: Broken pipe",
+    });
+  }));
+
+Deno.test("import: a file is read in place, and standard input from a copy without a name", () =>
+  withDirectory(async (directory) => {
+    const copies: string[] = [];
+    const { makeTempFile } = Deno;
+    using _temporary = replacing(Deno, "makeTempFile", async () => {
+      copies.push(await makeTempFile({ dir: directory }));
+      return copies.at(-1) as string;
+    });
+    const readTwice = async (path: string) => {
+      using input = await openInput(path);
+      const text = async () =>
+        (await Array.fromAsync(input.chunks(), (chunk) => new TextDecoder().decode(chunk))).join(
+          "",
+        );
+      return [input.name, await text(), await text(), copies.length];
+    };
+    const path = `${directory}/file`;
+    await Deno.writeTextFile(path, "data");
+    deepEqual(await readTwice(path), [path, "data", "data", 0]);
+    using source = await Deno.open(path);
+    using _input = replacing(Deno.stdin, "read", (buffer) => source.read(buffer));
+    deepEqual(await readTwice("-"), ["standard input", "data", "data", 1]);
+    deepEqual(namesIn(directory), ["file"]);
+    await rejects(openInput(`${directory}/none`), { exitCode: 2, message: /^cannot read/ });
+  }));

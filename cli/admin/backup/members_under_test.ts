@@ -1,0 +1,108 @@
+/** For tests: members whose pages a test writes, in virtual time. */
+import { ok } from "node:assert/strict";
+import type { Position } from "../../../lib/dynamo/ring/position.ts";
+import type { MemberStatus } from "../../../lib/dynamo/types/ids.ts";
+import type { KnownMember, RecordPage } from "../../../nodes/backup/messages.ts";
+import { type Access, AdminError, EXIT_UNWELL } from "../access.ts";
+
+/** More requests, or more looks at the clock between two requests, are an endless loop. */
+const REQUESTS_MAX = 400;
+const LOOKS_MAX = 30;
+
+/** The position that begins with these hex digits. */
+export const at = (digits: string): Position => digits.padEnd(32, "0");
+export const DOWN = new AdminError("it is down", EXIT_UNWELL);
+
+export function known(id: string, memberStatus: MemberStatus = "member", version = 0): KnownMember {
+  return { id, url: `http://${id}`, memberStatus, version };
+}
+
+/** A record at the position with which its key begins. A higher counter supersedes a lower one. */
+export function record(key: string, counter = 1): RecordPage["records"][number] {
+  const clock = counter === 1 ? [] : [["a", counter - 1] as const];
+  const version = { value: "YQ==", contentType: "a/b", dot: ["a", counter] as const, stampUs: 1 };
+  return { key, position: at(key.split("-")[0] as string), siblings: [{ ...version, clock }] };
+}
+
+/** Replaces a property until the result is disposed of. */
+export function replacing<T extends object, K extends keyof T>(
+  object: T,
+  name: K,
+  value: T[K],
+): Disposable {
+  const own = Object.getOwnPropertyDescriptor(object, name);
+  Object.defineProperty(object, name, { value, configurable: true });
+  return {
+    [Symbol.dispose]: () =>
+      void (own ? Object.defineProperty(object, name, own) : Reflect.deleteProperty(object, name)),
+  };
+}
+
+interface PageRequest {
+  readonly url: string;
+  readonly id: string;
+  /** How many requests this member has had before. */
+  readonly nth: number;
+  readonly atMs: number;
+  readonly from: Position;
+  readonly to: Position | null;
+  readonly since: string | null;
+}
+
+/** How an answer differs from that of a sound member without records, and how long it takes. */
+export type Script = (
+  request: PageRequest,
+) => (Partial<RecordPage> & { readonly failure?: AdminError; readonly ms?: number }) | undefined;
+
+export class ScriptedMembers implements Disposable {
+  readonly requests: PageRequest[] = [];
+  readonly timeoutMs = 1_000;
+  private nowMs = 500_000;
+  private looks = 0;
+  private readonly clock = replacing(performance, "now", () => {
+    ok(++this.looks <= LOOKS_MAX, "the reader waits without asking");
+    return this.nowMs;
+  });
+
+  constructor(private readonly script: Script) {}
+
+  readonly ask = ((url: string, path: string) => this.page(url, path)) as Access["ask"];
+
+  requestsOf(id: string): PageRequest[] {
+    return this.requests.filter((request) => request.id === id);
+  }
+
+  private async page(url: string, path: string): Promise<RecordPage> {
+    const { hostname: id, searchParams: query } = new URL(path, url);
+    const [from, to, since] = [query.get("from") as Position, query.get("to"), query.get("since")];
+    this.looks = 0;
+    const nth = this.requestsOf(id).length;
+    const request = { url, id, nth, atMs: this.nowMs, from, to, since };
+    ok(this.requests.push(request) <= REQUESTS_MAX, "the reader does not come to an end");
+    ok(to === null || (to.length === from.length && from < to), `${path} is no part of the ring`);
+    const { failure, ms = 0, records = [], ...page } = this.script(request) ?? {};
+    // All requests of a round leave at the same moment.
+    await Promise.resolve();
+    this.nowMs += ms;
+    if (failure !== undefined) throw failure;
+    const end = page.end ?? to;
+    const isInside = ({ position }: { position: Position }) =>
+      since !== null && position >= from && (end === null || position < end);
+    return {
+      node: id,
+      members: [],
+      mark: `${id}.${nth}`,
+      moved: since === null,
+      complete: [{ start: at("0"), end: at("0") }],
+      recovering: false,
+      damaged: [],
+      ...page,
+      end,
+      records: records.filter(isInside),
+    };
+  }
+
+  [Symbol.dispose](): void {
+    this.clock[Symbol.dispose]();
+  }
+}
