@@ -23,7 +23,7 @@ import type { PutCoordinator } from "./requests/put_coordinator.ts";
 import type { ReadRepair } from "./requests/read_repairs.ts";
 import type { Micros, NodeId } from "./types/ids.ts";
 import type { PeerReply } from "./types/peer_messages.ts";
-import type { StoredRecord } from "./types/records.ts";
+import type { Doubt, StoredRecord } from "./types/records.ts";
 
 type AnyCoordinator =
   | GetCoordinator
@@ -71,7 +71,12 @@ interface ConversationHandler<C extends Coordinator = Coordinator> {
   /** Replicas may have been silent for `patienceMs`; without it, silence means nothing yet. */
   onPatienceOver?(parts: Parts, conversation: Conversation<C>): Silence;
   /** This node's own record, for a conversation that reads it. */
-  onRecord?(parts: Parts, conversation: Conversation<C>, record: StoredRecord | null): void;
+  onRecord?(
+    parts: Parts,
+    conversation: Conversation<C>,
+    record: StoredRecord | null,
+    doubt?: Doubt,
+  ): void;
   onRecordFailed?(parts: Parts, conversation: Conversation<C>, reason: string): void;
 }
 
@@ -91,8 +96,8 @@ const HANDLERS: {
       const nodes = reads.onPatienceOver(conversation, coordinator);
       return silenceIn(node, coordinator, nodes);
     },
-    onRecord: ({ reads }, conversation, record) =>
-      reads.onOwnRead(conversation, conversation.coordinator, record),
+    onRecord: ({ reads }, conversation, record, doubt) =>
+      reads.onOwnRead(conversation, conversation.coordinator, record, doubt),
     onRecordFailed: ({ node, reads }, conversation, reason) =>
       reads.onCallFailed(conversation, conversation.coordinator, node.self, reason),
   },

@@ -24,8 +24,11 @@ type DiskHandler =
 
 const HANDLERS: Readonly<Record<DiskUser, DiskHandler>> = {
   "records": {
-    "loaded": ({ node }, { id, record }, completions) =>
-      completions.handle(node.records.onLoaded(id, record, node.out)),
+    "loaded": ({ node }, { id, record, full }, completions) =>
+      // A node without peers has refused no copy of an acknowledged write.
+      completions.handle(
+        node.records.onLoaded(id, record, node.out, full && node.peers.length > 0),
+      ),
     "stored": ({ node }, { id, writes = 0 }, completions) => {
       // Only records count. If saving the lives of peers counted, peers would save in turn, for ever.
       node.writes = Math.max(node.writes, writes);

@@ -19,6 +19,7 @@ import { DiskLatency } from "./records/disk_latency.ts";
 import { HintBook } from "./records/hints.ts";
 import { LocalRecords } from "./records/local_records.ts";
 import { DiskAge } from "./recovery/disk_age.ts";
+import { DiskPast } from "./recovery/disk_past.ts";
 import { PeerLives } from "./recovery/lives.ts";
 import { RecoveryCore } from "./recovery/recovery_core.ts";
 import { TombstoneWatch } from "./repair/tombstone_watch.ts";
@@ -51,6 +52,7 @@ export class NodeContext {
   readonly tombstones: TombstoneWatch;
   readonly disk: DiskLatency;
   readonly recovery: RecoveryCore;
+  readonly past: DiskPast;
   readonly diskAge: DiskAge;
   readonly removal: Removal;
   /** The last known life of each peer: it tells a peer that has started on an older disk. */
@@ -77,7 +79,9 @@ export class NodeContext {
     this.membership = new Membership(initialConfig, boot.self, boot.membership);
     this.conversations = new Conversations(this.membership);
     this.lives = new PeerLives(boot.membership?.peers);
-    this.diskAge = new DiskAge(boot, this.membership, this.config.reapIntervalMs !== 0);
+    this.past = new DiskPast(boot, initialConfig, this.membership);
+    const isReaping = this.config.reapIntervalMs !== 0;
+    this.diskAge = new DiskAge(boot, this.membership, isReaping, this.past.isBlank);
     this.registry = new Registry(this, this.membership);
     this.recovery = new RecoveryCore(boot.self, boot);
     this.writes = boot.writes;
@@ -115,6 +119,7 @@ export class NodeContext {
     this.removal.onRing();
     this.diskAge.onRing();
     this.conversations.onRing();
+    this.past.onRing(before, after);
     // On a disk that was replaced or restored, marks describe an earlier state and do not count.
     const isFilled = (part: Interval) =>
       this.recovery.cause === null && this.membership.isFilled(part);

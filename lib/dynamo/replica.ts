@@ -19,6 +19,7 @@ import { ReplyDispatch } from "./reply_dispatch.ts";
 import type { TreeKeeper } from "./repair/tree_keeper.ts";
 import { validateRequest } from "./requests/request_options.ts";
 import type { Interval } from "./ring/ownership.ts";
+import type { Position } from "./ring/position.ts";
 import type { Ring } from "./ring/ring.ts";
 import { StorageCompletions } from "./storage_completions.ts";
 import type { Boot, RecoveryState } from "./types/boot.ts";
@@ -107,6 +108,8 @@ export class Replica {
         if (this.diskSuspicion !== null) this.node.removal.refuse(event.id);
         else if (event.request.method === "anti-entropy") {
           this.parts.antiEntropy.orders.onRequest(event.id, event.request);
+        } else if (event.request.method === "loss.accept") {
+          this.parts.recoveryDriver.lostRanges.accept(event.id, event.request.ranges);
         } else this.parts.acts.onOrder(event.id, event.request);
         break;
       case "reply":
@@ -155,13 +158,19 @@ export class Replica {
         : null);
   }
 
+  /** The starts of this node's ranges that are lost, as far as it knows: see `lost_ranges.ts`. */
+  get lostRanges(): Position[] {
+    return this.parts.recoveryDriver.lostRanges.starts;
+  }
+
   /** The ranges that this node owns, has not fenced, and holds completely. */
   get completeRanges(): Interval[] {
-    const { ring, membership, ownership, recovery, self } = this.node;
+    const { ring, membership, ownership, past, recovery, self } = this.node;
     if (!recovery.knowsItsRanges) return [];
     return ring.rangesOf(self)
       .filter((range) => !membership.isFenced(range) && ownership.isRangeComplete(range))
       .map((range) => ring.range(range))
+      .filter(({ start }) => !past.lacks(start))
       .map(({ start, end }) => ({ start, end }));
   }
 
@@ -250,7 +259,7 @@ export class Replica {
     node.removal.report();
     gossipDriver.start();
     this.parts.recoveryDriver.start();
-    if (!node.membership.isInitial) acts.wake();
+    acts.start();
     if (config.hintedHandoff) handoff.onTick();
     if (config.reapIntervalMs !== 0) {
       const at = node.out.now + config.reapIntervalMs * MICROS_PER_MS;

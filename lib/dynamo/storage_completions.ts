@@ -46,10 +46,11 @@ export class StorageCompletions {
     }
   }
 
-  private onRead({ read, key, record }: StorageCompletion & { kind: "read" }): void {
+  private onRead({ read, key, record, doubt }: StorageCompletion & { kind: "read" }): void {
     const { node } = this;
     if (read.kind === "request") {
-      node.out.respond(read.request, { status: "record", siblings: record?.siblings ?? [] });
+      const reply = { status: "record", siblings: record?.siblings ?? [] } as const;
+      node.out.respond(read.request, doubt === undefined ? reply : { ...reply, doubt });
       return;
     }
     if (read.kind === "orphan") {
@@ -63,7 +64,7 @@ export class StorageCompletions {
     }
     const conversation = node.conversations.get(read.conversation);
     if (conversation === undefined) return;
-    handlerOf(conversation).onRecord?.(this.parts, conversation, record);
+    handlerOf(conversation).onRecord?.(this.parts, conversation, record, doubt);
   }
 
   private onReadFailed(
@@ -97,7 +98,8 @@ export class StorageCompletions {
     // A tombstone beside a value is no conflict for a client: it reads one value.
     const values = valuesOf(siblings).length;
     if (values > 1) out.emit({ type: "siblings", key, count: values });
-    if (!("hintFor" in change) || change.hintFor === null) this.noteForeign(key);
+    const isHandOver = change.kind === "hint-done" || change.kind === "let-go";
+    if (!isHandOver && (!("hintFor" in change) || change.hintFor === null)) this.noteForeign(key);
     switch (change.kind) {
       case "write":
         if (change.hintFor !== null) this.noteHint(key, change.hintFor);
@@ -120,8 +122,11 @@ export class StorageCompletions {
         break;
       case "let-go":
         this.parts.orphanedReplicas.onLetGo(key);
+        if (siblings.length > 0) this.noteLeftBehind(key);
         break;
       case "hint-done":
+        this.parts.orphanedReplicas.onHintDone(key, siblings);
+        this.parts.acts.wake();
         break;
       case "rewrite":
         this.parts.reads.onRecovered(key, false);
@@ -157,8 +162,12 @@ export class StorageCompletions {
         break;
       case "let-go":
         this.parts.orphanedReplicas.onLetGo(key);
+        this.noteLeftBehind(key);
         break;
       case "hint-done":
+        // The disk may have stored it nevertheless.
+        this.noteLeftBehind(key);
+        break;
       case "rewrite":
         break;
       case "recover":
@@ -168,8 +177,8 @@ export class StorageCompletions {
   }
 
   /**
-   * This node may hold a copy of a key that it does not own, or no longer: a delivered hint, or a
-   * late write. The owners have to be asked whether they hold it.
+   * This node may hold a copy of a key that it no longer owns, such as a late write. The owners have
+   * to be asked whether they hold it.
    */
   private noteForeign(key: string): void {
     if (!this.node.membership.isInitial) this.noteLeftBehind(key);

@@ -11,6 +11,7 @@ import { Ring } from "../dynamo/ring/ring.ts";
 import type { ClusterConfig } from "../dynamo/types/config.ts";
 import type { Life } from "../dynamo/types/life.ts";
 import { isRestless } from "./checkers/checker.ts";
+import { acceptLoss } from "./cluster_view.ts";
 import { US_PER_MS } from "./faults/link_rules.ts";
 import {
   divergentKeys,
@@ -323,6 +324,8 @@ export class RunDriver implements Driver {
 
   private startRound(world: World): void {
     this.rounds++;
+    // Every disk that will ever return is back.
+    acceptLoss(world);
     const isScrubbed = this.scenario.config.scrubIntervalMs > 0;
     const keys = this.healsItself
       ? unreadableKeys(world, this.keys).filter((key) => !isScrubbed || isKeyLost(world, key))

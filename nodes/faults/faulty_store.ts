@@ -63,6 +63,10 @@ export class FaultyStore implements HostStore {
     return this.inner.writes;
   }
 
+  get refusesNewKeys(): boolean {
+    return this.faults.settings.disk.full || this.inner.refusesNewKeys;
+  }
+
   /** Drops the accesses that are being delayed. */
   close(): void {
     this.delays.close();

@@ -14,6 +14,7 @@ import type { Effect, Event, Reply } from "../../lib/dynamo/types/events.ts";
 import type { Micros, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { Observation } from "../../lib/dynamo/types/observations.ts";
 import type { PeerReply, PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
+import type { StoredRecord } from "../../lib/dynamo/types/records.ts";
 import { IdTable } from "../../lib/dynamo/util/id_table.ts";
 import { logDefect } from "../process/log.ts";
 import type { PeerCaller } from "../rpc/peer_caller.ts";
@@ -37,6 +38,7 @@ export type HostStore = Pick<
   | "writeMeta"
   | "saveDiskState"
   | "writes"
+  | "refusesNewKeys"
 >;
 
 /** The name of the membership document in the store. */
@@ -262,13 +264,17 @@ export class Host {
 
   private load({ id, key, position }: Effect & { kind: "load" }): void {
     const known = this.store.loadFromMemory(key, position);
-    if (known !== undefined) {
-      this.deliver({ kind: "loaded", id, record: known });
-      return;
-    }
+    if (known !== undefined) return this.loaded(id, known);
     this.store.load(key, position).then(
-      (record) => this.deliver({ kind: "loaded", id, record }),
+      (record) => this.loaded(id, record),
       (error) => this.storageFailed(id, error),
+    );
+  }
+
+  private loaded(id: number, record: StoredRecord | null): void {
+    const isFull = record === null && this.store.refusesNewKeys;
+    this.deliver(
+      isFull ? { kind: "loaded", id, record, full: true } : { kind: "loaded", id, record },
     );
   }
 

@@ -140,6 +140,7 @@ export class ScenarioFaults {
       this.change(fault);
       return;
     }
+    if (fault.kind === "accept-loss") return;
     const applier = this.applier(fault);
     switch (fault.kind) {
       case "restart":
@@ -208,7 +209,7 @@ export class ScenarioFaults {
     if (!this.active.delete(fault)) return;
     this.options.onFault(fault, false);
     if (isLinkFault(fault)) this.applyLinks();
-    else if (!isMembershipFault(fault)) this.apply(fault.node);
+    else if ("node" in fault && !isMembershipFault(fault)) this.apply(fault.node);
   }
 
   private applier({ node }: MachineFault): FaultApplier {
@@ -232,7 +233,7 @@ export class ScenarioFaults {
   private apply(id: NodeId): void {
     const all = [...this.active];
     const own = all.filter((fault): fault is MachineFault =>
-      !isLinkFault(fault) && !isMembershipFault(fault) && fault.node === id
+      "node" in fault && !isMembershipFault(fault) && fault.node === id
     );
     const has = (...kinds: FaultKind[]) => own.some(({ kind }) => kinds.includes(kind));
     const links = all.filter(isLinkFault).map(lasting).flatMap((each) => betweenNodes(each));

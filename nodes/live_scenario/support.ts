@@ -20,6 +20,8 @@ const WHY_NOT: { readonly [kind in FaultKind]?: string } = {
   "disk-corrupt": "all records of a node are in one file, so a single one cannot be damaged",
   "clock-skew": "processes of one machine share its clock",
   "return": "the disk of a removed node is not kept",
+  "unmount": "the launcher keeps one directory for each node",
+  "key-limit": "the limit of keys is fixed when a node starts",
   "clock-jump": "processes of one machine share its clock",
 };
 

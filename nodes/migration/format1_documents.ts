@@ -95,8 +95,7 @@ export function convertDocuments(
       membership,
       seal,
     },
-    // A member without a condition copies its ranges from the other owners.
-    condition: wasMember && isWhole ? "whole" : undefined,
+    condition: !wasMember ? undefined : isWhole ? "whole" : "recovering",
   };
 }
 

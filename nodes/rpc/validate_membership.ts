@@ -40,9 +40,15 @@ export function validateDocument(given: unknown): Invalid {
   if (!isObject(given)) return "it must be an object";
   return validateMembership(given["state"]) ??
     validateItems("marks", given["marks"], PLACES_LIMIT, isMark) ??
+    validateStarts(given["neverComplete"]) ??
     (given["peers"] === undefined
       ? null
       : validateItems("peers", given["peers"], MEMBERS_LIMIT, isPeerLife));
+}
+
+/** The starts of ranges, which may be left out. */
+export function validateStarts(given: unknown = []): Invalid {
+  return validateItems("neverComplete", given, PLACES_LIMIT, isPosition);
 }
 
 function isPeerLife(given: unknown): boolean {

@@ -7,6 +7,7 @@ import {
   isRangeRegister,
   isVersionName,
   validateMembership,
+  validateStarts,
 } from "./validate_membership.ts";
 import {
   areChildren,
@@ -44,12 +45,12 @@ const VALIDATORS: Record<Exclude<PeerReply["status"], "error">, (given: Given) =
   "gossip": ({ newer, wanted, membership }) =>
     validateList("newer", newer, isStateLine) ?? validateList("wanted", wanted, isNodeId) ??
       validateDigests(membership),
-  "boot": ({ remembered, life, lifeStatus, membership }) => {
+  "boot": ({ remembered, life, lifeStatus, membership, neverComplete }) => {
     if (remembered !== null && !isLife(remembered)) {
       return "remembered must be null or a life of the caller";
     }
     return isLife(life) && isLifeStatus(lifeStatus)
-      ? validateDifference(membership)
+      ? validateDifference(membership) ?? validateStarts(neverComplete)
       : "life and lifeStatus must be those of the answering node";
   },
   "membership": ({ state }) => validateMembership(state),

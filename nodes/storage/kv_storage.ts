@@ -158,6 +158,10 @@ export class KvStorage implements RecordStore {
     return this.parts.connection?.failure ?? this.#writer.failure;
   }
 
+  get refusesNewKeys(): boolean {
+    return this.#log.count >= (this.parts.recordsMax ?? Infinity) || this.failure !== null;
+  }
+
   async saveDiskState(state: DiskState): Promise<void> {
     this.#requireOpen();
     await this.identity.save(state);

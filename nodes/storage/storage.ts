@@ -45,6 +45,8 @@ export interface RecordStore {
    * becomes null by itself when the cause has ended, even if nobody writes.
    */
   readonly failure: string | null;
+  /** True while it would refuse the record of a new key: it fails, or is at its limit of records. */
+  readonly refusesNewKeys: boolean;
 
   /** Saves what the node knows about this disk. Resolves once durable. */
   saveDiskState(state: DiskState): Promise<void>;

@@ -1,4 +1,5 @@
 /** Tells what this node may do with a key, and which other nodes a request for the key goes to. */
+import type { DiskPast } from "../recovery/disk_past.ts";
 import type { Liveness } from "./liveness.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { Registry } from "../membership/registry.ts";
@@ -17,6 +18,7 @@ interface Context {
   readonly membership: Membership;
   readonly registry: Registry;
   readonly recovery: RecoveryCore;
+  readonly past: DiskPast;
   readonly ring: Ring;
   readonly peers: readonly NodeId[];
   readonly liveness: Liveness;
@@ -35,12 +37,12 @@ export class LocalOwnership {
       !this.node.ring.planned(range).includes(this.node.self);
   }
 
-  /**
-   * True if this node can hold the key only as a stand-in. After ranges have moved it may also be a
-   * former owner: see `orphaned_replicas.ts`.
-   */
-  isStandInOnly(key: string): boolean {
-    return this.node.membership.isInitial && this.isForeign(key);
+  /** True if this node owns the key, and the key's range was never complete on its disk. */
+  wasNeverComplete(key: string): boolean {
+    const { past, ring, self } = this.node;
+    if (past.isEmpty) return false;
+    const range = ring.rangeOfKey(key);
+    return past.lacks(ring.range(range).start) && ring.primaries(range).includes(self);
   }
 
   /** Returns the durable register of the key's range, for a peer; empty while it is the initial one. */

@@ -25,6 +25,8 @@ export class MembershipActs {
   private plans = 0;
   private isTicking = false;
   private tickDueAt = 0;
+  /** This node's entry before the last change of the ring. */
+  private ownEntry: MemberEntry | undefined;
 
   constructor(
     private readonly node: NodeContext,
@@ -33,7 +35,9 @@ export class MembershipActs {
     private readonly rangeSender: RangeSender,
     private readonly registerWriter: RegisterWriter,
     private readonly orphanedReplicas: OrphanedReplicas,
-  ) {}
+  ) {
+    this.ownEntry = node.membership.entry(node.self);
+  }
 
   // Orders ----------------------------------------------------------------------------------------
 
@@ -130,14 +134,20 @@ export class MembershipActs {
           ? { ...move, phase: "waiting" as const, keys: 0 }
           : { ...move, phase: transfer.phase, keys: transfer.keys };
       }),
-      orphanedReplicas: !this.orphanedReplicas.isClean,
+      // While no range has ever moved, such copies are a stand-in's, and no transfer waits for them.
+      orphanedReplicas: !membership.isInitial && !this.orphanedReplicas.isClean,
       hints: this.hints,
     };
   }
 
   // Ticks -----------------------------------------------------------------------------------------
 
-  /** Starts the ticks unless they run: at the start, and whenever the ring changes. */
+  start(): void {
+    this.stayUntilDone();
+    if (!this.node.membership.isInitial || !this.orphanedReplicas.isClean) this.wake();
+  }
+
+  /** Starts the ticks unless they run. */
   wake(): void {
     if (this.isTicking) return;
     this.isTicking = true;
@@ -145,7 +155,31 @@ export class MembershipActs {
   }
 
   onRing(): void {
+    this.stayUntilDone();
     this.wake();
+  }
+
+  /**
+   * Only a node itself can tell that it has left. But the entry of an earlier node with its id can win
+   * over its own, if the member that admitted it had not heard of that one. Then this node may hold
+   * the only copies of keys, so it goes on as a leaving one until it has handed them over.
+   */
+  private stayUntilDone(): void {
+    const { membership, registry, ring, self, boot, peers } = this.node;
+    const earlier = this.ownEntry;
+    const entry = this.ownEntry = membership.entry(self);
+    if (entry?.memberStatus !== "left") return;
+    const wasOwn = earlier?.memberStatus !== "left" && earlier?.member.dataId === boot.dataId;
+    if (!wasOwn && ring.rangesOf(self).length === 0) return;
+    const member = wasOwn ? earlier.member : entry.member;
+    const leaving = {
+      ...entry,
+      member,
+      memberStatus: "leaving" as const,
+      version: entry.version + 1,
+    };
+    const state = { members: [leaving], tokens: [], registers: [] };
+    registry.learn(state, { kind: "spread", state, to: [...peers] });
   }
 
   private schedule(): void {
@@ -229,6 +263,7 @@ export class MembershipActs {
     const entry = membership.entry(node.self) as MemberEntry;
     const left = { ...entry, memberStatus: "left" as const, version: entry.version + 1 };
     const state = { members: [left], tokens: [], registers: [] };
+    this.ownEntry = left;
     node.registry.learn(state, { kind: "gossip", to: [...node.peers] });
   }
 }

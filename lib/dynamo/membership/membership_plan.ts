@@ -64,11 +64,14 @@ export function draftOf(act: MembershipAct, planId: string, around: Around, rand
   const members = membersAfter(membership, entries);
   const { segments: _, ...planned } = now.state;
   const after = new Ring({ ...planned, tokens, members }, n);
+  const lost = act.kind === "remove" ? lastOwnedBy(act.node, around) : [];
+  const share = lost.reduce((sum, range) => sum + now.shareOf(range), 0);
   return {
     plan: {
       planId,
       act,
       moves: movesBetween(now, after),
+      ...(lost.length === 0 ? {} : { lost: { ranges: lost.length, share } }),
       balance: { before: sharesOf(now), after: sharesOf(after) },
     },
     change: { members: entries, tokens: changedPartitions(tokens, membership), registers: [] },
@@ -83,7 +86,10 @@ function requireSense(act: MembershipAct, around: Around): void {
   if (act.kind === "join") requireNewcomer(act, membership);
   else {
     const memberStatus = membership.memberStatus(act.node);
-    if (memberStatus !== "member" && !(memberStatus === "leaving" && act.kind !== "leave")) {
+    // A node that is said to have left may still own ranges: see `MembershipActs.onRing`.
+    const holdsData = memberStatus === "leaving" ||
+      (memberStatus === "left" && membership.ring.rangesOf(act.node).length > 0);
+    if (memberStatus !== "member" && !(holdsData && act.kind !== "leave")) {
       throw new ActError(
         `${cannot(act.kind, act.node)} as it is ${
           memberStatus === null
@@ -101,7 +107,7 @@ function requireSense(act: MembershipAct, around: Around): void {
         `${cannot(act.kind, act.node)} as it is alive: let it leave, or stop it first`,
       );
     }
-    requireSurvivors(act.kind, act.node, around);
+    if (!("force" in act)) requireSurvivors(act.kind, act.node, around);
   }
   if (act.kind === "replace") requireNewcomer(act, membership);
   if (act.kind === "leave" || act.kind === "remove") {
@@ -169,26 +175,23 @@ function requireMemory(id: NodeId, known: MemberEntry | undefined, membership: M
 }
 
 /**
- * Every range must keep an owner that has its data. One that is recovering may itself be waiting
- * for this node.
+ * The node's ranges that have no other owner with their data. One that is recovering may itself be
+ * waiting for this node.
  */
-function requireSurvivors(
-  kind: "remove" | "replace",
-  node: NodeId,
-  { membership, isRecovering }: Around,
-): void {
+function lastOwnedBy(node: NodeId, { membership, isRecovering }: Around): number[] {
   const { ring } = membership;
-  let orphaned = 0;
-  for (const range of ring.ranges) {
-    const others = ring.primaries(range).filter((id) =>
-      id !== node && membership.memberStatus(id) !== "removed" && !isRecovering(id)
-    );
-    if (others.length === 0) orphaned++;
-  }
-  if (orphaned === 0) return;
+  return ring.rangesOf(node).filter((range) =>
+    ring.primaries(range).every((id) => id === node || membership.isGone(id) || isRecovering(id))
+  );
+}
+
+function requireSurvivors(kind: "remove" | "replace", node: NodeId, around: Around): void {
+  const { length } = lastOwnedBy(node, around);
+  if (length === 0) return;
   throw new ActError(
-    `${cannot(kind, node)} as it is the last owner of the data in ${orphaned} ranges: start it ` +
-      "again, and let it leave",
+    `${cannot(kind, node)} as it is the last owner of the data in ${length} ranges: start it ` +
+      "again, and let it leave. If its disk is gone for good, remove it with --force: then " +
+      "these ranges are lost",
   );
 }
 

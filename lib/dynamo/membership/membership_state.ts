@@ -47,4 +47,7 @@ export interface MembershipDocument {
   readonly marks: readonly LocalMark[];
   /** The last lives of the other members that this node has heard of; absent where there are none. */
   readonly peers?: readonly PeerLife[];
+  /** See `disk_past.ts`. */
+  readonly neverComplete?: readonly Position[];
+  readonly blank?: true;
 }

@@ -1,10 +1,10 @@
 /**
- * Copies that a node still has of ranges that it no longer owns. It drops each only after every
- * current owner holds the same (an owner that lacks something is sent it): a former owner may have
- * the last copy of something that was never moved.
+ * Copies that a node has of keys that it does not own, as a former owner or as a stand-in whose hints
+ * have ended. It drops each only after every current owner holds the same (an owner that lacks
+ * something is sent it): the copy may be one of the W that a write was acknowledged with.
  *
- * It scans its disk page by page after its ranges have changed, and again until a whole pass has
- * found nothing that had to stay.
+ * It scans its disk page by page after a restart and after its ranges have changed, and again until a
+ * whole pass has found nothing that had to stay. The end of a hint needs no scan.
  */
 import type { NodeContext } from "../node_context.ts";
 import { withEra } from "../repair/era.ts";
@@ -13,12 +13,15 @@ import type { Ring } from "../ring/ring.ts";
 import { type Micros, MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
 import type { KeyDigest, KeyPlace, StoredRecord } from "../types/records.ts";
+import type { Siblings } from "../versions/versions.ts";
 
 const PAGE_RECORDS = 256;
 /** While clients need the disk, at most one page in this time, ms. */
 const BUSY_PAGE_MS = 250;
 /** Keys in one question. */
 const KEYS_MAX = 256;
+/** Copies of ended hints that wait for their question. A scan finds any further ones. */
+const DELIVERED_MAX = 4 * KEYS_MAX;
 
 /** One page's question to one owner. */
 export class OrphanCall {
@@ -61,16 +64,24 @@ export class OrphanedReplicas {
   private readonly copies = new Map<string, Copy>();
   /** Keys whose copies may go, and are not gone from the disk yet. */
   private readonly leaving = new Set<string>();
+  /** Copies whose hints have ended, and that the owners have not been asked about yet. */
+  private readonly delivered = new Map<string, Copy>();
+  /** Owners for which copies had to stay. The next pass waits until one of them is up. */
+  private readonly awaited = new Set<NodeId>();
+  private gaveUpAt: Micros = 0;
   private readonly questions = new Map<number, Question>();
 
   constructor(private readonly node: NodeContext) {
     // After a restart it is not known how far the last pass had come.
-    this.isDirty = !node.membership.isInitial;
+    const { membership, boot, peers, config } = node;
+    const mayHaveStoodIn = boot.previous !== undefined && peers.length >= config.n;
+    this.isDirty = !membership.isInitial || mayHaveStoodIn;
   }
 
   /** Whether no copy of a range that only others own is known to be here. */
   get isClean(): boolean {
-    return this.isPassOver && this.copies.size === 0 && this.leaving.size === 0;
+    return this.isPassOver &&
+      [this.copies, this.leaving, this.delivered, this.awaited].every(({ size }) => size === 0);
   }
 
   private get isPassOver(): boolean {
@@ -78,7 +89,17 @@ export class OrphanedReplicas {
   }
 
   onRing(before: Ring, after: Ring): void {
-    if (before !== after) this.isDirty = true;
+    if (before === after) return;
+    this.isDirty = true;
+    this.awaited.clear();
+    this.delivered.clear();
+  }
+
+  /** The disk has these siblings, and one hint less. */
+  onHintDone(key: string, siblings: Siblings): void {
+    if (siblings.length === 0 || !this.node.ownership.isForeign(key)) return;
+    if (this.delivered.size >= DELIVERED_MAX) this.isDirty = true;
+    else this.delivered.set(key, this.copyOf({ key, siblings }, this.node.membership.era));
   }
 
   /** A copy may have been left behind: the disk has to be scanned again. */
@@ -88,12 +109,28 @@ export class OrphanedReplicas {
 
   onTick(): void {
     const { node } = this;
-    if (this.scan !== null || this.copies.size > 0 || this.isPassOver) return;
+    if (this.scan !== null || this.copies.size > 0) return;
+    if (this.delivered.size > 0) return this.askAboutDelivered();
+    const restUs = node.config.handoffIntervalMs * MICROS_PER_MS;
+    const hasRested = Math.abs(node.out.now - this.gaveUpAt) >= restUs;
+    if (hasRested && [...this.awaited].some((owner) => node.liveness.isUp(owner))) {
+      this.awaited.clear();
+      this.isDirty = true;
+    }
+    if (this.isPassOver) return;
     // Clients may keep the disk busy for ever, and a node cannot leave before it is clean.
     const isTime = node.out.now - this.lookedAt >= BUSY_PAGE_MS * MICROS_PER_MS;
     if (node.disk.isBusy(node.out.now) && !isTime) return;
     if (this.cursor === null) this.isDirty = false;
     this.nextPage();
+  }
+
+  private askAboutDelivered(): void {
+    for (const [key, copy] of [...this.delivered].slice(0, KEYS_MAX)) {
+      this.delivered.delete(key);
+      this.copies.set(key, copy);
+    }
+    this.askOwners();
   }
 
   private nextPage(): void {
@@ -121,11 +158,13 @@ export class OrphanedReplicas {
    * well.
    */
   private consider(record: StoredRecord): void {
-    const { ring } = this.node;
     if (record.hintFor !== undefined || !this.node.ownership.isForeign(record.key)) return;
-    const owners = ring.primariesOfKey(record.key);
+    this.copies.set(record.key, this.copyOf(record, this.lookedIn));
+  }
+
+  private copyOf(record: StoredRecord, era: number): Copy {
     const digest = hexOf(recordDigest(record.key, record.siblings));
-    this.copies.set(record.key, { record, digest, era: this.lookedIn, waiting: new Set(owners) });
+    return { record, digest, era, waiting: new Set(this.node.ring.primariesOfKey(record.key)) };
   }
 
   private askOwners(): void {
@@ -196,10 +235,9 @@ export class OrphanedReplicas {
     if (copy.waiting.size > 0) return;
     this.copies.delete(key);
     node.counters.orphansDropped++;
-    // Where too many changes of the key are waiting, each of them calls for another pass.
     if (node.records.change(key, { kind: "let-go", digest: copy.digest }, node.out)) {
       this.leaving.add(key);
-    }
+    } else this.isDirty = true;
   }
 
   /** The disk has dropped the copy, or has failed to. */
@@ -213,7 +251,8 @@ export class OrphanedReplicas {
       // An answer to an earlier pass says nothing about this one.
       if (this.asked(each)?.waiting.has(owner) !== true) continue;
       this.copies.delete(each[0]);
-      this.isDirty = true;
+      this.awaited.add(owner);
+      this.gaveUpAt = this.node.out.now;
     }
   }
 

@@ -27,11 +27,12 @@ interface Listing {
   readonly end: Position;
   /** Keys that other nodes may have in a version that this node's disk lacks. */
   readonly sent: readonly string[];
+  readonly isIncomplete: boolean;
 }
 
 /** Who is told that a range was merged from one of its owners. */
 interface RecoveredListener {
-  onRangeMerged(start: Position, owner: NodeId): void;
+  onRangeMerged(start: Position, owner: NodeId, wasComplete: boolean): void;
   onRangeFailed(start: Position, owner: NodeId): void;
 }
 
@@ -150,7 +151,8 @@ export class RangeReceiver {
       return;
     }
     const sent = this.node.records.keysSentWithin(start, end);
-    this.listings.set(this.scanRange({ start, end }, after), { request, start, end, sent });
+    const listing = { request, start, end, sent, isIncomplete: this.node.past.lacks(start) };
+    this.listings.set(this.scanRange({ start, end }, after), listing);
   }
 
   private whyNotListed(
@@ -163,6 +165,9 @@ export class RangeReceiver {
     const owners = range === null ? [] : node.ring.primaries(range);
     if (range === null || !owners.includes(node.self)) {
       return `${node.self} does not hold it at this epoch`;
+    }
+    if (node.past.isPresumedFirst && node.recovery.roundEndsAt !== null) {
+      return `${node.self} has yet to hear whether this is its first disk`;
     }
     if (asked.purpose === "recovery") {
       // Another recovering owner takes what is here, complete or not: two of them must not wait for
@@ -195,7 +200,8 @@ export class RangeReceiver {
       const known = records.filter(({ key }) => !listing.sent.includes(key));
       const all = [...known, ...unknown.map((key) => ({ key, siblings: [] }))];
       const keys = digestsWithin(all, listing.start, listing.end);
-      this.node.out.respond(listing.request, { status: "keys", keys, next });
+      const incomplete = listing.isIncomplete ? { incomplete: true } as const : {};
+      this.node.out.respond(listing.request, { status: "keys", keys, next, ...incomplete });
     }
     const found = this.takeScan(id);
     if (found === undefined) return;
@@ -263,6 +269,13 @@ export class RangeReceiver {
       this.node.calls.ask(conversation, sender, { method: "range.fence", start, end, epoch });
     } else {
       transfer.enter("saving");
+      // Ranges may have been cut meanwhile. The mark counts where the epoch is the same.
+      for (const part of node.ring.partsOf(transfer)) {
+        const range = node.ring.rangeAt(part.start);
+        if (node.ring.epochOf(range) !== epoch) continue;
+        if (transfer.hasCompleteSource) node.past.onComplete(part.start);
+        else node.past.onTakenIncomplete(node.ring.range(range).start);
+      }
       const mark = { start, end, epoch, mark: "filled" } as const;
       node.registry.mark(mark, { kind: "filled", transfer: transfer.id });
     }
@@ -284,7 +297,7 @@ export class RangeReceiver {
 
   onReply(conversation: Conversation, transfer: RangeTransfer, reply: PeerReply): void {
     if (reply.status === "keys") {
-      transfer.onPage(reply.keys, reply.next);
+      transfer.onPage(reply.keys, reply.next, reply.incomplete);
       this.pump(conversation, transfer);
     } else if (reply.status === "stored" && transfer.phase === "fencing") {
       transfer.enter("closing");
@@ -316,7 +329,7 @@ export class RangeReceiver {
       this.end(transfer);
       return;
     }
-    if (transfer.after === null) transfer.sources.shift();
+    if (transfer.after === null) transfer.onSourceDone();
     this.askPage(conversation, transfer);
   }
 
@@ -356,11 +369,12 @@ export class RangeReceiver {
    * Ends the transfer, successful or not. If the range still has to move, the next tick starts it
    * again. `isMerged`: for a recovering node, everything that the owner holds was merged.
    */
-  private end({ id, start, mergedFrom }: RangeTransfer, isMerged = false): void {
+  private end(transfer: RangeTransfer, isMerged = false): void {
+    const { id, start, mergedFrom, hasCompleteSource } = transfer;
     this.node.conversations.end(id);
     this.underWay.delete(start);
     if (mergedFrom === null) return;
-    if (isMerged) this.onRecovered?.onRangeMerged(start, mergedFrom);
+    if (isMerged) this.onRecovered?.onRangeMerged(start, mergedFrom, hasCompleteSource);
     else this.onRecovered?.onRangeFailed(start, mergedFrom);
   }
 

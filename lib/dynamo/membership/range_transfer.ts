@@ -45,6 +45,9 @@ export class RangeTransfer {
   readonly isSenderAlive: boolean;
   /** Whose keys are still to be listed in this pass, the current one first. */
   sources: NodeId[];
+  /** Whether all was copied from a source whose disk has ever been complete. */
+  hasCompleteSource = false;
+  private isSourceIncomplete = false;
 
   constructor(
     readonly id: number,
@@ -109,11 +112,19 @@ export class RangeTransfer {
   }
 
   /** A page of a source's keys: queues those that this node does not hold yet. */
-  onPage(keys: readonly KeyDigest[], next: KeyPlace | null): void {
+  onPage(keys: readonly KeyDigest[], next: KeyPlace | null, isIncomplete = false): void {
+    this.isSourceIncomplete ||= isIncomplete;
     this.after = next;
     for (const entry of keys) {
       if (this.covered.get(entry[0]) !== entry[1]) this.queue.push(entry);
     }
+  }
+
+  /** All keys of the current source are here. */
+  onSourceDone(): void {
+    this.sources.shift();
+    this.hasCompleteSource ||= !this.isSourceIncomplete;
+    this.isSourceIncomplete = false;
   }
 
   onPulled(key: string, digest: TreeHash): void {

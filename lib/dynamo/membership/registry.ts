@@ -7,6 +7,7 @@
  */
 import type { Outbox } from "../outbox.ts";
 import type { DiskAge } from "../recovery/disk_age.ts";
+import type { DiskPast } from "../recovery/disk_past.ts";
 import type { PeerLives } from "../recovery/lives.ts";
 import type { Ring } from "../ring/ring.ts";
 import type { LocalMark } from "../ring/ring_state.ts";
@@ -42,6 +43,7 @@ interface RegistryOwner {
   readonly config: { readonly timeoutMs: number };
   readonly lives: PeerLives;
   readonly diskAge: Pick<DiskAge, "learnable">;
+  readonly past: Pick<DiskPast, "document">;
   readonly out: Outbox;
 }
 
@@ -142,7 +144,7 @@ export class Registry {
     this.isDirty = false;
     this.current = this.next;
     this.next = [];
-    const known = this.membership.document();
+    const known = { ...this.membership.document(), ...this.node.past.document() };
     this.savingView = this.view(known.state);
     const peers = this.node.lives.listToSave(this.membership.peers);
     this.isSaving = true;

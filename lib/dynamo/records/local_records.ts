@@ -63,8 +63,7 @@ interface RecordOwner {
   readonly ownership: {
     /** True if this node neither owns the key nor will own it by the plan. */
     isForeign(key: string): boolean;
-    /** True if this node has also never owned the key, so it keeps the key only for others. */
-    isStandInOnly(key: string): boolean;
+    wasNeverComplete(key: string): boolean;
   };
   readonly hints: HintBook;
   readonly disk: DiskLatency;
@@ -77,6 +76,8 @@ interface PendingRead {
   readonly read: Read;
   /** What counts for this read although it was still being stored when the read began. */
   readonly ahead: Siblings;
+  /** As it was when the read began: the disk may be filled before the answer is given. */
+  readonly isLost: boolean;
 }
 
 export class LocalRecords {
@@ -155,7 +156,7 @@ export class LocalRecords {
     const work = this.works.get(key);
     const withSent = read.kind === "request" && read.withSent === true;
     const ahead = (withSent ? work?.sent : work?.buffered) ?? NO_SIBLINGS;
-    this.reads.set(id, { key, read, ahead });
+    this.reads.set(id, { key, read, ahead, isLost: this.owner.ownership.wasNeverComplete(key) });
     this.owner.disk.onStart(id, out.now);
   }
 
@@ -193,12 +194,19 @@ export class LocalRecords {
     this.worksBusy--;
   }
 
-  onLoaded(id: number, record: StoredRecord | null, out: Outbox): StorageCompletion[] {
+  /** `isFull`: there is no record, and the disk would refuse one. */
+  onLoaded(
+    id: number,
+    record: StoredRecord | null,
+    out: Outbox,
+    isFull = false,
+  ): StorageCompletion[] {
     this.owner.disk.onEnd(id, out.now);
     const waiting = this.reads.take(id);
     if (waiting !== undefined) {
-      const { read, key, ahead } = waiting;
-      return [{ kind: "read", read, key, record: this.withAhead(key, record, ahead) }];
+      const { read, key, ahead, isLost } = waiting;
+      const done = { kind: "read", read, key, record: this.withAhead(key, record, ahead) } as const;
+      return [isLost || isFull ? { ...done, doubt: isLost ? "lost" : "full" } : done];
     }
     const work = this.workOf.take(id);
     if (work === undefined) return [];
@@ -276,15 +284,11 @@ export class LocalRecords {
 
   private save(work: Work, before: StoredRecord, out: Outbox): void {
     const { key, position, record } = work;
-    const delivered = deliveredBy(work.applied);
-    const hints = hintChange(before, record, delivered);
+    const hints = hintChange(before, record, deliveredBy(work.applied));
     // A hint may be delivered twice. Counted off twice, it would leave another one undelivered.
     work.hints = hintChange(before, record, []);
     if (work.hints !== null) this.owner.hints.expect(work.hints);
-    const isHandedOver = delivered.length === work.applied.length &&
-      this.owner.ownership.isStandInOnly(key);
-    const isOver = record.hintFor === undefined &&
-      (record.siblings.length === 0 || isHandedOver);
+    const isOver = record.hintFor === undefined && record.siblings.length === 0;
     if (isOver) work.record = { key, siblings: [] };
     work.givenAway = isOver ? before.actor : undefined;
     work.before = before.siblings;

@@ -3,14 +3,14 @@
  * the membership and the state of its disk, again and again until it can decide. It never stores their
  * era, so another start finds the same evidence.
  *
- * Three kinds of disks lag without being backups, and go on: one without records, such as that of a node
- * that has left; one of a removed node, which stays out anyway; and a new one in a member's place that
- * has not heard of any era yet. Any other is outdated, and the host is told once.
+ * Two kinds of disks lag and go on: one without records, such as that of a node that has left, and one
+ * of a removed node, which stays out anyway. Any other is outdated, and the host is told once.
  */
 import { Membership } from "../membership/membership.ts";
 import { partDigestsOf } from "../membership/membership_difference.ts";
 import type { MembershipState } from "../membership/membership_state.ts";
 import type { NodeContext } from "../node_context.ts";
+import type { Position } from "../ring/position.ts";
 import type { Event } from "../types/events.ts";
 import { MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { Life, LifeStatus } from "../types/life.ts";
@@ -25,12 +25,18 @@ export class AgeQuestion {
   constructor(readonly id: number, readonly peer: NodeId) {}
 }
 
+interface PeerDisk {
+  readonly status: LifeStatus;
+  readonly era: number;
+  readonly neverComplete: ReadonlySet<Position>;
+}
+
 /** What is known so far. */
 interface Findings {
   /** This node's view of the membership, merged with those of its peers. */
   readonly view: Membership;
   /** What each peer last said of its own disk. */
-  readonly disks: Map<NodeId, { readonly status: LifeStatus; readonly era: number }>;
+  readonly disks: Map<NodeId, PeerDisk>;
   /** Null until the disk was looked at. */
   hasRecords: boolean | null;
   scan: number | null;
@@ -94,7 +100,8 @@ export class AgeInquiry {
     if (findings === null || reply?.status !== "boot") return;
     const state = reply.membership?.state;
     if (state !== undefined) this.onTold(state);
-    findings.disks.set(peer, { status: reply.lifeStatus, era: state?.era ?? 0 });
+    const neverComplete = new Set(reply.neverComplete);
+    findings.disks.set(peer, { status: reply.lifeStatus, era: state?.era ?? 0, neverComplete });
     this.decide(findings);
   }
 
@@ -116,9 +123,9 @@ export class AgeInquiry {
     // Only an answer brings the whole view of a member that is ahead.
     const isShown = [...disks.values()].some(({ era }) => diskAge.isBehind(era));
     if (!isShown || hasRecords === null) return;
-    if (!hasRecords || this.isRemovedIn(view) || this.isNewIn(view)) {
+    if (!hasRecords || this.isRemovedIn(view)) {
       this.findings = null;
-      diskAge.clear();
+      diskAge.clear(!hasRecords);
       registry.learn(view.state());
       return;
     }
@@ -133,13 +140,6 @@ export class AgeInquiry {
     return view.isGone(self) || view.entry(self)?.removedData?.includes(dataId) === true;
   }
 
-  /** Whether the directory has never been complete, and has heard of no era. */
-  private isNewIn(view: Membership): boolean {
-    const { membership, boot: { self, dataId, condition } } = this.node;
-    return condition === "recovering" && membership.era === 0 &&
-      [membership, view].every((each) => each.entry(self)?.member.dataId !== dataId);
-  }
-
   /**
    * Whether each range of this node has another owner with a complete disk; null while that cannot be
    * told. An owner that recovers is not waited for, because it waits for this node.
@@ -147,15 +147,18 @@ export class AgeInquiry {
   private isRefillable({ view, disks }: Findings): boolean | null {
     const { self } = this.node;
     const { ring } = view;
-    const isComplete = (owner: NodeId) => {
-      const disk = disks.get(owner);
-      return disk?.status === "settled" && disk.era >= view.era - 1;
-    };
-    const lacking = ring.rangesOf(self)
-      .map((range) => ring.primaries(range).filter((id) => id !== self && !view.isGone(id)))
-      .filter((others) => !others.some(isComplete));
-    if (lacking.length === 0) return true;
-    const isRecovering = (owner: NodeId) => disks.get(owner)?.status === "recovering";
-    return lacking.some((others) => others.every(isRecovering)) ? false : null;
+    let answer: boolean | null = true;
+    for (const range of ring.rangesOf(self)) {
+      const { start } = ring.range(range);
+      const others = ring.primaries(range).filter((id) => id !== self && !view.isGone(id))
+        .map((id) => disks.get(id));
+      const lacks = (disk?: PeerDisk): boolean =>
+        disk?.status === "recovering" || disk?.neverComplete.has(start) === true;
+      if (others.every(lacks)) return false;
+      const isComplete = (disk?: PeerDisk): boolean =>
+        disk?.status === "settled" && disk.era >= view.era - 1 && !lacks(disk);
+      if (!others.some(isComplete)) answer = null;
+    }
+    return answer;
   }
 }

@@ -10,8 +10,11 @@
  * The disk's era is the only evidence, so the node never adopts an era that is two ahead. It becomes a
  * *suspect* instead, and takes part in nothing until `age_inquiry.ts` has decided. Before it knows a
  * peer's era it gives that peer no record. What it sends by itself carries its era, and is refused.
+ *
+ * A former member is not asked about tombstones, so it adopts no era at all. Otherwise its disk would
+ * look recent, should it ever take a member's place again.
  */
-import type { Membership } from "../membership/membership.ts";
+import { isNewer, type Membership } from "../membership/membership.ts";
 import type { MembershipState } from "../membership/membership_state.ts";
 import type { Boot } from "../types/boot.ts";
 import type { NodeId } from "../types/ids.ts";
@@ -29,13 +32,14 @@ export class DiskAge {
   /** Peers whose era is not known yet. */
   private readonly unheard: Set<NodeId>;
 
-  /** `isReaping`: whether this node's settings let tombstones go. */
+  /** `isReaping`: whether this node's settings let tombstones go. `isBlank`: see `DiskPast`. */
   constructor(
     private readonly boot: Boot,
     private readonly membership: Membership,
     isReaping: boolean,
+    isBlank: boolean,
   ) {
-    this.mayBeOld = boot.previous !== undefined && boot.condition !== undefined;
+    this.mayBeOld = boot.condition !== undefined && !isBlank;
     // A node without peers asks nobody.
     this.awaitsAnswer = this.mayBeOld && membership.peers.length > 0 &&
       (isReaping || membership.era > 0);
@@ -61,8 +65,8 @@ export class DiskAge {
   }
 
   /** Takes note of a peer's era. False if the node is a suspect. */
-  accepts(era: number | undefined): boolean {
-    if (this.suspicion === null && this.isBehind(era)) {
+  accepts(era: number | undefined, isFormer = this.isFormerAfter([])): boolean {
+    if (this.suspicion === null && !isFormer && this.isBehind(era)) {
       this.suspicion = `The disk of ${this.boot.self} is older than the last reaping of ` +
         `tombstones (it is of era ${this.membership.era}, the cluster of era ${era}), and may ` +
         "hold keys that were deleted since";
@@ -87,9 +91,24 @@ export class DiskAge {
   /** What may be learned of news of the membership. Late messages must not raise the era step by step. */
   learnable(news: MembershipState): MembershipState {
     if (news.era === undefined) return news;
-    if (this.accepts(news.era)) return this.isUnchecked ? { ...news, era: 0 } : news;
+    const isFormer = this.isFormerAfter(news.members);
+    if (this.accepts(news.era, isFormer)) {
+      return isFormer || this.isUnchecked ? { ...news, era: 0 } : news;
+    }
     this.inquiry?.onTold(news);
     return { members: [], tokens: [], registers: [] };
+  }
+
+  /** Whether this node, or its directory, has left or was removed, once these entries are merged. */
+  isFormerAfter(entries: MembershipState["members"]): boolean {
+    const { self, dataId } = this.boot;
+    const known = this.membership.entry(self);
+    const told = entries.find(({ member }) => member.id === self);
+    const entry = told !== undefined && (known === undefined || isNewer(told, known))
+      ? told
+      : known;
+    return entry?.memberStatus === "left" || entry?.memberStatus === "removed" ||
+      entry?.removedData?.includes(dataId) === true;
   }
 
   /** Members come and go: former ones are not waited for. */
@@ -97,9 +116,10 @@ export class DiskAge {
     for (const peer of this.unheard) if (!this.membership.isActive(peer)) this.unheard.delete(peer);
   }
 
-  /** The disk lags for a good reason, and can bring nothing back. */
-  clear(): void {
+  /** The disk can bring nothing back: it `isEmpty`, or else the node is kept out as a removed one. */
+  clear(isEmpty: boolean): void {
     this.suspicion = null;
+    if (!isEmpty) return;
     this.mayBeOld = this.awaitsAnswer = false;
     this.unheard.clear();
   }

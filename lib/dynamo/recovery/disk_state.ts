@@ -50,7 +50,8 @@ export class DiskStateKeeper {
     // A node that is not a member stores nothing: this can wait until it is one.
     if (this.saving !== null || condition === undefined || isSame(wanted, this.saved)) return;
     this.saving = wanted;
-    this.node.out.saveDiskState({ ...wanted, condition });
+    const wasWhole = condition === "recovering" && this.node.past.wasWhole;
+    this.node.out.saveDiskState({ ...wanted, condition, ...(wasWhole ? { wasWhole } : {}) });
   }
 
   onSaved(): void {

@@ -93,9 +93,9 @@ export class RecoveryCore {
   /** Maps the start of each incomplete range to the owners that are still to be copied from. */
   private readonly lacking = new Map<Position, Set<NodeId>>();
 
-  constructor(private readonly self: NodeId, { previous, condition, refilled }: Boot) {
+  constructor(private readonly self: NodeId, { condition, refilled }: Boot) {
     this.isRefilled = refilled === true;
-    this.disk = previous === undefined || condition === undefined ? "confirmed" : "unconfirmed";
+    this.disk = condition === undefined ? "confirmed" : "unconfirmed";
   }
 
   /** Moves the disk to the status, unless `NEXT_STATUSES` has no such step. */

@@ -21,6 +21,7 @@ import type { PeerReply, PeerRequest } from "../types/peer_messages.ts";
 import { DiskStateKeeper } from "./disk_state.ts";
 import { INCARNATION_MAX, verdictOf, witnessesOf } from "./lives.ts";
 import { LostFences } from "./lost_fences.ts";
+import { LostRanges } from "./lost_ranges.ts";
 import type { RecoveryCore } from "./recovery_core.ts";
 import { Registration } from "./registration.ts";
 
@@ -35,6 +36,7 @@ export class BootCheck {
 const TICK_MS = 250;
 
 export class RecoveryDriver {
+  readonly lostRanges: LostRanges;
   private readonly recovery: RecoveryCore;
   private readonly heard = new Set<NodeId>();
   private readonly asked = new Set<NodeId>();
@@ -58,6 +60,7 @@ export class RecoveryDriver {
     this.recovery = node.recovery;
     this.disk = new DiskStateKeeper(node);
     this.lostFences = new LostFences(node, this.heard);
+    this.lostRanges = new LostRanges(node, rangeReceiver);
     this.registration = new Registration(node);
     this.toldDigest = node.registry.durable.digest;
     rangeReceiver.onRecovered = this;
@@ -73,6 +76,7 @@ export class RecoveryDriver {
     const { recovery, node } = this;
     const unheard = node.peers.filter((peer) => !this.heard.has(peer));
     const isWaiting = !recovery.isOver;
+    const { neverComplete } = node.past;
     return {
       status: !isWaiting ? "settled" : recovery.cause === null ? "unconfirmed" : "recovering",
       cause: recovery.cause,
@@ -82,6 +86,7 @@ export class RecoveryDriver {
         : recovery.cause === null || !recovery.hasReport("membership")
         ? unheard
         : recovery.waitingFor(),
+      ...(neverComplete.length === 0 ? {} : { neverComplete }),
     };
   }
 
@@ -129,6 +134,7 @@ export class RecoveryDriver {
       for (const peer of known) if (!this.node.peers.includes(peer)) known.delete(peer);
     }
     this.judgeDirectory();
+    if (!this.node.past.isEmpty) this.wake();
     if (this.recovery.cause !== null || this.recovery.rangesLeft === 0) return;
     // The node owns a range that it has not taken over: an earlier node with its id did.
     this.lostFences.setAgain();
@@ -145,12 +151,19 @@ export class RecoveryDriver {
     const isOther = registered === undefined
       ? this.disk.saved.condition !== "whole"
       : registered !== boot.dataId;
-    if (isOther) this.begin("replaced");
+    if (isOther && registered !== undefined) this.noteEarlierDisk();
+    // A removed node's id was admitted again before all its ranges had got other owners.
+    const inherits = this.disk.wanted.condition === undefined && node.past.neverComplete.length > 0;
+    if (isOther || inherits) this.begin("replaced");
     else if (isMarked) this.begin("restored");
     // A range may become this node's own without a transfer. Until it was copied, the next start
     // must not take the disk for complete.
     const condition = recovery.cause === null && recovery.rangesLeft === 0 ? "whole" : "recovering";
     if (this.disk.wanted.condition !== condition) this.disk.save({ condition });
+  }
+
+  private noteEarlierDisk(): void {
+    if (this.node.past.onNotFirst()) this.node.registry.save();
   }
 
   private begin(cause: RecoveryCause): void {
@@ -159,6 +172,8 @@ export class RecoveryDriver {
     const { membership, ring } = node;
     this.recovery.begin(cause, ring, (id) => membership.isGone(id));
     this.disk.save({ condition: "recovering", refilled: true });
+    // What the disk lacks must be durable before it is called whole.
+    if (!node.past.isEmpty) node.registry.save();
     node.out.emit({ type: "recovering", cause });
     this.askOthers();
   }
@@ -203,6 +218,10 @@ export class RecoveryDriver {
     this.asked.delete(check.peer);
     recovery.onReport("membership");
     recovery.onRound({ kind: "answer" });
+    if (node.past.isBlank && reply.blank !== true) {
+      node.past.isBlank = false;
+      node.registry.save();
+    }
     if (reply.membership === undefined) {
       if (check.id > this.untoldSince) this.untold.delete(check.peer);
     } else this.gossipDriver.reconcile(check.peer, reply.membership);
@@ -211,6 +230,7 @@ export class RecoveryDriver {
     this.registration.onCompared(check.peer, check.toldEpoch, reply.membership?.parts ?? []);
     this.note(check.peer, reply.life, reply.lifeStatus);
     if (reply.remembered !== null) this.assess(reply.remembered);
+    this.lostRanges.onAnswer(check.peer, reply.neverComplete);
     this.onWord();
     this.goOn();
   }
@@ -233,12 +253,13 @@ export class RecoveryDriver {
   }
 
   /**
-   * True if a peer remembers this disk and nothing later. Without gossip any answer is enough, as
-   * few were ever told anything.
+   * True if a peer remembers this disk and nothing later. Any answer is enough where few can remember
+   * it: without gossip, and at the first start after a migration.
    */
   private get isKnown(): boolean {
+    const { config, boot } = this.node;
     return this.recovery.hasReport("disk") ||
-      (this.node.config.gossipIntervalMs === 0 && this.heard.size > 0);
+      ((config.gossipIntervalMs === 0 || boot.previous === undefined) && this.heard.size > 0);
   }
 
   private endFirstRound(): void {
@@ -260,6 +281,9 @@ export class RecoveryDriver {
     if (verdict === "current" || remembered.incarnation >= INCARNATION_MAX) return;
     if (remembered.incarnation >= this.disk.wanted.incarnation) {
       this.disk.save({ incarnation: remembered.incarnation + 1 });
+    }
+    if (verdict === "older" || (verdict === "unrelated" && this.isCreatedAnew)) {
+      this.noteEarlierDisk();
     }
     if (!recovery.mayBecome("restored")) return;
     if (verdict === "older") this.begin("restored");
@@ -287,11 +311,14 @@ export class RecoveryDriver {
     const { registry } = node;
     const { durable } = registry;
     node.diskAge.onAsked(from, era);
+    const { neverComplete, isBlank } = node.past;
     const answer = {
       status: "boot" as const,
       remembered: node.lives.of(from),
       life: this.life,
       lifeStatus: node.diskAge.suspicion === null ? this.status : "recovering" as const,
+      ...(neverComplete.length === 0 ? {} : { neverComplete }),
+      ...(isBlank && node.membership.era === 0 ? { blank: true as const } : {}),
     };
     const parts = differingParts(partDigestsOf(durable.state), membership);
     const reply = parts.length === 0
@@ -355,7 +382,7 @@ export class RecoveryDriver {
     this.disk.saveNext();
     if (!this.recovery.isOver) this.askOthers();
     for (const peer of this.untold) if (node.peers.includes(peer)) this.ask(peer);
-    for (const peer of this.unaware) this.ask(peer);
+    for (const peer of [...this.unaware, ...this.lostRanges.takeDuePeers()]) this.ask(peer);
     this.goOn();
     this.isTicking = this.isWaiting;
     if (this.isTicking) this.schedule();
@@ -367,7 +394,7 @@ export class RecoveryDriver {
   }
 
   private get isWaiting(): boolean {
-    return !this.recovery.isOver || !this.isReady ||
+    return !this.recovery.isOver || !this.isReady || this.node.past.neverComplete.length > 0 ||
       this.node.peers.some((peer) => this.untold.has(peer)) || this.unaware.length !== 0;
   }
 
@@ -397,6 +424,7 @@ export class RecoveryDriver {
       const owner = owners.find((id) => node.liveness.isUp(id));
       if (owner !== undefined) this.rangeReceiver.recover(start, owner);
     }
+    this.lostRanges.copy();
     if (this.isWaiting) this.wake();
     // A fence that is not durable yet would be lost with the next start.
     const isCaughtUp = recovery.isOver && this.disk.wanted.condition === "recovering";
@@ -415,8 +443,9 @@ export class RecoveryDriver {
     if (this.disk.saved.condition === "whole") this.registration.registerDirectory();
   }
 
-  /** Everything that the owner held of the range was copied. */
-  onRangeMerged(start: Position, owner: NodeId): void {
+  /** Everything that the owner held of the range was copied. `wasComplete`: its disk ever was. */
+  onRangeMerged(start: Position, owner: NodeId, wasComplete: boolean): void {
+    if (wasComplete && this.node.past.onComplete(start)) this.node.registry.save();
     this.recovery.onMerged(start, owner);
     this.goOn();
   }

@@ -1,6 +1,7 @@
 /**
- * Hinted handoff: a node that kept records for another delivers them when it is back, and forgets
- * each only after the owner has committed it (SOSP 2007, section 4.6).
+ * Hinted handoff: a node that kept records for another delivers them when it is back (SOSP 2007,
+ * section 4.6). The hint ends when an owner has committed the record. That owner may have had it
+ * already, so the copy stays until every owner has it: see `orphaned_replicas.ts`.
  *
  * One run a target goes through the index page by page with a bounded number under way; the receiver
  * bounds what it takes from all holders together, so that a node that has just come back is not

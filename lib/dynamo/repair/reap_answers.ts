@@ -107,6 +107,12 @@ export class ReapAnswers {
       this.node.out.refuse(asker.request, refusal("ring-moved", why));
       return;
     }
+    if ("request" in asker && this.node.past.neverComplete.length > 0) {
+      // An earlier disk of this node may have the only copies. Two eras later it would be outdated.
+      const why = `${this.node.self} cannot confirm era ${era}: its disk was never complete`;
+      this.node.out.refuse(asker.request, refusal("recovering", why));
+      return;
+    }
     const answers = rounds.flatMap((round) => this.mark(round));
     const reply = { status: "reap", era, rounds: answers } as const;
     // Whoever says that it has reached an era must not fall back behind it.

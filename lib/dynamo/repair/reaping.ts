@@ -218,7 +218,7 @@ export class Reaping {
   private markNext(): void {
     const { node } = this;
     const { membership } = node;
-    if (this.rounds.length === 0 || !this.canAskAll) return;
+    if (this.rounds.length === 0 || !this.canAskAll || node.past.neverComplete.length > 0) return;
     const { era, plan } = this.reached;
     if (era >= membership.era && plan === membership.planVersion) {
       node.registry.learn({ members: [], tokens: [], registers: [], era: membership.era + 1 });

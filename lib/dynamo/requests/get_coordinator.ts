@@ -9,6 +9,7 @@ import type { Place, Placement } from "../ring/placement.ts";
 import type { ClientRequest, ReadReply } from "../types/client_messages.ts";
 import type { DynamoError } from "../types/errors.ts";
 import type { Micros, NodeId } from "../types/ids.ts";
+import type { Doubt } from "../types/records.ts";
 import { assert } from "../util/assert.ts";
 import { merged } from "../versions/sound.ts";
 import { contextOf, type Siblings, valuesOf, type Versioning } from "../versions/versions.ts";
@@ -21,6 +22,7 @@ export type ReadPurpose = "get" | "delete" | "recover";
 /** An error message names this many recovering replicas, with this many characters for each. */
 const RECOVERIES_TOLD = 3;
 const REASON_MAX = 300;
+const NO_DOUBTS: never[] = [];
 
 export class GetCoordinator {
   readonly kind = "get";
@@ -58,8 +60,8 @@ export class GetCoordinator {
     return this.request.key;
   }
 
-  addReply(node: NodeId, siblings: Siblings, now: Micros): void {
-    this.responses.answer(node, siblings, now);
+  addReply(node: NodeId, siblings: Siblings, now: Micros, doubt?: Doubt): void {
+    this.responses.answer(node, siblings, now, doubt);
     this.merged = merged(this.versioning, this.merged, siblings);
   }
 
@@ -72,12 +74,30 @@ export class GetCoordinator {
    * primary is left to wait for, and "absent" needs a reply of at least one primary.
    */
   get enough(): boolean {
-    const { answeredPrimaries } = this.responses;
-    return this.counted >= this.options.r && answeredPrimaries >= this.primariesNeeded;
+    const { doubtful } = this;
+    return this.counted - doubtful.length >= this.options.r &&
+      this.surePrimaries >= this.primariesNeeded;
+  }
+
+  /** The answers that do not count while no value is found, as they cannot say that there is none. */
+  private get doubtful(): NonNullable<ReplicaResponses["doubts"]> {
+    const { doubts } = this.responses;
+    return doubts === null || valuesOf(this.merged).length > 0 ? NO_DOUBTS : doubts;
+  }
+
+  private get surePrimaries(): number {
+    const { doubtful, responses: { answeredPrimaries } } = this;
+    if (doubtful.length === 0) return answeredPrimaries;
+    return answeredPrimaries - doubtful.filter(({ primary }) => primary).length;
+  }
+
+  /** True if no value is found, and an owner says that the key's range is lost. */
+  get isLost(): boolean {
+    return this.doubtful.some(({ doubt }) => doubt === "lost");
   }
 
   private get primariesNeeded(): number {
-    return Math.max(this.options.pr, this.merged.length === 0 ? 1 : 0);
+    return Math.max(this.options.pr, this.merged.length === 0 || this.isLost ? 1 : 0);
   }
 
   /** The replicas whose answers the read relies on: asked, and neither late nor believed down. */
@@ -91,8 +111,9 @@ export class GetCoordinator {
     if (this.reserve.length === 0) return undefined;
     const { responses } = this;
     const awaited = this.awaited();
-    const copies = responses.answered - responses.emptyStandIns + awaited.length;
-    const primaries = responses.answeredPrimaries +
+    const copies = responses.answered - responses.emptyStandIns - this.doubtful.length +
+      awaited.length;
+    const primaries = this.surePrimaries +
       awaited.filter((node) => responses.isPrimary(node)).length;
     const isCovered = copies >= this.options.r && primaries >= this.primariesNeeded;
     return isCovered ? undefined : this.reserve.shift();
@@ -101,7 +122,8 @@ export class GetCoordinator {
   /** Too few are left to answer for {@link enough} ever to hold. Call {@link takeNeeded} first. */
   get hopeless(): boolean {
     const { answered, pending } = this.responses;
-    return pending === 0
+    // A client may write at once to a lost range, and must not wait for replicas that are late.
+    return pending === 0 || (this.isLost && this.awaited().length === 0)
       ? !this.enough
       : answered + pending < this.options.r || this.lacksPrimaries;
   }
@@ -140,7 +162,14 @@ export class GetCoordinator {
   }
 
   failure(): DynamoError {
-    const { answered, answeredPrimaries } = this.responses;
+    if (this.isLost) {
+      const message = `No value of '${this.key}' was found, but its range is lost: none of its ` +
+        "owners has a disk that was ever complete. Start one of them on its earlier disk, or " +
+        "accept the loss with `admin accept-loss`";
+      return { code: "range-lost", message, definite: true };
+    }
+    const answered = this.responses.answered - this.doubtful.length;
+    const answeredPrimaries = this.surePrimaries;
     const { r, pr } = this.options;
     // Where primaries are lacking it is given up before R is in, though R could still be had.
     const lacksR = answered < r && !this.lacksPrimaries;
@@ -161,9 +190,12 @@ export class GetCoordinator {
     };
   }
 
-  /** Why recovering replicas did not count, for the error message. */
+  /** Why recovering and full replicas did not count, for the error message. */
   private recoveries(): string[] {
-    return this.responses.recoveries.slice(0, RECOVERIES_TOLD)
+    const full = this.doubtful.map(({ node }) =>
+      `${node} has no room for new keys, so it cannot say that the key is absent`
+    );
+    return [...this.responses.recoveries, ...full].slice(0, RECOVERIES_TOLD)
       .map((reason) => reason.length > REASON_MAX ? `${reason.slice(0, REASON_MAX)}…` : reason);
   }
 

@@ -9,7 +9,7 @@ import type { ClientRequest, DeleteRequest } from "../types/client_messages.ts";
 import type { ErrorCode } from "../types/errors.ts";
 import type { NodeId } from "../types/ids.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
-import type { StoredRecord } from "../types/records.ts";
+import type { Doubt, StoredRecord } from "../types/records.ts";
 import { contextOf, type Siblings } from "../versions/versions.ts";
 import { GetCoordinator, type ReadPurpose } from "./get_coordinator.ts";
 import { ReadFanout } from "./read_fanout.ts";
@@ -234,7 +234,7 @@ export class Reads {
     const { now } = this.node.out;
     if (reply.status === "record") {
       this.fanout.noteWait(get, from);
-      get.addReply(from, reply.siblings, now);
+      this.onRecord(conversation, get, from, reply.siblings, reply.doubt);
     } else if (get.purpose === "recover" && hasFailedAs(reply, "record-damaged")) {
       // It has nothing to give either: each damaged copy would wait for the other.
       get.addReply(from, [], now);
@@ -243,6 +243,19 @@ export class Reads {
       this.onFailed(conversation, get, from, reasonOf(reply), isRecovering);
     }
     this.onProgress(conversation, get);
+  }
+
+  private onRecord(
+    conversation: Conversation,
+    get: GetCoordinator,
+    from: NodeId,
+    siblings: Siblings,
+    doubt: Doubt | undefined,
+  ): void {
+    // The repair of a damaged record takes whatever the other owners have.
+    get.addReply(from, siblings, this.node.out.now, get.purpose === "recover" ? undefined : doubt);
+    // A stand-in has taken the copy that a full owner refused.
+    if (doubt === "full" && get.responses.isPrimary(from)) this.replace(conversation, get, from);
   }
 
   onCallFailed(conversation: Conversation, get: GetCoordinator, to: NodeId, reason: string): void {
@@ -263,10 +276,15 @@ export class Reads {
   }
 
   /** This node's own record has been read. */
-  onOwnRead(conversation: Conversation, get: GetCoordinator, record: StoredRecord | null): void {
+  onOwnRead(
+    conversation: Conversation,
+    get: GetCoordinator,
+    record: StoredRecord | null,
+    doubt?: Doubt,
+  ): void {
     const { node } = this;
     if (node.ownership.isCompleteFor(get.key) || this.mayAnswerAlone(get)) {
-      get.addReply(node.self, record?.siblings ?? [], node.out.now);
+      this.onRecord(conversation, get, node.self, record?.siblings ?? [], doubt);
     } else this.onFailed(conversation, get, node.self, node.ownership.whyIncomplete(get.key), true);
     this.onProgress(conversation, get);
   }
@@ -330,7 +348,8 @@ export class Reads {
     }
     this.node.conversations.end(get.id);
     if (get.purpose !== "get") return;
-    const outcome = !get.enough ? "quorum-not-met" : get.merged.length === 0 ? "absent" : "ok";
+    const failure = get.isLost ? "range-lost" : "quorum-not-met";
+    const outcome = !get.enough ? failure : get.merged.length === 0 ? "absent" : "ok";
     this.node.requests.report(get, "get", outcome, get.options.r);
   }
 }

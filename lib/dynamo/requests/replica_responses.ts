@@ -5,6 +5,7 @@
 import type { Place } from "../ring/placement.ts";
 import type { ReplicaTrace } from "../types/client_messages.ts";
 import type { Micros, NodeId } from "../types/ids.ts";
+import type { Doubt } from "../types/records.ts";
 import { assert } from "../util/assert.ts";
 import { sameSiblings, type Siblings, type Version } from "../versions/versions.ts";
 
@@ -36,6 +37,9 @@ export class ReplicaResponses {
   answered = 0;
   /** Those of them from primaries. */
   answeredPrimaries = 0;
+  /** Those of them that cannot say that the key is absent, and why; null while there is none. */
+  doubts: { readonly node: NodeId; readonly primary: boolean; readonly doubt: Doubt }[] | null =
+    null;
   private failed = 0;
   /** Answers of stand-ins that hold nothing: they say little about the primaries. */
   emptyStandIns = 0;
@@ -69,7 +73,7 @@ export class ReplicaResponses {
   }
 
   /** Records an answer; that of a node which is not waited for is ignored. */
-  answer(node: NodeId, siblings: Siblings | null, now: Micros): void {
+  answer(node: NodeId, siblings: Siblings | null, now: Micros, doubt?: Doubt): void {
     const response = this.pendingAt(node);
     if (response === undefined) return;
     const isNewCopy = response.slot === null || !this.hasAnswered(response.slot);
@@ -82,6 +86,10 @@ export class ReplicaResponses {
     this.answered++;
     if (response.primary) this.answeredPrimaries++;
     else if (siblings?.length === 0) this.emptyStandIns++;
+    // A stand-in's disk is not expected to have the key, so being full takes nothing from its answer.
+    if (doubt !== undefined && response.slot !== null) {
+      (this.doubts ??= []).push({ node, primary: response.primary, doubt });
+    }
   }
 
   /** Stops waiting for nodes that were asked so long ago (µs) and are silent; returns those. */

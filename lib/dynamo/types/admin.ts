@@ -1,13 +1,17 @@
 /**
  * What an operator may ask of a running node: to compare its trees with the co-owners now, to pause
- * anti-entropy, and to change the membership.
+ * anti-entropy, to change the membership, and to accept a loss.
  */
 import type { Position } from "../ring/position.ts";
 import type { ErrorReply } from "./client_messages.ts";
 import type { Member, MemberStatus, Micros, NodeId } from "./ids.ts";
 import type { MembershipAct, MembershipPlan } from "./membership_plan.ts";
 
-export type AdminRequest = ExchangeOrder | MembershipOrder;
+export type AdminRequest =
+  | ExchangeOrder
+  | MembershipOrder
+  /** Ends the state of lost ranges, named by their starts, as far as this node owns them. */
+  | { readonly method: "loss.accept"; readonly ranges: readonly Position[] };
 
 export type MembershipOrder =
   /** Shows what the change would move. Nothing changes yet. */
@@ -77,6 +81,8 @@ export type AdminReply =
   | { readonly status: "plan"; readonly plan: MembershipPlan }
   | { readonly status: "committed"; readonly plan: MembershipPlan }
   | (TransfersState & { readonly status: "transfers" })
+  /** The ranges that were lost on this node. Their other owners follow by themselves. */
+  | { readonly status: "accepted"; readonly ranges: readonly Position[] }
   | {
     readonly status: "anti-entropy";
     readonly state: AntiEntropyState;

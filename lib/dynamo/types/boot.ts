@@ -1,5 +1,6 @@
 /** What a replica is given at a start: its identity, and what its disk remembers. */
 import type { MembershipDocument } from "../membership/membership_state.ts";
+import type { Position } from "../ring/position.ts";
 import type { NodeId } from "./ids.ts";
 
 /**
@@ -18,6 +19,8 @@ export interface DiskState {
    * registered anew yet.
    */
   readonly refilled?: true;
+  /** The disk recovers, and was complete at an earlier time: see `disk_past.ts`. */
+  readonly wasWhole?: true;
 }
 
 /** Numbers of boots are below this. */
@@ -40,6 +43,7 @@ export interface Boot {
   readonly condition?: DiskCondition;
   /** See {@link DiskState}. */
   readonly refilled?: true;
+  readonly wasWhole?: true;
   /** The membership as the disk remembers it; absent until it differs from the initial one. */
   readonly membership?: MembershipDocument;
   /** How many hints the disk holds, by target. */
@@ -58,4 +62,6 @@ export interface RecoveryState {
   readonly ranges: number;
   /** Nodes whose answer or data is waited for. */
   readonly waitingFor: readonly NodeId[];
+  /** The starts of this node's ranges that were never complete on its disk; absent if there is none. */
+  readonly neverComplete?: readonly Position[];
 }

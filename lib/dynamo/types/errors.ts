@@ -33,6 +33,8 @@ export type ErrorCode =
   | "record-damaged"
   /** The node's disk may lack what it held of the key: it cannot answer reads of it yet. */
   | "recovering"
+  /** No value was found, but the key may be on a disk that is missing: see `lost_ranges.ts`. */
+  | "range-lost"
   /** Views of the ring differ, or it has changed: try again when they agree. */
   | "ring-moved"
   /** The change of the membership is not possible: the message says why. */

@@ -43,7 +43,13 @@ export type Event =
     readonly undelivered: boolean;
     readonly reason: string;
   }
-  | { readonly kind: "loaded"; readonly id: number; readonly record: StoredRecord | null }
+  | {
+    readonly kind: "loaded";
+    readonly id: number;
+    readonly record: StoredRecord | null;
+    /** There is no record, and the disk would refuse one: it is full, or at its limit of keys. */
+    readonly full?: true;
+  }
   /** `writes`: how many changes the disk has taken by now. */
   | { readonly kind: "stored"; readonly id: number; readonly writes?: number }
   | {

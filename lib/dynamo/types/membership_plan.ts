@@ -7,8 +7,11 @@ import type { Member, NodeId } from "./ids.ts";
 export type MembershipAct =
   | ({ readonly kind: "join" } & Newcomer)
   | { readonly kind: "leave"; readonly node: NodeId }
-  /** The node is dead: its ranges are copied from the other owners. */
-  | { readonly kind: "remove"; readonly node: NodeId }
+  /**
+   * The node is dead: its ranges are copied from the other owners. `force`: even if it is the last
+   * owner of some, which are then lost.
+   */
+  | { readonly kind: "remove"; readonly node: NodeId; readonly force?: true }
   /** Another node takes the tokens of a dead one. */
   | ({ readonly kind: "replace"; readonly node: NodeId } & Newcomer);
 
@@ -45,6 +48,8 @@ export interface MembershipPlan {
   readonly planId: string;
   readonly act: MembershipAct;
   readonly moves: readonly RangeMove[];
+  /** Of a forced removal: the ranges whose last owner the node is, and their part of the ring. */
+  readonly lost?: { readonly ranges: number; readonly share: number };
   readonly balance: {
     readonly before: Readonly<Record<NodeId, NodeShare>>;
     readonly after: Readonly<Record<NodeId, NodeShare>>;

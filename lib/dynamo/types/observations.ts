@@ -63,8 +63,10 @@ export type Observation =
    * peers.
    */
   | { readonly type: "recovering"; readonly cause: RecoveryCause }
-  /** The disk is complete again. */
+  /** The disk has all that the other owners hold. */
   | { readonly type: "caught-up" }
+  /** An operator has accepted the loss of so many of this node's ranges. */
+  | { readonly type: "loss-accepted"; readonly ranges: number }
   /**
    * This node runs on a directory with which it was removed: it takes part in nothing, and has to be
    * started with an empty one.

@@ -12,7 +12,7 @@ import type { Siblings } from "../versions/versions.ts";
 import type { ClientReply, ClientRequest, ErrorReply } from "./client_messages.ts";
 import type { NodeId } from "./ids.ts";
 import type { Life, LifeStatus } from "./life.ts";
-import type { KeyDigest, KeyPlace } from "./records.ts";
+import type { Doubt, KeyDigest, KeyPlace } from "./records.ts";
 
 /**
  * What a peer asks of a replica. The names are the JSON-RPC methods; `peer_methods.ts` says what is
@@ -188,7 +188,7 @@ export type RoundAnswer = readonly [round: string, refused: readonly string[]];
 
 /** What a replica answers a peer. */
 export type PeerReply =
-  | { readonly status: "record"; readonly siblings: Siblings }
+  | { readonly status: "record"; readonly siblings: Siblings; readonly doubt?: Doubt }
   | { readonly status: "stored" }
   /** The keys that a node holds at one position. */
   | { readonly status: "found"; readonly keys: readonly string[] }
@@ -214,6 +214,9 @@ export type PeerReply =
     readonly life: Life;
     readonly lifeStatus: LifeStatus;
     readonly membership?: MembershipDifference;
+    /** What its own disk lacks: see `disk_past.ts`. */
+    readonly neverComplete?: readonly Position[];
+    readonly blank?: true;
   }
   | { readonly status: "membership"; readonly state: MembershipState }
   | { readonly status: "missing"; readonly keys: readonly string[] }
@@ -229,6 +232,8 @@ export type PeerReply =
     readonly status: "keys";
     readonly keys: readonly KeyDigest[];
     readonly next: KeyPlace | null;
+    /** For `range.keys`: the range was never complete on this disk. */
+    readonly incomplete?: true;
   }
   | {
     readonly status: "reap";

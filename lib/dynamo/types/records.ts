@@ -19,6 +19,12 @@ export interface StoredRecord {
   readonly hintFor?: readonly Hint[];
 }
 
+/**
+ * Why a node's lack of a value does not show that the key is absent: its range is `lost`, or the node
+ * has no record and is so `full` that it may have refused one.
+ */
+export type Doubt = "lost" | "full";
+
 /** A promise to deliver a record to a node that could not take it. */
 export interface Hint {
   readonly node: NodeId;

@@ -34,6 +34,7 @@ function affects(fault: Fault, operation: Operation): boolean {
   const begins = fault.atMs * US_PER_MS;
   const ends = endOf(fault) * US_PER_MS;
   if (begins > operation.endedAt || ends < operation.startedAt) return false;
+  if (fault.kind === "accept-loss" || fault.kind === "key-limit") return false;
   if (!isLinkFault(fault)) return fault.node === operation.node && !fault.kind.startsWith("disk-");
   const isNamed = (names: readonly string[] | undefined) => names?.includes(CLIENTS) ?? false;
   if (fault.kind === "partition") return fault.groups.some(isNamed);

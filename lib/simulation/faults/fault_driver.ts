@@ -4,11 +4,19 @@
  */
 import { verdictOf } from "../../dynamo/recovery/lives.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
+import { acceptLoss } from "../cluster_view.ts";
 import { HEALTHY, type SimulatedDisk } from "../world/disk.ts";
 import { CLOCK_START_US, type Machine } from "../world/machine.ts";
 import { isKnownAsRemoved } from "../world/membership_orders.ts";
 import type { World } from "../world/world.ts";
-import type { Fault, FaultKind, LinkFault, MembershipFault, RestoreFault } from "./faults.ts";
+import type {
+  Fault,
+  FaultKind,
+  LinkFault,
+  MachineFault,
+  MembershipFault,
+  RestoreFault,
+} from "./faults.ts";
 import { ruleOf, US_PER_MS } from "./link_rules.ts";
 
 /** How often a machine is looked at that is to be switched off when its node has left. */
@@ -24,6 +32,8 @@ export class FaultDriver {
   private readonly faults = new Map<number, Fault>();
   /** Copies of disks that faults will restore. */
   private readonly backups = new Map<RestoreFault, SimulatedDisk>();
+  /** The disks that are not mounted, by the number of the fault. */
+  private readonly unmounted = new Map<number, SimulatedDisk>();
   /** The disks of destroyed machines, by node. */
   private readonly removedDisks = new Map<number, SimulatedDisk>();
   /** Nodes that joined again. They are not removed again, as the two changes could overlap. */
@@ -40,6 +50,7 @@ export class FaultDriver {
     for (const [act, fault] of this.faults) copy.faults.set(act, fault);
     for (const [fault, disk] of this.backups) copy.backups.set(fault, disk);
     for (const [node, disk] of this.removedDisks) copy.removedDisks.set(node, disk);
+    for (const [act, disk] of this.unmounted) copy.unmounted.set(act, disk);
     for (const node of this.rejoined) copy.rejoined.add(node);
     copy.acts = this.acts;
     copy.closed = this.closed;
@@ -65,7 +76,8 @@ export class FaultDriver {
     if (isLinkFault(fault)) {
       this.faults.set(act, fault);
       world.router.network.addRule(act, ruleOf(fault, world.now, this.random.child(`act ${act}`)));
-    } else {
+    } else if (fault.kind === "accept-loss") acceptLoss(world);
+    else {
       this.beginOnMachine(world, act, fault, world.machine(world.indexOf(fault.node)));
     }
     if ("forMs" in fault) liftAfter(world, fault.forMs, act);
@@ -81,7 +93,7 @@ export class FaultDriver {
   /** Ends a fault. Does nothing if healing has ended it before. */
   lift(world: World, act: number): void {
     const fault = this.faults.get(act);
-    if (fault === undefined) return;
+    if (fault === undefined || fault.kind === "accept-loss") return;
     this.faults.delete(act);
     if (isLinkFault(fault)) {
       world.router.liftRule(act);
@@ -100,6 +112,9 @@ export class FaultDriver {
       case "leave":
         this.endIfLeft(world, act, fault, machine);
         return;
+      case "unmount":
+        this.mount(world, act, machine);
+        break;
       case "pause":
         machine.pauses--;
         if (!machine.isPaused) world.processes.resume(machine);
@@ -130,7 +145,7 @@ export class FaultDriver {
   private beginOnMachine(
     world: World,
     act: number,
-    fault: Exclude<Fault, LinkFault>,
+    fault: MachineFault | MembershipFault,
     machine: Machine,
   ): void {
     switch (fault.kind) {
@@ -146,10 +161,17 @@ export class FaultDriver {
         if (machine.isUp) world.processes.stop(machine, 0);
         this.restore(world, machine, fault);
         break;
+      case "unmount":
+        this.faults.set(act, fault);
+        restartAround(world, machine, () => {
+          // A disk that no process has used is as good as any empty one.
+          if (machine.disk.lastBoot === null) return;
+          this.unmounted.set(act, machine.disk.clone());
+          machine.wipe(world.processes.diskWatcher(machine));
+        });
+        break;
       case "restart":
-        if (!machine.isUp) break;
-        world.processes.stop(machine, 0);
-        world.processes.start(machine);
+        restartAround(world, machine, () => {});
         break;
       case "pause":
         this.faults.set(act, fault);
@@ -178,6 +200,7 @@ export class FaultDriver {
       case "disk-slow":
       case "disk-failing":
       case "disk-full":
+      case "key-limit":
         this.faults.set(act, fault);
         this.apply(machine);
         break;
@@ -205,20 +228,16 @@ export class FaultDriver {
           this.endLater(world, act, fault);
         }
         break;
-      case "remove":
+      case "remove": {
         if (this.rejoined.has(machine.index)) break;
-        if (fault.alive === true) {
-          world.orders.request(world, { kind: "remove", node: fault.node }, null, true);
-          break;
-        }
-        world.orders.request(
-          world,
-          { kind: "remove", node: fault.node },
-          this.destroy(world, machine),
-        );
+        const force = fault.force === true ? { force: true } as const : {};
+        const act = { kind: "remove", node: fault.node, ...force } as const;
+        if (fault.alive === true) world.orders.request(world, act, null, true);
+        else world.orders.request(world, act, this.destroy(world, machine));
         break;
+      }
       case "return":
-        this.rejoin(world, machine);
+        this.rejoin(world, machine, fault.rebuilt === true);
         break;
       case "replace": {
         if (this.rejoined.has(machine.index)) break;
@@ -258,11 +277,19 @@ export class FaultDriver {
     world.tracer?.acted?.(world.now, `${machine.id} is switched off`, fault);
   }
 
+  /** Puts the disk back in place of the directory that the node has used meanwhile. */
+  private mount(world: World, act: number, machine: Machine): void {
+    const disk = this.unmounted.get(act);
+    this.unmounted.delete(act);
+    if (disk === undefined || machine.isGone) return;
+    const watcher = world.processes.diskWatcher(machine);
+    restartAround(world, machine, () => machine.disk.restore(disk, watcher));
+  }
+
   /**
    * Restores a backup. It does nothing if the machine was destroyed. It also does nothing unless there is
    * a running peer and all running peers can tell that the backup is older: otherwise the restore could
-   * not be distinguished from a crash. Nor can they tell that a directory is from before a removal, if it
-   * had been replaced by then.
+   * not be distinguished from a crash.
    */
   private restore(world: World, machine: Machine, fault: RestoreFault): void {
     const backup = this.backups.get(fault);
@@ -274,9 +301,7 @@ export class FaultDriver {
     );
     const isKnown = peers.every((replica) => {
       const remembered = replica.remembers(machine.id);
-      if (remembered === null || verdictOf(remembered, boot) !== "older") return false;
-      const removed = replica.membership.entry(machine.id)?.removedData;
-      return removed === undefined || [...removed, remembered.dataId].includes(boot.dataId);
+      return remembered !== null && verdictOf(remembered, boot) === "older";
     });
     if (peers.length === 0 || !isKnown) return;
     const watcher = world.processes.diskWatcher(machine);
@@ -303,10 +328,14 @@ export class FaultDriver {
    * It does nothing before a member knows that the node was removed, or while another change still
    * removes it.
    */
-  private rejoin(world: World, machine: Machine): void {
+  private rejoin(world: World, machine: Machine, isRebuilt: boolean): void {
     const disk = this.removedDisks.get(machine.index);
     if (!isKnownAsRemoved(world, machine.id) || world.orders.isBeingRemoved(machine.id)) return;
-    if (machine.isGone) {
+    if (machine.isGone && isRebuilt) {
+      const member = world.machines.find(({ replica }) => replica?.membership.isGone(machine.id));
+      const state = member?.replica?.durableMembership;
+      if (state !== undefined) machine.disk.document = { state, marks: [] };
+    } else if (machine.isGone) {
       if (disk === undefined) return;
       this.removedDisks.delete(machine.index);
       world.driver.witness?.disowned?.(machine.index, world.now);
@@ -343,10 +372,11 @@ export class FaultDriver {
     const condition = { ...HEALTHY };
     let stepUs = 0;
     for (const fault of this.faults.values()) {
-      if (isLinkFault(fault) || fault.node !== machine.id) continue;
+      if (!("node" in fault) || fault.node !== machine.id) continue;
       if (fault.kind === "slow-node") stepUs += Math.round(fault.stepMs * US_PER_MS);
       else if (fault.kind === "disk-slow") condition.slowness *= fault.factor;
       else if (fault.kind === "disk-full") condition.full = true;
+      else if (fault.kind === "key-limit") condition.isAtKeyLimit = true;
       else if (fault.kind === "disk-failing") {
         const { operations, probability } = fault;
         if (operations !== "stores") {
@@ -360,6 +390,14 @@ export class FaultDriver {
     machine.stepUs = stepUs;
     machine.disk.condition = condition;
   }
+}
+
+/** Changes the machine while its process, if it has one, is stopped. */
+function restartAround(world: World, machine: Machine, change: () => void): void {
+  const { isUp } = machine;
+  if (isUp) world.processes.stop(machine, 0);
+  change();
+  if (isUp) world.processes.start(machine);
 }
 
 function liftAfter(world: World, ms: number, act: number): void {

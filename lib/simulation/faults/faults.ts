@@ -109,6 +109,10 @@ export type MachineFault =
     readonly agoMs: number;
     readonly downMs: number;
   }
+  /** The node is restarted on an empty directory, and at the end on its own disk again. */
+  | Lasts & { readonly kind: "unmount"; readonly node: string }
+  /** The node stores changes of the keys that it has, but no further key. */
+  | Lasts & { readonly kind: "key-limit"; readonly node: string }
   | Lasts & { readonly kind: "disk-slow"; readonly node: string; readonly factor: number }
   /** Operations fail. A failed store may have been stored anyway. */
   | Lasts & {
@@ -139,15 +143,27 @@ export type MembershipFault =
   | Happens & { readonly kind: "leave"; readonly node: string; readonly ends?: true }
   /**
    * The node dies for good with its disk, and is removed. `alive`: it is cut off only, and goes on
-   * running; without a fault that hides it from some member it is not removed.
+   * running; without a fault that hides it from some member it is not removed. `force`: even if it is
+   * the last owner of ranges, which are then lost.
    */
-  | Happens & { readonly kind: "remove"; readonly node: string; readonly alive?: true }
+  | Happens & {
+    readonly kind: "remove";
+    readonly node: string;
+    readonly alive?: true;
+    readonly force?: true;
+  }
   /** The node dies for good with its disk, and a spare takes its place. */
   | Happens & { readonly kind: "replace"; readonly node: string; readonly by: string }
-  /** A removed node joins again with its old disk, or if that is refused with an empty one. */
-  | Happens & { readonly kind: "return"; readonly node: string };
+  /**
+   * A removed node joins again with its old disk, or if that is refused with an empty one. `rebuilt`:
+   * with an empty one at once, on which it has stored a member's view, as a node with `--peers` does.
+   */
+  | Happens & { readonly kind: "return"; readonly node: string; readonly rebuilt?: true };
 
-export type Fault = LinkFault | MachineFault | MembershipFault;
+/** An operator accepts the loss of the ranges that are lost at this time. */
+type AcceptLoss = Happens & { readonly kind: "accept-loss" };
+
+export type Fault = LinkFault | MachineFault | MembershipFault | AcceptLoss;
 export type FaultKind = Fault["kind"];
 export type RestoreFault = Extract<Fault, { kind: "restore" }>;
 
@@ -155,7 +171,7 @@ export type RestoreFault = Extract<Fault, { kind: "restore" }>;
 interface FaultAbout {
   readonly group: "network" | "process" | "disk" | "clock" | "membership";
   readonly about: string;
-  /** Whether it may destroy a node's copies. A random scenario does that to fewer than W nodes. */
+  /** Whether it may destroy a node's copies. */
   readonly destroys: boolean;
 }
 
@@ -194,6 +210,9 @@ export const FAULTS: Readonly<Record<FaultKind, FaultAbout>> = {
   "remove": about("membership", "a node dies for good and is removed", true),
   "replace": about("membership", "a node dies for good and a spare takes its place", true),
   "return": about("membership", "a removed node joins again, first with its old disk"),
+  "unmount": about("disk", "a node runs on an empty directory until its disk is back", true),
+  "key-limit": about("disk", "a node stores no further key"),
+  "accept-loss": about("membership", "an operator gives up the ranges that are lost"),
 };
 
 export const FAULT_KINDS = Object.keys(FAULTS) as FaultKind[];
@@ -218,6 +237,8 @@ function readBody(kind: FaultKind, atMs: number, fields: Fields, nodes: readonly
   const node = () => ({ node: fields.oneOf("node", nodes) });
   const down = () => ({ downMs: fields.number("downMs", 0, DURATION_MS_MAX) });
   const ends = [...nodes, CLIENTS];
+  const flag = <Name extends string>(name: Name): Partial<Record<Name, true>> =>
+    fields.boolean(name, false) ? { [name]: true } as Record<Name, true> : {};
   switch (kind) {
     case "loss":
       return {
@@ -271,6 +292,8 @@ function readBody(kind: FaultKind, atMs: number, fields: Fields, nodes: readonly
       return { kind, atMs, ...node() };
     case "pause":
     case "disk-full":
+    case "unmount":
+    case "key-limit":
       return { kind, ...lasts(), ...node() };
     case "slow-node":
       return { kind, ...lasts(), ...node(), stepMs: fields.number("stepMs", 0, 60_000) };
@@ -288,19 +311,21 @@ function readBody(kind: FaultKind, atMs: number, fields: Fields, nodes: readonly
     }
     case "disk-corrupt": {
       const records = fields.integer("records", 1, 1_000_000);
-      const cached = fields.boolean("cached", false) ? { cached: true } as const : {};
-      return { kind, atMs, ...node(), records, ...cached };
+      return { kind, atMs, ...node(), records, ...flag("cached") };
     }
     case "clock-skew":
       return { kind, ...lasts(), ...node(), byMs: readOffset(fields) };
     case "clock-jump":
       return { kind, atMs, ...node(), byMs: readOffset(fields) };
     case "leave":
-      return { kind, atMs, ...node(), ...(fields.boolean("ends", false) ? { ends: true } : {}) };
+      return { kind, atMs, ...node(), ...flag("ends") };
     case "remove":
-      return { kind, atMs, ...node(), ...(fields.boolean("alive", false) ? { alive: true } : {}) };
-    case "join":
+      return { kind, atMs, ...node(), ...flag("alive"), ...flag("force") };
     case "return":
+      return { kind, atMs, ...node(), ...flag("rebuilt") };
+    case "accept-loss":
+      return { kind, atMs };
+    case "join":
       return { kind, atMs, ...node() };
     case "replace":
       return { kind, atMs, ...node(), by: fields.oneOf("by", nodes) };

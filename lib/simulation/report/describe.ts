@@ -222,7 +222,8 @@ function describeKnownReply(reply: ClientReply | PeerReply): string {
         (hints.length === 0 ? "" : `, hints: ${hints.join(", ")}`);
     }
     case "record":
-      return `record: ${describeSiblings(reply.siblings)}`;
+      return `record: ${describeSiblings(reply.siblings)}` +
+        (reply.doubt === undefined ? "" : ` (${reply.doubt})`);
     case "forwarded":
       return `forwarded: ${describeReply(reply.reply)}`;
     case "boot":
@@ -324,6 +325,8 @@ function describeAdminRequest(request: AdminRequest): string {
       return "how far have the transfers come?";
     case "anti-entropy":
       return "compare trees now";
+    case "loss.accept":
+      return `accept the loss of ${request.ranges.length} ranges`;
   }
 }
 

@@ -32,6 +32,10 @@ export interface SwarmLimits {
   readonly readFanout?: ClusterConfig["readFanout"];
 }
 
+/** The kinds that are drawn one by one. The others come in stories, unless they are asked for. */
+const SCATTERED_KINDS = FAULT_KINDS
+  .filter((kind) => !["unmount", "key-limit", "accept-loss"].includes(kind));
+
 /** The maximum number of operations of a run, so that a run takes some milliseconds. */
 const OPERATIONS_MAX = 240;
 
@@ -306,8 +310,8 @@ function drawFaults(
   };
   const share = pick(random, [0, 0.1, 0.25, 0.25, 0.5]);
   const old = load.hasOldBackup ? drawOldBackup(dice) : [];
-  if (limits.churn === true) return [...drawChurn(limits.kinds ?? FAULT_KINDS, dice), ...old];
-  return (limits.kinds ?? FAULT_KINDS)
+  if (limits.churn === true) return [...drawChurn(limits.kinds ?? SCATTERED_KINDS, dice), ...old];
+  return (limits.kinds ?? SCATTERED_KINDS)
     .filter(() => chance(random, limits.kinds === undefined ? share : 0.8))
     .flatMap((kind) =>
       Array.from({ length: between(random, 1, 4) }, () => drawFault(kind, dice)).flat()

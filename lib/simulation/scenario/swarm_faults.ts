@@ -133,7 +133,13 @@ export function drawFault(
       return [{ kind, atMs, node }];
     case "pause":
     case "disk-full":
+    case "key-limit":
       return [{ kind, ...lasts, node }];
+    case "unmount":
+      if (fragile.length === 0 || !dice.mayChange) return [];
+      return [{ kind, ...lasts, node: pick(random, fragile) }];
+    case "accept-loss":
+      return [{ kind, atMs }];
     case "slow-node":
       return [{ kind, ...lasts, node, stepMs: pick(random, [0.1, 1, 10]) }];
     case "wipe":

@@ -84,6 +84,7 @@ function suspectsOf({ faults }: Scenario, { from, to, nodes }: Question): readon
 }
 
 function endsOf(fault: Exclude<Fault, { readonly node: string }>): readonly string[] {
+  if (fault.kind === "accept-loss") return [];
   return fault.kind === "partition"
     ? fault.groups.flat()
     : [...fault.from ?? [], ...fault.to ?? []];

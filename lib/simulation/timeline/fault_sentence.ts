@@ -55,6 +55,10 @@ function whatEnds(fault: Fault): string {
       return `the disk of ${fault.node} works as usual again`;
     case "disk-full":
       return `the disk of ${fault.node} has room again`;
+    case "key-limit":
+      return `${fault.node} takes new keys again`;
+    case "unmount":
+      return `${fault.node} restarts with its own disk`;
     case "clock-skew":
       return `the clock of ${fault.node} is no longer ${fault.byMs < 0 ? "behind" : "ahead"}`;
     default:
@@ -116,6 +120,12 @@ function whatHappens(fault: Fault): string {
     }
     case "disk-full":
       return `the disk of ${fault.node} is full`;
+    case "key-limit":
+      return `${fault.node} is at its limit of keys`;
+    case "unmount":
+      return `${fault.node} runs on an empty directory, as its disk is not mounted`;
+    case "accept-loss":
+      return "An operator accepts the loss of the ranges that are lost";
     case "disk-corrupt":
       return `${
         fault.records === 1 ? "A record becomes" : `Up to ${fault.records} records become`
@@ -134,7 +144,7 @@ function whatHappens(fault: Fault): string {
     case "remove":
       return fault.alive === true
         ? `An operator asks to remove ${fault.node}, which is still running`
-        : `${fault.node} dies for good and is removed`;
+        : `${fault.node} dies for good and is removed${fault.force ? " by force" : ""}`;
     case "replace":
       return `${fault.node} dies for good, and ${fault.by} takes its place`;
     case "return":

@@ -142,7 +142,10 @@ function replyWords(reply: Reply, asked: Request | null, things: Things): Words 
     case "record": {
       const value = things.inWords(reply.siblings);
       const ofKey = asked?.method === "replica.get" ? ` of ${asked.key}` : "";
-      return [value, `my record${ofKey} holds ${value}`];
+      const doubt = reply.doubt === undefined
+        ? ""
+        : `, but ${reply.doubt === "lost" ? "its range is lost" : "I have no room for new keys"}`;
+      return [value, `my record${ofKey} holds ${value}${doubt}`];
     }
     case "written":
       return ["written", describeContent(reply)];

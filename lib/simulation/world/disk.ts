@@ -61,6 +61,8 @@ export interface DiskWatcher {
 interface DiskHealth {
   slowness: number;
   full: boolean;
+  /** It takes changes of the records that it has, but no further one. */
+  isAtKeyLimit: boolean;
   loadFailures: number;
   storeFailures: number;
 }
@@ -79,6 +81,7 @@ export const OPERATION_US_MAX = 10_000_000;
 export const HEALTHY: Readonly<DiskHealth> = {
   slowness: 1,
   full: false,
+  isAtKeyLimit: false,
   loadFailures: 0,
   storeFailures: 0,
 };
@@ -141,6 +144,10 @@ export class SimulatedDisk {
     return [dataId, state, document, records, damaged, hints, condition];
   }
 
+  get refusesNewKeys(): boolean {
+    return this.condition.full || this.condition.isAtKeyLimit;
+  }
+
   /** The number of records, readable or not. */
   get size(): number {
     return this.records.size;
@@ -175,7 +182,7 @@ export class SimulatedDisk {
 
   /** Begins an operation. Call `finish` after {@link delayUs}. */
   begin(request: DiskRequest): DiskOperation {
-    const { full, loadFailures, storeFailures } = this.condition;
+    const { full, isAtKeyLimit, loadFailures, storeFailures } = this.condition;
     const changes = isChange(request);
     const chance = changes ? storeFailures : loadFailures;
     let failure: string | null = null;
@@ -184,6 +191,8 @@ export class SimulatedDisk {
       failure = "input/output error";
       doneAnyway = changes && this.random.float() < 0.5;
     } else if (full && changes && request.kind !== "remove") {
+      failure = NO_SPACE;
+    } else if (isAtKeyLimit && request.kind === "store" && !this.records.has(request.record.key)) {
       failure = NO_SPACE;
     }
     return { request, failure, doneAnyway };
@@ -214,10 +223,17 @@ export class SimulatedDisk {
       case "save":
       case "save-disk-state":
         return { kind: "stored", id, writes: this.writes };
-      case "load":
-        return this.damaged.isReadable(request.key)
-          ? { kind: "loaded", id, record: this.records.get(request.key) ?? null }
-          : { kind: "storage-failed", id, reason: "the record is damaged", unreadable: true };
+      case "load": {
+        if (!this.damaged.isReadable(request.key)) {
+          return { kind: "storage-failed", id, reason: "the record is damaged", unreadable: true };
+        }
+        const loaded = {
+          kind: "loaded",
+          id,
+          record: this.records.get(request.key) ?? null,
+        } as const;
+        return loaded.record === null && this.refusesNewKeys ? { ...loaded, full: true } : loaded;
+      }
       case "scan": {
         const { places, next } = pageOf(this.places(() => true), request);
         const keys = places.map(({ key }) => key);
@@ -362,6 +378,7 @@ export class SimulatedDisk {
         : { previous: { incarnation: before, bootNumber: lastBoot.bootNumber } }),
       ...(state === null ? {} : { condition: state.condition }),
       ...(state?.refilled === true ? { refilled: true } : {}),
+      ...(state?.wasWhole === true ? { wasWhole: true } : {}),
       ...(this.document === null ? {} : { membership: this.document }),
       hints: this.hintCounts(),
     };

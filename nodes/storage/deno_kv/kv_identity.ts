@@ -31,6 +31,7 @@ interface IdentityDocument {
   readonly bootNumber: number;
   readonly condition?: DiskCondition;
   readonly refilled?: true;
+  readonly wasWhole?: true;
   /** No peer can remember an earlier opening: the store was migrated, and has not saved a state since. */
   readonly migrated?: true;
   readonly format: typeof FORMAT;

@@ -1,0 +1,137 @@
+/**
+ * The verdicts "Healthy" and "safe to stop", from what the members say of themselves. `admin`, the
+ * dashboard and the simulator share them, and the simulator holds them against the disks.
+ */
+import type { Position } from "./ring/position.ts";
+import type { ClusterConfig } from "./types/config.ts";
+import type { NodeId } from "./types/ids.ts";
+
+/** What a member says of itself. Nodes of earlier releases leave out the optional fields. */
+export interface MemberReport {
+  readonly ready: boolean;
+  readonly recovery: {
+    readonly status: string;
+    readonly neverComplete?: readonly Position[] | undefined;
+  };
+  /** True while its store takes no new key, not even from other replicas. */
+  readonly refusesCopies?: boolean | undefined;
+  readonly peers: Readonly<Record<NodeId, { readonly up: boolean }>>;
+}
+
+export interface RangeView {
+  readonly start: Position;
+  /** Its part of the ring, 0 to 1. */
+  readonly share: number;
+  readonly primaries: readonly NodeId[];
+}
+
+export interface ClusterView {
+  readonly ranges: readonly RangeView[];
+  /** All members, also those that are leaving; null for one that does not answer. */
+  readonly members: ReadonlyMap<NodeId, MemberReport | null>;
+}
+
+/** The ranges of which no owner has a disk that was ever complete. */
+export interface Loss {
+  readonly starts: readonly Position[];
+  /** Their part of the ring, 0 to 1. */
+  readonly share: number;
+  /** Their owners. An earlier disk of one of a range's owners would bring it back. */
+  readonly waitingFor: readonly NodeId[];
+}
+
+export function lossOf({ ranges, members }: ClusterView): Loss {
+  const lacks = lackingIn(members);
+  const lost = ranges.filter(({ start, primaries }) => {
+    // An owner that is no member was removed, and its data with it.
+    const owners = primaries.filter((id) => members.has(id));
+    const answering = owners.filter((id) => members.get(id) !== null);
+    // A settled owner has heard the same from those that do not answer now.
+    const areAllKnown = answering.length === owners.length ||
+      answering.some((id) => members.get(id)?.recovery.status === "settled");
+    return areAllKnown && answering.every((id) => lacks(id, start));
+  });
+  const owners = new Set(lost.flatMap(({ primaries }) => primaries));
+  return {
+    starts: lost.map(({ start }) => start),
+    share: shareOf(lost),
+    waitingFor: [...members.keys()].filter((id) => owners.has(id)),
+  };
+}
+
+/** Empty if the cluster is healthy: no range is lost, and every member serves with all its data. */
+export function whyUnhealthy(view: ClusterView): string[] {
+  const { members } = view;
+  const loss = lossOf(view);
+  const lost = new Set(loss.starts);
+  const faults = [...members].flatMap(([id, report]) => {
+    const state = stateOf(report);
+    if (state !== null) return [`${id} ${state}`];
+    // The other owners of its ranges have them, and it has yet to copy them.
+    const isBehind = report?.recovery.neverComplete?.some((start) => !lost.has(start)) === true;
+    return isBehind ? [`${id} is recovering`] : [];
+  });
+  const isCut = [...members.values()].some((report) =>
+    Object.entries(report?.peers ?? {}).some(([id, { up }]) => !up && Boolean(members.get(id)))
+  );
+  return [
+    ...lost.size === 0 ? [] : [`${lost.size} ${lost.size === 1 ? "range is" : "ranges are"} lost`],
+    ...faults,
+    ...isCut ? ["some members do not reach each other"] : [],
+  ];
+}
+
+/** What would be missing without a member. */
+export interface Shortfall {
+  /** The owners that the default quorums need. */
+  readonly needed: number;
+  /** The part of the ring, 0 to 1, that would have fewer owners whose disks count. */
+  readonly share: number;
+  /** Why other owners of that part do not count, such as "n2 is down". */
+  readonly causes: readonly string[];
+}
+
+/**
+ * Null if it is safe to stop the member: every range keeps R and W owners whose disks count. Stand-ins
+ * do not count, as they have none of the older data.
+ */
+export function shortfallWithout(
+  id: NodeId,
+  { ranges, members }: ClusterView,
+  { r, w, pr, pw }: Pick<ClusterConfig, "r" | "w" | "pr" | "pw">,
+): Shortfall | null {
+  const needed = Math.max(r, w, pr, pw);
+  const lacks = lackingIn(members);
+  const whyNot = (owner: NodeId, start: Position): string | null =>
+    !members.has(owner) ? "was removed" : stateOf(members.get(owner) ?? null) ??
+      (lacks(owner, start) ? "lacks the data of some ranges" : null);
+  const causes = new Set<string>();
+  const short = ranges.filter(({ start, primaries }) => {
+    const others = primaries.filter((owner) => owner !== id);
+    const unfit = others.filter((owner) => whyNot(owner, start) !== null);
+    if (others.length - unfit.length >= needed) return false;
+    for (const owner of unfit) causes.add(`${owner} ${whyNot(owner, start)}`);
+    return true;
+  });
+  if (short.length === 0) return null;
+  return { needed, share: shareOf(short), causes: [...causes].toSorted() };
+}
+
+/** Why the member's disk does not count for all reads, as the rest of a sentence; null if it does. */
+function stateOf(report: MemberReport | null): string | null {
+  if (report === null) return "is down";
+  if (!report.ready) return "is not ready";
+  if (report.recovery.status !== "settled") return `is ${report.recovery.status}`;
+  return report.refusesCopies === true ? "refuses new keys" : null;
+}
+
+function lackingIn(members: ClusterView["members"]): (id: NodeId, start: Position) => boolean {
+  const starts = new Map(
+    [...members].map(([id, report]) => [id, new Set(report?.recovery.neverComplete)]),
+  );
+  return (id, start) => starts.get(id)?.has(start) === true;
+}
+
+function shareOf(ranges: readonly RangeView[]): number {
+  return ranges.reduce((sum, { share }) => sum + share, 0);
+}
