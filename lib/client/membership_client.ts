@@ -4,9 +4,10 @@
  * secret. All methods throw `NodeError`. A commit without an answer may have been made.
  */
 import { isPlanOutdated } from "../dynamo/membership/act_refusals.ts";
+import type { Position } from "../dynamo/ring/position.ts";
 import type { TransfersState } from "../dynamo/types/admin.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
-import type { NodeShare, RangeMove } from "../dynamo/types/membership_plan.ts";
+import type { MembershipPlan, NodeShare, RangeMove } from "../dynamo/types/membership_plan.ts";
 import type { Fetch } from "./http.ts";
 import { askForJson, type JsonRequest } from "./node_requests.ts";
 
@@ -24,6 +25,7 @@ export interface PlanAnswer {
   readonly bytes: number;
   /** What an operator should know before the commit. Older nodes leave it out. */
   readonly warnings?: readonly string[];
+  readonly lost?: MembershipPlan["lost"];
   readonly balance: {
     readonly before: Readonly<Record<NodeId, NodeShare>>;
     readonly after: Readonly<Record<NodeId, NodeShare>>;
@@ -36,6 +38,8 @@ export interface PlanFields {
   readonly url?: string | undefined;
   readonly weight?: number | undefined;
   readonly zone?: string | undefined;
+  /** Removes a dead node even if it is the last owner of some ranges, which are then lost. */
+  readonly force?: boolean | undefined;
 }
 
 /** Generous, because a plan examines every range and a commit waits for a disk. */
@@ -68,6 +72,14 @@ export class MembershipClient {
     });
   }
 
+  /**
+   * Gives up the missing data of lost ranges, named by their starts, on one of their owners. Returns
+   * those that were lost there.
+   */
+  async acceptLoss(url: string, ranges: readonly Position[]): Promise<Position[]> {
+    return (await this.post<{ accepted: Position[] }>(url, "accept-loss", { ranges })).accepted;
+  }
+
   /** The progress of the changes as the node knows it. `signal` cancels the request. */
   transfers(url: string, signal?: AbortSignal): Promise<TransfersState> {
     return this.ask({ url: new URL("/membership/transfers", url).href, signal });
@@ -81,7 +93,7 @@ export class MembershipClient {
     return peers[other]?.up ?? true;
   }
 
-  private post<T>(url: string, act: ActName, json: object): Promise<T> {
+  private post<T>(url: string, act: ActName | "accept-loss", json: object): Promise<T> {
     return this.ask<T>({ method: "POST", url: new URL(`/membership/${act}`, url).href, json });
   }
 

@@ -29,6 +29,7 @@ import { EventStream } from "./event_stream.ts";
 import { copyWarnings, whyNoQuorum } from "./fitness.ts";
 import { Host } from "./host.ts";
 import { KeyLimit } from "./key_limit.ts";
+import { lossWarnings, ownLoss } from "./loss.ts";
 import { clusterIdsOf, openMethodsOf } from "./node_identity.ts";
 import { type ContactListener, PeerContacts } from "./peer_contacts.ts";
 import { RequestMeter } from "./request_meter.ts";
@@ -322,6 +323,7 @@ export class NodeService {
     const { requestsInFlight, counters, crowdedKeys, hints, peers, antiEntropy } = replica.stats();
     const { offered, readsOfOthers, passedOn } = this.meter;
     const { rss, heapUsed } = Deno.memoryUsage();
+    const loss = ownLoss(replica);
     return withDeprecatedFields({
       id: self.id,
       cluster: initialConfig.config.cluster,
@@ -337,6 +339,8 @@ export class NodeService {
       ringVersion: this.membership.ring.version,
       memberStatus: this.memberStatus,
       recovery: replica.recovery,
+      lostRanges: loss.starts.length,
+      refusesCopies: this.store.refusesNewKeys || this.faults?.settings.disk.full === true,
       members: this.membership.entries().map(({ member, memberStatus }) =>
         withDeprecatedFields({ ...member, memberStatus })
       ),
@@ -361,6 +365,7 @@ export class NodeService {
       memory: { rssBytes: rss, heapUsedBytes: heapUsed },
       warnings: [
         ...this.storageFailure === null ? [] : [`the storage fails: ${this.storageFailure}`],
+        ...lossWarnings(loss),
         ...this.keyLimit.warnings,
         ...options.warnings?.(namesKeys) ?? [],
         ...copyWarnings(this.config, this.members.length),

@@ -4,6 +4,7 @@ import { jsonAnswer } from "../http/json_answer.ts";
 import { onDemand } from "../http/on_demand.ts";
 import { problem } from "../http/problems.ts";
 import { METHOD_NAMES } from "../rpc/validate_requests.ts";
+import { acceptLossRoutes } from "./accept_loss.ts";
 import { antiEntropyRoutes } from "./anti_entropy.ts";
 import { type ApiRoute, routesIn, type RouteTable } from "./api_route.ts";
 import { backupRoutes } from "./backup.ts";
@@ -32,6 +33,7 @@ export function apiRoutes(service: NodeService, options: RouteOptions): readonly
     ...debugRoutes(service),
     ...antiEntropyRoutes(service),
     ...membershipRoutes(service),
+    ...acceptLossRoutes(service),
     ...backupRoutes(service),
     ...faultRoutes(service),
     ...rpcRoutes(service),
@@ -66,7 +68,8 @@ function stateRoutes(service: NodeService, { maySeeKeys }: RouteOptions): RouteT
         "`event` is the type of the event. `data` is its JSON: `node` observed it, `at` is the time (ms " +
         "since 1970), and `peer`, if present, is another node involved. A slow reader loses events; " +
         "then an event `dropped` says how many. Events name keys: if the node has a token for `/kv`, " +
-        "they need that token or the cluster's secret.",
+        "they need that token or the cluster's secret. The event `loss-accepted` has `ranges`: how " +
+        "many of the node's lost ranges an operator has given up.",
       answers: {
         200: {
           description: "A stream without an end",

@@ -182,6 +182,7 @@ async function askMembership(ask: Ask): Promise<void> {
     const wrong = "url" in fields ? { url: "http://127.0.0.1:1" } : { node: "nobody" };
     await act({ plan: true, ...fields, ...wrong });
   }
+  for (const body of ['{"ranges":[]}', "{}"]) await ask("POST /membership/accept-loss", body);
   await ask("GET /membership/transfers");
   await server.shutdown();
 }
@@ -227,7 +228,7 @@ async function askWithoutToken(ask: Ask, { rest }: TestNode): Promise<void> {
 Deno.test("every refusal of the replica has a status that is described", async () => {
   const reads: ErrorCode[] = [
     ...["invalid", "quorum-not-met", "overloaded", "wrong-owner", "too-late"] as const,
-    ...["storage-failed", "record-damaged", "recovering", "hints-full"] as const,
+    ...["storage-failed", "record-damaged", "recovering", "range-lost", "hints-full"] as const,
   ];
   const writes: ErrorCode[] = [...reads, "too-many-siblings"];
   await withNode(({ rest }) => {

@@ -96,7 +96,8 @@ const FAILURES: Readonly<Record<number, Answer>> = {
   421: "The key's owners changed during the request: try again",
   503:
     "Too few replicas answered, or the node is overloaded or stopping; see `definite`. Recovering " +
-    "replicas do not count for reads: `detail` names them and the nodes that they wait for",
+    "replicas do not count for reads: `detail` names them and the nodes that they wait for. A get " +
+    "that finds nothing in a lost range is the problem `range-lost`: the key may be on a missing disk",
 };
 
 export function kvRoutes(service: NodeService): RouteTable {

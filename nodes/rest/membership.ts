@@ -61,9 +61,11 @@ const ACTS: Record<ActKind, ActText> = {
   },
   remove: {
     summary: "Remove a dead node",
-    description: "Its data is copied from the other owners.",
-    schema: "LeaveRequest",
-    fields: ["node"],
+    description:
+      "Its data is copied from the other owners. The last owner of a range is removed only " +
+      "with `force`, and that range is then lost.",
+    schema: "RemoveRequest",
+    fields: ["node", "force"],
     example: { node: "n1" },
   },
   replace: {
@@ -130,7 +132,7 @@ async function showTransfers(service: NodeService): Promise<Response> {
 
 /** The answer to a plan, with this node's estimate of what would be copied. */
 function describePlan(plan: MembershipPlan, service: NodeService): Record<string, unknown> {
-  const { planId, act, moves, balance } = plan;
+  const { planId, act, moves, lost, balance } = plan;
   const copied = moves.filter(({ to }) => to !== null);
   const share = copied.reduce((sum, move) => sum + move.share, 0);
   // The estimate assumes that every node stores as much as this one for its share of the ring.
@@ -145,6 +147,7 @@ function describePlan(plan: MembershipPlan, service: NodeService): Record<string
     copies: copied.length,
     keys: estimate(keys),
     bytes: estimate(recordBytes),
+    lost,
     balance,
     warnings: [
       ...copyWarnings(service.config, Object.keys(balance.after).length),
@@ -248,8 +251,9 @@ function askReplica(service: NodeService, request: MembershipOrder): Promise<Adm
 async function actOf(service: NodeService, kind: ActKind, fields: Fields): Promise<MembershipAct> {
   switch (kind) {
     case "leave":
-    case "remove":
       return { kind, node: nodeOf(fields["node"]) };
+    case "remove":
+      return { kind, node: nodeOf(fields["node"]), ...forceOf(fields["force"]) };
     case "join":
       return { kind, ...await identifyNewNode(service, kind, fields, null) };
     case "replace": {
@@ -313,6 +317,11 @@ async function identityAt(
 function nodeOf(given: unknown): string {
   if (isNodeId(given)) return given;
   throw new ConfigError(`node must be a member's id: current value is ${shownValue(given)}`);
+}
+
+function forceOf(given: unknown = false): { force?: true } {
+  if (typeof given === "boolean") return given ? { force: true } : {};
+  throw new ConfigError(`force must be true or false: current value is ${shownValue(given)}`);
 }
 
 function planIdOf(given: unknown): string {

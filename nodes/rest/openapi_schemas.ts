@@ -117,6 +117,8 @@ const antiEntropyState = {
 export const SCHEMAS = {
   ...FAULT_SCHEMAS,
   ...BACKUP_SCHEMAS,
+  AcceptLossRequest: request({ ranges: list(position, "The starts of the lost ranges") }),
+  AcceptedLoss: object({ accepted: list(position, "Those of them that were lost on this node") }),
   Alive: object({ status: oneOf(["alive"]) }),
   AntiEntropy: object({
     ...antiEntropyState,
@@ -186,7 +188,7 @@ export const SCHEMAS = {
     planId: text(),
     act: object(
       { kind: oneOf(["join", "leave", "remove", "replace"]) },
-      { node: nodeId, member: ref("Member"), dataId: text() },
+      { node: nodeId, member: ref("Member"), dataId: text(), force: onlyTrue() },
     ),
     moves: list(object({
       ...rangeMove,
@@ -200,6 +202,11 @@ export const SCHEMAS = {
     balance: object({ before: balance, after: balance }),
   }, {
     committed: onlyTrue(),
+    lost: object(
+      { ranges: integer(), share: number("Their share of the ring, 0 to 1") },
+      {},
+      "Of a forced removal: the ranges whose last owner the node is",
+    ),
     warnings: list(text(), "What to know before the commit, such as keys with few copies"),
   }),
   Problem: object({
@@ -224,6 +231,9 @@ export const SCHEMAS = {
     replicas: list(ref("ReplicaTrace")),
   }),
   Ready: object({ status: oneOf(["ready"]) }),
+  RemoveRequest: actRequest({ node: givenId }, {
+    force: flag("Remove the node even if it is the last owner of some ranges, which are then lost"),
+  }),
   ReplaceRequest: actRequest({ node: givenId, ...newNode }, newNodeOptions),
   ReplicaTrace: object({
     node: nodeId,
@@ -289,7 +299,12 @@ export const SCHEMAS = {
         ranges: integer("The ranges whose data may be incomplete"),
         waitingFor: nodeIds(),
       },
-      {},
+      {
+        neverComplete: list(
+          position,
+          "The starts of its ranges that this disk has never had whole",
+        ),
+      },
       "Whether the node's answers count for reads, and the peers that it waits for",
     ),
     members: members("Current and former members"),
@@ -331,6 +346,8 @@ export const SCHEMAS = {
   }, {
     clusterId: text("Tells this cluster from others with the same name"),
     version: text("The version of the node's program"),
+    lostRanges: integer("Its ranges of which no owner has a disk that was ever complete"),
+    refusesCopies: flag("Whether its store refuses new keys, even from other replicas"),
   }),
   Text: text(),
   Transfers: object({

@@ -1,0 +1,36 @@
+/** What a node and `admin` say of lost ranges (`lib/dynamo/recovery/lost_ranges.ts`). */
+import type { Loss } from "../../lib/dynamo/health.ts";
+import type { Replica } from "../../lib/dynamo/replica.ts";
+
+/** The lost ranges among those that the node owns. It knows nothing of the others. */
+export function ownLoss({ lostRanges: starts, membership }: Replica): Loss {
+  const { ring } = membership;
+  const ranges = starts.map((start) => ring.rangeAt(start));
+  const owners = new Set(ranges.flatMap((range) => ring.primaries(range)));
+  return {
+    starts,
+    share: ranges.reduce((sum, range) => sum + ring.shareOf(range), 0),
+    waitingFor: [...owners].filter((id) => membership.isActive(id)).toSorted(),
+  };
+}
+
+/** For example "3 ranges (4.7% of the ring)". */
+export function extentOf(ranges: number, share: number): string {
+  const percent = share < 0.001 ? "less than 0.1" : (100 * share).toFixed(1);
+  return `${ranges} ${ranges === 1 ? "range" : "ranges"} (${percent}% of the ring)`;
+}
+
+/** The two ways to end a loss, as a sentence without its full stop. */
+export function waysOut({ waitingFor }: Loss): string {
+  return `If an earlier disk of ${waitingFor.join(", ")} still exists, start its node on it. ` +
+    "Otherwise give the missing keys up with `admin accept-loss`";
+}
+
+/** Empty if none of the node's ranges is lost. */
+export function lossWarnings(loss: Loss): string[] {
+  if (loss.starts.length === 0) return [];
+  return [
+    `the node owns ${extentOf(loss.starts.length, loss.share)} whose data is lost: no owner has ` +
+    `a disk that was ever complete. ${waysOut(loss)}`,
+  ];
+}
