@@ -21,6 +21,7 @@ function world() {
     self: "n1",
     config,
     lives: new PeerLives(),
+    past: { document: () => ({}) },
     diskAge: { learnable: (news: MembershipState) => news },
     out: {
       save: (document: unknown) => saves.push({ id: saves.length + 1, document }),

@@ -16,7 +16,7 @@
  */
 import { isNewer, type Membership } from "../membership/membership.ts";
 import type { MembershipState } from "../membership/membership_state.ts";
-import type { Boot } from "../types/boot.ts";
+import { type Boot, wasUsed } from "../types/boot.ts";
 import type { NodeId } from "../types/ids.ts";
 
 const ERAS_BEHIND_MIN = 2;
@@ -39,7 +39,7 @@ export class DiskAge {
     isReaping: boolean,
     isBlank: boolean,
   ) {
-    this.mayBeOld = boot.condition !== undefined && !isBlank;
+    this.mayBeOld = wasUsed(boot) && !isBlank;
     // A node without peers asks nobody.
     this.awaitsAnswer = this.mayBeOld && membership.peers.length > 0 &&
       (isReaping || membership.era > 0);

@@ -19,7 +19,7 @@
 import type { Interval } from "../ring/ownership.ts";
 import type { Position } from "../ring/position.ts";
 import type { Ring } from "../ring/ring.ts";
-import type { Boot, RecoveryCause } from "../types/boot.ts";
+import { type Boot, type RecoveryCause, wasUsed } from "../types/boot.ts";
 import type { Micros, NodeId } from "../types/ids.ts";
 
 /**
@@ -93,9 +93,9 @@ export class RecoveryCore {
   /** Maps the start of each incomplete range to the owners that are still to be copied from. */
   private readonly lacking = new Map<Position, Set<NodeId>>();
 
-  constructor(private readonly self: NodeId, { condition, refilled }: Boot) {
-    this.isRefilled = refilled === true;
-    this.disk = condition === undefined ? "confirmed" : "unconfirmed";
+  constructor(private readonly self: NodeId, boot: Boot) {
+    this.isRefilled = boot.refilled === true;
+    this.disk = wasUsed(boot) ? "unconfirmed" : "confirmed";
   }
 
   /** Moves the disk to the status, unless `NEXT_STATUSES` has no such step. */

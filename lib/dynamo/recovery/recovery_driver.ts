@@ -259,7 +259,7 @@ export class RecoveryDriver {
   private get isKnown(): boolean {
     const { config, boot } = this.node;
     return this.recovery.hasReport("disk") ||
-      ((config.gossipIntervalMs === 0 || boot.previous === undefined) && this.heard.size > 0);
+      ((config.gossipIntervalMs === 0 || boot.migrated === true) && this.heard.size > 0);
   }
 
   private endFirstRound(): void {

@@ -39,6 +39,8 @@ export interface Boot {
   readonly writes: number;
   /** The start before this one, as the disk remembers it; absent at the first one. */
   readonly previous?: { readonly incarnation: number; readonly bootNumber: number };
+  /** The disk was used by a release whose starts no peer remembers, so there is no `previous`. */
+  readonly migrated?: true;
   /** Absent until it was checked once. See `recovery_core.ts`. */
   readonly condition?: DiskCondition;
   /** See {@link DiskState}. */
@@ -50,6 +52,11 @@ export interface Boot {
   readonly hints?: readonly (readonly [NodeId, number])[];
   /** Ids of calls and of disk accesses are above this (default 0): a host can tell them from other numbers. */
   readonly idsFrom?: number;
+}
+
+/** True if the disk was a member's at an earlier start. Then it may be an old backup. */
+export function wasUsed({ previous, migrated, condition }: Boot): boolean {
+  return condition !== undefined && (previous !== undefined || migrated === true);
 }
 
 export type RecoveryCause = "replaced" | "restored";

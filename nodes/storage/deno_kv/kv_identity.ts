@@ -62,11 +62,11 @@ export class KvIdentity {
       ? { dataId: await assignedId() ?? drawDataId(), incarnation: 1, bootNumber, format: FORMAT }
       : { ...found, incarnation: found.incarnation + 1, bootNumber };
     await write(documents, next);
-    const { format: _, migrated, ...opened } = next;
+    const { format: _, ...opened } = next;
     const identity = new KvIdentity(
       documents,
       next,
-      found === null || migrated ? opened : {
+      found === null || found.migrated ? opened : {
         ...opened,
         previous: { incarnation: found.incarnation, bootNumber: found.bootNumber },
       },
