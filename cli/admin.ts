@@ -2,6 +2,7 @@
 import type { Command } from "commander";
 import type { ActName, PlanFields } from "../lib/client/membership_client.ts";
 import { WEIGHT_MAX } from "../nodes/process/cluster_config_file.ts";
+import { acceptLoss } from "./admin/accept_loss.ts";
 import { Access, addCommonFlags, asFailure, type CommonFlags, nodeUrl } from "./admin/access.ts";
 import { exportCluster } from "./admin/backup/export.ts";
 import { importCluster } from "./admin/backup/import.ts";
@@ -43,11 +44,16 @@ function changeVerb(
   subjectOf: (...args: string[]) => PlanFields,
 ): Command {
   const act = usage.split(" ")[0] as ActName;
-  return verb<ChangeFlags>(
+  return plannedVerb(
     usage,
     about,
     (access, flags, ...args) => change(access, act, flags, subjectOf(...args)),
-  )
+  );
+}
+
+/** A verb that shows its plan, and asks before it commits. */
+function plannedVerb(usage: string, about: string, run: Run<ChangeFlags>): Command {
+  return verb(usage, about, run)
     .option("--yes", "commit the plan without asking")
     .option("--dry-run", "only show the plan");
 }
@@ -58,16 +64,18 @@ function withNewNode(declared: Command): void {
     .option("--zone <name>", "its zone");
 }
 
-verb("status", "show all members; exit with 1 unless all are up and ready", status);
+verb("status", "show all members; exit with 1 unless the cluster is healthy", status);
 withNewNode(changeVerb("join", "let a waiting node join", (url) => ({ url })));
 changeVerb("leave <id>", "let a member hand its data over and leave", (node) => ({ node }));
-changeVerb("remove <id>", "remove a dead member", (node) => ({ node }));
+changeVerb("remove <id>", "remove a dead member", (node) => ({ node }))
+  .option("--force", "even if it is the last owner of some ranges, which are then lost");
 withNewNode(
   changeVerb("replace <id>", "give a dead member's place to a waiting node", (node, url) => ({
     node,
     url,
   })),
 );
+plannedVerb("accept-loss", "give up the missing data of lost ranges", acceptLoss);
 verb("transfers", "show the data that is still to move", transfers)
   .option("--watch", "follow it to the end, with the time left");
 verb("repair", "compare all replicas, and repair what differs", repair);

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ActName, PlanAnswer, PlanFields } from "../../lib/client/membership_client.ts";
 import { isPlanOutdated } from "../../lib/dynamo/membership/act_refusals.ts";
+import { extentOf } from "../../nodes/host/loss.ts";
 import { EXIT_REFUSED } from "../options.ts";
 import { type Access, AdminError, asFailure, EXIT_UNWELL } from "./access.ts";
 import {
@@ -16,6 +17,7 @@ import { counted, percent, print, report, say, size, table } from "./output.ts";
 export interface ChangeFlags {
   readonly weight?: number;
   readonly zone?: string;
+  readonly force?: boolean;
   readonly yes?: boolean;
   readonly dryRun?: boolean;
 }
@@ -23,7 +25,7 @@ export interface ChangeFlags {
 type Plan = PlanAnswer & { readonly act: { readonly member?: { readonly id: string } } };
 
 /** A plan examines every range and calls the new node, and a commit waits for a disk. */
-const CHANGE_TIMEOUT_MS = 15_000;
+export const CHANGE_TIMEOUT_MS = 15_000;
 /** After so long the member's belief stands: the node may be alive, and only out of reach from here. */
 const DETECTION_MS_MAX = 30_000;
 const POLL_MS = 200;
@@ -31,7 +33,7 @@ const POLL_MS = 200;
 export async function change(
   access: Access,
   act: ActName,
-  { weight, zone, yes = false, dryRun = false }: ChangeFlags,
+  { weight, zone, force, yes = false, dryRun = false }: ChangeFlags,
   subject: Pick<PlanFields, "node" | "url">,
 ): Promise<number> {
   access.requireSecret();
@@ -45,7 +47,7 @@ export async function change(
     access.ask<Plan>(planner.url, `/membership/${act}`, { method: "POST", json, timeoutMs });
   const isDead = cluster.unreached.some(({ id }) => id === subject.node);
   if (isDead && act !== "leave") await untilBelievedDown(access, planner, subject.node as string);
-  const answer = await post({ plan: true, ...subject, weight, zone });
+  const answer = await post({ plan: true, ...subject, weight, zone, force });
   const plan = { ...answer, warnings: [...answer.warnings ?? [], ...waits(cluster, act, subject)] };
   const lines = describe(act, subject, plan);
   if (!access.isJson) print(...lines);
@@ -57,6 +59,7 @@ export async function change(
   await post({ planId: plan.planId }).catch(explainCommit);
   report(access.isJson, { ...plan, committed: true }, [
     "Committed. The data moves in the background: `transfers --watch` follows it.",
+    ...plan.lost === undefined ? [] : ["Then `accept-loss` makes the missing keys absent."],
   ]);
   return 0;
 }
@@ -103,12 +106,16 @@ function describe(act: ActName, { node, url }: PlanFields, plan: Plan): string[]
     "",
     `To be copied: ${counted(plan.copies, "range")}, about ${counted(plan.keys, "key")} ` +
     `(${size(plan.bytes)}).`,
+    ...plan.lost === undefined ? [] : [
+      `To be lost: ${extentOf(plan.lost.ranges, plan.lost.share)}, of which ${node} is the last ` +
+      "owner. Once it is removed, its disk cannot bring them back.",
+    ],
     ...(plan.warnings ?? []).map((warning) => `Warning: ${warning}`),
   ];
 }
 
 /** Throws unless the operator agrees. The question goes to standard error, with `lines` before it. */
-async function confirm(lines: readonly string[]): Promise<void> {
+export async function confirm(lines: readonly string[]): Promise<void> {
   if (!Deno.stdin.isTerminal()) {
     throw new AdminError(
       "nothing has changed, as there is no terminal to ask in: give --yes to commit the plan, or " +

@@ -1,9 +1,11 @@
 /** `admin key K`: what each member stores of a key. It reads the disks, so it starts no read repair. */
+import { lossOf } from "../../lib/dynamo/health.ts";
 import { utf8Length } from "../../lib/dynamo/requests/request_options.ts";
 import { KEY_BYTES_MAX } from "../../lib/dynamo/types/config.ts";
 import { EXIT_REFUSED } from "../options.ts";
 import { type Access, AdminError, asFailure, EXIT_UNWELL } from "./access.ts";
-import { findMembers } from "./members.ts";
+import { viewOf } from "./loss.ts";
+import { findMembers, readRing } from "./members.ts";
 import { counted, report, size, table } from "./output.ts";
 
 const VALUE_CHARACTERS_SHOWN = 60;
@@ -43,7 +45,8 @@ export async function showKey(access: Access, key: string): Promise<number> {
     throw new AdminError(rule, EXIT_REFUSED);
   }
   access.requireSecret();
-  const { members, reached } = await findMembers(access);
+  const cluster = await findMembers(access);
+  const { members, reached } = cluster;
   const segment = encodeURIComponent(key);
   const place = await access.ask<Place>(reached[0].url, `/ring/${segment}`, { isOpen: true });
   const owners = place.preferenceList.filter(({ primary }) => primary).map(({ id }) => id);
@@ -59,15 +62,18 @@ export async function showKey(access: Access, key: string): Promise<number> {
     .filter(({ owner, siblings }) => owner || siblings?.length !== 0)
     .sort((a, b) => Number(b.owner) - Number(a.owner));
   const [consistent, verdict] = verdictOf(nodes);
-  report(access.isJson, { key, range: place.partition, owners, consistent, nodes }, [
+  const ranges = (await readRing(access, cluster)).ranges.filter((_, i) => i === place.partition);
+  const lost = lossOf(viewOf(cluster, { ranges })).starts.length > 0;
+  report(access.isJson, { key, range: place.partition, owners, consistent, lost, nodes }, [
     `Key ${JSON.stringify(key)} is in range ${place.partition}, owned by ${owners.join(", ")}.`,
     "",
     ...table(["NODE", "ROLE", "VERSION", "WRITTEN", "TYPE", "VALUE"], nodes.flatMap(rowsOf)),
     "",
     ...nodes.flatMap(({ id, error }) => error === null ? [] : `${id}: ${error}`),
     verdict,
+    ...lost ? ["Its range is lost: a missing disk may have versions of it. See `status`."] : [],
   ]);
-  return consistent ? 0 : EXIT_UNWELL;
+  return consistent && !lost ? 0 : EXIT_UNWELL;
 }
 
 function holderOf(id: string, owner: boolean, answer: HeldRecord | AdminError): Holder {

@@ -5,6 +5,7 @@
  * list names is asked, and the lists are put to a vote.
  */
 import { z } from "zod";
+import type { RangeView } from "../../lib/dynamo/health.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { EXIT_REFUSED } from "../options.ts";
 import { type Access, AdminError, asFailure, EXIT_UNWELL } from "./access.ts";
@@ -27,7 +28,12 @@ const STATUS = z.object({
     pw: z.number(),
   }),
   ringVersion: z.string(),
-  recovery: z.object({ status: z.string(), waitingFor: z.array(z.string()) }),
+  recovery: z.object({
+    status: z.string(),
+    waitingFor: z.array(z.string()),
+    neverComplete: z.array(z.string()).optional(),
+  }),
+  refusesCopies: z.boolean().optional(),
   members: z.array(z.object({
     id: z.string(),
     url: z.string(),
@@ -63,7 +69,7 @@ export interface Cluster {
 
 /** What is used of `GET /ring`. */
 export interface RingTable {
-  readonly ranges: readonly { readonly share: number; readonly primaries: readonly NodeId[] }[];
+  readonly ranges: readonly RangeView[];
 }
 
 type Answers = Map<string, NodeStatus | AdminError>;
@@ -93,6 +99,15 @@ export async function findMembers(
       answers.set(url, belongs ? answer : unwell(`${url} is a node of another cluster`));
     }
   }
+}
+
+/** Asks all members anew. The node that was given may have left since. */
+export function findAgain(access: Access, { members }: Cluster): Promise<Cluster> {
+  return findMembers(access, members.map(({ url }) => url));
+}
+
+export function readRing(access: Access, { reached }: Cluster): Promise<RingTable> {
+  return access.ask<RingTable>(reached[0].url, "/ring", { isOpen: true });
 }
 
 /** The member with this id. Throws {@link AdminError} if there is none. */

@@ -8,6 +8,7 @@ import { duration } from "../duration.ts";
 import { EXIT_REFUSED } from "../options.ts";
 import { showProgress } from "../progress.ts";
 import { type Access, AdminError, asFailure, EXIT_UNWELL } from "./access.ts";
+import { lossFields, lossLines, readLoss } from "./loss.ts";
 import { findMembers, type NodeStatus } from "./members.ts";
 import { counted, printable, report, table } from "./output.ts";
 
@@ -32,7 +33,9 @@ interface Outcome {
 
 export async function repair(access: Access): Promise<number> {
   access.requireSecret();
-  const { members } = await findMembers(access);
+  const cluster = await findMembers(access);
+  const { members } = cluster;
+  const loss = await readLoss(access, cluster);
   const startedAtMs = performance.now();
   const nodes: Outcome[] = [];
   const failures: AdminError[] = [];
@@ -57,13 +60,14 @@ export async function repair(access: Access): Promise<number> {
   const found = complete && nodes.every(({ rangesDiffering }) => rangesDiffering === 0)
     ? "all replicas were equal"
     : `${counted(keysRepaired, "copy of a key", "copies of keys")} repaired`;
-  report(access.isJson, { complete, keysRepaired, nodes }, [
+  report(access.isJson, { complete, keysRepaired, ...lossFields(loss), nodes }, [
     ...table(["NODE", ...numeric], rows, numeric),
     "",
     ...nodes.flatMap(({ id, problems }) => problems.map((problem) => `${id}: ${problem}`)),
     `${complete ? "Done in" : "Incomplete after"} ${took}: ${found}.`,
+    ...lossLines(loss),
   ]);
-  return complete ? 0 : EXIT_UNWELL;
+  return complete && loss.starts.length === 0 ? 0 : EXIT_UNWELL;
 }
 
 async function compare(access: Access, url: string, status: NodeStatus): Promise<Comparison> {

@@ -4,9 +4,18 @@
  * Only owners count. A sloppy quorum would take writes with stand-ins, but a stand-in has none of the
  * older data, so a read with it could miss an acknowledged write.
  */
+import { shortfallWithout } from "../../lib/dynamo/health.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { type Access, EXIT_UNWELL } from "./access.ts";
-import { type Cluster, cutOffFrom, findMembers, memberNamed, type RingTable } from "./members.ts";
+import { viewOf } from "./loss.ts";
+import {
+  type Cluster,
+  cutOffFrom,
+  findMembers,
+  memberNamed,
+  readRing,
+  type RingTable,
+} from "./members.ts";
 import { counted, percent, report } from "./output.ts";
 import { readTransfers, type Transfers } from "./transfers.ts";
 
@@ -15,7 +24,7 @@ export async function safeToStop(access: Access, id: NodeId): Promise<number> {
   const cluster = await findMembers(access);
   memberNamed(cluster, id);
   const [ring, transfers] = await Promise.all([
-    access.ask<RingTable>(cluster.reached[0].url, "/ring", { isOpen: true }),
+    readRing(access, cluster),
     readTransfers(access, cluster),
   ]);
   const reasons = whyNotSafe(id, cluster, ring, transfers);
@@ -62,20 +71,15 @@ export function whyNotSafe(
   return reasons;
 }
 
-function whyNoQuorums(id: NodeId, { members, reached }: Cluster, { ranges }: RingTable): string[] {
-  const { r, w, pr, pw } = reached[0].status.config;
-  const needed = Math.max(r, w, pr, pw);
-  const staying = reached.filter((member) => member.id !== id && member.status.ready)
-    .map((member) => member.id);
-  const short = ranges.filter(({ primaries }) =>
-    primaries.filter((owner) => staying.includes(owner)).length < needed
-  );
-  if (short.length === 0) return [];
-  const share = percent(short.reduce((sum, range) => sum + range.share, 0));
-  const missing = members.filter((member) => member.id !== id && !staying.includes(member.id))
-    .map((member) => `${member.id} is ${"failure" in member ? "down" : "not ready"}`);
+function whyNoQuorums(id: NodeId, cluster: Cluster, ring: RingTable): string[] {
+  const { config } = cluster.reached[0].status;
+  const shortfall = shortfallWithout(id, viewOf(cluster, ring), config);
+  if (shortfall === null) return [];
+  const { needed, share, causes } = shortfall;
   return [
-    `${share} of the keys would have fewer than the ${counted(needed, "owner")} that R=${r} and ` +
-    `W=${w} need${missing.length > 0 ? `, as ${missing.join(" and ")}` : ""}`,
+    `${percent(share)} of the keys would have fewer than the ${counted(needed, "owner")} that ` +
+    `R=${config.r} and W=${config.w} need${
+      causes.length > 0 ? `, as ${causes.join(" and ")}` : ""
+    }`,
   ];
 }

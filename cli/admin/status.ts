@@ -1,13 +1,9 @@
-/** `admin status`: a row for each member, and whether all of them are up and ready. */
+/** `admin status`: a row for each member, and whether the cluster is healthy. */
+import { lossOf, whyUnhealthy } from "../../lib/dynamo/health.ts";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
 import { type Access, AdminError, asFailure, EXIT_UNWELL } from "./access.ts";
-import {
-  type Cluster,
-  cutOffFrom,
-  findMembers,
-  type ReachedMember,
-  type RingTable,
-} from "./members.ts";
+import { lossFields, lossLines, viewOf } from "./loss.ts";
+import { type Cluster, cutOffFrom, findMembers, type ReachedMember, readRing } from "./members.ts";
 import { counted, percent, report, size, table } from "./output.ts";
 
 type State = "up" | "leaving" | "recovering" | "not-ready" | "down";
@@ -34,9 +30,9 @@ export async function status(access: Access): Promise<number> {
     if (exitCode === EXIT_UNWELL) report(access.isJson, nothing, []);
     throw error;
   });
-  const { url, status: { cluster: name, config: { n, r, w } } } = cluster.reached[0];
+  const { cluster: name, config: { n, r, w } } = cluster.reached[0].status;
   const [ring, transfers] = await Promise.all([
-    access.ask<RingTable>(url, "/ring", { isOpen: true }),
+    readRing(access, cluster),
     transfersOf(access, cluster),
   ]);
   const nodes = await Promise.all(cluster.members.map(async (member): Promise<Row> => {
@@ -49,23 +45,21 @@ export async function status(access: Access): Promise<number> {
     const unknown = { version: null, keys: null, hints: null, bytesOnDisk: null };
     return { ...known, state: "down", ...unknown, warnings: [member.failure.message] };
   }));
-  const faults = [
-    ...nodes.filter(({ state }) => state !== "up" && state !== "leaving")
-      .map(({ id, state }) => `${id} is ${state.replace("-", " ")}`),
-    ...cluster.reached.some((member) => cutOffFrom(member, cluster).length > 0)
-      ? ["some members do not reach each other"]
-      : [],
-  ];
+  const view = viewOf(cluster, ring);
+  const faults = whyUnhealthy(view);
+  const loss = lossOf(view);
   const lefts = [...transfers.values()].flatMap((each) => "left" in each ? each.left : []);
   const transfersLeft = lefts.length === 0 ? null : Math.max(...lefts);
   const healthy = faults.length === 0;
-  report(access.isJson, { healthy, cluster: name, n, r, w, transfersLeft, nodes }, [
+  const result = { healthy, cluster: name, n, r, w, transfersLeft, ...lossFields(loss), nodes };
+  report(access.isJson, result, [
     `Cluster ${name}: ${counted(nodes.length, "member")}, N=${n} R=${r} W=${w}`,
     "",
     ...tableOf(nodes),
     "",
     ...nodes.flatMap(({ id, warnings }) => warnings.map((warning) => `${id}: ${warning}`)),
     ...transfersLeft ? [`${counted(transfersLeft, "transfer")} left.`] : [],
+    ...lossLines(loss),
     healthy ? "Healthy: all members are up and ready." : `Not healthy: ${faults.join(", ")}.`,
   ]);
   return healthy ? 0 : EXIT_UNWELL;

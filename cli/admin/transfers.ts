@@ -3,7 +3,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
 import { duration } from "../duration.ts";
 import { type Access, AdminError, asFailure, EXIT_UNWELL } from "./access.ts";
-import { type Cluster, findMembers } from "./members.ts";
+import { lossFields, lossLines, readLoss } from "./loss.ts";
+import { type Cluster, findAgain, findMembers } from "./members.ts";
 import { counted, report, table } from "./output.ts";
 
 const POLL_MS = 500;
@@ -55,14 +56,16 @@ export async function transfers(
   const cluster = await findMembers(access);
   if (watch) return await follow(access, cluster);
   const state = await readTransfers(access, cluster);
+  const loss = await readLoss(access, cluster);
   const header = ["RANGE", "FROM", "TO", "PHASE", "KEYS"];
   const rows = state.moving.map(({ range, from, to, phase, keys }) =>
     [range, from ?? "-", to ?? "-", phase, keys.toLocaleString("en")].map(String)
   );
-  report(access.isJson, state, [
+  report(access.isJson, { ...state, ...lossFields(loss) }, [
     ...rows.length === 0 ? [] : [...table(header, rows, ["RANGE", "KEYS"]), ""],
     sentence(state, null),
     ...state.warnings,
+    ...lossLines(loss),
   ]);
   return !state.done && state.unreachable.length > 0 ? EXIT_UNWELL : 0;
 }
@@ -84,16 +87,18 @@ async function follow(access: Access, cluster: Cluster): Promise<number> {
     if (!isStuck || atMs - last.atMs >= SILENCE_MS) {
       // Warnings may say why nothing moves, and an estimate from earlier progress would mislead.
       const [estimate, warnings] = isStuck ? [null, state.warnings] : [msLeft, []];
-      report(access.isJson, { ...state, msLeft: estimate }, [
+      // The states in `cluster` are older than the end of the last transfer.
+      const loss = done ? await readLoss(access, await findAgain(access, cluster)) : null;
+      report(access.isJson, { ...state, msLeft: estimate, ...loss && lossFields(loss) }, [
         sentence(state, estimate),
         ...warnings,
+        ...loss === null ? [] : lossLines(loss),
       ]);
       last = { left, facts, atMs };
     }
     if (done) return 0;
     await sleep(POLL_MS);
-    // The node that was given may be the one that leaves.
-    cluster = await findMembers(access, cluster.members.map(({ url }) => url));
+    cluster = await findAgain(access, cluster);
   }
 }
 

@@ -22,8 +22,10 @@ export function extentOf(ranges: number, share: number): string {
 
 /** The two ways to end a loss, as a sentence without its full stop. */
 export function waysOut({ waitingFor }: Loss): string {
-  return `If an earlier disk of ${waitingFor.join(", ")} still exists, start its node on it. ` +
-    "Otherwise give the missing keys up with `admin accept-loss`";
+  const accept = "give the missing keys up with `admin accept-loss`";
+  if (waitingFor.length === 0) return `All its owners were removed: ${accept}`;
+  return `The cluster waits for an earlier disk of ${waitingFor.join(" or ")}: start the node on ` +
+    `it, or ${accept}`;
 }
 
 /** Empty if none of the node's ranges is lost. */
