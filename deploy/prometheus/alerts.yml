@@ -17,6 +17,11 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations: { summary: "The node reaches too few peers for R and W." }
+      - alert: DynamoRangesLost
+        expr: dynamo_lost_ranges > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: "No owner has the data of some ranges. Run admin status." }
       - alert: DynamoPeerDown
         expr: dynamo_peer_up == 0
         for: 5m

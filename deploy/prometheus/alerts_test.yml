@@ -53,6 +53,21 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: dynamo_lost_ranges, values: 0x58 1 1 }
+    alert_rule_test:
+      - alertname: DynamoRangesLost
+        eval_time: 1h
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations: { summary: "No owner has the data of some ranges. Run admin status." }
+  - interval: 1m
+    input_series:
+      - { series: dynamo_lost_ranges, values: 12x30 0x29 }
+    alert_rule_test:
+      - { alertname: DynamoRangesLost, eval_time: 1h, exp_alerts: [] }
+
+  - interval: 1m
+    input_series:
       - { series: dynamo_peer_up, values: 0x60 }
     alert_rule_test:
       - alertname: DynamoPeerDown

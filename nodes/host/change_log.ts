@@ -1,11 +1,13 @@
 /**
- * Tells the log what changes in a running node: its disk, its recovery, the members and the transfers.
+ * Tells the log what changes in a running node: its disk, recovery, lost ranges, members and transfers.
  * It compares states and does not report each failure, so a line stands for a change however many
  * requests meet it. Peers are told of in `peer_contacts.ts`.
  */
 import type { MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { Observation } from "../../lib/dynamo/types/observations.ts";
 import type { NodeLog } from "../process/log.ts";
+import { siblingWarnings } from "./fitness.ts";
+import { lossWarnings, ownLoss } from "./loss.ts";
 import type { NodeService } from "./node_service.ts";
 
 /** Some states change without an event, such as a disk that has room again. */
@@ -28,7 +30,7 @@ const MEMBER_NEWS: Readonly<Record<MemberStatus, string>> = {
   removed: "was removed from the cluster",
 };
 
-type Condition = "storage" | "recovery" | "unconfirmed" | "transfers" | "siblings";
+type Condition = "storage" | "recovery" | "loss" | "unconfirmed" | "transfers" | "siblings";
 
 export class ChangeLog {
   /** When each condition that the log has told of began. */
@@ -41,6 +43,8 @@ export class ChangeLog {
   private accessFailedAt = -Infinity;
   /** What the present transfers have brought to this node. */
   private taken = { ranges: 0, keys: 0 };
+  /** The number of lost ranges at the last look, and in the last line that told of them. */
+  private lost = { seen: 0, told: 0 };
 
   /** The node must not have taken its first step. */
   constructor(private readonly node: NodeService, private readonly log: NodeLog) {
@@ -68,8 +72,19 @@ export class ChangeLog {
           `recovery has begun, as ${RECOVERY_CAUSES[observation.cause]}: the node copies its ` +
             "keys from peers, and counts for no read of them until then",
         );
-      case "caught-up":
-        return this.end("recovery", `recovery has ended with ${this.node.store.count()} keys`);
+      case "caught-up": {
+        const lacking = this.node.replica.recovery.neverComplete?.length ?? 0;
+        const but = lacking === 0 ? "" : `, but no peer had all the data of ${lacking} ranges`;
+        return this.end(
+          "recovery",
+          `recovery has ended with ${this.node.store.count()} keys${but}`,
+        );
+      }
+      case "loss-accepted":
+        log.warn(`an operator has accepted the loss of ${observation.ranges} ranges`, {
+          event: "loss-accepted",
+        });
+        return this.lookAtLoss("the loss was accepted");
       case "range-taken":
         this.taken.ranges++;
         this.taken.keys += observation.keys;
@@ -92,19 +107,32 @@ export class ChangeLog {
     const { replica, uptimeMs } = this.node;
     this.lookAtStorage();
     this.lookAtTransfers();
+    this.lookAtLoss("it has copied them from a complete disk, or has handed them over");
     const { status, waitingFor } = replica.recovery;
     if (status === "settled") this.end("unconfirmed", "the disk counts for reads");
     else if (status === "unconfirmed" && uptimeMs > UNCONFIRMED_MS) {
       const peers = waitingFor.join(", ");
       this.begin("unconfirmed", `the disk counts for no read yet: the node waits for ${peers}`);
     }
-    const [crowded] = this.node.siblingWarnings(replica.stats().crowdedKeys, true);
+    const [crowded] = siblingWarnings(this.node.config, replica.stats().crowdedKeys, true);
     if (crowded !== undefined) {
       this.crowdedAt = uptimeMs;
       this.begin("siblings", crowded);
     } else if (uptimeMs - this.crowdedAt >= PAUSE_MS) {
       this.end("siblings", "no key has had many siblings for a minute");
     }
+  }
+
+  /** A recovery finds lost ranges one by one, so a line waits until their number stands still. */
+  private lookAtLoss(whyOver: string): void {
+    const loss = ownLoss(this.node.replica);
+    const { length } = loss.starts;
+    const isNews = length === this.lost.seen && length > this.lost.told;
+    this.lost = { seen: length, told: isNews ? length : Math.min(length, this.lost.told) };
+    if (length === 0) return this.end("loss", `no range of the node is lost: ${whyOver}`);
+    if (!isNews) return;
+    if (!this.since.has("loss")) this.since.set("loss", performance.now());
+    this.log.error(lossWarnings(loss).join(), { event: "loss-began" });
   }
 
   private lookAtStorage(): void {

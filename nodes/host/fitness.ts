@@ -19,6 +19,21 @@ export function copyWarnings({ n, r, w }: ClusterConfig, members: number): strin
   ];
 }
 
+/** Warns of keys with many siblings. Without `namesKeys`, it names none of them. */
+export function siblingWarnings(
+  { siblingsWarn }: ClusterConfig,
+  crowded: readonly string[],
+  namesKeys: boolean,
+): string[] {
+  if (crowded.length === 0) return [];
+  const shown = crowded.slice(0, 3).map((key) => `'${key.slice(0, 60)}'`).join(", ");
+  const examples = namesKeys ? `, for example ${shown}` : "";
+  return [
+    `${crowded.length} keys have ${siblingsWarn} siblings or more${examples}: ` +
+    "clients should send the context of their last read with each write",
+  ];
+}
+
 /** Why the default quorums cannot be met for some key by the members that are `up`; null if they can. */
 export function whyNoQuorum(
   { r, w, pr, pw, sloppy }: ClusterConfig,

@@ -16,6 +16,7 @@ import {
 import type { Counters } from "../../lib/dynamo/counters.ts";
 import type { Durations } from "../../lib/experiments/stats/latency_counts.ts";
 import { VERSION } from "../process/version.ts";
+import { ownLoss } from "./loss.ts";
 import type { NodeService } from "./node_service.ts";
 import { openFiles, openFilesMax } from "./open_files.ts";
 import { metricBuckets } from "./request_meter.ts";
@@ -94,6 +95,9 @@ function addState(registry: Registry, service: NodeService): void {
     status !== "settled",
   );
   gauge(registry, "dynamo_recovery_ranges_left", "Ranges that are not complete yet", ranges);
+  const { starts, share } = ownLoss(service.replica);
+  gauge(registry, "dynamo_lost_ranges", "This node's ranges that are lost", starts.length);
+  gauge(registry, "dynamo_lost_ring_ratio", "Their share of the ring, 0 to 1", share);
   new Gauge({
     name: "dynamo_build_info",
     help: "Always 1, with the versions of the node and of Deno",

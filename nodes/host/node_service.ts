@@ -26,7 +26,7 @@ import { RpcServer } from "../rpc/server.ts";
 import type { RecordStore } from "../storage/storage.ts";
 import { DurableMembership } from "./durable_membership.ts";
 import { EventStream } from "./event_stream.ts";
-import { copyWarnings, whyNoQuorum } from "./fitness.ts";
+import { copyWarnings, siblingWarnings, whyNoQuorum } from "./fitness.ts";
 import { Host } from "./host.ts";
 import { KeyLimit } from "./key_limit.ts";
 import { lossWarnings, ownLoss } from "./loss.ts";
@@ -370,7 +370,7 @@ export class NodeService {
         ...options.warnings?.(namesKeys) ?? [],
         ...copyWarnings(this.config, this.members.length),
         ...this.contacts.warnings,
-        ...this.siblingWarnings(crowdedKeys, namesKeys),
+        ...siblingWarnings(this.config, crowdedKeys, namesKeys),
       ],
     });
   }
@@ -429,16 +429,6 @@ export class NodeService {
     for (const each of this.closers) each.close();
     this.peers.close();
     await this.store.close();
-  }
-
-  siblingWarnings(crowded: readonly string[], namesKeys: boolean): string[] {
-    if (crowded.length === 0) return [];
-    const shown = crowded.slice(0, 3).map((key) => `'${key.slice(0, 60)}'`).join(", ");
-    const examples = namesKeys ? `, for example ${shown}` : "";
-    return [
-      `${crowded.length} keys have ${this.config.siblingsWarn} siblings or more${examples}: ` +
-      "clients should send the context of their last read with each write",
-    ];
   }
 }
 
