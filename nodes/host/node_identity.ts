@@ -9,12 +9,18 @@
 import { md5 } from "js-md5";
 import { withDeprecatedFields } from "../../lib/deprecated_names.ts";
 import type { MembershipState } from "../../lib/dynamo/membership/membership_state.ts";
-import type { DiskCondition } from "../../lib/dynamo/types/boot.ts";
+import type { Position } from "../../lib/dynamo/ring/position.ts";
+import type { DiskCondition, RecoveryState } from "../../lib/dynamo/types/boot.ts";
 import { type ClusterConfig, fixedPart } from "../../lib/dynamo/types/config.ts";
 import type { MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import type { OpenMethods } from "../rpc/server.ts";
-import { isMemberDraft, isNodeUrl, isVersionName } from "../rpc/validate_membership.ts";
+import {
+  isMemberDraft,
+  isNodeUrl,
+  isVersionName,
+  validateStarts,
+} from "../rpc/validate_membership.ts";
 import { isNodeId, isObject } from "../rpc/validation.ts";
 
 /** The answer to `initial-config`. */
@@ -42,12 +48,17 @@ export interface Identity {
   readonly initialConfigId: string;
   /** See {@link clusterIdsOf}. Older nodes do not send them. */
   readonly clusterIds?: readonly string[];
+  /** The starts of its ranges that were never complete on its disk. Older nodes do not send them. */
+  readonly neverComplete?: readonly Position[] | undefined;
 }
 
 /** The parts of a node that go into its answers. They are read again for each answer. */
 interface IdentifiedNode {
   readonly initialConfig: InitialClusterConfig;
-  readonly replica: { readonly durableMembership: MembershipState };
+  readonly replica: {
+    readonly durableMembership: MembershipState;
+    readonly recovery: RecoveryState;
+  };
   readonly boot: { readonly self: NodeId; readonly dataId: string };
   readonly self: { readonly url: string };
   readonly memberStatus: MemberStatus | null;
@@ -82,6 +93,7 @@ export function openMethodsOf(service: IdentifiedNode): OpenMethods {
         fixedConfig,
         initialConfigId,
         clusterIds: clusterIdsOf(service.initialConfig, service.replica.durableMembership),
+        neverComplete: service.replica.recovery.neverComplete,
       };
       return withDeprecatedFields(answer);
     },
@@ -123,7 +135,8 @@ export function parseIdentity(given: unknown): Identity | null {
   const hasCondition = condition === null || condition === "whole" || condition === "recovering";
   const isValid = hasCondition && isNodeId(id) && isNodeId(dataId) && isNodeUrl(url) &&
     isObject(fixedConfig) &&
-    isVersionName(initialConfigId) && isMemberDraft({ weight, zone });
+    isVersionName(initialConfigId) && isMemberDraft({ weight, zone }) &&
+    validateStarts(given["neverComplete"]) === null;
   return isValid ? given as unknown as Identity : null;
 }
 

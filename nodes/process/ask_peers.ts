@@ -81,19 +81,22 @@ export async function whyNoRefill(
 ): Promise<NoRefill | null> {
   const membership = membershipIn(cluster, id);
   const { ring } = membership;
-  const others = ring.rangesOf(id).map((range) =>
-    ring.primaries(range).filter((owner) => owner !== id && membership.isActive(owner))
-  );
-  if (others.some((owners) => owners.length === 0)) {
+  const ranges = ring.rangesOf(id);
+  const othersOf = (range: number) =>
+    ring.primaries(range).filter((owner) => owner !== id && membership.isActive(owner));
+  if (ranges.some((range) => othersOf(range).length === 0)) {
     return { reason: "no other node has a copy of its keys", isFinal: true };
   }
-  const complete = await Promise.all([...new Set(others.flat())].map(async (owner) => {
+  const complete = await Promise.all([...new Set(ranges.flatMap(othersOf))].map(async (owner) => {
     const identity = await identityAt(membership.entry(owner)?.member.url ?? "", credentials);
-    const isComplete = identity?.id === owner && identity.condition === "whole" &&
+    const isWhole = identity?.id === owner && identity.condition === "whole" &&
       initialConfigDifference(cluster.initialConfig, cluster.state, identity) === null;
-    return isComplete ? owner : null;
+    if (!isWhole) return [];
+    const lacking = new Set(identity.neverComplete?.map((start) => ring.rangeAt(start)));
+    return ring.rangesOf(owner).filter((range) => !lacking.has(range));
   }));
-  const lacking = others.find((owners) => !owners.some((owner) => complete.includes(owner)));
+  const refillable = new Set(complete.flat());
+  const lacking = ranges.filter((range) => !refillable.has(range)).map(othersOf)[0];
   if (lacking === undefined) return null;
   const reason = `some of its keys are only on ${lacking.join(", ")}, of which none answers with ` +
     "complete data";

@@ -29,7 +29,7 @@ import { ID_DEFAULT, type NodeFlags } from "./flags.ts";
 import { candidateOf } from "./founding.ts";
 import { KnownPeersFile } from "./known_peers.ts";
 import { type NodeLog, type NodeOptions, type RunningNode, startNode } from "./node.ts";
-import { type NodeStore, openNodeStore } from "./node_store.ts";
+import { KEEP_OUTDATED, type NodeStore, openNodeStore } from "./node_store.ts";
 import { HOST_DEFAULT, ownAddress } from "./own_address.ts";
 import { decideStart, type NodeSetup } from "./start_decision.ts";
 import { StartError } from "./start_error.ts";
@@ -123,6 +123,7 @@ export class NodeRunner {
       log: this.log,
       file: this.options.file,
       outdated,
+      isUnused: claim !== undefined,
       whyNoRefill: () => this.whyNoRefill(),
     });
     const { store, warnings } = opened;
@@ -381,7 +382,7 @@ function outdatedError(kv: string, reason: string): StartError {
   return new StartError(
     `${kv} is outdated (${reason}): it would bring deleted keys back, and no other node has all of ` +
       "its keys. Restore a newer backup; or restore all nodes from backups of one time; or move " +
-      "the file away to start without its data",
+      `the file away to start without its data. ${KEEP_OUTDATED}`,
   );
 }
 

@@ -1,7 +1,8 @@
 /** Opens a node's store. A damaged file gives way to an empty one only if peers can refill that. */
+import { basename } from "node:path";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import { recordsMaxFor } from "../host/key_limit.ts";
-import { exists } from "../storage/disk/kv_file.ts";
+import { exists, outdatedFiles } from "../storage/disk/kv_file.ts";
 import { CACHE_BYTES_MAX, openStorage } from "../storage/open_storage.ts";
 import { type RecordStore, StorageError, type StorageReport } from "../storage/storage.ts";
 import type { NoRefill } from "./ask_peers.ts";
@@ -18,6 +19,8 @@ interface StoreOptions {
   readonly file?: InitialClusterConfig | undefined;
   /** Why the file is an outdated backup that must be set aside. */
   readonly outdated: string | undefined;
+  /** The file that `outdated` speaks of has no record. */
+  readonly isUnused?: boolean;
   /** Asks the peers; null if they can refill the node. */
   readonly whyNoRefill: () => Promise<NoRefill | null>;
 }
@@ -29,6 +32,10 @@ export interface NodeStore {
   /** For `/status`: files that were set aside and still exist, and records that are still damaged. */
   readonly warnings: (namesKeys: boolean) => string[];
 }
+
+/** A key that only an outdated file has was either deleted and reaped, or is the last copy. */
+export const KEEP_OUTDATED = "That file may hold the only copy of some writes: keep it, here or " +
+  "elsewhere, unless you are sure that no key is missing";
 
 const WARNINGS_MAX = 20;
 /** Other reports are warnings. `change_log.ts` tells when writes begin to fail and when they work again. */
@@ -53,18 +60,25 @@ export async function openNodeStore(options: StoreOptions): Promise<NodeStore> {
       cacheBytesMax: Math.min(CACHE_BYTES_MAX, memoryBudget().cacheBytes),
       initialConfig: options.file,
       ...outdated !== undefined && { setAside: outdated },
+      isUnused: options.isUnused,
       onDamage: (damage) => requireRefill(options, damage),
       report: (report) => {
         if (report.kind === "file-set-aside") setAside.push(report);
         log[LEVELS[report.kind] ?? "warn"](describeReport(report, true), { event: report.kind });
       },
     });
+    const earlier = outdatedFiles(kv).filter((path) =>
+      !setAside.some(({ movedTo }) => basename(movedTo) === basename(path))
+    );
     return {
       store,
       isReplacement: setAside.length > 0,
       warnings: (namesKeys) => [
+        ...earlier.filter(exists).map((path) =>
+          `an outdated store was set aside as ${path}. ${KEEP_OUTDATED}`
+        ),
         ...setAside.filter(({ movedTo }) => exists(movedTo)).map((report) =>
-          `${describeReport(report, namesKeys)}. Delete that file when it is no longer needed`
+          describeReport(report, namesKeys)
         ),
         ...Iterator.from(store.unreadable?.() ?? []).take(WARNINGS_MAX).map((record) =>
           describeReport({ kind: "record-unreadable", record }, namesKeys)
@@ -108,6 +122,8 @@ function describeReport(report: StorageReport, namesKeys: boolean): string {
     case "file-set-aside":
       return `the store ${report.path} was set aside as ${report.movedTo}: ${
         oneLine(report.reason)
+      }. ${
+        report.label === "outdated" ? KEEP_OUTDATED : "Delete that file when it is no longer needed"
       }`;
     case "record-unreadable": {
       const { key, reason } = report.record;

@@ -15,7 +15,7 @@ import { KvTable } from "./deno_kv/kv_table.ts";
 import { makeShrinkable, pagesOfFile } from "./disk/kv_vacuum.ts";
 import { KvWriter } from "./deno_kv/kv_writer.ts";
 import { UnreadableFrame } from "./format/record_frame.ts";
-import { type RecordStore, StorageError, type StorageReport } from "./storage.ts";
+import { type AsideLabel, type RecordStore, StorageError, type StorageReport } from "./storage.ts";
 import { formatOfFile, MIGRATED_FORMAT, requireFormat } from "./format/store_format.ts";
 
 /** For the frames of small records: 1.4 million with values of 100 bytes. Less data takes less. */
@@ -45,6 +45,8 @@ export interface OpenStorageOptions {
   readonly onDamage?: (reason: string) => Promise<void>;
   /** A reason to set the existing file aside as outdated, and to open an empty store with a new data id. */
   readonly setAside?: string;
+  /** The file that `setAside` speaks of has no record, so it is not called outdated. */
+  readonly isUnused?: boolean | undefined;
   /** Opens the database; tests replace it. Default: `Deno.openKv`. */
   readonly openKv?: (location: string) => Promise<Deno.Kv>;
   /** Measures the disk; tests replace it. */
@@ -106,7 +108,7 @@ export async function openStorage(options: OpenStorageOptions): Promise<RecordSt
   const lock = await lockFile(location);
   const identity = new IdentityFile(location, options.node);
   // The new store has lost the data, so it must get a new data id and not the assigned one.
-  const setFileAside = async (label: "damaged" | "outdated", reason: string) => {
+  const setFileAside = async (label: AsideLabel, reason: string) => {
     await identity.remove();
     await setAside(location, label, reason, report);
   };
@@ -122,7 +124,7 @@ export async function openStorage(options: OpenStorageOptions): Promise<RecordSt
     const format = formatOfFile(location);
     if (format !== MIGRATED_FORMAT) requireFormat(format);
     if (options.setAside !== undefined && exists(location)) {
-      await setFileAside("outdated", options.setAside);
+      await setFileAside(options.isUnused ? "unused" : "outdated", options.setAside);
     }
     const space = new DiskSpace(location, options.diskGauge);
     const { damage, isSuspect } = await withRoom(space, () => checkFile(location));

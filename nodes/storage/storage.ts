@@ -180,12 +180,16 @@ export interface StorageStats {
   readonly queuedBytes: number;
 }
 
+/** Why a file is set aside. An `unused` one has no record. */
+export type AsideLabel = "damaged" | "outdated" | "unused";
+
 /** Something that an operator should know about. The store continues to work. */
 export type StorageReport =
   | {
     readonly kind: "file-set-aside";
     readonly path: string;
     readonly movedTo: string;
+    readonly label: AsideLabel;
     readonly reason: string;
   }
   | { readonly kind: "record-unreadable"; readonly record: UnreadableRecord }

@@ -4,9 +4,9 @@
  * Deno KV lets two processes open the same file, so the node takes a lock first. A damaged file is renamed,
  * never deleted. The node then starts empty with a new data id, and recovers its data from its peers.
  */
-import { dirname } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { operatingSystem } from "../../process/operating_system.ts";
-import { StorageError, type StorageReport } from "../storage.ts";
+import { type AsideLabel, StorageError, type StorageReport } from "../storage.ts";
 
 /** The suffixes of the files that belong to an SQLite database. */
 export const SUFFIXES = ["", "-wal", "-shm", "-journal"];
@@ -48,16 +48,31 @@ export async function lockFile(path: string): Promise<LockedFile> {
   return { path, release: () => file.close() };
 }
 
+/** The files that were ever set aside as outdated, and still exist. */
+export function outdatedFiles(path: string): string[] {
+  if (!isFile(path)) return [];
+  const prefix = `${basename(path)}.outdated-`;
+  try {
+    // Only the name of the database itself ends with the time, in UTC.
+    return [...Deno.readDirSync(dirname(path))]
+      .filter(({ name }) => name.startsWith(prefix) && name.endsWith("Z"))
+      .map(({ name }) => join(dirname(path), name)).toSorted();
+  } catch {
+    // A node can serve from a directory that it may not list.
+    return [];
+  }
+}
+
 /** Renames the database's files, so that the next opening starts empty. `label` is in the new name. */
 export async function setAside(
   path: string,
-  label: "damaged" | "outdated",
+  label: AsideLabel,
   reason: string,
   report: (report: StorageReport) => void,
 ): Promise<void> {
   const movedTo = `${path}.${label}-${new Date().toISOString().replaceAll(":", "-")}`;
   for (const suffix of SUFFIXES) await renameIfPresent(path + suffix, movedTo + suffix);
-  report({ kind: "file-set-aside", path, movedTo, reason });
+  report({ kind: "file-set-aside", path, movedTo, label, reason });
 }
 
 /** A database that is still closing may remove the file meanwhile. Windows renames no open file. */
