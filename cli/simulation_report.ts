@@ -36,8 +36,11 @@ export function describeRun(scenario: Scenario, result: RunResult, realMs: numbe
 export function describeChecks(checks: readonly CheckResult[]): string[] {
   return checks.flatMap((check) => [
     `${verdict(check)} ${check.name.padEnd(22)} ${check.about} ` +
-    `(${check.examined} examined${check.found === 0 ? "" : `, ${check.found} found`})`,
-    ...check.violations.slice(0, 5).map((violation) => `       ${violation.message}`),
+    `(${check.examined} examined${check.found === 0 ? "" : `, ${check.found} found`}` +
+    `${check.excused === 0 ? "" : `, ${check.excused} lost and excused`})`,
+    ...[...check.violations, ...check.excuses].slice(0, 5).map(({ message }) =>
+      `       ${message}`
+    ),
   ]);
 }
 

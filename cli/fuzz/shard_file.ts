@@ -43,7 +43,8 @@ const fileSchema = z.object({
     events: count,
     virtualUs: z.number().min(0),
     faults: z.partialRecord(z.enum(FAULT_KINDS), count),
-    sometimes: z.record(z.enum(SOMETIMES_NAMES), count),
+    // A file of an earlier release lacks the situations that it did not count.
+    sometimes: z.record(z.enum(SOMETIMES_NAMES), count.default(0)),
     never: z.array(z.string()),
     reported: z.record(z.string(), count),
     excused: count,

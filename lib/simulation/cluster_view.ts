@@ -1,5 +1,12 @@
 /** What `admin` would see of a simulated cluster, and how its operator accepts a loss. */
-import { type ClusterView, lossOf, type MemberReport } from "../dynamo/health.ts";
+import {
+  type ClusterView,
+  lossOf,
+  type MemberReport,
+  shortfallWithout,
+  whyUnhealthy,
+} from "../dynamo/health.ts";
+import type { NodeId } from "../dynamo/types/ids.ts";
 import type { Machine } from "./world/machine.ts";
 import type { World } from "./world/world.ts";
 
@@ -27,6 +34,32 @@ function reportOf({ replica, disk, boot, listeningBoot }: Machine): MemberReport
   const { isReady, diskSuspicion, recovery } = replica;
   const ready = isReady && diskSuspicion === null;
   return { ready, recovery, refusesCopies: disk.refusesNewKeys, peers: replica.stats().peers };
+}
+
+/** What `admin status` and `admin safe-to-stop` would have said at one time. */
+export interface Verdict {
+  readonly at: number;
+  readonly isHealthy: boolean;
+  /** The member that was asked about, if it was safe to stop. */
+  readonly safeToStop: NodeId | null;
+  readonly running: readonly NodeId[];
+  /** The highest era on any disk. */
+  readonly era: number;
+}
+
+/** `turn` chooses the member that is to be stopped. Null if there is no view of the cluster. */
+export function verdictOn(world: World, turn: number): Verdict | null {
+  const view = clusterViewOf(world);
+  if (view === null) return null;
+  const members = [...view.members.keys()];
+  const id = members[turn % members.length] as NodeId;
+  return {
+    at: world.now,
+    isHealthy: whyUnhealthy(view).length === 0,
+    safeToStop: shortfallWithout(id, view, world.initialConfig.config) === null ? id : null,
+    running: members.filter((each) => view.members.get(each) !== null),
+    era: Math.max(...world.machines.map(({ disk }) => disk.document?.state.era ?? 0)),
+  };
 }
 
 /** Does what `admin accept-loss` does. */

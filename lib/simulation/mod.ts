@@ -31,6 +31,10 @@ export interface ScenarioResult {
     readonly examined: number;
     readonly found: number;
   }[];
+  /** How many acknowledged writes are lost because faults destroyed W of their copies. */
+  readonly excused: number;
+  /** The first of these writes, each with the faults that excuse its loss. */
+  readonly excuses: readonly { readonly checker: string; readonly message: string }[];
   /** The clients' operations, by outcome. */
   readonly operations: Readonly<Record<"total" | "ok" | "failed" | "indeterminate", number>>;
   readonly virtualMs: number;
@@ -44,10 +48,12 @@ export interface ScenarioResult {
  */
 export function runScenario(scenario: Scenario): ScenarioResult {
   const result = run(parseScenario(scenario));
-  const { ok, unproven, virtualMs, traceHash } = result;
+  const { ok, unproven, excused, virtualMs, traceHash } = result;
   const { byKind: _byKind, ...operations } = result.operations;
   const violations = result.violations.map(({ checker, message }) => ({ checker, message }));
   const checks = result.checks
     .map(({ name, asserted, examined, found }) => ({ name, asserted, examined, found }));
-  return { ok, unproven, violations, checks, operations, virtualMs, traceHash };
+  const excuses = result.checks.flatMap((check) => check.asserted ? check.excuses : [])
+    .map(({ checker, message }) => ({ checker, message }));
+  return { ok, unproven, violations, checks, excused, excuses, operations, virtualMs, traceHash };
 }

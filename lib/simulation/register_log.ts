@@ -7,6 +7,7 @@ import { isWithin } from "../dynamo/ring/ownership.ts";
 import { type Position, positionOf } from "../dynamo/ring/position.ts";
 import type { Ring } from "../dynamo/ring/ring.ts";
 import type { RangeRegister } from "../dynamo/ring/ring_state.ts";
+import type { NodeId } from "../dynamo/types/ids.ts";
 
 interface LoggedRegister extends RangeRegister {
   /** The node whose disk had it first, and the virtual µs. */
@@ -95,6 +96,14 @@ export class RegisterLog {
       this.conflicts.push({ first, second: register });
     }
     others.push(register);
+  }
+
+  /** Each list of owners that the point has had in this time, the earliest first. */
+  ownersDuring(position: Position, from: number, until: number): (readonly NodeId[])[] {
+    const { initialRing: ring } = this;
+    const registers = this.during(position, from, until);
+    if (registers.length > 0 || ring === null) return registers.map(({ owners }) => owners);
+    return [ring.primaries(ring.rangeAt(position))];
   }
 
   /**

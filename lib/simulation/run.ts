@@ -13,6 +13,7 @@ import {
   type Violation,
 } from "./checkers/mod.ts";
 import { whyUnproven } from "./checkers/unproven.ts";
+import { verdictOn } from "./cluster_view.ts";
 import type { FaultKind } from "./faults/faults.ts";
 import { formerMembersIn } from "./former_members.ts";
 import {
@@ -62,7 +63,7 @@ export interface RunResult {
   readonly checks: readonly CheckResult[];
   /** The first violations of each asserted checker. */
   readonly violations: readonly Violation[];
-  /** Acknowledged writes that are lost because the simulator destroyed their last copy. */
+  /** Acknowledged writes that are lost because faults destroyed W of their copies. */
   readonly excused: number;
   readonly virtualMs: number;
   /** The total number of steps of all replicas. */
@@ -75,8 +76,9 @@ export interface RunResult {
   readonly traceHash: string;
 }
 
-/** The number of requests in flight is sampled once in this many steps. */
+/** The requests in flight and the cluster's health are sampled once in this many steps. */
 const SAMPLE_EVERY = 256;
+const VERDICTS_MAX = 1_000;
 
 export class Run {
   readonly simulation: Simulation;
@@ -230,6 +232,7 @@ export class Run {
       writes: writesByKey(history),
       final: isOver ? finalHoldings(simulation, driver) : new Map(),
       holdingsAtHealing: driver.holdingsAtHealing,
+      healedAt: driver.phase === "safety" ? Infinity : driver.healedAt,
       divergentKeys: driver.divergent,
       converged: driver.convergedAt !== null || !isOver,
       rules: this.options.hook?.rules?.(simulation.initialConfig) ??
@@ -274,6 +277,7 @@ export class Run {
       found: violations.length,
       violations,
       excused: 0,
+      excuses: [],
     };
   }
 
@@ -299,6 +303,12 @@ export class Run {
 
   private sample(): void {
     this.sinceSample = 0;
+    const { verdicts, destructions } = this.driver.record;
+    // Until a copy is destroyed, the disks can contradict no verdict.
+    if (destructions.length > 0 && verdicts.length < VERDICTS_MAX && this.exception === null) {
+      const verdict = verdictOn(this.simulation, verdicts.length);
+      if (verdict !== null) verdicts.push(verdict);
+    }
     for (const { replica } of this.simulation.machines) {
       if (replica === null) continue;
       this.requestsInFlightPeak = Math.max(

@@ -92,7 +92,10 @@ export class RunDriver implements Driver {
   constructor(private scenario: Scenario) {
     const { workload } = scenario;
     this.history = new History(workload.valueBytes);
-    this.record = new RunRecord(this.history);
+    this.record = new RunRecord(
+      this.history,
+      [...scenario.nodes, ...scenario.spares].map(({ id }) => id),
+    );
     this.clients = new Clients(scenario);
     this.scriptLeft = operationsOf(scenario).length;
   }

@@ -5,12 +5,16 @@
  * Dots are used only to distinguish versions, never to order them.
  */
 import type { MembershipDocument } from "../dynamo/membership/membership_state.ts";
+import { positionOf } from "../dynamo/ring/position.ts";
 import type { Ring } from "../dynamo/ring/ring.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
 import type { StoredRecord } from "../dynamo/types/records.ts";
+import { deepClone } from "../dynamo/util/clone.ts";
 import type { Dot } from "../dynamo/versions/clock.ts";
 import { sameDot, type Siblings, type Version } from "../dynamo/versions/versions.ts";
 import { withPast } from "./checkers/causality.ts";
+import type { Verdict } from "./cluster_view.ts";
+import { type CopyChange, CopyLog } from "./copy_log.ts";
 import { DotMap } from "./dot_map.ts";
 import { type Fence, RegisterLog } from "./register_log.ts";
 import { RemovalLog } from "./removal_log.ts";
@@ -78,8 +82,11 @@ interface Commit {
 export class RunRecord implements Witness {
   readonly destructions: Destruction[] = [];
   readonly clashes: DotClash[] = [];
-  /** Writes whose last copy the simulator destroyed. */
-  readonly excused = new Set<number>();
+  copies = new CopyLog();
+  /** How many records nodes have removed. */
+  copiesRemoved = 0;
+  /** Samples from the time after the first copy was destroyed. */
+  readonly verdicts: Verdict[] = [];
   /** Keys with a tombstone on any disk, with the time of the first one. */
   readonly tombstones = new Map<string, number>();
   /** Values on disks that no put of this run wrote. */
@@ -114,15 +121,18 @@ export class RunRecord implements Witness {
   private readonly dotOf = new Map<number, Dot>();
   private readonly holdings = new Map<string, Map<number, Holding>>();
 
-  constructor(private readonly history: History) {}
+  /** `nodes`: their ids, by index. */
+  constructor(private readonly history: History, private readonly nodes: readonly NodeId[]) {}
 
   /** `history`: the history of the copy. */
   clone(history: History): RunRecord {
-    const copy = new RunRecord(history);
+    const copy = new RunRecord(history, this.nodes);
     copy.destructions.push(...this.destructions);
     copy.clashes.push(...this.clashes);
     copy.foreign.push(...this.foreign);
-    for (const id of this.excused) copy.excused.add(id);
+    copy.copies = deepClone(this.copies);
+    copy.copiesRemoved = this.copiesRemoved;
+    copy.verdicts.push(...this.verdicts);
     for (const [id, dots] of this.appliedTwice) copy.appliedTwice.set(id, dots);
     for (const [id, dot] of this.dotOf) copy.dotOf.set(id, dot);
     for (const [key, at] of this.tombstones) copy.tombstones.set(key, at);
@@ -172,6 +182,9 @@ export class RunRecord implements Witness {
     if (nodes === undefined) this.holdings.set(key, new Map([[node, holding]]));
     else nodes.set(node, holding);
     if (this.expelled.has(node)) this.destroyed(node, key, "disowned", at);
+    else if (this.copies.isWatched(key)) {
+      this.copies.onCommitted(this.idOf(node), key, this.effectsOf([holding]), at);
+    }
   }
 
   disowned(node: number, at: number): void {
@@ -189,18 +202,55 @@ export class RunRecord implements Witness {
     if (this.destructions.length < DESTRUCTIONS_MAX) {
       this.destructions.push({ node, key, how, at });
     }
-    const nodes = this.holdings.get(key);
-    const lost = nodes?.get(node);
-    if (nodes === undefined || lost === undefined) return;
-    nodes.delete(node);
-    const left = this.effectsOf(nodes.values());
-    for (const id of this.effectsOf([lost])) {
-      if (!left.has(id)) this.excused.add(id);
-    }
+    const lost = this.take(node, key);
+    if (lost === undefined) return;
+    const values = lost.writes.filter((id) => id !== undefined);
+    this.copies.onDestroyed(this.changeOf(node, key, lost, at), how, values);
   }
 
-  removed(node: number, key: string): void {
+  removed(node: number, key: string, at: number): void {
+    const lost = this.take(node, key);
+    if (lost === undefined) return;
+    this.copiesRemoved++;
+    // Mostly N others have the same values, and then the key's long history need not be read.
+    const equal = [...this.holdings.get(key)?.values() ?? []].filter(({ writes }) =>
+      lost.writes.every((id) => id !== undefined && writes.includes(id))
+    );
+    const isSpare = equal.length >= (this.registers.initialRing?.n ?? 0);
+    this.copies.onRemoved(
+      this.idOf(node),
+      key,
+      at,
+      isSpare ? null : this.changeOf(node, key, lost, at),
+    );
+  }
+
+  lossAccepted(at: number): void {
+    this.copies.endLosses(at);
+  }
+
+  private idOf(node: number): NodeId {
+    return this.nodes[node] as NodeId;
+  }
+
+  /** Forgets the node's record of the key, and returns it. */
+  private take(node: number, key: string): Holding | undefined {
+    const holding = this.holdings.get(key)?.get(node);
     this.holdings.get(key)?.delete(node);
+    return holding;
+  }
+
+  private changeOf(node: number, key: string, lost: Holding, at: number): CopyChange {
+    const owners = this.registers.ownersDuring(positionOf(key), at, at).at(-1) ?? [];
+    const writes = new Map(
+      [...this.effectsOf([lost])]
+        .map((id) => [id, Math.min(this.history.get(id).options.w, owners.length || Infinity)]),
+    );
+    const others = new Map(
+      [...this.holdings.get(key) ?? []]
+        .map(([other, holding]) => [this.idOf(other), this.effectsOf([holding])]),
+    );
+    return { node: this.idOf(node), key, at, writes, others, owners };
   }
 
   saved(node: number, document: MembershipDocument, at: number): void {
@@ -208,7 +258,13 @@ export class RunRecord implements Witness {
     this.removals.note(node, document);
   }
 
-  diskReplaced(node: number, document: MembershipDocument | null): void {
+  diskReplaced(
+    node: number,
+    document: MembershipDocument | null,
+    isEmpty: boolean,
+    at: number,
+  ): void {
+    if (!isEmpty) this.copies.onDiskReturned(this.idOf(node), at);
     this.removals.replaced(node, document);
   }
 

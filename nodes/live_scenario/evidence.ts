@@ -92,16 +92,16 @@ export function evidenceOf(
 ): Evidence {
   const { scenario, history, rings, wipes, convergence: { converged, keysDiffering }, keys } = run;
   const nodes = [...scenario.nodes, ...scenario.spares].map(({ id }) => id);
-  const record = new AssumedDurable(history);
+  const record = new AssumedDurable(history, nodes);
   for (const { node, at } of wipes) {
     for (const key of keys) record.destroyed(nodes.indexOf(node), key, "wiped", at);
   }
-  excuseWiped(record, run);
   for (const [key, holdings] of final) {
     for (const { node, siblings } of holdings) {
       if (siblings) record.committed(nodes.indexOf(node), key, { key, siblings }, 0);
     }
   }
+  excuseWiped(record, run);
   return {
     scenario,
     history,
@@ -144,10 +144,13 @@ function excuseWiped(record: RunRecord, { history, wipes, hasMoved }: LiveRun): 
   if (wipes.length === 0) return;
   for (const { id, kind, outcome, acks, startedAt } of history.operations) {
     if (kind === "get" || outcome !== "ok") continue;
-    const wiped = new Set(wipes.filter(({ at }) => at >= startedAt).map(({ node }) => node));
+    const later = wipes.filter(({ at }) => at >= startedAt);
+    const wiped = new Set(later.map(({ node }) => node));
     const isGone = acks.every((node) => wiped.has(node)) ||
       (hasMoved && wiped.size >= new Set(acks).size);
-    if (isGone) record.excused.add(id);
+    if (!isGone) continue;
+    record.copies.vanished.add(id);
+    record.copies.excused.set(id, later.map(({ node, at }) => ({ node, at, how: "wiped" })));
   }
 }
 
@@ -182,6 +185,7 @@ function settlingCheck({ settled, tookMs, views }: Settling): CheckResult {
     found: settled ? 0 : 1,
     violations: settled ? [] : [{ checker: name, message }],
     excused: 0,
+    excuses: [],
   };
 }
 
@@ -196,5 +200,6 @@ function crashCheck({ crashes, scenario }: LiveRun): CheckResult {
     found: violations.length,
     violations,
     excused: 0,
+    excuses: [],
   };
 }

@@ -12,6 +12,7 @@ import {
   labelOf,
   ownersCount,
 } from "./checker.ts";
+import { hasLostItsCopies } from "./copies.ts";
 
 export const blindDeletes: Checker = {
   name: "blind-deletes",
@@ -28,10 +29,9 @@ export const blindDeletes: Checker = {
     );
     let examined = 0;
     if (deletes.size === 0) return { examined, findings };
-    const damaged = new Set(evidence.record.destructions.map(({ key }) => key));
     for (const read of evidence.history.operations) {
       const { kind, key, outcome, options } = read;
-      if (kind !== "get" || outcome !== "ok" || options.sloppy || damaged.has(key)) continue;
+      if (kind !== "get" || outcome !== "ok" || options.sloppy) continue;
       const before = (deletes.get(key) ?? []).filter((each) => meets(each, read, evidence));
       if (before.length === 0) continue;
       examined++;
@@ -54,11 +54,13 @@ export const blindDeletes: Checker = {
 /** Whether the read must see the delete. */
 function meets(deletion: Operation, read: Operation, evidence: Evidence): boolean {
   return deletion.endedAt < read.startedAt &&
-    deletion.options.w + read.options.r > ownersCount(evidence);
+    deletion.options.w + read.options.r > ownersCount(evidence) &&
+    !hasLostItsCopies(deletion, read.endedAt, evidence);
 }
 
 /** Whether the delete's own read must have seen the write. */
 function hasRead(deletion: Operation, put: Operation, evidence: Evidence): boolean {
   return put.endedAt < deletion.startedAt &&
-    put.options.w + deletion.options.r > ownersCount(evidence);
+    put.options.w + deletion.options.r > ownersCount(evidence) &&
+    !hasLostItsCopies(put, deletion.endedAt, evidence);
 }

@@ -22,6 +22,8 @@ export interface Evidence {
   readonly final: ReadonlyMap<string, readonly Holding[]>;
   /** The replicas when the faults ended, one list for each key. */
   readonly holdingsAtHealing: readonly (readonly Holding[])[];
+  /** When all faults were ended, in virtual µs. */
+  readonly healedAt?: number;
   readonly divergentKeys: readonly string[];
   readonly converged: boolean;
   /**
@@ -91,8 +93,8 @@ export interface Finding {
 interface Examination {
   readonly examined: number;
   readonly findings: readonly Finding[];
-  /** The number of losses that are no violation, because the simulator destroyed the last copy. */
-  readonly excused?: number;
+  /** Losses that the guarantee allows, each with its reason. */
+  readonly excuses?: readonly Finding[];
 }
 
 export interface Checker {

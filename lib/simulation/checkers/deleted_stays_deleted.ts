@@ -1,7 +1,7 @@
 /**
  * Checker 6: deleted values do not return. At the end, all values are gone that the client of an
  * acknowledged delete had seen. For a delete without a context, these are the values that its
- * coordinator must have read.
+ * coordinator must have read. A delete is a write, and is lost if W of its copies are destroyed.
  */
 import type { Operation } from "../workload/history.ts";
 import {
@@ -13,6 +13,7 @@ import {
   ownersCount,
   writesIn,
 } from "./checker.ts";
+import { hasLostItsCopies } from "./copies.ts";
 
 export const deletedStaysDeleted: Checker = {
   name: "deleted-stays-deleted",
@@ -23,7 +24,8 @@ export const deletedStaysDeleted: Checker = {
     const findings: Finding[] = [];
     let examined = 0;
     for (const [key, { deletes }] of writes) {
-      const acknowledged = deletes.filter((each) => each.outcome === "ok");
+      const acknowledged = deletes
+        .filter((each) => each.outcome === "ok" && !hasLostItsCopies(each, Infinity, evidence));
       if (acknowledged.length === 0) continue;
       examined += acknowledged.length;
       const present = new Set((final.get(key) ?? []).flatMap((each) => writesIn(each, history)));
@@ -46,13 +48,10 @@ export const deletedStaysDeleted: Checker = {
   },
 };
 
-/**
- * Whether the write's quorum and the quorum of the delete's read share a node, and no copy was
- * destroyed.
- */
+/** Whether the write's quorum and the quorum of the delete's read share a node that has kept it. */
 function mustHaveRead(deletion: Operation, put: Operation, evidence: Evidence): boolean {
   return !put.options.sloppy && !deletion.options.sloppy &&
     put.outcome === "ok" && put.endedAt <= deletion.startedAt &&
     put.options.w + deletion.options.r > ownersCount(evidence) &&
-    !evidence.record.destructions.some((each) => each.key === put.key);
+    !hasLostItsCopies(put, deletion.endedAt, evidence);
 }

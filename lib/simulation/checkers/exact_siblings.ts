@@ -66,7 +66,7 @@ function survivors(key: string, { puts }: KeyWrites, evidence: Evidence): Findin
   const effective = puts.filter((put) =>
     put.outcome === "ok" || hasReachedCluster(put.id, evidence)
   )
-    .filter((put) => !record.excused.has(put.id));
+    .filter((put) => !record.copies.vanished.has(put.id));
   const past = causality.pastOf(effective.map((put) => put.id));
   return readable(final.get(key)).flatMap((holding) =>
     writesIn(holding, history).filter((id) => past.has(id)).map((id) => ({
@@ -91,7 +91,7 @@ function dropped(key: string, { puts, deletes }: KeyWrites, evidence: Evidence):
     return puts
       .filter((put) => put.outcome !== "ok" && hasReachedCluster(put.id, evidence))
       .filter((put) => !held.has(put.id) && !superseded.has(put.id))
-      .filter((put) => !deleted.has(put) && !record.excused.has(put.id))
+      .filter((put) => !deleted.has(put) && !record.copies.vanished.has(put.id))
       .map((put) => ({
         message: `${labelOf(put)} was durable on a node, but ${holding.node} has neither it nor ` +
           `a write that supersedes it`,

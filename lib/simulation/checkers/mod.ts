@@ -14,7 +14,10 @@ import { distinctCopies } from "./distinct_copies.ts";
 import { durableBeforeTold } from "./durable_before_told.ts";
 import { exactSiblings } from "./exact_siblings.ts";
 import { fencesHold } from "./fences_hold.ts";
+import { honestAbsence } from "./honest_absence.ts";
+import { honestHealth } from "./honest_health.ts";
 import { honestReplies } from "./honest_replies.ts";
+import { keptCopies } from "./kept_copies.ts";
 import { noLostWrite } from "./no_lost_write.ts";
 import { oneOwnerList } from "./one_owner_list.ts";
 import { ownership } from "./ownership.ts";
@@ -47,6 +50,9 @@ export const CHECKERS: readonly Checker[] = [
   blindDeletes,
   calmSuspicions,
   trueTrees,
+  keptCopies,
+  honestAbsence,
+  honestHealth,
 ];
 
 /** What one checker found in one run. */
@@ -60,8 +66,9 @@ export interface CheckResult {
   /** The number of all findings. {@link violations} has the first few. */
   readonly found: number;
   readonly violations: readonly Violation[];
-  /** The number of losses that are no violation, because the simulator destroyed the last copy. */
+  /** The number of losses that the guarantee allows. {@link excuses} has the first few, and why. */
   readonly excused: number;
+  readonly excuses: readonly Violation[];
 }
 
 const VIOLATIONS_SHOWN_MAX = 10;
@@ -73,11 +80,19 @@ export function runCheckers(
   checkers: readonly Checker[] = CHECKERS,
 ): CheckResult[] {
   return checkers.map((checker) => {
-    const { examined, findings, excused = 0 } = checker.check(evidence);
-    const violations = findings.slice(0, VIOLATIONS_SHOWN_MAX)
-      .map((finding) => ({ checker: checker.name, ...finding }));
+    const { examined, findings, excuses = [] } = checker.check(evidence);
     const { name, about } = checker;
-    const asserted = checker.asserted(scenario);
-    return { name, about, asserted, examined, found: findings.length, violations, excused };
+    const shown = (all: typeof findings): Violation[] =>
+      all.slice(0, VIOLATIONS_SHOWN_MAX).map((finding) => ({ checker: name, ...finding }));
+    return {
+      name,
+      about,
+      asserted: checker.asserted(scenario),
+      examined,
+      found: findings.length,
+      violations: shown(findings),
+      excused: excuses.length,
+      excuses: shown(excuses),
+    };
   });
 }

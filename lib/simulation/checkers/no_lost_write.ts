@@ -1,7 +1,9 @@
 /**
  * Checker 1: no acknowledged write is lost. At the end it, or a write that supersedes it, is on
- * every owner. Exceptions: a delete removed it, or the simulator destroyed its last copy.
+ * every owner. Exceptions: a delete removed it, or faults destroyed W of its copies before a repair.
  */
+import type { DestroyedCopy } from "../copy_log.ts";
+import type { Operation } from "../workload/history.ts";
 import { Deleted } from "./causality.ts";
 import { type Checker, type Finding, isExact, labelOf, readable, writesIn } from "./checker.ts";
 
@@ -12,7 +14,7 @@ export const noLostWrite: Checker = {
   check({ history, causality, writes, final, record }) {
     const findings: Finding[] = [];
     let examined = 0;
-    const excused = new Set<number>();
+    const excused = new Map<number, Finding>();
     for (const [key, { puts, deletes }] of writes) {
       const deleted = new Deleted(causality, deletes.filter((each) => each.outcome !== "failed"));
       for (const holding of readable(final.get(key))) {
@@ -22,8 +24,9 @@ export const noLostWrite: Checker = {
           if (put.outcome !== "ok") continue;
           examined++;
           if (held.has(put.id) || superseded.has(put.id) || deleted.has(put)) continue;
-          if (record.excused.has(put.id)) {
-            excused.add(put.id);
+          const destroyed = record.copies.excused.get(put.id);
+          if (destroyed !== undefined) {
+            excused.set(put.id, excuseOf(put, destroyed));
             continue;
           }
           const message = `${labelOf(put)} was acknowledged by ${put.acks.join(", ")}, but ` +
@@ -32,6 +35,23 @@ export const noLostWrite: Checker = {
         }
       }
     }
-    return { examined, findings, excused: excused.size };
+    return { examined, findings, excuses: [...excused.values()] };
   },
 };
+
+const FATES: Readonly<Record<DestroyedCopy["how"], string>> = {
+  wiped: "lost its disk",
+  restored: "got an earlier disk",
+  damaged: "had the record damaged",
+  disowned: "was removed",
+};
+
+function excuseOf(put: Operation, destroyed: readonly DestroyedCopy[]): Finding {
+  const fates = destroyed
+    .map(({ node, how, at }) => `${node} ${FATES[how]} at ${Math.round(at / 1_000)} ms`);
+  return {
+    message: `${labelOf(put)} is lost, which W=${put.options.w} allows: ${fates.join(", ")}`,
+    key: put.key,
+    operations: [put.id],
+  };
+}

@@ -1,6 +1,7 @@
 /**
  * Checker: under one epoch, a range has one list of owners. Only its register writer may advance the
  * epoch. If two nodes did, both lists could take writes, and quorums of the two need not share a node.
+ * A range whose owners were all removed by force has no register writer: a known hole.
  */
 import type { RangeRegister } from "../../dynamo/ring/ring_state.ts";
 import { always, type Checker } from "./checker.ts";
@@ -9,10 +10,17 @@ export const oneOwnerList: Checker = {
   name: "one-owner-list",
   about: "no two nodes ever store different owners of a range for the same epoch",
   asserted: always,
-  check({ record: { registers }, nodes }) {
+  check({ record: { registers, removals }, nodes, scenario }) {
+    const isForced = scenario.faults.some((fault) => fault.kind === "remove" && fault.force);
+    const conflicts = registers.conflicts.filter(({ second: { start, at } }) =>
+      !isForced ||
+      !registers.ownersDuring(start, -1, at).some((owners) =>
+        owners.every((id) => removals.has(id))
+      )
+    );
     const shown = ({ owners, slots }: RangeRegister) =>
       owners.join(", ") + (slots === undefined ? "" : ` (slots ${slots.join(", ")})`);
-    const findings = registers.conflicts.map(({ first, second }) => ({
+    const findings = conflicts.map(({ first, second }) => ({
       message: `under epoch ${second.epoch}, the range at ${second.start} belongs to ` +
         `${shown(second)} for ${nodes[second.node]} (${second.at} µs), but to ${shown(first)} ` +
         `for ${nodes[first.node]} (${first.at} µs)`,

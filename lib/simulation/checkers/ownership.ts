@@ -4,9 +4,6 @@
  */
 import { always, type Checker, type Finding } from "./checker.ts";
 
-/** The maximum number of examined ranges. A large ring has many, and one rule assigns them all. */
-const RANGES_MAX = 256;
-
 export const ownership: Checker = {
   name: "ownership",
   about:
@@ -19,7 +16,7 @@ export const ownership: Checker = {
       findings.push({ message: `the nodes have ${versions.size} different rings at the end` });
     }
     const ring = evidence.rings[0];
-    const ranges = Math.min(ring?.rangeCount ?? 0, RANGES_MAX);
+    const ranges = ring?.rangeCount ?? 0;
     for (let range = 0; range < ranges; range++) {
       const owners = ring?.primaries(range) ?? [];
       const wanted = Math.min(evidence.scenario.config.n, evidence.members);

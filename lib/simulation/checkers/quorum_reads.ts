@@ -7,10 +7,9 @@
  * read that returns these, or writes that supersede them, supersedes all others too.
  *
  * A replica whose copy was destroyed (by a new disk, an older one, or damage) answers no reads of
- * the key until it has recovered from the other replicas. So a read must return each write that was
- * acknowledged by more nodes than lost their copy.
+ * the key until it has recovered from the other replicas. So a read must return each write of which
+ * fewer than W copies were destroyed before the read ended.
  */
-import type { RunRecord } from "../run_record.ts";
 import type { Operation } from "../workload/history.ts";
 import type { Causality } from "./causality.ts";
 import {
@@ -21,6 +20,7 @@ import {
   labelOf,
   ownersCount,
 } from "./checker.ts";
+import { hasLostItsCopies } from "./copies.ts";
 
 export const quorumReads: Checker = {
   name: "quorum-reads",
@@ -34,19 +34,18 @@ export const quorumReads: Checker = {
       .filter((each) => each.kind === "get" && each.outcome === "ok" && !each.options.sloppy)
       .filter((each) => !isFromRemovedNode(each, evidence));
     const readsByKey = Map.groupBy(successful, (each) => each.key);
-    const lost = copiesLost(evidence.record);
     for (const [key, { puts, deletes }] of evidence.writes) {
-      const nodesLost = lost.get(key) ?? 0;
       const reads = readsByKey.get(key) ?? [];
       for (const r of new Set(reads.map((each) => each.options.r))) {
         const wMin = ownersCount(evidence) - r + 1;
         const strict = [...puts, ...deletes].filter((each) =>
-          each.outcome === "ok" && !each.options.sloppy && each.options.w >= wMin &&
-          each.options.w > nodesLost
+          each.outcome === "ok" && !each.options.sloppy && each.options.w >= wMin
         );
         const ofR = reads.filter((each) => each.options.r === r);
         examined += ofR.length;
-        findings.push(...checkReads(ofR, strict, deletes, evidence.causality));
+        const isExcused = (write: Operation, read: Operation): boolean =>
+          hasLostItsCopies(write, read.endedAt, evidence);
+        findings.push(...checkReads(ofR, strict, deletes, evidence.causality, isExcused));
       }
     }
     return { examined, findings };
@@ -71,18 +70,13 @@ export function staleReads({ history, writes, causality }: Evidence): Finding[] 
  * Whether a node that was removed has answered alone. Cut off from the others it cannot know of its
  * removal, so with R = 1 it answers from its own disk.
  */
-function isFromRemovedNode({ acks }: Operation, { record }: Evidence): boolean {
+function isFromRemovedNode({ acks, endedAt }: Operation, { record, scenario }: Evidence): boolean {
   const [only, ...others] = acks;
   if (only === undefined || others.length > 0) return false;
-  return record.removals.has(only);
-}
-
-/** For each key, the number of nodes whose copy was destroyed. */
-function copiesLost(record: RunRecord): Map<string, number> {
-  const byKey = Map.groupBy(record.destructions, (each) => each.key);
-  return new Map(
-    [...byKey].map(([key, all]) => [key, new Set(all.map((each) => each.node)).size]),
-  );
+  return record.removals.has(only) &&
+    scenario.faults.some((fault) =>
+      fault.kind === "remove" && fault.node === only && fault.atMs * 1_000 <= endedAt
+    );
 }
 
 /** Reads that missed an acknowledged write. All operations are of one key. */
@@ -91,6 +85,7 @@ export function checkReads(
   acknowledged: readonly Operation[],
   deletes: readonly Operation[],
   causality: Causality,
+  isExcused: (write: Operation, read: Operation) => boolean = () => false,
 ): Finding[] {
   const findings: Finding[] = [];
   const byEnd = acknowledged.toSorted((a, b) => a.endedAt - b.endedAt);
@@ -107,7 +102,7 @@ export function checkReads(
       }
       if (![...frontier].some((other) => causality.covers(other.id, write.id))) frontier.add(write);
     }
-    const finding = checkRead(read, frontier, deletes, causality);
+    const finding = checkRead(read, frontier, deletes, causality, isExcused);
     if (finding !== null) findings.push(finding);
   }
   return findings;
@@ -118,10 +113,11 @@ function checkRead(
   frontier: ReadonlySet<Operation>,
   deletes: readonly Operation[],
   causality: Causality,
+  isExcused: (write: Operation, read: Operation) => boolean,
 ): Finding | null {
   for (const write of frontier) {
     for (const id of read.returned) {
-      if (causality.covers(write.id, id)) {
+      if (causality.covers(write.id, id) && !isExcused(write, read)) {
         return findingOf(
           read,
           [id, write.id],
@@ -132,7 +128,7 @@ function checkRead(
     }
     if (write.kind === "delete") continue;
     const found = read.returned.some((id) => id === write.id || causality.covers(id, write.id));
-    if (!found && !mayBeDeleted(write, read, deletes, causality)) {
+    if (!found && !mayBeDeleted(write, read, deletes, causality) && !isExcused(write, read)) {
       return findingOf(
         read,
         [write.id],

@@ -28,6 +28,8 @@ const NO_BOOT = -1;
 export class FaultDriver {
   /** How often each kind of fault has begun. */
   readonly injected: Partial<Record<FaultKind, number>> = {};
+  /** How often the operator's slips have led to each situation: see `sometimes.ts`. */
+  readonly reached = { diskReturned: 0, halfFilledReturned: 0, ownerReadmitted: 0 };
   /** Active faults by number. */
   private readonly faults = new Map<number, Fault>();
   /** Copies of disks that faults will restore. */
@@ -47,6 +49,7 @@ export class FaultDriver {
   clone(): FaultDriver {
     const copy = new FaultDriver(this.random);
     Object.assign(copy.injected, this.injected);
+    Object.assign(copy.reached, this.reached);
     for (const [act, fault] of this.faults) copy.faults.set(act, fault);
     for (const [fault, disk] of this.backups) copy.backups.set(fault, disk);
     for (const [node, disk] of this.removedDisks) copy.removedDisks.set(node, disk);
@@ -282,6 +285,7 @@ export class FaultDriver {
     const disk = this.unmounted.get(act);
     this.unmounted.delete(act);
     if (disk === undefined || machine.isGone) return;
+    this.reached[disk.state?.condition === "recovering" ? "halfFilledReturned" : "diskReturned"]++;
     const watcher = world.processes.diskWatcher(machine);
     restartAround(world, machine, () => machine.disk.restore(disk, watcher));
   }
@@ -342,6 +346,7 @@ export class FaultDriver {
       machine.disk.restore(disk, world.processes.diskWatcher(machine));
     }
     this.rejoined.add(machine.index);
+    if (world.ring.rangesOf(machine.id).length > 0) this.reached.ownerReadmitted++;
     this.startForJoin(world, machine);
     const member = world.memberOf(machine.id);
     world.orders.request(world, { kind: "join", member, ...machine.disk.directory });

@@ -7,6 +7,7 @@
 import type { Scenario } from "../scenario/scenario.ts";
 import { swarmScenario } from "../scenario/swarm.ts";
 import { INVARIANT_MUTANTS } from "./invariant_gallery.ts";
+import { LOSS_MUTANTS } from "./loss_gallery.ts";
 import { MEMBERSHIP_MUTANTS } from "./membership_gallery.ts";
 import type { Mutant } from "./mutant.ts";
 import { REPAIR_MUTANTS } from "./repair_gallery.ts";
@@ -18,6 +19,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...REQUEST_MUTANTS,
   ...REPAIR_MUTANTS,
   ...MEMBERSHIP_MUTANTS,
+  ...LOSS_MUTANTS,
   ...INVARIANT_MUTANTS,
 ];
 
@@ -27,7 +29,7 @@ export function mutantNamed(name: string): Mutant | undefined {
 
 /** The scenario in which to look for the bug. */
 export function scenarioFor(mutant: Mutant, seed: number): Scenario {
-  // Links name a mutant and a seed, so a seed must keep its run: it does not draw the fan-out.
-  const limits = { mode: "dvv", readFanout: "all", ...mutant.limits } as const;
+  // Links name a mutant and a seed, so a seed must keep its run: it draws no fan-out and no story.
+  const limits = { mode: "dvv", readFanout: "all", story: null, ...mutant.limits } as const;
   return mutant.scenario?.(seed) ?? swarmScenario(seed, limits);
 }

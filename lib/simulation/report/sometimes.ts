@@ -39,6 +39,14 @@ const SOMETIMES = {
   "owners differed": "the owners of a key differed when the faults ended",
   "second round": "one round of reads was not enough to make all owners equal",
   "fewer nodes than N": "every node owned every key",
+  "all copies missing": "a write that all owners had was on no disk",
+  "range lost": "a request failed because its range was lost",
+  "loss accepted": "an owner accepted the loss of ranges",
+  "missing disk returned": "a node got its own disk back after it had run on an empty one",
+  "half-filled disk returned": "a node ran again on a directory that was still being filled",
+  "owner admitted again": "a removed id asked to join while it still owned ranges",
+  "read at the limit of keys": "a read ended while one of the nodes took no further key",
+  "outage beyond all timers": "a node was down for longer than hints and tombstones last",
 } as const;
 
 type Sometimes = keyof typeof SOMETIMES;
@@ -59,6 +67,10 @@ export function sometimesOf({ scenario, simulation, driver }: FinishedRun): Some
   const count = (test: (operation: typeof history.operations[number]) => boolean) =>
     history.operations.reduce((sum, operation) => sum + (test(operation) ? 1 : 0), 0);
   const { messageCounters: messages } = simulation;
+  const { reached } = simulation.faults;
+  const { hintTtlMs, tombstoneGraceMs } = scenario.config;
+  const healedMs = driver.healedAt / 1_000;
+  const limits = scenario.faults.filter((fault) => fault.kind === "key-limit");
   // A spare that never joined was never started.
   const restarts = simulation.machines.reduce((sum, { boot }) => sum + Math.max(0, boot - 1), 0);
   return {
@@ -109,6 +121,23 @@ export function sometimesOf({ scenario, simulation, driver }: FinishedRun): Some
       ).length,
     "second round": driver.rounds > 1 ? 1 : 0,
     "fewer nodes than N": scenario.nodes.length < scenario.config.n ? 1 : 0,
+    "all copies missing": record.copies.losses.length,
+    "range lost": count((each) => each.reason === "range-lost"),
+    "loss accepted": seen("loss-accepted"),
+    "missing disk returned": reached.diskReturned,
+    "half-filled disk returned": reached.halfFilledReturned,
+    "owner admitted again": reached.ownerReadmitted,
+    "read at the limit of keys": limits.length === 0
+      ? 0
+      : count(({ kind, endedAt }) =>
+        kind === "get" &&
+        limits.some(({ atMs, forMs }) => endedAt > atMs * 1_000 && endedAt < (atMs + forMs) * 1_000)
+      ),
+    "outage beyond all timers":
+      scenario.faults.filter((fault) =>
+        "downMs" in fault && "node" in fault &&
+        Math.min(fault.downMs, healedMs - fault.atMs) > Math.max(hintTtlMs, tombstoneGraceMs)
+      ).length,
   };
 }
 

@@ -4,7 +4,7 @@
  * and rare combinations occur. With every kind of fault in every run, some would hide others.
  *
  * Faults that destroy copies hit fewer than W nodes, the fragile ones. So no acknowledged write may be
- * lost, and no loss has to be excused.
+ * lost, and no loss has to be excused. Only the stories of `swarm_stories.ts` may destroy more.
  */
 import { PARTITIONINGS } from "../../dynamo/ring/ring_state.ts";
 import type { RequestOptions } from "../../dynamo/types/client_messages.ts";
@@ -13,10 +13,11 @@ import { below, pick, shuffled } from "../../dynamo/types/random.ts";
 import { parseDistribution, parseLegs } from "../../random/latency.ts";
 import { SeededRandom } from "../../random/seeded.ts";
 import { CALM_FAULTS, OBSTACLES } from "../checkers/always_writeable.ts";
-import { CLIENTS, type Fault, FAULT_KINDS, type FaultKind } from "../faults/faults.ts";
+import { CLIENTS, type Fault, FAULT_KINDS, type FaultKind, FAULTS } from "../faults/faults.ts";
 import { type Act, ACTS, ROUTINGS } from "../workload/workload_plan.ts";
 import { parseScenario, type Scenario } from "./scenario.ts";
 import { drawChurn, drawFault, drawOldBackup, type FaultDice } from "./swarm_faults.ts";
+import { drawStory, STORY_NAMES, type StoryName } from "./swarm_stories.ts";
 
 /** Restrictions on the random scenarios. */
 export interface SwarmLimits {
@@ -26,6 +27,8 @@ export interface SwarmLimits {
   readonly calm?: boolean;
   /** Members of a small cluster come and go, and the other faults begin while they do. */
   readonly churn?: boolean;
+  /** The story of a careless operator, or none; default: a random one for one seed in five. */
+  readonly story?: StoryName | null;
   /** Default: `dvv` for most seeds. */
   readonly mode?: "dvv" | "vector-clock" | "lww";
   /** Default: `quorum` for one seed in three. */
@@ -42,18 +45,25 @@ const OPERATIONS_MAX = 240;
 /** The scenario of a seed. */
 export function swarmScenario(seed: number, limits: SwarmLimits = {}): Scenario {
   const random = SeededRandom.from(seed).child("swarm");
-  const calm = limits.calm ?? (limits.churn !== true && chance(random.child("calm"), 0.1));
+  const story = storyOf(random.child("story"), limits);
+  const calm = limits.calm ??
+    (limits.churn !== true && story === null && chance(random.child("calm"), 0.1));
   const shapes = random.child("shape");
+  const suits = story !== null
+    ? suitsStory(story)
+    : limits.churn === true
+    ? suitsChurn
+    : () => true;
   let shape = drawShape(shapes, limits, calm);
-  for (let i = 0; limits.churn === true && !suitsChurn(shape); i++) {
-    shape = drawShape(shapes.child(`${i}`), limits, calm);
-  }
+  for (let i = 0; !suits(shape); i++) shape = drawShape(shapes.child(`${i}`), limits, calm);
   const kinds = limits.kinds ?? FAULT_KINDS;
-  const hasOldBackup = !calm && kinds.includes("restore") && suitsOldBackup(shape) &&
+  const hasOldBackup = !calm && story === null && kinds.includes("restore") &&
+    suitsOldBackup(shape) &&
     chance(random.child("old backup"), 0.5);
-  const load = drawLoad(random.child("load"), shape, hasOldBackup);
+  const load = drawLoad(random.child("load"), shape, hasOldBackup, story);
   const faults = drawFaults(random.child("faults"), shape, load, {
     ...limits,
+    story,
     ...(calm ? { kinds: kinds.filter((kind) => CALM_FAULTS.includes(kind)) } : {}),
   });
   if (calm && chance(random.child("has obstacles"), 0.5)) {
@@ -63,7 +73,7 @@ export function swarmScenario(seed: number, limits: SwarmLimits = {}): Scenario 
   const readFanout = limits.readFanout ??
     (chance(random.child("read fanout"), 1 / 3) ? "quorum" : "all");
   return parseScenario({
-    name: `swarm ${seed}`,
+    name: story === null ? `swarm ${seed}` : `swarm ${seed}, ${story}`,
     seed,
     nodes: shape.nodes,
     spares: shape.spares,
@@ -74,6 +84,23 @@ export function swarmScenario(seed: number, limits: SwarmLimits = {}): Scenario 
     durationMs: load.horizonMs * 4,
     faults,
   });
+}
+
+function storyOf(random: SeededRandom, { story, kinds, calm }: SwarmLimits): StoryName | null {
+  if (story !== undefined) return story;
+  const isFree = kinds === undefined && calm !== true;
+  return isFree && chance(random, 0.2) ? pick(random, STORY_NAMES) : null;
+}
+
+/** A story needs gossip, and timers that run out several times while it lasts. */
+function suitsStory(story: StoryName): (shape: Shape) => boolean {
+  return ({ nodes, spares, mayChange, config }) =>
+    mayChange && nodes.length >= 3 && nodes.length <= 6 && config.timeoutMs <= 250 &&
+    config.partitions <= 16 && config.tokensPerNode <= 4 && config.gossipIntervalMs === 200 &&
+    (story !== "return-unheard" || spares.length > 0) &&
+    (story !== "long-outage" || (config.sloppy === true && (config.hintTtlMs ?? 0) <= 5_000)) &&
+    (!story.endsWith("directory") || (config.reapIntervalMs !== undefined && config.w > 1 &&
+      config.antiEntropyIntervalMs !== 0 && nodes.length > Math.max(config.n, config.w)));
 }
 
 function chance(random: SeededRandom, probability: number): boolean {
@@ -174,32 +201,41 @@ const LONG_FACTOR = 8;
 
 type Shape = ReturnType<typeof drawShape>;
 
-/** An old backup needs keys that stay deleted for the grace time and some eras, and clients after that. */
-const OLD_BACKUP = { horizonMs: 5 * GRACE_MS, keys: 24, clients: 1, operations: 90 };
+/**
+ * Old backups and stories need keys that stay as they are, or deleted, for the grace time and some
+ * eras, and clients after that.
+ */
+const SLOW_LOAD = { horizonMs: 5 * GRACE_MS, keys: 24, clients: 1, operations: 90 };
 
-function drawLoad(random: SeededRandom, shape: Shape, hasOldBackup: boolean) {
-  const clients = hasOldBackup ? OLD_BACKUP.clients : between(random, 1, 12);
+function drawLoad(
+  random: SeededRandom,
+  shape: Shape,
+  hasOldBackup: boolean,
+  story: StoryName | null,
+) {
+  const isSlow = hasOldBackup || story !== null;
+  const clients = isSlow ? SLOW_LOAD.clients : between(random, 1, 12);
   // A few histories last much longer than the grace time of tombstones.
   const length = chance(random.child("length"), LONG_SHARE) ? LONG_FACTOR : 1;
-  const operations = hasOldBackup
-    ? OLD_BACKUP.operations
+  const operations = isSlow
+    ? SLOW_LOAD.operations * (story === null ? 1 : 2)
     : between(random, 20, OPERATIONS_MAX) * length;
   // The operations are spread over the horizon, so that faults occur during operations.
-  const horizonMs = hasOldBackup ? OLD_BACKUP.horizonMs : between(random, 2, 40) * 100 * length;
-  const thinkMs = horizonMs * clients / operations * (hasOldBackup ? 1 : random.float());
+  const horizonMs = isSlow ? SLOW_LOAD.horizonMs : between(random, 2, 40) * 100 * length;
+  const thinkMs = horizonMs * clients / operations * (isSlow ? 1 : random.float());
   const acts = Object.fromEntries(
     ACTS.map((act) => [act, chance(random, 0.7) ? between(random, 1, 10) : 0]),
   ) as Record<Act, number>;
-  acts.get += 1;
-  acts.put += 1;
-  if (hasOldBackup) acts.delete += 20;
+  acts.get += story === null ? 1 : 10;
+  acts.put += story === null ? 1 : 5;
+  if (hasOldBackup || story?.endsWith("directory")) acts.delete += 20;
   // The checkers cannot know what a delete without context covers. Half of the seeds have none, so that
   // the checks are stricter.
   if (chance(random, 0.5)) acts["delete-blind"] = 0;
   const workload = {
     clients,
     operations,
-    keys: hasOldBackup ? OLD_BACKUP.keys : between(random, 1, 6),
+    keys: isSlow ? SLOW_LOAD.keys : between(random, 1, 6),
     think: `exp(${(1 / Math.max(0.05, thinkMs)).toPrecision(4)})`,
     acts,
     routing: pick(random, ROUTINGS),
@@ -309,6 +345,16 @@ function drawFaults(
     horizonMs: load.horizonMs,
   };
   const share = pick(random, [0, 0.1, 0.25, 0.25, 0.5]);
+  if (limits.story) {
+    // Faults that destroy copies or change members would hide what the story shows.
+    const others = SCATTERED_KINDS
+      .filter((kind) => !FAULTS[kind].destroys && FAULTS[kind].group !== "membership")
+      .filter(() => chance(random, share / 2));
+    const mild = { ...dice, fragile: [], horizonMs: load.horizonMs / 3 };
+    const story = drawStory(limits.story, dice);
+    const atMs = () => pick(random, story).atMs + between(random, 0, 1_000);
+    return [...story, ...others.flatMap((kind) => drawFault(kind, mild, atMs()))];
+  }
   const old = load.hasOldBackup ? drawOldBackup(dice) : [];
   if (limits.churn === true) return [...drawChurn(limits.kinds ?? SCATTERED_KINDS, dice), ...old];
   return (limits.kinds ?? SCATTERED_KINDS)

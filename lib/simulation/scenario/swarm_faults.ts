@@ -201,8 +201,9 @@ export function drawFault(
 /** One crash in this many stops all nodes. They start again in any order. */
 const OUTAGE_EVERY = 8;
 
-function integer(random: SeededRandom, min: number, max: number): number {
-  return min + below(random, Math.max(1, Math.floor(max - min + 1)));
+/** A random integer in min … max. */
+export function integer(random: SeededRandom, min: number, max: number): number {
+  return Math.ceil(min) + below(random, Math.max(1, Math.floor(max - min + 1)));
 }
 
 /** A probability from 0.01 to `max`, in whole hundredths. */

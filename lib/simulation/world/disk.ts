@@ -53,8 +53,8 @@ export interface DiskWatcher {
   removed(key: string): void;
   /** The disk has another membership document. */
   saved?(document: MembershipDocument): void;
-  /** The disk was replaced by one with this membership document. */
-  replaced?(document: MembershipDocument | null): void;
+  /** The disk was replaced by one with this membership document: an empty or an earlier one. */
+  replaced?(document: MembershipDocument | null, isEmpty: boolean): void;
 }
 
 /** The active faults of a disk; there may be several. */
@@ -318,7 +318,7 @@ export class SimulatedDisk {
     this.state = null;
     this.lastBoot = null;
     this.writes = 0;
-    watcher.replaced?.(null);
+    watcher.replaced?.(null, true);
     for (const key of lost) watcher.destroyed(key, "wiped");
   }
 
@@ -328,7 +328,7 @@ export class SimulatedDisk {
       .map(([key]) => key);
     this.empty();
     this.copyFrom(backup);
-    watcher.replaced?.(this.document);
+    watcher.replaced?.(this.document, false);
     for (const key of changed) watcher.destroyed(key, "restored");
     for (const [key, record] of this.records) {
       if (this.damaged.isReadable(key)) watcher.committed(key, record);

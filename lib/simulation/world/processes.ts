@@ -31,9 +31,10 @@ export class Processes {
     this.diskWatchers = world.machines.map(({ index: node }) => ({
       committed: (key, record) => world.driver.witness?.committed?.(node, key, record, world.now),
       destroyed: (key, how) => world.driver.witness?.destroyed?.(node, key, how, world.now),
-      removed: (key) => world.driver.witness?.removed?.(node, key),
+      removed: (key) => world.driver.witness?.removed?.(node, key, world.now),
       saved: (document) => world.driver.witness?.saved?.(node, document, world.now),
-      replaced: (document) => world.driver.witness?.diskReplaced?.(node, document),
+      replaced: (document, isEmpty) =>
+        world.driver.witness?.diskReplaced?.(node, document, isEmpty, world.now),
     }));
   }
 

@@ -123,11 +123,16 @@ export interface Witness {
   /** A node's copy is gone or unreadable. */
   destroyed?(node: number, key: string, how: Destroyed, at: number): void;
   /** A node has dropped its copy. */
-  removed?(node: number, key: string): void;
+  removed?(node: number, key: string, at: number): void;
   /** A node's disk has this membership document from now on. */
   saved?(node: number, document: MembershipDocument, at: number): void;
-  /** A node's disk was replaced by one with this membership document. */
-  diskReplaced?(node: number, document: MembershipDocument | null): void;
+  /** A node's disk was replaced by one with this membership document: an empty or an earlier one. */
+  diskReplaced?(
+    node: number,
+    document: MembershipDocument | null,
+    isEmpty: boolean,
+    at: number,
+  ): void;
   suspected?(suspicion: Suspicion): void;
   forwarded?(forwarding: Forwarding): void;
   /** A node told another one that it serves the range no more. */

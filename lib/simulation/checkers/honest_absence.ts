@@ -1,0 +1,59 @@
+/**
+ * Checker: an owner's answer counts only while its disk counts for reads, and its "absent" only while
+ * it takes replicas' copies. Nobody calls a key of a lost range absent. Stand-ins count, and so do
+ * owners that merely lag.
+ */
+import { US_PER_MS } from "../faults/link_rules.ts";
+import type { Operation } from "../workload/history.ts";
+import { type Checker, type Evidence, isExact, labelOf } from "./checker.ts";
+import { ownersWithoutData, steadyOwners } from "./copies.ts";
+
+export const honestAbsence: Checker = {
+  name: "honest-absence",
+  about: 'no read counts an owner that is without its data, or the "absent" of a full one',
+  asserted: isExact,
+  check(evidence) {
+    const reads = evidence.history.operations
+      .filter(({ kind, outcome }) => kind === "get" && outcome === "ok");
+    const findings = reads.flatMap((read) => {
+      const problem = problemWith(read, evidence);
+      if (problem === null) return [];
+      return [{ message: `${labelOf(read)} ${problem}`, key: read.key, operations: [read.id] }];
+    });
+    return { examined: reads.length, findings };
+  },
+};
+
+function problemWith(read: Operation, evidence: Evidence): string | null {
+  const { key, acks, startedAt, endedAt, returned, options: { r } } = read;
+  const { copies, removals } = evidence.record;
+  const unfit = ownersWithoutData(key, startedAt, endedAt, evidence)
+    .find((id) => acks.includes(id));
+  if (unfit !== undefined) return `counted ${unfit}, which had not got its lost data back`;
+  if (returned.length > 0) return null;
+  const isLost = copies.losses
+    .some((loss) => loss.key === key && loss.from < startedAt && loss.to > endedAt);
+  // A removed node that is cut off answers from its old disk: a known hole.
+  if (isLost && !acks.some((id) => removals.has(id))) return "was absent, but its range was lost";
+  const full = acks.filter((id) => wasRefusing(id, read, evidence));
+  return acks.length - full.length >= r
+    ? null
+    : `was absent at R=${r} by the word of ${full.join(", ")}, which had no room for it`;
+}
+
+/** Whether an owner without a record of the key would have refused one during all of the read. */
+function wasRefusing(node: string, read: Operation, evidence: Evidence): boolean {
+  const { scenario, record, writes, nodes, healedAt = Infinity } = evidence;
+  const { key, startedAt, endedAt } = read;
+  const isFull = endedAt < healedAt &&
+    scenario.faults.some((fault) =>
+      (fault.kind === "disk-full" || fault.kind === "key-limit") && fault.node === node &&
+      fault.atMs * US_PER_MS < startedAt && (fault.atMs + fault.forMs) * US_PER_MS > endedAt
+    );
+  if (!isFull || record.tombstones.has(key)) return false;
+  const owners = steadyOwners(key, startedAt, endedAt, evidence);
+  const hasStored = ({ id }: Operation): boolean =>
+    (record.committedAt(id, nodes.indexOf(node)) ?? Infinity) <= endedAt;
+  // A sole owner may be the only member, and then there are no replicas to refuse.
+  return owners.length > 1 && owners.includes(node) && !writes.get(key)?.puts.some(hasStored);
+}

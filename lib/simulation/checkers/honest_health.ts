@@ -1,0 +1,49 @@
+/**
+ * Checker: the verdicts of `health.ts` agree with the disks. "Healthy" means that no range is lost and
+ * no owner is without its data. "Safe to stop" means that every key keeps R and W owners with their
+ * data. And while a range is lost no era begins, or a disk that returns would be outdated.
+ */
+import type { Verdict } from "../cluster_view.ts";
+import { type Checker, type Evidence, type Finding, isExact } from "./checker.ts";
+import { ownersWithoutData, steadyOwners } from "./copies.ts";
+
+export const honestHealth: Checker = {
+  name: "honest-health",
+  about: '"Healthy" and "safe to stop" agree with the disks, and eras wait for a lost range',
+  asserted: isExact,
+  check(evidence) {
+    const { verdicts } = evidence.record;
+    const findings = verdicts.flatMap((verdict) => contradictions(verdict, evidence).slice(0, 1));
+    return { examined: verdicts.length, findings: [...findings, ...erasBegun(evidence)] };
+  },
+};
+
+function contradictions(verdict: Verdict, evidence: Evidence): Finding[] {
+  const { at, isHealthy, safeToStop, running } = verdict;
+  if (!isHealthy && safeToStop === null) return [];
+  const { record: { copies }, scenario: { config: { r, w } } } = evidence;
+  const said = `at ${at} µs ${
+    isHealthy ? "the cluster was healthy" : `it was safe to stop ${safeToStop}`
+  }`;
+  const lost = copies.losses.filter(({ from, to }) => from < at && to > at)
+    .map(({ key }) => ({ message: `${said}, but the range of ${key} was lost`, key }));
+  const lacking = [...copies.gaps.keys()].flatMap((key) => {
+    const unfit = ownersWithoutData(key, at, at, evidence).filter((id) => running.includes(id));
+    const left = steadyOwners(key, at, at, evidence)
+      .filter((id) => id !== safeToStop && running.includes(id) && !unfit.includes(id));
+    if (unfit.length === 0 || (!isHealthy && left.length >= Math.max(r, w))) return [];
+    return [{ message: `${said}, but ${unfit[0]} had not got its data of ${key} back`, key }];
+  });
+  return [...lost, ...lacking];
+}
+
+/** All members may have confirmed an era just before the loss, so one more may begin. */
+function erasBegun({ record: { copies, verdicts } }: Evidence): Finding[] {
+  return copies.losses.flatMap(({ key, from, to }) => {
+    const eras = verdicts.filter(({ at }) => at > from && at < to).map(({ era }) => era);
+    const [first = 0] = eras;
+    const later = eras.find((era) => era > first + 1);
+    const message = `era ${later} began while the range of ${key} was lost, since era ${first}`;
+    return later === undefined ? [] : [{ message, key }];
+  }).slice(0, 1);
+}

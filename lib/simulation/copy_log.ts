@@ -1,0 +1,153 @@
+/**
+ * What faults and nodes did to the copies of each write, as only the simulator can know it. A node
+ * holds a write if it has the write or a successor. `run_record.ts` works that out, and checkers
+ * hold the nodes' answers and verdicts against this log.
+ */
+import type { NodeId } from "../dynamo/types/ids.ts";
+import type { Destroyed } from "./world/disk.ts";
+
+/** What happens to one node's record of a key. */
+export interface CopyChange {
+  readonly node: NodeId;
+  readonly key: string;
+  readonly at: number;
+  /** The writes that the record holds, each with its W, or the number of owners if that is less. */
+  readonly writes: ReadonlyMap<number, number>;
+  /** The writes that each other node holds. */
+  readonly others: ReadonlyMap<NodeId, ReadonlySet<number>>;
+  readonly owners: readonly NodeId[];
+}
+
+export interface DestroyedCopy {
+  readonly node: NodeId;
+  readonly how: Destroyed;
+  readonly at: number;
+}
+
+/** A node has dropped its copy, and left the write on fewer than W nodes. */
+interface EarlyDrop {
+  readonly write: number;
+  readonly node: NodeId;
+  readonly at: number;
+  readonly left: number;
+}
+
+interface Period {
+  readonly key: string;
+  readonly write: number;
+  readonly from: number;
+  /** Infinite while it lasts. */
+  to: number;
+}
+
+/** An owner has lost a write with its disk, and has got nothing of the key since. */
+export interface Gap extends Period {
+  readonly node: NodeId;
+  /** The other owners that had the write then, and until when. */
+  readonly keepers: Map<NodeId, number>;
+}
+
+export class CopyLog {
+  /** Writes whose last copy a fault has destroyed. */
+  readonly vanished = new Set<number>();
+  /** Those of them of which W copies were destroyed before a repair. */
+  readonly excused = new Map<number, readonly DestroyedCopy[]>();
+  readonly earlyDrops: EarlyDrop[] = [];
+  readonly gaps = new Map<string, Gap[]>();
+  /** A write was on all owners, and is on no disk. No disk can be complete, so its range is lost. */
+  readonly losses: Period[] = [];
+  /** For each write, the copies that were destroyed since it last had W. */
+  private readonly unrepaired = new Map<number, readonly DestroyedCopy[]>();
+  /** By key, the writes that all owners had, and that have since gone only with whole disks. */
+  private readonly everywhere = new Map<string, Set<number>>();
+  /** The keys of which a copy was destroyed. */
+  private readonly hurt = new Set<string>();
+
+  /** `values`: the writes whose values the record has. */
+  onDestroyed(change: CopyChange, how: Destroyed, values: readonly number[]): void {
+    const { node, key, at, writes } = change;
+    this.hurt.add(key);
+    this.endKeeping(node, key, at);
+    for (const [write, w] of writes) {
+      const left = holdersOf(write, change).length;
+      const earlier = left + 1 >= w ? [] : this.unrepaired.get(write) ?? [];
+      const destroyed = [...earlier.filter((each) => each.node !== node), { node, how, at }];
+      this.unrepaired.set(write, destroyed);
+      if (left > 0) continue;
+      this.vanished.add(write);
+      if (destroyed.length >= w) this.excused.set(write, destroyed);
+    }
+    if (how === "wiped") { for (const write of values) this.onWiped(change, write); }
+    else this.everywhere.delete(key);
+  }
+
+  private onWiped(change: CopyChange, write: number): void {
+    const { node, key, at, owners } = change;
+    const holders = holdersOf(write, change);
+    const period = { key, write, from: at, to: Infinity };
+    if (owners.every((id) => id === node || holders.includes(id))) {
+      this.everywhere.set(key, (this.everywhere.get(key) ?? new Set<number>()).add(write));
+    }
+    if (change.others.size === 0 && this.everywhere.get(key)?.has(write)) this.losses.push(period);
+    const keepers = new Map(
+      holders.filter((id) => owners.includes(id)).map((id) => [id, Infinity]),
+    );
+    if (!owners.includes(node) || keepers.size === 0) return;
+    this.gaps.set(key, [...this.gaps.get(key) ?? [], { ...period, node, keepers }]);
+  }
+
+  /** The node has removed its record. `change` is null if all owners have the same versions. */
+  onRemoved(node: NodeId, key: string, at: number, change: CopyChange | null): void {
+    this.endKeeping(node, key, at);
+    this.everywhere.delete(key);
+    // An owner removes only tombstones that all members have agreed on.
+    if (change === null || change.owners.includes(node)) return;
+    for (const [write, w] of change.writes) {
+      const holders = holdersOf(write, change);
+      // An owner may lose its copy just after it has said that it has one.
+      const lacking = change.owners.filter((id) => !holders.includes(id)).length;
+      if (holders.length >= w || lacking <= (this.unrepaired.get(write)?.length ?? 0)) continue;
+      this.earlyDrops.push({ write, node, at, left: holders.length });
+    }
+  }
+
+  /** Whether {@link onCommitted} has to hear of the key. */
+  isWatched(key: string): boolean {
+    return this.hurt.has(key);
+  }
+
+  /** The node holds these writes from now on. */
+  onCommitted(node: NodeId, key: string, writes: ReadonlySet<number>, at: number): void {
+    for (const write of writes) {
+      this.vanished.delete(write);
+      this.excused.delete(write);
+    }
+    end(this.gaps.get(key)?.filter((gap) => gap.node === node) ?? [], at);
+    end(this.losses.filter(({ write }) => writes.has(write)), at);
+  }
+
+  /** An earlier disk of the node is back. It may be complete, and lack later writes nevertheless. */
+  onDiskReturned(node: NodeId, at: number): void {
+    end([...this.gaps.values()].flat().filter((gap) => gap.node === node), at);
+    this.endLosses(at);
+  }
+
+  endLosses(at: number): void {
+    end(this.losses, at);
+    this.everywhere.clear();
+  }
+
+  private endKeeping(node: NodeId, key: string, at: number): void {
+    for (const { keepers } of this.gaps.get(key) ?? []) {
+      if (keepers.get(node) === Infinity) keepers.set(node, at);
+    }
+  }
+}
+
+function holdersOf(write: number, { others }: CopyChange): NodeId[] {
+  return [...others].filter(([, writes]) => writes.has(write)).map(([id]) => id);
+}
+
+function end(periods: readonly Period[], at: number): void {
+  for (const period of periods) period.to = Math.min(period.to, at);
+}
