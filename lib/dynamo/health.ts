@@ -4,11 +4,13 @@
  */
 import type { Position } from "./ring/position.ts";
 import type { ClusterConfig } from "./types/config.ts";
-import type { NodeId } from "./types/ids.ts";
+import type { MemberStatus, NodeId } from "./types/ids.ts";
 
 /** What a member says of itself. Nodes of earlier releases leave out the optional fields. */
 export interface MemberReport {
   readonly ready: boolean;
+  /** Its own status in its own view; null on an empty disk that has not heard of its cluster. */
+  readonly memberStatus?: MemberStatus | null | undefined;
   readonly recovery: {
     readonly status: string;
     readonly neverComplete?: readonly Position[] | undefined;
@@ -121,6 +123,8 @@ export function shortfallWithout(
 function stateOf(report: MemberReport | null): string | null {
   if (report === null) return "is down";
   if (!report.ready) return "is not ready";
+  const { memberStatus = "member" } = report;
+  if (memberStatus !== "member" && memberStatus !== "leaving") return "does not serve as a member";
   if (report.recovery.status !== "settled") return `is ${report.recovery.status}`;
   return report.refusesCopies === true ? "refuses new keys" : null;
 }

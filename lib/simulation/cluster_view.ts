@@ -29,11 +29,16 @@ export function clusterViewOf(world: World): ClusterView | null {
   return { ranges, members: new Map(members.map((each) => [each.id, reportOf(each)])) };
 }
 
-function reportOf({ replica, disk, boot, listeningBoot }: Machine): MemberReport | null {
+function reportOf({ id, replica, disk, boot, listeningBoot }: Machine): MemberReport | null {
   if (replica === null || listeningBoot !== boot) return null;
   const { isReady, diskSuspicion, recovery } = replica;
-  const ready = isReady && diskSuspicion === null;
-  return { ready, recovery, refusesCopies: disk.refusesNewKeys, peers: replica.stats().peers };
+  return {
+    ready: isReady && diskSuspicion === null,
+    memberStatus: replica.membership.memberStatus(id),
+    recovery,
+    refusesCopies: disk.refusesNewKeys,
+    peers: replica.stats().peers,
+  };
 }
 
 /** What `admin status` and `admin safe-to-stop` would have said at one time. */

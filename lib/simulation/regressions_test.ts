@@ -50,7 +50,7 @@ const MENDED = {
   restored_and_alone:
     "where writes wait for all owners, a restored node answers no strict read alone",
   backup_of_a_replaced_directory:
-    "no backup is restored of which members cannot know that it was removed",
+    "a directory that no member knew at its node's removal counts as an ordinary backup",
   join_of_a_destroyed_machine: "no node is admitted whose machine is destroyed",
   key_lost_with_its_only_record: "a read ends a damaged record whose key no disk can tell",
   removal_of_a_node_that_runs_again:

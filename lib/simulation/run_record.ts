@@ -181,10 +181,10 @@ export class RunRecord implements Witness {
     const nodes = this.holdings.get(key);
     if (nodes === undefined) this.holdings.set(key, new Map([[node, holding]]));
     else nodes.set(node, holding);
-    if (this.expelled.has(node)) this.destroyed(node, key, "disowned", at);
-    else if (this.copies.isWatched(key)) {
+    if (this.copies.isWatched(key)) {
       this.copies.onCommitted(this.idOf(node), key, this.effectsOf([holding]), at);
     }
+    if (this.expelled.has(node)) this.destroyed(node, key, "disowned", at);
   }
 
   disowned(node: number, at: number): void {

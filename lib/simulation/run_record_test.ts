@@ -8,7 +8,7 @@ const OPTIONS = { r: 1, w: 1, pr: 0, pw: 0, sloppy: false, timeoutMs: 1_000 };
 /** A key's writes, and the nodes' disks, as a run records them. */
 class Disks {
   private readonly history = new History(8);
-  private readonly record = new RunRecord(this.history);
+  private readonly record = new RunRecord(this.history, ["n1", "n2", "n3", "n4"]);
   private versions = 0;
 
   /** A put of a client that had read these writes. */
@@ -42,10 +42,10 @@ class Disks {
     this.record.storing(node, { key: "k", siblings, actor: "a" });
   }
 
-  /** The node's copy is destroyed. Returns the writes that are excused from then on. */
+  /** The node's copy is destroyed. Returns the writes that have vanished by then. */
   damage(node: number): number[] {
     this.record.destroyed(node, "k", "damaged", 0);
-    return [...this.record.excused].sort((a, b) => a - b);
+    return [...this.record.copies.vanished].sort((a, b) => a - b);
   }
 
   private version(value: string | null): Version {

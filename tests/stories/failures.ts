@@ -22,7 +22,7 @@ export const FAILURES: readonly Story[] = [
     file: "hint_delivery.txt",
     about:
       "The write of sloppy_quorum.txt goes on: the primary is back, and is handed what was kept for it. " +
-      "Only then is the hint forgotten.",
+      "Only then is the hint forgotten. The copy goes when every owner has said that it has one.",
     scenario: { nodes: 4, config: { sloppy: true, hintedHandoff: true, handoffIntervalMs: 100 } },
     faults: [{
       kind: "partition",
@@ -33,7 +33,7 @@ export const FAILURES: readonly Story[] = [
     }],
     requests: [{ atMs: 0, name: "writer", node: "n1", request: put("k", "v") }],
     fromMs: 50,
-    untilMs: 110,
+    untilMs: 160,
   },
   {
     file: "gossip_round.txt",

@@ -113,7 +113,8 @@ export class OrphanedReplicas {
     if (this.delivered.size > 0) return this.askAboutDelivered();
     const restUs = node.config.handoffIntervalMs * MICROS_PER_MS;
     const hasRested = Math.abs(node.out.now - this.gaveUpAt) >= restUs;
-    if (hasRested && [...this.awaited].some((owner) => node.liveness.isUp(owner))) {
+    const isOver = (id: NodeId): boolean => node.liveness.isUp(id) || !node.membership.isActive(id);
+    if (hasRested && [...this.awaited].some(isOver)) {
       this.awaited.clear();
       this.isDirty = true;
     }

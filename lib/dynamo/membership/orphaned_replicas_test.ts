@@ -53,9 +53,12 @@ function nextScan(harness: ReplicaHarness, ticks = 3) {
   return undefined;
 }
 
+/** After an owner has failed, the next pass waits for `handoffIntervalMs`. */
+const TICKS_AFTER_FAILURE = 23;
+
 /** Reads a page of its disk, and asks the owners. */
 function look(harness: ReplicaHarness, ...records: readonly StoredRecord[]): Call[] {
-  const scan = nextScan(harness);
+  const scan = nextScan(harness, TICKS_AFTER_FAILURE);
   assert.ok(scan !== undefined);
   harness.step({ kind: "scanned", id: scan.id, records, next: null });
   return harness.calls("orphan.check");
@@ -91,8 +94,7 @@ Deno.test("orphans: a copy goes when every owner has said that it holds the same
   answer(harness, third, missing());
   assert.equal(isDropped(harness), true);
   assert.equal(harness.replica.stats().counters.orphansDropped, 1);
-  // After the drop, and after the node has left, it makes sure that nothing is there.
-  for (const _ of ["dropped", "left"]) assert.deepEqual(look(harness), []);
+  assert.deepEqual(look(harness), [], "after it has left, it makes sure that nothing is there");
   assert.equal(nextScan(harness, 20), undefined);
   assert.equal(harness.replica.membership.memberStatus(SELF), "left");
 });
@@ -159,7 +161,7 @@ for (const step of ["orphan.check", "replica.put"] as const) {
       assert.deepEqual(harness.take("scan"), []);
       failing(harness, put ?? first);
       assert.equal(isDropped(harness), false, how);
-      const again = harness.take("scan")[0] ?? nextScan(harness);
+      const again = harness.take("scan")[0] ?? nextScan(harness, TICKS_AFTER_FAILURE);
       assert.ok(again !== undefined, how);
       harness.step({ kind: "scanned", id: again.id, records: [RECORD], next: null });
       const calls = harness.calls("orphan.check");
@@ -183,7 +185,7 @@ const PLACE = { key: KEY, position: positionOf(KEY) };
 Deno.test("orphans: the disk is read page after page, and once more where something had to stay", () => {
   const harness = former();
   const page = (records: readonly StoredRecord[], next: typeof PLACE | null) => {
-    const scan = nextScan(harness);
+    const scan = nextScan(harness, TICKS_AFTER_FAILURE);
     assert.ok(scan !== undefined);
     harness.step({ kind: "scanned", id: scan.id, records, next });
     return scan.after;
@@ -207,7 +209,7 @@ Deno.test("orphans: what had to stay is looked at again, also when others of its
   for (const each of rest) answer(harness, each, STORED);
   for (const each of harness.calls("orphan.check")) answer(harness, each, STORED);
   assert.equal(harness.one("load").key, "other", "all its owners have it");
-  assert.ok(nextScan(harness) !== undefined);
+  assert.ok(nextScan(harness, TICKS_AFTER_FAILURE) !== undefined);
 });
 
 Deno.test("orphans: a page that could not be read is read again", () => {
@@ -247,12 +249,9 @@ Deno.test("orphans: an owner that is down is not asked, and the copy stays until
   const [first] = look(harness, RECORD) as [Call, Call, Call];
   const refused = { undelivered: true, reason: "refused" };
   harness.step({ kind: "call-failed", id: first.id, ...refused });
-  for (let pass = 0; pass < 3; pass++) {
-    const calls = look(harness, RECORD);
-    assert.equal(calls.length, 2);
-    for (const call of calls) answer(harness, call, missing());
-    assert.equal(isDropped(harness), false);
-  }
+  assert.equal(nextScan(harness, 3 * TICKS_AFTER_FAILURE), undefined, "a pass would be in vain");
+  assert.equal(isDropped(harness), false);
+  assert.equal(harness.replica.membership.memberStatus(SELF), "leaving");
   harness.asked(first.to, { method: "gossip.states", states: [] });
   for (const call of look(harness, RECORD)) answer(harness, call, missing());
   assert.equal(isDropped(harness), true);
@@ -340,7 +339,7 @@ Deno.test("orphans: a late answer to an earlier pass changes nothing", () => {
   answer(harness, first, REFUSED);
   for (const call of look(harness, RECORD)) answer(harness, call, missing());
   assert.equal(isDropped(harness), true);
-  for (const _ of ["dropped", "left"]) look(harness);
+  look(harness);
   harness.saved();
   assert.equal(harness.replica.isAtRest, true);
   answer(harness, second, REFUSED);

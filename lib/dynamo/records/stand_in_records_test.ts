@@ -32,8 +32,8 @@ Deno.test("stand-in: at the limit of hints, only a new one is refused", () => {
   assert.equal(answer(2, THIRD), 1, "the one that it has counts once");
 });
 
-/** A stand-in that has delivered its only record, and removes it now: the id of the removal. */
-function handOver(harness: ReplicaHarness, record: StoredRecord): number {
+/** A stand-in has delivered its only record, and stores it without the hint. */
+function deliver(harness: ReplicaHarness, record: StoredRecord) {
   for (let ms = 0; !harness.effects.some(({ kind }) => kind === "scan-hints"); ms += 100) {
     assert.ok(ms < 60_000, "hints are looked for");
     harness.pass(100);
@@ -44,6 +44,21 @@ function handOver(harness: ReplicaHarness, record: StoredRecord): number {
   const [delivery] = harness.calls("replica.put");
   harness.step({ kind: "reply", id: delivery?.id ?? 0, reply: { status: "stored" } });
   harness.step({ kind: "loaded", id: harness.one("load").id, record });
+  return harness.one("store");
+}
+
+/** Every owner has confirmed the record too, and the stand-in removes it: the id of the removal. */
+function handOver(harness: ReplicaHarness, record: StoredRecord): number {
+  const store = deliver(harness, record);
+  harness.step({ kind: "stored", id: store.id });
+  harness.pass(50);
+  const checks = harness.calls("orphan.check");
+  assert.deepEqual(checks.map(({ to }) => to), OWNERS);
+  for (const { id } of checks) {
+    assert.deepEqual(harness.take("load"), [], "the copy stays until all have answered");
+    harness.step({ kind: "reply", id, reply: { status: "missing", keys: [] } });
+  }
+  harness.step({ kind: "loaded", id: harness.one("load").id, record: store.record });
   return harness.one("remove").id;
 }
 
@@ -61,7 +76,7 @@ Deno.test("stand-in: what comes while a record is handed over is kept without th
 Deno.test("stand-in: a hint whose removal failed is still there", () => {
   const harness = new ReplicaHarness(OUTSIDER, QUIET, { hints: [[SECOND, 1]] });
   harness.step({ kind: "start" });
-  const id = handOver(harness, KEPT);
+  const { id } = deliver(harness, KEPT);
   harness.step({ kind: "storage-failed", id, reason: "busy" });
   assert.deepEqual(harness.replica.stats().hints, { [SECOND]: 1 });
 });

@@ -33,6 +33,12 @@ class Started extends ReplicaHarness {
     this.step({ kind: "start" });
   }
 
+  /** The disk has no copies that the node kept as a stand-in. */
+  findNoOrphans(): void {
+    this.pass(50);
+    this.step({ kind: "scanned", id: this.one("scan").id, records: [], next: null });
+  }
+
   /** The peers that it has asked since the last look. */
   questions(): NodeId[] {
     const calls = this.calls("boot.check");
@@ -120,6 +126,7 @@ Deno.test("boot checks: peers are asked again until one that remembers the disk 
   node.answer("n3", LAST);
   assert.equal(node.status, "settled");
   node.fail("n2", "n4", "n5");
+  node.findNoOrphans();
   for (let seconds = 0; seconds < 10; seconds++) node.pass(1_000);
   assert.deepEqual(node.questions(), []);
   const { deadlines, conversations } = node.replica.stats();
@@ -170,6 +177,7 @@ Deno.test("boot checks: a peer that appears later is asked, and until it answers
   node.questions();
   node.answer("n2", LAST);
   node.fail("n3", "n4", "n5");
+  node.findNoOrphans();
   assert.equal(node.replica.isAtRest, true);
   node.asked("n3", { method: "replica.get", key: KEY, purpose: "repair" });
   assert.deepEqual(node.questions(), ["n3"]);

@@ -115,21 +115,40 @@ Deno.test("the only owner of a range cannot be refilled", () => {
   assert.deepEqual(node.verdicts(), [false]);
 });
 
-Deno.test("an empty disk, a new one and that of a removed node may lag", () => {
-  const { membership } = new Restarted().replica;
-  const removal = { ...changeBy({ kind: "remove", node: "n1" }, membership), era: 9 };
-  const unused = { state: NOTHING, marks: [] };
-  const cases: [Partial<Boot>, MembershipState, boolean][] = [
-    [{}, ofEra(9), false],
-    [{ dataId: "d2", condition: "recovering", membership: unused }, ofEra(9), true],
-    [{}, removal, true],
-  ];
-  for (const [boot, state, hasRecords] of cases) {
+const filling = (blank: boolean): Partial<Boot> => ({
+  dataId: "d2",
+  condition: "recovering",
+  membership: { state: NOTHING, marks: [], ...blank && { blank } },
+});
+
+Deno.test("an empty disk may lag, and so may a new one that has met no member", () => {
+  for (const [boot, hasRecords] of [[{}, false], [filling(true), true]] as const) {
     const node = new Restarted(boot);
-    node.meet(PEERS, state, hasRecords);
+    node.meet(PEERS, ofEra(9), hasRecords);
     const { diskSuspicion, membership: { era } } = node.replica;
     assert.deepEqual([node.verdicts(), diskSuspicion, era], [[], null, 9]);
   }
+});
+
+Deno.test("a half-filled disk and a migrated one from before the first reaping are outdated", () => {
+  const migrated = { previous: undefined, membership: undefined, migrated: true } as const;
+  for (const boot of [filling(false), migrated as unknown as Partial<Boot>]) {
+    const node = new Restarted(boot);
+    node.meet(PEERS, ofEra(9));
+    assert.deepEqual([node.verdicts(), node.replica.membership.era], [[true], 0]);
+  }
+});
+
+Deno.test("the disk of a removed node keeps its era, and is outdated once its id is a member's", () => {
+  const node = new Restarted({ dataId: "unheard" });
+  const { membership } = node.replica;
+  node.meet(PEERS, { ...changeBy({ kind: "remove", node: "n1" }, membership), era: 9 });
+  assert.deepEqual([node.verdicts(), node.replica.diskSuspicion], [[], null]);
+  assert.deepEqual([membership.memberStatus("n1"), membership.era], ["removed", OWN_ERA]);
+  const member = { id: "n1", url: "http://n1", weight: 1 };
+  const state = { ...changeBy({ kind: "join", member, dataId: "d3" }, membership), era: 9 };
+  node.refusalOf("n2", { method: "membership", state });
+  assert.match(node.replica.diskSuspicion ?? "", /of era 5, the cluster of era 9/);
 });
 
 Deno.test("no era is confirmed to a node that may not know of a new member", () => {
@@ -146,7 +165,12 @@ Deno.test("a node that has started without peers withholds nothing from those th
   const alone = { ...initialConfig, members: initialConfig.members.slice(0, 1) };
   const membership = new Membership(alone, "n1");
   const previous = { incarnation: 3, bootNumber: 6 };
-  const age = new DiskAge({ self: "n1", ...LIFE, previous, condition: "whole" }, membership, true);
+  const age = new DiskAge(
+    { self: "n1", ...LIFE, previous, condition: "whole" },
+    membership,
+    true,
+    false,
+  );
   membership.peers = ["n2"];
   assert.equal(age.withholdsFrom("n2", true), false);
 });

@@ -50,7 +50,8 @@ Deno.test("handoff: a hint is delivered, and forgotten once its target has store
     .filter(({ type }) => type === "hint-delivered");
   assert.deepEqual(delivered, [{ type: "hint-delivered", key: KEY, for: TARGET, to: TARGET }]);
   load();
-  const { hints, id } = bench.one("remove");
+  const { hints, id, record } = bench.one("store");
+  assert.deepEqual(record, { key: KEY, siblings }, "the copy stays until every owner has it");
   assert.deepEqual(hints, { add: [], remove: [TARGET] });
   assert.deepEqual(bench.replica.stats().hints, { [TARGET]: 1 }, "until it is gone from the disk");
   bench.step({ kind: "stored", id });
@@ -302,11 +303,11 @@ Deno.test("handoff: a hint that nobody can take does not keep back the others", 
   for (const owner of PRIMARIES) cluster.down.add(owner);
   cluster.restart(HOLDER, { hints: [[former, 2]] });
   pass(cluster, 10);
-  assert.deepEqual([cluster.holders(KEY), cluster.holders(later)], [[HOLDER], [former]]);
+  assert.deepEqual(cluster.holders(KEY), [HOLDER]);
+  assert.ok(cluster.holders(later).includes(former));
   cluster.down.clear();
   pass(cluster, 10);
-  assert.equal(cluster.holders(KEY).length, 1);
-  assert.ok(PRIMARIES.includes(cluster.holders(KEY)[0] ?? ""));
+  assert.deepEqual(cluster.holders(KEY), PRIMARIES.toSorted());
 });
 
 Deno.test("handoff: a hint that its target refuses does not keep back the others for ever", () => {
@@ -320,15 +321,16 @@ Deno.test("handoff: a hint that its target refuses does not keep back the others
     cluster.at(HOLDER).disk.set(key, { key, siblings, hintFor });
   }
   const [first, ...others] = cluster.at(HOLDER).disk.places.map(({ key }) => key);
+  const ownersOf = (key: string) => ring.primariesOfKey(key).toSorted();
   cluster.start();
   cluster.at(TARGET).damaged.add(first as string);
   cluster.restart(HOLDER, { hints: [[TARGET, keys.length]] });
   pass(cluster, 5);
-  assert.deepEqual(others.map((key) => cluster.holders(key)), others.map(() => [TARGET]));
+  assert.deepEqual(others.map((key) => cluster.holders(key)), others.map(ownersOf));
   assert.deepEqual(cluster.holders(first as string), [HOLDER]);
   cluster.at(TARGET).damaged.clear();
   pass(cluster, 5);
-  assert.deepEqual(cluster.holders(first as string), [TARGET]);
+  assert.deepEqual(cluster.holders(first as string), ownersOf(first as string));
 });
 
 Deno.test("handoff: when a target that is down owns the key no more, its hint goes at once", () => {

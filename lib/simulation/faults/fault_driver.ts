@@ -7,7 +7,7 @@ import type { SeededRandom } from "../../random/seeded.ts";
 import { acceptLoss } from "../cluster_view.ts";
 import { HEALTHY, type SimulatedDisk } from "../world/disk.ts";
 import { CLOCK_START_US, type Machine } from "../world/machine.ts";
-import { isKnownAsRemoved } from "../world/membership_orders.ts";
+import { isKnownAsRemoved, isKnownDirectory } from "../world/membership_orders.ts";
 import type { World } from "../world/world.ts";
 import type {
   Fault,
@@ -314,17 +314,16 @@ export class FaultDriver {
     else machine.disk.restore(backup, watcher);
   }
 
-  /** Destroys the machine with its disk. Returns the disk's data id; null if no member has used it. */
+  /** Destroys the machine with its disk. Returns the disk's data id; null if no member knows it. */
   private destroy(world: World, machine: Machine): string | null {
-    if (!machine.isGone) {
-      const { disk } = machine;
-      this.removedDisks.set(machine.index, disk.clone());
-      // A disk that no member has used counts as an empty one.
-      if (disk.state !== null) world.driver.witness?.removalStarted?.(machine.id, disk.dataId);
+    if (!machine.isGone) this.removedDisks.set(machine.index, machine.disk.clone());
+    const removed = this.removedDisks.get(machine.index);
+    const dataId = removed && isKnownDirectory(world, machine.id, removed) ? removed.dataId : null;
+    if (!machine.isGone && dataId !== null) {
+      world.driver.witness?.removalStarted?.(machine.id, dataId);
     }
     world.processes.destroy(machine);
-    const removed = this.removedDisks.get(machine.index);
-    return removed === undefined || removed.state === null ? null : removed.dataId;
+    return dataId;
   }
 
   /**

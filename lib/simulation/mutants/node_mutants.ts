@@ -193,8 +193,8 @@ export const hintDeletedEarly = () =>
   stateless({
     effects: (_machine, effects) =>
       effects.flatMap((effect): Event[] =>
-        effect.kind === "call" && effect.request.method === "replica.put" &&
-          effect.request.purpose === "handoff"
+        effect.kind === "call" && (effect.request.method === "orphan.check" ||
+            (effect.request.method === "replica.put" && effect.request.purpose === "handoff"))
           ? [{ kind: "reply", id: effect.id, reply: { status: "stored" } }]
           : []
       ),

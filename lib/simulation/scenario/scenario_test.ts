@@ -143,11 +143,11 @@ Deno.test("a file that is not JSON is refused with the place and a short excerpt
   }
 });
 
-Deno.test("a swarm has every kind of fault, but destroys copies on fewer than W nodes", () => {
+Deno.test("a swarm has every kind of fault, but only a story destroys copies on W nodes", () => {
   const drawn = new Set<string>();
   for (let seed = 1; seed <= 300; seed++) {
-    const { faults, config, nodes } = swarmScenario(seed);
-    for (const { kind } of faults) drawn.add(kind);
+    for (const { kind } of swarmScenario(seed).faults) drawn.add(kind);
+    const { faults, config, nodes } = swarmScenario(seed, { story: null });
     const hit = new Set(faults.flatMap((each) => {
       const destroys = each.kind === "wipe" || each.kind === "disk-corrupt" ||
         (each.kind === "kill" && each.torn > 0);

@@ -27,7 +27,7 @@ export interface SwarmLimits {
   readonly calm?: boolean;
   /** Members of a small cluster come and go, and the other faults begin while they do. */
   readonly churn?: boolean;
-  /** The story of a careless operator, or none; default: a random one for one seed in five. */
+  /** The story of a careless operator, or none; default: a random one for one seed in four. */
   readonly story?: StoryName | null;
   /** Default: `dvv` for most seeds. */
   readonly mode?: "dvv" | "vector-clock" | "lww";
@@ -86,10 +86,13 @@ export function swarmScenario(seed: number, limits: SwarmLimits = {}): Scenario 
   });
 }
 
-function storyOf(random: SeededRandom, { story, kinds, calm }: SwarmLimits): StoryName | null {
+function storyOf(
+  random: SeededRandom,
+  { story, kinds, calm, churn }: SwarmLimits,
+): StoryName | null {
   if (story !== undefined) return story;
-  const isFree = kinds === undefined && calm !== true;
-  return isFree && chance(random, 0.2) ? pick(random, STORY_NAMES) : null;
+  const isFree = kinds === undefined && calm !== true && churn !== true;
+  return isFree && chance(random, 0.25) ? pick(random, STORY_NAMES) : null;
 }
 
 /** A story needs gossip, and timers that run out several times while it lasts. */

@@ -52,8 +52,8 @@ const STORIES = {
       { kind: "unmount", atMs, node, forMs: backMs - atMs },
       { kind: "crash", atMs: atMs + 1_500, node, downMs: 1_500 },
       { kind: "remove", atMs: atMs + 1_500, node, alive: true },
-      { kind: "unmount", atMs: backMs + 500, node, forMs: 1_500 },
-      { kind: "return", atMs: backMs + 600, node },
+      { kind: "unmount", atMs: backMs + 500, node, forMs: integer(random, 150, 600) },
+      { kind: "return", atMs: backMs + 550, node },
     ];
   },
 

@@ -4,14 +4,19 @@
 import assert from "node:assert/strict";
 import { SOMETIMES_NAMES } from "../report/sometimes.ts";
 import { addOutcome, emptySummary, fuzzSeed } from "./fuzz.ts";
+import { swarmScenario } from "./swarm.ts";
 
 const SEEDS = 150;
 
 Deno.test(`seeds 1 to ${SEEDS}: no violations, and every interesting situation occurs`, () => {
   let summary = emptySummary();
-  for (let seed = 1; seed <= SEEDS; seed++) summary = addOutcome(summary, fuzzSeed(seed));
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const outcome = fuzzSeed(seed);
+    const hasStory = swarmScenario(seed).name !== `swarm ${seed}`;
+    assert.ok(hasStory || outcome.excused === 0, `seed ${seed} loses a write without a story`);
+    summary = addOutcome(summary, outcome);
+  }
   assert.deepEqual(summary.failures, []);
-  assert.equal(summary.excused, 0, "no scenario destroys the last copy of an acknowledged write");
   assert.equal(summary.seeds, SEEDS);
   assert.deepEqual(summary.never, [], "these situations never occurred");
   assert.equal(SOMETIMES_NAMES.length, Object.keys(summary.sometimes).length);

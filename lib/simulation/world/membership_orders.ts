@@ -11,6 +11,7 @@ import type { MembershipAct } from "../../dynamo/types/membership_plan.ts";
 import { pick } from "../../dynamo/types/random.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { US_PER_MS } from "../faults/link_rules.ts";
+import type { SimulatedDisk } from "./disk.ts";
 import type { Machine } from "./machine.ts";
 import type { World } from "./world.ts";
 
@@ -209,9 +210,10 @@ export class MembershipOrders {
    * A running node was removed: its directory must not be a member's again. But before a slow member has
    * answered, the node may have got an empty one, to return with.
    */
-  private disown({ driver: { witness }, now }: World, { index, id, disk }: Machine): void {
+  private disown(world: World, { index, id, disk }: Machine): void {
+    const { driver: { witness }, now } = world;
     witness?.disowned?.(index, now);
-    const isNew = disk.state === null ||
+    const isNew = !isKnownDirectory(world, id, disk) ||
       [...this.open.values()].some(({ act }) =>
         act.kind === "join" && act.member.id === id && act.dataId === disk.dataId &&
         act.condition === undefined
@@ -241,6 +243,19 @@ export class MembershipOrders {
         if (act.kind === "join") this.joinEmpty(world, act.member);
     }
   }
+}
+
+/**
+ * Whether a member has used the directory, and another running node knows it as that member's. A removal
+ * cannot name a directory that was put in place unnoticed: only its era keeps that one out.
+ */
+export function isKnownDirectory({ machines }: World, id: NodeId, disk: SimulatedDisk): boolean {
+  return disk.state !== null && machines.some(({ id: other, replica }) => {
+    const entry = other === id ? undefined : replica?.membership.entry(id);
+    return entry !== undefined &&
+      [entry.member.dataId, replica?.remembers(id)?.dataId, ...entry.removedData ?? []]
+        .includes(disk.dataId);
+  });
 }
 
 /** Whether the node was removed, as far as any running node knows. */
