@@ -6,7 +6,7 @@ import { extentOf } from "../../nodes/host/loss.ts";
 import { EXIT_REFUSED } from "../options.ts";
 import { type Access, AdminError, asFailure, EXIT_UNWELL } from "./access.ts";
 import { CHANGE_TIMEOUT_MS, type ChangeFlags, confirm } from "./changes.ts";
-import { lossFields, readLoss } from "./loss.ts";
+import { lossFields, survey } from "./loss.ts";
 import { type Cluster, findAgain, findMembers } from "./members.ts";
 import { print, report } from "./output.ts";
 
@@ -19,8 +19,7 @@ export async function acceptLoss(
   { yes = false, dryRun = false }: ChangeFlags,
 ): Promise<number> {
   access.requireSecret();
-  const cluster = await findMembers(access);
-  const loss = await readLoss(access, cluster);
+  const { cluster, loss } = await survey(access, await findMembers(access));
   const warnings = cluster.unreached.map(({ id }) =>
     `${id} does not answer, so its disk is not known: start it, or remove it if it is gone for good`
   );
@@ -61,18 +60,22 @@ async function acceptAll(
 ): Promise<void> {
   let progress = { left: Infinity, atMs: 0 };
   for (let failures: string[] = [];; await sleep(POLL_MS)) {
-    cluster = await findAgain(access, cluster);
-    const { starts, share } = await readLoss(access, cluster);
-    if (starts.length === 0) return;
-    const remains = (why: string) =>
-      new AdminError(`still lost: ${extentOf(starts.length, share)}. ${why}`, EXIT_UNWELL);
-    const due = new Set(starts.filter((start) => planned.has(start)));
-    if (due.size === 0) throw remains("That was not in the plan: run the command again");
-    if (due.size < progress.left) progress = { left: due.size, atMs: performance.now() };
-    if (performance.now() - progress.atMs > STALL_MS) {
-      throw remains(failures.join("; ") || "No member has taken that over yet: see `transfers`");
+    const now = await survey(access, await findAgain(access, cluster));
+    ({ cluster } = now);
+    const { starts, share } = now.loss;
+    const due = starts.filter((start) => planned.has(start));
+    // An owner that has missed the order copies from one that has got it.
+    const lacking = cluster.reached.flatMap(({ status }) => status.recovery.neverComplete ?? []);
+    const left = new Set([...due, ...lacking.filter((start) => planned.has(start))]).size;
+    if (left < progress.left) progress = { left, atMs: performance.now() };
+    if (left === 0 || performance.now() - progress.atMs > STALL_MS) {
+      if (starts.length === 0) return;
+      const why = due.length === 0
+        ? "That was not in the plan: run the command again"
+        : failures.join("; ") || "No member has taken that over yet: see `transfers`";
+      throw new AdminError(`still lost: ${extentOf(starts.length, share)}. ${why}`, EXIT_UNWELL);
     }
-    failures = await sendToOwners(access, cluster, due);
+    failures = await sendToOwners(access, cluster, new Set(due));
   }
 }
 

@@ -1,11 +1,10 @@
 /** `admin key K`: what each member stores of a key. It reads the disks, so it starts no read repair. */
-import { lossOf } from "../../lib/dynamo/health.ts";
 import { utf8Length } from "../../lib/dynamo/requests/request_options.ts";
 import { KEY_BYTES_MAX } from "../../lib/dynamo/types/config.ts";
 import { EXIT_REFUSED } from "../options.ts";
 import { type Access, AdminError, asFailure, EXIT_UNWELL } from "./access.ts";
-import { viewOf } from "./loss.ts";
-import { findMembers, readRing } from "./members.ts";
+import { survey } from "./loss.ts";
+import { findMembers } from "./members.ts";
 import { counted, report, size, table } from "./output.ts";
 
 const VALUE_CHARACTERS_SHOWN = 60;
@@ -45,8 +44,10 @@ export async function showKey(access: Access, key: string): Promise<number> {
     throw new AdminError(rule, EXIT_REFUSED);
   }
   access.requireSecret();
-  const cluster = await findMembers(access);
-  const { members, reached } = cluster;
+  const { cluster: { members, reached }, view, loss } = await survey(
+    access,
+    await findMembers(access),
+  );
   const segment = encodeURIComponent(key);
   const place = await access.ask<Place>(reached[0].url, `/ring/${segment}`, { isOpen: true });
   const owners = place.preferenceList.filter(({ primary }) => primary).map(({ id }) => id);
@@ -62,8 +63,7 @@ export async function showKey(access: Access, key: string): Promise<number> {
     .filter(({ owner, siblings }) => owner || siblings?.length !== 0)
     .sort((a, b) => Number(b.owner) - Number(a.owner));
   const [consistent, verdict] = verdictOf(nodes);
-  const ranges = (await readRing(access, cluster)).ranges.filter((_, i) => i === place.partition);
-  const lost = lossOf(viewOf(cluster, { ranges })).starts.length > 0;
+  const lost = loss.starts.includes(view.ranges[place.partition]?.start ?? "");
   report(access.isJson, { key, range: place.partition, owners, consistent, lost, nodes }, [
     `Key ${JSON.stringify(key)} is in range ${place.partition}, owned by ${owners.join(", ")}.`,
     "",

@@ -5,7 +5,6 @@
  * list names is asked, and the lists are put to a vote.
  */
 import { z } from "zod";
-import type { RangeView } from "../../lib/dynamo/health.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { EXIT_REFUSED } from "../options.ts";
 import { type Access, AdminError, asFailure, EXIT_UNWELL } from "./access.ts";
@@ -67,11 +66,6 @@ export interface Cluster {
   readonly unreached: readonly UnreachedMember[];
 }
 
-/** What is used of `GET /ring`. */
-export interface RingTable {
-  readonly ranges: readonly RangeView[];
-}
-
 type Answers = Map<string, NodeStatus | AdminError>;
 
 /** Throws {@link AdminError} if no member answers, or if the URLs lead to different clusters. */
@@ -104,10 +98,6 @@ export async function findMembers(
 /** Asks all members anew. The node that was given may have left since. */
 export function findAgain(access: Access, { members }: Cluster): Promise<Cluster> {
   return findMembers(access, members.map(({ url }) => url));
-}
-
-export function readRing(access: Access, { reached }: Cluster): Promise<RingTable> {
-  return access.ask<RingTable>(reached[0].url, "/ring", { isOpen: true });
 }
 
 /** The member with this id. Throws {@link AdminError} if there is none. */

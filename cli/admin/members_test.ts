@@ -1,6 +1,7 @@
 /** How members are found, and what is concluded from them, with servers that answer as a test says. */
 import assert from "node:assert/strict";
 import { Access, asFailure } from "./access.ts";
+import { survey } from "./loss.ts";
 import { type Cluster, findMembers, type NodeStatus } from "./members.ts";
 import { whyNotSafe } from "./safe_to_stop.ts";
 
@@ -28,15 +29,38 @@ function statusOf(id: string, memberStatuses: Record<string, "removed"> = {}): N
   };
 }
 
-/** Finds the members from n1, without a network. A host that is changed to null is down. */
-function find(changes: Record<string, Partial<NodeStatus> | null>, from = "n1"): Promise<Cluster> {
+/** Each range starts at the name of the member that does not own it. */
+const RANGES = IDS.map((start) => ({
+  start,
+  share: 0.25,
+  primaries: IDS.filter((id) => id !== start),
+}));
+
+type Changes = Record<string, Partial<NodeStatus> | null>;
+
+/** Reaches the members without a network. A host that is changed to null is down. */
+function accessTo(changes: Changes, from = "n1"): Access {
   const fetch = (url: string) => {
+    if (url.endsWith("/ring")) {
+      return Promise.resolve(Response.json({ ringVersion: "1", ranges: RANGES }));
+    }
     const id = new URL(url).hostname.replace(".invalid", "");
     if (changes[id] === null) return Promise.reject(new Error("ECONNREFUSED"));
     return Promise.resolve(Response.json({ ...statusOf(id), ...changes[id] }));
   };
-  return findMembers(Object.assign(new Access({ url: from.split(",").map(urlOf) }), { fetch }));
+  return Object.assign(new Access({ url: from.split(",").map(urlOf) }), { fetch });
 }
+
+function find(changes: Changes, from?: string): Promise<Cluster> {
+  return findMembers(accessTo(changes, from));
+}
+
+Deno.test("admin: states from before a transfer do not hide a lost range", async () => {
+  const early = await find({ n2: { ringVersion: "0" } });
+  const lacks = { recovery: { status: "settled", waitingFor: [], neverComplete: ["n1"] } };
+  const { loss } = await survey(accessTo({ n2: lacks, n3: lacks, n4: lacks }), early);
+  assert.deepEqual(loss, { starts: ["n1"], share: 0.25, waitingFor: ["n2", "n3", "n4"] });
+});
 
 Deno.test("admin: a node that does not know of its removal is outvoted", async () => {
   const { members } = statusOf("n2", { n1: "removed" });
@@ -74,12 +98,14 @@ Deno.test("admin: a server that is no node is named, and gets no secret", async 
 });
 
 Deno.test("admin: each reason against stopping a member is found", async () => {
-  const ranges = IDS.map((other) => ({ share: 0.25, primaries: IDS.filter((id) => id !== other) }));
-  const why = async (changes: Parameters<typeof find>[0], left = 0) =>
-    whyNotSafe("n1", await find(changes), { ranges }, { done: left === 0, left }).join("; ");
+  const why = async (changes: Changes, left = 0) => {
+    const { cluster, view } = await survey(accessTo(changes), await find(changes));
+    return whyNotSafe("n1", cluster, view, { done: left === 0, left }).join("; ");
+  };
   assert.equal(await why({}), "");
   assert.match(await why({ n2: null }), /^50\.0% of the keys .* n2 is down$/);
   assert.match(await why({ n2: { ready: false } }), /n2 is not ready$/);
+  assert.match(await why({ n2: { refusesCopies: true } }), /n2 refuses new keys$/);
   assert.match(await why({ n1: { config: { n: 3, r: 1, w: 3, pr: 0, pw: 0 } } }), /^75\.0%/);
   assert.match(await why({}, 3), /3 transfers left/);
   assert.match(await why({ n3: { ringVersion: "2" } }), /do not agree on the ring/);

@@ -8,7 +8,7 @@ import { duration } from "../duration.ts";
 import { EXIT_REFUSED } from "../options.ts";
 import { showProgress } from "../progress.ts";
 import { type Access, AdminError, asFailure, EXIT_UNWELL } from "./access.ts";
-import { lossFields, lossLines, readLoss } from "./loss.ts";
+import { lossFields, lossLines, survey } from "./loss.ts";
 import { findMembers, type NodeStatus } from "./members.ts";
 import { counted, printable, report, table } from "./output.ts";
 
@@ -33,9 +33,7 @@ interface Outcome {
 
 export async function repair(access: Access): Promise<number> {
   access.requireSecret();
-  const cluster = await findMembers(access);
-  const { members } = cluster;
-  const loss = await readLoss(access, cluster);
+  const { cluster: { members }, loss } = await survey(access, await findMembers(access));
   const startedAtMs = performance.now();
   const nodes: Outcome[] = [];
   const failures: AdminError[] = [];

@@ -4,30 +4,19 @@
  * Only owners count. A sloppy quorum would take writes with stand-ins, but a stand-in has none of the
  * older data, so a read with it could miss an acknowledged write.
  */
-import { shortfallWithout } from "../../lib/dynamo/health.ts";
+import { type ClusterView, shortfallWithout } from "../../lib/dynamo/health.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { type Access, EXIT_UNWELL } from "./access.ts";
-import { viewOf } from "./loss.ts";
-import {
-  type Cluster,
-  cutOffFrom,
-  findMembers,
-  memberNamed,
-  readRing,
-  type RingTable,
-} from "./members.ts";
+import { survey } from "./loss.ts";
+import { type Cluster, cutOffFrom, findMembers, memberNamed } from "./members.ts";
 import { counted, percent, report } from "./output.ts";
 import { readTransfers, type Transfers } from "./transfers.ts";
 
 export async function safeToStop(access: Access, id: NodeId): Promise<number> {
   access.requireSecret();
-  const cluster = await findMembers(access);
+  const { cluster, view } = await survey(access, await findMembers(access));
   memberNamed(cluster, id);
-  const [ring, transfers] = await Promise.all([
-    readRing(access, cluster),
-    readTransfers(access, cluster),
-  ]);
-  const reasons = whyNotSafe(id, cluster, ring, transfers);
+  const reasons = whyNotSafe(id, cluster, view, await readTransfers(access, cluster));
   const safe = reasons.length === 0;
   report(access.isJson, { id, safe, reasons }, [
     safe
@@ -42,10 +31,10 @@ export async function safeToStop(access: Access, id: NodeId): Promise<number> {
 export function whyNotSafe(
   id: NodeId,
   cluster: Cluster,
-  ring: RingTable,
+  view: ClusterView,
   transfers: Pick<Transfers, "done" | "left">,
 ): string[] {
-  const reasons = whyNoQuorums(id, cluster, ring);
+  const reasons = whyNoQuorums(id, cluster, view);
   if (!transfers.done) {
     reasons.push(`the membership is changing: ${counted(transfers.left, "transfer")} left`);
   } else if (new Set(cluster.reached.map(({ status }) => status.ringVersion)).size > 1) {
@@ -71,9 +60,9 @@ export function whyNotSafe(
   return reasons;
 }
 
-function whyNoQuorums(id: NodeId, cluster: Cluster, ring: RingTable): string[] {
+function whyNoQuorums(id: NodeId, cluster: Cluster, view: ClusterView): string[] {
   const { config } = cluster.reached[0].status;
-  const shortfall = shortfallWithout(id, viewOf(cluster, ring), config);
+  const shortfall = shortfallWithout(id, view, config);
   if (shortfall === null) return [];
   const { needed, share, causes } = shortfall;
   return [

@@ -1,9 +1,9 @@
 /** `admin status`: a row for each member, and whether the cluster is healthy. */
-import { lossOf, whyUnhealthy } from "../../lib/dynamo/health.ts";
+import { whyUnhealthy } from "../../lib/dynamo/health.ts";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
 import { type Access, AdminError, asFailure, EXIT_UNWELL } from "./access.ts";
-import { lossFields, lossLines, viewOf } from "./loss.ts";
-import { type Cluster, cutOffFrom, findMembers, type ReachedMember, readRing } from "./members.ts";
+import { lossFields, lossLines, survey } from "./loss.ts";
+import { type Cluster, cutOffFrom, findMembers, type ReachedMember } from "./members.ts";
 import { counted, percent, report, size, table } from "./output.ts";
 
 type State = "up" | "leaving" | "recovering" | "not-ready" | "down";
@@ -23,21 +23,19 @@ interface Row {
 }
 
 export async function status(access: Access): Promise<number> {
-  const cluster = await findMembers(access).catch((error) => {
+  const found = await findMembers(access).catch((error) => {
     // A script that reads the object gets one also when the whole cluster is down.
     const { exitCode, message } = asFailure(error);
     const nothing = { healthy: false, nodes: [], error: message };
     if (exitCode === EXIT_UNWELL) report(access.isJson, nothing, []);
     throw error;
   });
+  const { cluster, view, loss } = await survey(access, found);
   const { cluster: name, config: { n, r, w } } = cluster.reached[0].status;
-  const [ring, transfers] = await Promise.all([
-    readRing(access, cluster),
-    transfersOf(access, cluster),
-  ]);
+  const transfers = await transfersOf(access, cluster);
   const nodes = await Promise.all(cluster.members.map(async (member): Promise<Row> => {
     const { id, url } = member;
-    const owned = ring.ranges.filter(({ primaries }) => primaries.includes(id));
+    const owned = view.ranges.filter(({ primaries }) => primaries.includes(id));
     const known = { id, url, share: owned.reduce((sum, { share }) => sum + share, 0) };
     if ("status" in member) {
       return { ...known, ...await stateOf(access, member, cluster, transfers.get(id)) };
@@ -45,9 +43,7 @@ export async function status(access: Access): Promise<number> {
     const unknown = { version: null, keys: null, hints: null, bytesOnDisk: null };
     return { ...known, state: "down", ...unknown, warnings: [member.failure.message] };
   }));
-  const view = viewOf(cluster, ring);
   const faults = whyUnhealthy(view);
-  const loss = lossOf(view);
   const lefts = [...transfers.values()].flatMap((each) => "left" in each ? each.left : []);
   const transfersLeft = lefts.length === 0 ? null : Math.max(...lefts);
   const healthy = faults.length === 0;

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
 import { duration } from "../duration.ts";
 import { type Access, AdminError, asFailure, EXIT_UNWELL } from "./access.ts";
-import { lossFields, lossLines, readLoss } from "./loss.ts";
+import { lossFields, lossLines, survey } from "./loss.ts";
 import { type Cluster, findAgain, findMembers } from "./members.ts";
 import { counted, report, table } from "./output.ts";
 
@@ -56,7 +56,7 @@ export async function transfers(
   const cluster = await findMembers(access);
   if (watch) return await follow(access, cluster);
   const state = await readTransfers(access, cluster);
-  const loss = await readLoss(access, cluster);
+  const { loss } = await survey(access, cluster);
   const header = ["RANGE", "FROM", "TO", "PHASE", "KEYS"];
   const rows = state.moving.map(({ range, from, to, phase, keys }) =>
     [range, from ?? "-", to ?? "-", phase, keys.toLocaleString("en")].map(String)
@@ -87,8 +87,7 @@ async function follow(access: Access, cluster: Cluster): Promise<number> {
     if (!isStuck || atMs - last.atMs >= SILENCE_MS) {
       // Warnings may say why nothing moves, and an estimate from earlier progress would mislead.
       const [estimate, warnings] = isStuck ? [null, state.warnings] : [msLeft, []];
-      // The states in `cluster` are older than the end of the last transfer.
-      const loss = done ? await readLoss(access, await findAgain(access, cluster)) : null;
+      const loss = done ? (await survey(access, cluster)).loss : null;
       report(access.isJson, { ...state, msLeft: estimate, ...loss && lossFields(loss) }, [
         sentence(state, estimate),
         ...warnings,

@@ -20,12 +20,12 @@ export function extentOf(ranges: number, share: number): string {
   return `${ranges} ${ranges === 1 ? "range" : "ranges"} (${percent}% of the ring)`;
 }
 
-/** The two ways to end a loss, as a sentence without its full stop. */
+/** The two ways to end a loss, without the last full stop. */
 export function waysOut({ waitingFor }: Loss): string {
   const accept = "give the missing keys up with `admin accept-loss`";
   if (waitingFor.length === 0) return `All its owners were removed: ${accept}`;
-  return `The cluster waits for an earlier disk of ${waitingFor.join(" or ")}: start the node on ` +
-    `it, or ${accept}`;
+  return `The cluster waits for the disks of ${waitingFor.join(", ")}: if one of them had the ` +
+    `data on an earlier disk, start it on that disk. Otherwise ${accept}`;
 }
 
 /** Empty if none of the node's ranges is lost. */
