@@ -43,8 +43,8 @@ export class ChangeLog {
   private accessFailedAt = -Infinity;
   /** What the present transfers have brought to this node. */
   private taken = { ranges: 0, keys: 0 };
-  /** The number of lost ranges at the last look, and in the last line that told of them. */
-  private lost = { seen: 0, told: 0 };
+  /** How many of the lost ranges the log has told of. */
+  private lostTold = 0;
 
   /** The node must not have taken its first step. */
   constructor(private readonly node: NodeService, private readonly log: NodeLog) {
@@ -74,14 +74,16 @@ export class ChangeLog {
         );
       case "caught-up": {
         const lacking = this.node.replica.recovery.neverComplete?.length ?? 0;
-        const but = lacking === 0 ? "" : `, but no peer had all the data of ${lacking} ranges`;
+        const but = lacking === 0
+          ? ""
+          : `, but no peer had all the data of ${lacking} of its ranges`;
         return this.end(
           "recovery",
           `recovery has ended with ${this.node.store.count()} keys${but}`,
         );
       }
       case "loss-accepted":
-        log.warn(`an operator has accepted the loss of ${observation.ranges} ranges`, {
+        log.warn(`an operator has accepted the loss of ${observation.ranges} of its ranges`, {
           event: "loss-accepted",
         });
         return this.lookAtLoss("the loss was accepted");
@@ -123,12 +125,14 @@ export class ChangeLog {
     }
   }
 
-  /** A recovery finds lost ranges one by one, so a line waits until their number stands still. */
+  /** Recovery and transfers find lost ranges one by one: one line tells of the first, one of all. */
   private lookAtLoss(whyOver: string): void {
-    const loss = ownLoss(this.node.replica);
+    const { replica } = this.node;
+    const loss = ownLoss(replica);
     const { length } = loss.starts;
-    const isNews = length === this.lost.seen && length > this.lost.told;
-    this.lost = { seen: length, told: isNews ? length : Math.min(length, this.lost.told) };
+    const isFinal = replica.recovery.status === "settled" && replica.ring.steps.length === 0;
+    const isNews = length > this.lostTold && (isFinal || this.lostTold === 0);
+    if (isNews || length < this.lostTold) this.lostTold = length;
     if (length === 0) return this.end("loss", `no range of the node is lost: ${whyOver}`);
     if (!isNews) return;
     if (!this.since.has("loss")) this.since.set("loss", performance.now());
