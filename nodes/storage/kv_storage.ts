@@ -74,7 +74,6 @@ interface KvStorageParts {
 
 export class KvStorage implements RecordStore {
   readonly upkeep: StoreUpkeep;
-  readonly #table: KvTable;
   readonly #log: RecordLog;
   readonly #writer: KvWriter;
   readonly #documents: KvDocuments;
@@ -98,7 +97,6 @@ export class KvStorage implements RecordStore {
   ) {
     const { table, writer } = documents;
     this.upkeep = new StoreUpkeep(documents, parts.space);
-    this.#table = table;
     this.#log = table.records;
     this.#writer = writer;
     this.#documents = documents;
@@ -151,7 +149,7 @@ export class KvStorage implements RecordStore {
   }
 
   get writes(): number {
-    return this.#table.version;
+    return this.#documents.table.version;
   }
 
   get failure(): string | null {
@@ -198,8 +196,7 @@ export class KvStorage implements RecordStore {
     this.#requireOpen();
     const { key } = record;
     const address = objectAddress(key, position);
-    const { recordsMax = Infinity } = this.parts;
-    if (this.#log.count >= recordsMax && this.#log.sizeOf(address) === 0) {
+    if (this.#log.count >= (this.parts.recordsMax ?? Infinity) && this.#log.sizeOf(address) === 0) {
       throw new StorageError("full", "The node is over its limit of keys (--keys-max)");
     }
     const { json, large, characters } = splitRecord(record);
@@ -245,11 +242,10 @@ export class KvStorage implements RecordStore {
   }
 
   stats(): StorageStats {
-    const { space } = this.parts;
     return {
       keys: this.#log.count,
       recordBytes: this.#log.frameBytes + this.#documents.chunkBytes,
-      bytesOnDisk: space === null ? null : bytesOnDisk(space.path),
+      bytesOnDisk: this.parts.space && bytesOnDisk(this.parts.space.path),
       unreadable: this.#unreadable.size,
       hints: this.#hints.count,
       commits: this.#writer.commits,
@@ -377,7 +373,7 @@ export class KvStorage implements RecordStore {
   }
 
   async #read(address: Address, key: string): Promise<Document | null> {
-    const value = await this.#table.get(address);
+    const value = await this.#documents.table.get(address);
     if (value === null) return null;
     try {
       const document = await this.#documents.complete(address, value);
