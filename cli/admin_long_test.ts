@@ -1,35 +1,12 @@
 /** The command `admin` on one real cluster, in the order of an operator's day. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import type { RunningCluster } from "../nodes/cluster/launcher.ts";
-import { CACHED_ONLY, ownPath } from "../nodes/process/installation.ts";
 import { VERSION } from "../nodes/process/version.ts";
 import { until, withCluster } from "../tests/live_cluster.ts";
+import { operatorOf } from "../tests/operator.ts";
 
 /** A key and a value that would clear the screen, and turn the text around. */
 const NOISE = "a/b\x1b[2J\x9b\u202e\nc";
-
-function operatorOf(cluster: RunningCluster) {
-  const run = async (...args: string[]) => {
-    const url = args.includes("--url") ? [] : ["--url", cluster.node("n1").url];
-    const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-      args: ["run", "-A", ...CACHED_ONLY, ownPath("cli/admin.ts"), ...args, ...url],
-      env: { DYNAMO_SECRET_FILE: cluster.secretFile },
-    }).output();
-    return { code, out: new TextDecoder().decode(stdout), err: new TextDecoder().decode(stderr) };
-  };
-  /** The last line of JSON, after a check of the exit code. */
-  const json = async (exitCode: number, ...args: string[]) => {
-    const { code, out, err } = await run(...args, "--json");
-    assert.equal(code, exitCode, `${args.join(" ")}: ${out}${err}`);
-    return out.trim().split("\n").map((line) => JSON.parse(line)).at(-1);
-  };
-  const states = async (exitCode: number, ...args: string[]) => {
-    const { nodes } = await json(exitCode, "status", ...args);
-    return nodes.map(({ id, state }: Record<string, string>) => `${id} ${state}`).join(", ");
-  };
-  return { run, json, states };
-}
 
 async function put(url: string, key: string, body: string): Promise<void> {
   const response = await fetch(`${url}/kv/${encodeURIComponent(key)}`, { method: "PUT", body });

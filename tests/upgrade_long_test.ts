@@ -1,4 +1,4 @@
-/** A rolling upgrade: hand-started nodes of the last release are replaced one by one, under load. */
+/** A rolling upgrade: hand-started nodes of a release are replaced one by one, under load. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { AvailabilityMeter } from "../cli/soak/availability.ts";
@@ -11,18 +11,73 @@ import { SeededRandom } from "../lib/random/seeded.ts";
 import { untilConverged } from "../nodes/cluster/cluster_convergence.ts";
 import { nodeProgram } from "../nodes/cluster/node_program.ts";
 import { statusOf, until } from "./live_cluster.ts";
+import { operatorOf } from "./operator.ts";
 import { withRelease } from "./released.ts";
+import { put } from "./rest_calls.ts";
 
 const CLIENTS = 4;
 const SETTLE_MS = 60_000;
 
-Deno.test("upgrade: three nodes of 04a3087 are upgraded one by one, and lose no write", async (t) => {
-  await withRelease("04a3087", async (project) => {
-    const released = join(project, "cli", "node.ts");
-    await t.step("the founder first", () => upgrade(released, ["n1", "n2", "n3"]));
-    await t.step("the founder last", () => upgrade(released, ["n3", "n2", "n1"]));
+for (const release of ["04a3087", "e82594cd"] as const) {
+  Deno.test(`upgrade: three nodes of ${release} are upgraded one by one, and lose no write`, async (t) => {
+    await withRelease(release, async (project) => {
+      const released = join(project, "cli", "node.ts");
+      await t.step("the founder first", () => upgrade(released, ["n1", "n2", "n3"]));
+      await t.step("the founder last", () => upgrade(released, ["n3", "n2", "n1"]));
+    });
+  });
+}
+
+Deno.test("upgrade: hints pass between e82594cd and this version, in both directions", async () => {
+  await withRelease("e82594cd", async (project) => {
+    const current = await nodeProgram();
+    // Without anti-entropy, a key that nobody reads reaches its owner only as a hint.
+    const config = { n: 3, partitions: 8, antiEntropyIntervalMs: 600_000 };
+    const program = join(project, "cli", "node.ts");
+    const cluster = await HandStartedCluster.start({
+      program,
+      nodes: 4,
+      config,
+      onOutput: () => {},
+    });
+    try {
+      const ledger = new Ledger();
+      await underLoad(cluster, ledger, async () => {
+        // All stand-ins of n1 are old, and all of n4 are new. n4 is down twice: first it stays old.
+        for (const id of ["n1", "n2", "n3"]) await missWrites(cluster, id, current);
+        await missWrites(cluster, "n4", program);
+        await missWrites(cluster, "n4", current);
+      });
+      await assertNothingLost(cluster, ledger);
+      assert.equal((await operatorOf(cluster).json(0, "status")).lostRanges, 0);
+    } finally {
+      await cluster.close();
+    }
   });
 });
+
+/** Writes to a node's keys while it is down, starts it as `program`, and waits until it has them. */
+async function missWrites(cluster: HandStartedCluster, id: string, program: string): Promise<void> {
+  const node = cluster.member(id);
+  const other = cluster.member(id === "n1" ? "n2" : "n1");
+  await node.end("SIGKILL");
+  const hinted: string[] = [];
+  await until(`stand-ins take writes for ${id}`, async () => {
+    const key = crypto.randomUUID();
+    const { status, json } = await put(other.url, key, key, { query: "w=3" });
+    if (status === 200 && json.hints.some((hint) => hint.for === id)) hinted.push(key);
+    return hinted.length === 10;
+  });
+  node.program = program;
+  await cluster.start(node);
+  await untilAllAreUp(cluster);
+  for (const key of hinted) {
+    const isHeld = () => cluster.ask(node, `/debug/keys/${key}`).then(() => true, () => false);
+    await until(`${id} gets the hint of ${key}`, isHeld);
+  }
+  const view = await cluster.view();
+  await until("no hint is left", async () => await view.hints() === 0);
+}
 
 Deno.test("upgrade: a node of 04a3087 joins and restarts among nodes with a setting that it lacks", async () => {
   await withRelease("04a3087", async (project) => {
@@ -69,6 +124,7 @@ async function upgrade(released: string, order: readonly string[]): Promise<void
         await until(`${id} is ready for quorums`, isReady);
         await untilAllAreUp(cluster);
         await assertAllServe(cluster, `after ${id}`);
+        assert.equal((await operatorOf(cluster).json(0, "status")).lostRanges, 0);
         if (upgraded > 0) continue;
         // The founder admits the new node: it is new in one order, and old in the other.
         await cluster.join(current);
