@@ -4,6 +4,7 @@ import { dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { brotliDecompressSync } from "node:zlib";
 import { positionOf } from "../lib/dynamo/ring/position.ts";
+import { freePorts } from "../nodes/process/ports.ts";
 import { openStorage } from "../nodes/storage/open_storage.ts";
 import { withDirectory } from "./live_cluster.ts";
 import { PROJECT } from "./sources.ts";
@@ -27,6 +28,17 @@ export async function withReleasedData(
     }
     await work(join(root, name), written[name]);
   });
+}
+
+/** Changes the ports in the launcher's files to free ones. */
+export async function moveToFreePorts(directory: string): Promise<void> {
+  const ports = freePorts("127.0.0.1", 6);
+  for (const { name } of Deno.readDirSync(directory)) {
+    if (!name.endsWith(".json")) continue;
+    const text = await Deno.readTextFile(join(directory, name));
+    const moved = text.replaceAll(/(127\.0\.0\.1):\d+/g, (_, host) => `${host}:${ports.pop()}`);
+    await Deno.writeTextFile(join(directory, name), moved);
+  }
 }
 
 /** A store of format 1. Its early keys are in rows, and its late ones are only in the journal. */

@@ -6,7 +6,7 @@ import { launchCluster } from "../nodes/cluster/launcher.ts";
 import { refusal, start, type Started } from "../nodes/process/node_under_test.ts";
 import { freePorts } from "../nodes/process/ports.ts";
 import { until } from "./live_cluster.ts";
-import { withReleasedData, type Written } from "./released_data.ts";
+import { moveToFreePorts, withReleasedData, type Written } from "./released_data.ts";
 
 const CONTEXT = "x-dynamo-context";
 
@@ -57,17 +57,6 @@ async function assertOneCluster(urls: readonly string[], secret: string): Promis
   const all = await statuses();
   assert.equal(new Set(all.map(({ clusterId }) => clusterId)).size, 1);
   assert.doesNotMatch(all.flatMap(({ warnings }) => warnings).join("\n"), /siblingBytesMax/);
-}
-
-/** Changes the ports in the launcher's files to free ones. */
-async function moveToFreePorts(directory: string): Promise<void> {
-  const ports = freePorts("127.0.0.1", 6);
-  for (const { name } of Deno.readDirSync(directory)) {
-    if (!name.endsWith(".json")) continue;
-    const text = await Deno.readTextFile(join(directory, name));
-    const moved = text.replaceAll(/(127\.0\.0\.1):\d+/g, (_, host) => `${host}:${ports.pop()}`);
-    await Deno.writeTextFile(join(directory, name), moved);
-  }
 }
 
 for (const commit of ["036b341", "04a3087"] as const) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { memoryBudget } from "../process/memory_budget.ts";
-import { withDirectory } from "../../tests/live_cluster.ts";
+import { until, withDirectory } from "../../tests/live_cluster.ts";
 import { inDirectory, start, type Started } from "../process/node_under_test.ts";
 import { openStorage } from "../storage/open_storage.ts";
 import { put, recordFor, withCode, withStore } from "../storage/testing/storage_under_test.ts";
@@ -50,31 +50,29 @@ inDirectory.test("key limit: a node warns, refuses only new keys, and opens abov
   }
 });
 
+async function startIn(directory: string, args: readonly string[]): Promise<Started> {
+  await Deno.writeTextFile(`${directory}/secret`, SECRET);
+  return await start(directory, ["--port", "0", "--secret-file", `${directory}/secret`, ...args]);
+}
+
+async function untilJoined(nodes: readonly Started[]): Promise<void> {
+  for (const node of nodes) {
+    await until("the join ends", async () => {
+      const { left, members } = (await ask(node, "GET", "/membership/transfers")).body;
+      return left === 0 && members.length === nodes.length;
+    });
+  }
+}
+
 Deno.test("key limit: an owner refuses a forwarded put, and no node stands in for it", async () => {
   await withDirectory((one) =>
     withDirectory(async (other) => {
-      const startIn = async (directory: string, args: readonly string[]) => {
-        await Deno.writeTextFile(`${directory}/secret`, SECRET);
-        return await start(directory, [
-          "--port",
-          "0",
-          "--secret-file",
-          `${directory}/secret`,
-          ...args,
-        ]);
-      };
       const nodes = [await startIn(one, ["--keys-max", "1", "--partitions", "8"])];
       try {
         const join = ["--id", "n2", "--join", nodes[0]?.ready.url as string];
         const n2 = await startIn(other, join);
         nodes.push(n2);
-        const deadline = performance.now() + 60_000;
-        for (const node of nodes) {
-          while ((await ask(node, "GET", "/membership/transfers")).body.left !== 0) {
-            assert.ok(performance.now() < deadline, "the join has not ended");
-            await new Promise((resolve) => setTimeout(resolve, 50));
-          }
-        }
+        await untilJoined(nodes);
         let refused = 0;
         for (let i = 0; i < 40; i++) {
           const { status, body } = await ask(n2, "PUT", `/kv/k${i}`);
@@ -90,6 +88,37 @@ Deno.test("key limit: an owner refuses a forwarded put, and no node stands in fo
       }
     })
   );
+});
+
+inDirectory.test("key limit: a replica that refuses copies calls no key absent", async (one) => {
+  await withDirectory(async (other) => {
+    const n1 = await startIn(one, ["--n", "2", "--r", "2", "--w", "1", "--partitions", "8"]);
+    const nodes = [n1];
+    try {
+      const n2 = await startIn(other, ["--id", "n2", "--join", n1.ready.url, "--keys-max", "1"]);
+      nodes.push(n2);
+      await untilJoined(nodes);
+      const refusesCopies = async () => (await ask(n2, "GET", "/status")).body.refusesCopies;
+      const store = async (key: string, w: number) =>
+        assert.equal((await ask(n1, "PUT", `/kv/${key}?w=${w}`)).status, 200, key);
+      await store("first", 2);
+      assert.equal((await ask(n2, "PUT", "/kv/none")).status, 507);
+      assert.equal((await ask(n2, "GET", "/kv/none")).status, 404);
+      assert.equal(await refusesCopies(), false);
+
+      for (let keys = 1; keys < recordsMaxFor(1); keys += 50) {
+        await Promise.all(Array.from({ length: 50 }, (_, i) => store(`k${keys + i}`, 2)));
+      }
+      assert.equal(await refusesCopies(), true);
+      await store("late", 1);
+      assert.equal((await ask(n1, "GET", "/kv/none")).status, 503);
+      await nodes.shift()?.end("SIGKILL");
+      assert.equal((await ask(n2, "GET", "/kv/late?r=1")).status, 503);
+      assert.equal((await ask(n2, "GET", "/kv/first?r=1")).status, 200);
+    } finally {
+      await Promise.all(nodes.map((node) => node.end("SIGKILL")));
+    }
+  });
 });
 
 Deno.test("key limit: a store at its own limit takes no new record from anybody", async () => {

@@ -1,15 +1,36 @@
-import { deepEqual, match } from "node:assert/strict";
+import { deepEqual, equal, match } from "node:assert/strict";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import { objectAddress } from "../storage/format/record_address.ts";
 import { damageRecord, inDatabase, onFile } from "../storage/testing/kv_files_under_test.ts";
 import { recordFor } from "../storage/testing/storage_under_test.ts";
 import { openNodeStore } from "./node_store.ts";
 
+const log = { debug() {}, info() {}, warn() {}, error() {} };
+const OPTIONS = { keysMax: 10, id: "n1", log, whyNoRefill: () => Promise.resolve(null) };
+
+async function warningsAtStart(kv: string, outdated?: string, isUnused = false): Promise<string[]> {
+  const { store, warnings } = await openNodeStore({ ...OPTIONS, kv, outdated, isUnused });
+  await store.close();
+  return warnings(true);
+}
+
+onFile.test("each start warns of an outdated file for as long as it exists", async (kv) => {
+  deepEqual(await warningsAtStart(kv), []);
+  const warnings = [...await warningsAtStart(kv, "it is old"), ...await warningsAtStart(kv)];
+  equal(warnings.length, 2);
+  for (const warning of warnings) match(warning, /outdated-.* may hold the only copy .*: keep it/);
+  Deno.removeSync(/set aside as (.+Z)\./.exec(warnings[1] ?? "")?.[1] as string);
+  deepEqual(await warningsAtStart(kv), []);
+});
+
+onFile.test("a file without records is not said to hold the only copy of anything", async (kv) => {
+  await warningsAtStart(kv);
+  match(String(await warningsAtStart(kv, "it is claimed", true)), /unused-.* Delete that file/);
+  deepEqual(await warningsAtStart(kv), []);
+});
+
 onFile.test("the warning of a damaged record ends with its repair", async (kv) => {
-  const log = { debug() {}, info() {}, warn() {}, error() {} };
-  const whyNoRefill = () => Promise.resolve(null);
-  const open = () =>
-    openNodeStore({ kv, keysMax: 10, id: "n1", log, outdated: undefined, whyNoRefill });
+  const open = () => openNodeStore({ ...OPTIONS, kv, outdated: undefined });
   const position = positionOf("k");
   const first = await open();
   await first.store.store(recordFor("k", "v"), position);

@@ -46,6 +46,15 @@ Deno.test("faults are set, shown and ended", async () => {
   }, { allowFaults: true });
 });
 
+Deno.test("a node with a full disk says that it refuses copies", async () => {
+  await withNode(async (node) => {
+    for (const full of [true, false]) {
+      equal((await put(node, { disk: { full } })).status, 200);
+      equal((await (await node.send("/status")).json()).refusesCopies, full);
+    }
+  }, { allowFaults: true });
+});
+
 Deno.test("requests fail while the disk fails, and succeed afterwards", async () => {
   await withNode(async (node) => {
     equal((await node.put("/kv/k", "before")).status, 200);

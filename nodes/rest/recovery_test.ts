@@ -30,7 +30,9 @@ Deno.test("a node that is still checking its disk with its peers answers peers b
         const { type, detail } = await problemOf(response);
         deepEqual([type, /what they remember of it/.test(detail)], ["not-ready", true], detail);
       }
-      const { recovery } = await (await send("/status")).json();
+      const { recovery: { neverComplete, ...recovery }, lostRanges } = await (await send("/status"))
+        .json();
+      deepEqual([neverComplete.length, lostRanges], [128, 0], "the peer may have them all");
       deepEqual(recovery, {
         status: "recovering",
         cause: "replaced",
@@ -48,6 +50,32 @@ Deno.test("a node that is still checking its disk with its peers answers peers b
     for (const conn of silent) conn.close();
     await accepting;
   }
+});
+
+Deno.test("a lone node on a replaced disk has lost its ranges until that is accepted", async () => {
+  await withNode(async ({ send, service }) => {
+    await service.start();
+    const status = async () => await (await send("/status")).json();
+    const accept = (ranges: unknown) =>
+      send("/membership/accept-loss", {
+        method: "POST",
+        headers: { authorization: `Bearer ${SECRET}` },
+        body: JSON.stringify({ ranges }),
+      });
+    const { lostRanges, warnings, recovery: { neverComplete } } = await status();
+    equal(lostRanges, 4_096);
+    match(warnings.join(), /4096 ranges \(100\.0% of the ring\).* disks of n1: .*accept-loss/);
+    equal((await problemOf(await send("/kv/k"))).type, "range-lost");
+    for (const wrong of [undefined, "all", ["7"], [null]]) {
+      match((await problemOf(await accept(wrong))).detail, /^ranges must list starts of ranges/);
+    }
+    const [first, ...others] = neverComplete;
+    deepEqual(await (await accept([first, "f".repeat(32)])).json(), { accepted: [first] });
+    equal((await status()).lostRanges, 4_095);
+    deepEqual(await (await accept(neverComplete)).json(), { accepted: others });
+    equal((await problemOf(await send("/kv/k"))).type, "absent");
+    deepEqual((await status()).warnings, []);
+  }, { replaced: true, config: { partitions: 4_096 } });
 });
 
 Deno.test("a read that fails because of a recovering node names it and the node it waits for", async () => {

@@ -1,0 +1,157 @@
+/** Real processes lose all disks of some ranges: the loss is told, and each way out works. */
+import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { join } from "node:path";
+import { askClusterOf, whyNoRefill } from "../nodes/process/ask_peers.ts";
+import { until, withCluster, withDirectory } from "./live_cluster.ts";
+import { operatorOf } from "./operator.ts";
+import { call, get, put } from "./rest_calls.ts";
+
+const KEYS = Array.from({ length: 60 }, (_, i) => `key-${i}`);
+const CONFIG = { n: 3, r: 2, w: 2, partitions: 8, gossipIntervalMs: 100 };
+const STRICT = "r=3&sloppy=false";
+
+async function empty(directory: string): Promise<void> {
+  await Deno.remove(directory, { recursive: true });
+  await Deno.mkdir(directory);
+}
+
+Deno.test("lost ranges: three of five nodes lose their disks", (t) =>
+  withDirectory(async (volumes) => {
+    let log = "";
+    const onOutput = (id: string, line: string) => void (log += `${id} | ${line}\n`);
+    await withCluster({ nodes: 5, config: CONFIG, onOutput }, async (cluster) => {
+      const { run, json } = operatorOf(cluster);
+      const { url } = cluster.node("n1");
+      const statusOf = async (id: string) =>
+        JSON.parse((await call(`${cluster.node(id).url}/status`)).text);
+      const owners = new Map<string, string[]>();
+      for (const key of KEYS) {
+        equal((await put(url, key, "old", { query: "w=3" })).status, 200);
+        const { preferenceList } = (await call(`${url}/ring/${key}`)).json;
+        owners.set(key, preferenceList.flatMap(({ id, primary }) => primary ? id : []).toSorted());
+      }
+      const victims = [...owners.values()].find((ids) => !ids.includes("n1")) as [
+        string,
+        string,
+        string,
+      ];
+      const [first, second, third] = victims;
+      const lostKeys = KEYS.filter((key) => `${owners.get(key)}` === `${victims}`);
+      const [key, otherKey] = lostKeys as [string, string];
+      const backup = join(volumes, "backup.jsonl");
+      await json(0, "export", "--out", backup);
+
+      /** The keys by the status of their reads, or by the code of their problem. */
+      const read = async (query = STRICT) => {
+        const answers = await Promise.all(KEYS.map((key) => get(url, key, query)));
+        return Object.groupBy(KEYS, (_, i) => {
+          const answer = answers[i] as typeof answers[number];
+          return answer.status < 400 ? `${answer.status}` : answer.json.type.replace(/.*:/, "");
+        });
+      };
+      const others = (keys: readonly string[]) => KEYS.filter((key) => !keys.includes(key));
+      const untilSettled = () =>
+        until("all nodes are settled and reach each other", async () => {
+          const all = await Promise.all(cluster.nodes.map(({ id }) => statusOf(id)));
+          return all.every(({ recovery, peers }) =>
+            recovery.status === "settled" &&
+            Object.values<{ up: boolean }>(peers).every(({ up }) => up)
+          );
+        });
+      const restartVictims = async (change: (id: string) => Promise<void>) => {
+        await Promise.all(victims.map((id) => cluster.kill(id)));
+        await Promise.all(victims.map(change));
+        await Promise.all(victims.map((id) => cluster.restart(id)));
+        await untilSettled();
+      };
+      const untilLogged = (line: string) =>
+        until(line, () => new RegExp(`^${first} \\| .*${line}`, "m").test(log));
+      const whyNoRefillOfFirst = async () => {
+        const credentials = {
+          secret: Deno.readTextFileSync(cluster.secretFile).trim(),
+          ca: undefined,
+        };
+        const view = await askClusterOf(first, [url], credentials);
+        ok(view !== undefined);
+        return (await whyNoRefill(first, view, credentials))?.reason ?? "";
+      };
+
+      await t.step("without their volumes, no key is called absent", async () => {
+        await restartVictims(async (id) => {
+          await Deno.rename(cluster.node(id).data, join(volumes, id));
+          await Deno.mkdir(cluster.node(id).data);
+        });
+        deepEqual({ ...await read() }, { "200": others(lostKeys), "range-lost": lostKeys });
+        await restartVictims(() => Promise.resolve());
+        deepEqual((await read())["range-lost"], lostKeys, "a restart proves nothing");
+        equal((await put(url, key, "new", { query: "w=3" })).status, 200);
+        equal((await get(url, key)).text, "new");
+        equal((await call(`${cluster.node(first).url}/ready?quorum`)).status, 200);
+        match(await whyNoRefillOfFirst(), /none answers with complete data/);
+      });
+
+      await t.step("commands, metrics and the log tell of the loss", async () => {
+        const { healthy, lostRanges, lostShare, lostWaitingFor } = await json(1, "status");
+        deepEqual([healthy, lostShare, lostWaitingFor], [false, lostRanges / 8, victims]);
+        equal((await statusOf(first)).lostRanges, lostRanges);
+        const advice = `% of the ring.*\n.* disks of ${victims.join(", ")}: .*accept-loss`;
+        match((await run("status")).out, new RegExp(advice));
+        equal((await json(1, "repair")).lostRanges, lostRanges);
+        equal((await json(1, "key", otherKey)).lost, true);
+        equal((await json(0, "key", others(lostKeys)[0] as string)).lost, false);
+        equal((await json(1, "safe-to-stop", first)).safe, false);
+        const { text } = await call(`${cluster.node(first).url}/metrics`);
+        match(text, new RegExp(`^dynamo_lost_ranges\\{.*\\} ${lostRanges}$`, "m"));
+        match(text, new RegExp(`^dynamo_lost_ring_ratio\\{.*\\} ${lostShare}$`, "m"));
+        await untilLogged(`recovery has ended .* but no peer had all the data of ${lostRanges} `);
+        await untilLogged("whose data is lost");
+      });
+
+      await t.step("one volume brings all keys back, with the new write as a sibling", async () => {
+        const { data } = cluster.node(second);
+        await cluster.kill(second);
+        await Deno.remove(data, { recursive: true });
+        await Deno.rename(join(volumes, second), data);
+        await cluster.restart(second);
+        await untilLogged("no range of the node is lost: it has copied them");
+        await until("the cluster is healthy", async () => (await run("status")).code === 0);
+        deepEqual({ ...await read() }, { "200": others([key]), "300": [key] });
+        const { siblings } = (await get(url, key)).json;
+        deepEqual(siblings.map(({ value }) => value).toSorted(), ["new", "old"]);
+        equal(await whyNoRefillOfFirst(), "");
+        equal((await json(0, "accept-loss", "--yes")).committed, false);
+      });
+
+      await t.step("accept-loss asks first, and then the keys are absent for good", async () => {
+        await restartVictims((id) => empty(cluster.node(id).data));
+        const { code, out } = await run("accept-loss");
+        equal(code, 2);
+        match(out, /^Plan: give up the missing data of \d ranges? \([\d.]+% of the ring\)/);
+        equal((await json(0, "accept-loss", "--dry-run", "--yes")).committed, false);
+        deepEqual((await read())["range-lost"], lostKeys);
+        equal((await json(0, "accept-loss", "--yes")).committed, true);
+        equal((await json(0, "status")).lostRanges, 0);
+        await untilLogged("an operator has accepted the loss");
+        await restartVictims(() => Promise.resolve());
+        deepEqual({ ...await read() }, { "200": others(lostKeys), "absent": lostKeys });
+      });
+
+      await t.step(
+        "the last owner goes only by force, and an import fills its ranges",
+        async () => {
+          await Promise.all(victims.map((id) => cluster.kill(id)));
+          for (const id of [first, second]) await json(0, "remove", id, "--yes");
+          match((await run("remove", third, "--yes")).err, /last owner .* --force/);
+          const { out } = await run("remove", third, "--force", "--dry-run");
+          match(out, /^To be lost: \d ranges? \([\d.]+% of the ring\)/m);
+          const { lost } = await json(0, "remove", third, "--force", "--yes");
+          equal((await json(0, "transfers", "--watch")).lostRanges, lost.ranges);
+          deepEqual({ ...await read("") }, { "200": others(lostKeys), "range-lost": lostKeys });
+          await json(0, "import", "--in", backup);
+          deepEqual({ ...await read("") }, { "200": KEYS });
+          equal((await json(0, "accept-loss", "--yes")).lostShare, lost.share);
+          equal((await json(0, "status")).healthy, true);
+        },
+      );
+    });
+  }));
