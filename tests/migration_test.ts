@@ -146,5 +146,5 @@ Deno.test("migration: a disk that no peer has confirmed is whole only if its nod
     });
     return condition;
   };
-  assert.deepEqual([await conditionWith(5_000), await conditionWith(0)], [undefined, "whole"]);
+  assert.deepEqual([await conditionWith(5_000), await conditionWith(0)], ["recovering", "whole"]);
 });

@@ -145,7 +145,8 @@ Deno.test("data of 036b341: a member needs its cluster's file once, and no peer 
       return await ask(node.ready.url, "/status", secret).finally(() => node.end("SIGTERM"));
     };
     const before = await statusOf(first);
-    assert.equal(before.recovery.status, "settled");
+    // Only a peer can tell whether the migrated store is an old backup.
+    assert.deepEqual([before.ready, before.recovery.status], [true, "unconfirmed"]);
     const after = await statusOf(await start(home, flags));
     assert.deepEqual([after.clusterId, after.dataId], [before.clusterId, before.dataId]);
     assert.equal(after.recovery.status, "unconfirmed");
