@@ -84,7 +84,7 @@ export function whyUnhealthy(view: ClusterView): string[] {
 }
 
 /** What would be missing without a member. */
-export interface Shortfall {
+interface Shortfall {
   /** The owners that the default quorums need. */
   readonly needed: number;
   /** The part of the ring, 0 to 1, that would have fewer owners whose disks count. */
