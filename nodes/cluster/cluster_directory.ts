@@ -44,6 +44,8 @@ const INITIAL_CONFIG_DRAFT = "cluster.json.draft";
 const MEMBER_LIST = "members.json";
 const MEMBER_LIST_DRAFT = "members.json.draft";
 const SECRET = "secret";
+/** Added to the name of a directory that is put aside. */
+const UNMOUNTED = "+unmounted";
 const SECRET_BYTES = 32;
 
 export class ClusterDirectory {
@@ -172,6 +174,19 @@ export class ClusterDirectory {
     for await (const entry of Deno.readDir(this.nodeDirectory(id))) {
       await removeAll(join(this.nodeDirectory(id), entry.name));
     }
+  }
+
+  /** Puts a node's directory aside, and an empty one in its place. */
+  async unmount(id: NodeId): Promise<void> {
+    await makeDirectory(this.nodeDirectory(id));
+    await Deno.rename(this.nodeDirectory(id), this.nodeDirectory(id) + UNMOUNTED);
+    await makeDirectory(this.nodeDirectory(id));
+  }
+
+  /** Undoes {@link unmount}. What the node has stored meanwhile is removed. */
+  async mount(id: NodeId): Promise<void> {
+    await removeAll(this.nodeDirectory(id));
+    await Deno.rename(this.nodeDirectory(id) + UNMOUNTED, this.nodeDirectory(id));
   }
 
   /** Releases the lock, and removes a temporary directory. */

@@ -3,6 +3,7 @@
  * the nodes' disks rather than a quorum's answers.
  */
 import { askForJson, NodeError } from "../../lib/client/node_requests.ts";
+import type { MemberReport } from "../../lib/dynamo/health.ts";
 import { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { RingMember, RingState } from "../../lib/dynamo/ring/ring_state.ts";
 import type {
@@ -16,12 +17,11 @@ import type { MethodTraffic } from "../rpc/traffic.ts";
 import type { RunningCluster } from "./launcher.ts";
 
 /** The part of `GET /status` that shows failures and repairs. */
-interface NodeView {
+interface NodeView extends MemberReport {
   readonly id: NodeId;
   readonly dataId: string;
   readonly keys: number;
   readonly hints: Readonly<Record<NodeId, number>>;
-  readonly recovery: { readonly status: "settled" | "unconfirmed" | "recovering" };
   readonly peers: Readonly<Record<NodeId, { readonly up: boolean; readonly phi: number | null }>>;
   readonly antiEntropy: AntiEntropyState;
   readonly traffic: Readonly<Record<string, MethodTraffic>>;

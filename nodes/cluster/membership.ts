@@ -19,7 +19,7 @@ import {
   withLeaving,
   withoutChange,
 } from "./member_list.ts";
-import { MembershipRequests, type NodeAddress } from "./membership_requests.ts";
+import { MembershipRequests, type NodeAddress, RequestRefused } from "./membership_requests.ts";
 import { DEAD, type NodeProcess, type SupervisedNode } from "./supervised_node.ts";
 
 export type ChangeRequest =
@@ -28,12 +28,13 @@ export type ChangeRequest =
     readonly weight?: number | undefined;
     readonly zone?: string | undefined;
   }
-  /** The node leaves if it is running, and is removed if it is dead. */
-  | { readonly kind: "remove"; readonly node: NodeId }
+  /** The node leaves if it is running, and is removed if it is dead; with `force` even as a last owner. */
+  | { readonly kind: "remove"; readonly node: NodeId; readonly force?: boolean | undefined }
   /** A new node takes the place of a dead one. */
   | { readonly kind: "replace"; readonly node: NodeId };
 
-export interface ChangePlan extends Pick<PlanAnswer, "planId" | "moves" | "bytes" | "balance"> {
+export interface ChangePlan
+  extends Pick<PlanAnswer, "planId" | "moves" | "bytes" | "balance" | "lost"> {
   readonly act: ActName;
   /** The id of the new node; null if there is none. */
   readonly comes: NodeId | null;
@@ -187,7 +188,15 @@ export class MembershipChanges {
         const act = this.actOfRemoval(node);
         const via = this.memberToAsk(node);
         if (act === "remove") await this.untilBelievedDown(via, node);
-        return this.requestPlan(via, act, { node }, { joiningNode: null, goes: node });
+        const plan = (fields: PlanFields) =>
+          this.requestPlan(via, act, fields, { joiningNode: null, goes: node });
+        // Force is used only if it is needed, so a plan that shows no loss can cause none.
+        return plan({ node }).catch((error: unknown) => {
+          if (act === "leave" || request.force !== true || !(error instanceof RequestRefused)) {
+            throw error;
+          }
+          return plan({ node, force: true });
+        });
       }
       case "replace": {
         const { node } = request;
@@ -208,9 +217,9 @@ export class MembershipChanges {
     { joiningNode, goes }: { joiningNode: SupervisedNode | null; goes: NodeId | null },
   ): Promise<ChangePlan> {
     const answer = await this.requests.plan(via, act, fields);
-    const { planId, moves, bytes, balance } = answer;
+    const { planId, moves, bytes, balance, lost } = answer;
     const comes = joiningNode?.process.id ?? null;
-    const plan = { planId, moves, bytes, balance, act, comes, goes };
+    const plan = { planId, moves, bytes, balance, act, comes, goes, ...lost && { lost } };
     const member = joiningNode === null ? null : newMember(joiningNode.process, fields);
     this.pending.set(planId, { plan, via, joiningNode, member });
     return plan;

@@ -10,6 +10,7 @@ import {
   type PlanFields,
 } from "../../lib/client/membership_client.ts";
 import { NodeError } from "../../lib/client/node_requests.ts";
+import type { Position } from "../../lib/dynamo/ring/position.ts";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { readSecret } from "../process/secret.ts";
@@ -42,6 +43,11 @@ export class MembershipRequests {
 
   planAndCommit(to: NodeAddress, act: ActName, fields: PlanFields): Promise<void> {
     return this.send(to, (client) => client.planAndCommit(to.url, act, fields));
+  }
+
+  /** Gives up the missing data of the lost ranges with these starts, on one of their owners. */
+  acceptLoss(to: NodeAddress, starts: readonly Position[]): Promise<Position[]> {
+    return this.send(to, (client) => client.acceptLoss(to.url, starts));
   }
 
   /** `signal` cancels the request. */

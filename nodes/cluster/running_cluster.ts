@@ -153,7 +153,17 @@ export class RunningCluster {
 
   /** Restarts the node with an empty disk. Resolves when it serves. */
   async wipe(id: NodeId): Promise<void> {
-    await this.find(id).wipe(() => this.directory.wipe(id));
+    await this.find(id).changeDisk("wipe", () => this.directory.wipe(id));
+  }
+
+  /** As {@link wipe}, but the disk is kept for {@link mount}. */
+  async unmount(id: NodeId): Promise<void> {
+    await this.find(id).changeDisk("unmount", () => this.directory.unmount(id));
+  }
+
+  /** Restarts an unmounted node with its own disk. Resolves when it serves. */
+  async mount(id: NodeId): Promise<void> {
+    await this.find(id).changeDisk("mount", () => this.directory.mount(id));
   }
 
   /**

@@ -96,9 +96,9 @@ export class SupervisedNode {
     return this.relaunch("restart");
   }
 
-  /** Restarts the node with an empty disk. `emptyDisk` removes what it has stored. */
-  wipe(emptyDisk: () => Promise<void>): Promise<void> {
-    return this.relaunch("wipe", emptyDisk);
+  /** Restarts the node with another disk. `change` runs while it has no process. */
+  changeDisk(action: "wipe" | "unmount" | "mount", change: () => Promise<void>): Promise<void> {
+    return this.relaunch(action, change);
   }
 
   /**
