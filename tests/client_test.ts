@@ -1,11 +1,11 @@
 /** The client library with real node processes. */
 import assert from "node:assert/strict";
-import { DynamoClient } from "../lib/client/client.ts";
+import { CounterWriter, DynamoClient, SetWriter } from "../lib/client/mod.ts";
 import { uniform } from "../lib/experiments/workload/keys.ts";
 import { runLoad } from "../lib/experiments/workload/wall_clock_load.ts";
 import { SeededRandom } from "../lib/random/seeded.ts";
 import type { RunningCluster } from "../nodes/cluster/launcher.ts";
-import { withCluster } from "./live_cluster.ts";
+import { until, withCluster } from "./live_cluster.ts";
 
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 
@@ -124,5 +124,75 @@ Deno.test("client: a closed loop of puts and gets with remembered contexts makes
     assert.equal(gets?.ok, 200);
     const { p50Ms, p99Ms } = gets;
     assert.ok(p50Ms !== null && p99Ms !== null && p50Ms > 0 && p50Ms <= p99Ms);
+  });
+});
+
+Deno.test("client: changes go on in a lost range, and merge with the disk that returns", async () => {
+  const config = { n: 2, r: 2, w: 2, partitions: 8, gossipIntervalMs: 100 };
+  await withCluster({ nodes: 2, config, seed: "client" }, async (cluster) => {
+    const client = new DynamoClient({ nodes: urlsOf(cluster), rememberContexts: 100 });
+    const old = new CounterWriter(client, "kept-writer");
+    const before = await Promise.all([
+      client.put("text", "old"),
+      old.add(3),
+      new CounterWriter(client, "new-writer").add(5),
+      new SetWriter(client, "set").add("milk"),
+    ]);
+    for (const put of before) assert.ok(put.outcome === "ok" && !("rangeLost" in put));
+
+    await Promise.all(["n1", "n2"].map((id) => cluster.stop(id)));
+    await Promise.all([cluster.unmount("n1"), cluster.wipe("n2")]);
+    const isLost = async (key: string) => {
+      const read = await client.get(key);
+      return read.outcome === "failed" && read.error.code === "range-lost" &&
+        read.error.tried.length === 1;
+    };
+    for (const key of ["text", "kept-writer", "new-writer", "set"]) {
+      await until(`${key} is lost`, () => isLost(key));
+    }
+    const [fresh, set] = [new CounterWriter(client, "new-writer"), new SetWriter(client, "set")];
+    for (
+      const read of [
+        await fresh.read(),
+        await set.read(),
+        await client.delete("text", { context: null }),
+      ]
+    ) {
+      assert.ok(
+        read.outcome === "failed" && read.error.code === "range-lost",
+        JSON.stringify(read),
+      );
+    }
+    assert.deepEqual(await client.update("text", () => null), {
+      outcome: "ok",
+      unchanged: true,
+      rangeLost: true,
+    });
+    const changes = await Promise.all([
+      client.update("text", (current) => `new after ${current}`),
+      old.add(1),
+      fresh.add(2),
+      set.remove("milk"),
+    ]);
+    for (const put of changes) assert.deepEqual([put.outcome, put.rangeLost], ["ok", true]);
+    await set.add("eggs");
+    const totalOf = (key: string) => new CounterWriter(client, key).read();
+    assert.deepEqual(await totalOf("kept-writer"), { outcome: "ok", value: 4 });
+    assert.deepEqual(await totalOf("new-writer"), { outcome: "ok", value: 2 });
+
+    await cluster.mount("n1");
+    await until("the range is complete", async () => (await client.get("none")).outcome === "ok");
+    for (const key of ["kept-writer", "new-writer", "set", "text"]) {
+      await until(`${key} is readable`, async () => (await client.get(key)).outcome === "ok");
+    }
+    assert.deepEqual(await totalOf("kept-writer"), { outcome: "ok", value: 4 });
+    assert.deepEqual(await totalOf("new-writer"), { outcome: "ok", value: 7 });
+    assert.deepEqual(await set.read(), { outcome: "ok", value: ["eggs", "milk"] });
+    const both = await client.get("text");
+    assert.ok(both.outcome === "ok" && both.found === "siblings", JSON.stringify(both));
+    assert.deepEqual(both.siblings.map(({ value }) => text(value)).sort(), [
+      "new after null",
+      "old",
+    ]);
   });
 });

@@ -10,10 +10,13 @@ import type { CoordinatorChoice } from "../dynamo/types/config.ts";
 import type { FloatSource } from "../random/seeded.ts";
 import { type Answer, attemptHttp, type NodeRequest, readToken, wrongHeader } from "./http.ts";
 import {
+  baseOfChange,
   type ContextToken,
   type GetResult,
   isProxyFailure,
+  markedLike,
   type PutResult,
+  type RangeLost,
   readGetAnswer,
   readPutAnswer,
   readRefusal,
@@ -24,7 +27,14 @@ import {
 import { RingView } from "./ring_view.ts";
 import { NodeSelection } from "./routing.ts";
 
-export type { ContextToken, GetResult, PutResult, RequestError, Sibling } from "./results.ts";
+export type {
+  ContextToken,
+  GetResult,
+  PutResult,
+  RangeLost,
+  RequestError,
+  Sibling,
+} from "./results.ts";
 
 export interface ClientOptions {
   /**
@@ -128,7 +138,7 @@ export class DynamoClient {
     this.selection = new NodeSelection(options.nodes.map(withoutSlash), random);
   }
 
-  /** Reads a key. */
+  /** Reads a key. If it finds no value in a lost range, it fails with the code `range-lost`. */
   async get(key: string, options: GetOptions = {}): Promise<GetResult> {
     const asked = await this.ask("GET", key, options, {}, undefined);
     if ("refusal" in asked) return failed(asked);
@@ -174,13 +184,14 @@ export class DynamoClient {
    * Reads a key, changes the value and replaces what was read. `change` gets the value, after resolving
    * siblings, or null if there is none. If `change` returns null, nothing is written. Fails for siblings
    * without a resolver. Nothing is locked: concurrent updates are both kept as siblings.
+   * In a lost range, `change` gets null if no value is found, and the result has `rangeLost`.
    */
   async update(
     key: string,
     change: (current: Sibling | null) => Uint8Array | string | Value | null,
     options: PutOptions & GetOptions = {},
-  ): Promise<PutResult | { readonly outcome: "ok"; readonly unchanged: true }> {
-    const read = await this.get(key, options);
+  ): Promise<(PutResult | { readonly outcome: "ok"; readonly unchanged: true }) & RangeLost> {
+    const read = baseOfChange(await this.get(key, options));
     if (read.outcome !== "ok") return read;
     if (read.found === "siblings") {
       const message =
@@ -188,8 +199,12 @@ export class DynamoClient {
       return { outcome: "failed", error: ownError("invalid", message, [read.node]) };
     }
     const changed = change(read.found ? read : null);
-    if (changed === null) return { outcome: "ok", unchanged: true };
-    return this.write("PUT", key, encoded(changed), { ...options, context: read.context });
+    if (changed === null) return markedLike(read, { outcome: "ok", unchanged: true } as const);
+    const { context } = read;
+    return markedLike(
+      read,
+      await this.write("PUT", key, encoded(changed), { ...options, context }),
+    );
   }
 
   private async write(

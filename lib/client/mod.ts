@@ -11,6 +11,7 @@ export type {
   GetResult,
   PutOptions,
   PutResult,
+  RangeLost,
   RequestError,
   Resolver,
   Sibling,

@@ -58,6 +58,12 @@ export type PutResult =
   }
   | { readonly outcome: "failed" | "indeterminate"; readonly error: RequestError };
 
+/** Part of the result of a change that reads first. */
+export interface RangeLost {
+  /** The read found no value in a lost range. A disk that returns may bring one back, as a sibling. */
+  readonly rangeLost?: true;
+}
+
 /** Why an operation failed. It is safe to log, as it contains no value and no secret. */
 export interface RequestError {
   /** For a person. */
@@ -86,6 +92,18 @@ export interface Refusal {
 
 const CONTEXT_HEADER = "x-dynamo-context";
 const OCTETS = "application/octet-stream";
+
+/** What a change starts from. A lost range counts as no value, so that the store stays writeable. */
+export function baseOfChange(read: GetResult): GetResult & RangeLost {
+  if (read.outcome === "ok" || read.error.code !== "range-lost") return read;
+  const node = read.error.tried.at(-1) ?? "";
+  return { outcome: "ok", found: false, context: null, node, rangeLost: true };
+}
+
+/** The result of a change, marked if its base was. */
+export function markedLike<Result>(base: RangeLost, result: Result): Result & RangeLost {
+  return { ...result, ...(base.rangeLost === true ? { rangeLost: true } : {}) };
+}
 
 /** Reads a 200, 300 or 404 of `GET /kv/{key}`; null for an error. Throws on a malformed body. */
 export async function readGetAnswer(

@@ -4,6 +4,9 @@
  *
  * The own state matters because a read may miss the writer's last write, which the next change
  * would then number again. For the same reason an id lives no longer than its writer.
+ *
+ * Both also make a change safe in a lost range: the writer goes on from its own state, and a state
+ * that a disk brings back merges like any other sibling. A read there fails, as a get does.
  */
 import type { DynamoClient, GetOptions, PutOptions, Resolver } from "./client.ts";
 import { COUNTER, type CounterState, totalOf, withAmount } from "./counter.ts";
@@ -15,7 +18,14 @@ import {
   withElement,
   withoutElement,
 } from "./observed_remove_set.ts";
-import type { ContextToken, PutResult, RequestError } from "./results.ts";
+import {
+  baseOfChange,
+  type GetResult,
+  markedLike,
+  type PutResult,
+  type RangeLost,
+  type RequestError,
+} from "./results.ts";
 
 export type WriterOptions = Omit<GetOptions, "resolve"> & Pick<PutOptions, "w" | "pw">;
 export type ReadResult<T> = { readonly outcome: "ok"; readonly value: T } | FailedRead;
@@ -45,17 +55,17 @@ export class SetWriter {
     return this.writer.read(elementsOf, options);
   }
 
-  add(element: string, options: WriterOptions = {}): Promise<PutResult> {
+  add(element: string, options: WriterOptions = {}): Promise<PutResult & RangeLost> {
     return this.writer.change((state, id) => withElement(state, id, textOf(element)), options);
   }
 
   /** Undoes the additions that this writer has seen. A concurrent addition stays. */
-  remove(element: string, options: WriterOptions = {}): Promise<PutResult> {
+  remove(element: string, options: WriterOptions = {}): Promise<PutResult & RangeLost> {
     return this.writer.change((state) => withoutElement(state, textOf(element)), options);
   }
 
   /** Sends the state again, after an indeterminate change. It is indeterminate until it is ok. */
-  retry(options: WriterOptions = {}): Promise<PutResult> {
+  retry(options: WriterOptions = {}): Promise<PutResult & RangeLost> {
     return this.writer.retry(options);
   }
 }
@@ -73,12 +83,12 @@ export class CounterWriter {
   }
 
   /** Adds an integer, which may be negative. If that is indeterminate, call `retry`, not `add`. */
-  add(amount: number, options: WriterOptions = {}): Promise<PutResult> {
+  add(amount: number, options: WriterOptions = {}): Promise<PutResult & RangeLost> {
     return this.writer.change((state, id) => withAmount(state, id, amount), options);
   }
 
   /** Sends the state again, after an indeterminate change. It is indeterminate until it is ok. */
-  retry(options: WriterOptions = {}): Promise<PutResult> {
+  retry(options: WriterOptions = {}): Promise<PutResult & RangeLost> {
     return this.writer.retry(options);
   }
 }
@@ -100,15 +110,18 @@ class Writer<State> {
 
   read<T>(valueOf: (state: State) => T, options: WriterOptions): Promise<ReadResult<T>> {
     return this.inTurn(async () => {
-      const read = await this.refresh(options);
+      const read = this.absorb(await this.get(options));
       return read.outcome === "ok" ? { outcome: "ok", value: valueOf(this.state) } : read;
     });
   }
 
-  change(apply: (state: State, id: string) => State, options: WriterOptions): Promise<PutResult> {
+  change(
+    apply: (state: State, id: string) => State,
+    options: WriterOptions,
+  ): Promise<PutResult & RangeLost> {
     return this.inTurn(async () => {
       for (let attempt = 1;; attempt++) {
-        const read = await this.refresh(options);
+        const read = this.absorb(baseOfChange(await this.get(options)));
         if (read.outcome !== "ok") return read;
         const changed = apply(this.state, this.id);
         const put = await this.client.put(this.key, encode(this.kind, changed), {
@@ -120,22 +133,23 @@ class Writer<State> {
         // A failed change has no effect, so it must not travel with a later one.
         if (put.outcome !== "failed") this.state = changed;
         const isFull = put.outcome === "failed" && put.error.code === "too-many-siblings";
-        if (!isFull || attempt === ATTEMPTS_MAX) return put;
+        if (!isFull || attempt === ATTEMPTS_MAX) return markedLike(read, put);
       }
     });
   }
 
-  async retry(options: WriterOptions): Promise<PutResult> {
+  async retry(options: WriterOptions): Promise<PutResult & RangeLost> {
     const put = await this.change((state) => state, options);
     // The change may still appear, and "failed" would invite the caller to make it again.
     return put.outcome === "failed" ? { ...put, outcome: "indeterminate" } : put;
   }
 
+  private get(options: WriterOptions): Promise<GetResult> {
+    return this.client.get(this.key, { ...options, resolve: null });
+  }
+
   /** Merges what the store has into the own state. */
-  private async refresh(
-    options: WriterOptions,
-  ): Promise<{ readonly outcome: "ok"; readonly context: ContextToken | null } | FailedRead> {
-    const read = await this.client.get(this.key, { ...options, resolve: null });
+  private absorb(read: GetResult & RangeLost): GetResult & RangeLost {
     if (read.outcome !== "ok") return read;
     try {
       const stored = mergeSiblings(this.kind, read.found === false ? [] : read.siblings);

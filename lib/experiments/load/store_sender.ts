@@ -1,6 +1,7 @@
 /** Sends the operations of a load to this store with the client library, as an application would. */
 import { DynamoClient, type GetResult, type RequestError } from "../../client/client.ts";
 import type { Fetch } from "../../client/http.ts";
+import { baseOfChange } from "../../client/results.ts";
 import type { RequestOutcome } from "../workload/tally.ts";
 import { modified, textOfValue } from "../workload/values.ts";
 import type { EndedOperation } from "../workload/wall_clock_load.ts";
@@ -49,8 +50,9 @@ export function storeSender(options: StoreOptions): SendOperation {
   };
   /** A small R of the load could overlook a sibling, so it is used only if the cluster's fails. */
   const readSiblings = async (key: string) => {
-    const found = await client.get(key);
-    return found.outcome === "ok" || r === undefined ? found : await client.get(key, read);
+    const found = baseOfChange(await client.get(key));
+    if (found.outcome === "ok" || r === undefined) return found;
+    return baseOfChange(await client.get(key, read));
   };
   const siblings: SiblingOperations = {
     async replace(key, value) {
@@ -67,10 +69,12 @@ export function storeSender(options: StoreOptions): SendOperation {
   };
   const send: SendOperation = async (operation, key, value) => {
     if (operation === "put" || operation === "insert") return await put(key, value);
-    const found = await client.get(key, read);
+    const got = await client.get(key, read);
+    const found = operation === "get" ? got : baseOfChange(got);
     if (found.outcome !== "ok") return failure("failed", found.error);
     const values = valuesOf(found);
-    const ended = found.found === false ? { ...OK, code: "absent" } : { ...OK, values };
+    const isAbsent = got.outcome === "ok" && got.found === false;
+    const ended = isAbsent ? { ...OK, code: "absent" } : { ...OK, values };
     if (operation === "get") return ended;
     const changed = modified(values.map(textOfValue), textOfValue(value));
     const done = await put(key, changed, found.context);
