@@ -69,3 +69,46 @@ Deno.test("a node that cannot leave stays, and one that cannot be removed return
   const settles = live.checks.find(({ name }) => name === "membership-settles");
   assert.equal(settles?.examined, 3, "all three nodes are running members");
 });
+
+/** Runs the faults on three nodes, until a node logs that a loss was accepted or the load is done. */
+async function runWithLoss(config: object, operations: number, faults: object[]) {
+  const moments: string[] = [];
+  const accepted = new AbortController();
+  const scenario = parseScenario({
+    nodes: 3,
+    config: { timeoutMs: 500, partitions: 8, ...BACKGROUND, ...config },
+    workload: { clients: 2, operations, keys: 24, think: "20" },
+    convergeWithinMs: 120_000,
+    faults,
+  });
+  const live = await runScenarioLive(scenario, {
+    signal: accepted.signal,
+    onHealing: () => void moments.push("healing"),
+    onOutput: (_, line) => {
+      if (!line.includes("has accepted the loss")) return;
+      moments.push("accepted");
+      accepted.abort();
+    },
+  });
+  const details = JSON.stringify(live, null, 1);
+  assert.deepEqual(live.violations, [], details);
+  assert.equal(live.convergence.converged, true, details);
+  return { live, moments: [...new Set(moments)] };
+}
+
+Deno.test("the fault accept-loss ends the loss that wiping all owners has caused", async () => {
+  const { moments } = await runWithLoss({}, 6_000, [
+    ...["n1", "n2", "n3"].map((node) => ({ kind: "wipe", atMs: 300, node, downMs: 100 })),
+    // The time that the processes take to start is not known.
+    ...Array.from({ length: 60 }, (_, i) => ({ kind: "accept-loss", atMs: 500 * i })),
+  ]);
+  assert.deepEqual(moments, ["accepted", "healing"]);
+});
+
+Deno.test("a last owner is removed by force, and the healing accepts the loss", async () => {
+  const { live, moments } = await runWithLoss({ n: 1, r: 1, w: 1 }, 120, [
+    { kind: "remove", atMs: 300, node: "n2", force: true },
+  ]);
+  assert.deepEqual(live.committed, { remove: 1 });
+  assert.deepEqual(moments, ["healing", "accepted"]);
+});

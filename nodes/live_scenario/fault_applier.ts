@@ -11,6 +11,8 @@ import type { FaultRequest } from "../faults/fault_settings.ts";
 interface DesiredState {
   readonly down: boolean;
   readonly paused: boolean;
+  /** Whether it runs on an empty directory in place of its disk. */
+  readonly unmounted?: boolean;
   /** Faults that the node injects; null: none. */
   readonly faults: FaultRequest | null;
 }
@@ -23,6 +25,8 @@ export interface NodeActions {
   resume(id: NodeId): Promise<void>;
   restart(id: NodeId): Promise<void>;
   wipe(id: NodeId): Promise<void>;
+  unmount(id: NodeId): Promise<void>;
+  mount(id: NodeId): Promise<void>;
   setFaults(id: NodeId, settings: FaultRequest | null): Promise<void>;
   onChange(listener: (change: { readonly node: NodeProcess }) => void): () => void;
 }
@@ -36,6 +40,7 @@ export class FaultApplier {
   private desired: DesiredState = { down: false, paused: false, faults: null };
   private mustWipe = false;
   private mustRestart = false;
+  private isUnmounted = false;
   /** The faults that were set on the process, as JSON. */
   private faultsSet = NO_FAULTS;
   private reconciling: Promise<void> | null = null;
@@ -120,6 +125,11 @@ export class FaultApplier {
     } else if (this.mustWipe) {
       this.mustWipe = false;
       await this.started(cluster.wipe(id));
+    } else if (this.isUnmounted !== (desired.unmounted === true)) {
+      // A node that stops in order would go on acknowledging writes to the disk that goes.
+      if (!isGone) await cluster.kill(id);
+      this.isUnmounted = !this.isUnmounted;
+      await this.started(this.isUnmounted ? cluster.unmount(id) : cluster.mount(id));
     } else if (isGone || this.mustRestart) {
       this.mustRestart = false;
       await this.started(cluster.restart(id));

@@ -26,6 +26,8 @@ class FakeNode implements NodeActions {
   readonly resume = () => this.act("resume", "running");
   readonly restart = () => this.act("restart", "running");
   readonly wipe = () => this.act("wipe", "running");
+  readonly unmount = () => this.act("unmount", "running");
+  readonly mount = () => this.act("mount", "running");
   readonly setFaults = (_: string, settings: FaultRequest | null) =>
     this.act(settings === null ? "no faults" : `drop ${settings.drop}`, this.state);
 
@@ -130,4 +132,17 @@ Deno.test("applier: a failed action is reported once; failing to set faults on a
   applier.setDesired({ ...HEALTHY, down: true });
   await applier.settled();
   deepEqual(node.done, ["drop 1", "restart"], "nothing is done after the failure");
+});
+
+Deno.test("applier: a disk is unmounted and mounted once, and only while the node should run", async () => {
+  const node = new FakeNode();
+  const { applier } = applierOf(node);
+  for (const [unmounted, down] of [[true, false], [true, false], [false, true]] as const) {
+    applier.setDesired({ ...HEALTHY, unmounted, down });
+    await applier.settled();
+  }
+  deepEqual(node.done, ["kill", "unmount", "kill"]);
+  applier.setDesired(HEALTHY);
+  await applier.settled();
+  deepEqual(node.done.slice(3), ["mount"]);
 });

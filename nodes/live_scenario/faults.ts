@@ -27,6 +27,8 @@ export interface Wipe {
   readonly node: NodeId;
   /** Since the run began, µs. */
   readonly at: number;
+  /** Of an `unmount`: only what the node has stored since this time is gone. */
+  readonly since?: number;
 }
 
 interface ScenarioFaultsOptions {
@@ -38,6 +40,7 @@ interface ScenarioFaultsOptions {
   readonly random: SeededRandom;
   /** Since the run began, µs. */
   readonly nowUs: () => number;
+  readonly acceptLoss: () => Promise<void>;
   readonly onFault: (fault: Fault, begins: boolean) => void;
 }
 
@@ -54,6 +57,7 @@ export class ScenarioFaults {
   /** Nodes that died for good with their disks. */
   private readonly gone = new Set<NodeId>();
   private readonly orders: ScenarioOrders;
+  private readonly acceptances: Promise<void>[] = [];
 
   constructor(private readonly options: ScenarioFaultsOptions) {
     const { cluster, scenario, random } = options;
@@ -114,7 +118,7 @@ export class ScenarioFaults {
     this.timers = [];
     for (const fault of [...this.active]) this.end(fault);
     const settled = [...this.appliers.values()].map((applier) => applier.settled());
-    await Promise.race([Promise.all(settled), this.failure]);
+    await Promise.race([Promise.all([...settled, ...this.acceptances]), this.failure]);
   }
 
   close(): void {
@@ -140,7 +144,10 @@ export class ScenarioFaults {
       this.change(fault);
       return;
     }
-    if (fault.kind === "accept-loss") return;
+    if (fault.kind === "accept-loss") {
+      this.acceptances.push(this.options.acceptLoss().catch(this.failed.reject));
+      return;
+    }
     const applier = this.applier(fault);
     switch (fault.kind) {
       case "restart":
@@ -168,7 +175,7 @@ export class ScenarioFaults {
         break;
       case "remove":
         this.destroy(node);
-        this.orders.request({ kind, node });
+        this.orders.request({ kind, node, ...fault.force && { force: true } });
         break;
       case "replace":
         this.destroy(node);
@@ -208,6 +215,9 @@ export class ScenarioFaults {
   private end(fault: Fault): void {
     if (!this.active.delete(fault)) return;
     this.options.onFault(fault, false);
+    if (fault.kind === "unmount") {
+      this.wipes.push({ node: fault.node, at: this.options.nowUs(), since: fault.atMs * 1_000 });
+    }
     if (isLinkFault(fault)) this.applyLinks();
     else if ("node" in fault && !isMembershipFault(fault)) this.apply(fault.node);
   }
@@ -242,6 +252,7 @@ export class ScenarioFaults {
     this.appliers.get(id)?.setDesired({
       down: has("crash", "kill", "wipe") || !this.started.has(id) || this.gone.has(id),
       paused: has("pause"),
+      unmounted: has("unmount"),
       faults: !hasFaults
         ? null
         : { links, ...this.strangers(), ...(disk === null ? {} : { disk }) },
@@ -254,7 +265,7 @@ function isLinkFault(fault: Fault): fault is LinkFault {
 }
 
 export function isMembershipFault(fault: Fault): fault is MembershipFault {
-  return FAULTS[fault.kind].group === "membership";
+  return FAULTS[fault.kind].group === "membership" && fault.kind !== "accept-loss";
 }
 
 function lasting({ atMs: _at, forMs: _for, ...fault }: LinkFault): LastingLinkFault {

@@ -47,6 +47,7 @@ Deno.test("scenario: most kinds of faults are possible on real processes", () =>
     "clock-skew",
     "clock-jump",
     "return",
+    "key-limit",
   ]);
 });
 

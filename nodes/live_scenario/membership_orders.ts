@@ -137,6 +137,7 @@ export class ScenarioOrders {
 
 function fieldsOf(act: MembershipAct): PlanFields {
   const node = act.kind === "join" ? {} : { node: act.node };
+  if (act.kind === "remove" && act.force === true) return { ...node, force: true };
   if (act.kind === "leave" || act.kind === "remove") return node;
   const { url, weight, zone } = act.member;
   return { ...node, url, weight, zone };

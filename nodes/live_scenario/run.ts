@@ -27,6 +27,7 @@ import {
 import { ClusterView } from "../cluster/cluster_view.ts";
 import { launchCluster, type RunningCluster } from "../cluster/launcher.ts";
 import { LinkFaults } from "../faults/link_faults.ts";
+import { acceptLoss } from "./accept_loss.ts";
 import { ScenarioClients } from "./clients.ts";
 import { judgeLiveRun } from "./evidence.ts";
 import { isMembershipFault, ScenarioFaults } from "./faults.ts";
@@ -136,6 +137,7 @@ async function carryOut(
     clientLinks,
     nowUs,
     random: random.child("membership"),
+    acceptLoss: () => acceptLoss(cluster, view),
     onFault: (fault, begins) => onFault?.(fault, begins, nowUs() / 1_000),
   });
   const urlOf = (node: NodeId) => cluster.node(node).url;
@@ -165,11 +167,17 @@ async function carryOut(
     followed.end();
     followed.ring = settling?.views[0]?.ring ?? followed.ring;
     const { ring } = followed;
+    // Every disk that will ever return is back.
+    await acceptLoss(cluster, view);
     const convergence = await untilConverged(
       view,
       [...clients.keys],
       scenario.convergeWithinMs - (settling?.tookMs ?? 0),
-      healsItself(scenario) ? undefined : (keys) => readAll(ring, urlOf, keys),
+      async (keys) => {
+        // A wiped node may have learnt only now which ranges it owns.
+        await acceptLoss(cluster, view);
+        if (!healsItself(scenario)) await readAll(ring, urlOf, keys);
+      },
     );
     const { history, keys } = clients;
     const { wipes, crashes, injected, committed } = faults;

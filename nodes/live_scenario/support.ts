@@ -9,9 +9,9 @@ const CLIENTS_MAX = 1_000;
 const SUPPORTED: ReadonlySet<FaultKind> = new Set<FaultKind>([
   ...["loss", "duplicate", "reorder", "delay", "priorities", "bandwidth", "clog"] as const,
   ...["partition", "partition-oneway", "flapping"] as const,
-  ...["crash", "kill", "restart", "pause", "wipe"] as const,
+  ...["crash", "kill", "restart", "pause", "wipe", "unmount"] as const,
   ...["disk-slow", "disk-failing", "disk-full"] as const,
-  ...["join", "leave", "remove", "replace"] as const,
+  ...["join", "leave", "remove", "replace", "accept-loss"] as const,
 ]);
 
 const WHY_NOT: { readonly [kind in FaultKind]?: string } = {
@@ -20,7 +20,6 @@ const WHY_NOT: { readonly [kind in FaultKind]?: string } = {
   "disk-corrupt": "all records of a node are in one file, so a single one cannot be damaged",
   "clock-skew": "processes of one machine share its clock",
   "return": "the disk of a removed node is not kept",
-  "unmount": "the launcher keeps one directory for each node",
   "key-limit": "the limit of keys is fixed when a node starts",
   "clock-jump": "processes of one machine share its clock",
 };
