@@ -40,6 +40,7 @@ function requestOf({ id, client, kind, key, node, values }: OperationView): stri
 }
 
 function resultOf({ kind, outcome, values, merged, acks, reason }: OperationView): string {
+  if (reason === "range-lost") return "failed (no value was found, but the key’s range is lost)";
   if (outcome !== "ok") {
     return `${outcome === "failed" ? "failed" : "outcome unknown"} (${reason ?? "no answer"})`;
   }

@@ -6,6 +6,7 @@ import { LINK_CHARACTERS_MAX, LinkError, linkTo, readLink } from "./link.ts";
 import { firstSentAfter, messagesWithin, neighbouringInstant } from "./messages.ts";
 import type { FromWorker, ToWorker } from "./protocol.ts";
 import { remedyVerdict } from "./remedy_verdict.ts";
+import { requestLines } from "./request_lines.ts";
 import { type TimelineScope, TimelineServer } from "./server.ts";
 import { type TimelinePort, TimeMachine } from "./session.ts";
 
@@ -227,4 +228,33 @@ Deno.test("time machine: a link opens the run that a remedy has made", async () 
   second.machine.open(linked.scenario, linked);
   await second.settled();
   assert.equal(second.machine.main.value?.traceHash, linked.traceHash);
+});
+
+Deno.test("time machine: a get in a lost range fails, and finds nothing once the loss is accepted", async () => {
+  const { machine, settled } = timeMachine();
+  const get = (atMs: number) => ({
+    atUs: atMs * 1_000,
+    client: 0,
+    act: "get",
+    key: "cart",
+    node: "n1",
+  });
+  machine.open({
+    nodes: 3,
+    config: { partitions: 4, gossipIntervalMs: 100 },
+    workload: { kind: "script", clients: 1, operations: [get(1_500), get(2_500)] },
+    faults: [
+      ...["n1", "n2", "n3"].map((node) => ({ kind: "unmount", atMs: 100, forMs: 3_000, node })),
+      { kind: "accept-loss", atMs: 2_000 },
+      { kind: "key-limit", atMs: 2_200, forMs: 100, node: "n2" },
+    ],
+  });
+  await settled();
+  const run = machine.main.value;
+  assert.ok(run !== null, machine.refusal.value ?? "");
+  const [lost, absent] = requestLines(run.operations, Infinity, 2).lines;
+  assert.match(lost?.result ?? "", /^failed .* range is lost/);
+  assert.match(absent?.result ?? "", /^nothing from/);
+  const faults = run.marks.filter(({ kind }) => kind === "fault");
+  assert.deepEqual(faults.map(({ node }) => node), ["n1", "n2", "n3", null, "n2"]);
 });
