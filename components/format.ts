@@ -37,6 +37,13 @@ export function formatShare(share: number): string {
   return `${percent.toFixed(isSmall ? Math.ceil(-Math.log10(rest)) : 1)}%`;
 }
 
+/** "3 ranges (4.7% of the ring)". */
+export function formatRanges(
+  { ranges, share }: { readonly ranges: number; readonly share: number },
+): string {
+  return `${plural(ranges, "range")} (${formatShare(share)} of the ring)`;
+}
+
 /** "3 s", "4 min", "2 h". */
 export function formatDuration(ms: number): string {
   if (ms < 60_000) return `${Math.floor(ms / 1000)} s`;

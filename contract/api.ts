@@ -4,6 +4,7 @@
  */
 import type { AutoscaleSettings, LiveDecision } from "../lib/autoscale/live_settings.ts";
 import type { PeerHealth } from "../lib/dynamo/counters.ts";
+import type { MemberReport } from "../lib/dynamo/health.ts";
 import type { RingState } from "../lib/dynamo/ring/ring_state.ts";
 import type { AntiEntropyState, TransfersState } from "../lib/dynamo/types/admin.ts";
 import type { LoadFindings } from "../lib/experiments/load/load_run.ts";
@@ -13,7 +14,7 @@ import type { LoadFigures } from "../lib/experiments/workload/tally.ts";
 import type { ReplicaTrace } from "../lib/dynamo/types/client_messages.ts";
 import type { ClusterConfig } from "../lib/dynamo/types/config.ts";
 import type { NodeId } from "../lib/dynamo/types/ids.ts";
-import type { NodeShare, RangeMove } from "../lib/dynamo/types/membership_plan.ts";
+import type { MembershipPlan, NodeShare, RangeMove } from "../lib/dynamo/types/membership_plan.ts";
 import type { Observation } from "../lib/dynamo/types/observations.ts";
 import type { Clock, Dot } from "../lib/dynamo/versions/clock.ts";
 
@@ -38,7 +39,7 @@ export const CLUSTER_ACTS = ["stop", "restart"] as const;
 export type ClusterAct = typeof CLUSTER_ACTS[number];
 
 /** The part of a node's `GET /status` that the pages show. */
-export interface NodeStatus {
+export interface NodeStatus extends MemberReport {
   readonly uptimeMs: number;
   readonly keys: number;
   readonly bytesOnDisk: number;
@@ -105,6 +106,8 @@ export interface ChangePlan {
   readonly moves: readonly RangeMove[];
   /** Approximate number of bytes to copy. */
   readonly bytes: number;
+  /** Of a forced removal: the ranges whose last owner the node is. */
+  readonly lost?: MembershipPlan["lost"];
   readonly balance: {
     readonly before: Readonly<Record<NodeId, NodeShare>>;
     readonly after: Readonly<Record<NodeId, NodeShare>>;
@@ -114,6 +117,17 @@ export interface ChangePlan {
 /** Progress of membership changes, as seen by the node that still has the most owner changes to make. */
 export interface ClusterTransfers extends TransfersState {
   readonly seenBy: NodeId;
+}
+
+/** The ranges of which no owner has a disk that was ever complete. */
+export interface LostRanges {
+  /** Accepts the loss of exactly these ranges. */
+  readonly planId: string;
+  readonly ranges: number;
+  /** Their part of the ring, 0 to 1. */
+  readonly share: number;
+  /** Their owners. An earlier disk of one of a range's owners would bring it back. */
+  readonly waitingFor: readonly NodeId[];
 }
 
 export interface ClusterSummary {
@@ -132,6 +146,8 @@ export interface ClusterSummary {
   /** Settings that work badly together, as sentences. */
   readonly warnings: readonly string[];
   readonly nodes: readonly NodeView[];
+  /** Null if no range is known to be lost. */
+  readonly lost: LostRanges | null;
 }
 
 export interface ClusterDetail extends ClusterSummary {
@@ -241,6 +257,8 @@ export type LiveMessage =
   /** Owners of ranges have changed. */
   | { readonly event: "ring"; readonly data: RingState }
   | { readonly event: "transfers"; readonly data: TransfersView }
+  /** Other ranges are lost than before. */
+  | { readonly event: "lost"; readonly data: Pick<ClusterSummary, "lost"> }
   /** All of it, once at the beginning. */
   | { readonly event: "history"; readonly data: ClusterHistory }
   | { readonly event: "sample"; readonly data: Sample }
@@ -261,6 +279,7 @@ export const LIVE_EVENTS: readonly LiveMessage["event"][] = [
   "nodes",
   "ring",
   "transfers",
+  "lost",
   "history",
   "sample",
   "marker",

@@ -7,6 +7,7 @@ import * as app from "./_app.tsx";
 import * as error from "./_error.tsx";
 import * as middleware from "./_middleware.ts";
 import * as apiClusterAct from "./api/clusters/[id]/[act].ts";
+import * as apiAcceptLoss from "./api/clusters/[id]/accept-loss.ts";
 import * as apiAutoscale from "./api/clusters/[id]/autoscale.ts";
 import * as apiEvents from "./api/clusters/[id]/events.ts";
 import * as apiFault from "./api/clusters/[id]/faults/[fault].ts";
@@ -38,6 +39,7 @@ import * as apiRuns from "./api/runs/index.ts";
 import * as asset from "./assets/[hash]/[file].ts";
 import * as cluster from "./clusters/[id].tsx";
 import * as clusterAct from "./clusters/[id]/[act].ts";
+import * as clusterAcceptLoss from "./clusters/[id]/accept-loss.tsx";
 import * as clusterCommit from "./clusters/[id]/commit.tsx";
 import * as clusterDiscard from "./clusters/[id]/discard.ts";
 import * as clusterFaults from "./clusters/[id]/faults/index.ts";
@@ -71,6 +73,7 @@ export const manifest: RouteFiles = {
   "./_error.tsx": error,
   "./_middleware.ts": middleware,
   "./api/clusters/[id]/[act].ts": apiClusterAct,
+  "./api/clusters/[id]/accept-loss.ts": apiAcceptLoss,
   "./api/clusters/[id]/autoscale.ts": apiAutoscale,
   "./api/clusters/[id]/events.ts": apiEvents,
   "./api/clusters/[id]/faults/[fault].ts": apiFault,
@@ -102,6 +105,7 @@ export const manifest: RouteFiles = {
   "./assets/[hash]/[file].ts": asset,
   "./clusters/[id].tsx": cluster,
   "./clusters/[id]/[act].ts": clusterAct,
+  "./clusters/[id]/accept-loss.tsx": clusterAcceptLoss,
   "./clusters/[id]/commit.tsx": clusterCommit,
   "./clusters/[id]/discard.ts": clusterDiscard,
   "./clusters/[id]/end.ts": clusterEnd,

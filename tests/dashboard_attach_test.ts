@@ -113,6 +113,7 @@ Deno.test("the dashboard attaches to a cluster that it did not start", (t) =>
           ["POST", "nodes/a/wipe"],
           ["POST", "nodes", {}],
           ["DELETE", "nodes/b"],
+          ["POST", "accept-loss"],
           ["POST", "faults", { kind: "cut", node: "a" }],
           ["PUT", "autoscale", { nodesMin: 3, nodesMax: 5 }],
           ["POST", "load", { workload: "puts" }],

@@ -1,7 +1,30 @@
 /** Membership changes on the cluster's page, in a browser. See `dashboard_test.ts`. */
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
-import { checkPage, hydrated, inBrowser, openTab } from "./dashboard_session.ts";
+import type { ClusterDetail } from "../contract/api.ts";
+import { formatRanges } from "../components/format.ts";
+import { Ring } from "../lib/dynamo/ring/ring.ts";
+import { checkPage, get, hydrated, inBrowser, openTab } from "./dashboard_session.ts";
+import { until } from "./live_cluster.ts";
+
+async function act(page: Page, label: string, id: string, state: string): Promise<void> {
+  await page.click(`.ring-node[aria-label^='${id}, ']`);
+  await page.click(`button[aria-label='${label} ${id}']`);
+  await page.waitForSelector(`.ring-node.is-${state}[aria-label^='${id}, ']`);
+}
+
+/** The ranges that only these nodes own, as the page words them, and a key of one of them. */
+async function ownedBy(api: string, ids: string[]): Promise<{ extent: string; key: string }> {
+  const detail: ClusterDetail = await (await fetch(api)).json();
+  const ring = new Ring(detail.ring!, detail.config.n);
+  const areTheirs = (owners: readonly string[]) => owners.every((id) => ids.includes(id));
+  const ranges = [...ring.ranges].filter((range) => areTheirs(ring.primaries(range)));
+  const share = ranges.reduce((sum, range) => sum + ring.shareOf(range), 0);
+  const key = Array.from({ length: 5_000 }, (_, i) => `k${i}`)
+    .find((each) => areTheirs(ring.primariesOfKey(each)));
+  assert.ok(key !== undefined, `${ids} must own a range together`);
+  return { extent: formatRanges({ ranges: ranges.length, share }), key };
+}
 
 /** The nodes with arcs in the ring's drawing, by their fill. */
 async function ownersOf(page: Page): Promise<ReadonlySet<string | null>> {
@@ -73,16 +96,12 @@ Deno.test("a node is planned, added and shown with its partitions, and another o
   });
 });
 
-Deno.test("a dead node is removed, and another one replaced, each after its plan", async () => {
+Deno.test("a dead node is removed, and another one replaced, each after its plan", async (t) => {
   await inBrowser([], async ({ open, dashboard }) => {
     await dashboard.ready("demo");
-    const page = await open("/clusters/demo");
+    const page = await open("/clusters/demo", { bypassCSP: true });
     await hydrated(page);
-    const kill = async (id: string) => {
-      await page.click(`.ring-node[aria-label^='${id}, ']`);
-      await page.click(`button[aria-label='Kill ${id}']`);
-      await page.waitForSelector(`.ring-node.is-killed[aria-label^='${id}, ']`);
-    };
+    const kill = (id: string) => act(page, "Kill", id, "killed");
     await kill("n1");
     await page.click("button[aria-label='Remove n1']");
     await page.waitForSelector("#plan-title:text-is('If n1 is removed')");
@@ -98,10 +117,56 @@ Deno.test("a dead node is removed, and another one replaced, each after its plan
     await page.waitForSelector(".change :text('Done: n6 replaces n2')");
     const names = await page.locator(".nodes tbody .node-name").allInnerTexts();
     assert.deepEqual(names.map((name) => name.trim()), ["n3", "n4", "n5", "n6"]);
+
+    await t.step(
+      "a wipe that loses ranges warns first, and the loss shows until it is accepted",
+      async () => {
+        const api = `${dashboard.url}/api/clusters/demo`;
+        const { extent, key } = await ownedBy(api, ["n3", "n4", "n5"]);
+        const accept = (query: string) => fetch(`${api}/accept-loss?${query}`, { method: "POST" });
+        assert.match((await (await accept("plan=true")).json()).detail, /no range is lost/);
+        for (const id of ["n3", "n4", "n5"]) await kill(id);
+        for (const id of ["n3", "n4"]) {
+          await act(page, "Wipe", id, "running");
+          await page.waitForSelector(`button[aria-label='Wipe ${id}'][aria-busy=false]`);
+        }
+        assert.equal(await page.locator(".lost").count(), 0, "n5 still has its disk");
+        await page.click(".ring-node[aria-label^='n5, ']");
+        await page.click(".drawer summary:text-is('Wipe …')");
+        await page.waitForSelector(`.drawer .confirm :text-is('This loses ${extent}.')`);
+        await checkPage(page, "before a wipe that loses ranges", "#drawer");
+        await page.click("button[aria-label='Wipe n5']");
+        await page.waitForSelector(`.lost :text-is('Lost: ${extent}.')`);
+        assert.match(await page.innerText(".lost"), /waits for earlier disks of n3, n4, n5\./);
+        await until("the owners have copied from each other", async () => {
+          const { nodes }: ClusterDetail = await (await fetch(api)).json();
+          return nodes.every(({ status }) => status?.recovery.status === "settled");
+        });
+
+        await openTab(page, "keys");
+        await page.fill(".key-form [name=key]", key);
+        await get(page);
+        await page.waitForSelector('.drawer .problem:has-text("range is lost")');
+        await page.click(".lost summary");
+        await checkPage(page, "lost ranges");
+        assert.ok((await (await fetch(dashboard.url)).text()).includes(`Lost: ${extent}`));
+
+        const plan = await (await accept("plan=true")).json();
+        assert.equal(formatRanges(plan), extent);
+        assert.match((await (await accept("planId=other")).json()).detail, /not those of the plan/);
+        const plain = await open("/clusters/demo", { javaScriptEnabled: false });
+        await plain.click(".lost summary");
+        await plain.click(".lost button");
+        await plain.waitForSelector(".lost", { state: "detached" });
+        await page.waitForSelector(".lost", { state: "detached" });
+        await get(page);
+        await page.waitForSelector(`.outcome h3:text-is('No such key: ${key}')`);
+      },
+    );
   });
 });
 
-Deno.test("a refusal and a cancelled plan leave the cluster as it is", async () => {
+Deno.test("a refusal and a cancelled plan leave the cluster as it is", async (t) => {
   await inBrowser([], async ({ open, dashboard }) => {
     await dashboard.ready("demo");
     const page = await open("/clusters/demo");
@@ -121,5 +186,30 @@ Deno.test("a refusal and a cancelled plan leave the cluster as it is", async () 
     });
     assert.equal(refused.status, 409);
     assert.match((await refused.json()).detail, /remove node n3 while it is paused/);
+
+    await t.step(
+      "a dead last owner is removed by force, after a plan that shows the loss",
+      async () => {
+        const api = `${dashboard.url}/api/clusters/demo`;
+        const { extent } = await ownedBy(api, ["n1", "n2", "n3"]);
+        for (const id of ["n1", "n2", "n3"]) await act(page, "Kill", id, "killed");
+        for (const id of ["n1", "n2"]) {
+          await act(page, "Remove", id, "killed");
+          await page.click(`button:text-is('Commit: ${id} is removed')`);
+          await page.waitForSelector(`.nodes tbody tr:has-text('${id}')`, { state: "detached" });
+        }
+        const unforced = await fetch(`${api}/nodes/n3`, { method: "DELETE" });
+        assert.match((await unforced.json()).detail, /last owner of the data/);
+        await act(page, "Remove", "n3", "killed");
+        await page.waitForSelector(`.plan :text-is('This loses ${extent}.')`);
+        await page.click("button:text-is('Commit: n3 is removed by force')");
+        await page.waitForSelector(`.lost :text-is('Lost: ${extent}.')`);
+        await page.waitForSelector(".change :text('Done: n3 is removed')");
+        await page.click(".lost summary");
+        await page.click(".lost button");
+        await page.waitForSelector(".lost", { state: "detached" });
+        await page.waitForSelector(".feed-text:has-text('gave up the missing keys')");
+      },
+    );
   });
 });

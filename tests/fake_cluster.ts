@@ -45,6 +45,8 @@ export function fakeNodes(): FakeNodes {
 
 const STATUS = {
   id: "n1",
+  ready: true,
+  recovery: { status: "settled" },
   uptimeMs: 1_000,
   keys: 7,
   bytesOnDisk: 4_096,

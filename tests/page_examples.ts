@@ -88,6 +88,8 @@ export function runOf(run: number, operation: "get" | "put", latencies: number[]
 /** The status of an idle node. */
 export function nodeStatus(change: Partial<NodeStatus> = {}): NodeStatus {
   return {
+    ready: true,
+    recovery: { status: "settled" },
     uptimeMs: 1,
     keys: 1,
     bytesOnDisk: 1,
@@ -134,6 +136,7 @@ export function nodeView(id: string, change: Partial<NodeView> = {}): NodeView {
 /** A running cluster of three nodes. */
 export function clusterDetail(change: Partial<ClusterDetail> = {}): ClusterDetail {
   return {
+    lost: null,
     id: "a",
     state: "running",
     failure: null,

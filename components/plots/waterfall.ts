@@ -114,6 +114,7 @@ function noteOf(
 export function describeAnswer({ needed, servedMs, outcome, bars }: Waterfall): string {
   const at = formatMs(servedMs);
   if (outcome === "ok" || outcome === "absent") return `${needed} needed, client answered at ${at}`;
+  if (outcome === "range-lost") return `no value in a lost range: client refused at ${at}`;
   const got =
     bars.filter(({ outcome, toMs }) => outcome === "answered" && toMs !== null && toMs <= servedMs)
       .length;

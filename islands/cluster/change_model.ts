@@ -119,13 +119,12 @@ export function describeChange({ act, comes, goes }: ChangePlan): string {
 }
 
 /** From whom the new owners copy. Only dead nodes are removed or replaced. */
-export function describeSource({ act, goes }: ChangePlan, n: number): string {
+export function describeSource({ act, goes, lost }: ChangePlan): string {
   if (act === "join" || act === "leave") {
     return "Each old owner keeps its replica until the new owner has a complete one.";
   }
-  return n === 1
-    ? `With N = 1 only ${goes} had this data, so it is lost.`
-    : `${goes} is dead, so the new owners copy from the other replicas.`;
+  const where = lost === undefined ? "" : ", where there are any";
+  return `${goes} is dead, so the new owners copy from the other replicas${where}.`;
 }
 
 /** A node's partitions before and after a change. */

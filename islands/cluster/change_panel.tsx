@@ -16,7 +16,7 @@ import {
   rangesTouched,
 } from "./change_model.ts";
 import type { ClusterModel } from "./cluster_model.ts";
-import { formatBytes, formatCount, plural } from "../../components/format.ts";
+import { formatBytes, formatCount, formatRanges, plural } from "../../components/format.ts";
 
 export function ChangePanel({ model }: { readonly model: ClusterModel }) {
   const { planned, problem, busy, requested } = model.change;
@@ -125,19 +125,30 @@ function Plan(
             <strong>{plural(rangesTouched(plan), "partition")}</strong>{" "}
             {rangesTouched(plan) === 1 ? "changes an owner" : "change owners"}{" "}
             ({plural(plan.moves.length, "replica")} to add or drop), about{" "}
-            <strong>{formatBytes(plan.bytes)}</strong> of data.{" "}
-            {describeSource(plan, model.cluster.value.config.n)}
+            <strong>{formatBytes(plan.bytes)}</strong> of data. {describeSource(plan)}
           </>
         )}
       </p>
+      {plan.lost !== undefined && (
+        <p class="problem">
+          <strong>This loses {formatRanges(plan.lost)}.</strong> {plan.goes}{" "}
+          is their last owner with complete data. To keep them, restart it instead.
+        </p>
+      )}
       <div class="plan-ways">
         <PostForm
           action={`${base}/commit`}
           planId={plan.planId}
           onSubmit={() => void change.commit()}
         >
-          <button type="submit" disabled={committing} aria-busy={committing}>
+          <button
+            type="submit"
+            class={plan.lost && "act-hard"}
+            disabled={committing}
+            aria-busy={committing}
+          >
             Commit: {description}
+            {plan.lost && " by force"}
           </button>
         </PostForm>
         <PostForm
@@ -153,7 +164,7 @@ function Plan(
   );
 }
 
-function PostForm(
+export function PostForm(
   { action, planId, onSubmit, children }: {
     readonly action: string;
     readonly planId: string;
@@ -233,7 +244,7 @@ function Progress({ model }: { readonly model: ClusterModel }) {
     if (committed === null) return null;
     return (
       <p class="small" role="status">
-        Done: {describeChange(committed)}. Every partition is with its new owners.
+        Done: {describeChange(committed)}. Every partition has its new owners.
       </p>
     );
   }

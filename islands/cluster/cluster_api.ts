@@ -84,13 +84,19 @@ export class ClusterApi {
     return this.#call(`/plans/${encodeURIComponent(planId)}`, { method: "DELETE" });
   }
 
+  /** Gives up the lost ranges, if they are still those of the plan. */
+  acceptLoss(planId: string): Promise<Answer<unknown>> {
+    return this.#call(`/accept-loss?planId=${encodeURIComponent(planId)}`, { method: "POST" });
+  }
+
   #change({ kind, node = "", weight, zone }: WantedChange, query: string) {
     const path = `/nodes/${encodeURIComponent(node)}`;
     switch (kind) {
       case "add":
         return this.#call<ChangePlan>(`/nodes?${query}`, jsonInit("POST", { weight, zone }));
       case "remove":
-        return this.#call<ChangePlan>(`${path}?${query}`, { method: "DELETE" });
+        // The page shows the plan, with what it would lose, before anything is committed.
+        return this.#call<ChangePlan>(`${path}?${query}&force=true`, { method: "DELETE" });
       case "replace":
         return this.#call<ChangePlan>(`${path}/replace?${query}`, { method: "POST" });
     }

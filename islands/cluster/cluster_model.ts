@@ -181,6 +181,9 @@ export class ClusterModel {
           this.hints.value = hintQueues(message.data, this.hints.value);
         });
         break;
+      case "lost":
+        this.cluster.value = { ...this.cluster.value, ...message.data };
+        break;
       case "history":
         this.history.value = message.data;
         break;
@@ -256,11 +259,19 @@ export class ClusterModel {
   }
 
   /** Stops or restarts all nodes. */
-  async actOnAll(act: ClusterAct): Promise<void> {
+  actOnAll(act: ClusterAct): Promise<void> {
+    return this.#onCluster(act, () => this.#api.actOnAll(act));
+  }
+
+  acceptLoss(planId: string): Promise<void> {
+    return this.#onCluster("accept-loss", () => this.#api.acceptLoss(planId));
+  }
+
+  async #onCluster(act: string, call: () => Promise<Answer<unknown>>): Promise<void> {
     if (this.busy.value !== null) return;
     this.busy.value = `all:${act}`;
     this.clusterProblem.value = null;
-    const answer = await this.#api.actOnAll(act);
+    const answer = await call();
     batch(() => {
       this.busy.value = null;
       if (!answer.ok) this.clusterProblem.value = answer.problem;

@@ -2,6 +2,7 @@
 import type { ComponentChildren } from "preact";
 import { ProblemNote } from "../../components/problem_note.tsx";
 import type { ClusterModel } from "./cluster_model.ts";
+import { LostNote } from "./lost_note.tsx";
 import { formatClock } from "../../components/format.ts";
 
 export function Trouble({ model }: { readonly model: ClusterModel }) {
@@ -9,6 +10,7 @@ export function Trouble({ model }: { readonly model: ClusterModel }) {
   return (
     <>
       <WorstTrouble model={model} />
+      <LostNote model={model} />
       {problem !== null && (
         <div class="trouble">
           <ProblemNote problem={problem} />

@@ -6,7 +6,7 @@ import { FailureText } from "../../components/failure_text.tsx";
 import { LaunchForm } from "./launch_form.tsx";
 import type { ClusterSummary, Problem } from "../../contract/api.ts";
 import type { FieldValues } from "../../contract/forms/fields.ts";
-import { plural } from "../../components/format.ts";
+import { formatRanges, plural } from "../../components/format.ts";
 
 export interface ClustersPageProps {
   readonly clusters: readonly ClusterSummary[];
@@ -96,6 +96,7 @@ function ClusterItem({ cluster }: { readonly cluster: ClusterSummary }) {
           </>
         )}
       </p>
+      {cluster.lost !== null && <p class="problem">Lost: {formatRanges(cluster.lost)}</p>}
       {cluster.failure !== null && (
         <div class="problem">
           <FailureText text={cluster.failure} />

@@ -7,6 +7,7 @@ Deno.test("/api/openapi.json describes all routes and responses", async () => {
   assert.deepEqual(Object.keys(described.paths).sort(), [
     "/api/clusters",
     "/api/clusters/{id}",
+    "/api/clusters/{id}/accept-loss",
     "/api/clusters/{id}/autoscale",
     "/api/clusters/{id}/events",
     "/api/clusters/{id}/faults",

@@ -1,6 +1,7 @@
 /** Plans, commits and follows membership changes, for the API and the forms. */
-import type { ChangePlan, ClusterTransfers } from "../../contract/api.ts";
+import type { ChangePlan, ClusterTransfers, LostRanges } from "../../contract/api.ts";
 import { type ChangeRequest, LaunchError } from "../../nodes/cluster/launcher.ts";
+import { MembershipRequests } from "../../nodes/cluster/membership_requests.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import { requireNode } from "../clusters/launched_cluster.ts";
 import type { ClusterRegistry, Registered } from "../clusters/registry.ts";
@@ -34,6 +35,36 @@ export async function discardChange({ live }: Registered, planId: string): Promi
 
 export async function transfersOf({ live }: Registered): Promise<ClusterTransfers> {
   return await asProblem(() => live.requireRunning().transfers());
+}
+
+/** What accepting the loss would give up. Throws a 409 {@link ProblemError} if that is nothing. */
+export async function planAcceptance({ live }: Registered): Promise<LostRanges> {
+  live.requireLaunched("accept a loss");
+  await live.refreshAnew();
+  const { lost } = live.summary();
+  if (lost === null) throw new ProblemError("conflict", "Cannot accept a loss: no range is lost");
+  return lost;
+}
+
+/** Accepts the loss; with `planId` only if the same ranges are still lost. Throws {@link ProblemError}. */
+export async function acceptLoss(registered: Registered, planId?: string): Promise<LostRanges> {
+  const { live } = registered;
+  const plan = await planAcceptance(registered);
+  if (planId !== undefined && planId !== plan.planId) {
+    throw new ProblemError(
+      "conflict",
+      "Cannot accept the loss: the lost ranges are not those of the plan. Look at them again",
+    );
+  }
+  const { starts } = live.loss;
+  const requests = new MembershipRequests(live.requireLaunched("accept a loss").secretFile);
+  // An owner that is down copies the ranges from the others when it is back.
+  const owners = live.summary().nodes.filter(({ id, state }) =>
+    state === "running" && plan.waitingFor.includes(id)
+  );
+  await asProblem(() => Promise.all(owners.map((owner) => requests.acceptLoss(owner, starts))));
+  await live.refreshAnew();
+  return plan;
 }
 
 /** Turns a launcher's error into a {@link ProblemError}: 409 for a refusal, 502 for a failure. */

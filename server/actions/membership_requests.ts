@@ -2,6 +2,7 @@
  * The API's requests that change a cluster's membership. `?plan=true` only plans the change, and
  * `?planId=` commits exactly that plan.
  */
+import type { z } from "@hono/zod-openapi";
 import type { ChangeRequest } from "../../nodes/cluster/launcher.ts";
 import { jsonAnswer } from "../../nodes/http/json_answer.ts";
 import { parseQuery } from "../api/input.ts";
@@ -14,9 +15,9 @@ export async function answerChange(
   ctx: RouteContext,
   request: ChangeRequest,
   committedStatus: number,
+  { plan, planId }: z.infer<typeof ChangeQuery> = parseQuery(ChangeQuery, ctx.url),
 ): Promise<Response> {
   const registered = clusterOf(ctx);
-  const { plan, planId } = parseQuery(ChangeQuery, ctx.url);
   if (planId !== undefined) {
     return jsonAnswer(await commitChange(registered, planId), committedStatus);
   }

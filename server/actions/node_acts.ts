@@ -40,4 +40,6 @@ export async function actOnNode(live: LiveCluster, id: string, act: string): Pro
     const reason = error instanceof Error ? error.message : String(error);
     throw new ProblemError("node-unreachable", `Cannot ${act} ${id}: ${reason}`);
   }
+  // The warning before the next wipe depends on what this disk lacks.
+  if (act === "wipe") await live.refreshAnew();
 }

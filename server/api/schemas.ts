@@ -247,6 +247,15 @@ const Node = z.object({
   mark: z.number().openapi({ description: "Index of the node's colour and pattern on the pages" }),
 }).openapi("Node");
 
+export const LostRanges = z.object({
+  planId: z.string().openapi({ description: "Accepts the loss of exactly these ranges" }),
+  ranges: z.number(),
+  share: z.number().openapi({ description: "Their fraction of the ring, 0 to 1" }),
+  waitingFor: z.array(z.string()).openapi({
+    description: "Their owners. An earlier disk of one of a range's owners would bring it back",
+  }),
+});
+
 export const Cluster = z.object({
   id: z.string(),
   state: z.enum(["starting", "running", "failed", "ending"]),
@@ -263,6 +272,9 @@ export const Cluster = z.object({
     description: "Settings that work badly together, as sentences",
   }),
   nodes: z.array(Node),
+  lost: LostRanges.nullable().openapi({
+    description: "The ranges of which no owner has a disk that was ever complete; null if none",
+  }),
 }).openapi("Cluster");
 
 export const ClusterWithRing = Cluster.extend({

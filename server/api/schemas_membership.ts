@@ -3,7 +3,7 @@ import { z } from "@hono/zod-openapi";
 import { withDeprecatedProperties } from "../../lib/deprecated_names.ts";
 import { WEIGHT_MAX } from "../../nodes/process/cluster_config_file.ts";
 import { problemResponses, response } from "./operation.ts";
-import { ClusterParams, formatValue } from "./schemas.ts";
+import { ClusterParams, formatValue, LostRanges } from "./schemas.ts";
 
 const weightError = (issue: { readonly input?: unknown }) =>
   `weight must be a number above 0, at most ${WEIGHT_MAX}: it is ${formatValue(issue.input)}`;
@@ -24,18 +24,25 @@ export const NewNode = z.strictObject({
   }),
 }).openapi("NewNode");
 
+const queryFlag = (name: string, description: string) =>
+  z.enum(["true", "false"], {
+    error: (issue) => `${name} must be true or false: it is ${formatValue(issue.input)}`,
+  }).optional().openapi({ param: { name, in: "query" }, description });
+
 export const ChangeQuery = z.strictObject({
-  plan: z.enum(["true", "false"], {
-    error: (issue) => `plan must be true or false: it is ${formatValue(issue.input)}`,
-  }).optional().openapi({
-    param: { name: "plan", in: "query" },
-    description: "true: return the plan without making the change",
-  }),
+  plan: queryFlag("plan", "true: return the plan without making the change"),
   planId: z.string().max(200).optional().openapi({
     param: { name: "planId", in: "query" },
     description:
       "Commit the plan with this id from an earlier response. Path and body are ignored then",
   }),
+});
+
+export const RemovalQuery = ChangeQuery.extend({
+  force: queryFlag(
+    "force",
+    "true: remove a dead node even if it is the last owner of ranges, which are then lost",
+  ),
 });
 
 export const PlanParams = ClusterParams.extend({
@@ -56,6 +63,9 @@ export const ChangePlan = z.object({
     share: z.number().openapi({ description: "The range's fraction of the ring, 0 to 1" }),
   })).openapi({ description: "One change of one owner of one range each" }),
   bytes: z.number().openapi({ description: "Approximate number of bytes to copy" }),
+  lost: LostRanges.pick({ ranges: true, share: true }).optional().openapi({
+    description: "Of a forced removal: the ranges whose last owner the node is",
+  }),
   balance: z.object({ before: z.record(z.string(), Share), after: z.record(z.string(), Share) }),
 }).openapi("ChangePlan");
 

@@ -33,7 +33,8 @@ export function statusOf(answer: StatusAnswer, before: KnownStatus | undefined):
     copiedBytes: bytesOf(answer.traffic, (name) => name.endsWith("/repair")),
   };
   const shown = { uptimeMs, keys, bytesOnDisk, requests, memory, hints, peers, warnings };
-  return { at, status: { ...shown, repairs, servedPerSecond } };
+  const { ready, recovery, refusesCopies } = answer;
+  return { at, status: { ...shown, ready, recovery, refusesCopies, repairs, servedPerSecond } };
 }
 
 function bytesOf(

@@ -41,7 +41,9 @@ export function parseChange(
   }
   if (kind !== "add") {
     const node = form.get("node") ?? "";
-    return { change: { kind, node }, request: { kind, node } };
+    // The page shows the plan, with what it would lose, before anything is committed.
+    const force = kind === "remove" ? { force: true } : {};
+    return { change: { kind, node }, request: { kind, node, ...force } };
   }
   const { kind: _, ...fields } = formObject(form, ["weight"]);
   const newNode = parse(NewNode, fields);

@@ -1,9 +1,11 @@
 /** The selected node: its figures, and the acts on it. Without scripts the acts of every node are shown. */
 import { FailureText } from "../../../components/failure_text.tsx";
+import { formatRanges } from "../../../components/format.ts";
 import { Swatch } from "../../../components/owner.tsx";
 import { ProblemNote } from "../../../components/problem_note.tsx";
 import type { NodeView } from "../../../contract/api.ts";
 import { allowedActs } from "../../../contract/cluster/allowed_acts.ts";
+import { lossByWipe } from "../../../contract/cluster/losses.ts";
 import { ACTS, CHANGES, type ClusterModel } from "../cluster_model.ts";
 import {
   describeHints,
@@ -92,9 +94,6 @@ function PeerFacts(
 function Acts(
   { model, node }: { readonly model: ClusterModel; readonly node: NodeView },
 ) {
-  const clusterId = model.cluster.value.id;
-  const allowed = allowedActs(node.state);
-  const busy = model.busy.value;
   return (
     <>
       <p class="small">
@@ -109,33 +108,55 @@ function Acts(
       )}
       <PeerFacts node={node} nodes={model.cluster.value.nodes} />
       <div class="acts">
-        {ACTS.map(({ act, label, why }) => (
-          <form
-            key={act}
-            method="post"
-            action={`/clusters/${clusterId}/nodes/${node.id}/${act}`}
-            onSubmit={(event) => {
-              event.preventDefault();
-              void model.act(node.id, act);
-            }}
-          >
-            <button
-              type="submit"
-              class={act === "kill" || act === "wipe" ? "act act-hard" : "act"}
-              disabled={!allowed.includes(act) || busy !== null}
-              aria-busy={busy === `${node.id}:${act}`}
-              aria-label={`${label} ${node.id}`}
-            >
-              {label}
-            </button>
-            <span>{why}</span>
-          </form>
-        ))}
+        {ACTS.map((meaning) => <Act key={meaning.act} model={model} node={node} {...meaning} />)}
       </div>
       <NodeFaults model={model} node={node} />
       <MembershipActs model={model} node={node} />
       <Warnings node={node} />
     </>
+  );
+}
+
+/** A wipe that would lose ranges says so, and has to be confirmed. */
+function Act(
+  { model, node, act, label, why }: typeof ACTS[number] & {
+    readonly model: ClusterModel;
+    readonly node: NodeView;
+  },
+) {
+  const { id, nodes } = model.cluster.value;
+  const [busy, ring] = [model.busy.value, model.ring.value];
+  const loss = act === "wipe" && ring !== null ? lossByWipe(ring, nodes, node.id) : null;
+  const form = (
+    <form
+      method="post"
+      action={`/clusters/${id}/nodes/${node.id}/${act}`}
+      onSubmit={(event) => {
+        event.preventDefault();
+        void model.act(node.id, act);
+      }}
+    >
+      <button
+        type="submit"
+        class={act === "kill" || act === "wipe" ? "act act-hard" : "act"}
+        disabled={!allowedActs(node.state).includes(act) || busy !== null}
+        aria-busy={busy === `${node.id}:${act}`}
+        aria-label={`${label} ${node.id}`}
+      >
+        {label}
+      </button>
+      <span>{why}</span>
+    </form>
+  );
+  if (loss === null) return form;
+  return (
+    <details class="confirm" key={node.id}>
+      <summary>Wipe …</summary>
+      <p class="problem">
+        <strong>This loses {formatRanges(loss)}.</strong> Only {node.id} has their complete data.
+      </p>
+      {form}
+    </details>
   );
 }
 

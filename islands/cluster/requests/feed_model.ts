@@ -300,7 +300,12 @@ export function describe(event: ProtocolEvent): { kind: FeedKind; text: string }
           (event.refillable ? "it is set aside and refilled" : "no other owner can refill it"),
       };
     case "caught-up":
-      return { kind: "node", text: "has all its data again; its answers count for reads" };
+      return { kind: "node", text: "has recovered: it has all that the other owners hold" };
+    case "loss-accepted":
+      return {
+        kind: "node",
+        text: `gave up the missing keys of ${plural(event.ranges, "lost range")}`,
+      };
     case "boot-checked":
       return {
         kind: "node",
@@ -375,6 +380,11 @@ function describeRequest(
       };
     case "absent":
       return { kind: "request", text: `${event.method} ${event.key}: no such key, ${took}` };
+    case "range-lost":
+      return {
+        kind: "trouble",
+        text: `${event.method} ${event.key}: no value found in a lost range, ${took}`,
+      };
     default:
       return {
         kind: "trouble",

@@ -78,7 +78,8 @@ Deno.test("every kind of event becomes a sentence", () => {
     [{ ...from, type: "node-up", peer: "n2" }, "node", /believes n2 is up/],
     [{ ...from, type: "recovering", cause: "replaced" }, "node", /has a new, empty disk/],
     [{ ...from, type: "recovering", cause: "restored" }, "node", /older copy of its disk/],
-    [{ ...from, type: "caught-up" }, "node", /count for reads/],
+    [{ ...from, type: "caught-up" }, "node", /has all that the other owners hold/],
+    [{ ...from, type: "loss-accepted", ranges: 2 }, "node", /gave up .* of 2 lost ranges/],
     [{ ...from, type: "boot-checked", heard: [] }, "node", /no peer has answered/],
     [{ ...from, type: "boot-checked", heard: ["n2", "n3"] }, "node", /heard from n2, n3/],
   ];

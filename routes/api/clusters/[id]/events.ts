@@ -14,8 +14,8 @@ export const handler = define.handlers({
 export const openapi: OperationsOf<typeof handler> = {
   GET: {
     summary:
-      "Stream live events: cluster, nodes, ring, transfers, history, sample, marker, faults, protocol, " +
-      "autoscale, dropped, load, load-cleared, ended",
+      "Stream live events: cluster, nodes, ring, transfers, lost, history, sample, marker, faults, " +
+      "protocol, autoscale, dropped, load, load-cleared, ended",
     request: { params: ClusterParams },
     responses: {
       200: {
