@@ -9,6 +9,7 @@
 import type { CoordinatorChoice } from "../dynamo/types/config.ts";
 import type { FloatSource } from "../random/seeded.ts";
 import { type Answer, attemptHttp, type NodeRequest, readToken, wrongHeader } from "./http.ts";
+import { type KeyMethod, pathOf } from "./key_path.ts";
 import {
   baseOfChange,
   type ContextToken,
@@ -104,8 +105,6 @@ export interface DeleteOptions extends CommonOptions {
 export interface PutOptions extends DeleteOptions {
   readonly contentType?: string;
 }
-
-type KeyMethod = "GET" | "PUT" | "DELETE";
 
 const TIMEOUT_MS = 5_000;
 const RING_MAX_AGE_MS = 10_000;
@@ -425,29 +424,6 @@ function neverSent(wrong: string): Asked {
 function badAnswer(error: unknown, asked: { readonly tried: readonly string[] }): RequestError {
   const reason = error instanceof Error ? error.message : String(error);
   return ownError("bad-answer", `the node's answer cannot be read: ${reason}`, asked.tried);
-}
-
-/** The path and query of a key, or why the key is not possible. */
-function pathOf(
-  method: KeyMethod,
-  key: string,
-  options: GetOptions & PutOptions,
-): { readonly path: string; readonly wrong?: undefined } | { readonly wrong: string } {
-  if (key === "") return { wrong: "a key must have at least one character: it is empty" };
-  // URLs resolve these segments, encoded or not, so the request would go to another path.
-  if (key === "." || key === "..") {
-    return { wrong: `a key cannot be '${key}': URLs give it another meaning` };
-  }
-  if (!key.isWellFormed()) {
-    return { wrong: "a key must be valid Unicode text: it has a lone surrogate" };
-  }
-  const query = new URLSearchParams();
-  const reads = method === "PUT" ? [] : ["r", "pr"] as const;
-  const writes = method === "GET" ? [] : ["w", "pw"] as const;
-  for (const name of [...reads, ...writes, "sloppy", "timeoutMs"] as const) {
-    if (options[name] !== undefined) query.set(name, String(options[name]));
-  }
-  return { path: `/kv/${encodeURIComponent(key)}${query.size === 0 ? "" : `?${query}`}` };
 }
 
 function encoded(given: Uint8Array | string | Value): Sibling {

@@ -1,0 +1,28 @@
+/** Where a request for a key goes on a node. */
+
+export type KeyMethod = "GET" | "PUT" | "DELETE";
+
+type QueryName = "r" | "pr" | "w" | "pw" | "sloppy" | "timeoutMs";
+
+/** The path and query of a key, or why the key is not possible. */
+export function pathOf(
+  method: KeyMethod,
+  key: string,
+  options: Readonly<Partial<Record<QueryName, number | boolean>>>,
+): { readonly path: string; readonly wrong?: undefined } | { readonly wrong: string } {
+  if (key === "") return { wrong: "a key must have at least one character: it is empty" };
+  // URLs resolve these segments, encoded or not, so the request would go to another path.
+  if (key === "." || key === "..") {
+    return { wrong: `a key cannot be '${key}': URLs give it another meaning` };
+  }
+  if (!key.isWellFormed()) {
+    return { wrong: "a key must be valid Unicode text: it has a lone surrogate" };
+  }
+  const query = new URLSearchParams();
+  const reads = method === "PUT" ? [] : ["r", "pr"] as const;
+  const writes = method === "GET" ? [] : ["w", "pw"] as const;
+  for (const name of [...reads, ...writes, "sloppy", "timeoutMs"] as const) {
+    if (options[name] !== undefined) query.set(name, String(options[name]));
+  }
+  return { path: `/kv/${encodeURIComponent(key)}${query.size === 0 ? "" : `?${query}`}` };
+}
