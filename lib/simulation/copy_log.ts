@@ -56,6 +56,10 @@ export class CopyLog {
   readonly gaps = new Map<string, Gap[]>();
   /** A write was on all owners, and is on no disk. No disk can be complete, so its range is lost. */
   readonly losses: Period[] = [];
+  /** Writes whose tombstones were reaped. */
+  readonly reaped = new Set<number>();
+  /** Those of them that a node has stored again, with the first such node. */
+  readonly revived = new Map<number, NodeId>();
   /** For each write, the copies that were destroyed since it last had W. */
   private readonly unrepaired = new Map<number, readonly DestroyedCopy[]>();
   /** By key, the writes that all owners had, and that have since gone only with whole disks. */

@@ -126,16 +126,20 @@ Deno.test("one disk that was ever complete is enough, also an old backup that is
 });
 
 Deno.test("a last owner is removed only by force, and its ranges are lost on their new owners", () => {
-  const dead = ["n3", "n4", "n5"];
+  const { ring } = play(scenarioOf(5, {}, [])).run.simulation;
+  const dead = KEYS.map((key) => ring.primariesOfKey(key)).find((ids) => !ids.includes("n1"))!;
   const faults = dead.map((node, i) => ({ kind: "remove", atMs: 1_000 + i, node, force: true }));
   const story = play(
-    scenarioOf(5, { partitions: 64 }, faults, each("put", 100, { w: 3 }), each("get", 6_000)),
+    scenarioOf(5, {}, faults, each("put", 100, { w: 3 }), each("get", 6_000)),
   );
-  const lost = story.until(0).ring.rangesOf("n3")
-    .filter((range) => story.run.simulation.ring.primaries(range).every((id) => dead.includes(id)));
-  assert.ok(lost.length > 0);
+  const lost = [...ring.ranges].filter((range) =>
+    ring.primaries(range).every((id) => dead.includes(id))
+  );
   const { starts, waitingFor } = lossOf(clusterViewOf(story.until(5_000))!);
-  assert.deepEqual([starts.length, waitingFor], [lost.length, ["n1", "n2"]]);
+  assert.deepEqual([starts.length, waitingFor], [
+    lost.length,
+    ["n1", "n2", "n3", "n4", "n5"].filter((id) => !dead.includes(id)),
+  ]);
   assert.equal(story.end().ok, true);
   assert.deepEqual(story.answers(6_000).toSorted(), [1, "range-lost"]);
 });

@@ -113,6 +113,8 @@ export class RunRecord implements Witness {
   removals = new RemovalLog();
   /** The number of messages that were checked for such state. */
   messagesChecked = 0;
+  /** When an earlier disk was last put in place. Its records count as committed at that time. */
+  private restoredAt = -1;
   /** Removed nodes that go on running. */
   private readonly expelled = new Set<number>();
   /** By write. */
@@ -132,6 +134,7 @@ export class RunRecord implements Witness {
     copy.foreign.push(...this.foreign);
     copy.copies = deepClone(this.copies);
     copy.copiesRemoved = this.copiesRemoved;
+    copy.restoredAt = this.restoredAt;
     copy.verdicts.push(...this.verdicts);
     for (const [id, dots] of this.appliedTwice) copy.appliedTwice.set(id, dots);
     for (const [id, dot] of this.dotOf) copy.dotOf.set(id, dot);
@@ -172,7 +175,7 @@ export class RunRecord implements Witness {
       if (version.value === null) {
         if (!this.tombstones.has(key)) this.tombstones.set(key, at);
       } else if (writer === undefined) this.foreign.push({ key, value: version.value, node });
-      else this.noteCommit(writer, node, at);
+      else this.noteCommit(writer, node, at, holding);
       // The rest was noted when this dot first came with this value.
       if (version.value !== null && known[i]?.meaning === version.value) continue;
       if (writer !== undefined) this.noteWriter(writer, version);
@@ -217,12 +220,11 @@ export class RunRecord implements Witness {
       lost.writes.every((id) => id !== undefined && writes.includes(id))
     );
     const isSpare = equal.length >= (this.registers.initialRing?.n ?? 0);
-    this.copies.onRemoved(
-      this.idOf(node),
-      key,
-      at,
-      isSpare ? null : this.changeOf(node, key, lost, at),
-    );
+    const change = isSpare ? null : this.changeOf(node, key, lost, at);
+    this.copies.onRemoved(this.idOf(node), key, at, change);
+    if (change?.owners.includes(change.node) && lost.writes.every((id) => id === undefined)) {
+      for (const write of change.writes.keys()) this.copies.reaped.add(write);
+    }
   }
 
   lossAccepted(at: number): void {
@@ -264,7 +266,10 @@ export class RunRecord implements Witness {
     isEmpty: boolean,
     at: number,
   ): void {
-    if (!isEmpty) this.copies.onDiskReturned(this.idOf(node), at);
+    if (!isEmpty) {
+      this.restoredAt = at;
+      this.copies.onDiskReturned(this.idOf(node), at);
+    }
     this.removals.replaced(node, document);
   }
 
@@ -328,7 +333,11 @@ export class RunRecord implements Witness {
     return withPast(this.history, writes);
   }
 
-  private noteCommit(write: number, node: number, at: number): void {
+  private noteCommit(write: number, node: number, at: number, { before }: Holding): void {
+    const { reaped, revived } = this.copies;
+    if (reaped.has(write) && at !== this.restoredAt && !before?.writes.includes(write)) {
+      if (!revived.has(write)) revived.set(write, this.idOf(node));
+    }
     const earlier = this.commits.get(write);
     if (commitOn(node, earlier) === undefined) this.commits.set(write, { node, at, earlier });
   }

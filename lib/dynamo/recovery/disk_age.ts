@@ -17,7 +17,7 @@
 import { isNewer, type Membership } from "../membership/membership.ts";
 import type { MembershipState } from "../membership/membership_state.ts";
 import { type Boot, wasUsed } from "../types/boot.ts";
-import type { NodeId } from "../types/ids.ts";
+import type { MemberStatus, NodeId } from "../types/ids.ts";
 
 const ERAS_BEHIND_MIN = 2;
 
@@ -65,8 +65,9 @@ export class DiskAge {
   }
 
   /** Takes note of a peer's era. False if the node is a suspect. */
-  accepts(era: number | undefined, isFormer = this.isFormerAfter([])): boolean {
-    if (this.suspicion === null && !isFormer && this.isBehind(era)) {
+  accepts(era: number | undefined, status = this.statusAfter([])): boolean {
+    // A removed node stays out anyway.
+    if (this.suspicion === null && status !== "removed" && this.isBehind(era)) {
       this.suspicion = `The disk of ${this.boot.self} is older than the last reaping of ` +
         `tombstones (it is of era ${this.membership.era}, the cluster of era ${era}), and may ` +
         "hold keys that were deleted since";
@@ -91,24 +92,24 @@ export class DiskAge {
   /** What may be learned of news of the membership. Late messages must not raise the era step by step. */
   learnable(news: MembershipState): MembershipState {
     if (news.era === undefined) return news;
-    const isFormer = this.isFormerAfter(news.members);
-    if (this.accepts(news.era, isFormer)) {
+    const status = this.statusAfter(news.members);
+    if (this.accepts(news.era, status)) {
+      const isFormer = status === "left" || status === "removed";
       return isFormer || this.isUnchecked ? { ...news, era: 0 } : news;
     }
     this.inquiry?.onTold(news);
     return { members: [], tokens: [], registers: [] };
   }
 
-  /** Whether this node, or its directory, has left or was removed, once these entries are merged. */
-  isFormerAfter(entries: MembershipState["members"]): boolean {
+  /** The status of this node with this directory, once these entries are merged. */
+  private statusAfter(entries: MembershipState["members"]): MemberStatus | undefined {
     const { self, dataId } = this.boot;
     const known = this.membership.entry(self);
     const told = entries.find(({ member }) => member.id === self);
     const entry = told !== undefined && (known === undefined || isNewer(told, known))
       ? told
       : known;
-    return entry?.memberStatus === "left" || entry?.memberStatus === "removed" ||
-      entry?.removedData?.includes(dataId) === true;
+    return entry?.removedData?.includes(dataId) === true ? "removed" : entry?.memberStatus;
   }
 
   /** Members come and go: former ones are not waited for. */

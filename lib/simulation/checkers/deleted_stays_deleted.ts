@@ -2,6 +2,9 @@
  * Checker 6: deleted values do not return. At the end, all values are gone that the client of an
  * acknowledged delete had seen. For a delete without a context, these are the values that its
  * coordinator must have read. A delete is a write, and is lost if W of its copies are destroyed.
+ *
+ * A later delete could hide a value's return. So no node may ever store a value again whose tombstone
+ * was reaped.
  */
 import type { Operation } from "../workload/history.ts";
 import {
@@ -21,7 +24,11 @@ export const deletedStaysDeleted: Checker = {
   asserted: isExact,
   check(evidence) {
     const { history, causality, writes, final } = evidence;
-    const findings: Finding[] = [];
+    const findings: Finding[] = [...evidence.record.copies.revived].map(([id, node]) => ({
+      message: `${node} stored ${labelOf(history.get(id))} again after its tombstone was reaped`,
+      key: history.get(id).key,
+      operations: [id],
+    }));
     let examined = 0;
     for (const [key, { deletes }] of writes) {
       const acknowledged = deletes

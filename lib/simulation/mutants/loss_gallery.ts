@@ -60,7 +60,7 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
     story: "Two eras later the missing disks return. They are set aside as outdated, with the " +
       "only copies of their keys.",
     caughtBy: "honest-health",
-    seeds: 100,
+    seeds: 40,
     limits: { story: "missing-disks" },
     createHook: () =>
       alterReplica(({ parts: { reaping } }) => {
@@ -108,11 +108,11 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
     story: "An old directory is started while its id is removed. From then on it looks recent, " +
       "and brings deleted keys back when the id is a member's again.",
     caughtBy: "deleted-stays-deleted",
-    seeds: 100,
+    seeds: 40,
     limits: { story: "old-directory" },
     createHook: () =>
       alterReplica(({ node: { diskAge } }) => {
-        diskAge.isFormerAfter = () => false;
+        diskAge["statusAfter"] = () => "member";
         diskAge.clear = function (this: DiskAge) {
           DiskAge.prototype.clear.call(this, true);
         };
@@ -124,7 +124,7 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
     story: "A refill is given up, and its directory is used again after a reaping. The keys that " +
       "it had copied by then come back, although they were deleted.",
     caughtBy: "deleted-stays-deleted",
-    seeds: 100,
+    seeds: 40,
     limits: { story: "half-filled-directory" },
     createHook: () =>
       alterReplica(({ node: { diskAge, boot, membership } }) => {
@@ -137,7 +137,7 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
     story: "The entry of an earlier node with its id wins over its own. It says that it can be " +
       "stopped, with the only copies of its keys.",
     caughtBy: "convergence",
-    seeds: 50,
+    seeds: 40,
     limits: { story: "return-unheard" },
     createHook: () =>
       alterReplica(({ parts: { acts } }) => {

@@ -231,10 +231,12 @@ function drawLoad(
   ) as Record<Act, number>;
   acts.get += story === null ? 1 : 10;
   acts.put += story === null ? 1 : 5;
-  if (hasOldBackup || story?.endsWith("directory")) acts.delete += 20;
+  if (hasOldBackup) acts.delete += 20;
   // The checkers cannot know what a delete without context covers. Half of the seeds have none, so that
   // the checks are stricter.
   if (chance(random, 0.5)) acts["delete-blind"] = 0;
+  // An old directory can only bring back keys that were deleted with all their siblings, and reaped.
+  if (story?.endsWith("directory")) acts["delete-blind"] = 20;
   const workload = {
     clients,
     operations,
@@ -349,10 +351,10 @@ function drawFaults(
   };
   const share = pick(random, [0, 0.1, 0.25, 0.25, 0.5]);
   if (limits.story) {
-    // Faults that destroy copies or change members would hide what the story shows.
+    // Further faults that destroy copies would hide what the story shows.
     const others = SCATTERED_KINDS
-      .filter((kind) => !FAULTS[kind].destroys && FAULTS[kind].group !== "membership")
-      .filter(() => chance(random, share / 2));
+      .filter((kind) => !FAULTS[kind].destroys)
+      .filter((kind) => chance(random, FAULTS[kind].group === "membership" ? share : share / 2));
     const mild = { ...dice, fragile: [], horizonMs: load.horizonMs / 3 };
     const story = drawStory(limits.story, dice);
     const atMs = () => pick(random, story).atMs + between(random, 0, 1_000);
