@@ -77,7 +77,11 @@ export function swarmScenario(seed: number, limits: SwarmLimits = {}): Scenario 
     seed,
     nodes: shape.nodes,
     spares: shape.spares,
-    config: { ...shape.config, readFanout, tombstoneGraceMs: GRACE_MS },
+    config: {
+      ...shape.config,
+      readFanout,
+      tombstoneGraceMs: story === null ? GRACE_MS : STORY_GRACE_MS,
+    },
     network: calm ? { latency: "1" } : drawNetwork(random.child("network")),
     disk: calm ? {} : drawDisk(random.child("disk")),
     workload: load.workload,
@@ -199,6 +203,9 @@ function drawBackground(random: SeededRandom, calm: boolean): Partial<ClusterCon
 /** As short as the longest request allows, and much shorter than faults can delay messages. */
 const GRACE_MS = 3_000;
 
+/** In a story, most deleted keys are to be reaped before they are written again. */
+const STORY_GRACE_MS = 1_200;
+
 const LONG_SHARE = 0.02;
 const LONG_FACTOR = 8;
 
@@ -221,7 +228,7 @@ function drawLoad(
   // A few histories last much longer than the grace time of tombstones.
   const length = chance(random.child("length"), LONG_SHARE) ? LONG_FACTOR : 1;
   const operations = isSlow
-    ? SLOW_LOAD.operations * (story === null ? 1 : 2)
+    ? SLOW_LOAD.operations * (story === null ? 1 : 3)
     : between(random, 20, OPERATIONS_MAX) * length;
   // The operations are spread over the horizon, so that faults occur during operations.
   const horizonMs = isSlow ? SLOW_LOAD.horizonMs : between(random, 2, 40) * 100 * length;
@@ -240,7 +247,7 @@ function drawLoad(
   const workload = {
     clients,
     operations,
-    keys: isSlow ? SLOW_LOAD.keys : between(random, 1, 6),
+    keys: isSlow ? SLOW_LOAD.keys * (story === null ? 1 : 2) : between(random, 1, 6),
     think: `exp(${(1 / Math.max(0.05, thinkMs)).toPrecision(4)})`,
     acts,
     routing: pick(random, ROUTINGS),

@@ -30,8 +30,9 @@ const STORIES = {
     ];
   },
 
-  /** A directory is given up while it is still being filled, and is used again much later. */
-  "half-filled-directory": ({ random, horizonMs }, [node = "", other = ""], atMs) => {
+  /** A directory is given up before it is filled and an era begins, and is used again much later. */
+  "half-filled-directory": ({ random, horizonMs }, [node = "", other = ""]) => {
+    const atMs = integer(random, 1_000, 1_500);
     const filledMs = integer(random, 50, 600);
     return [
       { kind: "crash", atMs, node: other, downMs: filledMs + 50 },
@@ -40,7 +41,7 @@ const STORIES = {
         kind: "unmount",
         atMs: atMs + filledMs,
         node,
-        forMs: integer(random, 500, horizonMs * 0.7),
+        forMs: integer(random, horizonMs * 0.3, horizonMs * 0.8),
       },
     ];
   },
