@@ -15,7 +15,7 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
     story: "An expired hint goes to an owner that has the write already. Two copies become one, " +
       "and one lost disk loses a write that was acknowledged with W=2.",
     caughtBy: "kept-copies",
-    seeds: 20,
+    seeds: 40,
     limits: { story: "long-outage" },
     createHook: () =>
       alterReplica(({ parts: { orphanedReplicas } }) => {
@@ -32,7 +32,7 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
     story: "Three nodes start before their volumes are mounted. They refill each other with " +
       "nothing, and call every key that only they own absent.",
     caughtBy: "honest-absence",
-    seeds: 20,
+    seeds: 40,
     limits: { story: "missing-disks" },
     createHook: () =>
       alterReplica(({ parts: { recoveryDriver } }) => {
@@ -47,7 +47,7 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
     story: "Every member is up and ready, so the cluster is called healthy, and nobody looks for " +
       "the missing disks.",
     caughtBy: "honest-health",
-    seeds: 20,
+    seeds: 40,
     limits: { story: "missing-disks" },
     createHook: () =>
       alterReplica(({ node: { past } }) => {
@@ -79,8 +79,8 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
     about: "a node that is admitted again keeps the ranges of its id, and does not copy them",
     story: "A dead node is removed, rebuilt and admitted before the removal has ended. Its empty " +
       "disk counts for strict reads.",
-    caughtBy: "honest-absence",
-    seeds: 20,
+    caughtBy: "honest-health",
+    seeds: 40,
     limits: { story: "hasty-return" },
     createHook: () =>
       alterReplica(({ node: { past, boot } }) => {
@@ -93,7 +93,7 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
     story: "Two owners are at their limit of keys, and stand-ins take their copies. A read hears " +
       "from these two first, and says 404.",
     caughtBy: "honest-absence",
-    seeds: 20,
+    seeds: 40,
     limits: { story: "key-limit" },
     createHook: () =>
       alterReplica(({ node: { records } }) => {
