@@ -27,6 +27,7 @@ const STATUS = z.object({
     pw: z.number(),
   }),
   ringVersion: z.string(),
+  memberStatus: MEMBER_STATUS.nullish(),
   recovery: z.object({
     status: z.string(),
     waitingFor: z.array(z.string()),

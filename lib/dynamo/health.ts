@@ -47,7 +47,7 @@ export function lossOf({ ranges, members }: ClusterView): Loss {
   const lost = ranges.filter(({ start, primaries }) => {
     // An owner that is no member was removed, and its data with it.
     const owners = primaries.filter((id) => members.has(id));
-    const answering = owners.filter((id) => members.get(id) !== null);
+    const answering = owners.filter((id) => servesAsMember(members.get(id) ?? null));
     // A settled owner has heard the same from those that do not answer now.
     const areAllKnown = answering.length === owners.length ||
       answering.some((id) => members.get(id)?.recovery.status === "settled");
@@ -123,10 +123,16 @@ export function shortfallWithout(
 function stateOf(report: MemberReport | null): string | null {
   if (report === null) return "is down";
   if (!report.ready) return "is not ready";
-  const { memberStatus = "member" } = report;
-  if (memberStatus !== "member" && memberStatus !== "leaving") return "does not serve as a member";
+  if (!servesAsMember(report)) return "does not serve as a member";
   if (report.recovery.status !== "settled") return `is ${report.recovery.status}`;
   return report.refusesCopies === true ? "refuses new keys" : null;
+}
+
+/** A node that does not take itself for a member owns nothing, so it lists nothing that it lacks. */
+function servesAsMember(report: MemberReport | null): boolean {
+  if (report === null) return false;
+  const { memberStatus = "member" } = report;
+  return memberStatus === "member" || memberStatus === "leaving";
 }
 
 function lackingIn(members: ClusterView["members"]): (id: NodeId, start: Position) => boolean {

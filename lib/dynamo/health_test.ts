@@ -53,6 +53,9 @@ Deno.test("health: a silent owner may be complete, unless a settled one has hear
   deepEqual(startsOf({ n2: filling, n3: filling, n4: null }), []);
   deepEqual(startsOf({ n2: filling, n3: filling, n4: filling }), ["b"]);
   deepEqual(startsOf({ n2: filling, n3: lacking("b"), n4: null }), ["b"]);
+  // A node that has not heard of its cluster says as little as a silent one.
+  deepEqual(startsOf({ ...B_IS_LOST, n4: { memberStatus: null } }), ["b"]);
+  deepEqual(startsOf({ n2: filling, n3: filling, n4: { memberStatus: null } }), []);
 });
 
 Deno.test("health: a removed owner has no data, and nobody waits for it", () => {
@@ -80,6 +83,8 @@ Deno.test("health: each fault alone makes a cluster unhealthy", () => {
     [{ n2: { recovery: { status: "recovering" } } }, ["n2 is recovering"]],
     [{ n2: lacking("b") }, ["n2 is recovering"]],
     [{ ...B_IS_LOST, n2: lacking("ab") }, ["1 range is lost", "n2 is recovering"]],
+    [{ n2: { memberStatus: "leaving" } }, []],
+    [{ n2: { memberStatus: null } }, ["n2 does not serve as a member"]],
     [{ n2: { refusesCopies: true } }, ["n2 refuses new keys"]],
     [{ n1: cutFrom("n2") }, ["some members do not reach each other"]],
     [{ n1: cutFrom("n4"), n4: "removed" }, []],
