@@ -1,5 +1,5 @@
 /** Which ranges are lost, or would be, by the verdict that `admin` and the simulator use. */
-import { type Loss, lossOf, type MemberReport } from "../../lib/dynamo/health.ts";
+import { type Loss, lossOf, type MemberReport, rangeViewsOf } from "../../lib/dynamo/health.ts";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import type { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
@@ -34,10 +34,6 @@ function lossWith(
   nodes: readonly NodeView[],
   reportOf: (node: NodeView) => MemberReport | null,
 ): Loss {
-  const ranges = Array.from(ring.ranges, (range) => ({
-    start: ring.range(range).start,
-    share: ring.shareOf(range),
-    primaries: ring.primaries(range),
-  }));
+  const ranges = rangeViewsOf(ring);
   return lossOf({ ranges, members: new Map(nodes.map((node) => [node.id, reportOf(node)])) });
 }

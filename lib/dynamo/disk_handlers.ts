@@ -27,7 +27,7 @@ const HANDLERS: Readonly<Record<DiskUser, DiskHandler>> = {
     "loaded": ({ node }, { id, record, full }, completions) =>
       // A node without peers has refused no copy of an acknowledged write.
       completions.handle(
-        node.records.onLoaded(id, record, node.out, full && node.peers.length > 0),
+        node.records.onLoaded(id, record, node.out, node.peers.length > 0 ? full : undefined),
       ),
     "stored": ({ node }, { id, writes = 0 }, completions) => {
       // Only records count. If saving the lives of peers counted, peers would save in turn, for ever.

@@ -3,6 +3,7 @@
  * dashboard and the simulator share them, and the simulator holds them against the disks.
  */
 import type { Position } from "./ring/position.ts";
+import type { Ring } from "./ring/ring.ts";
 import type { ClusterConfig } from "./types/config.ts";
 import type { MemberStatus, NodeId } from "./types/ids.ts";
 
@@ -25,6 +26,14 @@ export interface RangeView {
   /** Its part of the ring, 0 to 1. */
   readonly share: number;
   readonly primaries: readonly NodeId[];
+}
+
+export function rangeViewsOf(ring: Ring): RangeView[] {
+  return Array.from(ring.ranges, (range) => ({
+    start: ring.range(range).start,
+    share: ring.shareOf(range),
+    primaries: ring.primaries(range),
+  }));
 }
 
 export interface ClusterView {

@@ -5,6 +5,7 @@
  */
 import type { Parts } from "./parts.ts";
 import type { Change } from "./records/record_changes.ts";
+import { answerBootCheck } from "./recovery/boot_answers.ts";
 import { refusal } from "./types/errors.ts";
 import type { NodeId } from "./types/ids.ts";
 import type { PeerMethod, PeerRequest, RequestOf } from "./types/peer_messages.ts";
@@ -60,7 +61,8 @@ export const PEER_METHODS: { readonly [M in PeerMethod]: PeerMethodEntry<M> } = 
   "boot.check": {
     legs: OTHER,
     removed: "answered",
-    answer: ({ recoveryDriver }, id, request, from) => recoveryDriver.onCheck(id, from, request),
+    answer: ({ node, recoveryDriver }, id, request, from) =>
+      answerBootCheck(node, recoveryDriver, id, from, request),
   },
   "membership": {
     legs: OTHER,

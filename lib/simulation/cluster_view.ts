@@ -3,6 +3,7 @@ import {
   type ClusterView,
   lossOf,
   type MemberReport,
+  rangeViewsOf,
   shortfallWithout,
   whyUnhealthy,
 } from "../dynamo/health.ts";
@@ -20,11 +21,7 @@ export function clusterViewOf(world: World): ClusterView | null {
     return null;
   }
   const { ring, membership } = first;
-  const ranges = Array.from(ring.ranges, (range) => ({
-    start: ring.range(range).start,
-    share: ring.shareOf(range),
-    primaries: ring.primaries(range),
-  }));
+  const ranges = rangeViewsOf(ring);
   const members = world.machines.filter(({ id }) => membership.isActive(id));
   return { ranges, members: new Map(members.map((each) => [each.id, reportOf(each)])) };
 }

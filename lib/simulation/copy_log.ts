@@ -41,7 +41,7 @@ interface Period {
 }
 
 /** An owner has lost a write with its disk, and has got nothing of the key since. */
-export interface Gap extends Period {
+interface Gap extends Period {
   readonly node: NodeId;
   /** The other owners that had the write then, and until when. */
   readonly keepers: Map<NodeId, number>;

@@ -1,5 +1,5 @@
 /** What `admin accept-loss` does, for a scenario's fault and for its healing phase. */
-import { lossOf } from "../../lib/dynamo/health.ts";
+import { lossOf, rangeViewsOf } from "../../lib/dynamo/health.ts";
 import type { ClusterView } from "../cluster/cluster_view.ts";
 import { LaunchError } from "../cluster/launch_error.ts";
 import type { RunningCluster } from "../cluster/launcher.ts";
@@ -19,12 +19,7 @@ export async function acceptLoss(cluster: RunningCluster, view: ClusterView): Pr
   const members = [...first.memberStatuses]
     .filter(([, status]) => status === "member" || status === "leaving")
     .map(([id]) => [id, reports.get(id) ?? null] as const);
-  const { ring } = first;
-  const ranges = Array.from(ring.ranges, (range) => ({
-    start: ring.range(range).start,
-    share: ring.shareOf(range),
-    primaries: ring.primaries(range),
-  }));
+  const ranges = rangeViewsOf(first.ring);
   const { starts, waitingFor } = lossOf({ ranges, members: new Map(members) });
   const requests = new MembershipRequests(cluster.secretFile);
   await Promise.all(

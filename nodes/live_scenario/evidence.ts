@@ -142,9 +142,9 @@ class AssumedDurable extends RunRecord {
  */
 function excuseWiped(record: RunRecord, { history, wipes, hasMoved }: LiveRun): void {
   if (wipes.length === 0) return;
-  for (const { id, kind, outcome, acks, startedAt } of history.operations) {
+  for (const { id, kind, outcome, acks, startedAt, endedAt } of history.operations) {
     if (kind === "get" || outcome !== "ok") continue;
-    const later = wipes.filter(({ at }) => at >= startedAt);
+    const later = wipes.filter(({ at, since = 0 }) => at >= startedAt && since <= endedAt);
     const wiped = new Set(later.map(({ node }) => node));
     const isGone = acks.every((node) => wiped.has(node)) ||
       (hasMoved && wiped.size >= new Set(acks).size);

@@ -46,6 +46,7 @@ export interface DiskMemory extends Remembered {
   readonly dataId: string;
   /** Undefined if the directory never belonged to a member. */
   readonly condition: DiskCondition | undefined;
+  readonly wasWhole?: true | undefined;
   /** Whether a client may have been told that a write is on this disk. */
   readonly holdsWrites: boolean;
 }
@@ -73,8 +74,8 @@ export async function readMemory(store: RecordStore): Promise<DiskMemory> {
         "--kv: the node then recovers its data from the other nodes",
     );
   }
-  const { dataId, condition } = store;
-  return { ...remembered, dataId, condition, holdsWrites: store.count() > 0 };
+  const { dataId, condition, opening: { wasWhole } } = store;
+  return { ...remembered, dataId, condition, wasWhole, holdsWrites: store.count() > 0 };
 }
 
 /** Stores the documents that have changed. An unchanged start needs no room on the disk. */

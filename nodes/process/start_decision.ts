@@ -18,6 +18,7 @@ import type {
   MemberEntry,
   MembershipDocument,
 } from "../../lib/dynamo/membership/membership_state.ts";
+import { DiskPast } from "../../lib/dynamo/recovery/disk_past.ts";
 import { ConfigError, fixedPart } from "../../lib/dynamo/types/config.ts";
 import type { Member, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
@@ -119,7 +120,7 @@ function setUp(facts: StartFacts, id: NodeId, choice: Choice): NodeSetup {
     remembered: {
       initialConfig: { config, members, ring: choice.initialConfig.ring },
       fixed: { id, config: fixedPart(config) },
-      membership: storedForm(membership, disk),
+      membership: storedForm(membership, disk, choice, id),
       lastStart: {
         address,
         wasMember: member !== undefined,
@@ -184,11 +185,24 @@ function membershipOf({ initialConfig, state }: Choice, disk: DiskMemory, id: No
 }
 
 /** Null if nothing differs from the initial configuration and there is nothing else to store. */
-function storedForm(membership: Membership, disk: DiskMemory): MembershipDocument | null {
+function storedForm(
+  membership: Membership,
+  disk: DiskMemory,
+  { initialConfig }: Choice,
+  self: NodeId,
+): MembershipDocument | null {
   const document = membership.document();
-  const { peers } = disk.membership ?? {};
-  if (peers !== undefined) return { ...document, peers };
-  return membership.version === "" && document.marks.length === 0 ? disk.membership : document;
+  const stored = disk.membership ?? undefined;
+  if (stored === undefined && membership.version === "" && document.marks.length === 0) return null;
+  if (disk.condition === undefined) return { ...stored, ...document };
+  // The peer may have told of ranges that were cut, or that this disk has never had.
+  const known = new Membership(initialConfig, self, stored);
+  const before = known.ring;
+  const past = new DiskPast({ ...disk, self, membership: stored }, initialConfig, known);
+  known.merge(document.state);
+  past.onRing(before, known.ring);
+  const { neverComplete: _, ...rest } = stored ?? document;
+  return { ...rest, ...document, ...past.document() };
 }
 
 /** Whether the node was removed with this directory: it may hold keys that were deleted since. */

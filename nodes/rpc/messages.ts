@@ -178,7 +178,7 @@ export class RpcWriter {
           text:
             `{"jsonrpc":"2.0","id":${id},"result":{${this.envelope}"status":"record","siblings":${text}${
               omitted === undefined ? "" : `,"omitted":${JSON.stringify(omitted)}`
-            }}}`,
+            }${reply.doubt === undefined ? "" : `,"doubt":"${reply.doubt}"`}}}`,
           values,
         };
       }

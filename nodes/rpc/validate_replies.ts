@@ -34,8 +34,8 @@ type Given = Record<string, unknown>;
 /** The validation of each kind of reply. Calls that are refused are answered as JSON-RPC errors. */
 const VALIDATORS: Record<Exclude<PeerReply["status"], "error">, (given: Given) => Invalid> = {
   "stored": () => null,
-  "record": ({ siblings, omitted }) =>
-    validateSiblings(siblings) ??
+  "record": ({ siblings, omitted, doubt = "" }) =>
+    validateSiblings(siblings) ?? (typeof doubt === "string" ? null : "doubt must be a string") ??
       (omitted === undefined ? null : validateList("omitted", omitted, isOmission)),
   "forwarded": ({ reply }) => validateClientReply(reply),
   "counts": ({ ahead, membership }) =>

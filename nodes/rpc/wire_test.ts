@@ -70,7 +70,10 @@ const error = shape({ code: "storage-failed", message: text, definite: fc.boolea
 const read = { status: "read", coordinator: node, answerers: ["n1"], replicas: [], context: null };
 const reply = fc.oneof(
   shape({ status: "stored" }),
-  shape({ status: "record", siblings }, { omitted: fc.array(fc.tuple(fc.nat(), fc.nat())) }),
+  shape({ status: "record", siblings }, {
+    omitted: fc.array(fc.tuple(fc.nat(), fc.nat())),
+    doubt: fc.constantFrom("lost", "full"),
+  }),
   shape({ status: fc.constantFrom("found", "missing"), keys: fc.array(key) }),
   shape({ status: "error", error }),
   shape({ status: "forwarded", reply: shape({ ...read, key, siblings }) }),

@@ -33,8 +33,9 @@ export function statusOf(answer: StatusAnswer, before: KnownStatus | undefined):
     copiedBytes: bytesOf(answer.traffic, (name) => name.endsWith("/repair")),
   };
   const shown = { uptimeMs, keys, bytesOnDisk, requests, memory, hints, peers, warnings };
-  const { ready, recovery, refusesCopies } = answer;
-  return { at, status: { ...shown, ready, recovery, refusesCopies, repairs, servedPerSecond } };
+  const { ready, memberStatus, recovery, refusesCopies } = answer;
+  const report = { ready, memberStatus, recovery, refusesCopies };
+  return { at, status: { ...shown, ...report, repairs, servedPerSecond } };
 }
 
 function bytesOf(

@@ -178,7 +178,7 @@ export class RingReader {
     const causes = this.absences(pages).map(([id, why]) => `${id}: ${why}`).join("; ");
     return new AdminError(
       `the range at ${position} has no reachable owner with complete data ` +
-        `(${causes || "it is being moved"})`,
+        `(${causes || "it is being moved, or is lost: see `status`"})`,
       EXIT_UNWELL,
     );
   }

@@ -154,7 +154,10 @@ Deno.test("ring reader: every position needs a complete owner", async () => {
   const { missed } = await read(owning("c4", "4c"));
   deepEqual(missed, { n2: "its disk is not known to be complete yet" });
   await rejects(read(owning("c4", "48")), /range at 80+ has no reachable owner .*\(n2: its disk/);
-  await rejects(read(owning("04"), [known("n1")]), /range at 40+ .*\(it is being moved\)/);
+  await rejects(
+    read(owning("04"), [known("n1")]),
+    /range at 40+ .*\(it is being moved, or is lost/,
+  );
   deepEqual((await read(owning("00"), [known("n1")])).done, [1]);
 });
 

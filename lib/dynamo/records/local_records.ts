@@ -194,19 +194,14 @@ export class LocalRecords {
     this.worksBusy--;
   }
 
-  /** `isFull`: there is no record, and the disk would refuse one. */
-  onLoaded(
-    id: number,
-    record: StoredRecord | null,
-    out: Outbox,
-    isFull = false,
-  ): StorageCompletion[] {
+  /** `full`: there is no record, and the disk would refuse one. */
+  onLoaded(id: number, record: StoredRecord | null, out: Outbox, full?: true): StorageCompletion[] {
     this.owner.disk.onEnd(id, out.now);
     const waiting = this.reads.take(id);
     if (waiting !== undefined) {
       const { read, key, ahead, isLost } = waiting;
       const done = { kind: "read", read, key, record: this.withAhead(key, record, ahead) } as const;
-      return [isLost || isFull ? { ...done, doubt: isLost ? "lost" : "full" } : done];
+      return [isLost || full ? { ...done, doubt: isLost ? "lost" : "full" } : done];
     }
     const work = this.workOf.take(id);
     if (work === undefined) return [];
@@ -391,10 +386,10 @@ export class LocalRecords {
     // yet.
     const promised = hintsBeyond(stored, record);
     if (this.owner.hints.hasRoom(promised)) return null;
+    const why = `this node holds ${this.bounds.hintsMax} hints, as many as it may`;
     return {
       code: "hints-full",
-      message:
-        `Cannot keep '${key}' for ${target}: this node holds ${this.bounds.hintsMax} hints, as many as it may`,
+      message: `Cannot keep '${key}' for ${target}: ${why}`,
       definite: true,
     };
   }

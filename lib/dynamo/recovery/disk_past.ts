@@ -14,6 +14,11 @@ import type { Ring } from "../ring/ring.ts";
 import type { Boot } from "../types/boot.ts";
 import type { InitialClusterConfig } from "../types/initial_config.ts";
 
+/** What a start finds on the disk. */
+type Found =
+  & Pick<Boot, "self" | "dataId">
+  & { readonly [Name in "condition" | "wasWhole" | "membership"]?: Boot[Name] | undefined };
+
 export class DiskPast {
   /** The starts of ranges that this node owns or has copied, and that were never complete here. */
   private starts: Set<Position>;
@@ -29,12 +34,12 @@ export class DiskPast {
   private readonly wasMember: boolean;
 
   constructor(
-    private readonly boot: Boot,
+    private readonly boot: Found,
     { members }: InitialClusterConfig,
     private readonly membership: Membership,
   ) {
-    const { self, dataId, condition, wasWhole, membership: document } = boot;
-    const listed = document?.neverComplete;
+    const { self, dataId, condition, wasWhole, membership: stored } = boot;
+    const listed = stored?.neverComplete;
     const isKnownWhole = condition === "whole" || wasWhole === true;
     // An initial configuration that was written by hand names no directories.
     const entries = [members.find(({ id }) => id === self), membership.entry(self)?.member];
@@ -42,7 +47,7 @@ export class DiskPast {
       entries.every((member) => member !== undefined && (member.dataId ?? dataId) === dataId);
     this.wasWhole = isKnownWhole || this.isPresumedFirst;
     this.starts = new Set(listed ?? (this.wasWhole ? [] : this.ownedStarts()));
-    this.isBlank = document === undefined ? !this.wasWhole : document.blank === true;
+    this.isBlank = stored === undefined ? !this.wasWhole : stored.blank === true;
     this.wasMember = membership.isActive(self);
   }
 

@@ -8,7 +8,7 @@
  */
 import type { Conversation } from "../conversations.ts";
 import type { GossipDriver } from "../gossip/gossip_driver.ts";
-import { differingParts, entriesIn, partDigestsOf } from "../membership/membership_difference.ts";
+import { partDigestsOf } from "../membership/membership_difference.ts";
 import type { RangeReceiver } from "../membership/range_receiver.ts";
 import type { NodeContext } from "../node_context.ts";
 import { withEra } from "../repair/era.ts";
@@ -17,7 +17,8 @@ import type { Ring } from "../ring/ring.ts";
 import type { RecoveryCause, RecoveryState } from "../types/boot.ts";
 import { MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { Life, LifeStatus } from "../types/life.ts";
-import type { PeerReply, PeerRequest } from "../types/peer_messages.ts";
+import type { PeerReply } from "../types/peer_messages.ts";
+import { noteCheckedLife } from "./boot_answers.ts";
 import { DiskStateKeeper } from "./disk_state.ts";
 import { INCARNATION_MAX, verdictOf, witnessesOf } from "./lives.ts";
 import { LostFences } from "./lost_fences.ts";
@@ -99,7 +100,7 @@ export class RecoveryDriver {
   }
 
   /** Nothing is told before it is durable. */
-  private get status(): LifeStatus {
+  get status(): LifeStatus {
     if (this.disk.saved.condition === "recovering") return "recovering";
     const isSettled = this.recovery.isOver && this.disk.saved.condition === "whole";
     return isSettled ? "settled" : "unconfirmed";
@@ -228,7 +229,7 @@ export class RecoveryDriver {
     if (node.membership.isActive(check.peer)) this.heard.add(check.peer);
     this.lostFences.onHeard();
     this.registration.onCompared(check.peer, check.toldEpoch, reply.membership?.parts ?? []);
-    this.note(check.peer, reply.life, reply.lifeStatus);
+    noteCheckedLife(node, check.peer, reply.life, reply.lifeStatus);
     if (reply.remembered !== null) this.assess(reply.remembered);
     this.lostRanges.onAnswer(check.peer, reply.neverComplete);
     this.onWord();
@@ -299,45 +300,6 @@ export class RecoveryDriver {
   private get isCreatedAnew(): boolean {
     const { boot, membership, self } = this.node;
     return boot.previous === undefined && membership.entry(self)?.version === 1;
-  }
-
-  /** A peer has started or has recovered, and asks what this node remembers of it. */
-  onCheck(
-    request: number,
-    from: NodeId,
-    { life, status, membership, era }: PeerRequest & { readonly method: "boot.check" },
-  ): void {
-    const { node } = this;
-    const { registry } = node;
-    const { durable } = registry;
-    node.diskAge.onAsked(from, era);
-    const { neverComplete, isBlank } = node.past;
-    const answer = {
-      status: "boot" as const,
-      remembered: node.lives.of(from),
-      life: this.life,
-      lifeStatus: node.diskAge.suspicion === null ? this.status : "recovering" as const,
-      ...(neverComplete.length === 0 ? {} : { neverComplete }),
-      ...(isBlank && node.membership.era === 0 ? { blank: true as const } : {}),
-    };
-    const parts = differingParts(partDigestsOf(durable.state), membership);
-    const reply = parts.length === 0
-      ? answer
-      : { ...answer, membership: { parts, state: entriesIn(durable.state, parts) } };
-    this.note(from, life, status);
-    // Without gossip the peer does not tell it again, so the answer must wait until it is durable
-    // here.
-    if (status === "unconfirmed" || registry.isDurable) node.out.respond(request, reply);
-    else registry.afterwards({ kind: "respond", request, reply });
-  }
-
-  /**
-   * Remembers what a peer has told in a check. With gossip this is left to gossip: if a late
-   * message from an earlier life is remembered, the node hears of it too and raises its
-   * incarnation.
-   */
-  private note(peer: NodeId, life: Life, status: LifeStatus): void {
-    if (this.node.config.gossipIntervalMs === 0) this.node.liveness.noteLife(peer, life, status);
   }
 
   /** The state of the disk has become durable. */

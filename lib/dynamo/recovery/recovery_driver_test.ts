@@ -133,12 +133,8 @@ Deno.test("a disk that is older than a peer remembers recovers, and saves that b
   const asked = callsOf(bench, "boot.check");
   answer(bench, asked.get(SECOND), memory({ ...REMEMBERED, writes: 41 }));
   const save = bench.one("save-disk-state");
-  assert.deepEqual(save.state, {
-    incarnation: 4,
-    condition: "recovering",
-    refilled: true,
-    wasWhole: true,
-  });
+  const recovering = { incarnation: 4, condition: "recovering", refilled: true };
+  assert.deepEqual(save.state, { ...recovering, wasWhole: true });
   answer(bench, asked.get(THIRD), memory(REMEMBERED));
   assert.equal(bench.replica.recovery.cause, "restored", "a peer that knows less does not undo it");
   const another = IDS.find((id) => ![FIRST, SECOND, THIRD].includes(id)) as string;

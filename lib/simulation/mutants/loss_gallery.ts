@@ -98,7 +98,7 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
     createHook: () =>
       alterReplica(({ node: { records } }) => {
         records.onLoaded = function (this: LocalRecords, id, record, out) {
-          return LocalRecords.prototype.onLoaded.call(this, id, record, out, false);
+          return LocalRecords.prototype.onLoaded.call(this, id, record, out);
         };
       }),
   },

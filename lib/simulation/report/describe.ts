@@ -403,7 +403,7 @@ function describeObservation(observation: Observation): string {
       return "its disk is older than the last reaping: " +
         (observation.refillable ? "it is set aside" : "no other owner can refill it");
     case "caught-up":
-      return "its disk is complete again";
+      return "its disk has all that the other owners hold";
     case "anti-entropy":
       return `trees compared with ${observation.peer}: ${observation.rangesDiffering} of ` +
         `${counted(observation.ranges, "range")} differed, ` +
