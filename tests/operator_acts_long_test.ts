@@ -49,11 +49,12 @@ Deno.test("soak: a release that takes a stranger for a member fails that act", a
   });
 });
 
-Deno.test("soak: a release that lets empty directories become a second cluster fails those acts", async () => {
+Deno.test("soak: a release that trusts empty directories fails the acts with --peers", async () => {
   await withRelease("e82594cd", async (project) => {
     const nodeProgram = join(project, "cli", "node.ts");
     const failures = [
       ["refound", /FAIL {2}refound of n1, n2: n1 belongs to a second cluster/],
+      ["unmounted", /FAIL {2}unmounted of n., n., n.: n. calls a stored key absent/],
       ["lone", /FAIL {2}lone of n1: after 5 s, it is still a ready cluster of its own/],
     ] as const;
     for (const [act, failure] of failures) {

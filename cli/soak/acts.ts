@@ -28,6 +28,7 @@ const ABOUT_OPERATOR_ACTS = {
 const ABOUT_LISTED_ACTS = {
   refound: "all nodes of --peers start on empty directories, while the other members run",
   lone: "a node starts without --peers on an empty directory, and takes writes before members call",
+  unmounted: "several or all owners of a range start without their volumes, which come back later",
 } as const;
 
 /** Every act, and what it does. */
@@ -39,7 +40,7 @@ export const ACTS = Object.keys(ABOUT_ACTS) as readonly Act[];
 export const ACTS_DEFAULT: readonly Act[] = ["kill", "pause", "cut"];
 
 /** Acts that destroy what a disk has stored. */
-export const DESTROYING: readonly Act[] = ["wipe", "restore", "old-backup", "refound"];
+export const DESTROYING: readonly Act[] = ["wipe", "restore", "old-backup", "refound", "unmounted"];
 
 export function isOperatorAct(act: Act): act is OperatorAct {
   return act in ABOUT_OPERATOR_ACTS || needsPeers(act);

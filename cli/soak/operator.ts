@@ -12,11 +12,14 @@ import type { OperatorAct } from "./acts.ts";
 import { Backup, untilRedundant } from "./disks.ts";
 import { freePort, type HandStartedCluster } from "./hand_started_cluster.ts";
 import type { HandStartedNode } from "./hand_started_node.ts";
+import { findLoss } from "./lost_ranges.ts";
 import { shuffled, waitAbout } from "./pacing.ts";
 import { CheckFailure, clientOf, errorOf, Probes } from "./probes.ts";
 
 /** How many keys a check uses. */
 const KEYS = 16;
+/** The key whose owners start without their volumes. */
+const UNMOUNTED_KEY = "unmounted";
 
 /** An act that the nodes did not stand. */
 export interface FailedAct {
@@ -57,6 +60,7 @@ export class Operator {
   private readonly probes: Probes;
   private deck: OperatorAct[] = [];
   private actsDone = 0;
+  private unmountings = 0;
 
   constructor(private readonly options: OperatorOptions) {
     this.probes = new Probes(options.view, options.patienceMs);
@@ -78,7 +82,7 @@ export class Operator {
   /** Whether all checks have passed. */
   private async attempt(act: OperatorAct): Promise<boolean> {
     const { cluster, onAct, onDisturbed, onFailure } = this.options;
-    const nodes = this.nodesFor(act);
+    const nodes = await this.nodesFor(act);
     const [node = cluster.founder] = nodes;
     const ids = nodes.map(({ id }) => id);
     onAct(act, ids);
@@ -100,10 +104,16 @@ export class Operator {
     }
   }
 
-  private nodesFor(act: OperatorAct): HandStartedNode[] {
-    const { cluster, random } = this.options;
+  private async nodesFor(act: OperatorAct): Promise<HandStartedNode[]> {
+    const { cluster, random, view } = this.options;
     const drawn = shuffled(this.members, random);
     if (act === "refound") return cluster.listed;
+    if (act === "unmounted") {
+      // All owners and all but one take turns. One member always stays, to lead the founders back.
+      const owners = await view.primaries(UNMOUNTED_KEY);
+      const count = Math.min(owners.length - this.unmountings++ % 2, drawn.length - 1);
+      return drawn.filter(({ id }) => owners.includes(id)).slice(0, count);
+    }
     // Only a founder's id, with the same settings, gives another founding the same ring.
     return act === "stranger" || act === "lone" ? [cluster.founder] : drawn.slice(0, 1);
   }
@@ -128,6 +138,8 @@ export class Operator {
         return this.emptyFounders(nodes);
       case "lone":
         return this.startAlone(node);
+      case "unmounted":
+        return this.unmount(nodes);
     }
   }
 
@@ -226,6 +238,38 @@ export class Operator {
       }
       await this.wait();
     });
+  }
+
+  private async unmount(nodes: readonly HandStartedNode[]): Promise<void> {
+    const { cluster, view } = this.options;
+    const through = clientOf(cluster.founder);
+    await this.writeAll([UNMOUNTED_KEY], async (key) => {
+      const read = await through.get(key);
+      return read.outcome === "ok"
+        ? through.put(key, "stored", { ...this.toAll, context: read.context })
+        : read;
+    });
+    const requireNotAbsent = async () => {
+      for (const member of this.members) {
+        // A stand-in's "absent" counts in a sloppy read.
+        const read = await clientOf(member).get(UNMOUNTED_KEY, { sloppy: false });
+        if (read.outcome !== "ok" || read.found !== false) continue;
+        throw new CheckFailure(`${member.id} calls a stored key absent`);
+      }
+    };
+    const isLost = nodes.length === (await view.primaries(UNMOUNTED_KEY)).length;
+    await this.withoutVolumes(nodes, async () => {
+      await this.probes.until(async () => {
+        await requireNotAbsent();
+        return !isLost || await findLoss(cluster) !== null ? null : "no node tells of a lost range";
+      });
+      await this.wait();
+      await requireNotAbsent();
+    });
+    await this.probes.until(async () =>
+      await findLoss(cluster) && "a range is lost with all volumes back"
+    );
+    await requireNotAbsent();
   }
 
   /**

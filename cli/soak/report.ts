@@ -38,6 +38,9 @@ export function describe(report: SoakReport): string {
       shareOf(attempts.whole.gets, attempts.whole.puts, attempts.cut.gets, attempts.cut.puts)
     } succeeded at the first node asked, or the next`,
     `  suspicions    ${report.falseSuspicions} of nodes that nothing had happened to`,
+    ...report.lostRangesAccepted === 0 ? [] : [
+      `  lost ranges   ${report.lostRangesAccepted} after the load; their loss was accepted`,
+    ],
     "",
     `Checked after ${rounds === 1 ? "the load" : "each round"}, on the nodes' disks:`,
     ...checks(report),

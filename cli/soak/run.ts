@@ -37,6 +37,7 @@ import {
 } from "./availability.ts";
 import { HandStartedCluster } from "./hand_started_cluster.ts";
 import { Ledger, newCounts, type OperationCounts } from "./ledger.ts";
+import { acceptLoss } from "./lost_ranges.ts";
 import { Nemesis } from "./nemesis.ts";
 import { type FailedAct, Operator, quickReaping } from "./operator.ts";
 import { removeKeys, SetClient, SetKeys, type SoakHistory } from "./set_client.ts";
@@ -94,6 +95,8 @@ export interface SoakReport {
   readonly moves: Moves | null;
   /** Of the slowest round. */
   readonly convergence: Convergence;
+  /** Ranges that were still lost after the load. Their loss was accepted, which excuses no lost write. */
+  readonly lostRangesAccepted: number;
   readonly keysChecked: number;
   readonly verdict: Verdict;
   /** The operator's act whose check has failed, which ends a soak. */
@@ -132,7 +135,7 @@ export async function runSoak(options: SoakOptions): Promise<SoakReport> {
   return await new Soak(options).run(acts.filter((act) => !isOperatorAct(act)), byOperator);
 }
 
-type SoakCluster = Pick<RunningCluster, "id" | "nodes" | "onChange"> & {
+type SoakCluster = Pick<RunningCluster, "id" | "nodes" | "onChange" | "secretFile"> & {
   readonly initialConfig: Pick<RunningCluster["initialConfig"], "config">;
 };
 
@@ -167,6 +170,7 @@ class Soak {
   private readonly history: SoakHistory | null;
   private failedAct: FailedAct | null = null;
   private loadMs = 0;
+  private lostRangesAccepted = 0;
 
   constructor(private readonly options: SoakOptions) {
     this.random = SeededRandom.from(options.seed);
@@ -329,6 +333,7 @@ class Soak {
     });
     this.loadMs += Math.round(performance.now() - startedMs);
     options.onHealing?.();
+    this.lostRangesAccepted += await acceptLoss(cluster);
     const moves = await part.untilMoved();
     const { written } = ledger;
     const settleMs = options.settleMs - (moves?.tookMs ?? 0);
@@ -365,6 +370,7 @@ class Soak {
       falseSuspicions: this.watches.reduce((sum, { count }) => sum + count, 0),
       moves: moves ?? null,
       convergence: convergence as Convergence,
+      lostRangesAccepted: this.lostRangesAccepted,
       keysChecked: ends.reduce((sum, end) => sum + end.keysChecked, 0),
       verdict,
       failedAct,
