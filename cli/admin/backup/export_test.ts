@@ -157,7 +157,9 @@ Deno.test("export: it writes into a pipe, and says which output cannot be writte
     using reader = await Deno.open(pipe, { read: true, write: true });
     await writeOutput(pipe, (write) => write("data"));
     equal(Deno.statSync(pipe).isFifo, true);
-    equal(await reader.read(new Uint8Array(9)), 4);
+    // With this byte, the read cannot wait for ever.
+    await reader.write(new Uint8Array(1));
+    equal(await reader.read(new Uint8Array(9)), 5);
     await rejects(writeOutput(`${directory}/none/file`, (write) => write("")), { exitCode: 2 });
     using _broken = replacing(
       Deno.stdout,
@@ -187,9 +189,9 @@ Deno.test("import: a file is read in place, and standard input from a copy witho
     };
     const path = `${directory}/file`;
     await Deno.writeTextFile(path, "data");
-    deepEqual(await readTwice(path), [path, "data", "data", 0]);
     using source = await Deno.open(path);
     using _input = replacing(Deno.stdin, "read", (buffer) => source.read(buffer));
+    deepEqual(await readTwice(path), [path, "data", "data", 0]);
     deepEqual(await readTwice("-"), ["standard input", "data", "data", 1]);
     deepEqual(namesIn(directory), ["file"]);
     await rejects(openInput(`${directory}/none`), { exitCode: 2, message: /^cannot read/ });

@@ -157,9 +157,7 @@ export class RingReader {
         if (!isInside(record.position)) break;
         const held = byKey.get(record.key)?.siblings ?? [];
         const siblings = this.versioning.merge(held, record.siblings);
-        if (siblings !== held && siblings.length > 0) {
-          byKey.set(record.key, { ...record, siblings });
-        }
+        if (siblings.length > 0) byKey.set(record.key, { ...record, siblings });
       }
     }
     return [...byKey.values()]

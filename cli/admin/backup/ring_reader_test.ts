@@ -67,7 +67,7 @@ Deno.test("ring reader: the narrowest window has one position, and grows again",
 Deno.test("ring reader: it gives up after two minutes without progress, however long it has run", async () => {
   equal((await read(({ from }) => ({ ...sixteenth(from), ms: 50_000 }))).done.at(-1), 1);
   let rounds = 0;
-  const moving = read(() => (rounds++, { moved: true, ms: 30_000 }), [known("n1")]);
+  const moving = read(() => ({ moved: true, ms: ++rounds <= 4 ? 30_000 : 1 }), [known("n1")]);
   await rejects(moving, /move too often/);
   equal(rounds, 5);
 });
