@@ -257,17 +257,18 @@ export class Operator {
         throw new CheckFailure(`${member.id} calls a stored key absent`);
       }
     };
+    const hasLoss = async () => (await findLoss(cluster)).starts.length > 0;
     const isLost = nodes.length === (await view.primaries(UNMOUNTED_KEY)).length;
     await this.withoutVolumes(nodes, async () => {
       await this.probes.until(async () => {
         await requireNotAbsent();
-        return !isLost || await findLoss(cluster) !== null ? null : "no node tells of a lost range";
+        return !isLost || await hasLoss() ? null : "no node tells of a lost range";
       });
       await this.wait();
       await requireNotAbsent();
     });
     await this.probes.until(async () =>
-      await findLoss(cluster) && "a range is lost with all volumes back"
+      await hasLoss() ? "a range is lost with all volumes back" : null
     );
     await requireNotAbsent();
   }

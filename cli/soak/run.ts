@@ -333,8 +333,9 @@ class Soak {
     });
     this.loadMs += Math.round(performance.now() - startedMs);
     options.onHealing?.();
-    this.lostRangesAccepted += await acceptLoss(cluster);
     const moves = await part.untilMoved();
+    // After a failed act the nodes may be in two clusters, which `admin` refuses.
+    if (this.failedAct === null) this.lostRangesAccepted += await acceptLoss(cluster);
     const { written } = ledger;
     const settleMs = options.settleMs - (moves?.tookMs ?? 0);
     const convergence = await untilConverged(view, written, settleMs);
