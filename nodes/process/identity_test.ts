@@ -256,6 +256,19 @@ Deno.test("a lone node with writes refuses clients when members claim it, and it
     deepEqual(await site.each(0, "GET"), [200]);
   }));
 
+Deno.test("a disk that was complete for an unused founding is not so for the cluster that claims it", () =>
+  withSite(async (site) => {
+    await site.found(2, 1);
+    await Promise.all(["a", "b"].map((disk) => site.stop(disk)));
+    await site.start("empty", ...site.at("n1", 0), ...QUICK);
+    await site.start("b");
+    await until("n1 has recovered what it can", async () => {
+      const { members, recovery } = await site.status(0);
+      return members.length === 2 && recovery.status === "settled";
+    });
+    deepEqual(await site.each(0, "GET"), [200, 503]);
+  }));
+
 Deno.test("--join waits for its node, and says so", () =>
   withSite(async (site) => {
     const asked = site.untilAsked(0);

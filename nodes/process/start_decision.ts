@@ -109,6 +109,8 @@ function setUp(facts: StartFacts, id: NodeId, choice: Choice): NodeSetup {
   const isReplaced = member !== undefined && member.dataId !== disk.dataId && file === undefined;
   const formerUrl = (hasMoved || isReplaced) && member.url !== "" ? member.url : null;
   if (formerUrl !== null) requireNoTwin(facts, choice, id, formerUrl);
+  // The store was complete for the cluster that it forgets, which says nothing of this one's ranges.
+  const wasOther = choice.forgetsDisk === true && isReplaced && member.dataId !== undefined;
   const { weight = 1, zone } = flags;
   const lastFile = file === undefined
     ? disk.lastStart?.file
@@ -120,7 +122,9 @@ function setUp(facts: StartFacts, id: NodeId, choice: Choice): NodeSetup {
     remembered: {
       initialConfig: { config, members, ring: choice.initialConfig.ring },
       fixed: { id, config: fixedPart(config) },
-      membership: storedForm(membership, disk, choice, id),
+      membership: wasOther
+        ? withNothingComplete(membership, id)
+        : storedForm(membership, disk, choice, id),
       lastStart: {
         address,
         wasMember: member !== undefined,
@@ -203,6 +207,12 @@ function storedForm(
   past.onRing(before, known.ring);
   const { neverComplete: _, ...rest } = stored ?? document;
   return { ...rest, ...document, ...past.document() };
+}
+
+function withNothingComplete(membership: Membership, id: NodeId): MembershipDocument {
+  const { ring } = membership;
+  const neverComplete = ring.rangesOf(id).map((range) => ring.range(range).start);
+  return { ...membership.document(), neverComplete };
 }
 
 /** Whether the node was removed with this directory: it may hold keys that were deleted since. */

@@ -377,3 +377,22 @@ Deno.test("a migrated store is rebuilt alone only if nothing shows that it had o
   const { siblingBytesMax } = FORMAT1_DEFAULTS;
   deepEqual([true, false].map(rebuilt), [[siblingBytesMax, "first"], [siblingBytesMax, undefined]]);
 });
+
+Deno.test("a start keeps what the disk knows of its own past", () => {
+  const past = { neverComplete: ["0".repeat(32)], blank: true } as const;
+  const peers = [{ id: "n1", dataId: "first", incarnation: 1, bootNumber: 1, writes: 1 }];
+  for (const more of [past, { ...past, peers }]) {
+    const membership = { state, marks: [], ...more };
+    deepEqual(started("", { ...joined, membership }).remembered.membership, membership);
+  }
+});
+
+Deno.test("a store that forgets its founding was never complete for a member that had another", () => {
+  const unused = (dataId: string) => ({ ...after(FOUNDER, empty(dataId)), holdsWrites: false });
+  const lacking = (disk: DiskMemory, initialConfig = ours.initialConfig) =>
+    started(`${FOUNDER} ${JOIN}`, disk, { answer: { ...ours, initialConfig } })
+      .remembered.membership?.neverComplete?.length;
+  const unnamed = { ...ours.initialConfig, members: [{ id: "n1", url: at(1), weight: 1 }] };
+  equal(lacking(unused("new")), 128);
+  deepEqual([lacking(empty("new")), lacking(unused("new"), unnamed)], [undefined, undefined]);
+});
