@@ -2,7 +2,7 @@ import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import type { Version } from "../../lib/dynamo/versions/versions.ts";
 import type { KeyVersions, MergeOutcome, RecordPage } from "../backup/messages.ts";
-import { problemOf, SECRET, type TestNode, withNode } from "./rest_under_test.ts";
+import { problemOf, routeOf, SECRET, type TestNode, withNode } from "./rest_under_test.ts";
 
 const headers = { authorization: `Bearer ${SECRET}` };
 const VERSION: Version = {
@@ -98,6 +98,7 @@ test("malformed requests are refused with their cause", async (node) => {
     match((await problemOf(await node.send("/backup/records", init))).detail, cause);
   }
   equal((await post(node, records)).status, 200);
+  equal(routeOf(node.rest.routes, "POST", "/backup/records")?.body?.required, true);
 });
 
 test("a node that another cluster claims is exported, and takes no import", async (node) => {

@@ -309,6 +309,22 @@ export const EQUIVALENTS: readonly Equivalent[] = [
     line,
     reason: "The first digit of a number sets it.",
   })),
+  {
+    file: "/cli/admin/backup/files.ts",
+    code: "65_536",
+    reason: "A buffer of another size reads the same bytes.",
+  },
+  {
+    file: "/cli/admin/backup/ring_reader.ts",
+    code: "a < b",
+    reason: "Of two equal numbers, either is the least.",
+  },
+  {
+    file: "/cli/admin/backup/ring_reader.ts",
+    code: "0",
+    line: "retryAtMs ?? 0",
+    reason: "The process has run for more than a millisecond by then.",
+  },
   ...ASSERTING.map(([file, code]) => ({ file, code, reason: "It only asserts." })),
 ];
 

@@ -194,5 +194,11 @@ Deno.test("import: a file is read in place, and standard input from a copy witho
     deepEqual(await readTwice(path), [path, "data", "data", 0]);
     deepEqual(await readTwice("-"), ["standard input", "data", "data", 1]);
     deepEqual(namesIn(directory), ["file"]);
+    // The copy of an input that fails stays open until the process ends.
+    using opened = new DisposableStack();
+    const { open } = Deno;
+    opened.use(replacing(Deno, "open", async (...args) => opened.use(await open(...args))));
+    opened.use(replacing(Deno.stdin, "read", () => Promise.reject(new Error("Broken pipe"))));
+    await rejects(openInput("-"), { message: "cannot read standard input: Broken pipe" });
     await rejects(openInput(`${directory}/none`), { exitCode: 2, message: /^cannot read/ });
   }));

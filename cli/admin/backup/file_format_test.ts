@@ -1,6 +1,7 @@
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { createHash } from "node:crypto";
 import type { KeyVersions } from "../../../nodes/backup/messages.ts";
+import { RECORD_BYTES_MAX } from "../../../nodes/storage/storage.ts";
 import { ExportReader, ExportText } from "./file_format.ts";
 
 const RECORDS = ["\uFEFFä", "two\nlines"].map((key): KeyVersions => ({
@@ -55,6 +56,10 @@ Deno.test("export file: a refusal names the cause", async () => {
     ["key,value\n", /not an export/],
     [new Uint8Array([0x1f, 0x8b, 8]), /compressed/],
     [new Uint8Array([0xff, 0xfe, 0x7b, 0]), /UTF-16/],
+    [new Uint8Array([0xfe, 0xff, 0, 0x7b]), /UTF-16/],
+    ["key,value", /not an export/],
+    [new Uint8Array([...Array(7).fill(0x61), 0x1f, 0x8b]), /not an export/],
+    [FILE.replace('"dvv"', "1"), /line 1: 'mode' is missing or wrong/],
     [FILE.replace('"version":1', '"version":2'), /format version 2/],
     [FILE.slice(0, FILE.indexOf("two")), /cut: it ends after 1 key/],
     [FILE.split("\n").toSpliced(1, 1).join("\n"), /it has 1 key, and its last line says 2/],
@@ -64,4 +69,14 @@ Deno.test("export file: a refusal names the cause", async () => {
     [fileOf(RECORDS.map((each) => ({ ...each, key: "" }))), /line 2: key must have 1 to/],
   ];
   for (const [file, cause] of cases) await rejects(read(file), cause);
+  // Half of a signature is none.
+  for (const half of [[0x1f, 1], [1, 0x8b], [0xff, 1], [1, 0xfe], [0xfe, 1], [1, 0xff]]) {
+    await rejects(read(new Uint8Array(half)), /not an export/);
+  }
+});
+
+Deno.test("export file: a line is refused once it is longer than any record", async () => {
+  const line = new Uint8Array(RECORD_BYTES_MAX + 1).fill(0x61);
+  await rejects(read(line, line.length), /a line that is too long/);
+  await rejects(read(line.subarray(1), line.length), /not an export/);
 });

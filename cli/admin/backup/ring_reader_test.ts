@@ -53,6 +53,11 @@ Deno.test("ring reader: a round in which a record has moved is read again, half 
   deepEqual(ends, ["e0", "b0"]);
 });
 
+Deno.test("ring reader: a member that is alone is also read half as wide after a move", async () => {
+  const { members } = await read(({ nth }) => ({ moved: nth < 2 }), [known("n1")]);
+  equal(members.requests[2]?.to?.slice(0, 2), "80");
+});
+
 Deno.test("ring reader: the narrowest window has one position, and grows again", async () => {
   let ends: (Position | null)[] = [];
   const script: Script = ({ nth, to }) => {
@@ -200,4 +205,13 @@ Deno.test("ring reader: a damaged record needs a copy, and a sound and complete 
     return { ...copy, ...from === at("0") && { end: at("4") } };
   });
   deepEqual(later.keys, ["4-a:1"]);
+});
+
+Deno.test("ring reader: it pauses before it asks for an owner again", async () => {
+  let hasPaused = false;
+  await read(({ nth }) => {
+    if (nth === 0) setImmediate(() => hasPaused = true);
+    equal(hasPaused, nth > 0);
+    return nth === 0 ? { complete: [] } : {};
+  }, [known("n1")]);
 });
