@@ -5,6 +5,7 @@ import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { type Identity, initialConfigDifference, parseIdentity } from "../host/node_identity.ts";
 import { askNode, OneShotCallError } from "../rpc/one_shot_call.ts";
 import { validateMembership } from "../rpc/validate_membership.ts";
+import { isObject } from "../rpc/validation.ts";
 import {
   type ClusterAnswer,
   type ClusterView,
@@ -40,7 +41,9 @@ export async function askCluster(url: string, credentials: Credentials): Promise
     if (!(error instanceof OneShotCallError)) throw error;
     const { isRefusal, message: reason, data } = error;
     const kind = isRefusal ? "refused" : "silent";
-    return { kind, url, reason, ...isCandidate(data) && { candidate: data } };
+    if (isCandidate(data)) return { kind, url, reason, candidate: data };
+    const undecided = isObject(data) && data["undecided"];
+    return { kind, url, reason, ...isCandidate(undecided) && { undecided } };
   }
 }
 

@@ -39,6 +39,11 @@ function none(node: number, line = PEERS, id = `n${node}`): PeerAnswer {
   return { kind: "silent", url: at(node), reason: "", candidate };
 }
 
+function listening(node: number, line = PEERS): PeerAnswer {
+  const undecided = candidateOf(flagsOf(`--id n${node} ${line}`), `n${node}`, `disk${node}`);
+  return { kind: "silent", url: at(node), reason: "it listens", undecided };
+}
+
 const founding = started(`--id n1 ${PEERS}`, empty("disk1"), [none(2), none(3)]).remembered;
 const member: DiskMemory = { ...empty("disk1"), ...founding, condition: "whole" };
 const unused = { ...empty("lone"), ...started("--id n1 --port 1", empty("lone")).remembered };
@@ -66,6 +71,8 @@ Deno.test("each node, with each disk and each set of answers, starts as the tabl
     ["n1", unused, [none(2), none(3)], /^founder$/],
     ["n1", fresh, [none(2), silent(3)], /^wait: waiting for 'n3' at \S+ \(why\): /],
     ["n1", unused, [silent(2), silent(3)], /^wait: waiting for 'n2' .*, 'n3' /],
+    ["n1", fresh, [none(2), listening(3)], /^wait: waiting for 'n3' at \S+ \(it listens\): /],
+    ["n2", fresh, [listening(1, `${PEERS} --n 2`), silent(3)], /^refuse: .*--n is '2' there/],
     ["n2", fresh, [none(1), none(3)], /^wait: waiting for 'n1' to found/],
     ["n4", fresh, [none(1), none(2), none(3)], /^wait: waiting for 'n1' to found/],
     ["n0", fresh, [none(1), none(2), none(3)], /^wait: waiting for 'n1' to found/],

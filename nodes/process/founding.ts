@@ -38,7 +38,9 @@ export interface Candidate {
 /** An answer that describes no cluster. */
 export type NoCluster =
   & { readonly url: string; readonly kind: "silent" | "refused"; readonly reason: string }
-  & { readonly candidate?: Candidate };
+  & { readonly candidate?: Candidate }
+  /** Of a node that still listens or was called. It only shows whether the founders agree. */
+  & { readonly undecided?: Candidate };
 
 /** Why a node cannot start yet. */
 export interface Wait {
@@ -104,11 +106,12 @@ export function foundAmong(
       throw new ConfigError(`Cannot ask '${id}' of --peers at ${url}: ${answer.reason}`);
     }
     const candidate = id === own.id ? own : answer?.candidate;
+    const told = candidate ?? answer?.undecided;
+    if (isListed && told !== undefined) requireAgreement(own, told, { id, url });
     if (candidate === undefined) {
       silent.set(id, `'${id}' at ${url} (${answer?.reason ?? "no answer"})`);
       return [];
     }
-    if (isListed) requireAgreement(own, candidate, { id, url });
     const { weight, zone, dataId } = candidate;
     return [{ id, url, weight, ...zone !== undefined && { zone }, dataId }];
   });

@@ -100,10 +100,12 @@ export async function openWaitingServer(
       return problem("unauthorized", detail, {}, { "www-authenticate": 'Bearer realm="dynamo"' });
     }
     const why = server.whyNoFounding();
-    if (why !== null) return problem("not-ready", `the node is ${why}`);
+    const message = why === null ? NO_CLUSTER : `the node is ${why}`;
+    // A founder of an earlier release must not take an undecided node for a candidate.
+    const data = why === null ? server.candidate : { undecided: server.candidate };
     return respondWithMessages(body, (_, send) => {
       // With this code, a node of any release that joins through this one asks again.
-      const error = { code: RpcCode.overloaded, message: NO_CLUSTER, data: server.candidate };
+      const error = { code: RpcCode.overloaded, message, data };
       send(plainMessage(JSON.stringify({ jsonrpc: "2.0", id: 1, error })));
     });
   };
