@@ -8,11 +8,11 @@ import type { SeededRandom } from "../../lib/random/seeded.ts";
 import { BACKUP_PATH, type RecordPage } from "../../nodes/backup/messages.ts";
 import { forEachConcurrently } from "../../nodes/cluster/cluster_convergence.ts";
 import type { ClusterView } from "../../nodes/cluster/cluster_view.ts";
+import { findLoss } from "../../nodes/live_scenario/accept_loss.ts";
 import type { OperatorAct } from "./acts.ts";
 import { Backup, untilRedundant } from "./disks.ts";
 import { freePort, type HandStartedCluster } from "./hand_started_cluster.ts";
 import type { HandStartedNode } from "./hand_started_node.ts";
-import { findLoss } from "./lost_ranges.ts";
 import { shuffled, waitAbout } from "./pacing.ts";
 import { CheckFailure, clientOf, errorOf, Probes } from "./probes.ts";
 
@@ -257,7 +257,7 @@ export class Operator {
         throw new CheckFailure(`${member.id} calls a stored key absent`);
       }
     };
-    const hasLoss = async () => (await findLoss(cluster)).starts.length > 0;
+    const hasLoss = async () => (await findLoss(view)).starts.length > 0;
     const isLost = nodes.length === (await view.primaries(UNMOUNTED_KEY)).length;
     await this.withoutVolumes(nodes, async () => {
       await this.probes.until(async () => {

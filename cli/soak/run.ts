@@ -20,6 +20,7 @@ import {
   type LaunchOptions,
   type RunningCluster,
 } from "../../nodes/cluster/launcher.ts";
+import { acceptLoss } from "../../nodes/live_scenario/accept_loss.ts";
 import { untilSettled } from "../../nodes/live_scenario/membership.ts";
 import {
   type Act,
@@ -37,7 +38,6 @@ import {
 } from "./availability.ts";
 import { HandStartedCluster } from "./hand_started_cluster.ts";
 import { Ledger, newCounts, type OperationCounts } from "./ledger.ts";
-import { acceptLoss } from "./lost_ranges.ts";
 import { Nemesis } from "./nemesis.ts";
 import { type FailedAct, Operator, quickReaping } from "./operator.ts";
 import { removeKeys, SetClient, SetKeys, type SoakHistory } from "./set_client.ts";
@@ -135,7 +135,7 @@ export async function runSoak(options: SoakOptions): Promise<SoakReport> {
   return await new Soak(options).run(acts.filter((act) => !isOperatorAct(act)), byOperator);
 }
 
-type SoakCluster = Pick<RunningCluster, "id" | "nodes" | "onChange" | "secretFile"> & {
+type SoakCluster = Pick<RunningCluster, "id" | "nodes" | "node" | "onChange" | "secretFile"> & {
   readonly initialConfig: Pick<RunningCluster["initialConfig"], "config">;
 };
 
@@ -334,8 +334,7 @@ class Soak {
     this.loadMs += Math.round(performance.now() - startedMs);
     options.onHealing?.();
     const moves = await part.untilMoved();
-    // After a failed act the nodes may be in two clusters, which `admin` refuses.
-    if (this.failedAct === null) this.lostRangesAccepted += await acceptLoss(cluster);
+    this.lostRangesAccepted += await acceptLoss(cluster, view);
     const { written } = ledger;
     const settleMs = options.settleMs - (moves?.tookMs ?? 0);
     const convergence = await untilConverged(view, written, settleMs);

@@ -40,7 +40,7 @@ interface ScenarioFaultsOptions {
   readonly random: SeededRandom;
   /** Since the run began, µs. */
   readonly nowUs: () => number;
-  readonly acceptLoss: () => Promise<void>;
+  readonly acceptLoss: () => Promise<unknown>;
   readonly onFault: (fault: Fault, begins: boolean) => void;
 }
 
@@ -57,7 +57,7 @@ export class ScenarioFaults {
   /** Nodes that died for good with their disks. */
   private readonly gone = new Set<NodeId>();
   private readonly orders: ScenarioOrders;
-  private readonly acceptances: Promise<void>[] = [];
+  private readonly acceptances: Promise<unknown>[] = [];
 
   constructor(private readonly options: ScenarioFaultsOptions) {
     const { cluster, scenario, random } = options;
