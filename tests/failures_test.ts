@@ -70,8 +70,10 @@ Deno.test("with two of three primaries killed, puts at W=2 leave hints, delivere
     const fallbacks = cluster.nodes.filter(({ id }) => id !== keeper && !dead.includes(id));
     const hintTargets = async (): Promise<string[]> => {
       const held = await Promise.all(fallbacks.map(({ id }) => view.keys(id)));
-      return held.flatMap(({ hints }) => hints)
-        .flatMap((hint) => hint.key === "cart" ? hint.for : []).toSorted();
+      // Which fallback stands in for which node depends on whose refusal comes first, put by put.
+      const targets = held.flatMap(({ hints }) => hints)
+        .flatMap((hint) => hint.key === "cart" ? hint.for : []);
+      return [...new Set(targets)].toSorted();
     };
     await until("each dead node has a hint", async () => (await hintTargets()).length === 2);
     assert.deepEqual(await hintTargets(), dead.toSorted());
@@ -88,7 +90,7 @@ Deno.test("with two of three primaries killed, puts at W=2 leave hints, delivere
       assert.equal(contentsOf(delivered), contentsOf(await view.record(keeper, "cart")));
     }
     for (const { id } of fallbacks) {
-      assert.equal(await view.record(id, "cart"), null, "a delivered hint is deleted");
+      await until("the copy is deleted", async () => await view.record(id, "cart") === null);
     }
     const text = await (await fetch(`${url(keeper)}/metrics`)).text();
     assert.match(text, /^dynamo_hints_for\{peer=.*\} 0$/m);
