@@ -379,6 +379,7 @@ Deno.test("a migrated store is rebuilt alone only if nothing shows that it had o
 });
 
 Deno.test("a start keeps what the disk knows of its own past", () => {
+  equal(lone.membership, null);
   const past = { neverComplete: ["0".repeat(32)], blank: true } as const;
   const peers = [{ id: "n1", dataId: "first", incarnation: 1, bootNumber: 1, writes: 1 }];
   for (const more of [past, { ...past, peers }]) {
