@@ -71,6 +71,10 @@ async function exported(out: string, given: Case = {}) {
   return { stdout: seen.stdout, stderr: seen.stderr.replace(/^.*\r.\[K/s, "") };
 }
 
+/** Leaves the real input untouched: `mutate` gives its orders there. */
+const readingInput = (read: typeof Deno.stdin.read) =>
+  replacing(Deno, "stdin", { read } as typeof Deno.stdin);
+
 const namesIn = (directory: string) => [...Deno.readDirSync(directory)].map(({ name }) => name);
 
 Deno.test("export: standard output has only the data, and a file leaves it to the result", async () => {
@@ -190,7 +194,7 @@ Deno.test("import: a file is read in place, and standard input from a copy witho
     const path = `${directory}/file`;
     await Deno.writeTextFile(path, "data");
     using source = await Deno.open(path);
-    using _input = replacing(Deno.stdin, "read", (buffer) => source.read(buffer));
+    using _input = readingInput((buffer) => source.read(buffer));
     deepEqual(await readTwice(path), [path, "data", "data", 0]);
     deepEqual(await readTwice("-"), ["standard input", "data", "data", 1]);
     deepEqual(namesIn(directory), ["file"]);
@@ -198,7 +202,7 @@ Deno.test("import: a file is read in place, and standard input from a copy witho
     using opened = new DisposableStack();
     const { open } = Deno;
     opened.use(replacing(Deno, "open", async (...args) => opened.use(await open(...args))));
-    opened.use(replacing(Deno.stdin, "read", () => Promise.reject(new Error("Broken pipe"))));
+    opened.use(readingInput(() => Promise.reject(new Error("Broken pipe"))));
     await rejects(openInput("-"), { message: "cannot read standard input: Broken pipe" });
     await rejects(openInput(`${directory}/none`), { exitCode: 2, message: /^cannot read/ });
   }));
