@@ -100,11 +100,23 @@ Deno.test("lost ranges: three of five nodes lose their disks", (t) =>
         equal((await json(1, "key", otherKey)).lost, true);
         equal((await json(0, "key", others(lostKeys)[0] as string)).lost, false);
         equal((await json(1, "safe-to-stop", first)).safe, false);
+        const warningsOf = async (id: string) =>
+          (await json(0, "leave", id, "--dry-run")).warnings.join();
+        match(await warningsOf(first), /owns lost ranges/);
+        equal(await warningsOf("n1"), "");
         const { text } = await call(`${cluster.node(first).url}/metrics`);
         match(text, new RegExp(`^dynamo_lost_ranges\\{.*\\} ${lostRanges}$`, "m"));
         match(text, new RegExp(`^dynamo_lost_ring_ratio\\{.*\\} ${lostShare}$`, "m"));
         await untilLogged(`recovery has ended .* but no peer had all the data of ${lostRanges} `);
         await untilLogged("whose data is lost");
+      });
+
+      await t.step("the plan to remove an owner says that its disk is awaited", async () => {
+        await cluster.kill(third);
+        const { out } = await run("remove", third, "--dry-run");
+        match(out, /^Warning: .* owns lost ranges, and no disk of it can return/m);
+        await cluster.restart(third);
+        await untilSettled();
       });
 
       await t.step("one volume brings all keys back, with the new write as a sibling", async () => {

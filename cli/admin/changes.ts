@@ -1,10 +1,12 @@
 /** `admin join`, `leave`, `remove` and `replace`: show the plan, ask, and commit it. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ActName, PlanAnswer, PlanFields } from "../../lib/client/membership_client.ts";
+import type { Loss } from "../../lib/dynamo/health.ts";
 import { isPlanOutdated } from "../../lib/dynamo/membership/act_refusals.ts";
 import { extentOf } from "../../nodes/host/loss.ts";
 import { EXIT_REFUSED } from "../options.ts";
 import { type Access, AdminError, asFailure, EXIT_UNWELL } from "./access.ts";
+import { survey } from "./loss.ts";
 import {
   type Cluster,
   findMembers,
@@ -47,8 +49,10 @@ export async function change(
     access.ask<Plan>(planner.url, `/membership/${act}`, { method: "POST", json, timeoutMs });
   const isDead = cluster.unreached.some(({ id }) => id === subject.node);
   if (isDead && act !== "leave") await untilBelievedDown(access, planner, subject.node as string);
-  const answer = await post({ plan: true, ...subject, weight, zone, force });
-  const plan = { ...answer, warnings: [...answer.warnings ?? [], ...waits(cluster, act, subject)] };
+  const answer = await post({ plan: true, ...subject, weight, zone, force }).catch(explainPlan);
+  const { loss } = await survey(access, cluster);
+  const warnings = [...waits(cluster, act, subject), ...awaited(loss, act, subject)];
+  const plan = { ...answer, warnings: [...answer.warnings ?? [], ...warnings] };
   const lines = describe(act, subject, plan);
   if (!access.isJson) print(...lines);
   if (dryRun) {
@@ -83,6 +87,17 @@ async function untilBelievedDown(
 function waits({ unreached }: Cluster, act: ActName, { node }: PlanFields): string[] {
   return unreached.filter(({ id }) => id !== node || act === "leave")
     .map(({ id }) => `${id} does not answer: transfers may wait until it is back or removed`);
+}
+
+/** Warns if the node that goes may have the disk that would end a loss. Only owners know of one. */
+function awaited({ waitingFor }: Loss, act: ActName, { node }: PlanFields): string[] {
+  if (node === undefined || !waitingFor.includes(node)) return [];
+  const consequence = act === "leave"
+    ? "`status` then names the new owners, which never had the data"
+    : "no disk of it can return afterwards";
+  return [
+    `${node} owns lost ranges, and ${consequence}. If it has an earlier disk, start it on that first`,
+  ];
 }
 
 function describe(act: ActName, { node, url }: PlanFields, plan: Plan): string[] {
@@ -128,6 +143,13 @@ export async function confirm(lines: readonly string[]): Promise<void> {
   const length = await Deno.stdin.read(line) ?? 0;
   if (/^y(es)?$/i.test(new TextDecoder().decode(line.subarray(0, length)).trim())) return;
   throw new AdminError("cancelled: nothing has changed", EXIT_UNWELL);
+}
+
+/** A node of a release without `--force` only says that it does not know the field. */
+function explainPlan(error: unknown): never {
+  const { message, exitCode } = asFailure(error);
+  if (!message.includes("unknown field 'force'")) throw error;
+  throw new AdminError(`${message}. Upgrade the nodes first: --force needs that`, exitCode);
 }
 
 /** Adds to the error of a commit whether the change may have been made. */

@@ -14,7 +14,9 @@ export function LostNote({ model }: { readonly model: ClusterModel }) {
       <p role="alert">
         <strong>Lost: {formatRanges(lost)}.</strong>{" "}
         No owner has a disk that was ever complete, so a get that finds no value there fails. Puts
-        still work. The cluster waits for earlier disks of {waitingFor.join(", ")}.
+        still work. The cluster waits for earlier disks of{" "}
+        {waitingFor.join(", ")}. Bring them back one node at a time, so that each can copy what was
+        written since.
         {isAttached && (
           <>
             {" "}If they are gone for good, run <code>dynamo admin accept-loss</code>.

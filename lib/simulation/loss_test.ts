@@ -85,6 +85,28 @@ for (const config of [{}, SLOPPY, { readFanout: "quorum" }]) {
   });
 }
 
+Deno.test("the first disk that returns gives the others a grace time to follow", () => {
+  const story = play(scenarioOf(
+    3,
+    { tombstoneGraceMs: 4_000, reapIntervalMs: 100, timeoutMs: 100 },
+    [
+      { kind: "crash", atMs: 300, node: "n1", downMs: 600 },
+      ...THREE.map((node) => ({
+        kind: "unmount",
+        atMs: 900,
+        node,
+        forMs: node === "n1" ? 4_000 : 7_500,
+      })),
+    ],
+    each("delete-blind", 100, { w: 3 }, ["a", "b", "c", "d"]),
+    each("put", 400, {}).map((operation) => ({ ...operation, node: "n2" })),
+    each("get", 7_000),
+    each("get", 11_000),
+  ));
+  assert.deepEqual(story.end().violations, []);
+  assert.deepEqual([7_000, 11_000].map(story.answers), [[0], [1]]);
+});
+
 Deno.test("a range stays lost through restarts, until the loss is accepted for good", () => {
   const all = (kind: string, atMs: number, more = {}) =>
     THREE.map((node) => ({ kind, atMs, node, ...more }));

@@ -30,7 +30,17 @@ const MEMBER_NEWS: Readonly<Record<MemberStatus, string>> = {
   removed: "was removed from the cluster",
 };
 
-type Condition = "storage" | "recovery" | "loss" | "unconfirmed" | "transfers" | "siblings";
+const ASKS = "The node serves nothing until the other owners of its ranges have said whether " +
+  "they can refill it. If they stay down, start it on a later disk, or move this one aside";
+
+type Condition =
+  | "storage"
+  | "recovery"
+  | "loss"
+  | "unconfirmed"
+  | "outdated"
+  | "transfers"
+  | "siblings";
 
 export class ChangeLog {
   /** When each condition that the log has told of began. */
@@ -111,7 +121,10 @@ export class ChangeLog {
     this.lookAtTransfers();
     this.lookAtLoss("it has copied them from a complete disk, or has handed them over");
     const { status, waitingFor } = replica.recovery;
-    if (status === "settled") this.end("unconfirmed", "the disk counts for reads");
+    if (replica.diskSuspicion !== null) {
+      // Mostly the other owners answer at once, and the start says what became of the disk.
+      if (uptimeMs > UNCONFIRMED_MS) this.begin("outdated", `${replica.diskSuspicion}. ${ASKS}`);
+    } else if (status === "settled") this.end("unconfirmed", "the disk counts for reads");
     else if (status === "unconfirmed" && uptimeMs > UNCONFIRMED_MS) {
       const peers = waitingFor.join(", ");
       this.begin("unconfirmed", `the disk counts for no read yet: the node waits for ${peers}`);

@@ -24,8 +24,9 @@ export function extentOf(ranges: number, share: number): string {
 export function waysOut({ waitingFor }: Loss): string {
   const accept = "give the missing keys up with `admin accept-loss`";
   if (waitingFor.length === 0) return `All its owners were removed: ${accept}`;
-  return `The cluster waits for the disks of ${waitingFor.join(", ")}: if one of them had the ` +
-    `data on an earlier disk, start it on that disk. Otherwise ${accept}`;
+  return `The cluster waits for the disks of ${waitingFor.join(", ")}: start each of them, and ` +
+    "any former owner, on its earlier disk, one at a time. Move its present directory aside " +
+    `first, which has the writes since the loss. If the disks are gone, ${accept}`;
 }
 
 /** Empty if none of the node's ranges is lost. */

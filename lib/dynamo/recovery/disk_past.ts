@@ -12,6 +12,7 @@ import type { Interval } from "../ring/ownership.ts";
 import type { Position } from "../ring/position.ts";
 import type { Ring } from "../ring/ring.ts";
 import type { Boot } from "../types/boot.ts";
+import type { Micros } from "../types/ids.ts";
 import type { InitialClusterConfig } from "../types/initial_config.ts";
 
 /** What a start finds on the disk. */
@@ -31,6 +32,8 @@ export class DiskPast {
    * Its own era says nothing about its age: see `disk_age.ts`.
    */
   isBlank: boolean;
+  /** When this start last copied a lost range from a disk that had returned. */
+  foundAt: Micros = -Infinity;
   private readonly wasMember: boolean;
 
   constructor(

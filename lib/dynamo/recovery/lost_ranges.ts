@@ -13,6 +13,15 @@ import { type Micros, MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 
 const ASK_EVERY_MS = 1_000;
 
+/**
+ * True while an earlier disk of this node may have the only copies of some writes: two eras later it
+ * would be outdated. The disk that ends a loss may lag, so the others get a grace time to follow it.
+ */
+export function holdsErasBack({ past, config, out }: NodeContext): boolean {
+  return past.neverComplete.length > 0 ||
+    Math.abs(out.now - past.foundAt) < config.tombstoneGraceMs * MICROS_PER_MS;
+}
+
 export class LostRanges {
   /** For lost ranges, an owner that has just said that it is complete. */
   private readonly sources = new Map<Position, NodeId>();

@@ -407,7 +407,11 @@ export class RecoveryDriver {
 
   /** Everything that the owner held of the range was copied. `wasComplete`: its disk ever was. */
   onRangeMerged(start: Position, owner: NodeId, wasComplete: boolean): void {
-    if (wasComplete && this.node.past.onComplete(start)) this.node.registry.save();
+    const { past, registry, out } = this.node;
+    if (wasComplete && past.onComplete(start)) {
+      if (this.recovery.isComplete(start)) past.foundAt = out.now;
+      registry.save();
+    }
     this.recovery.onMerged(start, owner);
     this.goOn();
   }

@@ -161,7 +161,7 @@ const ID = /^[A-Za-z0-9][A-Za-z0-9_-]{0,31}$/;
 
 function readNodes(fields: Fields): RingMember[] {
   const given = fields.raw("nodes") ?? 5;
-  if (typeof given === "number") {
+  if (typeof given !== "object") {
     const count = fields.integer("nodes", 1, NODES_MAX, 5);
     return Array.from({ length: count }, (_, i) => ({ id: `n${i + 1}`, weight: 1 }));
   }
