@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { HandStartedCluster } from "../cli/soak/hand_started_cluster.ts";
 import { ClusterView } from "../nodes/cluster/cluster_view.ts";
 import { launchCluster } from "../nodes/cluster/launcher.ts";
-import { until, withDirectory } from "./live_cluster.ts";
+import { until, withCluster, withDirectory } from "./live_cluster.ts";
 import { operatorOf } from "./operator.ts";
 import { moveToFreePorts, withReleasedData } from "./released_data.ts";
 import { call, get, put } from "./rest_calls.ts";
@@ -92,4 +92,32 @@ Deno.test("a backup of store format 1 brings no deleted key back, and its file i
         }
       }),
   );
+});
+
+Deno.test("an outdated disk whose fellow owners are down says what it waits for", async () => {
+  const config = { n: 2, timeoutMs: 500, tombstoneGraceMs: 500, reapIntervalMs: 200 };
+  let log = "";
+  const onOutput = (id: string, line: string) => void (log += `${id} | ${line}\n`);
+  await withCluster({ nodes: 3, config, onOutput }, (cluster) =>
+    withDirectory(async (backup) => {
+      const [{ url }, { data }] = [cluster.node("n1"), cluster.node("n2")];
+      const keys = Array.from({ length: 20 }, (_, i) => `key-${i}`);
+      for (const key of keys) equal((await put(url, key, "v")).status, 200);
+      await cluster.kill("n2");
+      cpSync(data, backup, { recursive: true });
+      await cluster.restart("n2");
+      await until("all are healthy", async () =>
+        (await operatorOf(cluster).run("status")).code === 0);
+      for (const key of keys) {
+        equal((await call(`${url}/kv/${key}`, { method: "DELETE" })).status, 200);
+      }
+      await until("n1 has reaped", async () =>
+        (await call(`${url}/status`)).json.keys === 0);
+      await Promise.all([cluster.kill("n2"), cluster.kill("n3")]);
+      await Deno.remove(data, { recursive: true });
+      cpSync(backup, data, { recursive: true });
+      // It never becomes ready, so the restart fails when the cluster is closed.
+      cluster.restart("n2").catch(() => {});
+      await until("n2 says why", () => /^n2 \| .*older than .* serves nothing until/m.test(log));
+    }));
 });

@@ -98,6 +98,7 @@ Deno.test("an invalid scenario is refused with the field, the value and what is 
       { nodes: [{ id: "a" }, { id: "b" }, { id: "a" }] },
       /^nodes\[2\]\.id must be an id that no other node has: current value is "a"$/,
     ],
+    [{ nodes: "5" }, /^nodes must be .*(integer|whole number)/],
     [{ nodes: 2, spares: [{ id: "n2" }] }, /^spares\[0\]\.id must be an id that no other/],
     [{ config: { cluster: "" } }, /^config\.cluster must be 1 to 64 of A-Z a-z 0-9 \. _ -/],
     [
