@@ -64,7 +64,7 @@ const KINDS: Record<ProblemCode, Kind> = {
   "range-lost": { status: 503, title: "The key's range is lost: it may be on a missing disk" },
   "too-late": { status: 503, title: "The request arrived after its deadline" },
   "removed": { status: 503, title: "The node was removed from the cluster" },
-  "not-ready": { status: 503, title: "The node is starting or stopping" },
+  "not-ready": { status: 503, title: "The node is not ready" },
 };
 
 /** Codes that only the dashboard uses: problems of clusters, pages and forms. */
