@@ -34,6 +34,7 @@ const STATUS = z.object({
     neverComplete: z.array(z.string()).optional(),
   }),
   refusesCopies: z.boolean().optional(),
+  claimed: z.boolean().optional(),
   members: z.array(z.object({
     id: z.string(),
     url: z.string(),

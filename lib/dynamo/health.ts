@@ -18,6 +18,8 @@ export interface MemberReport {
   };
   /** True while its store takes no new key, not even from other replicas. */
   readonly refusesCopies?: boolean | undefined;
+  /** True while another cluster lists it as a member, and may have keys that it calls absent. */
+  readonly claimed?: boolean | undefined;
   readonly peers: Readonly<Record<NodeId, { readonly up: boolean }>>;
 }
 
@@ -132,6 +134,7 @@ export function shortfallWithout(
 function stateOf(report: MemberReport | null): string | null {
   if (report === null) return "is down";
   if (!report.ready) return "is not ready";
+  if (report.claimed === true) return "is claimed by another cluster";
   if (!servesAsMember(report)) return "does not serve as a member";
   if (report.recovery.status !== "settled") return `is ${report.recovery.status}`;
   return report.refusesCopies === true ? "refuses new keys" : null;

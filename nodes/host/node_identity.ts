@@ -27,6 +27,8 @@ import { isNodeId, isObject } from "../rpc/validation.ts";
 interface InitialConfigAnswer {
   readonly initialConfig: InitialClusterConfig;
   readonly membership: MembershipState;
+  /** Whether the store has a record. It decides between two clusters with the same members. */
+  readonly hasKeys: boolean;
 }
 
 /** The answer to `identify`. */
@@ -62,7 +64,7 @@ interface IdentifiedNode {
   readonly boot: { readonly self: NodeId; readonly dataId: string };
   readonly self: { readonly url: string };
   readonly memberStatus: MemberStatus | null;
-  readonly store: { readonly condition?: DiskCondition | undefined };
+  readonly store: { readonly condition?: DiskCondition | undefined; count(): number };
   readonly joinAttributes: {
     readonly weight?: number | undefined;
     readonly zone?: string | undefined;
@@ -77,6 +79,7 @@ export function openMethodsOf(service: IdentifiedNode): OpenMethods {
       const answer: InitialConfigAnswer = {
         initialConfig: service.initialConfig,
         membership: service.replica.durableMembership,
+        hasKeys: service.store.count() > 0,
       };
       return answer;
     },

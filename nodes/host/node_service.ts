@@ -341,6 +341,7 @@ export class NodeService {
       recovery: replica.recovery,
       lostRanges: loss.starts.length,
       refusesCopies: this.store.refusesNewKeys || this.faults?.settings.disk.full === true,
+      claimed: this.contacts.isClaimed,
       members: this.membership.entries().map(({ member, memberStatus }) =>
         withDeprecatedFields({ ...member, memberStatus })
       ),

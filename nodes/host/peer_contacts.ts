@@ -51,7 +51,7 @@ interface Contact {
 const STRANGER_MS = 60_000;
 const STRANGERS_MAX = 20;
 /** A claim ends when its members have not called for so long, in ms. */
-const CLAIM_MS = 30_000;
+export const CLAIM_MS = 30_000;
 /** Nodes that start together do not warn of each other for so long, in ms. */
 const STARTING_MS = 5_000;
 /** A peer that is heard of counts as up. It is told of when all calls to it have failed so long, in ms. */
@@ -65,8 +65,8 @@ export class PeerContacts implements Handshake {
   private readonly strangers = new Map<string, number>();
   /** Whether a peer has accepted this node since its start. */
   private wasAccepted = false;
-  /** The member that has claimed this node last, and the node's uptime then. */
-  private claimant: { readonly url: string; readonly atMs: number } | null = null;
+  /** The node's uptime at each member's last claim, by that member's URL. The latest comes last. */
+  private readonly claims = new Map<string, number>();
 
   constructor(private readonly node: OwnNode, private readonly listener?: ContactListener) {}
 
@@ -154,8 +154,22 @@ export class PeerContacts implements Handshake {
   /** The member at this URL has called, and has confirmed that its cluster lists this node. */
   onClaim(url: string): void {
     const isNew = this.claim === null;
-    this.claimant = { url, atMs: this.node.uptimeMs };
+    this.claims.delete(url);
+    this.claims.set(url, this.node.uptimeMs);
     if (isNew && this.claim !== null) this.listener?.log.warn(this.claim, { event: "claimed" });
+  }
+
+  /** Whether another cluster lists this node. Only the operator knows which of the two is right. */
+  get isClaimed(): boolean {
+    return this.claimant !== null;
+  }
+
+  /** The URL of the member whose claim is the latest that lasts. */
+  private get claimant(): string | null {
+    for (const [url, atMs] of this.claims) {
+      if (this.node.uptimeMs - atMs > CLAIM_MS) this.claims.delete(url);
+    }
+    return [...this.claims.keys()].at(-1) ?? null;
   }
 
   /**
@@ -164,13 +178,12 @@ export class PeerContacts implements Handshake {
    */
   get claim(): string | null {
     const { claimant, node } = this;
-    if (claimant === null || node.uptimeMs - claimant.atMs > CLAIM_MS) return null;
-    if (node.peerIds.length > 0) return null;
-    return `the cluster of ${claimant.url} lists '${node.self.id}' as a member, but this node is a ` +
+    if (claimant === null || node.peerIds.length > 0) return null;
+    return `the cluster of ${claimant} lists '${node.self.id}' as a member, but this node is a ` +
       "cluster of its own, so it refuses clients. Export still works: save its keys with " +
       `'dynamo admin export --url ${node.self.url} --out FILE', start it with ` +
-      `--join ${claimant.url} and the member's own --kv or an empty one, and run ` +
-      `'dynamo admin import --url ${claimant.url} --in FILE'. If it is not that member, give it ` +
+      `--join ${claimant} and the member's own --kv or an empty one, and run ` +
+      `'dynamo admin import --url ${claimant} --in FILE'. If it is not that member, give it ` +
       "another --port";
   }
 
@@ -193,6 +206,9 @@ export class PeerContacts implements Handshake {
       return `the nodes belong to different clusters: '${self.id}' to ${own[0]}, and ` +
         `'${sender}' to ${shown(clusterIds?.[0] ?? cluster)}`;
     }
+    // The sender may have been of another cluster, and have come over.
+    this.claims.delete(originOf(envelope) ?? "");
+    this.strangers.delete(this.warningOf(envelope));
     this.node.tokens.learn(sealKeys);
     if (this.node.urlOf(sender) !== null) this.compareSettings(sender, settings);
     return null;
@@ -215,13 +231,20 @@ export class PeerContacts implements Handshake {
     contact.difference = difference;
   }
 
-  private onStranger({ sender, url }: Envelope & Introduction): void {
-    const origin = isNodeUrl(url) ? new URL(url).origin : null;
-    const warning = `'${sender}' of another cluster takes this node for its member ` +
-      `'${this.node.self.id}', and is refused. To make this node that member, export its keys, ` +
-      `and start it with --join ${
-        origin ?? "URL"
-      } and an empty --kv. Otherwise give it another --port`;
+  /** Both clusters hear it from each other, so it takes no side. */
+  private warningOf(stranger: Envelope & Introduction): string {
+    return `'${stranger.sender}' of another cluster takes this node for its member ` +
+      `'${this.node.self.id}', and is refused. Run 'dynamo admin status' on both to see which ` +
+      "cluster has the data to keep. If it is that one, make this node its member: export its " +
+      "keys, and start it on the member's own --kv, or with " +
+      `--join ${originOf(stranger) ?? "URL"} and an empty --kv. If it is this one, leave this ` +
+      `node as it is, and bring '${stranger.sender}' over in that way. To keep both clusters, ` +
+      "give this node another --port";
+  }
+
+  private onStranger(stranger: Envelope & Introduction): void {
+    const origin = originOf(stranger);
+    const warning = this.warningOf(stranger);
     this.forgetStrangers();
     const isKnown = this.strangers.has(warning);
     if (!isKnown && this.strangers.size >= STRANGERS_MAX) return;
@@ -289,6 +312,10 @@ export class PeerContacts implements Handshake {
     this.contacts.set(peer, contact);
     return contact;
   }
+}
+
+function originOf({ url }: Introduction): string | null {
+  return isNodeUrl(url) ? new URL(url).origin : null;
 }
 
 /** Calls fail in several ways for one cause, and these would take turns in the log. */

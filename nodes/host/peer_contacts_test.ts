@@ -110,3 +110,24 @@ Deno.test("a claim holds while the node has no peers and the members keep callin
   node.uptimeMs += 30_001;
   deepEqual([contacts.claim, contacts.warnings], [null, []]);
 });
+
+Deno.test("a node with peers is claimed until its claimants are of its cluster, or silent", () => {
+  const { node, contacts } = contactsOfN1();
+  const call = (sender: string, clusterId: string) => {
+    const envelope = { protocol: 8, cluster: "dynamo", sender, incarnation: 1 };
+    contacts.onCaller({ ...envelope, url: `http://${sender}`, clusterIds: [clusterId] });
+  };
+  for (const sender of ["n2", "n3"]) {
+    call(sender, "second");
+    contacts.onClaim(`http://${sender}`);
+  }
+  deepEqual([contacts.isClaimed, contacts.claim], [true, null]);
+  match(contacts.warnings[0] ?? "", /If it is that one, .* If it is this one, leave this node/);
+  call("n3", "first");
+  deepEqual([contacts.isClaimed, contacts.warnings.length], [true, 1]);
+  call("n2", "first");
+  deepEqual([contacts.isClaimed, contacts.warnings], [false, []]);
+  contacts.onClaim("http://n2");
+  node.uptimeMs += 30_001;
+  equal(contacts.isClaimed, false);
+});

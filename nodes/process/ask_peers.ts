@@ -27,7 +27,8 @@ export const IDENTIFY_MS = 1_000;
 
 export async function askCluster(url: string, credentials: Credentials): Promise<PeerAnswer> {
   try {
-    const { initialConfig, membership } = await askNode(url, "initial-config", credentials);
+    const answer = await askNode(url, "initial-config", credentials);
+    const { initialConfig, membership, hasKeys } = answer;
     const invalid = validateMembership(membership);
     if (invalid !== null) return { kind: "refused", url, reason: invalid };
     return {
@@ -35,6 +36,7 @@ export async function askCluster(url: string, credentials: Credentials): Promise
       url,
       initialConfig: parseInitialConfig(JSON.stringify(initialConfig ?? null), url),
       state: membership as MembershipState,
+      ...typeof hasKeys === "boolean" && { hasKeys },
     };
   } catch (error) {
     if (error instanceof ConfigError) return { kind: "refused", url, reason: error.message };

@@ -8,10 +8,16 @@
  * | has no peers, and has acknowledged no write      | `follow`: it becomes that member            |
  * | is empty, and its cluster is part of the other   | `start-over`: likewise, with a new store    |
  * | has no peers, and cannot become that member      | `refuse-clients` while the claim lasts      |
- * | has peers                                        | `ignore`: it only refuses the callers       |
+ * | has peers                                        | `report`: it serves, but is not healthy     |
  */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
-import { belongsTo, type ClusterAnswer, membershipIn, type StartFacts } from "./cluster_choice.ts";
+import {
+  belongsTo,
+  type ClusterAnswer,
+  membershipIn,
+  type PeerAnswer,
+  type StartFacts,
+} from "./cluster_choice.ts";
 import type { DiskMemory } from "./disk_memory.ts";
 import type { NodeFlags } from "./flags.ts";
 import { decideStart, withoutCluster } from "./start_decision.ts";
@@ -22,9 +28,11 @@ export interface ClaimFacts extends StartFacts {
   readonly answer: ClusterAnswer;
   /** The store has no record, waits for none, and can be set aside. */
   readonly isEmpty: boolean;
+  /** The answers of all its peers. They matter only if it is empty. */
+  readonly peers: readonly PeerAnswer[];
 }
 
-type Reaction = "follow" | "start-over" | "refuse-clients" | "ignore";
+type Reaction = "follow" | "start-over" | "refuse-clients" | "report" | "ignore";
 
 export function reactToClaim(facts: ClaimFacts, id: NodeId): Reaction {
   const { flags, file, disk, answer } = facts;
@@ -37,15 +45,24 @@ export function reactToClaim(facts: ClaimFacts, id: NodeId): Reaction {
   if (file === undefined && decideStart(asNew).kind === "start") {
     const isUnused = own.entries().length === 1 && !disk.holdsWrites;
     if (isUnused && flags.peers === undefined) return "follow";
-    // The nodes that stay behind claim this one in turn. Only the larger cluster wins, so no node
-    // goes back and forth. A new store is needed because the first founder's data id is its cluster's
-    // id: with the old one, each cluster would accept the other's nodes.
+    // A new store is needed because the first founder's data id is its cluster's id: with the old
+    // one, each cluster would accept the other's nodes.
     const theirs = membershipIn(answer, id);
-    const isPart = own.entries().length < theirs.entries().length &&
-      own.entries().every(({ member }) => theirs.entry(member.id) !== undefined);
-    if (facts.isEmpty && isPart && own.isActive(id)) return "start-over";
+    const isPart = own.entries().every(({ member }) => theirs.entry(member.id) !== undefined);
+    // The nodes that stay behind claim this one in turn. So that no node goes back and forth, the
+    // larger cluster wins, and of two with the same members, one with keys wins over one without.
+    const givesWay = own.entries().length < theirs.entries().length ||
+      (answer.hasKeys === true && !mayPeersHaveKeys(facts));
+    if (facts.isEmpty && isPart && givesWay && own.isActive(id)) return "start-over";
   }
-  return isAlone ? "refuse-clients" : "ignore";
+  return isAlone ? "refuse-clients" : "report";
+}
+
+/** A peer that does not say so may have keys. One that is in another cluster has none of this one. */
+function mayPeersHaveKeys({ disk, peers }: ClaimFacts): boolean {
+  return peers.some((peer) =>
+    peer.kind !== "cluster" || (belongsTo(disk, peer) && peer.hasKeys !== false)
+  );
 }
 
 /** False if `--cluster` names another cluster: then the operator wants a second one. */

@@ -2,6 +2,7 @@
 import { equal, ok } from "node:assert/strict";
 import type { MemberEntry } from "../../lib/dynamo/membership/membership_state.ts";
 import { type ClaimFacts, reactToClaim } from "./claims.ts";
+import type { PeerAnswer } from "./cluster_choice.ts";
 import { makeInitialConfig } from "./cluster_config_file.ts";
 import { readFlags } from "./flags.ts";
 
@@ -32,6 +33,9 @@ interface Case extends Partial<Pick<ClaimFacts, "isEmpty" | "file">> {
   readonly args?: string;
   readonly holdsWrites?: boolean;
   readonly theirs?: ReturnType<typeof cluster>;
+  /** Whether the caller has keys. */
+  readonly hasKeys?: boolean;
+  readonly peers?: readonly PeerAnswer[];
 }
 
 function reaction({ initialConfig, state }: ReturnType<typeof cluster>, given: Case): string {
@@ -48,11 +52,12 @@ function reaction({ initialConfig, state }: ReturnType<typeof cluster>, given: C
   const answer = {
     kind: "cluster",
     url: at(4),
+    hasKeys: given.hasKeys,
     ...given.theirs ?? cluster("old", 3, [4]),
   } as const;
   const flags = readFlags(`--id ${id} --port ${id.slice(1)} ${args}`.trim().split(" "));
   const facts = { flags, hasSecret: true, hasKvToken: false, freePort: 0 };
-  return reactToClaim({ ...facts, disk, file, answer, isEmpty }, id);
+  return reactToClaim({ ...facts, disk, file, answer, isEmpty, peers: given.peers ?? [] }, id);
 }
 
 Deno.test("each claimed node reacts as the table says", () => {
@@ -76,13 +81,33 @@ Deno.test("each claimed node reacts as the table says", () => {
     [lone, { holdsWrites: true, theirs: lone }, "ignore"],
     [pair, { args: PEERS }, "start-over"],
     [pair, { id: "n2", args: `--join ${at(1)}` }, "start-over"],
-    [pair, { args: PEERS, holdsWrites: true }, "ignore"],
-    [pair, { args: `${PEERS} --n 2` }, "ignore"],
-    [pair, { args: PEERS, id: "n4" }, "ignore"],
-    [pair, { args: PEERS, theirs: cluster("old", 2) }, "ignore"],
-    [cluster("own", 2, [5]), { args: PEERS }, "ignore"],
+    [pair, { args: PEERS, holdsWrites: true }, "report"],
+    [pair, { args: `${PEERS} --n 2` }, "report"],
+    [pair, { args: PEERS, id: "n4" }, "report"],
+    [pair, { args: PEERS, theirs: cluster("old", 2) }, "report"],
+    [cluster("own", 2, [5]), { args: PEERS }, "report"],
   ];
   for (const [row, [own, given, expected]] of table.entries()) {
     equal(reaction(own, given), expected, `row ${row}`);
+  }
+});
+
+Deno.test("of two clusters of one size, only one without keys gives way, to one with keys", () => {
+  const [own, theirs] = [cluster("own", 2), cluster("old", 2)];
+  const peer = (view: typeof own, hasKeys?: boolean): PeerAnswer[] => [
+    { kind: "cluster", url: at(2), ...view, hasKeys },
+  ];
+  const table: [Case, string][] = [
+    [{ peers: peer(own, false) }, "start-over"],
+    [{ peers: peer(theirs, true) }, "start-over"],
+    [{ peers: peer(own, true) }, "report"],
+    [{ peers: peer(own) }, "report"],
+    [{ peers: [{ kind: "silent", url: at(2), reason: "down" }] }, "report"],
+    [{ peers: peer(own, false), hasKeys: false }, "report"],
+    [{ peers: peer(own, false), holdsWrites: true }, "report"],
+    [{ peers: peer(own, false), theirs: cluster("old", 1, [3]) }, "report"],
+  ];
+  for (const [row, [given, expected]] of table.entries()) {
+    equal(reaction(own, { args: PEERS, theirs, hasKeys: true, ...given }), expected, `row ${row}`);
   }
 });

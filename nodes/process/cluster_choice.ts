@@ -26,7 +26,12 @@ export interface ClusterView {
 
 /** What came of asking the node at `url` for its cluster. */
 export type PeerAnswer = ClusterAnswer | NoCluster;
-export type ClusterAnswer = ClusterView & { readonly kind: "cluster"; readonly url: string };
+export type ClusterAnswer = ClusterView & {
+  readonly kind: "cluster";
+  readonly url: string;
+  /** Whether that node's store has a record. Nodes of earlier releases do not say. */
+  readonly hasKeys?: boolean | undefined;
+};
 
 export interface StartFacts {
   readonly flags: NodeFlags;

@@ -15,6 +15,7 @@ import { freePorts } from "./ports.ts";
 
 const PROGRAM = await nodeProgram();
 const CONFIG = fileURLToPath(new URL("../../deno.json", import.meta.url));
+const ADMIN = fileURLToPath(new URL("../../cli/admin.ts", import.meta.url));
 const SECRET = "the-secret-of-this-test";
 const FOUNDERS = ["n1", "n2", "n3"];
 
@@ -103,6 +104,19 @@ class Nodes {
     const response = await directFetch(CERT)(`${this.urls[id]}${path}`, init);
     await response.arrayBuffer();
     return response.status;
+  }
+
+  async isClaimed(id: string): Promise<boolean> {
+    return (await (await directFetch(CERT)(`${this.urls[id]}/status`, {})).json()).claimed;
+  }
+
+  /** What `dynamo admin status` prints. */
+  async adminStatus(id: string): Promise<string> {
+    const { stdout } = await new Deno.Command(Deno.execPath(), {
+      args: ["run", "-A", `--config=${CONFIG}`, ADMIN, "status", "--url", this.urls[id]!],
+      env: { DYNAMO_SECRET: SECRET },
+    }).output();
+    return new TextDecoder().decode(stdout);
   }
 
   async cluster(id: string) {
@@ -326,6 +340,34 @@ test("founders on empty disks go back to the members that call them", async (nod
     await nodes.running.get(id)!.says(/'n4' of another cluster takes this node .* export its keys/);
   }
   equal(await nodes.status("n1", "/kv/theirs?r=3"), 200);
+  for (const id of FOUNDERS) {
+    await until(`${id} to say that it is claimed`, () => nodes.isClaimed(id));
+    equal(await nodes.status(id, "/ready"), 200);
+  }
+  match(await nodes.adminStatus("n1"), /^Not healthy: n1 is claimed by another cluster, n2 /m);
+});
+
+test("a second cluster without keys goes back to one of the same size that has some", async (nodes) => {
+  await nodes.startAll();
+  await nodes.requireOneCluster();
+  const { initialConfig } = await nodes.cluster("n1");
+  equal(await nodes.status("n1", "/kv/old?w=3", PUT), 200);
+  await nodes.kill(...FOUNDERS);
+  await Deno.rename(`${nodes.directory}/n3`, `${nodes.directory}/volume`);
+  await Promise.all(["n1", "n2"].map((id) => nodes.wipe(id)));
+  await nodes.startAll();
+  await nodes.requireOneCluster();
+
+  await nodes.wipe("n3");
+  await Deno.rename(`${nodes.directory}/volume`, `${nodes.directory}/n3`);
+  await nodes.startAll(["n3"]);
+  for (const id of ["n1", "n2"]) await nodes.running.get(id)!.says(/starts again: the cluster of/);
+  for (const id of FOUNDERS) {
+    const hasKey = async () => await nodes.status(id, "/kv/old?r=3&pr=3").catch(() => 0) === 200;
+    await until(`${id} to read the key`, hasKey);
+    deepEqual((await nodes.cluster(id)).initialConfig, initialConfig);
+    equal(await nodes.isClaimed(id), false);
+  }
 });
 
 test("calls of strangers do not hinder a founding", async (nodes) => {

@@ -241,7 +241,8 @@ Deno.test("a lone node with writes refuses clients when members claim it, and it
     for (const method of ["GET", "PUT", "DELETE"]) deepEqual(await site.each(0, method), [503]);
     equal(await site.code(0, "/health"), 200);
 
-    const { detail } = await (await fetch(`${site.url(0)}/kv/early`)).json();
+    const { title, detail } = await (await fetch(`${site.url(0)}/kv/early`)).json();
+    equal(title, "The node is not ready");
     const advice =
       /'dynamo admin (export .*?)', start it with --join (\S+) .* 'dynamo admin (import .*?)'/;
     match(detail, advice);
@@ -254,6 +255,23 @@ Deno.test("a lone node with writes refuses clients when members claim it, and it
     await site.admin(importing);
     equal(await site.code(0, "/kv/early"), 200);
     deepEqual(await site.each(0, "GET"), [200]);
+  }));
+
+Deno.test("a claim on a lone node outlasts a restart, but not a move to another port", () =>
+  withSite(async (site) => {
+    await site.found(2, 2);
+    await site.stop("a");
+    await site.start("lone", ...site.at("n1", 3));
+    equal(await site.code(3, "/kv/early", "PUT"), 200);
+    await site.stop("lone");
+    await site.start("lone", ...site.at("n1", 0));
+    await until("it is claimed", async () => await site.code(0, "/ready") === 503);
+    await site.stop("b");
+    for (const [place, code] of [[0, 503], [0, 503], [3, 200], [0, 200]] as const) {
+      await site.stop("lone");
+      await site.start("lone", ...site.at("n1", place));
+      equal(await site.code(place, "/kv/early"), code);
+    }
   }));
 
 Deno.test("a disk that was complete for an unused founding is not so for the cluster that claims it", () =>

@@ -1,7 +1,8 @@
 /**
  * The addresses of a node's peers, in a small file beside its store. When the store is damaged, they
  * are all that tells whom to ask whether the node can be refilled. A node without a cluster keeps the
- * members there that have called it. The file is only a hint: a node works without it.
+ * members there that have called it, and a node without peers the claim on it. The file is only a
+ * hint: a node works without it.
  */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { isNodeUrl } from "../rpc/validate_membership.ts";
@@ -14,12 +15,19 @@ export interface Caller {
   readonly url?: string;
 }
 
+/** The member at `claimant` has claimed the node while that was at `url`. */
+export interface NotedClaim {
+  readonly claimant: string;
+  readonly url: string;
+}
+
 interface KnownPeers {
   readonly id?: NodeId;
   readonly urls: readonly string[];
   /** Whether another node founded the cluster, so that this one's usual command founds none. */
   readonly hasJoined?: boolean;
   readonly callers?: readonly Caller[];
+  readonly claim?: NotedClaim | undefined;
 }
 
 export class KnownPeersFile {
@@ -33,9 +41,10 @@ export class KnownPeersFile {
   read(): KnownPeers {
     try {
       this.written = this.path === null ? "" : Deno.readTextFileSync(this.path);
-      const { id, urls, hasJoined, callers = [] } = JSON.parse(this.written);
+      const { id, urls, hasJoined, callers = [], claim } = JSON.parse(this.written);
       const isValid = isNodeId(id) && urls.every(isNodeUrl) && callers.every(isCaller);
-      return isValid ? { id, urls, hasJoined, callers } : { urls: [] };
+      if (!isValid) return { urls: [] };
+      return { id, urls, hasJoined, callers, ...isNodeUrl(claim?.claimant) && { claim } };
     } catch {
       return { urls: [] };
     }
@@ -43,7 +52,8 @@ export class KnownPeersFile {
 
   write(peers: KnownPeers & { readonly id: NodeId }): void {
     const text = `${JSON.stringify(peers)}\n`;
-    const isNeedless = this.written === "" && peers.urls.length === 0 && !peers.callers;
+    const isNeedless = this.written === "" && peers.urls.length === 0 && !peers.callers &&
+      !peers.claim;
     if (this.path === null || text === this.written || isNeedless) return;
     try {
       Deno.writeTextFileSync(`${this.path}.draft`, text);

@@ -6,6 +6,7 @@
  */
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import type { NodeService } from "../host/node_service.ts";
+import { CLAIM_MS } from "../host/peer_contacts.ts";
 import { isFile } from "../storage/disk/kv_file.ts";
 import {
   askCluster,
@@ -27,7 +28,7 @@ import { changesBetween, readCredentials } from "./credentials.ts";
 import { type DiskMemory, readMemory, remember } from "./disk_memory.ts";
 import { ID_DEFAULT, type NodeFlags } from "./flags.ts";
 import { candidateOf } from "./founding.ts";
-import { KnownPeersFile } from "./known_peers.ts";
+import { KnownPeersFile, type NotedClaim } from "./known_peers.ts";
 import { type NodeLog, type NodeOptions, type RunningNode, startNode } from "./node.ts";
 import { KEEP_OUTDATED, type NodeStore, openNodeStore } from "./node_store.ts";
 import { HOST_DEFAULT, ownAddress } from "./own_address.ts";
@@ -73,6 +74,10 @@ export class NodeRunner {
   private isStopping = false;
   /** The URLs of callers whose claims are being checked, or have just been. */
   private readonly claimants = new Set<string>();
+  /** The claim for which the node refuses clients, and the timer that forgets it. */
+  private noted:
+    | { readonly claim: NotedClaim; readonly timer: ReturnType<typeof setTimeout> }
+    | null = null;
   private hasCorrectedAddress = false;
 
   constructor(private options: RunnerOptions) {
@@ -306,8 +311,12 @@ export class NodeRunner {
     const hasJoined = remembered.initialConfig.members[0]?.id !== self.id;
     const notePeers = () => {
       const urls = service.members.filter(({ id }) => id !== self.id).map(({ url }) => url);
-      this.knownPeers.write({ id: self.id, urls, hasJoined });
+      this.knownPeers.write({ id: self.id, urls, hasJoined, claim: this.noted?.claim });
     };
+    const { id, claim } = this.knownPeers.read();
+    if (id === self.id && claim?.url === self.url && service.peerIds.length === 0) {
+      this.refuseClients(service, claim.claimant);
+    }
     notePeers();
     service.onMembership(() => {
       notePeers();
@@ -338,14 +347,15 @@ export class NodeRunner {
     const holdsWrites = () => started.holdsWrites || service.hasAcknowledged;
     const isEmpty = () =>
       store.count() === 0 && replica.recovery.status === "settled" && isFile(this.options.kv);
-    if (service.peerIds.length > 0 && !isEmpty()) return;
     this.claimants.add(url);
     const claim = await askClusterOf(id, [url], this.options).catch(() => undefined);
+    const peers = claim !== undefined && isEmpty() ? await this.askPeers(service) : null;
     setTimeout(() => this.claimants.delete(url), CHECK_AGAIN_MS);
-    if (claim === undefined) return;
+    if (claim === undefined || this.node?.service !== service) return;
     const membership = { marks: [], ...started.membership, state: replica.durableMembership };
     const disk = { ...started, membership, holdsWrites: holdsWrites() };
-    const facts = { ...this.factsOf(disk, claim), disk, answer: claim, isEmpty: isEmpty() };
+    const emptiness = { isEmpty: peers !== null && isEmpty(), peers: peers ?? [] };
+    const facts = { ...this.factsOf(disk, claim), disk, answer: claim, ...emptiness };
     const why = `the cluster of ${url} lists it as a member, and it holds no writes of its own`;
     // A request that was under way may still succeed while the node stops.
     switch (reactToClaim(facts, id)) {
@@ -358,8 +368,29 @@ export class NodeRunner {
           return { claim, outdated: why };
         });
       case "refuse-clients":
+        return this.refuseClients(service, url);
+      case "report":
         return service.contacts.onClaim(url);
     }
+  }
+
+  private askPeers(service: NodeService): Promise<PeerAnswer[]> {
+    const options = { ...this.options, timeoutMs: IDENTIFY_MS };
+    const peers = service.members.filter(({ id }) => id !== service.boot.self);
+    return Promise.all(peers.map(({ url }) => askCluster(url, options)));
+  }
+
+  /** The claim is noted beside the store while it lasts, so that a restart does not end it. */
+  private refuseClients({ contacts, self: { id, url } }: NodeService, claimant: string): void {
+    const note = (noted: typeof this.noted): void => {
+      if (this.noted !== null) clearTimeout(this.noted.timer);
+      this.noted = noted;
+      this.knownPeers.write({ ...this.knownPeers.read(), id, claim: noted?.claim });
+    };
+    const timer = setTimeout(() => note(null), CLAIM_MS);
+    Deno.unrefTimer(timer);
+    note({ claim: { claimant, url }, timer });
+    contacts.onClaim(claimant);
   }
 
   /** `findings` is called when the node has stopped. */

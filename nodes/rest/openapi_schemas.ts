@@ -348,6 +348,7 @@ export const SCHEMAS = {
     version: text("The version of the node's program"),
     lostRanges: integer("Its ranges of which no owner has a disk that was ever complete"),
     refusesCopies: flag("Whether its store refuses new keys, even from other replicas"),
+    claimed: flag("Whether a member of another cluster calls it, and that cluster lists it"),
   }),
   Text: text(),
   Transfers: object({

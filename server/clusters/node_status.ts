@@ -33,8 +33,8 @@ export function statusOf(answer: StatusAnswer, before: KnownStatus | undefined):
     copiedBytes: bytesOf(answer.traffic, (name) => name.endsWith("/repair")),
   };
   const shown = { uptimeMs, keys, bytesOnDisk, requests, memory, hints, peers, warnings };
-  const { ready, memberStatus, recovery, refusesCopies } = answer;
-  const report = { ready, memberStatus, recovery, refusesCopies };
+  const { ready, memberStatus, recovery, refusesCopies, claimed } = answer;
+  const report = { ready, memberStatus, recovery, refusesCopies, claimed };
   return { at, status: { ...shown, ...report, repairs, servedPerSecond } };
 }
 
