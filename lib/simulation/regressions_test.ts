@@ -35,6 +35,10 @@ const MENDED = {
     "a node may return with a new directory before its removal is answered",
   replacement_before_removal_is_answered:
     "a node may return with a new directory before its removal is answered",
+  all_who_were_ahead_are_gone:
+    "a disk that seemed outdated goes on when no member has a later era any more",
+  dot_of_a_failed_store:
+    "a write that gets the dot of a failed store does not hold that one's value",
   call_before_the_start: "a node answers no call before it has looked at its disk",
   two_lives_of_one_incarnation:
     "a node that was wiped twice in a row is known by its last life, also after late gossip",

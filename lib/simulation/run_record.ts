@@ -64,6 +64,8 @@ interface Holding {
 
 /** The version with a dot. */
 interface KnownDot {
+  /** The meaning with which it is on its way to a disk. */
+  readonly stored?: string;
   /** Its value; null while its coordinator is storing it, and no disk has it. */
   readonly meaning: string | null;
   /** The put that wrote this value; none for a tombstone, a foreign value, or while `meaning` is null. */
@@ -157,10 +159,18 @@ export class RunRecord implements Witness {
 
   storing(node: number, { key, siblings, actor }: StoredRecord): void {
     let first: Holding | undefined;
-    for (const { dot } of siblings) {
+    for (const version of siblings) {
+      const { dot } = version;
       if (dot[0] !== actor || typeof this.dots.get(key, dot)?.meaning === "string") continue;
-      first ??= this.holdingOf(node, key, siblings, this.knownOf(key, siblings));
-      this.dots.set(key, dot, { meaning: null, writer: undefined, first });
+      // The dot of a store that failed is used again, for a version that has nothing to do with it.
+      const known = this.knownOf(key, siblings).map((each, i) =>
+        each?.meaning === null && each.stored !== meaningOf(siblings[i] as Version)
+          ? undefined
+          : each
+      );
+      first ??= this.holdingOf(node, key, siblings, known);
+      const stored = meaningOf(version);
+      this.dots.set(key, dot, { meaning: null, stored, writer: undefined, first });
     }
   }
 
@@ -382,7 +392,7 @@ export class RunRecord implements Witness {
     at: number,
   ): void {
     const { dot } = version;
-    const meaning = version.value ?? `a tombstone of ${version.stampUs} µs`;
+    const meaning = meaningOf(version);
     const known = this.dots.get(key, dot);
     if (known === undefined || known.meaning === null) {
       this.dots.set(key, dot, { meaning, writer, first: known?.first ?? holding });
@@ -396,6 +406,10 @@ function commitOn(node: number, newest: Commit | undefined): Commit | undefined 
   let commit = newest;
   while (commit !== undefined && commit.node !== node) commit = commit.earlier;
   return commit;
+}
+
+function meaningOf({ value, stampUs }: Version): string {
+  return value ?? `a tombstone of ${stampUs} µs`;
 }
 
 function textOf(dot: Dot): string {

@@ -122,11 +122,13 @@ export class AgeInquiry {
     const { view, disks, hasRecords } = findings;
     // Only an answer brings the whole view of a member that is ahead.
     const isShown = [...disks.values()].some(({ era }) => diskAge.isBehind(era));
-    if (!isShown || hasRecords === null) return;
-    if (!hasRecords || this.isRemovedIn(view)) {
+    // The disks that were ahead may all be gone. Another start would find no evidence either.
+    const isRefuted = !isShown && view.peers.every((peer) => disks.has(peer));
+    if (!(isShown || isRefuted) || hasRecords === null) return;
+    if (isRefuted || !hasRecords || this.isRemovedIn(view)) {
       this.findings = null;
       diskAge.clear(!hasRecords);
-      registry.learn(view.state());
+      registry.learn(isRefuted ? { ...view.state(), era: 0 } : view.state());
       return;
     }
     const refillable = this.isRefillable(findings);

@@ -117,7 +117,7 @@ export class DiskAge {
     for (const peer of this.unheard) if (!this.membership.isActive(peer)) this.unheard.delete(peer);
   }
 
-  /** The disk can bring nothing back: it `isEmpty`, or else the node is kept out as a removed one. */
+  /** The disk `isEmpty`, or the node is kept out as a removed one, or no member is ahead any more. */
   clear(isEmpty: boolean): void {
     this.suspicion = null;
     if (!isEmpty) return;
