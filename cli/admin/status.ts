@@ -89,7 +89,8 @@ async function stateOf(
   const warnings = [...member.status.warnings];
   if (!ready) {
     const answer = await access.ask(member.url, "/ready", { isOpen: true }).catch(asFailure);
-    if (answer instanceof AdminError) warnings.unshift(answer.refusal?.message ?? answer.message);
+    const why = answer instanceof AdminError ? answer.refusal?.message ?? answer.message : null;
+    if (why !== null && !warnings.includes(why)) warnings.unshift(why);
   }
   if (recovery.status !== "settled") {
     warnings.push(

@@ -107,6 +107,20 @@ Deno.test("the first disk that returns gives the others a grace time to follow",
   assert.deepEqual([7_000, 11_000].map(story.answers), [[0], [1]]);
 });
 
+Deno.test("a disk that had been replaced begins no era for a grace time when it is used again", () => {
+  const story = play(scenarioOf(
+    3,
+    { tombstoneGraceMs: 3_000, reapIntervalMs: 100, timeoutMs: 100 },
+    [{ kind: "unmount", atMs: 1_000, node: "n2", forMs: 1_500 }],
+    each("delete-blind", 100, { w: 3 }),
+    each("get", 8_000),
+  ));
+  const eraAt = (ms: number) => story.until(ms).machine(0).replica!.membership.era;
+  assert.ok(eraAt(5_400) <= 1);
+  assert.ok(eraAt(7_500) >= 2);
+  assert.deepEqual(story.end().violations, []);
+});
+
 Deno.test("a range stays lost through restarts, until the loss is accepted for good", () => {
   const all = (kind: string, atMs: number, more = {}) =>
     THREE.map((node) => ({ kind, atMs, node, ...more }));

@@ -32,7 +32,7 @@ export class DiskPast {
    * Its own era says nothing about its age: see `disk_age.ts`.
    */
   isBlank: boolean;
-  /** When this start last copied a lost range from a disk that had returned. */
+  /** When this start last found that another disk of this node may have writes that no member has. */
   foundAt: Micros = -Infinity;
   private readonly wasMember: boolean;
 

@@ -16,6 +16,7 @@ const ASK_EVERY_MS = 1_000;
 /**
  * True while an earlier disk of this node may have the only copies of some writes: two eras later it
  * would be outdated. The disk that ends a loss may lag, so the others get a grace time to follow it.
+ * So does a disk that had taken the place of the present one.
  */
 export function holdsErasBack({ past, config, out }: NodeContext): boolean {
   return past.neverComplete.length > 0 ||

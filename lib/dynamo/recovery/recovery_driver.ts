@@ -155,6 +155,10 @@ export class RecoveryDriver {
     if (isOther && registered !== undefined) this.noteEarlierDisk();
     // A removed node's id was admitted again before all its ranges had got other owners.
     const inherits = this.disk.wanted.condition === undefined && node.past.neverComplete.length > 0;
+    // A used disk whose place another one had taken: the mount may have failed again.
+    if (isOther && node.past.wasWhole && recovery.mayBecome("replaced")) {
+      node.past.foundAt = node.out.now;
+    }
     if (isOther || inherits) this.begin("replaced");
     else if (isMarked) this.begin("restored");
     // A range may become this node's own without a transfer. Until it was copied, the next start
