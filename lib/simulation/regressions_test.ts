@@ -39,6 +39,7 @@ const MENDED = {
     "a disk that seemed outdated goes on when no member has a later era any more",
   dot_of_a_failed_store:
     "a write that gets the dot of a failed store does not hold that one's value",
+  boot_check_of_a_full_disk: "a peer whose disk is slow or full answers a boot check at once",
   call_before_the_start: "a node answers no call before it has looked at its disk",
   two_lives_of_one_incarnation:
     "a node that was wiped twice in a row is known by its last life, also after late gossip",

@@ -31,7 +31,9 @@ export function answerBootCheck(
     : { ...answer, membership: { parts, state: entriesIn(durable.state, parts) } };
   noteCheckedLife(node, from, life, status);
   // Without gossip the peer does not tell it again, so the answer must wait until it is durable here.
-  if (status === "unconfirmed" || registry.isDurable) node.out.respond(request, reply);
+  // With gossip nothing was noted, and a full disk must not hold up a peer that takes no write meanwhile.
+  const isNoted = node.config.gossipIntervalMs === 0 && status !== "unconfirmed";
+  if (!isNoted || registry.isDurable) node.out.respond(request, reply);
   else registry.afterwards({ kind: "respond", request, reply });
 }
 
