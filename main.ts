@@ -10,15 +10,15 @@ import { addAttachOptions, attachedBy, type AttachOptions } from "./cli/attach_o
 import { userCommand } from "./cli/dynamo/user_command.ts";
 import { warnOfIgnoredToken } from "./cli/ignored_token.ts";
 import { EXIT_REFUSED, fail, integer, readArguments } from "./cli/options.ts";
-import { launchCluster } from "./nodes/cluster/launcher.ts";
-import { fetchPackages } from "./nodes/cluster/package_cache.ts";
+import { launchCluster } from "./cluster/launcher/launcher.ts";
+import { fetchPackages } from "./cluster/launcher/package_cache.ts";
 import { LastingServer } from "./nodes/http/lasting_server.ts";
 import { onDemand } from "./nodes/http/on_demand.ts";
 import { operatingSystem } from "./nodes/process/operating_system.ts";
 import { exitAfterOutput, printError as say, printLine as print } from "./nodes/process/output.ts";
 import { holderOf } from "./nodes/process/port_holder.ts";
 import { PORT_MAX } from "./nodes/process/ports.ts";
-import { startPoints } from "./nodes/experiments/points_child.ts";
+import { startPoints } from "./server/runs/points_child.ts";
 import { StorageError } from "./nodes/storage/storage.ts";
 import { manifest } from "./routes/manifest.ts";
 import { buildAssets } from "./server/assets.ts";

@@ -12,8 +12,8 @@ import {
 import { policyProblem } from "../lib/autoscale/policy.ts";
 import { clusterConfig } from "../lib/dynamo/types/config.ts";
 import { wholeNumberIn } from "../lib/whole_numbers.ts";
-import { holdsCluster } from "../nodes/cluster/cluster_directory.ts";
-import type { LaunchOptions } from "../nodes/cluster/launcher.ts";
+import { holdsCluster } from "../cluster/launcher/cluster_directory.ts";
+import type { LaunchOptions } from "../cluster/launcher/launcher.ts";
 import { NODES_MAX } from "../nodes/process/cluster_config_file.ts";
 import { decimal, EXIT_REFUSED, fail, timed } from "./options.ts";
 

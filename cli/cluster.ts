@@ -8,7 +8,7 @@ import type { AutoscaleSettings } from "../lib/autoscale/live_settings.ts";
 import { ConfigError } from "../lib/dynamo/types/config.ts";
 import { LAUNCH_ABOUT } from "../lib/config/cluster_settings.ts";
 import { LOSS_MAX } from "../lib/config/cluster_fits.ts";
-import { Autoscaler } from "../nodes/cluster/autoscaler.ts";
+import { Autoscaler } from "../cluster/autoscale/autoscaler.ts";
 import {
   launchCluster,
   LaunchError,
@@ -16,9 +16,9 @@ import {
   type NodeChange,
   PORT_DEFAULT,
   type RunningCluster,
-} from "../nodes/cluster/launcher.ts";
-import { describeExit } from "../nodes/cluster/node_process.ts";
-import { readLines } from "../nodes/cluster/text_lines.ts";
+} from "../cluster/launcher/launcher.ts";
+import { describeExit } from "../cluster/launcher/node_process.ts";
+import { readLines } from "../cluster/launcher/text_lines.ts";
 import { operatingSystem } from "../nodes/process/operating_system.ts";
 import { PORT_MAX } from "../nodes/process/ports.ts";
 import {

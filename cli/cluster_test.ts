@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { readLines } from "../nodes/cluster/text_lines.ts";
+import { readLines } from "../cluster/launcher/text_lines.ts";
 import { isAlive, processState, statusOf, until } from "../tests/live_cluster.ts";
 
 const PROJECT = dirname(dirname(fileURLToPath(import.meta.url)));

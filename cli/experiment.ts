@@ -17,7 +17,7 @@ import { formatValue, ParameterError } from "../lib/experiments/parameters.ts";
 import { type Result, resultOf } from "../lib/experiments/report/result.ts";
 import { SpecError } from "../lib/random/latency.ts";
 import { CURVE_FORMAT } from "../lib/random/load_curve.ts";
-import { environmentOf } from "../nodes/experiments/environment.ts";
+import { environmentOf } from "../cluster/experiments/environment.ts";
 import { curveText, withCurvePoints } from "./curve_file.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import {

@@ -6,7 +6,7 @@
  * program when something is bundled. This program imports no package statically, so that it can
  * explain a failed download.
  */
-import { explain, quoted, withoutColours } from "../nodes/cluster/start_failures.ts";
+import { explain, quoted, withoutColours } from "../cluster/launcher/start_failures.ts";
 
 /** A small package: importing it makes Deno download all of them. */
 const PROBE = "tinyqueue";

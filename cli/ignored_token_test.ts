@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { readLines } from "../nodes/cluster/text_lines.ts";
+import { readLines } from "../cluster/launcher/text_lines.ts";
 
 /** The standard error of a program that is ended when it has printed its first line. */
 async function saidBy(program: string, args: string[], token: string): Promise<string> {

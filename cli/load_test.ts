@@ -1,7 +1,7 @@
 /** `deno task load` as users run it: on a cluster, and on a server of another kind. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { readLines } from "../nodes/cluster/text_lines.ts";
+import { readLines } from "../cluster/launcher/text_lines.ts";
 import { CERT, KEY } from "../nodes/rpc/testing/certificates.ts";
 import { until, withCluster, withDirectory } from "../tests/live_cluster.ts";
 

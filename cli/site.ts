@@ -9,8 +9,8 @@
 import { basename, dirname, join } from "node:path";
 import { CATALOGUE } from "../lib/experiments/catalogue/catalogue.ts";
 import { ENGINES } from "../lib/experiments/experiment.ts";
-import { fetchPackages } from "../nodes/cluster/package_cache.ts";
-import { RunStore } from "../nodes/experiments/run_store.ts";
+import { fetchPackages } from "../cluster/launcher/package_cache.ts";
+import { RunStore } from "../server/runs/run_store.ts";
 import { manifest } from "../routes/manifest.ts";
 import { buildAssets } from "../server/assets.ts";
 import { ClusterRegistry } from "../server/clusters/registry.ts";

@@ -16,7 +16,7 @@ import {
   HistoryExport,
   HistoryWriter,
 } from "../lib/simulation/workload/history_file.ts";
-import { LaunchError } from "../nodes/cluster/launcher.ts";
+import { LaunchError } from "../cluster/launcher/launcher.ts";
 import { operatingSystem } from "../nodes/process/operating_system.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { onInterrupt } from "./interrupts.ts";
@@ -33,9 +33,9 @@ import {
 } from "./options.ts";
 import { openLines } from "./lines_file.ts";
 import { readScenarioFile, requireAlone } from "./scenario_flag.ts";
-import { ABOUT_ACTS, type Act, ACTS, ACTS_DEFAULT, isOperatorAct } from "./soak/acts.ts";
+import { ABOUT_ACTS, type Act, ACTS, ACTS_DEFAULT, isOperatorAct } from "../cluster/soak/acts.ts";
 import { describe, describeFailedAct, seconds1 } from "./soak/report.ts";
-import { runSoak, type SoakOptions } from "./soak/run.ts";
+import { runSoak, type SoakOptions } from "../cluster/soak/run.ts";
 import { describeFaultMoment, describeLiveRun, runScenarioFile } from "./soak/scenario.ts";
 
 const say = (text: string) => writeAll(Deno.stderr, `${text}\n`);

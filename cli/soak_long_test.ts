@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type HistoryEntry, HistoryWriter } from "../lib/simulation/workload/history_file.ts";
 import { describe } from "./soak/report.ts";
-import { runSoak } from "./soak/run.ts";
+import { runSoak } from "../cluster/soak/run.ts";
 
 Deno.test("soak: nothing is lost with wiped and restored disks and a stop of all nodes, in rounds", async () => {
   const entries: HistoryEntry[] = [];

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { PutResult } from "../lib/client/client.ts";
-import { Ledger, setOfText, textOfSet } from "./soak/ledger.ts";
-import { runSoak } from "./soak/run.ts";
+import { Ledger, setOfText, textOfSet } from "../cluster/soak/ledger.ts";
+import { runSoak } from "../cluster/soak/run.ts";
 
 const PROJECT = dirname(dirname(fileURLToPath(import.meta.url)));
 const ERROR = { message: "", status: 503, code: "quorum-not-met", tried: [] };

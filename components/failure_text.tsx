@@ -1,5 +1,5 @@
 /**
- * Why a start failed, in the format of `nodes/cluster/start_failures.ts`: a line with the reason, a
+ * Why a start failed, in the format of `cluster/launcher/start_failures.ts`: a line with the reason, a
  * line with what to do, an empty line, and the output of the process itself.
  */
 

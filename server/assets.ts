@@ -12,8 +12,8 @@ import mono from "@fontsource/ibm-plex-mono/files/ibm-plex-mono-latin-400-normal
   type: "bytes",
 };
 import pico from "@picocss/pico/css/pico.min.css" with { type: "text" };
-import { LaunchError } from "../nodes/cluster/launch_error.ts";
-import { explain, withoutColours } from "../nodes/cluster/start_failures.ts";
+import { LaunchError } from "../cluster/launcher/launch_error.ts";
+import { explain, withoutColours } from "../cluster/launcher/start_failures.ts";
 import { IS_PACKAGE, ownPath, SCRIPTS_FOLDER } from "../nodes/process/installation.ts";
 import experiments from "../static/experiments.css" with { type: "text" };
 import app from "../static/app.css" with { type: "text" };

@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import { DynamoClient } from "../lib/client/client.ts";
 import { askForJson } from "../lib/client/node_requests.ts";
 import type { MemberStatus } from "../lib/dynamo/types/ids.ts";
-import { readLines } from "../nodes/cluster/text_lines.ts";
+import { readLines } from "../cluster/launcher/text_lines.ts";
 import { until, withDirectory } from "./live_cluster.ts";
 
 const PROGRAM = fileURLToPath(new URL("../cli/cluster.ts", import.meta.url));

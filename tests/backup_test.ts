@@ -9,7 +9,7 @@ import { NodeError } from "../lib/client/node_requests.ts";
 import { positionOf } from "../lib/dynamo/ring/position.ts";
 import { type Version, versioning } from "../lib/dynamo/versions/versions.ts";
 import type { KeyVersions, RecordPage } from "../nodes/backup/messages.ts";
-import type { RunningCluster } from "../nodes/cluster/launcher.ts";
+import type { RunningCluster } from "../cluster/launcher/launcher.ts";
 import { until, withCluster, withDirectory } from "./live_cluster.ts";
 import { call, contextOf, get, put } from "./rest_calls.ts";
 import { PROJECT } from "./sources.ts";

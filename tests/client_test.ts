@@ -4,7 +4,7 @@ import { CounterWriter, DynamoClient, SetWriter } from "../lib/client/mod.ts";
 import { uniform } from "../lib/experiments/workload/keys.ts";
 import { runLoad } from "../lib/experiments/workload/wall_clock_load.ts";
 import { SeededRandom } from "../lib/random/seeded.ts";
-import type { RunningCluster } from "../nodes/cluster/launcher.ts";
+import type { RunningCluster } from "../cluster/launcher/launcher.ts";
 import { until, withCluster } from "./live_cluster.ts";
 
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);

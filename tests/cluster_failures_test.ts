@@ -1,7 +1,7 @@
 /** Real processes killed with SIGKILL: availability, durability, and refusals. */
 import assert from "node:assert/strict";
-import type { RunningCluster } from "../nodes/cluster/launcher.ts";
-import { launchCluster } from "../nodes/cluster/launcher.ts";
+import type { RunningCluster } from "../cluster/launcher/launcher.ts";
+import { launchCluster } from "../cluster/launcher/launcher.ts";
 import { until, withCluster, withDirectory } from "./live_cluster.ts";
 import { assertProblem, call, get, type Placed, put } from "./rest_calls.ts";
 

@@ -4,7 +4,7 @@ import { gather } from "../server/assets.ts";
 import type { LoadSender } from "../server/clusters/load_runs.ts";
 import { ClusterRegistry } from "../server/clusters/registry.ts";
 import { createDashboard } from "../server/dashboard.ts";
-import { RunStore } from "../nodes/experiments/run_store.ts";
+import { RunStore } from "../server/runs/run_store.ts";
 import { Laboratory } from "../server/runs/laboratory.ts";
 import type { RunRecord } from "../server/runs/run_record.ts";
 import { type PointsOnThread, pointsOnThread } from "./points_on_thread.ts";

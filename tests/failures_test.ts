@@ -4,8 +4,8 @@
  */
 import assert from "node:assert/strict";
 import type { ClusterConfig } from "../lib/dynamo/types/config.ts";
-import { ClusterView, contentsOf } from "../nodes/cluster/cluster_view.ts";
-import type { LaunchOptions, RunningCluster } from "../nodes/cluster/launcher.ts";
+import { ClusterView, contentsOf } from "../cluster/client/cluster_view.ts";
+import type { LaunchOptions, RunningCluster } from "../cluster/launcher/launcher.ts";
 import { until, withCluster } from "./live_cluster.ts";
 import { assertProblem, get, put } from "./rest_calls.ts";
 

@@ -11,8 +11,8 @@ import {
   type LaunchOptions,
   type NodeProcess,
   type NodeState,
-} from "../nodes/cluster/launcher.ts";
-import type { NodeTrees } from "../nodes/cluster/divergence.ts";
+} from "../cluster/launcher/launcher.ts";
+import type { NodeTrees } from "../cluster/client/divergence.ts";
 import { makeInitialConfig } from "../nodes/process/cluster_config_file.ts";
 import type { LaunchedCluster } from "../server/clusters/launched_cluster.ts";
 

@@ -7,7 +7,7 @@ import {
   launchCluster,
   type LaunchOptions,
   type RunningCluster,
-} from "../nodes/cluster/launcher.ts";
+} from "../cluster/launcher/launcher.ts";
 
 /** Runs `work` with a cluster on free ports, and closes the cluster. */
 export async function withCluster(

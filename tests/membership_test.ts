@@ -7,7 +7,7 @@
  */
 import assert from "node:assert/strict";
 import type { ClusterConfig } from "../lib/dynamo/types/config.ts";
-import type { RunningCluster } from "../nodes/cluster/launcher.ts";
+import type { RunningCluster } from "../cluster/launcher/launcher.ts";
 import { until, withCluster } from "./live_cluster.ts";
 import { type Answer, get, put } from "./rest_calls.ts";
 

@@ -1,7 +1,7 @@
 /** A cluster on five hosts through faults and changes. The hosts are network namespaces: see `network/`. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { nodeProgram } from "../nodes/cluster/node_program.ts";
+import { nodeProgram } from "../cluster/launcher/node_program.ts";
 import { withDirectory } from "./live_cluster.ts";
 import { whyNoHosts } from "./network/hosts.ts";
 import { withRelease } from "./released.ts";

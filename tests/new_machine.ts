@@ -8,7 +8,7 @@
  */
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { readLines } from "../nodes/cluster/text_lines.ts";
+import { readLines } from "../cluster/launcher/text_lines.ts";
 
 const PROJECT = fileURLToPath(new URL("..", import.meta.url));
 /** What lies at the top of a checkout and not in a fresh clone. */

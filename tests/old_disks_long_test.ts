@@ -2,9 +2,9 @@
 import { deepEqual, equal, match } from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
-import { HandStartedCluster } from "../cli/soak/hand_started_cluster.ts";
-import { ClusterView } from "../nodes/cluster/cluster_view.ts";
-import { launchCluster } from "../nodes/cluster/launcher.ts";
+import { HandStartedCluster } from "../cluster/soak/hand_started_cluster.ts";
+import { ClusterView } from "../cluster/client/cluster_view.ts";
+import { launchCluster } from "../cluster/launcher/launcher.ts";
 import { until, withCluster, withDirectory } from "./live_cluster.ts";
 import { operatorOf } from "./operator.ts";
 import { moveToFreePorts, withReleasedData } from "./released_data.ts";

@@ -5,8 +5,8 @@ import { request } from "node:https";
 import { basename, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
-import { LOCK, MARK, sweep } from "../nodes/cluster/temporary_directories.ts";
-import { readLines } from "../nodes/cluster/text_lines.ts";
+import { LOCK, MARK, sweep } from "../cluster/launcher/temporary_directories.ts";
+import { readLines } from "../cluster/launcher/text_lines.ts";
 import { listen } from "../nodes/process/listen.ts";
 import { behaveAsOn, operatingSystem } from "../nodes/process/operating_system.ts";
 import { holderOf } from "../nodes/process/port_holder.ts";
@@ -108,7 +108,7 @@ Deno.test("Windows: a paused node ends when its launcher is killed", () =>
     const options = JSON.stringify({ ...ONE_NODE, port: 0, dataDir: join(root, "data") });
     await Deno.writeTextFile(
       program,
-      `import { launchCluster } from "${import.meta.resolve("../nodes/cluster/launcher.ts")}";
+      `import { launchCluster } from "${import.meta.resolve("../cluster/launcher/launcher.ts")}";
       const cluster = await launchCluster(${options});
       await cluster.pause("n1");
       console.log("paused " + cluster.node("n1").pid);`,

@@ -1,9 +1,9 @@
 /** The soak's acts on hand-started nodes: this version stands them, and their checks can fail. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { type Act, ACTS, isOperatorAct } from "../cli/soak/acts.ts";
+import { type Act, ACTS, isOperatorAct } from "../cluster/soak/acts.ts";
 import { describe } from "../cli/soak/report.ts";
-import { runSoak, type SoakOptions } from "../cli/soak/run.ts";
+import { runSoak, type SoakOptions } from "../cluster/soak/run.ts";
 import { withRelease } from "./released.ts";
 
 /** A soak that lasts until each act has happened once. */

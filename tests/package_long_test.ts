@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { COMMANDS } from "../cli/dynamo/commands.ts";
-import { NODE_V8_FLAGS } from "../nodes/cluster/node_runtime.ts";
+import { NODE_V8_FLAGS } from "../cluster/launcher/node_runtime.ts";
 import { VERSION } from "../nodes/process/version.ts";
 import { untilRunning } from "./dashboard_process.ts";
 import {

@@ -1,8 +1,8 @@
 /** The data of each released version opens whole, under a launcher and in nodes started by hand. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { ClusterView } from "../nodes/cluster/cluster_view.ts";
-import { launchCluster } from "../nodes/cluster/launcher.ts";
+import { ClusterView } from "../cluster/client/cluster_view.ts";
+import { launchCluster } from "../cluster/launcher/launcher.ts";
 import { refusal, start, type Started } from "../nodes/process/node_under_test.ts";
 import { freePorts } from "../nodes/process/ports.ts";
 import { until } from "./live_cluster.ts";

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { runScenario } from "../lib/simulation/run.ts";
 import { parseScenario } from "../lib/simulation/scenario/scenario.ts";
-import { runScenarioLive } from "../nodes/live_scenario/run.ts";
+import { runScenarioLive } from "../cluster/scenario/run.ts";
 import { withDirectory } from "./live_cluster.ts";
 
 const PROJECT = dirname(dirname(fileURLToPath(import.meta.url)));

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { runScenario } from "../lib/simulation/run.ts";
 import { parseScenario } from "../lib/simulation/scenario/scenario.ts";
-import { runScenarioLive } from "../nodes/live_scenario/run.ts";
+import { runScenarioLive } from "../cluster/scenario/run.ts";
 
 const BACKGROUND = { gossipIntervalMs: 200, handoffIntervalMs: 200, antiEntropyIntervalMs: 300 };
 

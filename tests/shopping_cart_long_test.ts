@@ -1,7 +1,7 @@
 import { deepEqual } from "node:assert/strict";
 import { prepare } from "../lib/experiments/catalogue/catalogue.ts";
 import { SeededRandom } from "../lib/random/seeded.ts";
-import { clusterLauncher } from "../nodes/cluster/experiment_clusters.ts";
+import { clusterLauncher } from "../cluster/experiments/experiment_clusters.ts";
 
 Deno.test("shopping-cart: its checks hold on real processes", async () => {
   const { signal } = new AbortController();

@@ -1,8 +1,8 @@
 /** A key that is as full as it may be, on real processes: everything that moves records still works. */
 import assert from "node:assert/strict";
 import { CounterWriter, DynamoClient, resolveSet, SetWriter } from "../lib/client/mod.ts";
-import { untilConverged } from "../nodes/cluster/cluster_convergence.ts";
-import { ClusterView } from "../nodes/cluster/cluster_view.ts";
+import { untilConverged } from "../cluster/client/convergence.ts";
+import { ClusterView } from "../cluster/client/cluster_view.ts";
 import { until, withCluster } from "./live_cluster.ts";
 
 const KEY = "full";

@@ -1,15 +1,15 @@
 /** A rolling upgrade: hand-started nodes of a release are replaced one by one, under load. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { AvailabilityMeter } from "../cli/soak/availability.ts";
-import { HandStartedCluster } from "../cli/soak/hand_started_cluster.ts";
-import { Ledger } from "../cli/soak/ledger.ts";
-import { clientOf, errorOf } from "../cli/soak/probes.ts";
-import { SetClient, SetKeys } from "../cli/soak/set_client.ts";
-import { verify } from "../cli/soak/verify.ts";
+import { AvailabilityMeter } from "../cluster/soak/availability.ts";
+import { HandStartedCluster } from "../cluster/soak/hand_started_cluster.ts";
+import { Ledger } from "../cluster/soak/ledger.ts";
+import { clientOf, errorOf } from "../cluster/soak/probes.ts";
+import { SetClient, SetKeys } from "../cluster/soak/set_client.ts";
+import { verify } from "../cluster/soak/verify.ts";
 import { SeededRandom } from "../lib/random/seeded.ts";
-import { untilConverged } from "../nodes/cluster/cluster_convergence.ts";
-import { nodeProgram } from "../nodes/cluster/node_program.ts";
+import { untilConverged } from "../cluster/client/convergence.ts";
+import { nodeProgram } from "../cluster/launcher/node_program.ts";
 import { statusOf, until } from "./live_cluster.ts";
 import { operatorOf } from "./operator.ts";
 import { withRelease } from "./released.ts";

@@ -61,7 +61,11 @@ async function writeKinds(url: string, prefix: string, written: Written): Promis
 
 /** Five nodes of a launcher. One joins, one leaves, one is removed, and hints wait for n4. */
 async function launched(): Promise<Written> {
-  const launcher = ["nodes/cluster/launcher.ts", "nodes/launcher.ts"]
+  const launcher = [
+    "cluster/launcher/launcher.ts",
+    "nodes/cluster/launcher.ts",
+    "nodes/launcher.ts",
+  ]
     .map((path) => join(release as string, path)).find(existsSync) as string;
   const { launchCluster } = await import(pathToFileURL(launcher).href);
   const config = { partitions: 16, timeoutMs: 10_000 };

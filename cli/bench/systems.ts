@@ -3,7 +3,7 @@
  * loopback with data in a temporary directory.
  */
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
-import { launchCluster } from "../../nodes/cluster/launcher.ts";
+import { launchCluster } from "../../cluster/launcher/launcher.ts";
 import { freePorts } from "../../nodes/process/ports.ts";
 import type { Dialect } from "./load.ts";
 

@@ -1,5 +1,5 @@
 /** The flags with which Deno runs each command. The tasks in `deno.json` repeat them. */
-import { NODE_V8_FLAGS } from "../../nodes/cluster/node_runtime.ts";
+import { NODE_V8_FLAGS } from "../../cluster/launcher/node_runtime.ts";
 import type { CommandName } from "./commands.ts";
 
 /** With V8's usual young generation, a simulation spends half of its time collecting garbage. */

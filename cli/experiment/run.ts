@@ -13,8 +13,8 @@ import {
   type RunProgress,
   type Shard,
 } from "../../lib/experiments/runner.ts";
-import { environmentOf } from "../../nodes/experiments/environment.ts";
-import { computePoints } from "../../nodes/experiments/points.ts";
+import { environmentOf } from "../../cluster/experiments/environment.ts";
+import { computePoints } from "../../cluster/experiments/points.ts";
 import { VERSION } from "../../nodes/process/version.ts";
 import { duration } from "../duration.ts";
 import { showProgress } from "../progress.ts";

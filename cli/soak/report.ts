@@ -1,9 +1,9 @@
 /** Describes the result of a soak to a person: what happened, sums that add up, and each check. */
-import type { Convergence } from "../../nodes/cluster/cluster_convergence.ts";
-import type { Availability, Share } from "./availability.ts";
-import { ACTS, isOperatorAct } from "./acts.ts";
-import type { FailedAct } from "./operator.ts";
-import type { SoakReport } from "./run.ts";
+import type { Convergence } from "../../cluster/client/convergence.ts";
+import type { Availability, Share } from "../../cluster/soak/availability.ts";
+import { ACTS, isOperatorAct } from "../../cluster/soak/acts.ts";
+import type { FailedAct } from "../../cluster/soak/operator.ts";
+import type { SoakReport } from "../../cluster/soak/run.ts";
 
 const SHOWN_MAX = 10;
 

@@ -10,7 +10,7 @@ import {
   type LiveRunResult,
   runScenarioLive,
   UnsupportedFaultsError,
-} from "../../nodes/live_scenario/run.ts";
+} from "../../cluster/scenario/run.ts";
 import { EXIT_REFUSED, fail } from "../options.ts";
 import { describeChecks, describeUnproven } from "../simulation_report.ts";
 

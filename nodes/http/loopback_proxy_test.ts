@@ -51,7 +51,7 @@ Deno.test("a command and the launcher bypass the proxy", async () => {
   const url = `http://127.0.0.1:${server.addr.port}/{key}`;
   deepEqual(await proxiedBy(["run", "-A", "--cached-only", load, url, ...flags]), []);
   const program = `
-    import { launchCluster } from "${import.meta.resolve("../cluster/launcher.ts")}";
+    import { launchCluster } from "${import.meta.resolve("../../cluster/launcher/launcher.ts")}";
     const config = { n: 1, r: 1, w: 1 };
     const cluster = await launchCluster({ nodes: 1, port: 0, config, allowFaults: true });
     await cluster.setFaults("n1", null).finally(() => cluster.close());`;

@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import { MembershipClient } from "../../lib/client/membership_client.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import { until, withDirectory } from "../../tests/live_cluster.ts";
-import { nodeProgram } from "../cluster/node_program.ts";
+import { nodeProgram } from "../../cluster/launcher/node_program.ts";
 import { directFetch } from "../client/direct_fetch.ts";
 import { ENVELOPE_HEADER, JSON_LINES, PROTOCOL_VERSION } from "../rpc/messages.ts";
 import { CERT, KEY } from "../rpc/testing/certificates.ts";

@@ -20,8 +20,8 @@ export const CHILD_PROGRAMS = [
   "cli/bench/simulation_program.ts",
   "cli/fuzz/worker.ts",
   "cli/wars_worker.ts",
-  "nodes/experiments/points_process.ts",
-  "nodes/experiments/worker.ts",
+  "server/runs/points_process.ts",
+  "cluster/experiments/worker.ts",
 ] as const;
 
 /** The folder in `dist/` with the scripts of the pages. */

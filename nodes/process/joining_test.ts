@@ -1,7 +1,11 @@
 /** Nodes that join, leave and are removed: real processes, operated by command line and REST. */
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
-import { launchCluster, type LaunchOptions, type RunningCluster } from "../cluster/launcher.ts";
+import {
+  launchCluster,
+  type LaunchOptions,
+  type RunningCluster,
+} from "../../cluster/launcher/launcher.ts";
 import { withDirectory } from "../../tests/live_cluster.ts";
 import { refusal, start, type Started } from "./node_under_test.ts";
 import { freePorts } from "./ports.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { readLines } from "../cluster/text_lines.ts";
+import { readLines } from "../../cluster/launcher/text_lines.ts";
 import { freePorts, shareOfFreePorts, takenPorts } from "./ports.ts";
 
 const HOST = "127.0.0.1";

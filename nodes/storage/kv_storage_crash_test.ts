@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
-import { readLines } from "../cluster/text_lines.ts";
+import { readLines } from "../../cluster/launcher/text_lines.ts";
 import { openStorage } from "./open_storage.ts";
 import { textIn } from "./testing/storage_under_test.ts";
 

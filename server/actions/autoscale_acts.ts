@@ -1,7 +1,7 @@
 /** Switches a cluster's autoscaler on and off, for the API and the form. */
 import type { AutoscaleSettings } from "../../lib/autoscale/live_settings.ts";
 import { policyProblem } from "../../lib/autoscale/policy.ts";
-import type { ScaledCluster } from "../../nodes/cluster/autoscaler.ts";
+import type { ScaledCluster } from "../../cluster/autoscale/autoscaler.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import type { LiveCluster } from "../clusters/live_cluster.ts";
 import type { ClusterRegistry } from "../clusters/registry.ts";

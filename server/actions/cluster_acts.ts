@@ -1,7 +1,7 @@
 /** Actions on all nodes of a cluster, for the API and the forms. */
 import { CLUSTER_ACTS, type ClusterAct } from "../../contract/api.ts";
 import { allowedActs } from "../../contract/cluster/allowed_acts.ts";
-import type { NodeProcess } from "../../nodes/cluster/launcher.ts";
+import type { NodeProcess } from "../../cluster/launcher/launcher.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import type { LaunchedCluster } from "../clusters/launched_cluster.ts";
 import type { LiveCluster } from "../clusters/live_cluster.ts";

@@ -1,7 +1,7 @@
 /** Plans, commits and follows membership changes, for the API and the forms. */
 import type { ChangePlan, ClusterTransfers, LostRanges } from "../../contract/api.ts";
-import { type ChangeRequest, LaunchError } from "../../nodes/cluster/launcher.ts";
-import { MembershipRequests } from "../../nodes/cluster/membership_requests.ts";
+import { type ChangeRequest, LaunchError } from "../../cluster/launcher/launcher.ts";
+import { MembershipRequests } from "../../cluster/launcher/membership_requests.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import { requireNode } from "../clusters/launched_cluster.ts";
 import type { ClusterRegistry, Registered } from "../clusters/registry.ts";

@@ -3,7 +3,7 @@
  * `?planId=` commits exactly that plan.
  */
 import type { z } from "@hono/zod-openapi";
-import type { ChangeRequest } from "../../nodes/cluster/launcher.ts";
+import type { ChangeRequest } from "../../cluster/launcher/launcher.ts";
 import { jsonAnswer } from "../../nodes/http/json_answer.ts";
 import { parseQuery } from "../api/input.ts";
 import { ChangeQuery } from "../api/schemas_membership.ts";

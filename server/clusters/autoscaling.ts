@@ -1,7 +1,7 @@
 /** The autoscaler of one of the dashboard's clusters: its switch, and its last decisions. */
 import type { AutoscaleView } from "../../contract/api.ts";
 import type { AutoscaleSettings, LiveDecision } from "../../lib/autoscale/live_settings.ts";
-import { Autoscaler, type ScaledCluster } from "../../nodes/cluster/autoscaler.ts";
+import { Autoscaler, type ScaledCluster } from "../../cluster/autoscale/autoscaler.ts";
 
 const DECISIONS_MAX = 100;
 

@@ -12,8 +12,8 @@ import type {
 import { NO_HISTORY, withMarker, withSample } from "../../contract/cluster/cluster_history.ts";
 import { hintsHeld } from "../../contract/cluster/suspicion.ts";
 import type { RingState } from "../../lib/dynamo/ring/ring_state.ts";
-import { DivergenceWatch } from "../../nodes/cluster/divergence.ts";
-import type { NodeChange } from "../../nodes/cluster/launcher.ts";
+import { DivergenceWatch } from "../../cluster/client/divergence.ts";
+import type { NodeChange } from "../../cluster/launcher/launcher.ts";
 import type { WatchedCluster } from "./launched_cluster.ts";
 import { RequestRates } from "./request_rates.ts";
 

@@ -5,7 +5,7 @@
  */
 import { type ActiveFault, type FaultOrder, LINK_FAULTS } from "../../contract/api.ts";
 import { describeFault } from "../../contract/cluster/fault_words.ts";
-import type { FaultRequest } from "../../nodes/cluster/launcher.ts";
+import type { FaultRequest } from "../../cluster/launcher/launcher.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import type { LaunchedCluster } from "./launched_cluster.ts";
 

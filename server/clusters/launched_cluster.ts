@@ -1,5 +1,5 @@
 /** A running cluster as the dashboard uses it. */
-import type { NodeProcess, RunningCluster } from "../../nodes/cluster/launcher.ts";
+import type { NodeProcess, RunningCluster } from "../../cluster/launcher/launcher.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 
 /** The part of {@link RunningCluster} that the dashboard uses. Tests implement it. */

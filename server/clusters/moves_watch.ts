@@ -8,7 +8,7 @@ import { askForJson } from "../../lib/client/node_requests.ts";
 import { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { RingMember, RingState, Token } from "../../lib/dynamo/ring/ring_state.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
-import type { NodeAddress } from "../../nodes/cluster/membership_requests.ts";
+import type { NodeAddress } from "../../cluster/launcher/membership_requests.ts";
 import type { WatchedCluster } from "./launched_cluster.ts";
 
 export const NO_TRANSFERS: TransfersView = { left: 0, most: 0, leaving: [] };

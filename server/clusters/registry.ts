@@ -1,6 +1,6 @@
 /** The clusters of this dashboard, by name. They end with the dashboard at the latest. */
 import { LAUNCH_LIMITS } from "../../contract/forms/launch_fields.ts";
-import type { LaunchOptions } from "../../nodes/cluster/launcher.ts";
+import type { LaunchOptions } from "../../cluster/launcher/launcher.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import { NAME } from "../api/schemas.ts";
 import type { AttachedCluster } from "./attached_cluster.ts";

@@ -2,7 +2,7 @@
 import type { ClusterPageProps } from "../../islands/cluster/cluster_page.tsx";
 import { CHANGE_KINDS } from "../../contract/api.ts";
 import type { WantedChange } from "../../islands/cluster/cluster_api.ts";
-import type { ChangeRequest } from "../../nodes/cluster/launcher.ts";
+import type { ChangeRequest } from "../../cluster/launcher/launcher.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import { parse } from "../api/input.ts";
 import { NewNode } from "../api/schemas_membership.ts";

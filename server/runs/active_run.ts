@@ -2,9 +2,9 @@
 import type { RunShare } from "../../contract/run_api.ts";
 import type { Prepared } from "../../lib/experiments/experiment.ts";
 import { type PointResult, readPoint } from "../../lib/experiments/report/result.ts";
-import type { PointsChild } from "../../nodes/experiments/points_child.ts";
-import type { Message, Order } from "../../nodes/experiments/messages.ts";
-import type { RunStore } from "../../nodes/experiments/run_store.ts";
+import type { PointsChild } from "./points_child.ts";
+import type { Message, Order } from "./points_messages.ts";
+import type { RunStore } from "./run_store.ts";
 import type { RunRecord } from "./run_record.ts";
 
 /** Starts a process that computes points: `points_child.ts`, or a fake one in tests. */

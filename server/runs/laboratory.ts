@@ -20,7 +20,7 @@ import { CATALOGUE, CHAPTERS } from "../../lib/experiments/catalogue/catalogue.t
 import { describeExperiment } from "../../lib/experiments/catalogue/description.ts";
 import { type Engine, ENGINES } from "../../lib/experiments/experiment.ts";
 import { ParameterError } from "../../lib/experiments/parameters.ts";
-import type { RunStore } from "../../nodes/experiments/run_store.ts";
+import type { RunStore } from "./run_store.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import type { RunBody } from "../api/schemas_runs.ts";
 import type { StartPoints } from "./active_run.ts";

@@ -6,7 +6,7 @@
  * be written, or another dashboard has it, runs are kept in memory until this dashboard ends.
  */
 import { resolve } from "node:path";
-import { RunStore } from "../../nodes/experiments/run_store.ts";
+import { RunStore } from "./run_store.ts";
 import { IS_PACKAGE, ownPath } from "../../nodes/process/installation.ts";
 import { StorageError } from "../../nodes/storage/storage.ts";
 import type { RunRecord } from "./run_record.ts";

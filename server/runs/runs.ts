@@ -16,8 +16,8 @@ import {
   resultOf,
 } from "../../lib/experiments/report/result.ts";
 import type { RunPlan } from "../../lib/experiments/run_plan.ts";
-import { environmentOf } from "../../nodes/experiments/environment.ts";
-import type { RunStore } from "../../nodes/experiments/run_store.ts";
+import { environmentOf } from "../../cluster/experiments/environment.ts";
+import type { RunStore } from "./run_store.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import { StorageError } from "../../nodes/storage/storage.ts";
 import { ActiveRun, POINT, type StartPoints } from "./active_run.ts";

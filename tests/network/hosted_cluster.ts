@@ -1,9 +1,9 @@
 /** A cluster with one node on each host, with TLS, a secret and a token. Its files are in the cwd. */
 import { join } from "node:path";
-import { runByHand } from "../../cli/soak/hand_started_node.ts";
+import { runByHand } from "../../cluster/soak/hand_started_node.ts";
 import type { Fetch } from "../../lib/client/http.ts";
 import { directFetch } from "../../nodes/client/direct_fetch.ts";
-import { readLines } from "../../nodes/cluster/text_lines.ts";
+import { readLines } from "../../cluster/launcher/text_lines.ts";
 import { until } from "../live_cluster.ts";
 import { PROJECT } from "../sources.ts";
 import { Host, PORT, run } from "./hosts.ts";

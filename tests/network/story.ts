@@ -3,8 +3,8 @@
  * this version as arguments. Clients add elements to sets all the while, and a ledger has each outcome.
  */
 import assert from "node:assert/strict";
-import { Ledger, setOfText } from "../../cli/soak/ledger.ts";
-import { SetClient, SetKeys } from "../../cli/soak/set_client.ts";
+import { Ledger, setOfText } from "../../cluster/soak/ledger.ts";
+import { SetClient, SetKeys } from "../../cluster/soak/set_client.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import type { KeyVersions } from "../../nodes/backup/messages.ts";
 import { until } from "../live_cluster.ts";

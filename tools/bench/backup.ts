@@ -11,7 +11,7 @@ import { ExportText } from "../../cli/admin/backup/file_format.ts";
 import { usageOf } from "../../cli/bench/process_usage.ts";
 import { runtimeFlagsOf } from "../../cli/dynamo/runtime.ts";
 import { clusterConfig } from "../../lib/dynamo/types/config.ts";
-import { launchCluster, type RunningCluster } from "../../nodes/cluster/launcher.ts";
+import { launchCluster, type RunningCluster } from "../../cluster/launcher/launcher.ts";
 
 const ADMIN = fileURLToPath(new URL("../../cli/admin.ts", import.meta.url));
 const VALUE = new Uint8Array(100).fill(120).toBase64();

@@ -9,6 +9,7 @@
  * both. Each has three nodes with N=3 R=W=2, 64 clients and values of 100 bytes. With `--keys` that many
  * are written first, and gets read all of them; otherwise they read those of the last round.
  */
+import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
@@ -16,7 +17,7 @@ import { runBenchLoad } from "../../cli/bench/load.ts";
 import { usageOf } from "../../cli/bench/process_usage.ts";
 import { formatQuartiles, quartilesOf } from "../../cli/bench/quartiles.ts";
 
-type Launcher = typeof import("../../nodes/cluster/launcher.ts");
+type Launcher = typeof import("../../cluster/launcher/launcher.ts");
 
 interface Cluster {
   readonly checkout: string;
@@ -25,14 +26,16 @@ interface Cluster {
   close(): Promise<void>;
 }
 
+/** The launcher's path differs between releases. */
+const LAUNCHER_PATHS = ["cluster/launcher/launcher.ts", "nodes/cluster/launcher.ts"];
 const CLIENTS = 64;
 const VALUE_BYTES = 100;
 const OPERATIONS = ["put", "get"] as const;
 
 async function start(checkout: string): Promise<Cluster> {
-  const { launchCluster }: Launcher = await import(
-    pathToFileURL(resolve(checkout, "nodes/cluster/launcher.ts")).href
-  );
+  const launcher = LAUNCHER_PATHS.map((path) => resolve(checkout, path)).find(existsSync);
+  if (launcher === undefined) throw new Error(`${checkout} is not a checkout: it has no launcher`);
+  const { launchCluster }: Launcher = await import(pathToFileURL(launcher).href);
   const cluster = await launchCluster({ nodes: 3, port: 0, config: { n: 3, r: 2, w: 2 } });
   return {
     checkout,

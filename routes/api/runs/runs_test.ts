@@ -3,7 +3,7 @@ import { dashboardFixture } from "../../../tests/dashboard_fixture.ts";
 import { until } from "../../../tests/live_cluster.ts";
 import { prepare } from "../../../lib/experiments/catalogue/catalogue.ts";
 import { runPoint } from "../../../lib/experiments/runner.ts";
-import { RunStore } from "../../../nodes/experiments/run_store.ts";
+import { RunStore } from "../../../server/runs/run_store.ts";
 import { StorageError } from "../../../nodes/storage/storage.ts";
 import type { RunView } from "../../../contract/run_api.ts";
 import type { RunRecord } from "../../../server/runs/run_record.ts";

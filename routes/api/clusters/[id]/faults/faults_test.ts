@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { ActiveFault, ClusterHistory } from "../../../../../contract/api.ts";
-import { LaunchError } from "../../../../../nodes/cluster/launcher.ts";
+import { LaunchError } from "../../../../../cluster/launcher/launcher.ts";
 import { readFaults } from "../../../../../nodes/faults/fault_settings.ts";
 import { dashboardFixture } from "../../../../../tests/dashboard_fixture.ts";
 import { until } from "../../../../../tests/live_cluster.ts";

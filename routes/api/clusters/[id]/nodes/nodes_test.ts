@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { LaunchError } from "../../../../../nodes/cluster/launcher.ts";
+import { LaunchError } from "../../../../../cluster/launcher/launcher.ts";
 import { dashboardFixture } from "../../../../../tests/dashboard_fixture.ts";
 import type { FakeCluster } from "../../../../../tests/fake_cluster.ts";
 

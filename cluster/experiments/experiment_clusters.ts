@@ -1,0 +1,34 @@
+/** Clusters of real processes for live experiments: the launcher behind `lib/experiments`' interface. */
+import type { ClusterLauncher } from "../../lib/experiments/engines/live_cluster.ts";
+import { launchCluster } from "../launcher/launcher.ts";
+
+/** Starts clusters that close at the latest when `signal` aborts, so no process outlives the run. */
+export function clusterLauncher(signal: AbortSignal): ClusterLauncher {
+  return async ({ nodes, config, latency, seed, allowFaults = false }) => {
+    const cluster = await launchCluster({
+      nodes,
+      config,
+      allowFaults,
+      port: 0,
+      signal,
+      ...(latency === undefined ? {} : { latency }),
+      ...(seed === undefined ? {} : { seed }),
+    });
+    let closing: Promise<void> | null = null;
+    const close = () => closing ??= cluster.close();
+    signal.addEventListener("abort", close, { once: true });
+    return {
+      nodes: cluster.nodes.map(({ id, url }) => ({ id, url })),
+      partition: async (groups) => {
+        await Promise.all(cluster.nodes.map(({ id }) => {
+          const nodes = groups.filter((group) => !group.includes(id)).flat();
+          return cluster.setFaults(id, nodes.length === 0 ? null : { partition: { nodes } });
+        }));
+      },
+      close: async () => {
+        signal.removeEventListener("abort", close);
+        await close();
+      },
+    };
+  };
+}

@@ -1,0 +1,295 @@
+/**
+ * One node as a child process of the launcher. It starts with the fewest permissions possible, reports
+ * when it serves, and ends when the launcher ends.
+ *
+ * A child's stdin is a pipe that only the launcher holds. However the launcher ends, even by SIGKILL,
+ * the system closes the pipe and the child ends. A child that is stopped by SIGSTOP does not notice
+ * that, so {@link PauseWatchdog} continues it. See `parent_pipe.ts` for the child's side.
+ */
+import { dirname, join, relative, resolve } from "node:path";
+import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import { operatingSystem } from "../../nodes/process/operating_system.ts";
+import { ORDERS, PAUSED_LINE } from "../../nodes/process/parent_pipe.ts";
+import { LaunchError } from "./launch_error.ts";
+import { RUN_NODE } from "./node_runtime.ts";
+import { explain, quoted, withoutColours } from "./start_failures.ts";
+import { startTimeoutMs } from "./start_timeout.ts";
+import { readLines } from "./text_lines.ts";
+
+/** How to start a node. */
+export interface NodeStart {
+  readonly id: NodeId;
+  /** The path of the program: see `node_program.ts`. */
+  readonly program: string;
+  /** Where it listens: `http://host:port`. */
+  readonly url: string;
+  /** Its own directory, the only one that it may write to. */
+  readonly directory: string;
+  readonly initialConfigFile: string;
+  readonly secretFile: string;
+  readonly latency?: string | undefined;
+  readonly loss?: number | undefined;
+  readonly allowFaults?: boolean | undefined;
+  readonly allowOrigins?: readonly string[] | undefined;
+  readonly profileDir?: string | undefined;
+}
+
+/** How a process ended. */
+export interface NodeExit {
+  readonly pid: number;
+  /** The exit code, or as in a shell 128 + signal if a signal ended it. */
+  readonly code: number;
+  readonly signal: string | null;
+  /** The end of what it wrote on stderr. */
+  readonly stderrTail: string;
+}
+
+const STDERR_LINES_MAX = 30;
+/** In a node's own directory. */
+export const NODE_DATABASE = "node.sqlite3";
+
+export class NodeChild {
+  readonly pid: number;
+  /** Resolves when the node serves. Rejects with {@link LaunchError} if it ends first or takes too long. */
+  readonly ready: Promise<void>;
+  /** Resolves when the process is gone and its pipes are closed. */
+  readonly exited: Promise<NodeExit>;
+  private readonly child: Deno.ChildProcess;
+  private readonly stderrLines: string[] = [];
+  private onReadyLine: () => void = () => {};
+  private onPausedLine: () => void = () => {};
+  private isEndedByLauncher = false;
+  private watchdog: PauseWatchdog | null = null;
+  private watchdogStopped: Promise<void> = Promise.resolve();
+  private readonly stdin: WritableStreamDefaultWriter<Uint8Array>;
+
+  /**
+   * Starts the process. `onOutput` gets each line that it writes to stderr. `others` is how many nodes
+   * start at the same time.
+   */
+  constructor(start: NodeStart, onOutput: (line: string) => void, others = 0) {
+    this.child = new Deno.Command(Deno.execPath(), {
+      ...commandOf(start),
+      stdin: "piped",
+      stdout: "piped",
+      stderr: "piped",
+    }).spawn();
+    this.pid = this.child.pid;
+    this.stdin = this.child.stdin.getWriter();
+    const readyLine = new Promise<void>((resolve) => this.onReadyLine = resolve);
+    this.exited = this.watch(onOutput);
+    this.ready = this.untilReady(start, readyLine, startTimeoutMs(databaseOf(start), others));
+    // If nobody waits for `ready`, `exited` reports the failure.
+    this.ready.catch(() => {});
+  }
+
+  /** Ends the process at once. Does nothing if it is gone already. */
+  kill(): void {
+    this.isEndedByLauncher = true;
+    // Before the signal, so that the watchdog cannot signal a process id that is free again.
+    this.stopWatchdog();
+    sendSignal(this.child, "SIGKILL");
+  }
+
+  /** Asks the node to complete its requests and end. On Windows, SIGTERM would kill it instead. */
+  stop(): void {
+    this.isEndedByLauncher = true;
+    this.closeStdin();
+  }
+
+  /** Resolves when the node answers nothing any more, or is gone. */
+  pause(): Promise<unknown> {
+    if (operatingSystem().hasUnixSignals) {
+      this.watchdog = new PauseWatchdog(this.pid);
+      return Promise.resolve(sendSignal(this.child, "SIGSTOP"));
+    }
+    const paused = new Promise<void>((resolve) => this.onPausedLine = resolve);
+    this.order("pause");
+    return Promise.race([paused, this.exited]);
+  }
+
+  async resume(): Promise<void> {
+    if (!operatingSystem().hasUnixSignals) return await this.order("resume");
+    sendSignal(this.child, "SIGCONT");
+    await this.stopWatchdog();
+  }
+
+  /** The pipe fails only if the process has ended, which `exited` reports. */
+  private order(name: keyof typeof ORDERS): Promise<void> {
+    return this.stdin.write(Uint8Array.of(ORDERS[name])).catch(() => {});
+  }
+
+  /** The pipe may be closed already, or its process may have ended. Neither does harm. */
+  private closeStdin(): Promise<void> {
+    return this.stdin.close().catch(() => {});
+  }
+
+  private stopWatchdog(): Promise<void> {
+    if (this.watchdog !== null) this.watchdogStopped = this.watchdog.stop();
+    this.watchdog = null;
+    return this.watchdogStopped;
+  }
+
+  private async watch(onOutput: (line: string) => void): Promise<NodeExit> {
+    const outputs = [
+      readLines(this.child.stdout, (line) => {
+        if (isReadyLine(line)) this.onReadyLine();
+        if (line === PAUSED_LINE) this.onPausedLine();
+      }),
+      readLines(this.child.stderr, (coloured) => {
+        const line = withoutColours(coloured);
+        this.stderrLines.push(line);
+        if (this.stderrLines.length > STDERR_LINES_MAX) this.stderrLines.shift();
+        onOutput(line);
+      }),
+    ];
+    const { code, signal } = await this.child.status;
+    await Promise.all([...outputs, this.stopWatchdog(), this.closeStdin()]);
+    return { pid: this.pid, code, signal, stderrTail: this.stderrLines.join("\n") };
+  }
+
+  private async untilReady(
+    start: NodeStart,
+    readyLine: Promise<void>,
+    timeoutMs: number,
+  ): Promise<void> {
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const late = new Promise<"late">((resolve) => {
+      timer = setTimeout(() => resolve("late"), timeoutMs);
+    });
+    const first = await Promise.race([readyLine, this.exited, late]);
+    clearTimeout(timer);
+    if (first === undefined) return;
+    const isEndedByLauncher = this.isEndedByLauncher && first !== "late";
+    if (first === "late") this.kill();
+    throw isEndedByLauncher
+      ? new LaunchError("failed", `Node ${start.id} was stopped before it served`)
+      : failureOf(start, first === "late" ? timeoutMs : first, this.stderrLines.join("\n"));
+  }
+}
+
+/** Why a node did not start, and what to do about it. `end` is how it ended, or after how many ms it was late. */
+function failureOf(start: NodeStart, end: NodeExit | number, output: string): LaunchError {
+  const explained = (why: string, rest: string) =>
+    `Node ${start.id} could not start: ${why}.\n${rest}`;
+  if (typeof end === "number") {
+    const why = `it did not serve within ${end / 1_000} s, and was killed`;
+    const advice = "The machine may be too busy: start fewer nodes, or try again.";
+    return new LaunchError("failed", `${explained(why, advice)}\n\n${quoted(output)}`);
+  }
+  const { port } = new URL(start.url);
+  const known = explain(output, { port, directory: start.directory });
+  if (known !== null) {
+    return new LaunchError("failed", explained(known.why, known.advice), known.cause);
+  }
+  if (end.signal === "SIGKILL") {
+    const why = "the system killed it (SIGKILL), most likely because memory ran out";
+    const advice = "Close other programs, or start fewer nodes.";
+    return new LaunchError("failed", explained(why, advice), "out-of-memory");
+  }
+  const why = `it ended with ${describeExit(end)}`;
+  return new LaunchError("failed", explained(why, `\n${quoted(output)}`));
+}
+
+export function sendSignal(child: Deno.ChildProcess, signal: Deno.Signal): void {
+  try {
+    child.kill(signal);
+  } catch (error) {
+    // For a child that has ended, Deno throws TypeError or NotFound, depending on timing.
+    if (!(error instanceof TypeError || error instanceof Deno.errors.NotFound)) throw error;
+  }
+}
+
+function commandOf(start: NodeStart): Deno.CommandOptions {
+  const env: Record<string, string> = { ...Deno.env.toObject(), NO_COLOR: "1" };
+  if (!start.directory.includes(",")) return { args: argumentsOf(start, (path) => path), env };
+  // Commas separate the paths of a permission, and Deno has no escape for them. So the node runs in
+  // the cluster's directory, and its permissions are relative. Deno compares them with the real path
+  // of that directory, without symbolic links.
+  const base = dirname(start.directory);
+  const cwd = Deno.realPathSync(base);
+  const real = (path: string) => join(cwd, relative(base, path));
+  const moved: NodeStart = {
+    ...start,
+    directory: real(start.directory),
+    initialConfigFile: real(start.initialConfigFile),
+    secretFile: real(start.secretFile),
+    profileDir: start.profileDir === undefined ? undefined : resolve(start.profileDir),
+  };
+  if (env.DENO_DIR) env.DENO_DIR = resolve(env.DENO_DIR);
+  return { args: argumentsOf(moved, (path) => relative(cwd, path)), env, cwd };
+}
+
+/** `permitted` gives a path as it is written in a permission. */
+function argumentsOf(start: NodeStart, permitted: (path: string) => string): string[] {
+  const pathList = (...paths: string[]) => paths.map(permitted).join(",");
+  const { hostname, port } = new URL(start.url);
+  return [
+    ...RUN_NODE,
+    ...(start.profileDir === undefined ? [] : ["--cpu-prof", `--cpu-prof-dir=${start.profileDir}`]),
+    // Every port of its host, because the ports of nodes that join later are not known yet.
+    `--allow-net=${hostname}`,
+    `--allow-read=${pathList(start.directory, start.initialConfigFile, start.secretFile)}`,
+    `--allow-write=${pathList(start.directory)}`,
+    // The size of the disk and its free space, for the store's reserve; the memory, for the limit of keys.
+    "--allow-sys=statfs,systemMemoryInfo",
+    start.program,
+    "--child",
+    "--id",
+    start.id,
+    "--host",
+    hostname,
+    "--port",
+    port,
+    "--kv",
+    databaseOf(start),
+    "--initial-config",
+    start.initialConfigFile,
+    "--secret-file",
+    start.secretFile,
+    ...(start.latency === undefined ? [] : ["--latency", start.latency]),
+    ...(start.loss === undefined ? [] : ["--loss", `${start.loss}`]),
+    ...(start.allowFaults ? ["--allow-faults"] : []),
+    ...(start.allowOrigins ?? []).flatMap((origin) => ["--allow-origin", origin]),
+  ];
+}
+
+const databaseOf = ({ directory }: NodeStart) => join(directory, NODE_DATABASE);
+
+function isReadyLine(line: string): boolean {
+  try {
+    return JSON.parse(line).ready === true;
+  } catch {
+    return false;
+  }
+}
+
+/** "SIGKILL" or "exit code 2". */
+export function describeExit(exit: NodeExit): string {
+  return exit.signal ?? `exit code ${exit.code}`;
+}
+
+/**
+ * Continues a paused node when the launcher is gone. A stopped process cannot notice that its stdin
+ * closes. This shell waits on a pipe of its own and can. It continues the node, which then ends.
+ */
+class PauseWatchdog {
+  private readonly shell: Deno.ChildProcess;
+
+  constructor(pid: number) {
+    this.shell = new Deno.Command("sh", {
+      // Ctrl-C in a terminal is sent to the shell too, which has to survive it.
+      args: ["-c", `trap "" HUP INT TERM; read -r _; kill -CONT ${pid} 2>/dev/null`],
+      stdin: "piped",
+      stdout: "null",
+      stderr: "null",
+    }).spawn();
+  }
+
+  /** Ends the shell without any effect, because the node is continued or ended by the launcher. */
+  async stop(): Promise<void> {
+    sendSignal(this.shell, "SIGKILL");
+    await this.shell.status;
+    await this.shell.stdin.close().catch(() => {});
+  }
+}

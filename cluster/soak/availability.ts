@@ -1,0 +1,177 @@
+/**
+ * Measures availability: the share of requests that nodes served while they were up. It counts
+ *
+ * - *requests*, as the paper does (SOSP 2007, section 6: the share of requests that received a successful
+ *   response). A request is a get or a put of a client, which may try several nodes;
+ * - *attempts*: requests to a single node.
+ *
+ * An attempt does not count if the node was killed, paused or restarted meanwhile. A failed request
+ * does not count if it tried no other node, or if fewer nodes were up than a quorum needs. A node that
+ * is cut off from others is up, so it counts.
+ */
+import type { NodeProcess, RunningCluster } from "../launcher/launcher.ts";
+
+export interface Share {
+  requests: number;
+  served: number;
+}
+
+export interface Availability {
+  readonly gets: Share;
+  readonly puts: Share;
+}
+
+/** While all nodes could reach each other, and while there was a partition. */
+interface AvailabilityByPhase {
+  readonly whole: Availability;
+  readonly cut: Availability;
+}
+
+export interface AvailabilityReport {
+  readonly requests: AvailabilityByPhase;
+  readonly attempts: AvailabilityByPhase;
+  /** Requests that do not count, because no node that was up could have served them. */
+  readonly excluded: number;
+  /** How many of the requests that count were not served, by the client's last error. */
+  readonly unserved: Readonly<Record<string, number>>;
+}
+
+type Fetch = (url: string, init: RequestInit) => Promise<Response>;
+
+type Result =
+  | { readonly outcome: "ok" }
+  | { readonly outcome: string; readonly error: { readonly code: string } };
+
+/** The progress of one request. */
+interface Course {
+  reachedUp: boolean;
+  wasCut: boolean;
+}
+
+export function newAvailabilityReport() {
+  const unserved: Record<string, number> = {};
+  return { requests: newPhases(), attempts: newPhases(), excluded: 0, unserved };
+}
+
+export class AvailabilityMeter {
+  isCut = false;
+  private readonly disturbedAt = new Map<string, number>();
+  private readonly states = new Map<string, NodeProcess["state"]>();
+  /** When there were last too few nodes for a quorum. */
+  private shortUntil = -Infinity;
+  private readonly unsubscribe: () => void;
+
+  constructor(
+    private readonly cluster: Pick<RunningCluster, "nodes" | "onChange">,
+    /** How many nodes a get and a put need. */
+    private readonly quorum: number,
+    private readonly inner: Fetch = fetch,
+    /** The meters of several clusters can add to one report. */
+    readonly report = newAvailabilityReport(),
+  ) {
+    for (const { url, state } of cluster.nodes) this.states.set(url, state);
+    this.unsubscribe = cluster.onChange(({ node }) => this.become(node.url, node.state));
+  }
+
+  close(): void {
+    this.unsubscribe();
+  }
+
+  /** The nodes are about to end. Their connections break before the launcher sees that they are gone. */
+  ending(ids: readonly string[]): void {
+    for (const { id, url } of this.cluster.nodes) if (ids.includes(id)) this.become(url, "stopped");
+  }
+
+  private become(url: string, state: NodeProcess["state"]): void {
+    const wasShort = this.isShort;
+    this.states.set(url, state);
+    this.disturbedAt.set(url, performance.now());
+    if (wasShort) this.shortUntil = performance.now();
+  }
+
+  private get isShort(): boolean {
+    return [...this.states.values()].filter((state) => state === "running").length < this.quorum;
+  }
+
+  /** Whether a quorum was missing at any time since then. */
+  wasShortSince(startedMs: number): boolean {
+    return this.isShort || this.shortUntil >= startedMs;
+  }
+
+  /** A meter for one client, which sends one request at a time. */
+  client(): ClientMeter {
+    return new ClientMeter(this);
+  }
+
+  /** Like `fetch`, but counts the attempt. */
+  async attempt(course: Course, url: string, init: RequestInit): Promise<Response> {
+    const node = new URL(url).origin;
+    const startedMs = performance.now();
+    const wasUp = this.states.get(node) === "running";
+    const wasCut = this.isCut;
+    let served = false;
+    try {
+      const response = await this.inner(url, init);
+      served = response.status < 500;
+      return response;
+    } finally {
+      const wasDisturbed = (this.disturbedAt.get(node) ?? -Infinity) >= startedMs;
+      if (wasCut || this.isCut) course.wasCut = true;
+      if (wasUp && !wasDisturbed) {
+        course.reachedUp = true;
+        const cut = wasCut || this.isCut;
+        count(this.report.attempts, init.method === "GET" ? "gets" : "puts", cut, served);
+      }
+    }
+  }
+}
+
+export class ClientMeter {
+  private course: Course = { reachedUp: false, wasCut: false };
+
+  constructor(private readonly meter: AvailabilityMeter) {}
+
+  readonly fetch: Fetch = (url, init) => this.meter.attempt(this.course, url, init);
+
+  /** Counts one request with all its attempts. */
+  async request<T extends Result>(kind: keyof Availability, work: () => Promise<T>): Promise<T> {
+    this.course = { reachedUp: false, wasCut: false };
+    const startedMs = performance.now();
+    const result = await work();
+    const served = result.outcome === "ok";
+    const { reachedUp, wasCut } = this.course;
+    const { report } = this.meter;
+    if (served || (reachedUp && !this.meter.wasShortSince(startedMs))) {
+      count(report.requests, kind, wasCut, served);
+      if (!served) tally(report.unserved, `${kind}: ${codeOf(result)}`);
+    } else report.excluded++;
+    return result;
+  }
+}
+
+function codeOf(result: Result): string {
+  return "error" in result ? result.error.code : result.outcome;
+}
+
+function tally(counts: Record<string, number>, name: string): void {
+  counts[name] = (counts[name] ?? 0) + 1;
+}
+
+function count(
+  phases: AvailabilityByPhase,
+  kind: keyof Availability,
+  cut: boolean,
+  served: boolean,
+): void {
+  const share = (cut ? phases.cut : phases.whole)[kind];
+  share.requests++;
+  if (served) share.served++;
+}
+
+function newPhases(): AvailabilityByPhase {
+  return { whole: newAvailability(), cut: newAvailability() };
+}
+
+function newAvailability(): Availability {
+  return { gets: { requests: 0, served: 0 }, puts: { requests: 0, served: 0 } };
+}

@@ -1,0 +1,70 @@
+/** Copies of a node's disk for a soak, and when a cluster can lose a disk without losing writes. */
+import { cp, rm } from "node:fs/promises";
+import type { ClusterView } from "../client/cluster_view.ts";
+
+const POLL_MS = 250;
+
+/** A copy of a data directory, beside it. The node must not run when it is taken or put back. */
+export class Backup {
+  private readonly copy: string;
+
+  constructor(private readonly directory: string) {
+    this.copy = `${directory}.backup`;
+  }
+
+  async take(): Promise<void> {
+    await replaceDirectory(this.directory, this.copy);
+  }
+
+  /** Leaves the node without a directory, as if its volume were not mounted. */
+  async takeAway(): Promise<void> {
+    await Deno.rename(this.directory, this.copy);
+  }
+
+  async putBack(): Promise<void> {
+    await replaceDirectory(this.copy, this.directory);
+    await Deno.remove(this.copy, { recursive: true });
+  }
+}
+
+async function replaceDirectory(from: string, to: string): Promise<void> {
+  await rm(to, { recursive: true, force: true });
+  await cp(from, to, { recursive: true });
+}
+
+/**
+ * Waits until every write acknowledged before has a copy on all its owners again: no node recovers, no
+ * range moves, no hint is left, and then each node has compared all its ranges with the other owners.
+ * Returns false after `limitMs`, or when `signal` aborts.
+ */
+export async function untilRedundant(
+  view: ClusterView,
+  limitMs: number,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const startedMs = performance.now();
+  while (!signal.aborted && performance.now() - startedMs < limitMs) {
+    // A node that is busy may not answer in time.
+    if (await isRedundant(view).catch(() => false)) return true;
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+  }
+  return false;
+}
+
+async function isRedundant(view: ClusterView): Promise<boolean> {
+  const { running } = view;
+  const states = await Promise.all(running.map(async (id) => {
+    const [{ hints, recovery }, { isMoving }] = await Promise.all([
+      view.status(id),
+      view.membership(id),
+    ]);
+    const kept = Object.values(hints).reduce((sum, count) => sum + count, 0);
+    return kept === 0 && recovery.status === "settled" && !isMoving;
+  }));
+  if (!states.every(Boolean)) return false;
+  const comparisons = await Promise.all(running.map((id) => view.antiEntropy(id)));
+  return comparisons.every(({ exchanges, unreachable }) =>
+    unreachable.length === 0 &&
+    exchanges.every(({ completed, keysFailed }) => completed && keysFailed === 0)
+  );
+}

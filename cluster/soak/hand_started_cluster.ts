@@ -1,0 +1,256 @@
+/**
+ * A cluster that is made as people make one on several machines: n1 founds it, and the other nodes
+ * come with `--join`, one after another. Or as few nodes as the quorums allow found it with `--peers`,
+ * and the others come with the same list.
+ */
+import { askForJson } from "../../lib/client/node_requests.ts";
+import { makeInitialRing } from "../../lib/dynamo/ring/initial_ring.ts";
+import { type ClusterConfig, fixedPart } from "../../lib/dynamo/types/config.ts";
+import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
+import { flagOf } from "../../lib/config/cluster_settings.ts";
+import { SeededRandom } from "../../lib/random/seeded.ts";
+import { ClusterDirectory } from "../launcher/cluster_directory.ts";
+import { HOST } from "../launcher/cluster_ports.ts";
+import { ClusterView } from "../client/cluster_view.ts";
+import {
+  LaunchError,
+  type LaunchOptions,
+  type NodeChange,
+  type NodeProcess,
+} from "../launcher/launcher.ts";
+import { nodeProgram } from "../launcher/node_program.ts";
+import { untilSettled } from "../client/membership_watch.ts";
+import { makeInitialConfig, NODES_DEFAULT } from "../../nodes/process/cluster_config_file.ts";
+import { freePorts } from "../../nodes/process/ports.ts";
+import { HandStartedNode, runByHand } from "./hand_started_node.ts";
+
+const FOUNDER = "n1";
+const JOINS_MS_MAX = 120_000;
+const REQUEST_TIMEOUT_MS = 10_000;
+
+interface HandStartOptions
+  extends Pick<LaunchOptions, "nodes" | "config" | "weights" | "zones" | "onOutput" | "signal"> {
+  /** The path of `cli/node.ts` of another version. Default: this version. */
+  readonly program?: string | undefined;
+  /** Starts all nodes with `--peers`. One more is added if otherwise all would be listed. */
+  readonly hasList?: boolean;
+}
+
+export class HandStartedCluster {
+  private readonly members = new Map<string, HandStartedNode>();
+  /** The nodes of `--peers`. */
+  readonly listed: HandStartedNode[] = [];
+  /** Nodes of other foundings. */
+  private readonly strangers: HandStartedNode[] = [];
+  private readonly listeners = new Set<(change: NodeChange) => void>();
+  private readonly secret = crypto.randomUUID();
+  /** Null if the founder gets its settings from a file. */
+  private founderFlags: readonly string[] | null = null;
+
+  private constructor(
+    private readonly options: HandStartOptions,
+    /** The settings, and the weights and zones that the members join with. */
+    readonly initialConfig: Pick<InitialClusterConfig, "config" | "members">,
+    private readonly directory: ClusterDirectory,
+    private readonly program: string,
+  ) {}
+
+  /** Resolves when all nodes have their ranges. Throws `ConfigError` or {@link LaunchError}. */
+  static async start(options: HandStartOptions): Promise<HandStartedCluster> {
+    const urls = Array.from({ length: options.nodes ?? NODES_DEFAULT }, () => "");
+    const initialConfig = makeInitialConfig(options, urls);
+    const program = options.program ?? await nodeProgram();
+    const directory = await ClusterDirectory.open();
+    const cluster = new HandStartedCluster(options, initialConfig, directory, program);
+    try {
+      await cluster.begin();
+      return cluster;
+    } catch (error) {
+      await cluster.close();
+      throw error;
+    }
+  }
+
+  get id(): string {
+    return this.initialConfig.config.cluster;
+  }
+
+  get secretFile(): string {
+    return this.directory.secretFile;
+  }
+
+  get nodes(): NodeProcess[] {
+    return [...this.members.values()].map((node) => node.process);
+  }
+
+  get founder(): HandStartedNode {
+    return this.member(FOUNDER);
+  }
+
+  node(id: string): NodeProcess {
+    return this.member(id).process;
+  }
+
+  member(id: string): HandStartedNode {
+    const node = this.members.get(id);
+    if (node === undefined) throw new LaunchError("unfit", `There is no node '${id}'`);
+    return node;
+  }
+
+  view(): Promise<ClusterView> {
+    return ClusterView.of(this);
+  }
+
+  /** Calls `listener` at every change of a member's state. Returns a function that unsubscribes it. */
+  onChange(listener: (change: NodeChange) => void): () => void {
+    this.listeners.add(listener);
+    return () => this.listeners.delete(listener);
+  }
+
+  /** Starts a member with its usual command. */
+  async start(node: HandStartedNode): Promise<void> {
+    const { weight = 1, zone } = this.initialConfig.members.find(({ id }) => id === node.id) ?? {};
+    const { initialConfigFile } = this.directory;
+    const own = { weight: weight === 1 ? undefined : weight, zone };
+    if (this.listed.length > 0) {
+      const peers = this.listed.map(({ id, url }) => `${id}=${url}`).join(",");
+      return await node.start([...this.settingFlags, ...flagsOf({ peers, ...own })]);
+    }
+    await node.start(
+      node.id === FOUNDER
+        // The file has the founder's first address.
+        ? this.founderFlags ?? ["--initial-config", initialConfigFile, "--url", node.url]
+        : flagsOf({ join: this.founder.url, ...own }),
+    );
+  }
+
+  /** Starts a node with the next id, which joins. Data still moves after this resolves. */
+  async join(program = this.program): Promise<HandStartedNode> {
+    const node = this.addMember(program);
+    await this.start(node);
+    return node;
+  }
+
+  /** Waits until all members agree on the ring, and no range moves. Throws {@link LaunchError}. */
+  async untilJoined(): Promise<void> {
+    const signal = this.options.signal ?? new AbortController().signal;
+    const { settled } = await untilSettled(await this.view(), () => true, JOINS_MS_MAX, signal);
+    if (!settled) throw new LaunchError("failed", `The joins took over ${JOINS_MS_MAX} ms`);
+  }
+
+  /** A node with the founder's id and the secret, and no data. It is not started. */
+  newStranger(): HandStartedNode {
+    const name = `stranger${this.strangers.length + 1}`;
+    const stranger = this.newNode(FOUNDER, name, this.founder.program, () => {});
+    this.strangers.push(stranger);
+    return stranger;
+  }
+
+  /** The flags that found a cluster with this name and these fixed settings. */
+  get foundingFlags(): string[] {
+    return flagsOf(fixedPart(this.initialConfig.config));
+  }
+
+  /** A request with the secret. Throws `NodeError`. */
+  ask<T>(node: HandStartedNode, path: string, put?: object): Promise<T> {
+    const { secret } = this;
+    const request = { url: `${node.url}${path}`, secret, timeoutMs: REQUEST_TIMEOUT_MS };
+    return askForJson<T>(
+      put === undefined ? request : { ...request, method: "PUT", json: put, isIdempotent: true },
+    );
+  }
+
+  /** Ends every node and removes the data. */
+  async close(): Promise<void> {
+    const nodes = [...this.members.values(), ...this.strangers];
+    await Promise.all(nodes.map((node) => node.end("SIGKILL")));
+    await this.directory.close();
+  }
+
+  private async begin(): Promise<void> {
+    const { initialConfig: { config, members }, options } = this;
+    await Deno.writeTextFile(this.secretFile, this.secret, { mode: 0o600 });
+    await (options.hasList === true ? this.foundTogether(config) : this.foundAlone(config));
+    while (this.members.size < Math.max(members.length, this.listed.length + 1)) {
+      options.signal?.throwIfAborted();
+      await this.join();
+    }
+    await this.untilJoined();
+  }
+
+  private get settingFlags(): string[] {
+    const { cluster, n } = this.initialConfig.config;
+    return flagsOf({ ...this.options.config, cluster, n });
+  }
+
+  private async foundTogether({ r, w, pr, pw }: ClusterConfig): Promise<void> {
+    while (this.listed.length < Math.max(r, w, pr, pw)) {
+      this.listed.push(this.addMember(this.program));
+    }
+    await Promise.all(this.listed.map((node) => this.start(node)));
+  }
+
+  private async foundAlone(config: ClusterConfig): Promise<void> {
+    const { options, settingFlags: flags } = this;
+    const founder = this.addMember(this.program);
+    const known = await flagsKnownBy(this.program);
+    const hasFlagsForAll = options.weights === undefined && options.zones === undefined &&
+      flags.every((word) => !word.startsWith("--") || known.includes(word));
+    if (hasFlagsForAll) this.founderFlags = flags;
+    else await this.writeInitialConfig(config, founder);
+    await this.start(founder);
+  }
+
+  private async writeInitialConfig(config: ClusterConfig, { id, url }: HandStartedNode) {
+    const { weight = 1, zone } = this.initialConfig.members[0] ?? {};
+    const member = zone === undefined ? { id, weight } : { id, weight, zone };
+    // A founder with flags draws its ring from this seed, so the stranger's ring is the same.
+    const random = SeededRandom.from(`${config.cluster}/${id}`).child("ring");
+    const ring = makeInitialRing([member], config, random);
+    const initialConfig: InitialClusterConfig = { config, members: [{ ...member, url }], ring };
+    await Deno.writeTextFile(this.directory.initialConfigFile, JSON.stringify(initialConfig));
+  }
+
+  private addMember(program: string): HandStartedNode {
+    const id = `n${this.members.size + 1}`;
+    let before: NodeProcess["state"] = "stopped";
+    const member = this.newNode(id, id, program, () => {
+      const node = member.process;
+      for (const listener of this.listeners) listener({ node, before });
+      before = node.state;
+    });
+    this.members.set(id, member);
+    return member;
+  }
+
+  private newNode(id: string, name: string, program: string, onState: () => void): HandStartedNode {
+    return new HandStartedNode({
+      id,
+      port: freePort(),
+      program,
+      directory: this.directory.nodeDirectory(name),
+      secretFile: this.secretFile,
+      onOutput: (line) => this.options.onOutput?.(name, line),
+      onState,
+    });
+  }
+}
+
+export function freePort(): number {
+  return freePorts(HOST, 1)[0] as number;
+}
+
+function flagsOf(settings: object): string[] {
+  return Object.entries(settings).flatMap(([name, value]) => {
+    const flag = flagOf(name);
+    if (value === false) return [name === "sloppy" ? "--strict" : flag.replace("--", "--no-")];
+    return value === undefined ? [] : value === true ? [flag] : [flag, `${value}`];
+  });
+}
+
+/** Versions differ in the settings that they have flags for. */
+async function flagsKnownBy(program: string): Promise<string[]> {
+  const args = [...runByHand(program), "--help"];
+  const { stdout } = await new Deno.Command(Deno.execPath(), { args, stdin: "null" }).output();
+  return new TextDecoder().decode(stdout).match(/--[a-z-]+/g) ?? [];
+}

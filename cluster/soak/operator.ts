@@ -1,0 +1,414 @@
+/**
+ * Does to hand-started nodes what their operators do, one act at a time. The seed determines the acts
+ * and the nodes. Each act checks what the nodes make of it, and ends with the check that its node is a
+ * full member again. The first failed check ends the acts.
+ */
+import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
+import type { SeededRandom } from "../../lib/random/seeded.ts";
+import { BACKUP_PATH, type RecordPage } from "../../nodes/backup/messages.ts";
+import { forEachConcurrently } from "../client/convergence.ts";
+import type { ClusterView } from "../client/cluster_view.ts";
+import { findLoss } from "../client/accept_loss.ts";
+import type { OperatorAct } from "./acts.ts";
+import { Backup, untilRedundant } from "./disks.ts";
+import { freePort, type HandStartedCluster } from "./hand_started_cluster.ts";
+import type { HandStartedNode } from "./hand_started_node.ts";
+import { shuffled, waitAbout } from "./pacing.ts";
+import { CheckFailure, clientOf, errorOf, Probes } from "./probes.ts";
+
+/** How many keys a check uses. */
+const KEYS = 16;
+/** The key whose owners start without their volumes. */
+const UNMOUNTED_KEY = "unmounted";
+
+/** An act that the nodes did not stand. */
+export interface FailedAct {
+  readonly act: OperatorAct;
+  readonly node: string;
+  readonly why: string;
+}
+
+interface OperatorOptions {
+  readonly cluster: HandStartedCluster;
+  readonly view: ClusterView;
+  readonly random: SeededRandom;
+  readonly acts: readonly OperatorAct[];
+  /** Mean duration of an act, ms. Pauses between acts are half as long. */
+  readonly actMs: number;
+  /** How long a check waits for what takes time, ms. */
+  readonly patienceMs: number;
+  /** Ends the acts even if some have not happened yet. */
+  readonly interrupted: AbortSignal | undefined;
+  readonly onAct: (act: OperatorAct, nodes: readonly string[]) => void;
+  readonly onDisturbed: (nodes: readonly string[]) => void;
+  readonly onFailure: (failure: FailedAct) => void;
+}
+
+interface Status {
+  readonly clusterId: string;
+  readonly ready: boolean;
+  readonly config: ClusterConfig;
+  readonly members: readonly { readonly id: string; readonly url: string }[];
+}
+
+/** The settings with which tombstones are reaped within seconds, also under load. */
+export function quickReaping({ timeoutMs }: ClusterConfig): Partial<ClusterConfig> {
+  return { tombstoneGraceMs: timeoutMs, reapIntervalMs: 200, storageSlowMs: 5_000 };
+}
+
+export class Operator {
+  private readonly probes: Probes;
+  private deck: OperatorAct[] = [];
+  private actsDone = 0;
+  private unmountings = 0;
+
+  constructor(private readonly options: OperatorOptions) {
+    this.probes = new Probes(options.view, options.patienceMs);
+  }
+
+  /** Runs acts until `signal` is aborted, and each act has happened once. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { acts, actMs, random, interrupted } = this.options;
+    const goesOn = () =>
+      !signal.aborted || (this.actsDone < acts.length && interrupted?.aborted !== true);
+    while (goesOn()) {
+      await waitAbout(actMs / 2, random, signal);
+      if (this.deck.length === 0) this.deck = shuffled(acts, random);
+      if (!goesOn() || !await this.attempt(this.deck.pop() as OperatorAct)) return;
+      this.actsDone++;
+    }
+  }
+
+  /** Whether all checks have passed. */
+  private async attempt(act: OperatorAct): Promise<boolean> {
+    const { cluster, onAct, onDisturbed, onFailure } = this.options;
+    const nodes = await this.nodesFor(act);
+    const [node = cluster.founder] = nodes;
+    const ids = nodes.map(({ id }) => id);
+    onAct(act, ids);
+    onDisturbed(ids);
+    const { port } = node;
+    try {
+      await this.act(act, node, nodes);
+      await this.requireMember(node);
+      return true;
+    } catch (error) {
+      onFailure({ act, node: ids.join(", "), why: (error as Error).message });
+      // The disks can be compared only if the node runs.
+      await node.end("SIGKILL");
+      node.port = port;
+      await cluster.start(node);
+      return false;
+    } finally {
+      onDisturbed(ids);
+    }
+  }
+
+  private async nodesFor(act: OperatorAct): Promise<HandStartedNode[]> {
+    const { cluster, random, view } = this.options;
+    const drawn = shuffled(this.members, random);
+    if (act === "refound") return cluster.listed;
+    if (act === "unmounted") {
+      // All owners and all but one take turns. One member always stays, to lead the founders back.
+      const owners = await view.primaries(UNMOUNTED_KEY);
+      const count = Math.min(owners.length - this.unmountings++ % 2, drawn.length - 1);
+      return drawn.filter(({ id }) => owners.includes(id)).slice(0, count);
+    }
+    // Only a founder's id, with the same settings, gives another founding the same ring.
+    return act === "stranger" || act === "lone" ? [cluster.founder] : drawn.slice(0, 1);
+  }
+
+  private act(
+    act: OperatorAct,
+    node: HandStartedNode,
+    nodes: readonly HandStartedNode[],
+  ): Promise<void> {
+    switch (act) {
+      case "no-flags":
+        return this.restartWithoutFlags(node);
+      case "move":
+        return this.move(node);
+      case "stranger":
+        return this.putStrangerAt(node);
+      case "old-backup":
+        return this.restoreOldBackup(node);
+      case "full-disk":
+        return this.fillDisk(node);
+      case "refound":
+        return this.emptyFounders(nodes);
+      case "lone":
+        return this.startAlone(node);
+      case "unmounted":
+        return this.unmount(nodes);
+    }
+  }
+
+  private async restartWithoutFlags(node: HandStartedNode): Promise<void> {
+    const { cluster } = this.options;
+    const before = await cluster.ask<Status>(node, "/status");
+    await node.end("SIGTERM");
+    await node.start([]);
+    const after = await cluster.ask<Status>(node, "/status");
+    const changes = (Object.keys(before.config) as (keyof ClusterConfig)[])
+      .filter((name) => before.config[name] !== after.config[name])
+      .map((name) => `${name} from ${before.config[name]} to ${after.config[name]}`);
+    if (changes.length > 0) throw new CheckFailure(`it changed ${changes.join(", ")}`);
+  }
+
+  private async move(node: HandStartedNode): Promise<void> {
+    const port = freePort();
+    await node.end("SIGTERM");
+    node.port = port;
+    await this.options.cluster.start(node);
+  }
+
+  /** Runs `check` while a cluster of one node, which holds the keys `theirs`, has the founder's port. */
+  private async withStrangerAt(
+    node: HandStartedNode,
+    theirs: readonly string[],
+    check: (stranger: HandStartedNode) => Promise<void>,
+  ): Promise<void> {
+    const { cluster } = this.options;
+    const stranger = cluster.newStranger();
+    try {
+      // It takes its writes at another port, so that it has them before the members call it.
+      await stranger.start(cluster.foundingFlags);
+      await this.writeAll(theirs, (key) => clientOf(stranger).put(key, "theirs", { w: 1 }));
+      await Promise.all([stranger.end("SIGTERM"), node.end("SIGTERM")]);
+      stranger.port = node.port;
+      await stranger.start(cluster.foundingFlags);
+      await check(stranger);
+    } finally {
+      await stranger.end("SIGKILL");
+    }
+    await cluster.start(node);
+    const why = await this.whyNotAbsent(theirs, "keys of the stranger");
+    if (why !== null) throw new CheckFailure(why);
+  }
+
+  private async putStrangerAt(node: HandStartedNode): Promise<void> {
+    const { cluster } = this.options;
+    const theirs = await this.probes.newKeys(node.id, KEYS);
+    const ours = await this.probes.newKeys(node.id, KEYS);
+    await this.withStrangerAt(node, theirs, async (stranger) => {
+      await this.wait();
+      const through = clientOf(this.otherThan(node));
+      const puts = await forEachConcurrently(ours, (key) => through.put(key, "ours", this.toAll));
+      const taken = puts.filter(({ outcome }) => outcome === "ok").length;
+      if (taken > 0) {
+        throw new CheckFailure(`the stranger acknowledged ${taken} of ${KEYS} puts as ${node.id}`);
+      }
+      const { keys } = await cluster.ask<{ keys: { key: string }[] }>(
+        stranger,
+        "/debug/keys?limit=1000",
+      );
+      const leaked = keys.filter(({ key }) => ours.includes(key)).length;
+      if (leaked > 0) throw new CheckFailure(`the stranger stores ${leaked} of ${KEYS} puts`);
+    });
+  }
+
+  private async startAlone(node: HandStartedNode): Promise<void> {
+    const { cluster } = this.options;
+    const theirs = await this.probes.newKeys(node.id, KEYS);
+    await this.withStrangerAt(node, theirs, async (lone) => {
+      await this.probes.until(async () => {
+        const { ready } = await cluster.ask<Status>(lone, "/status");
+        return ready ? "it is still a ready cluster of its own" : null;
+      });
+      await this.wait();
+      const client = clientOf(lone);
+      const results = [await client.get("any", { r: 1 }), await client.put("any", "", { w: 1 })];
+      if (results.some(({ outcome }) => outcome === "ok")) throw new CheckFailure("it serves /kv");
+      const { mark } = await cluster.ask<RecordPage>(lone, BACKUP_PATH);
+      const query = new URLSearchParams({ since: mark });
+      const { records } = await cluster.ask<RecordPage>(lone, `${BACKUP_PATH}?${query}`);
+      if (records.length === 0) throw new CheckFailure("an export gets none of its keys");
+    });
+  }
+
+  private async emptyFounders(nodes: readonly HandStartedNode[]): Promise<void> {
+    const { cluster } = this.options;
+    const idAt = async (node: HandStartedNode) =>
+      (await cluster.ask<Status>(node, "/status")).clusterId;
+    const clusterId = await idAt(cluster.founder);
+    await this.withoutVolumes(nodes, async () => {
+      for (const node of nodes) {
+        if (await idAt(node) === clusterId) continue;
+        throw new CheckFailure(`${node.id} belongs to a second cluster`);
+      }
+      await this.wait();
+    });
+  }
+
+  private async unmount(nodes: readonly HandStartedNode[]): Promise<void> {
+    const { cluster, view } = this.options;
+    const through = clientOf(cluster.founder);
+    await this.writeAll([UNMOUNTED_KEY], async (key) => {
+      const read = await through.get(key);
+      return read.outcome === "ok"
+        ? through.put(key, "stored", { ...this.toAll, context: read.context })
+        : read;
+    });
+    const requireNotAbsent = async () => {
+      for (const member of this.members) {
+        // A stand-in's "absent" counts in a sloppy read.
+        const read = await clientOf(member).get(UNMOUNTED_KEY, { sloppy: false });
+        if (read.outcome !== "ok" || read.found !== false) continue;
+        throw new CheckFailure(`${member.id} calls a stored key absent`);
+      }
+    };
+    const hasLoss = async () => (await findLoss(view)).starts.length > 0;
+    const isLost = nodes.length === (await view.primaries(UNMOUNTED_KEY)).length;
+    await this.withoutVolumes(nodes, async () => {
+      await this.probes.until(async () => {
+        await requireNotAbsent();
+        return !isLost || await hasLoss() ? null : "no node tells of a lost range";
+      });
+      await this.wait();
+      await requireNotAbsent();
+    });
+    await this.probes.until(async () =>
+      await hasLoss() ? "a range is lost with all volumes back" : null
+    );
+    await requireNotAbsent();
+  }
+
+  /**
+   * Starts the nodes together on empty directories, and runs `check`. Then their volumes come back, one
+   * at a time: the directory that gives way must not have the only copy of a write.
+   */
+  private async withoutVolumes(
+    nodes: readonly HandStartedNode[],
+    check: () => Promise<void>,
+  ): Promise<void> {
+    const { cluster } = this.options;
+    await this.requireRedundant();
+    const missing = new Map(nodes.map((node) => [node, new Backup(node.process.data)]));
+    const mount = async (node: HandStartedNode) => {
+      await node.end("SIGKILL");
+      await missing.get(node)?.putBack();
+      missing.delete(node);
+      await cluster.start(node);
+    };
+    await Promise.all(nodes.map((node) => node.end("SIGKILL")));
+    await Promise.all([...missing.values()].map((volume) => volume.takeAway()));
+    try {
+      await Promise.all(nodes.map((node) => cluster.start(node)));
+      await check();
+      for (const node of nodes) {
+        await mount(node);
+        await this.requireRedundant();
+      }
+    } finally {
+      await Promise.all([...missing.keys()].map(mount));
+    }
+  }
+
+  private async restoreOldBackup(node: HandStartedNode): Promise<void> {
+    const { cluster } = this.options;
+    const keys = await this.probes.newKeys(node.id, KEYS);
+    const through = clientOf(this.otherThan(node));
+    await this.writeAll(keys, (key) => through.put(key, "deleted later", this.toAll));
+    const backup = new Backup(node.process.data);
+    await node.end("SIGTERM");
+    await backup.take();
+    await cluster.start(node);
+    await this.requireMember(node);
+    await this.writeAll(keys, (key) => through.delete(key, this.toAll));
+    await this.probes.until(() => this.whyNotAbsent(keys, "tombstones to be reaped"));
+    // The node's disk must not have the only copy of a write.
+    await this.requireRedundant();
+    await node.end("SIGKILL");
+    await backup.putBack();
+    await cluster.start(node);
+    await this.requireRedundant();
+    const why = await this.whyNotAbsent(keys, "deleted keys");
+    if (why !== null) throw new CheckFailure(why);
+  }
+
+  private async fillDisk(node: HandStartedNode): Promise<void> {
+    const { cluster } = this.options;
+    const { n, w, pw } = cluster.initialConfig.config;
+    const others = Math.min(n, this.members.length) - 1;
+    const quorum = { w: Math.min(w, others), pw: Math.min(pw, others) };
+    await cluster.ask(node, "/faults", { disk: { full: true } });
+    for (const through of this.members) {
+      const keys = await this.probes.newKeys(node.id, KEYS);
+      const puts = await forEachConcurrently(keys, (key) => clientOf(through).put(key, "", quorum));
+      const errors = puts.flatMap((put) => errorOf(put) ?? []);
+      if (errors.length === 0) continue;
+      throw new CheckFailure(
+        `${errors.length} of ${KEYS} puts through ${through.id} failed, the first with ${
+          errors[0]
+        }`,
+      );
+    }
+    await this.wait();
+    await cluster.ask(node, "/faults", { disk: { full: false } });
+  }
+
+  /** Waits until every member has the node's address, and a put through it reaches all owners. */
+  private async requireMember(node: HandStartedNode): Promise<void> {
+    const { cluster } = this.options;
+    for (const through of this.members) {
+      await this.probes.until(async () => {
+        const { members } = await cluster.ask<Status>(through, "/status");
+        const url = members.find(({ id }) => id === node.id)?.url;
+        if (url !== node.url) return `${through.id} has ${node.id} at ${url}, not at ${node.url}`;
+        const [key = ""] = await this.probes.newKeys(node.id, 1);
+        const error = errorOf(await clientOf(through).put(key, "", this.toAll));
+        if (error !== null) return `a put through ${through.id} to all owners fails: ${error}`;
+        const isStored = await this.options.view.record(node.id, key) !== null;
+        return isStored ? null : `${node.id} lacks a put that all owners have acknowledged`;
+      });
+    }
+  }
+
+  private async requireRedundant(): Promise<void> {
+    const { view, patienceMs } = this.options;
+    if (await untilRedundant(view, patienceMs, new AbortController().signal)) return;
+    throw new CheckFailure(`after ${patienceMs / 1_000} s, not all owners have all their writes`);
+  }
+
+  /** Null if no member has a record of any of the keys. */
+  private async whyNotAbsent(keys: readonly string[], what: string): Promise<string | null> {
+    for (const { id } of this.members) {
+      const records = await forEachConcurrently(keys, (key) => this.options.view.record(id, key));
+      const found = records.filter((record) => record !== null).length;
+      if (found > 0) return `${id} stores ${found} of the ${keys.length} ${what}`;
+    }
+    return null;
+  }
+
+  /** Prepares a check. A write is repeated, since a node may still believe that another is down. */
+  private async writeAll(
+    keys: readonly string[],
+    write: (key: string) => Promise<Parameters<typeof errorOf>[0]>,
+  ): Promise<void> {
+    await forEachConcurrently(keys, (key) =>
+      this.probes.until(async () => {
+        const error = errorOf(await write(key));
+        return error === null ? null : `'${key}' cannot be written: ${error}`;
+      }));
+  }
+
+  /** The quorum of all owners of a key. */
+  private get toAll(): { readonly w: number; readonly sloppy: false } {
+    const { n } = this.options.cluster.initialConfig.config;
+    return { w: Math.min(n, this.members.length), sloppy: false };
+  }
+
+  private get members(): HandStartedNode[] {
+    const { cluster } = this.options;
+    return cluster.nodes.map(({ id }) => cluster.member(id));
+  }
+
+  private otherThan(node: HandStartedNode): HandStartedNode {
+    return this.members.find((each) => each !== node) as HandStartedNode;
+  }
+
+  private wait(): Promise<void> {
+    const { actMs, random, interrupted = new AbortController().signal } = this.options;
+    return waitAbout(actMs, random, interrupted);
+  }
+}

@@ -1,0 +1,162 @@
+/**
+ * One client of the soak. It reads a key, adds its own element to the union of the siblings, and
+ * writes the set back with the context that it read. When it cannot read, it writes without a
+ * context, because Dynamo is always writeable; the next reader merges the siblings. To add an element
+ * twice does no harm, so a write is repeated when its coordinator died with it. Unlike a load, the
+ * client must know the outcome of each write, which the ledger compares with the disks.
+ */
+import { type ContextToken, DynamoClient } from "../../lib/client/client.ts";
+import type { HistoryWriter } from "../../lib/simulation/workload/history_file.ts";
+import type { SeededRandom } from "../../lib/random/seeded.ts";
+import { forEachConcurrently } from "../client/convergence.ts";
+import type { ClientMeter } from "./availability.ts";
+import { type Ledger, setOfText, textOfSet } from "./ledger.ts";
+
+/** For all attempts of an operation. The nodes give up after 2 s, so that there is time for others. */
+const CLIENT_TIMEOUT_MS = 10_000;
+
+/** How long a client waits after an operation that failed, so that it does not flood what is left. */
+const RETRY_DELAY_MS = 100;
+/** A set of this size is left alone, or values would grow with the duration of the soak. */
+const ELEMENTS_MAX = 1_000;
+
+/** The keys that the clients write. */
+export class SetKeys {
+  private readonly generations: number[];
+
+  constructor(private readonly name: string, count: number) {
+    this.generations = Array.from({ length: count }, () => 0);
+  }
+
+  at(index: number): string {
+    const generation = this.generations[index] ?? 0;
+    return `${this.name}-${index}${generation === 0 ? "" : `.${generation}`}`;
+  }
+
+  random(random: SeededRandom): { readonly key: string; readonly index: number } {
+    const index = Math.floor(random.float() * this.generations.length);
+    return { key: this.at(index), index };
+  }
+
+  /** The set is full: from now on another key is written in its place. */
+  retire(key: string, index: number): void {
+    if (key === this.at(index)) this.generations[index] = (this.generations[index] ?? 0) + 1;
+  }
+}
+
+interface SetClientOptions {
+  readonly index: number;
+  /** The current URLs of the nodes. */
+  readonly nodes: () => readonly string[];
+  readonly keys: SetKeys;
+  readonly ledger: Ledger;
+  readonly random: SeededRandom;
+  readonly meter: Pick<ClientMeter, "fetch" | "request">;
+  readonly history: SoakHistory | null;
+}
+
+/** Where the clients record what they do. */
+export interface SoakHistory {
+  readonly writer: HistoryWriter;
+  /** When the soak began, µs of `performance.now()`. */
+  readonly startedUs: number;
+}
+
+const TYPES = { ok: "ok", failed: "fail", indeterminate: "info" } as const;
+
+export class SetClient {
+  private client: DynamoClient;
+  private known: readonly string[];
+  private written = 0;
+
+  constructor(private readonly options: SetClientOptions) {
+    this.known = options.nodes();
+    this.client = this.clientOf(this.known);
+  }
+
+  private clientOf(nodes: readonly string[]): DynamoClient {
+    const { meter: { fetch }, random } = this.options;
+    return new DynamoClient({ nodes, fetch, timeoutMs: CLIENT_TIMEOUT_MS, random });
+  }
+
+  /** Nodes come and go: requests go to the current ones. */
+  private refresh(): void {
+    const nodes = this.options.nodes();
+    if (nodes.join() === this.known.join()) return;
+    this.known = nodes;
+    this.client = this.clientOf(nodes);
+  }
+
+  /** Runs operations one by one until `signal` is aborted, and completes the last one. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { keys, random } = this.options;
+    while (!signal.aborted) {
+      this.refresh();
+      const { key, index } = keys.random(random);
+      const { size, acknowledged } = await this.add(key);
+      if (size >= ELEMENTS_MAX) keys.retire(key, index);
+      if (!acknowledged) await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY_MS));
+    }
+  }
+
+  private async add(key: string): Promise<{ size: number; acknowledged: boolean }> {
+    const { ledger, index, meter } = this.options;
+    const { elements, context, line } = await this.read(key);
+    const element = `${index}.${++this.written}`;
+    elements.add(element);
+    ledger.begin(key, element);
+    const value = textOfSet(elements);
+    const recorded = this.begin("write", key, value, line);
+    const put = () => this.client.put(key, value, { context, isIdempotent: true });
+    const result = await meter.request("puts", put);
+    ledger.end(key, element, result);
+    recorded({
+      type: TYPES[result.outcome],
+      values: null,
+      ...("error" in result
+        ? { error: result.error.code }
+        : { coordinator: result.coordinator, acks: result.acks }),
+    });
+    return { size: elements.size, acknowledged: result.outcome === "ok" };
+  }
+
+  private async read(key: string): Promise<{
+    readonly elements: Set<string>;
+    readonly context: ContextToken | null;
+    /** The line of the history that has this read's result. */
+    readonly line: number | null;
+  }> {
+    const recorded = this.begin("read", key, null, null);
+    const read = await this.options.meter.request("gets", () => this.client.get(key));
+    this.options.ledger.noteGet(read.outcome === "ok");
+    if (read.outcome !== "ok") {
+      recorded({ type: "fail", values: null, error: read.error.code });
+      return { elements: new Set(), context: null, line: null };
+    }
+    const siblings = read.found === false ? [] : read.siblings;
+    const values = siblings.map(({ value }) => new TextDecoder().decode(value));
+    const line = recorded({ type: "ok", values });
+    const elements = new Set(values.flatMap((value) => [...setOfText(value)]));
+    return { elements, context: read.context, line: read.context === null ? null : line };
+  }
+
+  /** Records that an operation begins. The result records its end, and returns the line of that. */
+  private begin(
+    f: "read" | "write",
+    key: string,
+    value: string | null,
+    context: number | null,
+  ): (completion: Parameters<HistoryWriter["complete"]>[2]) => number | null {
+    const { history, index: client } = this.options;
+    if (history === null) return () => null;
+    const nowUs = () => performance.now() * 1_000 - history.startedUs;
+    const open = history.writer.invoke(nowUs(), { f, key, value, client, context });
+    return (completion) => history.writer.complete(nowUs(), open, completion);
+  }
+}
+
+/** Deletes keys that are not needed any more. One that cannot be deleted stays: it does no harm. */
+export async function removeKeys(nodes: readonly string[], keys: readonly string[]): Promise<void> {
+  const client = new DynamoClient({ nodes, timeoutMs: CLIENT_TIMEOUT_MS });
+  await forEachConcurrently(keys, (key) => client.delete(key));
+}

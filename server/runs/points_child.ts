@@ -1,0 +1,81 @@
+/** The dashboard's side of a process that computes points. */
+import { fileURLToPath } from "node:url";
+import { sendSignal } from "../../cluster/launcher/node_process.ts";
+import { readLines } from "../../cluster/launcher/text_lines.ts";
+import { CACHED_ONLY, childUrl } from "../../nodes/process/installation.ts";
+import { LineSplitter } from "../../nodes/rpc/line_splitter.ts";
+import type { Message, Order } from "./points_messages.ts";
+
+const PROGRAM = fileURLToPath(childUrl("server/runs/points_process.ts"));
+/** The longest point as JSON. */
+const POINT_CHARACTERS_MAX = 67_108_864;
+const STDERR_LINES_MAX = 20;
+/** A live cluster needs a moment to end; after this time the process is killed. */
+const STOP_TIMEOUT_MS = 8_000;
+
+export interface PointsChild {
+  /** Why it ended early; null if it computed every point, or was stopped. Never rejects. */
+  readonly ended: Promise<string | null>;
+  /** Points in progress are lost. `ended` resolves once the process is gone. */
+  stop(): void;
+}
+
+/** Starts the process. `onMessage` gets every point and the progress. */
+export function startPoints(order: Order, onMessage: (message: Message) => void): PointsChild {
+  const child = new Deno.Command(Deno.execPath(), {
+    args: ["run", "-A", ...CACHED_ONLY, PROGRAM],
+    env: { NO_COLOR: "1" },
+    stdin: "piped",
+    stdout: "piped",
+    stderr: "piped",
+  }).spawn();
+  const input = child.stdin.getWriter();
+  // The process may end before it reads its order. Its exit then says why.
+  input.write(new TextEncoder().encode(JSON.stringify(order) + "\n")).catch(() => {});
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  let isStopped = false;
+  const stop = () => {
+    if (isStopped) return;
+    isStopped = true;
+    input.close().catch(() => {});
+    timer = setTimeout(() => sendSignal(child, "SIGKILL"), STOP_TIMEOUT_MS);
+  };
+  const ended = follow(child, onMessage, () => isStopped).finally(() => {
+    clearTimeout(timer);
+    input.close().catch(() => {});
+  });
+  return { ended, stop };
+}
+
+async function follow(
+  child: Deno.ChildProcess,
+  onMessage: (message: Message) => void,
+  isStopped: () => boolean,
+): Promise<string | null> {
+  const errors: string[] = [];
+  const reading = readLines(child.stderr, (line) => {
+    errors.push(line);
+    if (errors.length > STDERR_LINES_MAX) errors.shift();
+  });
+  let failure: string | null | undefined;
+  try {
+    const lines = new LineSplitter(POINT_CHARACTERS_MAX);
+    for await (
+      const text of child.stdout.pipeThrough(new TextDecoderStream("utf-8", { ignoreBOM: true }))
+    ) {
+      for (const line of lines.take(text)) {
+        const message = JSON.parse(line) as Message;
+        if ("ended" in message) ({ failure } = message.ended);
+        else onMessage(message);
+      }
+    }
+  } catch (error) {
+    sendSignal(child, "SIGKILL");
+    failure = error instanceof Error ? error.message : `${error}`;
+  }
+  const { code } = await child.status;
+  await reading;
+  if (failure !== undefined) return failure;
+  if (isStopped()) return null;
+  return [`The process ended with code ${code}`, ...errors].join("\n");
+}

@@ -1,0 +1,63 @@
+/**
+ * A process of its own for the points of a run, started by `points_child.ts`. So the dashboard stays
+ * responsive, live measurements are not disturbed by it, and stopping always works.
+ */
+import { preparePlan } from "../../lib/experiments/prepare.ts";
+import { PointFailure } from "../../lib/experiments/runner.ts";
+import type { Message, Order } from "./points_messages.ts";
+import { computePoints } from "../../cluster/experiments/points.ts";
+
+/** Progress between two points is reported at most this often. */
+const PROGRESS_EVERY_MS = 250;
+
+const encoder = new TextEncoder();
+
+function say(message: Message): void {
+  let bytes = encoder.encode(JSON.stringify(message) + "\n");
+  while (bytes.length > 0) bytes = bytes.subarray(Deno.stdout.writeSync(bytes));
+}
+
+/** Resolves with the order. `closed` is called when the input ends, which is when to stop. */
+async function readOrder(closed: () => void): Promise<Order> {
+  const reader = Deno.stdin.readable.pipeThrough(
+    new TextDecoderStream("utf-8", { ignoreBOM: true }),
+  ).getReader();
+  let text = "";
+  while (!text.includes("\n")) {
+    const { value, done } = await reader.read();
+    if (done) throw new Error("the input must be an order: it ended");
+    text += value;
+  }
+  void reader.read().then(closed, closed);
+  return JSON.parse(text);
+}
+
+async function main(): Promise<void> {
+  // Ctrl-C on a terminal reaches every process of the group. The dashboard ends this one.
+  Deno.addSignalListener("SIGINT", () => {});
+  const stop = new AbortController();
+  const { plan, done, workers } = await readOrder(() => stop.abort());
+  let saidMs = -Infinity;
+  let failure: string | null = null;
+  try {
+    await computePoints(preparePlan(plan), plan, {
+      workers,
+      done: new Set(done),
+      signal: stop.signal,
+      onPoint: (point) => say({ point }),
+      onProgress: (progress) => {
+        const nowMs = performance.now();
+        if (nowMs - saidMs < PROGRESS_EVERY_MS) return;
+        saidMs = nowMs;
+        say({ progress });
+      },
+    });
+  } catch (error) {
+    if (!(error instanceof PointFailure)) throw error;
+    failure = error.message;
+  }
+  say({ ended: { failure } });
+}
+
+await main();
+Deno.exit(0);
