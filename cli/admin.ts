@@ -1,7 +1,7 @@
 /** The operator's command. It works on any running cluster, through the REST API of its nodes. */
 import type { Command } from "commander";
 import type { ActName, PlanFields } from "../lib/client/membership_client.ts";
-import { WEIGHT_MAX } from "../nodes/process/cluster_config_file.ts";
+import { WEIGHT_MAX } from "../nodes/config/cluster_config_file.ts";
 import { acceptLoss } from "./admin/accept_loss.ts";
 import { Access, addCommonFlags, asFailure, type CommonFlags, nodeUrl } from "./admin/access.ts";
 import { exportCluster } from "./admin/backup/export.ts";

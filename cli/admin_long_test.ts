@@ -1,7 +1,7 @@
 /** The command `admin` on one real cluster, in the order of an operator's day. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { VERSION } from "../nodes/process/version.ts";
+import { VERSION } from "../nodes/system/version.ts";
 import { until, withCluster } from "../tests/live_cluster.ts";
 import { operatorOf } from "../tests/operator.ts";
 

@@ -14,7 +14,7 @@ import { clusterConfig } from "../lib/dynamo/types/config.ts";
 import { wholeNumberIn } from "../lib/whole_numbers.ts";
 import { holdsCluster } from "../cluster/launcher/cluster_directory.ts";
 import type { LaunchOptions } from "../cluster/launcher/launcher.ts";
-import { NODES_MAX } from "../nodes/process/cluster_config_file.ts";
+import { NODES_MAX } from "../nodes/config/cluster_config_file.ts";
 import { decimal, EXIT_REFUSED, fail, timed } from "./options.ts";
 
 /** The flags that need `--autoscale`, by the setting that each gives. */

@@ -10,7 +10,7 @@
 import { InvalidArgumentError, Option } from "commander";
 import { type ClusterConfig, READ_FANOUTS } from "../lib/dynamo/types/config.ts";
 import { LaunchError } from "../cluster/launcher/launch_error.ts";
-import { NODES_MAX } from "../nodes/process/cluster_config_file.ts";
+import { NODES_MAX } from "../nodes/config/cluster_config_file.ts";
 import { compareRows, compareWithEtcd, parseEarlierRun } from "./bench/comparison.ts";
 import type { BenchOperation } from "./bench/load.ts";
 import { benchWars } from "./bench/models.ts";

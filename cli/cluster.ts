@@ -19,8 +19,8 @@ import {
 } from "../cluster/launcher/launcher.ts";
 import { describeExit } from "../cluster/launcher/node_process.ts";
 import { readLines } from "../cluster/launcher/text_lines.ts";
-import { operatingSystem } from "../nodes/process/operating_system.ts";
-import { PORT_MAX } from "../nodes/process/ports.ts";
+import { operatingSystem } from "../nodes/system/operating_system.ts";
+import { PORT_MAX } from "../nodes/system/ports.ts";
 import {
   addAutoscaleFlags,
   describeAutoscale,

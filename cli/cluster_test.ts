@@ -86,7 +86,7 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
 /** Launches a cluster with temporary data below `root`. */
 function launcherIn(root: string, then: string): Command {
   const program = `
-    import { launchCluster } from "./nodes/cluster/launcher.ts";
+    import { launchCluster } from "./cluster/launcher/launcher.ts";
     const cluster = await launchCluster({ nodes: 3, port: 0 });
     const { id, nodes, secretFile, dataDir } = cluster;
     ${then}

@@ -4,8 +4,8 @@
  */
 import process from "node:process";
 import { closest, distance } from "fastest-levenshtein";
-import { CACHED_ONLY, IS_PACKAGE, programPath } from "../nodes/process/installation.ts";
-import { VERSION } from "../nodes/process/version.ts";
+import { CACHED_ONLY, IS_PACKAGE, programPath } from "../nodes/system/installation.ts";
+import { VERSION } from "../nodes/system/version.ts";
 import { type CommandName, COMMANDS } from "./dynamo/commands.ts";
 import { denoBinary } from "./dynamo/deno_binary.js";
 import { runInForeground } from "./dynamo/foreground.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import denoJson from "../deno.json" with { type: "json" };
 import packageJson from "../package.json" with { type: "json" };
-import { CACHED_ONLY, ownPath } from "../nodes/process/installation.ts";
+import { CACHED_ONLY, ownPath } from "../nodes/system/installation.ts";
 import { type CommandName, COMMANDS } from "./dynamo/commands.ts";
 import { runtimeFlagsOf } from "./dynamo/runtime.ts";
 

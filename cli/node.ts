@@ -1,5 +1,5 @@
 /**
- * One node as a process: `deno task node --id n1 --port 9101`. See `nodes/process/flags.ts` for its
+ * One node as a process: `deno task node --id n1 --port 9101`. See `nodes/config/flags.ts` for its
  * flags.
  *
  * It prints one line of JSON on standard output when it is ready, and everything else on standard
@@ -9,10 +9,10 @@
 import { ConfigError } from "../lib/dynamo/types/config.ts";
 import { type Legs, parseLegs, SpecError } from "../lib/random/latency.ts";
 import { bypassProxyForLoopback } from "../nodes/http/loopback_proxy.ts";
-import { parseInitialConfigFile } from "../nodes/process/cluster_config_file.ts";
+import { parseInitialConfigFile } from "../nodes/config/cluster_config_file.ts";
 import { environment, readCredentials, readFlagFile } from "../nodes/process/credentials.ts";
-import { argumentsFromVariables, namingVariables } from "../nodes/process/flag_variables.ts";
-import { type NodeFlags, readFlags, USAGE } from "../nodes/process/flags.ts";
+import { argumentsFromVariables, namingVariables } from "../nodes/config/flag_variables.ts";
+import { type NodeFlags, readFlags, USAGE } from "../nodes/config/flags.ts";
 import { admit, admitThroughAny, JoinError } from "../nodes/process/join.ts";
 import {
   configureLog,
@@ -21,11 +21,11 @@ import {
   logStartError,
   openLog,
   printLine,
-} from "../nodes/process/log.ts";
-import { memoryBudget } from "../nodes/process/memory_budget.ts";
+} from "../nodes/system/log.ts";
+import { memoryBudget } from "../nodes/system/memory_budget.ts";
 import type { NodeLog, NodeOptions, RunningNode } from "../nodes/process/node.ts";
 import { NodeRunner } from "../nodes/process/node_runner.ts";
-import { obeyParent } from "../nodes/process/parent_pipe.ts";
+import { obeyParent } from "../nodes/system/parent_pipe.ts";
 import { StartError } from "../nodes/process/start_error.ts";
 import { examplesOf } from "./dynamo/commands.ts";
 import { isSystemError } from "./system_errors.ts";

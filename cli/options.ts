@@ -24,7 +24,7 @@ import {
   NODES_DEFAULT,
   NODES_MAX,
   WEIGHT_MAX,
-} from "../nodes/process/cluster_config_file.ts";
+} from "../nodes/config/cluster_config_file.ts";
 import { endForSystemError } from "./system_errors.ts";
 
 /** The exit code for invalid input. */

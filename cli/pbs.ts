@@ -31,7 +31,7 @@ import {
 import { fileText } from "../lib/file_text.ts";
 import { TIME_UNITS, type TimeUnit, timeUnitNamed } from "../lib/random/duration.ts";
 import { type Legs, parseLegs, PROFILES, SpecError } from "../lib/random/latency.ts";
-import { childUrl } from "../nodes/process/installation.ts";
+import { childUrl } from "../nodes/system/installation.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import {
   decimal,

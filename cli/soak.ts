@@ -17,7 +17,7 @@ import {
   HistoryWriter,
 } from "../lib/simulation/workload/history_file.ts";
 import { LaunchError } from "../cluster/launcher/launcher.ts";
-import { operatingSystem } from "../nodes/process/operating_system.ts";
+import { operatingSystem } from "../nodes/system/operating_system.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { onInterrupt } from "./interrupts.ts";
 import {

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { freePorts } from "../nodes/process/ports.ts";
+import { freePorts } from "../nodes/system/ports.ts";
 import { statusOf, until, withDirectory } from "../tests/live_cluster.ts";
 
 const PROJECT = fileURLToPath(new URL("..", import.meta.url));

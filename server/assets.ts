@@ -14,7 +14,7 @@ import mono from "@fontsource/ibm-plex-mono/files/ibm-plex-mono-latin-400-normal
 import pico from "@picocss/pico/css/pico.min.css" with { type: "text" };
 import { LaunchError } from "../cluster/launcher/launch_error.ts";
 import { explain, withoutColours } from "../cluster/launcher/start_failures.ts";
-import { IS_PACKAGE, ownPath, SCRIPTS_FOLDER } from "../nodes/process/installation.ts";
+import { IS_PACKAGE, ownPath, SCRIPTS_FOLDER } from "../nodes/system/installation.ts";
 import experiments from "../static/experiments.css" with { type: "text" };
 import app from "../static/app.css" with { type: "text" };
 import cluster from "../static/cluster.css" with { type: "text" };

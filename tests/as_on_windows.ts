@@ -2,7 +2,7 @@
  * For `deno run --preload`: the program runs its code for Windows, and Deno refuses what it refuses
  * there. This is a model of documented behaviour. It is no substitute for a run on Windows.
  */
-import { behaveAsOn } from "../nodes/process/operating_system.ts";
+import { behaveAsOn } from "../nodes/system/operating_system.ts";
 
 behaveAsOn("windows");
 

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { validate } from "dockerfile-utils";
-import { VERSION } from "../nodes/process/version.ts";
+import { VERSION } from "../nodes/system/version.ts";
 import { broken, deployFile, verdictOf } from "./deploy_files.ts";
 import { withDirectory } from "./live_cluster.ts";
 

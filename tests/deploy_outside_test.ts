@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { freePorts } from "../nodes/process/ports.ts";
+import { freePorts } from "../nodes/system/ports.ts";
 import { broken, deployFile, statefulSet, verdictOf } from "./deploy_files.ts";
 import { outputOf } from "./installed_package.ts";
 import { until, withDirectory } from "./live_cluster.ts";

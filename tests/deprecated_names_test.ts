@@ -9,7 +9,7 @@ import { FeedModel } from "../islands/cluster/requests/feed_model.ts";
 import { withDeprecatedFieldsThroughout } from "../lib/deprecated_names.ts";
 import type { Observation } from "../lib/dynamo/types/observations.ts";
 import { EventStream } from "../nodes/host/event_stream.ts";
-import { readFlags, USAGE } from "../nodes/process/flags.ts";
+import { readFlags, USAGE } from "../nodes/config/flags.ts";
 import { object, text } from "../nodes/rest/json_schema.ts";
 
 Deno.test("--founding is --initial-config, and is in no help", () => {

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { freePorts } from "../nodes/process/ports.ts";
+import { freePorts } from "../nodes/system/ports.ts";
 import { PROJECT } from "./sources.ts";
 
 export interface Outcome {

@@ -13,7 +13,7 @@ import {
   type NodeState,
 } from "../cluster/launcher/launcher.ts";
 import type { NodeTrees } from "../cluster/client/divergence.ts";
-import { makeInitialConfig } from "../nodes/process/cluster_config_file.ts";
+import { makeInitialConfig } from "../nodes/config/cluster_config_file.ts";
 import type { LaunchedCluster } from "../server/clusters/launched_cluster.ts";
 
 type Change = { readonly node: NodeProcess; readonly before: NodeState };

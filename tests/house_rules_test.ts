@@ -114,7 +114,7 @@ Deno.test("house: no retired name is used", async () => {
   const retired = new RegExp(`(?<![\\w$])(${RETIRED})(?![\\w$])`);
   const files = (await sources()).filter(({ path }) => !MAY_USE_RETIRED.test(path))
     // Stored data of format 1 has some of these names.
-    .filter(({ path }) => !path.startsWith("nodes/migration/format1_"));
+    .filter(({ path }) => !path.startsWith("nodes/storage/migration/format1_"));
   assert.deepEqual(violations(files, retired, () => true), []);
 });
 

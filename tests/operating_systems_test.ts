@@ -8,8 +8,8 @@ import { fileURLToPath } from "node:url";
 import { LOCK, MARK, sweep } from "../cluster/launcher/temporary_directories.ts";
 import { readLines } from "../cluster/launcher/text_lines.ts";
 import { listen } from "../nodes/process/listen.ts";
-import { behaveAsOn, operatingSystem } from "../nodes/process/operating_system.ts";
-import { holderOf } from "../nodes/process/port_holder.ts";
+import { behaveAsOn, operatingSystem } from "../nodes/system/operating_system.ts";
+import { holderOf } from "../nodes/system/port_holder.ts";
 import { socketPathIn } from "../nodes/process/tls_front.ts";
 import { CERT, KEY } from "../nodes/rpc/testing/certificates.ts";
 import {

@@ -1,7 +1,7 @@
 /** Runs the command `admin` against a real cluster. Without `--url`, it asks n1. */
 import assert from "node:assert/strict";
 import type { RunningCluster } from "../cluster/launcher/launcher.ts";
-import { CACHED_ONLY, ownPath } from "../nodes/process/installation.ts";
+import { CACHED_ONLY, ownPath } from "../nodes/system/installation.ts";
 
 export function operatorOf(cluster: Pick<RunningCluster, "node" | "secretFile">) {
   const run = async (...args: string[]) => {

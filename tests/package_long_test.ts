@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { COMMANDS } from "../cli/dynamo/commands.ts";
 import { NODE_V8_FLAGS } from "../cluster/launcher/node_runtime.ts";
-import { VERSION } from "../nodes/process/version.ts";
+import { VERSION } from "../nodes/system/version.ts";
 import { untilRunning } from "./dashboard_process.ts";
 import {
   fingerprintOf,

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { brotliDecompressSync } from "node:zlib";
 import { positionOf } from "../lib/dynamo/ring/position.ts";
-import { freePorts } from "../nodes/process/ports.ts";
+import { freePorts } from "../nodes/system/ports.ts";
 import { openStorage } from "../nodes/storage/open_storage.ts";
 import { withDirectory } from "./live_cluster.ts";
 import { PROJECT } from "./sources.ts";

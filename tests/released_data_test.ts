@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { ClusterView } from "../cluster/client/cluster_view.ts";
 import { launchCluster } from "../cluster/launcher/launcher.ts";
 import { refusal, start, type Started } from "../nodes/process/node_under_test.ts";
-import { freePorts } from "../nodes/process/ports.ts";
+import { freePorts } from "../nodes/system/ports.ts";
 import { until } from "./live_cluster.ts";
 import { moveToFreePorts, withReleasedData, type Written } from "./released_data.ts";
 

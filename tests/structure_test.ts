@@ -15,6 +15,14 @@ import {
   sources,
 } from "./sources.ts";
 
+/** Folders of one room, lowest first: each may import itself, those before it, and `below`. */
+function layers(room: string, folders: readonly string[], below: readonly string[]) {
+  const paths = folders.map((folder) => `${room}/${folder}`);
+  return Object.fromEntries(paths.map((path, at) => [path, [...paths.slice(0, at + 1), ...below]]));
+}
+
+const NODES = "system codec http storage rpc config faults host backup rest process client";
+
 /** The rooms that each room may import. npm packages are listed in `deno.json`. */
 const ROOMS: Readonly<Record<string, readonly string[]>> = {
   "lib/dynamo": ["lib/dynamo"],
@@ -24,8 +32,9 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   "lib/simulation": ["lib/simulation", "lib/random", "lib/dynamo"],
   "lib/client": ["lib/client", "lib/random", "lib/dynamo"],
   "lib/experiments": ["lib"],
-  "nodes": ["nodes", "lib"],
-  "nodes/process": ["nodes", "lib", "package.json"],
+  // A new folder may import nothing until it has its place in the order.
+  "nodes": [],
+  ...layers("nodes", NODES.split(" "), ["lib", "package.json"]),
   "cluster": ["cluster", "nodes", "lib"],
   "contract": ["contract", "lib"],
   "components": ["components", "contract", "lib"],

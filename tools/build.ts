@@ -2,11 +2,11 @@
  * Builds `dist/`, the content of the npm package. `npm install` and `npm pack` run this program.
  *
  * The bundles contain every library, so the package depends on nothing but Deno. A program keeps the
- * path of its source, which is how `nodes/process/installation.ts` finds it.
+ * path of its source, which is how `nodes/system/installation.ts` finds it.
  */
 import { basename, dirname, join, resolve } from "node:path";
 import { COMMANDS } from "../cli/dynamo/commands.ts";
-import { CHILD_PROGRAMS, ownPath, SCRIPTS_FOLDER } from "../nodes/process/installation.ts";
+import { CHILD_PROGRAMS, ownPath, SCRIPTS_FOLDER } from "../nodes/system/installation.ts";
 import { ISLAND_BUNDLING } from "../server/assets.ts";
 import { buildExports } from "./build_exports.ts";
 import { licencesOf } from "./build_licences.ts";

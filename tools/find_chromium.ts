@@ -1,6 +1,6 @@
 /** Finds Chromium: the one in `CHROMIUM_PATH`, or the first known one on PATH. */
 import { isAbsolute, join } from "node:path";
-import { operatingSystem } from "../nodes/process/operating_system.ts";
+import { operatingSystem } from "../nodes/system/operating_system.ts";
 
 /** The headless shell comes first: it is the smallest and starts fastest. */
 const PROGRAMS: readonly string[] = [

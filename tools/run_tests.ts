@@ -11,7 +11,7 @@
 import { constants, getPriority, setPriority } from "node:os";
 import { stripVTControlCharacters } from "node:util";
 import { bypassProxyForLoopback } from "../nodes/http/loopback_proxy.ts";
-import { shareOfFreePorts } from "../nodes/process/ports.ts";
+import { shareOfFreePorts } from "../nodes/system/ports.ts";
 import { chromium, DEVELOPMENT_LOCK, fetchPackages, PROJECT } from "./set_up.ts";
 import {
   type Batch,

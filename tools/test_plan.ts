@@ -20,7 +20,8 @@ const COMPUTING = [
   "tests/structure_test.ts",
 ];
 /** Each file in these places takes seconds, so it gets a process of its own. */
-const WHOLE_SYSTEM = /^(tests|cli|nodes\/cluster|nodes\/process)\/[^/]+$|_(long|outside)_test\.ts$/;
+const WHOLE_SYSTEM =
+  /^(tests|cli|cluster\/launcher|nodes\/process)\/[^/]+$|_(long|outside)_test\.ts$/;
 
 /** The files of one `deno test`. */
 export type Batch = readonly string[];

@@ -3,7 +3,7 @@ import { type Command, InvalidArgumentError } from "commander";
 import type { Fetch } from "../../lib/client/http.ts";
 import { askForJson, type JsonRequest, NodeError } from "../../lib/client/node_requests.ts";
 import { directFetch } from "../../nodes/client/direct_fetch.ts";
-import { secretsIn, validateSecrets } from "../../nodes/process/secret.ts";
+import { secretsIn, validateSecrets } from "../../nodes/system/secret.ts";
 import { EXIT_REFUSED, integer, items, timed } from "../options.ts";
 
 /** The exit code if a check fails or the cluster is not well. */

@@ -3,7 +3,7 @@
  * on the machine affects all of them equally.
  */
 import { LatencyRecorder } from "../../lib/experiments/stats/histogram.ts";
-import { childUrl } from "../../nodes/process/installation.ts";
+import { childUrl } from "../../nodes/system/installation.ts";
 import type { BenchLoad, BenchOperation, Contexts, LoadOutcome } from "./load.ts";
 import type { LoadMessage } from "./load_worker.ts";
 import { busyMs, type ProcessUsage, usageOf } from "./process_usage.ts";

@@ -3,7 +3,7 @@
  * for a run; with V8's default, half of the time is garbage collection.
  */
 import { fileURLToPath } from "node:url";
-import { CACHED_ONLY, childUrl } from "../../nodes/process/installation.ts";
+import { CACHED_ONLY, childUrl } from "../../nodes/system/installation.ts";
 import type { SimulationRow } from "./simulation.ts";
 
 const PROGRAM = fileURLToPath(childUrl("cli/bench/simulation_program.ts"));

@@ -4,7 +4,7 @@
  */
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import { launchCluster } from "../../cluster/launcher/launcher.ts";
-import { freePorts } from "../../nodes/process/ports.ts";
+import { freePorts } from "../../nodes/system/ports.ts";
 import type { Dialect } from "./load.ts";
 
 /** What the systems are measured in. `anti-entropy`: replicas are compared all the time. */

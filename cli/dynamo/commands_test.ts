@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { freePorts } from "../../nodes/process/ports.ts";
+import { freePorts } from "../../nodes/system/ports.ts";
 import { until } from "../../tests/live_cluster.ts";
 import { COMMANDS } from "./commands.ts";
 

@@ -15,7 +15,7 @@ import {
 } from "../../lib/experiments/runner.ts";
 import { environmentOf } from "../../cluster/experiments/environment.ts";
 import { computePoints } from "../../cluster/experiments/points.ts";
-import { VERSION } from "../../nodes/process/version.ts";
+import { VERSION } from "../../nodes/system/version.ts";
 import { duration } from "../duration.ts";
 import { showProgress } from "../progress.ts";
 import {

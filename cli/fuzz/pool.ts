@@ -4,7 +4,7 @@
  */
 import type { SeedOutcome } from "../../lib/simulation/scenario/fuzz.ts";
 import type { SwarmLimits } from "../../lib/simulation/scenario/swarm.ts";
-import { childUrl } from "../../nodes/process/installation.ts";
+import { childUrl } from "../../nodes/system/installation.ts";
 
 interface PoolOptions {
   readonly from: number;

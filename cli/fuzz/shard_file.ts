@@ -14,7 +14,7 @@ import {
   emptySummary,
   type FuzzSummary,
 } from "../../lib/simulation/scenario/fuzz.ts";
-import { VERSION } from "../../nodes/process/version.ts";
+import { VERSION } from "../../nodes/system/version.ts";
 import { ShardError } from "../shards.ts";
 
 const count = z.int().min(0);

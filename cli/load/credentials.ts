@@ -1,7 +1,7 @@
 /** The token and the CA of a load, from files or the environment. No message shows their content. */
 import type { Access } from "../../lib/experiments/load/target.ts";
 import { directFetch } from "../../nodes/client/direct_fetch.ts";
-import { secretsIn, validateSecrets } from "../../nodes/process/secret.ts";
+import { secretsIn, validateSecrets } from "../../nodes/system/secret.ts";
 
 export const TOKEN_VARIABLE = "DYNAMO_KV_TOKEN";
 

@@ -12,7 +12,7 @@ import type {
   TransfersState,
 } from "../../lib/dynamo/types/admin.ts";
 import type { MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
-import { readSecret } from "../../nodes/process/secret.ts";
+import { readSecret } from "../../nodes/system/secret.ts";
 import type { MethodTraffic } from "../../nodes/rpc/traffic.ts";
 import type { RunningCluster } from "../launcher/launcher.ts";
 

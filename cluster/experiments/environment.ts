@@ -1,7 +1,7 @@
 /** Where and how a run was made, as its result records it. */
 import { commandOf, type Environment } from "../../lib/experiments/report/result.ts";
 import type { RunPlan } from "../../lib/experiments/run_plan.ts";
-import { VERSION } from "../../nodes/process/version.ts";
+import { VERSION } from "../../nodes/system/version.ts";
 
 /** `shard`: `i/n`, or null for the whole grid. */
 export function environmentOf(plan: RunPlan, shard: string | null): Omit<Environment, "points"> {

@@ -9,7 +9,7 @@ import {
 } from "../../lib/experiments/runner.ts";
 import type { RunPlan } from "../../lib/experiments/run_plan.ts";
 import { clusterLauncher } from "./experiment_clusters.ts";
-import { childUrl } from "../../nodes/process/installation.ts";
+import { childUrl } from "../../nodes/system/installation.ts";
 import { runLiveScenario } from "./live_scenarios.ts";
 
 interface PointsOptions extends Omit<RunOptions, "seed"> {

@@ -2,7 +2,7 @@
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import type { Fault, FaultKind } from "../../lib/simulation/faults/faults.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
-import { NODES_MAX } from "../../nodes/process/cluster_config_file.ts";
+import { NODES_MAX } from "../../nodes/config/cluster_config_file.ts";
 
 const CLIENTS_MAX = 1_000;
 

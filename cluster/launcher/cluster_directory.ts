@@ -19,8 +19,8 @@ import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config
 import {
   FORMAT1_INITIAL_CONFIG,
   FORMAT1_MEMBER_LIST,
-} from "../../nodes/migration/format1_cluster.ts";
-import { parseInitialConfig } from "../../nodes/process/cluster_config_file.ts";
+} from "../../nodes/storage/migration/format1_cluster.ts";
+import { parseInitialConfig } from "../../nodes/config/cluster_config_file.ts";
 import {
   IDENTITY_FILE,
   writeAssignedIdentity,

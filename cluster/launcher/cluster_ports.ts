@@ -2,8 +2,8 @@
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import type { Member, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
-import { NODES_DEFAULT } from "../../nodes/process/cluster_config_file.ts";
-import { freePorts, PORT_MAX, takenPorts } from "../../nodes/process/ports.ts";
+import { NODES_DEFAULT } from "../../nodes/config/cluster_config_file.ts";
+import { freePorts, PORT_MAX, takenPorts } from "../../nodes/system/ports.ts";
 import { LaunchError } from "./launch_error.ts";
 import type { MemberList } from "./member_list.ts";
 

@@ -1,6 +1,6 @@
 /** How a cluster of local node processes is launched. */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
-import type { InitialConfigOptions } from "../../nodes/process/cluster_config_file.ts";
+import type { InitialConfigOptions } from "../../nodes/config/cluster_config_file.ts";
 
 export interface LaunchOptions extends InitialConfigOptions {
   /**

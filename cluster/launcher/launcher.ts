@@ -11,7 +11,7 @@ import {
   makeInitialConfig,
   reopenedConfig,
   requireNodes,
-} from "../../nodes/process/cluster_config_file.ts";
+} from "../../nodes/config/cluster_config_file.ts";
 import { ClusterDirectory } from "./cluster_directory.ts";
 import { HOST, portsFor, portsOf, requireFree, sparesAt } from "./cluster_ports.ts";
 import { LaunchError } from "./launch_error.ts";

@@ -9,7 +9,7 @@ import {
   withCluster,
   withDirectory,
 } from "../../tests/live_cluster.ts";
-import { freePorts } from "../../nodes/process/ports.ts";
+import { freePorts } from "../../nodes/system/ports.ts";
 import { launchCluster, LaunchError, type LaunchOptions, type NodeChange } from "./launcher.ts";
 import { NodeChild } from "./node_process.ts";
 import { NODE_SOURCE } from "./node_program.ts";

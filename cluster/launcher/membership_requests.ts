@@ -13,7 +13,7 @@ import { NodeError } from "../../lib/client/node_requests.ts";
 import type { Position } from "../../lib/dynamo/ring/position.ts";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
-import { readSecret } from "../../nodes/process/secret.ts";
+import { readSecret } from "../../nodes/system/secret.ts";
 import { LaunchError } from "./launch_error.ts";
 
 /** A node that requests are sent to. */

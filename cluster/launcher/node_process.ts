@@ -8,8 +8,8 @@
  */
 import { dirname, join, relative, resolve } from "node:path";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
-import { operatingSystem } from "../../nodes/process/operating_system.ts";
-import { ORDERS, PAUSED_LINE } from "../../nodes/process/parent_pipe.ts";
+import { operatingSystem } from "../../nodes/system/operating_system.ts";
+import { ORDERS, PAUSED_LINE } from "../../nodes/system/parent_pipe.ts";
 import { LaunchError } from "./launch_error.ts";
 import { RUN_NODE } from "./node_runtime.ts";
 import { explain, quoted, withoutColours } from "./start_failures.ts";

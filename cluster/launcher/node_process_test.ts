@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { withCluster } from "../../tests/live_cluster.ts";
-import { freePorts } from "../../nodes/process/ports.ts";
+import { freePorts } from "../../nodes/system/ports.ts";
 import { LaunchError } from "./launch_error.ts";
 import { NodeChild } from "./node_process.ts";
 import { NODE_SOURCE } from "./node_program.ts";

@@ -6,7 +6,7 @@
  * Deno's bundler writes the files if a source has changed since, which takes less than a second.
  */
 import { join, relative, resolve } from "node:path";
-import { IS_PACKAGE, ownPath, programPath } from "../../nodes/process/installation.ts";
+import { IS_PACKAGE, ownPath, programPath } from "../../nodes/system/installation.ts";
 import { RUN_NODE } from "./node_runtime.ts";
 
 const PROJECT = ownPath(".");

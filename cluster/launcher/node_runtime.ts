@@ -1,5 +1,5 @@
 /** The settings of the runtime with which a node runs. */
-import { CACHED_ONLY } from "../../nodes/process/installation.ts";
+import { CACHED_ONLY } from "../../nodes/system/installation.ts";
 
 /**
  * These flags limit a node's memory. A young generation of 16 MB takes more memory and no less CPU time

@@ -3,7 +3,7 @@
  * runs a launcher. If a package is still missing, `cli/fetch.ts` gets it in a separate process. Nodes
  * only read the cache.
  */
-import { ownPath } from "../../nodes/process/installation.ts";
+import { ownPath } from "../../nodes/system/installation.ts";
 import { LaunchError } from "./launch_error.ts";
 import { withoutColours } from "./start_failures.ts";
 

@@ -6,7 +6,7 @@
  * process's own output follows after an empty line.
  */
 import { stripVTControlCharacters } from "node:util";
-import { operatingSystem } from "../../nodes/process/operating_system.ts";
+import { operatingSystem } from "../../nodes/system/operating_system.ts";
 
 /** Fetches everything that the tasks need. */
 const FETCH_COMMAND = "npx --yes deno@2.9 task fetch";

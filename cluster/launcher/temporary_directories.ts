@@ -8,7 +8,7 @@
  * its locks, which the system releases however a process ends.
  */
 import { basename, join } from "node:path";
-import { operatingSystem } from "../../nodes/process/operating_system.ts";
+import { operatingSystem } from "../../nodes/system/operating_system.ts";
 import { NODE_DATABASE } from "./node_process.ts";
 
 const PREFIX = "dynamo-";

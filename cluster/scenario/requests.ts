@@ -12,7 +12,7 @@ import type { History, Operation, OperationEnd } from "../../lib/simulation/work
 import type { NodeProcess } from "../launcher/supervised_node.ts";
 import type { LinkFaults } from "../../nodes/faults/link_faults.ts";
 import { PROBLEM_TYPE_PREFIX } from "../../nodes/http/problems.ts";
-import { isObject } from "../../nodes/rpc/validation.ts";
+import { isObject } from "../../nodes/codec/validation.ts";
 
 interface ScenarioRequest {
   readonly kind: Operation["kind"];

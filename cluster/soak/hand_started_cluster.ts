@@ -20,8 +20,8 @@ import {
 } from "../launcher/launcher.ts";
 import { nodeProgram } from "../launcher/node_program.ts";
 import { untilSettled } from "../client/membership_watch.ts";
-import { makeInitialConfig, NODES_DEFAULT } from "../../nodes/process/cluster_config_file.ts";
-import { freePorts } from "../../nodes/process/ports.ts";
+import { makeInitialConfig, NODES_DEFAULT } from "../../nodes/config/cluster_config_file.ts";
+import { freePorts } from "../../nodes/system/ports.ts";
 import { HandStartedNode, runByHand } from "./hand_started_node.ts";
 
 const FOUNDER = "n1";

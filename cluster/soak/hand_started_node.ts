@@ -11,7 +11,7 @@ import { NODE_V8_FLAGS } from "../launcher/node_runtime.ts";
 import { quoted } from "../launcher/start_failures.ts";
 import { startTimeoutMs } from "../launcher/start_timeout.ts";
 import { readLines } from "../launcher/text_lines.ts";
-import { CACHED_ONLY } from "../../nodes/process/installation.ts";
+import { CACHED_ONLY } from "../../nodes/system/installation.ts";
 
 const STDERR_LINES_MAX = 10;
 /** How long a node may take to stop before it is killed. */

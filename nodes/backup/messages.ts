@@ -5,7 +5,7 @@ import type { Position } from "../../lib/dynamo/ring/position.ts";
 import type { DynamoError } from "../../lib/dynamo/types/errors.ts";
 import type { MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { Siblings } from "../../lib/dynamo/versions/versions.ts";
-import { type Invalid, isKey, isObject, validateSiblings } from "../rpc/validation.ts";
+import { type Invalid, isKey, isObject, validateSiblings } from "../codec/validation.ts";
 
 export const BACKUP_PATH = "/backup/records";
 

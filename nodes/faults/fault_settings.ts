@@ -12,7 +12,7 @@ import { ConfigError, requireInteger, requireOneOf } from "../../lib/dynamo/type
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { parseLegs, SpecError } from "../../lib/random/latency.ts";
 import { Fields, ScenarioError } from "../../lib/simulation/scenario/fields.ts";
-import { isNodeId, isObject } from "../rpc/validation.ts";
+import { isNodeId, isObject } from "../codec/validation.ts";
 import { type LastingLinkFault, readLinkFaults } from "./link_faults.ts";
 
 type CutDirection = "both" | "out" | "in";

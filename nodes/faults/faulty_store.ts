@@ -7,9 +7,9 @@ import type { DiskState } from "../../lib/dynamo/types/boot.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { StoredRecord } from "../../lib/dynamo/types/records.ts";
 import type { HintChange, KeyPlace } from "../../lib/dynamo/types/records.ts";
-import type { HostStore } from "../host/host.ts";
 import {
   type HintScanOptions,
+  type HostStore,
   type ScanOptions,
   type ScanPage,
   StorageError,

@@ -5,7 +5,7 @@
  */
 import type { MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { Observation } from "../../lib/dynamo/types/observations.ts";
-import type { NodeLog } from "../process/log.ts";
+import type { NodeLog } from "../system/log.ts";
 import { siblingWarnings } from "./fitness.ts";
 import { lossWarnings, ownLoss } from "./loss.ts";
 import type { NodeService } from "./node_service.ts";

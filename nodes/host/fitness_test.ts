@@ -1,7 +1,7 @@
 import { equal, match } from "node:assert/strict";
 import { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
-import { makeInitialConfig } from "../process/cluster_config_file.ts";
+import { makeInitialConfig } from "../config/cluster_config_file.ts";
 import { whyNoQuorum } from "./fitness.ts";
 
 function why(settings: Partial<ClusterConfig>, ...up: string[]): string {

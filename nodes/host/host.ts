@@ -16,30 +16,15 @@ import type { Observation } from "../../lib/dynamo/types/observations.ts";
 import type { PeerReply, PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
 import type { StoredRecord } from "../../lib/dynamo/types/records.ts";
 import { IdTable } from "../../lib/dynamo/util/id_table.ts";
-import { logDefect } from "../process/log.ts";
+import { logDefect } from "../system/log.ts";
 import type { PeerCaller } from "../rpc/peer_caller.ts";
-import { type RecordStore, StorageError } from "../storage/storage.ts";
+import { type HostStore, StorageError } from "../storage/storage.ts";
 import { Queue } from "./queue.ts";
 import { RemovalLog } from "./removal_log.ts";
 import { nowMicros } from "./wall_clock.ts";
 
 /** The part of a replica that the host needs. */
 export type Stepper = Pick<Replica, "step">;
-
-/** The part of a store that the host needs. */
-export type HostStore = Pick<
-  RecordStore,
-  | "load"
-  | "loadFromMemory"
-  | "store"
-  | "delete"
-  | "scan"
-  | "scanHints"
-  | "writeMeta"
-  | "saveDiskState"
-  | "writes"
-  | "refusesNewKeys"
->;
 
 /** The name of the membership document in the store. */
 export const MEMBERSHIP = "membership";

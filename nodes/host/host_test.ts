@@ -3,8 +3,8 @@ import type { Effect, EffectSink, Event } from "../../lib/dynamo/types/events.ts
 import type { Micros } from "../../lib/dynamo/types/ids.ts";
 import type { StoredRecord } from "../../lib/dynamo/types/records.ts";
 import type { CallAnswer, PeerCaller } from "../rpc/peer_caller.ts";
-import { StorageError } from "../storage/storage.ts";
-import { Host, type HostStore, type Stepper } from "./host.ts";
+import { type HostStore, StorageError } from "../storage/storage.ts";
+import { Host, type Stepper } from "./host.ts";
 
 /** A replica that records its events and returns the effects that the test defines. */
 class ScriptedReplica implements Stepper {

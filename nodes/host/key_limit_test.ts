@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { memoryBudget } from "../process/memory_budget.ts";
+import { memoryBudget } from "../system/memory_budget.ts";
 import { until, withDirectory } from "../../tests/live_cluster.ts";
 import { inDirectory, start, type Started } from "../process/node_under_test.ts";
 import { openStorage } from "../storage/open_storage.ts";

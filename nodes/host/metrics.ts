@@ -15,7 +15,7 @@ import {
 } from "../../lib/deprecated_names.ts";
 import type { Counters } from "../../lib/dynamo/counters.ts";
 import type { Durations } from "../../lib/experiments/stats/latency_counts.ts";
-import { VERSION } from "../process/version.ts";
+import { VERSION } from "../system/version.ts";
 import { ownLoss } from "./loss.ts";
 import type { NodeService } from "./node_service.ts";
 import { openFiles, openFilesMax } from "./open_files.ts";

@@ -21,7 +21,7 @@ import {
   isVersionName,
   validateStarts,
 } from "../rpc/validate_membership.ts";
-import { isNodeId, isObject } from "../rpc/validation.ts";
+import { isNodeId, isObject } from "../codec/validation.ts";
 
 /** The answer to `initial-config`. */
 interface InitialConfigAnswer {

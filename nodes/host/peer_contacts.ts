@@ -6,12 +6,12 @@ import { describeDownCause } from "../../lib/dynamo/gossip/down_cause.ts";
 import { type ClusterConfig, tunablePart } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { Observation } from "../../lib/dynamo/types/observations.ts";
-import type { NodeLog } from "../process/log.ts";
+import type { NodeLog } from "../system/log.ts";
 import { type Envelope, type Handshake, type Introduction, shown } from "../rpc/messages.ts";
 import type { PeerCaller } from "../rpc/peer_caller.ts";
 import { ADDRESS_CHANGED } from "../rpc/peer_caller.ts";
 import { isNodeUrl } from "../rpc/validate_membership.ts";
-import { isObject } from "../rpc/validation.ts";
+import { isObject } from "../codec/validation.ts";
 import { isOtherFounding } from "./node_identity.ts";
 
 /** The node whose contacts these are. It is read again for each use. */

@@ -1,5 +1,5 @@
 import { equal } from "node:assert/strict";
-import { BearerCheck, validateSecret } from "../process/secret.ts";
+import { BearerCheck, validateSecret } from "../system/secret.ts";
 import { Cors, HostCheck } from "./access.ts";
 
 Deno.test("on loopback, Host must be a name of this machine", () => {

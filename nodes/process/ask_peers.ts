@@ -5,14 +5,14 @@ import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { type Identity, initialConfigDifference, parseIdentity } from "../host/node_identity.ts";
 import { askNode, OneShotCallError } from "../rpc/one_shot_call.ts";
 import { validateMembership } from "../rpc/validate_membership.ts";
-import { isObject } from "../rpc/validation.ts";
+import { isObject } from "../codec/validation.ts";
 import {
   type ClusterAnswer,
   type ClusterView,
   membershipIn,
   type PeerAnswer,
 } from "./cluster_choice.ts";
-import { parseInitialConfig } from "./cluster_config_file.ts";
+import { parseInitialConfig } from "../config/cluster_config_file.ts";
 import { isCandidate } from "./founding.ts";
 
 interface Credentials {

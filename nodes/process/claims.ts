@@ -19,7 +19,7 @@ import {
   type StartFacts,
 } from "./cluster_choice.ts";
 import type { DiskMemory } from "./disk_memory.ts";
-import type { NodeFlags } from "./flags.ts";
+import type { NodeFlags } from "../config/flags.ts";
 import { decideStart, withoutCluster } from "./start_decision.ts";
 
 export interface ClaimFacts extends StartFacts {

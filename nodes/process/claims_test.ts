@@ -3,8 +3,8 @@ import { equal, ok } from "node:assert/strict";
 import type { MemberEntry } from "../../lib/dynamo/membership/membership_state.ts";
 import { type ClaimFacts, reactToClaim } from "./claims.ts";
 import type { PeerAnswer } from "./cluster_choice.ts";
-import { makeInitialConfig } from "./cluster_config_file.ts";
-import { readFlags } from "./flags.ts";
+import { makeInitialConfig } from "../config/cluster_config_file.ts";
+import { readFlags } from "../config/flags.ts";
 
 const at = (node: number) => `http://127.0.0.1:${node}`;
 const PEERS = `--peers n1=${at(1)},n2=${at(2)}`;

@@ -12,11 +12,11 @@ import {
   initialConfigDifference,
   initialConfigIdOf,
 } from "../host/node_identity.ts";
-import { FORMAT1_DEFAULTS } from "../migration/format1_cluster.ts";
+import { FORMAT1_DEFAULTS } from "../storage/migration/format1_cluster.ts";
 import type { DiskMemory } from "./disk_memory.ts";
-import type { NodeFlags } from "./flags.ts";
+import type { NodeFlags } from "../config/flags.ts";
 import { candidateOf, foundAmong, type NoCluster, type Wait } from "./founding.ts";
-import type { ListedPeer } from "./peer_list.ts";
+import type { ListedPeer } from "../config/peer_list.ts";
 
 /** A cluster as a node, a file or a disk describes it. */
 export interface ClusterView {

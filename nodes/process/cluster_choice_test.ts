@@ -3,7 +3,7 @@ import { deepEqual, equal, match, ok, throws } from "node:assert/strict";
 import type { MemberStatus } from "../../lib/dynamo/types/ids.ts";
 import type { PeerAnswer } from "./cluster_choice.ts";
 import type { DiskMemory } from "./disk_memory.ts";
-import { readFlags } from "./flags.ts";
+import { readFlags } from "../config/flags.ts";
 import { candidateOf, listeningMs } from "./founding.ts";
 import { decideStart, type NodeSetup } from "./start_decision.ts";
 

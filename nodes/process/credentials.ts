@@ -4,8 +4,8 @@
  */
 import { createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
-import type { NodeFlags } from "./flags.ts";
-import { secretsIn, validateSecrets } from "./secret.ts";
+import type { NodeFlags } from "../config/flags.ts";
+import { secretsIn, validateSecrets } from "../system/secret.ts";
 import type { TlsOptions } from "./tls_front.ts";
 
 export interface Credentials {

@@ -9,9 +9,9 @@ import { askNode } from "../rpc/one_shot_call.ts";
 import { RpcSession } from "../rpc/session.ts";
 import { CERT, KEY, NEW_CERT, NEW_KEY } from "../rpc/testing/certificates.ts";
 import { readCredentials } from "./credentials.ts";
-import { readFlags } from "./flags.ts";
+import { readFlags } from "../config/flags.ts";
 import { inDirectory, start, type Started } from "./node_under_test.ts";
-import { freePorts } from "./ports.ts";
+import { freePorts } from "../system/ports.ts";
 
 const [OLD, NEW] = ["the-old-secret", "the-new-secret"];
 const CONTEXT = "x-dynamo-context";

@@ -7,7 +7,7 @@ import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config
 import { MEMBERSHIP } from "../host/host.ts";
 import { validateDocument } from "../rpc/validate_membership.ts";
 import type { RecordStore } from "../storage/storage.ts";
-import type { Address } from "./own_address.ts";
+import type { Address } from "../config/own_address.ts";
 import { StartError } from "./start_error.ts";
 
 export interface LastStart {

@@ -20,9 +20,9 @@ import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { isMemberDraft } from "../rpc/validate_membership.ts";
-import { isNodeId, isObject } from "../rpc/validation.ts";
-import type { NodeFlags } from "./flags.ts";
-import { formatPeers, type ListedPeer } from "./peer_list.ts";
+import { isNodeId, isObject } from "../codec/validation.ts";
+import type { NodeFlags } from "../config/flags.ts";
+import { formatPeers, type ListedPeer } from "../config/peer_list.ts";
 
 /** What a node without a cluster tells those who ask for it. */
 export interface Candidate {

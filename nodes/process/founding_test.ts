@@ -11,7 +11,7 @@ import { ENVELOPE_HEADER, JSON_LINES, PROTOCOL_VERSION } from "../rpc/messages.t
 import { CERT, KEY } from "../rpc/testing/certificates.ts";
 import { openStorage } from "../storage/open_storage.ts";
 import { askCluster } from "./ask_peers.ts";
-import { freePorts } from "./ports.ts";
+import { freePorts } from "../system/ports.ts";
 
 const PROGRAM = await nodeProgram();
 const CONFIG = fileURLToPath(new URL("../../deno.json", import.meta.url));

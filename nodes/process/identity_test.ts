@@ -3,7 +3,7 @@ import { deepEqual, doesNotMatch, equal, match, notEqual, ok } from "node:assert
 import { fileURLToPath } from "node:url";
 import { withDirectory } from "../../tests/live_cluster.ts";
 import { refusal, start, type Started } from "./node_under_test.ts";
-import { freePorts } from "./ports.ts";
+import { freePorts } from "../system/ports.ts";
 
 const KEYS = Array.from({ length: 12 }, (_, i) => `k${i}`);
 const QUICK = ["--gossip-interval-ms", "100", "--partitions", "8"];

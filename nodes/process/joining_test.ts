@@ -8,7 +8,7 @@ import {
 } from "../../cluster/launcher/launcher.ts";
 import { withDirectory } from "../../tests/live_cluster.ts";
 import { refusal, start, type Started } from "./node_under_test.ts";
-import { freePorts } from "./ports.ts";
+import { freePorts } from "../system/ports.ts";
 
 interface TestCluster {
   readonly cluster: RunningCluster;

@@ -6,7 +6,7 @@
  */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { isNodeUrl } from "../rpc/validate_membership.ts";
-import { isNodeId } from "../rpc/validation.ts";
+import { isNodeId } from "../codec/validation.ts";
 import { isFile } from "../storage/disk/kv_file.ts";
 
 /** A member that has called a node without a cluster. Release 0.1 does not tell its URL. */

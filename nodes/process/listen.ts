@@ -102,6 +102,6 @@ async function explainListen(error: unknown, host: string, port: number): Promis
 async function whoHolds(port: number): Promise<string | null> {
   const { state } = await Deno.permissions.query({ name: "read", path: "/proc" });
   if (state !== "granted") return null;
-  const { holderOf } = await import("./port_holder.ts");
+  const { holderOf } = await import("../system/port_holder.ts");
   return await holderOf(port).catch(() => null);
 }

@@ -6,8 +6,8 @@ import { createRest } from "../rest/rest.ts";
 import type { RecordStore } from "../storage/storage.ts";
 import type { Credentials } from "./credentials.ts";
 import { listen } from "./listen.ts";
-import type { NodeLog } from "./log.ts";
-import { urlHost } from "./own_address.ts";
+import type { NodeLog } from "../system/log.ts";
+import { urlHost } from "../config/own_address.ts";
 import { keepKeys, loadTokens } from "./seal_keys.ts";
 import type { NodeSetup } from "./start_decision.ts";
 

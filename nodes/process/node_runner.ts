@@ -26,12 +26,12 @@ import {
 } from "./cluster_choice.ts";
 import { changesBetween, readCredentials } from "./credentials.ts";
 import { type DiskMemory, readMemory, remember } from "./disk_memory.ts";
-import { ID_DEFAULT, type NodeFlags } from "./flags.ts";
+import { ID_DEFAULT, type NodeFlags } from "../config/flags.ts";
 import { candidateOf } from "./founding.ts";
 import { KnownPeersFile, type NotedClaim } from "./known_peers.ts";
 import { type NodeLog, type NodeOptions, type RunningNode, startNode } from "./node.ts";
 import { KEEP_OUTDATED, type NodeStore, openNodeStore } from "./node_store.ts";
-import { HOST_DEFAULT, ownAddress } from "./own_address.ts";
+import { HOST_DEFAULT, ownAddress } from "../config/own_address.ts";
 import { decideStart, type NodeSetup } from "./start_decision.ts";
 import { StartError } from "./start_error.ts";
 import { openWaitingServer, type WaitingServer } from "./waiting_server.ts";

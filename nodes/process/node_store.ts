@@ -6,7 +6,7 @@ import { exists, outdatedFiles } from "../storage/disk/kv_file.ts";
 import { CACHE_BYTES_MAX, openStorage } from "../storage/open_storage.ts";
 import { type RecordStore, StorageError, type StorageReport } from "../storage/storage.ts";
 import type { NoRefill } from "./ask_peers.ts";
-import { memoryBudget } from "./memory_budget.ts";
+import { memoryBudget } from "../system/memory_budget.ts";
 import type { NodeLog } from "./node.ts";
 import { StartError } from "./start_error.ts";
 

@@ -1,5 +1,5 @@
 /** Keeps the keys that open context tokens in the node's store, so that they outlast their secrets. */
-import { ContextTokens } from "../rest/context_token.ts";
+import { ContextTokens } from "../codec/context_token.ts";
 import type { RecordStore } from "../storage/storage.ts";
 
 const SEAL_KEYS = "seal-keys";

@@ -27,7 +27,7 @@ import { initialConfigDifference } from "../host/node_identity.ts";
 import { isLoopback } from "../http/access.ts";
 import { type Choice, chooseCluster, type ClusterView, type StartFacts } from "./cluster_choice.ts";
 import type { DiskMemory, LastStart, Remembered } from "./disk_memory.ts";
-import { ID_DEFAULT, type NodeFlags } from "./flags.ts";
+import { ID_DEFAULT, type NodeFlags } from "../config/flags.ts";
 import type { Wait } from "./founding.ts";
 import {
   type Address,
@@ -36,7 +36,7 @@ import {
   isWildcardUrl,
   ownAddress,
   portOf,
-} from "./own_address.ts";
+} from "../config/own_address.ts";
 import { requireFixed, settingsForStart } from "./start_settings.ts";
 
 export interface NodeSetup {

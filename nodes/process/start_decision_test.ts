@@ -3,11 +3,11 @@ import { deepEqual, equal, match, notEqual, ok } from "node:assert/strict";
 import type { MemberEntry } from "../../lib/dynamo/membership/membership_state.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import { type Identity, initialConfigIdOf } from "../host/node_identity.ts";
-import { FORMAT1_DEFAULTS } from "../migration/format1_cluster.ts";
+import { FORMAT1_DEFAULTS } from "../storage/migration/format1_cluster.ts";
 import { belongsTo, type PeerAnswer, type StartFacts } from "./cluster_choice.ts";
-import { makeInitialConfig } from "./cluster_config_file.ts";
+import { makeInitialConfig } from "../config/cluster_config_file.ts";
 import type { DiskMemory } from "./disk_memory.ts";
-import { readFlags } from "./flags.ts";
+import { readFlags } from "../config/flags.ts";
 import { decideStart, type NodeSetup } from "./start_decision.ts";
 
 const at = (port: number) => `http://127.0.0.1:${port}`;

@@ -7,7 +7,7 @@ import {
   fixedPart,
 } from "../../lib/dynamo/types/config.ts";
 import type { Remembered } from "./disk_memory.ts";
-import type { NodeFlags } from "./flags.ts";
+import type { NodeFlags } from "../config/flags.ts";
 
 /** Throws {@link ConfigError} if a flag contradicts a setting that cannot change. */
 export function requireFixed(flags: NodeFlags, config: ClusterConfig): void {

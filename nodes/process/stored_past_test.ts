@@ -3,7 +3,7 @@ import { deepEqual, ok } from "node:assert/strict";
 import { Membership } from "../../lib/dynamo/membership/membership.ts";
 import { changeBy, moveRanges } from "../../tests/replica_harness.ts";
 import type { DiskMemory } from "./disk_memory.ts";
-import { readFlags } from "./flags.ts";
+import { readFlags } from "../config/flags.ts";
 import { decideStart } from "./start_decision.ts";
 
 function start(args: string, disk: DiskMemory, more = {}) {

@@ -14,7 +14,7 @@ import { connect, type NetConnectOpts, type Socket } from "node:net";
 import { join } from "node:path";
 import { Duplex } from "node:stream";
 import { createServer, type TLSSocket } from "node:tls";
-import { operatingSystem } from "./operating_system.ts";
+import { operatingSystem } from "../system/operating_system.ts";
 
 export interface TlsOptions {
   /** PEM. */

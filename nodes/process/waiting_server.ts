@@ -22,13 +22,13 @@ import { respondWithMessages } from "../rpc/stream.ts";
 import { isNodeUrl } from "../rpc/validate_membership.ts";
 import { mayBelongTo } from "./claims.ts";
 import type { Credentials } from "./credentials.ts";
-import type { NodeFlags } from "./flags.ts";
+import type { NodeFlags } from "../config/flags.ts";
 import { type Candidate, listeningMs } from "./founding.ts";
 import type { Caller, KnownPeersFile } from "./known_peers.ts";
 import { listen } from "./listen.ts";
 import type { NodeLog, NodeOptions } from "./node.ts";
-import type { Address } from "./own_address.ts";
-import { BearerCheck } from "./secret.ts";
+import type { Address } from "../config/own_address.ts";
+import { BearerCheck } from "../system/secret.ts";
 
 const NO_CLUSTER = "the node has no cluster yet, and waits for its peers";
 const CALLERS_MAX = 16;

@@ -7,7 +7,7 @@ import type { NodeService } from "../host/node_service.ts";
 import { jsonAnswer } from "../http/json_answer.ts";
 import { problem } from "../http/problems.ts";
 import { isPosition } from "../rpc/validate_membership.ts";
-import { isObject } from "../rpc/validation.ts";
+import { isObject } from "../codec/validation.ts";
 import { RECORD_BYTES_MAX } from "../storage/storage.ts";
 import type { RouteTable } from "./api_route.ts";
 import { jsonOf } from "./json_body.ts";

@@ -1,6 +1,6 @@
 /** Parts of JSON Schema, so that the schemas of the API read like their bodies. */
 import { withDeprecatedProperties } from "../../lib/deprecated_names.ts";
-import { ID_CHARACTERS_MAX } from "../rpc/validation.ts";
+import { ID_CHARACTERS_MAX } from "../codec/validation.ts";
 
 export type Schema = Readonly<Record<string, unknown>>;
 export type Fields = Readonly<Record<string, Schema>>;

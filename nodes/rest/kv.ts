@@ -25,10 +25,10 @@ import { prefers } from "../http/accept.ts";
 import { isPretty } from "../http/pretty.ts";
 import { problem, problemOf } from "../http/problems.ts";
 import { readBody, type UnreadBody } from "../http/request_body.ts";
-import { isContentType } from "../rpc/validation.ts";
+import { isContentType } from "../codec/validation.ts";
 import { decodedValue, encodedValue } from "../codec/decoded_values.ts";
 import type { Answer, RouteTable } from "./api_route.ts";
-import type { ContextTokens, OpenedContext } from "./context_token.ts";
+import type { ContextTokens, OpenedContext } from "../codec/context_token.ts";
 import { PutBudget } from "./put_budget.ts";
 import {
   keyIn,

@@ -1,7 +1,7 @@
 /** The description of the REST API (OpenAPI 3.1). Loaded when it is first requested. */
 import { KEY_BYTES_MAX } from "../../lib/dynamo/types/config.ts";
 import { BODY_LIMITS } from "../http/request_body.ts";
-import { VERSION } from "../process/version.ts";
+import { VERSION } from "../system/version.ts";
 import { RPC_PATH } from "../rpc/messages.ts";
 import type { Answer, ApiRoute, Content } from "./api_route.ts";
 import { ref } from "./json_schema.ts";

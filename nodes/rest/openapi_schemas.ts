@@ -4,10 +4,10 @@
  */
 import { KEY_BYTES_MAX } from "../../lib/dynamo/types/config.ts";
 import { PROBLEM_CODES, PROBLEM_TYPE_PREFIX } from "../http/problems.ts";
-import { WEIGHT_MAX } from "../process/cluster_config_file.ts";
+import { WEIGHT_MAX } from "../config/cluster_config_file.ts";
 import { BACKUP_SCHEMAS } from "./backup_schemas.ts";
 import { FAULT_SCHEMAS, faultFields } from "./fault_schemas.ts";
-import { TOKEN_CHARACTERS_MAX } from "./context_token.ts";
+import { TOKEN_CHARACTERS_MAX } from "../codec/context_token.ts";
 import {
   type Fields,
   flag,

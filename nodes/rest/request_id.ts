@@ -1,6 +1,6 @@
 /** The id of a request, by which a client finds the lines about it in a node's log. */
 import { RPC_PATH } from "../rpc/messages.ts";
-import type { NodeLog } from "../process/log.ts";
+import type { NodeLog } from "../system/log.ts";
 
 export const REQUEST_ID_HEADER = "x-request-id";
 /** Enough for UUIDs, base64 and the ids of proxies. Without spaces and quotes, it cannot mislead. */

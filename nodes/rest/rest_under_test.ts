@@ -6,12 +6,12 @@ import { type ClusterConfig, clusterConfig } from "../../lib/dynamo/types/config
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { NodeService } from "../host/node_service.ts";
-import { isObject } from "../rpc/validation.ts";
+import { isObject } from "../codec/validation.ts";
 import { openStorage } from "../storage/open_storage.ts";
 import type { ApiRoute } from "./api_route.ts";
 import { answersOf } from "./openapi.ts";
 import { type SchemaName, SCHEMAS } from "./openapi_schemas.ts";
-import { ContextTokens } from "./context_token.ts";
+import { ContextTokens } from "../codec/context_token.ts";
 import { createRest, type Rest, type RestOptions } from "./rest.ts";
 
 export const SECRET = "a-secret-of-tests";

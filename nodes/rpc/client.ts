@@ -19,7 +19,7 @@ import { ADDRESS_CHANGED, type CallAnswer, type PeerCaller, refuseCall } from ".
 import { OutgoingCall, PeerLink } from "./peer_link.ts";
 import { RpcTraffic } from "./traffic.ts";
 import { validateRegisters, validateReply } from "./validate_replies.ts";
-import { isObject } from "./validation.ts";
+import { isObject } from "../codec/validation.ts";
 
 interface RpcClientOptions {
   readonly initialConfig: InitialClusterConfig;

@@ -18,7 +18,7 @@ import type { Siblings, Version } from "../../lib/dynamo/versions/versions.ts";
 import { isLargeValue } from "../codec/decoded_values.ts";
 import { type Message, plainMessage, withoutLargeValues } from "./attachments.ts";
 import type { BriefReply, GetRequest } from "./known_values.ts";
-import { isNodeId, isObject } from "./validation.ts";
+import { isNodeId, isObject } from "../codec/validation.ts";
 
 /** Incremented when a message changes. Nodes with different versions refuse each other's calls. */
 export const PROTOCOL_VERSION = 8;

@@ -5,7 +5,7 @@
 import { plainMessage } from "./attachments.ts";
 import { RpcCode } from "./messages.ts";
 import { RpcSession } from "./session.ts";
-import { isObject } from "./validation.ts";
+import { isObject } from "../codec/validation.ts";
 
 /** How long to wait for the answer, in ms. */
 const ANSWER_MS = 5_000;

@@ -34,7 +34,7 @@ import {
 } from "./messages.ts";
 import { respondWithMessages } from "./stream.ts";
 import { isPeerMethod, METHOD_NAMES, validateParams } from "./validate_requests.ts";
-import { isObject } from "./validation.ts";
+import { isObject } from "../codec/validation.ts";
 
 /** The limits of calls in progress, over all peers, and of their characters; others are refused. */
 const RPC_CALLS_MAX = 20_000;

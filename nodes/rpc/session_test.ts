@@ -1,7 +1,7 @@
 /** What a session and a single call make of a server that refuses them, be it a node or a proxy. */
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { problem } from "../http/problems.ts";
-import { freePorts } from "../process/ports.ts";
+import { freePorts } from "../system/ports.ts";
 import { plainMessage } from "./attachments.ts";
 import { RpcCode } from "./messages.ts";
 import { askNode, OneShotCallError } from "./one_shot_call.ts";

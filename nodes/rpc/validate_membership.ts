@@ -2,7 +2,7 @@
 import { PART_DIGESTS_LENGTH_MAX } from "../../lib/dynamo/membership/membership_difference.ts";
 import { INCARNATION_MAX } from "../../lib/dynamo/recovery/lives.ts";
 import type { MemberStatus } from "../../lib/dynamo/types/ids.ts";
-import { type Invalid, isCount, isNodeId, isObject } from "./validation.ts";
+import { type Invalid, isCount, isNodeId, isObject } from "../codec/validation.ts";
 
 /** Current and former members. */
 const MEMBERS_LIMIT = 10_000;

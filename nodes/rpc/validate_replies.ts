@@ -27,7 +27,7 @@ import {
   isObject,
   validateContext,
   validateSiblings,
-} from "./validation.ts";
+} from "../codec/validation.ts";
 
 type Given = Record<string, unknown>;
 

@@ -23,7 +23,7 @@ import {
   isObject,
   validateClientRequest,
   validateSiblings,
-} from "./validation.ts";
+} from "../codec/validation.ts";
 
 type Params = Record<string, unknown>;
 

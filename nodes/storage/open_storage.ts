@@ -131,7 +131,7 @@ export async function openStorage(options: OpenStorageOptions): Promise<RecordSt
     if (damage !== null) await replaceDamaged(damage);
     await removeNote(location);
     if (format === MIGRATED_FORMAT && exists(location)) {
-      const { migrateStore } = await import("../migration/migrate_store.ts");
+      const { migrateStore } = await import("./migration/migrate_store.ts");
       const { initialConfig } = options;
       await migrateStore({ path: location, report, openKv, initialConfig }).catch((error) => {
         if (!(error instanceof UnreadableFrame)) throw error;

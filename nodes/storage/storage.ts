@@ -228,3 +228,18 @@ export class StorageError extends Error {
     super(message, options);
   }
 }
+
+/** The part of a store that a replica's host needs. */
+export type HostStore = Pick<
+  RecordStore,
+  | "load"
+  | "loadFromMemory"
+  | "store"
+  | "delete"
+  | "scan"
+  | "scanHints"
+  | "writeMeta"
+  | "saveDiskState"
+  | "writes"
+  | "refusesNewKeys"
+>;

@@ -6,7 +6,7 @@
 import { type ClusterConfig, clusterConfig, ConfigError } from "../../lib/dynamo/types/config.ts";
 import { parseLegs, SpecError } from "../../lib/random/latency.ts";
 import { type ProblemDocument, ProblemError } from "../../nodes/http/problems.ts";
-import { requireWeights, requireZones } from "../../nodes/process/cluster_config_file.ts";
+import { requireWeights, requireZones } from "../../nodes/config/cluster_config_file.ts";
 import { CONFIG_SETTINGS } from "../../lib/config/cluster_settings.ts";
 import { requireFits } from "../../lib/config/cluster_fits.ts";
 import { type LaunchBody, NAME } from "../api/schemas.ts";

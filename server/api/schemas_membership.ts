@@ -1,7 +1,7 @@
 /** Schemas of the API for membership changes. See `schemas.ts`. */
 import { z } from "@hono/zod-openapi";
 import { withDeprecatedProperties } from "../../lib/deprecated_names.ts";
-import { WEIGHT_MAX } from "../../nodes/process/cluster_config_file.ts";
+import { WEIGHT_MAX } from "../../nodes/config/cluster_config_file.ts";
 import { problemResponses, response } from "./operation.ts";
 import { ClusterParams, formatValue, LostRanges } from "./schemas.ts";
 

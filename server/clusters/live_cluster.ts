@@ -29,7 +29,7 @@ import type { LaunchOptions, NodeChange } from "../../cluster/launcher/launcher.
 import type { NodeAddress } from "../../cluster/launcher/membership_requests.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import { warningsOf } from "../../lib/config/cluster_fits.ts";
-import { availableMemory } from "../../nodes/process/operating_system.ts";
+import { availableMemory } from "../../nodes/system/operating_system.ts";
 import { AttachedCluster } from "./attached_cluster.ts";
 import { Autoscaling } from "./autoscaling.ts";
 import { ClusterRecorder } from "./cluster_recorder.ts";

@@ -1,4 +1,4 @@
-import { VERSION } from "../../nodes/process/version.ts";
+import { VERSION } from "../../nodes/system/version.ts";
 import type { RunScripts } from "../../islands/experiments/page_runs/page_run.tsx";
 import type { State } from "../define.ts";
 

@@ -7,7 +7,7 @@
  */
 import { resolve } from "node:path";
 import { RunStore } from "./run_store.ts";
-import { IS_PACKAGE, ownPath } from "../../nodes/process/installation.ts";
+import { IS_PACKAGE, ownPath } from "../../nodes/system/installation.ts";
 import { StorageError } from "../../nodes/storage/storage.ts";
 import type { RunRecord } from "./run_record.ts";
 

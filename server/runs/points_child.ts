@@ -2,7 +2,7 @@
 import { fileURLToPath } from "node:url";
 import { sendSignal } from "../../cluster/launcher/node_process.ts";
 import { readLines } from "../../cluster/launcher/text_lines.ts";
-import { CACHED_ONLY, childUrl } from "../../nodes/process/installation.ts";
+import { CACHED_ONLY, childUrl } from "../../nodes/system/installation.ts";
 import { LineSplitter } from "../../nodes/rpc/line_splitter.ts";
 import type { Message, Order } from "./points_messages.ts";
 

@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 import { z } from "zod";
 import { VERSION_MODES } from "../../../lib/dynamo/versions/versions.ts";
 import { type KeyVersions, validateKeyVersions } from "../../../nodes/backup/messages.ts";
-import { isObject } from "../../../nodes/rpc/validation.ts";
+import { isObject } from "../../../nodes/codec/validation.ts";
 import { RECORD_BYTES_MAX } from "../../../nodes/storage/storage.ts";
 import { EXIT_REFUSED } from "../../options.ts";
 import { AdminError } from "../access.ts";

@@ -6,7 +6,7 @@ import type { InitialClusterConfig } from "../../../lib/dynamo/types/initial_con
 import type { PeerReply, PeerRequest } from "../../../lib/dynamo/types/peer_messages.ts";
 import { SeededRandom } from "../../../lib/random/seeded.ts";
 import { problem } from "../../http/problems.ts";
-import { BearerCheck } from "../../process/secret.ts";
+import { BearerCheck } from "../../system/secret.ts";
 import { envelopeOf } from "../messages.ts";
 import { RpcServer } from "../server.ts";
 

@@ -7,7 +7,7 @@
  */
 import { dirname, join } from "node:path";
 import type { NodeId } from "../../../lib/dynamo/types/ids.ts";
-import { isNodeId, isObject } from "../../rpc/validation.ts";
+import { isNodeId, isObject } from "../../codec/validation.ts";
 import { syncFile, writeDurably } from "./durable_file.ts";
 import { StorageError } from "../storage.ts";
 

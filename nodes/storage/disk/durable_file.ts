@@ -1,6 +1,6 @@
 /** Files that survive a loss of power. A new file needs two syncs: of its content, and of its directory. */
 import { dirname } from "node:path";
-import { operatingSystem } from "../../process/operating_system.ts";
+import { operatingSystem } from "../../system/operating_system.ts";
 
 /** Writes a file, and resolves once its content and its name are durable. */
 export async function writeDurably(

@@ -5,7 +5,7 @@
  * never deleted. The node then starts empty with a new data id, and recovers its data from its peers.
  */
 import { basename, dirname, join } from "node:path";
-import { operatingSystem } from "../../process/operating_system.ts";
+import { operatingSystem } from "../../system/operating_system.ts";
 import { type AsideLabel, StorageError, type StorageReport } from "../storage.ts";
 
 /** The suffixes of the files that belong to an SQLite database. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { behaveAsOn } from "../../process/operating_system.ts";
+import { behaveAsOn } from "../../system/operating_system.ts";
 import { setAside } from "./kv_file.ts";
 
 /** Sets a database and its WAL aside, with `before` called ahead of each rename. Returns the files' names. */

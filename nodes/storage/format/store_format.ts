@@ -10,7 +10,7 @@ import { StorageError } from "../storage.ts";
 
 /** The version of the format on the disk. */
 export const FORMAT = 5;
-/** The released format that `nodes/migration/` converts. The ones in between were never released. */
+/** The released format that `../migration/` converts. The ones in between were never released. */
 export const MIGRATED_FORMAT = 1;
 export const IDENTITY = "identity";
 

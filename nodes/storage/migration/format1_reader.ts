@@ -13,21 +13,16 @@
  */
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { crc32 } from "node:zlib";
-import type { StoredRecord } from "../../lib/dynamo/types/records.ts";
+import type { StoredRecord } from "../../../lib/dynamo/types/records.ts";
 import {
   type Address,
   bytesOf,
   chunkAddress,
   latin1Of,
   metaAddress,
-} from "../storage/format/record_address.ts";
-import {
-  decodeText,
-  joinChunks,
-  readFrame,
-  UnreadableFrame,
-} from "../storage/format/record_frame.ts";
-import { keyPrefixOf } from "../storage/format/store_format.ts";
+} from "../format/record_address.ts";
+import { decodeText, joinChunks, readFrame, UnreadableFrame } from "../format/record_frame.ts";
+import { keyPrefixOf } from "../format/store_format.ts";
 
 const PREFIX_BYTES = 4;
 const DELETED = 0xffff_ffff;

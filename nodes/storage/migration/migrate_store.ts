@@ -7,28 +7,22 @@
  */
 import { dirname } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
-import { syncFile } from "../storage/disk/durable_file.ts";
-import { KvDocuments } from "../storage/deno_kv/kv_documents.ts";
-import { mayBeOutOfSpace } from "../storage/deno_kv/kv_errors.ts";
-import { checkFile } from "../storage/disk/kv_check.ts";
-import {
-  bytesOnDisk,
-  CLOSING_MS_MAX,
-  CLOSING_POLL_MS,
-  exists,
-  SUFFIXES,
-} from "../storage/disk/kv_file.ts";
-import { writeMigratedIdentity } from "../storage/deno_kv/kv_identity.ts";
-import { createDatabase } from "../storage/disk/kv_layout.ts";
-import { KvStorage } from "../storage/kv_storage.ts";
-import { KvTable } from "../storage/deno_kv/kv_table.ts";
-import { KvWriter } from "../storage/deno_kv/kv_writer.ts";
-import { type Address, metaAddress, positionAt } from "../storage/format/record_address.ts";
-import { UnreadableFrame } from "../storage/format/record_frame.ts";
-import { LOST } from "../storage/log/record_pages.ts";
-import { type RecordStore, StorageError, type StorageReport } from "../storage/storage.ts";
-import { IDENTITY, MIGRATED_FORMAT, requireFormat } from "../storage/format/store_format.ts";
+import type { InitialClusterConfig } from "../../../lib/dynamo/types/initial_config.ts";
+import { syncFile } from "../disk/durable_file.ts";
+import { KvDocuments } from "../deno_kv/kv_documents.ts";
+import { mayBeOutOfSpace } from "../deno_kv/kv_errors.ts";
+import { checkFile } from "../disk/kv_check.ts";
+import { bytesOnDisk, CLOSING_MS_MAX, CLOSING_POLL_MS, exists, SUFFIXES } from "../disk/kv_file.ts";
+import { writeMigratedIdentity } from "../deno_kv/kv_identity.ts";
+import { createDatabase } from "../disk/kv_layout.ts";
+import { KvStorage } from "../kv_storage.ts";
+import { KvTable } from "../deno_kv/kv_table.ts";
+import { KvWriter } from "../deno_kv/kv_writer.ts";
+import { type Address, metaAddress, positionAt } from "../format/record_address.ts";
+import { UnreadableFrame } from "../format/record_frame.ts";
+import { LOST } from "../log/record_pages.ts";
+import { type RecordStore, StorageError, type StorageReport } from "../storage.ts";
+import { IDENTITY, MIGRATED_FORMAT, requireFormat } from "../format/store_format.ts";
 import { convertDocuments, RecordEvidence } from "./format1_documents.ts";
 import { Format1Reader, type OldRecord } from "./format1_reader.ts";
 

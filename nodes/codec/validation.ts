@@ -9,7 +9,7 @@
 import { TIMEOUT_MS_MAX } from "../../lib/dynamo/types/config.ts";
 import { type ClockEntry, compareDots, type Dot } from "../../lib/dynamo/versions/clock.ts";
 import type { CausalContext, Version } from "../../lib/dynamo/versions/versions.ts";
-import { decodedValue } from "../codec/decoded_values.ts";
+import { decodedValue } from "./decoded_values.ts";
 
 /** What is wrong with a value; null if it is valid. */
 export type Invalid = string | null;

@@ -2,8 +2,8 @@
  * The cluster files that go with stores of format 1. They differ from the present ones in little but their
  * names, so they are read where the present ones are missing, and are never changed.
  */
-import { clusterConfig } from "../../lib/dynamo/types/config.ts";
-import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
+import { clusterConfig } from "../../../lib/dynamo/types/config.ts";
+import type { InitialClusterConfig } from "../../../lib/dynamo/types/initial_config.ts";
 
 export const FORMAT1_INITIAL_CONFIG = "founding.json";
 export const FORMAT1_MEMBER_LIST = "roster.json";

@@ -20,8 +20,8 @@ import type { Member } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { requireFits } from "../../lib/config/cluster_fits.ts";
-import { isOfFormat1, withPresentSettings } from "../migration/format1_cluster.ts";
-import { isNodeId } from "../rpc/validation.ts";
+import { isOfFormat1, withPresentSettings } from "../storage/migration/format1_cluster.ts";
+import { isNodeId } from "../codec/validation.ts";
 import { drawDataId } from "../storage/disk/assigned_identity.ts";
 
 /** The options of a new or restarted cluster. Omitted ones have a default or the stored value. */

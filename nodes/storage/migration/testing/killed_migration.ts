@@ -2,7 +2,7 @@
  * For tests: opens the store at the first argument, and kills its own process at a step. Steps are the
  * moments after each opening, each commit and each change of a file. The second argument numbers the step.
  */
-import { openStorage } from "../../storage/open_storage.ts";
+import { openStorage } from "../../open_storage.ts";
 
 const [location = "", last] = Deno.args;
 let steps = 0;

@@ -17,7 +17,7 @@ import { flagOf } from "../../lib/config/cluster_settings.ts";
 import { withoutUnit } from "../../lib/random/duration.ts";
 import { wholeNumberIn } from "../../lib/whole_numbers.ts";
 import { WEIGHT_MAX } from "./cluster_config_file.ts";
-import { LOG_FORMATS, LOG_LEVELS, type LogSettings } from "./log.ts";
+import { LOG_FORMATS, LOG_LEVELS, type LogSettings } from "../system/log.ts";
 import { HOST_DEFAULT, isWildcardUrl, PORT_DEFAULT } from "./own_address.ts";
 import { addressAmong, type ListedPeer, parsePeers } from "./peer_list.ts";
 

@@ -17,7 +17,7 @@ import { createHmac, timingSafeEqual } from "node:crypto";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { CausalContext } from "../../lib/dynamo/versions/versions.ts";
-import { validateContext } from "../rpc/validation.ts";
+import { validateContext } from "./validation.ts";
 import { SIP_BYTES, SipHash } from "./sip_hash.ts";
 
 /** Deno refuses a request with more than 64 KiB of headers, without an explanation. */

@@ -2,14 +2,14 @@
 import type {
   MemberEntry,
   MembershipDocument,
-} from "../../lib/dynamo/membership/membership_state.ts";
-import type { Position } from "../../lib/dynamo/ring/position.ts";
-import type { LocalMark, RangeRegister, Token } from "../../lib/dynamo/ring/ring_state.ts";
-import type { DiskCondition } from "../../lib/dynamo/types/boot.ts";
-import type { FixedConfig } from "../../lib/dynamo/types/config.ts";
-import type { MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
-import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
-import type { StoredRecord } from "../../lib/dynamo/types/records.ts";
+} from "../../../lib/dynamo/membership/membership_state.ts";
+import type { Position } from "../../../lib/dynamo/ring/position.ts";
+import type { LocalMark, RangeRegister, Token } from "../../../lib/dynamo/ring/ring_state.ts";
+import type { DiskCondition } from "../../../lib/dynamo/types/boot.ts";
+import type { FixedConfig } from "../../../lib/dynamo/types/config.ts";
+import type { MemberStatus, NodeId } from "../../../lib/dynamo/types/ids.ts";
+import type { InitialClusterConfig } from "../../../lib/dynamo/types/initial_config.ts";
+import type { StoredRecord } from "../../../lib/dynamo/types/records.ts";
 import { withPresentSettings } from "./format1_cluster.ts";
 import type { Format1Reader } from "./format1_reader.ts";
 
