@@ -136,6 +136,14 @@ export async function checkPage(page: Page, name: string, part = "html"): Promis
     );
   }, part);
   assert.deepEqual(violations, [], name);
+  // axe sees one instant, and a text whose colours fade can be unreadable at another.
+  const fading = await page.evaluate(() =>
+    [...document.querySelectorAll("body *")].filter((element) => {
+      const { transitionProperty, transitionDuration } = getComputedStyle(element);
+      return /color|all/.test(transitionProperty) && /[1-9]/.test(transitionDuration);
+    }).map((element) => element.outerHTML.slice(0, 80))
+  );
+  assert.deepEqual(fading, [], `${name}: colours fade`);
   const { clientWidth, scrollWidth } = await page.evaluate(() => ({
     clientWidth: document.documentElement.clientWidth,
     scrollWidth: document.documentElement.scrollWidth,
