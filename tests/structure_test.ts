@@ -30,7 +30,8 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   "lib/config": ["lib/config", "lib/random", "lib/dynamo"],
   "lib/autoscale": ["lib/autoscale", "lib/dynamo/types"],
   "lib/simulation": ["lib/simulation", "lib/random", "lib/dynamo"],
-  "lib/client": ["lib/client", "lib/random", "lib/dynamo"],
+  "lib/node_api": ["lib/node_api", "lib/simulation/faults", "lib/random", "lib/dynamo"],
+  "lib/client": ["lib/client", "lib/node_api", "lib/random", "lib/dynamo"],
   "lib/experiments": ["lib"],
   // A new folder may import nothing until it has its place in the order.
   "nodes": [],

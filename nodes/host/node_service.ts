@@ -11,6 +11,7 @@ import type { ClientReply, ClientRequest } from "../../lib/dynamo/types/client_m
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { Member, MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
+import type { CurrentStatus } from "../../lib/node_api/status.ts";
 import type { Legs } from "../../lib/random/latency.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { Faults } from "../faults/faults.ts";
@@ -317,14 +318,14 @@ export class NodeService {
   /** The answer to `GET /status`. Without `namesKeys`, its warnings name no key. */
   status(
     { namesKeys }: { readonly namesKeys: boolean } = { namesKeys: true },
-  ): Record<string, unknown> {
+  ): CurrentStatus {
     const { initialConfig, self, boot, replica, options } = this;
     const { keys, bytesOnDisk } = this.store.stats();
     const { requestsInFlight, counters, crowdedKeys, hints, peers, antiEntropy } = replica.stats();
     const { offered, readsOfOthers, passedOn } = this.meter;
     const { rss, heapUsed } = Deno.memoryUsage();
     const loss = ownLoss(replica);
-    return withDeprecatedFields({
+    return withDeprecatedFields<CurrentStatus>({
       id: self.id,
       cluster: initialConfig.config.cluster,
       clusterId: this.clusterIds[0],

@@ -1,0 +1,77 @@
+/**
+ * The fields that several bodies of a node's API share.
+ *
+ * In a request, the `error` of a schema is its requirement, such as "true or false". `read_body.ts`
+ * puts the field's name before it and the given value after it.
+ */
+import { z } from "zod";
+import type { Member as CoreMember } from "../dynamo/types/ids.ts";
+import { ID_CHARACTERS_MAX, POSITION } from "./limits.ts";
+
+/** `T`, readonly at every depth. */
+export type Frozen<T> = T extends object ? { readonly [K in keyof T]: Frozen<T[K]> } : T;
+
+/** With `satisfies`, demands a schema for each field of a type of the core, and no other. */
+export type FieldsOf<T> = { readonly [K in keyof T]-?: z.ZodType<T[K]> };
+
+const described = <S extends z.ZodType>(schema: S) => (description?: string): S =>
+  description === undefined ? schema : schema.describe(description);
+
+export const text = described(z.string());
+export const number = described(z.number());
+export const integer = described(z.int());
+export const flag = described(z.boolean("true or false"));
+
+/** An object with any names. */
+export const map = <S extends z.ZodType>(values: S, description?: string) =>
+  described(z.record(z.string(), values))(description);
+
+export const oneOf = <const T extends string>(values: readonly T[]) =>
+  z.enum(values, `one of ${values.join(", ")}`);
+
+export const wholeNumber = (min: number, max: number) =>
+  z.int(`a whole number from ${min} to ${max}`).min(min).max(max);
+
+export const probability = described(z.number("a probability, a number from 0 to 1").min(0).max(1));
+
+/** An object in a request. It may have no other fields. */
+export function request<Shape extends z.ZodRawShape>(shape: Shape, allowed = Object.keys(shape)) {
+  const names = allowed.join(", ");
+  return z.strictObject(shape, {
+    error: ({ code }) => code === "unrecognized_keys" ? names : `an object with some of ${names}`,
+  });
+}
+
+/**
+ * A value that is described as `schema`, but that the handler validates with the same function as
+ * the rest of the program.
+ */
+export function checkedByHandler<S extends z.ZodType>(schema: S): z.ZodType<unknown, z.input<S>> {
+  return z.unknown().meta({ describedAs: schema }) as z.ZodType<unknown, z.input<S>>;
+}
+
+export const nodeId = z.string().meta({ example: "n1" });
+export const nodeIds = described(z.array(nodeId));
+export const givenId = z.string("a node's id").min(1).max(ID_CHARACTERS_MAX).meta({
+  example: "n1",
+});
+
+export const position = z.string("a position on the ring, as in /ring").regex(POSITION).meta({
+  description: "A position on the ring: 32 hex digits",
+  example: "699e0311097c48b46019dcfc07c772a1",
+});
+
+export const Member = z.object(
+  {
+    id: nodeId,
+    url: text(),
+    weight: number(),
+    zone: text().exactOptional(),
+    dataId: text("The id of the member's data directory").exactOptional(),
+  } satisfies FieldsOf<CoreMember>,
+);
+
+export const memberStatus = oneOf(["member", "leaving", "left", "removed"])
+  .describe("`leaving`: still serves while it hands its data over; `removed`: was dead");
+
+export const members = described(z.array(Member.extend({ memberStatus })));

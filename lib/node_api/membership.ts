@@ -1,0 +1,133 @@
+/** The bodies of `/membership`. */
+import { z } from "zod";
+import type { TransfersState } from "../dynamo/types/admin.ts";
+import type { NodeShare, RangeMove } from "../dynamo/types/membership_plan.ts";
+import {
+  type FieldsOf,
+  flag,
+  givenId,
+  integer,
+  map,
+  Member,
+  members,
+  nodeId,
+  number,
+  oneOf,
+  position,
+  request,
+  text,
+} from "./fields.ts";
+import { URL_CHARACTERS_MAX, WEIGHT_MAX, ZONE } from "./limits.ts";
+
+/** A node cannot be called at a wildcard address. */
+function isCallable(given: string): boolean {
+  const url = URL.parse(given);
+  return url !== null && given.length <= URL_CHARACTERS_MAX && /^https?:$/.test(url.protocol) &&
+    !["0.0.0.0", "[::]"].includes(url.hostname);
+}
+
+const newNode = {
+  url: z.string("where the node listens, such as http://127.0.0.1:9106").refine(isCallable).meta({
+    description: "The new node's address; it is called there and tells its id",
+    example: "http://127.0.0.1:9106",
+    format: "uri",
+    pattern: "^https?://",
+  }),
+  weight: z.number(`a number above 0, at most ${WEIGHT_MAX}`).positive().max(WEIGHT_MAX)
+    .describe("Its capacity relative to the others; default 1").optional(),
+  zone: z.string("1 to 64 of A-Z a-z 0-9 . _ - and start with a letter or digit").regex(ZONE)
+    .optional(),
+};
+
+/** A request for a plan, with these fields, or for the commit of a plan. */
+function planOrCommit<Shape extends z.ZodRawShape>(fields: Shape) {
+  const plan = z.literal(true, "true, or planId must name a plan of this node")
+    .describe("Plan the change, and say what it would move");
+  const planId = z.string("the id of a plan").min(1).max(256).describe("Commit this plan");
+  return z.xor([
+    request({ plan, ...fields }, ["plan", "planId", ...Object.keys(fields)]),
+    request({ planId }, ["planId alone, as the plan has all other fields"]),
+  ]);
+}
+
+export const JoinRequest = planOrCommit(newNode);
+export const LeaveRequest = planOrCommit({ node: givenId });
+export const ReplaceRequest = planOrCommit({ node: givenId, ...newNode });
+export const RemoveRequest = planOrCommit({
+  node: givenId,
+  force: flag("Remove the node even if it is the last owner of some ranges, which are then lost")
+    .optional(),
+});
+
+const ownerChange = {
+  range: integer(),
+  from: nodeId.nullable(),
+  to: nodeId.nullable(),
+  start: position,
+};
+
+const shares = map(z.object(
+  {
+    tokens: integer(),
+    ranges: integer("The ranges that the node owns"),
+    share: number("Their share of the ring; the shares of all nodes add up to N"),
+  } satisfies FieldsOf<NodeShare>,
+));
+
+export const Plan = z.object({
+  planId: text(),
+  act: z.object({
+    kind: oneOf(["join", "leave", "remove", "replace"]),
+    node: nodeId.optional(),
+    member: Member.optional(),
+    dataId: text().optional(),
+    force: z.literal(true).optional(),
+  }),
+  moves: z.array(z.object(
+    {
+      ...ownerChange,
+      share: number("The range's share of the ring, 0 to 1"),
+    } satisfies FieldsOf<RangeMove>,
+  )),
+  ranges: integer("Ranges whose owners change"),
+  copies: integer("Copies of ranges that move over the network"),
+  keys: integer("The keys that move, estimated from what this node stores"),
+  bytes: integer("The bytes of JSON that move, estimated likewise"),
+  balance: z.object({ before: shares, after: shares }),
+  committed: z.literal(true).optional(),
+  lost: z.object({ ranges: integer(), share: number("Their share of the ring, 0 to 1") })
+    .describe("Of a forced removal: the ranges whose last owner the node is").optional(),
+  warnings: z.array(text()).describe("What to know before the commit, such as keys with few copies")
+    .optional(),
+});
+
+export const Transfers = z.object(
+  {
+    members: members(),
+    left: integer(
+      "Changes of one owner that are still to be made; 0: all ranges have their new owners",
+    ),
+    moves: z.array(z.object(
+      {
+        ...ownerChange,
+        epoch: integer(),
+        phase: oneOf(["reading", "copying", "fencing", "closing", "saving", "advancing", "waiting"])
+          .describe("On nodes other than the receiver it is always `waiting`"),
+        keys: integer("Copied by this node so far"),
+      } satisfies FieldsOf<TransfersState["moves"][number]>,
+    )),
+    orphanedReplicas: flag(
+      "Whether this node still stores copies of ranges that it no longer owns",
+    ),
+    hints: integer("Records that this node keeps for others and has not delivered yet"),
+  } satisfies FieldsOf<TransfersState>,
+);
+
+export const AcceptLossRequest = request({
+  ranges: z.array(position, "a list of starts of ranges, as in /ring")
+    .describe("The starts of the lost ranges"),
+});
+
+export const AcceptedLoss = z.object({
+  accepted: z.array(position).describe("Those of them that were lost on this node"),
+});

@@ -1,0 +1,46 @@
+/**
+ * All bodies of a node's API, by their names in `/openapi.json`. Generated clients name their classes
+ * after these, so a name never changes.
+ */
+import { z } from "zod";
+import { AntiEntropy, AntiEntropyRequest, Exchange, Trees } from "./anti_entropy.ts";
+import { ExportedVersion, MergeOutcome, RecordBatch, RecordPage } from "./backup.ts";
+import { FaultRequest, Faults, LinkFault } from "./faults.ts";
+import { flag, type Frozen, integer, Member, nodeIds, oneOf, text } from "./fields.ts";
+import { contextToken, HeldRecord, KeyPage, Read, ReplicaTrace, Version, Written } from "./keys.ts";
+import * as membership from "./membership.ts";
+import { Place, Ring } from "./ring.ts";
+import { Alive, Latencies, Ready, Status } from "./status.ts";
+
+export const SCHEMAS = {
+  ...{ Status, Latencies, Alive, Ready, Ring, Place, Member, ...membership },
+  ...{ Read, Written, Version, ReplicaTrace, KeyPage, HeldRecord },
+  ...{ AntiEntropyRequest, AntiEntropy, Exchange, Trees, FaultRequest, Faults, LinkFault },
+  ...{ RecordBatch, RecordPage, ExportedVersion, MergeOutcome },
+  Anything: z.unknown(),
+  Context: contextToken(),
+  Problem: z.object({
+    type: text(),
+    title: text(),
+    status: integer(),
+    detail: text(),
+    definite: flag(
+      "Writes: true if the write certainly had no effect; false if it may exist on some replicas",
+    ),
+    needed: integer().optional(),
+    got: integer().optional(),
+    unreachable: nodeIds().optional(),
+    context: contextToken().nullable().optional(),
+  }),
+  RpcRefusal: z.object({ jsonrpc: oneOf(["2.0"]), id: z.null(), error: z.unknown() }),
+  Text: z.string(),
+  Value: z.string().meta({ format: "binary" }),
+};
+
+export type SchemaName = keyof typeof SCHEMAS;
+
+/** The type of an answer, or of a request once the node has read it. */
+export type Shape<Name extends SchemaName> = Frozen<z.output<typeof SCHEMAS[Name]>>;
+
+/** The type of a request as a caller writes it. */
+export type Sent<Name extends SchemaName> = Frozen<z.input<typeof SCHEMAS[Name]>>;

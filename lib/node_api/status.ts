@@ -1,0 +1,140 @@
+/** What a node reports about itself: `/status`, `/latencies`, `/health` and `/ready`. */
+import { z } from "zod";
+import type { Counters, PeerHealth } from "../dynamo/counters.ts";
+import type { RecoveryState } from "../dynamo/types/boot.ts";
+import type { ClusterConfig } from "../dynamo/types/config.ts";
+import { antiEntropyState } from "./anti_entropy.ts";
+import { faultSettings } from "./faults.ts";
+import {
+  type FieldsOf,
+  flag,
+  type Frozen,
+  integer,
+  map,
+  members,
+  memberStatus,
+  nodeId,
+  nodeIds,
+  number,
+  oneOf,
+  position,
+  text,
+} from "./fields.ts";
+
+const recovery = z.object(
+  {
+    status: oneOf(["settled", "unconfirmed", "recovering"]).describe(
+      "`unconfirmed`: no peer has confirmed yet that the disk is not an older copy; `recovering`: " +
+        "the disk was replaced or restored, and is filled from peers",
+    ),
+    cause: oneOf(["replaced", "restored"]).nullable(),
+    ranges: integer("The ranges whose data may be incomplete"),
+    waitingFor: nodeIds(),
+    neverComplete: z.array(position)
+      .describe("The starts of its ranges that this disk has never had whole").exactOptional(),
+  } satisfies FieldsOf<RecoveryState>,
+).describe("Whether the node's answers count for reads, and the peers that it waits for");
+
+const peerHealth = z.object(
+  {
+    up: flag(),
+    phi: number("The suspicion; null without gossip").nullable(),
+    cause: oneOf(["silent", "refused", "unanswered"]).nullable().describe(
+      "Why it is believed down: phi is above the threshold, a call was refused, or calls had no answer",
+    ),
+  } satisfies FieldsOf<PeerHealth>,
+);
+
+export const Status = z.object({
+  id: nodeId,
+  cluster: text(),
+  url: text(),
+  pid: integer(),
+  incarnation: integer(),
+  dataId: text(),
+  uptimeMs: number(),
+  ready: flag(),
+  config: map(z.unknown()) as z.ZodType as z.ZodType<ClusterConfig>,
+  ringVersion: text(),
+  memberStatus: memberStatus.nullable()
+    .describe("Its own status; null: it has never been a member, and may join"),
+  recovery,
+  members: members("Current and former members"),
+  latency: text().nullable(),
+  loss: number("The share of messages to and from peers that --loss loses"),
+  keys: integer(),
+  keysMax: number("From this number of keys on, the node refuses new ones").nullable(),
+  bytesOnDisk: number().nullable(),
+  requests: z.object({
+    inFlight: number(),
+    served: number(),
+    failed: number(),
+    offered: number("The requests that clients have sent to this node, refused ones included"),
+    asReplica: number("The clients' requests in which it has taken part as a replica"),
+  }),
+  hints: map(integer(), "The hints that this node keeps, by the node that they are for"),
+  peers: map(peerHealth, "The other nodes' health as this node sees it"),
+  antiEntropy: antiEntropyState,
+  traffic: map(
+    z.object({ calls: number(), sentBytes: number(), receivedBytes: number() }),
+    "The calls that this node made to its peers, by method and purpose",
+  ),
+  faults: faultSettings.nullable().describe("As in /faults; null without --allow-faults"),
+  counters: map(number()) as z.ZodType as z.ZodType<Counters>,
+  memory: z.object({ rssBytes: number(), heapUsedBytes: number() }),
+  warnings: z.array(text()),
+  clusterId: text("Tells this cluster from others with the same name").optional(),
+  version: text("The version of the node's program").optional(),
+  lostRanges: integer("Its ranges of which no owner has a disk that was ever complete").optional(),
+  refusesCopies: flag("Whether its store refuses new keys, even from other replicas").optional(),
+  claimed: flag("Whether a member of another cluster calls it, and that cluster lists it")
+    .optional(),
+});
+
+/** The status that a node of this release sends. */
+export type CurrentStatus = Required<Frozen<z.infer<typeof Status>>>;
+
+type Optional<T, K extends keyof T> = Omit<T, K> & Partial<Pick<T, K>>;
+
+/** The status of a node of any release. Older nodes leave out the optional fields. */
+export interface NodeStatus
+  extends Omit<Optional<Frozen<z.infer<typeof Status>>, "keysMax">, "requests"> {
+  readonly requests: Optional<CurrentStatus["requests"], "offered" | "asReplica">;
+}
+
+/** What every release sends. Nested fields are checked loosely, since a later release may add values. */
+const Recognisable = Status.pick({
+  id: true,
+  cluster: true,
+  ready: true,
+  ringVersion: true,
+  keys: true,
+  bytesOnDisk: true,
+  hints: true,
+  warnings: true,
+}).extend(
+  {
+    config: z.object({ n: number(), r: number(), w: number(), pr: number(), pw: number() }),
+    recovery: z.object({ status: text(), waitingFor: nodeIds() }),
+    members: z.array(members().element.pick({ id: true, url: true, memberStatus: true })),
+    peers: map(peerHealth.pick({ up: true })),
+    antiEntropy: antiEntropyState.pick({ ready: true }),
+  } satisfies Partial<Record<keyof NodeStatus, z.ZodType>>,
+);
+
+/** Tells the status of a node, of any release, from the answer of another server. */
+export function isNodeStatus(answer: unknown): answer is NodeStatus {
+  return Recognisable.safeParse(answer).success;
+}
+
+export const Latencies = z.object({
+  served: z.array(z.tuple([number().nullable(), integer()])).meta({
+    description:
+      "Requests that were served, in buckets: the upper bound in ms, null for slower ones, and the count",
+    example: [[2.5, 120], [2.6, 14]],
+  }),
+  failed: integer("Requests that were answered with an error"),
+});
+
+export const Alive = z.object({ status: oneOf(["alive"]) });
+export const Ready = z.object({ status: oneOf(["ready"]) });
