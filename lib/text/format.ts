@@ -1,0 +1,69 @@
+/** Numbers for people: few digits, always a unit. */
+
+/** "1.24 ms", "83 µs", "2.1 s". */
+export function formatMs(ms: number): string {
+  if (!Number.isFinite(ms)) return "–";
+  if (ms < 0.9995) return `${Math.round(ms * 1000)} µs`;
+  if (ms < 9.995) return `${ms.toFixed(2)} ms`;
+  if (ms < 99.95) return `${ms.toFixed(1)} ms`;
+  if (ms < 9_999.5) return `${Math.round(ms)} ms`;
+  return `${(ms / 1000).toFixed(1)} s`;
+}
+
+/** "812 B", "42.3 KiB", "7.1 MiB". */
+export function formatBytes(bytes: number): string {
+  const units = ["B", "KiB", "MiB", "GiB", "TiB"];
+  let value = bytes;
+  let unit = 0;
+  while (value >= 1024 && unit < units.length - 1) {
+    value /= 1024;
+    unit++;
+  }
+  return unit === 0
+    ? `${value} B`
+    : `${value >= 100 ? Math.round(value) : value.toFixed(1)} ${units[unit]}`;
+}
+
+/** "12,345" in every locale: server and browser must render the same text. */
+export function formatCount(count: number): string {
+  return String(Math.round(count)).replace(/\B(?=(\d{3})+$)/g, ",");
+}
+
+/** "20.3%". A few of many do not look like none, nor all but a few like all: "0.02%", "99.98%". */
+export function formatShare(share: number): string {
+  const percent = 100 * share;
+  const rest = Math.min(percent, 100 - percent);
+  const isSmall = rest > 0.0001 && rest < 0.1;
+  return `${percent.toFixed(isSmall ? Math.ceil(-Math.log10(rest)) : 1)}%`;
+}
+
+/** "3 ranges (4.7% of the ring)". */
+export function formatRanges(
+  { ranges, share }: { readonly ranges: number; readonly share: number },
+): string {
+  return `${plural(ranges, "range")} (${formatShare(share)} of the ring)`;
+}
+
+/** "3 s", "4 min", "2 h". */
+export function formatDuration(ms: number): string {
+  if (ms < 60_000) return `${Math.floor(ms / 1000)} s`;
+  if (ms < 3_600_000) return `${Math.floor(ms / 60_000)} min`;
+  return `${Math.floor(ms / 3_600_000)} h ${Math.floor(ms / 60_000) % 60} min`;
+}
+
+/** "14:03:27.042" in UTC, so that server and browser agree. */
+export function formatClock(at: number): string {
+  return new Date(at).toISOString().slice(11, 23);
+}
+
+/** "1 node", "5 nodes". */
+export function plural(count: number, one: string, many = `${one}s`): string {
+  return `${formatCount(count)} ${count === 1 ? one : many}`;
+}
+
+/** The text, shortened in the middle so that its beginning and its end stay visible. */
+export function shorten(text: string, lengthMax: number): string {
+  if (text.length <= lengthMax) return text;
+  const tail = Math.floor((lengthMax - 1) / 3);
+  return `${text.slice(0, lengthMax - 1 - tail)}…${text.slice(text.length - tail)}`;
+}
