@@ -6,6 +6,7 @@
  */
 import { basename, dirname, join, resolve } from "node:path";
 import { COMMANDS } from "../cli/dynamo/commands.ts";
+import { PACKAGE_HEADER } from "../lib/text/command.ts";
 import { CHILD_PROGRAMS, ownPath, SCRIPTS_FOLDER } from "../nodes/system/installation.ts";
 import { ISLAND_BUNDLING } from "../server/assets.ts";
 import { buildExports } from "./build_exports.ts";
@@ -22,7 +23,7 @@ const LIBRARY_FILE = /(\.\.\/[^"\n]*?\/npm\/[^/"\n]+\/)[^"\n]+/g;
 /** The paths of the files that are in the bundles. */
 const sources: string[] = [];
 
-async function build(options: Deno.bundle.Options, header = ""): Promise<void> {
+async function build(options: Deno.bundle.Options, shebang = ""): Promise<void> {
   const { success, errors, outputFiles = [] } = await Deno.bundle({
     ...options,
     format: "esm",
@@ -35,7 +36,7 @@ async function build(options: Deno.bundle.Options, header = ""): Promise<void> {
     if (file.path.endsWith(".map")) {
       const map: { sources: string[] } = JSON.parse(file.text());
       sources.push(...map.sources.map((source) => resolve(dirname(file.path), source)));
-    } else await write(file.path, header + file.text());
+    } else await write(file.path, shebang + PACKAGE_HEADER + file.text());
   }
 }
 
@@ -81,6 +82,7 @@ await build(programs([NODE], join(DIST, dirname(NODE))));
 await build({ ...ISLAND_BUNDLING, outputDir: join(DIST, SCRIPTS_FOLDER) });
 await buildExports(EXPORTS);
 for (const { name } of [...Deno.readDirSync(EXPORTS)]) {
-  await write(join(EXPORTS, name), await Deno.readTextFile(join(EXPORTS, name)));
+  const header = name.endsWith(".mjs") ? PACKAGE_HEADER : "";
+  await write(join(EXPORTS, name), header + await Deno.readTextFile(join(EXPORTS, name)));
 }
 await Deno.writeTextFile(join(DIST, "THIRD_PARTY_LICENSES.txt"), await licencesOf(sources));

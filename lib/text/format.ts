@@ -1,13 +1,39 @@
-/** Numbers for people: few digits, always a unit. */
+/** Numbers, times, sizes and counted words as people read them, in terminals, pages and reports. */
 
-/** "1.24 ms", "83 µs", "2.1 s". */
+/** A measured latency: "1.24 ms", "83 µs", "12.1 s". */
 export function formatMs(ms: number): string {
   if (!Number.isFinite(ms)) return "–";
   if (ms < 0.9995) return `${Math.round(ms * 1000)} µs`;
   if (ms < 9.995) return `${ms.toFixed(2)} ms`;
   if (ms < 99.95) return `${ms.toFixed(1)} ms`;
   if (ms < 9_999.5) return `${Math.round(ms)} ms`;
+  return formatSeconds(ms);
+}
+
+/** The time that some work took: "0.4 s", "75.0 s". */
+export function formatSeconds(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`;
+}
+
+/** A chosen time, such as a delay or a tick of an axis, without padding zeros: "1.5 s", "5 min". */
+export function formatSpan(ms: number): string {
+  const digits = (value: number) => Number(value.toPrecision(4));
+  if (ms > 0 && ms < 1) return `${digits(ms * 1000)} µs`;
+  if (ms < 1000) return `${digits(ms)} ms`;
+  return ms > 60_000 && ms % 60_000 === 0 ? `${ms / 60_000} min` : `${digits(ms / 1000)} s`;
+}
+
+/** A time that has passed, rounded down: "3 s", "4 min", "2 h 5 min". */
+export function formatDuration(ms: number): string {
+  if (ms < 60_000) return `${Math.floor(ms / 1000)} s`;
+  if (ms < 3_600_000) return `${Math.floor(ms / 60_000)} min`;
+  return `${Math.floor(ms / 3_600_000)} h ${Math.floor(ms / 60_000) % 60} min`;
+}
+
+/** An estimate, which is never "0 s": "1 s", "40 s", "3 min". */
+export function formatAbout(ms: number): string {
+  const seconds = Math.max(1, Math.ceil(ms / 1000));
+  return formatDuration(ms < 60_000 ? seconds * 1000 : Math.round(ms / 60_000) * 60_000);
 }
 
 /** "812 B", "42.3 KiB", "7.1 MiB". */
@@ -44,21 +70,24 @@ export function formatRanges(
   return `${plural(ranges, "range")} (${formatShare(share)} of the ring)`;
 }
 
-/** "3 s", "4 min", "2 h". */
-export function formatDuration(ms: number): string {
-  if (ms < 60_000) return `${Math.floor(ms / 1000)} s`;
-  if (ms < 3_600_000) return `${Math.floor(ms / 60_000)} min`;
-  return `${Math.floor(ms / 3_600_000)} h ${Math.floor(ms / 60_000) % 60} min`;
-}
-
 /** "14:03:27.042" in UTC, so that server and browser agree. */
 export function formatClock(at: number): string {
   return new Date(at).toISOString().slice(11, 23);
 }
 
 /** "1 node", "5 nodes". */
-export function plural(count: number, one: string, many = `${one}s`): string {
-  return `${formatCount(count)} ${count === 1 ? one : many}`;
+export function plural(count: number, one: string, many?: string): string {
+  return `${formatCount(count)} ${wordFor(count, one, many)}`;
+}
+
+/** The word that agrees with the count, without the count: "node" or "nodes", "is" or "are". */
+export function wordFor(count: number, one: string, many = `${one}s`): string {
+  return count === 1 ? one : many;
+}
+
+/** "n1, n2 and n3". */
+export function listed(items: readonly string[]): string {
+  return items.length < 2 ? items.join("") : `${items.slice(0, -1).join(", ")} and ${items.at(-1)}`;
 }
 
 /** The text, shortened in the middle so that its beginning and its end stay visible. */

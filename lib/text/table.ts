@@ -1,0 +1,19 @@
+/** Tables for a terminal. */
+
+type Rows = readonly (readonly string[])[];
+
+/** Pads each cell to the width of its column. `isRight` picks the columns that align to the right. */
+export function paddedCells(rows: Rows, isRight?: (column: number) => boolean): string[][] {
+  const widths: number[] = [];
+  for (const row of rows) {
+    row.forEach((cell, i) => widths[i] = Math.max(widths[i] ?? 0, cell.length));
+  }
+  return rows.map((row) =>
+    widths.map((width, i) => (row[i] ?? "")[isRight?.(i) ? "padStart" : "padEnd"](width))
+  );
+}
+
+/** A line for each row, with two spaces between the columns. An empty first cell indents a row. */
+export function tableLines(rows: Rows, isRight?: (column: number) => boolean): string[] {
+  return paddedCells(rows, isRight).map((cells) => cells.join("  ").trimEnd());
+}
