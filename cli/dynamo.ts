@@ -3,7 +3,7 @@
  * command's own program with Deno. So only that command is loaded, with the runtime flags that it needs.
  */
 import process from "node:process";
-import { closest, distance } from "fastest-levenshtein";
+import { suggestion } from "../lib/text/suggestion.ts";
 import { CACHED_ONLY, IS_PACKAGE, programPath } from "../nodes/system/installation.ts";
 import { VERSION } from "../nodes/system/version.ts";
 import { type CommandName, COMMANDS } from "./dynamo/commands.ts";
@@ -12,7 +12,6 @@ import { runInForeground } from "./dynamo/foreground.ts";
 import { runtimeFlagsOf } from "./dynamo/runtime.ts";
 
 const EXIT_REFUSED = 2;
-const TYPOS_MAX = 2;
 const NAMES = Object.keys(COMMANDS) as CommandName[];
 
 const OVERVIEW = `Usage: dynamo <command> [options]
@@ -37,8 +36,7 @@ function print(text: string): number {
 
 function refuse(word: string): number {
   const isFlag = word.startsWith("-");
-  const guess = closest(word.toLowerCase(), isFlag ? ["--help", "--version"] : NAMES);
-  const hint = distance(word.toLowerCase(), guess) <= TYPOS_MAX ? ` Did you mean '${guess}'?` : "";
+  const hint = suggestion(word, isFlag ? ["--help", "--version"] : NAMES);
   console.error(`error: unknown ${isFlag ? "option" : "command"} '${word}'.${hint}`);
   console.error("(dynamo --help lists all commands)");
   return EXIT_REFUSED;

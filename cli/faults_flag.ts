@@ -1,19 +1,19 @@
 /** The flag `--faults` of the commands that simulate. */
+import { FAULT_NAMES, kindsNamed } from "../lib/simulation/faults/fault_aliases.ts";
 import { FAULT_KINDS, type FaultKind } from "../lib/simulation/faults/faults.ts";
+import { suggestion } from "../lib/text/suggestion.ts";
 import { EXIT_REFUSED, fail, items } from "./options.ts";
 
-/** The faults in a list. Exits with 2 for an unknown fault. */
+/** The kinds in a list of kinds and aliases. Exits with 2 for an unknown name. */
 export function kindsOf(list: string): readonly FaultKind[] {
   if (list === "none") return [];
   if (list === "all") return FAULT_KINDS;
-  const refuse = (why: string) =>
+  return items(list).flatMap((item) => {
+    const name = FAULT_NAMES.find((each) => each === item);
+    if (name !== undefined) return kindsNamed(name);
+    const why = item === "none" || item === "all"
+      ? `it is '${list}', but '${item}' must be alone`
+      : `'${item}' is unknown.${suggestion(item, FAULT_NAMES)}`;
     fail(`--faults must be none, all, or some of ${FAULT_KINDS.join(", ")}: ${why}`, EXIT_REFUSED);
-  return items(list).map((name) =>
-    FAULT_KINDS.find((kind) => kind === name) ??
-      refuse(
-        name === "none" || name === "all"
-          ? `it is '${list}', but '${name}' must be alone`
-          : `'${name}' is unknown`,
-      )
-  );
+  });
 }

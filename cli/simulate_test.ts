@@ -43,6 +43,7 @@ Deno.test("simulate: invalid input exits with 2 and names field, value and what 
         ["--faults", "meteor"],
         /--faults must be none, all, or some of loss,.* 'meteor' is unknown/,
       ],
+      [["--faults", "partiton"], /'partiton' is unknown\. Did you mean 'partition'\?/],
       [["--faults", "all,none"], /--faults must be .* it is 'all,none', but 'all' must be alone/],
       [["--latency=-3"], /from 0 to 86400000 ms: it is -3/],
       [["--seed", "x"], /--seed must be a whole number .* it is 'x'/],
@@ -80,6 +81,17 @@ Deno.test("simulate: invalid input exits with 2 and names field, value and what 
       assert.equal(answers[i]?.out, "");
     });
   });
+});
+
+Deno.test("simulate: an alias gives the same run as the kinds that it stands for", async () => {
+  const [aliases, kinds] = await Promise.all([
+    "cut,lossy,disk,full-disk",
+    "partition,loss,duplicate,delay,disk-slow,disk-failing,disk-full",
+  ].map(async (list) => {
+    const { out, err } = await run("simulate", "--ops", "50", "--faults", list);
+    return /trace hash (\w+)/.exec(out)?.[1] ?? assert.fail(err);
+  }));
+  assert.equal(aliases, kinds);
 });
 
 Deno.test("simulate: prints text, and writes a trace of every event and the scenario", async () => {

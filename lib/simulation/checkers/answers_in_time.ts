@@ -2,8 +2,7 @@
  * Checker 10, for all quorums: a node without faults answers every request, with a result or an
  * error. When the answer to a put must be a success: `always_writeable.ts`.
  */
-import { isLinkFault } from "../faults/fault_driver.ts";
-import { CLIENTS, endOf, type Fault } from "../faults/faults.ts";
+import { CLIENTS, endOf, type Fault, isLinkFault } from "../faults/faults.ts";
 import { US_PER_MS } from "../faults/link_rules.ts";
 import type { Operation } from "../workload/history.ts";
 import { always, type Checker, type Finding, labelOf } from "./checker.ts";

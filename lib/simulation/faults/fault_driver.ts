@@ -9,13 +9,13 @@ import { HEALTHY, type SimulatedDisk } from "../world/disk.ts";
 import { CLOCK_START_US, type Machine } from "../world/machine.ts";
 import { isKnownAsRemoved, isKnownDirectory } from "../world/membership_orders.ts";
 import type { World } from "../world/world.ts";
-import type {
-  Fault,
-  FaultKind,
-  LinkFault,
-  MachineFault,
-  MembershipFault,
-  RestoreFault,
+import {
+  type Fault,
+  type FaultKind,
+  isLinkFault,
+  type MachineFault,
+  type MembershipFault,
+  type RestoreFault,
 } from "./faults.ts";
 import { ruleOf, US_PER_MS } from "./link_rules.ts";
 
@@ -406,23 +406,6 @@ function restartAround(world: World, machine: Machine, change: () => void): void
 
 function liftAfter(world: World, ms: number, act: number): void {
   world.schedule(world.now + Math.round(ms * US_PER_MS), { kind: "lift", act });
-}
-
-const LINK_KINDS: ReadonlySet<FaultKind> = new Set<LinkFault["kind"]>([
-  "loss",
-  "duplicate",
-  "reorder",
-  "delay",
-  "priorities",
-  "bandwidth",
-  "clog",
-  "partition",
-  "partition-oneway",
-  "flapping",
-]);
-
-export function isLinkFault(fault: Fault): fault is LinkFault {
-  return LINK_KINDS.has(fault.kind);
 }
 
 /** The fault with its details, in one line. */

@@ -181,7 +181,7 @@ const about = (group: FaultAbout["group"], text: string, destroys = false): Faul
   destroys,
 });
 
-export const FAULTS: Readonly<Record<FaultKind, FaultAbout>> = {
+const LINK_FAULTS: Readonly<Record<LinkFault["kind"], FaultAbout>> = {
   "loss": about("network", "messages are lost with a given probability"),
   "duplicate": about("network", "messages arrive twice with a given probability"),
   "reorder": about("network", "some messages are delayed, so that later ones overtake them"),
@@ -192,6 +192,10 @@ export const FAULTS: Readonly<Record<FaultKind, FaultAbout>> = {
   "partition": about("network", "groups of nodes cannot reach each other"),
   "partition-oneway": about("network", "some nodes cannot reach others, which can reach them"),
   "flapping": about("network", "a link goes down and up again and again"),
+};
+
+export const FAULTS: Readonly<Record<FaultKind, FaultAbout>> = {
+  ...LINK_FAULTS,
   "crash": about("process", "a process ends and is started again later"),
   "kill": about("process", "power loss: writes in progress are lost or torn"),
   "restart": about("process", "a process is stopped and started at once"),
@@ -216,6 +220,12 @@ export const FAULTS: Readonly<Record<FaultKind, FaultAbout>> = {
 };
 
 export const FAULT_KINDS = Object.keys(FAULTS) as FaultKind[];
+
+export function isLinkFault<F extends { readonly kind: string }>(
+  fault: F,
+): fault is Extract<F, Pick<LinkFault, "kind">> {
+  return fault.kind in LINK_FAULTS;
+}
 
 export const FAULTS_MAX = 10_000;
 /** The longest duration in a scenario: a virtual day. */

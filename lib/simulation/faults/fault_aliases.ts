@@ -1,0 +1,20 @@
+/** The names that `soak` and the dashboard have for faults, besides the scenario's kinds. */
+import { FAULT_KINDS, type FaultKind } from "./faults.ts";
+
+const FAULT_ALIASES = {
+  "cut": ["partition"],
+  "lossy": ["loss", "duplicate", "delay"],
+  "disk": ["disk-slow", "disk-failing"],
+  "slow-disk": ["disk-slow"],
+  "failing-disk": ["disk-failing"],
+  "full-disk": ["disk-full"],
+} as const satisfies Record<string, readonly FaultKind[]>;
+
+type FaultAlias = keyof typeof FAULT_ALIASES;
+type FaultName = FaultKind | FaultAlias;
+export const FAULT_NAMES = [...FAULT_KINDS, ...Object.keys(FAULT_ALIASES)] as readonly FaultName[];
+
+/** The kinds that a kind or an alias stands for. */
+export function kindsNamed(name: FaultName): readonly FaultKind[] {
+  return name in FAULT_ALIASES ? FAULT_ALIASES[name as FaultAlias] : [name as FaultKind];
+}
