@@ -10,7 +10,7 @@ import { withDeprecatedFieldsThroughout } from "../lib/deprecated_names.ts";
 import type { Observation } from "../lib/dynamo/types/observations.ts";
 import { EventStream } from "../nodes/host/event_stream.ts";
 import { readFlags, USAGE } from "../nodes/config/flags.ts";
-import { object, text } from "../nodes/rest/json_schema.ts";
+import { JSON_SCHEMAS } from "../nodes/rest/json_schemas.ts";
 
 Deno.test("--founding is --initial-config, and is in no help", () => {
   assert.deepEqual(readFlags(["--founding", "a.json"]), readFlags(["--initial-config", "a.json"]));
@@ -36,9 +36,9 @@ Deno.test("a deprecated field has the value of the current one, and OpenAPI mark
     withDeprecatedFieldsThroughout({ members: [{ memberStatus: "left" }], registers: [1] }),
     { members: [member], registers: [1], stretches: [1] },
   );
-  const { properties, required } = object({ memberStatus: text() });
-  assert.deepEqual(required, ["memberStatus"]);
-  assert.equal((properties as { standing: { deprecated: true } }).standing.deprecated, true);
+  const { properties = {}, required = [] } = JSON_SCHEMAS["Status"] ?? {};
+  assert.ok(required.includes("memberStatus") && !required.includes("standing"));
+  assert.equal((properties["standing"] as { deprecated: true }).deprecated, true);
 });
 
 Deno.test("a renamed event is sent under both types, and the feed shows it once", async () => {

@@ -27,11 +27,12 @@ const NODES = "system codec http storage rpc config faults host backup rest proc
 const ROOMS: Readonly<Record<string, readonly string[]>> = {
   "lib/dynamo": ["lib/dynamo"],
   "lib/random": ["lib/random", "lib/dynamo"],
-  "lib/config": ["lib/config", "lib/random", "lib/dynamo"],
-  "lib/autoscale": ["lib/autoscale", "lib/dynamo/types"],
-  "lib/simulation": ["lib/simulation", "lib/random", "lib/dynamo"],
+  "lib/text": ["lib/text"],
+  "lib/config": ["lib/config", "lib/text", "lib/random", "lib/dynamo"],
+  "lib/autoscale": ["lib/autoscale", "lib/text", "lib/dynamo/types"],
+  "lib/simulation": ["lib/simulation", "lib/text", "lib/random", "lib/dynamo"],
   "lib/node_api": ["lib/node_api", "lib/simulation/faults", "lib/random", "lib/dynamo"],
-  "lib/client": ["lib/client", "lib/node_api", "lib/random", "lib/dynamo"],
+  "lib/client": ["lib/client", "lib/text", "lib/node_api", "lib/random", "lib/dynamo"],
   "lib/experiments": ["lib"],
   // A new folder may import nothing until it has its place in the order.
   "nodes": [],

@@ -16,7 +16,9 @@ import {
 } from "./fields.ts";
 
 export const AntiEntropyRequest = request({
-  range: z.int("a whole number from 0").min(0).describe("Compare only this range of the ring"),
+  // The handler knows how many ranges there are, and names both bounds.
+  range: z.int("a whole number")
+    .meta({ description: "Compare only this range of the ring", minimum: 0 }),
   key: z.string(`text of 1 to ${KEY_BYTES_MAX} bytes of UTF-8`).min(1).max(KEY_BYTES_MAX)
     .refine((key) => utf8Length(key) <= KEY_BYTES_MAX)
     .describe("Compare only the range that this key is in"),

@@ -109,7 +109,7 @@ function nullAsAbsent<S extends z.ZodType>(schema: S) {
 export const FaultRequest = request({
   ...faultSettings.shape,
   partition: request({
-    nodes: z.array(givenId, "a list of other members").min(1).describe("Other members"),
+    nodes: z.array(givenId, "a list of at least one other member").min(1).describe("Other members"),
     direction: direction.optional(),
   }).nullable(),
   disk: nullAsAbsent(

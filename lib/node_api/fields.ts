@@ -1,7 +1,7 @@
 /**
  * The fields that several bodies of a node's API share.
  *
- * In a request, the `error` of a schema is its requirement, such as "true or false". `read_body.ts`
+ * In a request, the `error` of a schema is its requirement, such as "true or false". `parse_body.ts`
  * puts the field's name before it and the given value after it.
  */
 import { z } from "zod";
@@ -38,16 +38,14 @@ export const probability = described(z.number("a probability, a number from 0 to
 export function request<Shape extends z.ZodRawShape>(shape: Shape, allowed = Object.keys(shape)) {
   const names = allowed.join(", ");
   return z.strictObject(shape, {
-    error: ({ code }) => code === "unrecognized_keys" ? names : `an object with some of ${names}`,
+    error: ({ code }) =>
+      code === "unrecognized_keys" ? `allowed are ${names}` : `an object with some of ${names}`,
   });
 }
 
-/**
- * A value that is described as `schema`, but that the handler validates with the same function as
- * the rest of the program.
- */
+/** Accepts any value, which the handler then validates. `schema` describes it and types it for callers. */
 export function checkedByHandler<S extends z.ZodType>(schema: S): z.ZodType<unknown, z.input<S>> {
-  return z.unknown().meta({ describedAs: schema }) as z.ZodType<unknown, z.input<S>>;
+  return z.unknown().or(schema) as z.ZodType<unknown, z.input<S>>;
 }
 
 export const nodeId = z.string().meta({ example: "n1" });

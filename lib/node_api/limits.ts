@@ -1,6 +1,7 @@
 /** Limits of a node's API that the node also needs at its start, when it has not loaded the schemas. */
 
 export const ID_CHARACTERS_MAX = 128;
+/** Deno refuses a request with more than 64 KiB of headers, without an explanation. */
 export const TOKEN_CHARACTERS_MAX = 61_440;
 export const URL_CHARACTERS_MAX = 2_048;
 export const WEIGHT_MAX = 100;

@@ -46,7 +46,7 @@ function planOrCommit<Shape extends z.ZodRawShape>(fields: Shape) {
   const planId = z.string("the id of a plan").min(1).max(256).describe("Commit this plan");
   return z.xor([
     request({ plan, ...fields }, ["plan", "planId", ...Object.keys(fields)]),
-    request({ planId }, ["planId alone, as the plan has all other fields"]),
+    z.strictObject({ planId }, "give planId alone, as the plan has all other fields"),
   ]);
 }
 

@@ -1,6 +1,7 @@
 /** Reads a part of the ring from this node's disk, with all that an export needs to judge it. */
 import { type Interval, isWithin } from "../../lib/dynamo/ring/ownership.ts";
 import { type Position, positionAfter } from "../../lib/dynamo/ring/position.ts";
+import type { NodeApi } from "../../lib/node_api/routes.ts";
 import type { NodeService } from "../host/node_service.ts";
 import { ProblemError } from "../http/problems.ts";
 import type { RecordStore } from "../storage/storage.ts";
@@ -10,18 +11,12 @@ import type { RecordPage } from "./messages.ts";
 const PAGE_LIMITS = { limit: 2_000, bytesMax: 1_048_576 };
 const ZERO = "0".repeat(32);
 
-interface PageQuery {
-  readonly from: Position;
-  readonly to: Position;
-  readonly since: string;
-}
-
 type Contents = Pick<RecordPage, "records" | "damaged" | "end">;
 
 /** Without `since`, the page has no records: it gives the first mark. */
 export async function readPage(
   service: NodeService,
-  { from = ZERO, to = ZERO, since }: Partial<PageQuery>,
+  { from = ZERO, to = ZERO, since }: NodeApi["GET /backup/records"]["query"],
 ): Promise<RecordPage> {
   const { replica, host, store, boot } = service;
   // Under `buffered` durability a write is acknowledged before it is on the disk.

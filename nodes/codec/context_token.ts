@@ -17,11 +17,10 @@ import { createHmac, timingSafeEqual } from "node:crypto";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { CausalContext } from "../../lib/dynamo/versions/versions.ts";
+import { TOKEN_CHARACTERS_MAX } from "../../lib/node_api/limits.ts";
 import { validateContext } from "./validation.ts";
 import { SIP_BYTES, SipHash } from "./sip_hash.ts";
 
-/** Deno refuses a request with more than 64 KiB of headers, without an explanation. */
-export const TOKEN_CHARACTERS_MAX = 61_440;
 /** So many characters at the end of a token come from its seal alone. */
 const TAG_CHARACTERS = 12;
 const KEY_DIGITS = 16;

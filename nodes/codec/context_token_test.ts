@@ -2,7 +2,8 @@ import { deepEqual, equal, notEqual, throws } from "node:assert/strict";
 import fc from "fast-check";
 import type { Clock } from "../../lib/dynamo/versions/clock.ts";
 import type { CausalContext } from "../../lib/dynamo/versions/versions.ts";
-import { ContextTokens, TOKEN_CHARACTERS_MAX, TokenError } from "./context_token.ts";
+import { TOKEN_CHARACTERS_MAX } from "../../lib/node_api/limits.ts";
+import { ContextTokens, TokenError } from "./context_token.ts";
 
 const tokens = new ContextTokens("a secret of the cluster");
 

@@ -9,6 +9,7 @@
 import { TIMEOUT_MS_MAX } from "../../lib/dynamo/types/config.ts";
 import { type ClockEntry, compareDots, type Dot } from "../../lib/dynamo/versions/clock.ts";
 import type { CausalContext, Version } from "../../lib/dynamo/versions/versions.ts";
+import { ID_CHARACTERS_MAX } from "../../lib/node_api/limits.ts";
 import { decodedValue } from "./decoded_values.ts";
 
 /** What is wrong with a value; null if it is valid. */
@@ -18,7 +19,6 @@ const CLOCK_ENTRIES_LIMIT = 10_000;
 const SIBLINGS_LIMIT = 20_000;
 const ACTOR_CHARACTERS_MAX = 256;
 const CONTENT_TYPE_CHARACTERS_MAX = 255;
-export const ID_CHARACTERS_MAX = 128;
 /** Base64 from this length on is validated by decoding it. */
 const DECODED_CHARACTERS_MIN = 1_024;
 

@@ -4,6 +4,7 @@ import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import type { Member } from "../../lib/dynamo/types/ids.ts";
 import type { PeerReply, PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
 import type { StoredRecord } from "../../lib/dynamo/types/records.ts";
+import { parseBody } from "../../lib/node_api/parse_body.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import type { CallAnswer } from "../rpc/peer_caller.ts";
 import { type HostStore, StorageError } from "../storage/storage.ts";
@@ -16,16 +17,21 @@ const PEERS = ["n2", "n3"];
 const GET: PeerRequest = { method: "replica.get", key: "k" };
 const STORED: CallAnswer = { kind: "reply", reply: { status: "stored" } };
 
+const read = (given: unknown) => readFaults(parseBody("FaultRequest", given), PEERS);
+
 Deno.test("faults: a field that is left out means no fault, and given fields are kept", () => {
-  deepEqual(readFaults({}, PEERS), NO_FAULTS);
-  deepEqual(readFaults({ latency: null, partition: null, disk: {} }, PEERS), NO_FAULTS);
+  deepEqual(read({}), NO_FAULTS);
+  deepEqual(read({ latency: null, partition: null, disk: {} }), NO_FAULTS);
+  const nulls = { slowMs: null, operations: null, full: null };
+  deepEqual(read({ disk: nulls, links: null, strangers: null }), NO_FAULTS);
+  deepEqual(read({ disk: null }), NO_FAULTS);
   const given = {
     drop: 0.1,
     duplicate: 1,
     partition: { nodes: ["n3", "n2", "n3"] },
     disk: { slowMs: 20, failing: 0.5, operations: "loads", full: true },
   };
-  deepEqual(readFaults({ ...given, latency: "W=exp(1);A,R,S=0.5" }, PEERS), {
+  deepEqual(read({ ...given, latency: "W=exp(1);A,R,S=0.5" }), {
     ...NO_FAULTS,
     ...given,
     latency: "W=exp(1);A=0.5;R=0.5;S=0.5;other=0;remote=0",
@@ -35,18 +41,21 @@ Deno.test("faults: a field that is left out means no fault, and given fields are
 
 for (
   const [given, wrong] of [
-    [[], /^faults must be an object with some of latency, drop, .*: current value is \[\]/],
-    [{ dorp: 1 }, /unknown field 'dorp' in faults: allowed are latency, drop/],
+    [[], /^the request must be an object with some of latency, drop, .*: current value is \[\]/],
+    [{ dorp: 1 }, /unknown field 'dorp' in the request: allowed are latency, drop/],
     [{ drop: 1.5 }, /drop must be a probability, a number from 0 to 1: current value is 1\.5/],
     [{ duplicate: "1" }, /duplicate must be a probability.*current value is "1"/],
     [{ latency: 10 }, /latency must be a latency spec.*current value is 10/],
     [{ latency: "W=1" }, /latency: .*W, A, R and S are all needed/],
     [{ partition: ["n2"] }, /partition must be an object with some of nodes, direction/],
-    [{ partition: { nodes: [] } }, /partition\.nodes must be a list of some of n2, n3/],
+    [
+      { partition: { nodes: [] } },
+      /partition\.nodes must be a list of at least one other member: .*\[\]/,
+    ],
     [{ partition: { nodes: ["n1"] } }, /partition\.nodes must be one of n2, n3:.*'n1'/],
     [
       { partition: { nodes: ["n2"], direction: "up" } },
-      /partition\.direction must be one of both, out, in: current value is 'up'/,
+      /partition\.direction must be one of both, out, in: current value is "up"/,
     ],
     [{ disk: { slowMs: -1 } }, /disk\.slowMs must be a whole number from 0 to 60000: .* -1/],
     [{ disk: { failing: 2 } }, /disk\.failing must be a probability/],
@@ -62,7 +71,7 @@ for (
   ] as const
 ) {
   Deno.test(`faults: refused with the reason: ${JSON.stringify(given)}`, () => {
-    throws(() => readFaults(given, PEERS), (error: Error) => {
+    throws(() => read(given), (error: Error) => {
       match(error.message, wrong);
       return error instanceof ConfigError;
     });
@@ -72,7 +81,7 @@ for (
 Deno.test("faults: a node can be cut off from a non-member that strangers lists", () => {
   const partition = { nodes: ["n9"] };
   const links = [{ kind: "clog", to: ["n9"] }];
-  const settings = readFaults({ partition, links, strangers: ["n9"] }, PEERS);
+  const settings = read({ partition, links, strangers: ["n9"] });
   deepEqual(settings.partition, { nodes: ["n9"], direction: "both" });
   deepEqual(settings.links, links);
 });
@@ -99,7 +108,7 @@ class Bench {
   }, 1);
 
   set(request: FaultRequest): void {
-    this.faults.set(readFaults(request, PEERS));
+    this.faults.set(read(request));
   }
 
   call(to: string): void {
@@ -192,7 +201,7 @@ Deno.test("faults: a duplicated call is made again once it was answered, and its
 
 Deno.test("faults: a call from the other side of a partition gets no answer in time, and is released afterwards", async () => {
   const faults = new Faults("n1", SeededRandom.from(1));
-  faults.set(readFaults({ partition: { nodes: ["n2"], direction: "in" } }, PEERS));
+  faults.set(read({ partition: { nodes: ["n2"], direction: "in" } }));
   const arrived: string[] = [];
   const listener = new FaultyListener("n1", faults, (from, _, answer) => {
     arrived.push(from);
@@ -232,7 +241,7 @@ Deno.test("faults: a slow disk keeps the order of accesses, even when it recover
   const done: string[] = [];
   const faults = new Faults("n1", SeededRandom.from(1));
   const store = new FaultyStore(recordingStore(done), faults);
-  faults.set(readFaults({ disk: { slowMs: 30 } }, PEERS));
+  faults.set(read({ disk: { slowMs: 30 } }));
   const begunMs = performance.now();
   const first = store.store(record("a"), "0");
   faults.set(NO_FAULTS);
@@ -251,7 +260,7 @@ Deno.test("faults: a failing disk reports io errors, and some failed writes are 
   const done: string[] = [];
   const faults = new Faults("n1", SeededRandom.from(1));
   const store = new FaultyStore(recordingStore(done), faults);
-  faults.set(readFaults({ disk: { failing: 1 } }, PEERS));
+  faults.set(read({ disk: { failing: 1 } }));
   const isDiskError = (error: Error) => error instanceof StorageError && error.code === "io";
   await rejects(store.load("a", "0"), isDiskError);
   await rejects(store.scan({ limit: 1 }), isDiskError);
@@ -266,11 +275,11 @@ Deno.test("faults: a disk can fail stores only, or be full and store nothing", a
   const done: string[] = [];
   const faults = new Faults("n1", SeededRandom.from(1));
   const store = new FaultyStore(recordingStore(done), faults);
-  faults.set(readFaults({ disk: { failing: 1, operations: "stores" } }, PEERS));
+  faults.set(read({ disk: { failing: 1, operations: "stores" } }));
   await store.load("a", "0");
   await rejects(store.delete("a", "0"), { code: "io" });
   done.length = 0;
-  faults.set(readFaults({ disk: { full: true } }, PEERS));
+  faults.set(read({ disk: { full: true } }));
   for (let i = 0; i < 20; i++) await rejects(store.store(record("a"), "0"), { code: "full" });
   await store.load("a", "0");
   deepEqual(done, ["load a"]);

@@ -5,17 +5,20 @@
  * A node judges the calls that it makes and their answers. When every node of a cluster has the same
  * faults, each message between them is judged exactly once.
  */
+import type { LastingLinkFault } from "../../lib/node_api/faults.ts";
 import { parseDistribution, parseLegs } from "../../lib/random/latency.ts";
 import type { SeededRandom } from "../../lib/random/seeded.ts";
-import { FAULTS, type LinkFault, readFault } from "../../lib/simulation/faults/faults.ts";
+import {
+  FAULT_KINDS,
+  isLinkFault,
+  type LinkFault,
+  readFault,
+} from "../../lib/simulation/faults/faults.ts";
 import { type InTransit, ruleOf } from "../../lib/simulation/faults/link_rules.ts";
 import { Fields, ScenarioError } from "../../lib/simulation/scenario/fields.ts";
 import { Network, type NetworkCounters } from "../../lib/simulation/world/network.ts";
 
-/** A link fault without times: it lasts until the next `PUT` or `DELETE` of `/faults`. */
-export type LastingLinkFault = LinkFault extends infer F
-  ? F extends LinkFault ? Omit<F, "atMs" | "forMs"> : never
-  : never;
+export type { LastingLinkFault };
 
 const LINK_FAULTS_MAX = 64;
 
@@ -97,10 +100,10 @@ export function readLinkFaults(given: unknown, ends: readonly string[]): Lasting
   if (!Array.isArray(given) || given.length > LINK_FAULTS_MAX) {
     throw new ScenarioError("links", description, given);
   }
+  const names = FAULT_KINDS.filter((kind) => isLinkFault({ kind }));
   return given.map((each: unknown, i) => {
     const path = `links[${i}]`;
     const kind = new Fields(path, each).raw("kind");
-    const names = Object.keys(FAULTS).filter((name) => isLinkKind(name));
     if (!names.some((name) => name === kind)) {
       throw new ScenarioError(`${path}.kind`, `one of ${names.join(", ")}`, kind);
     }
@@ -113,8 +116,4 @@ export function readLinkFaults(given: unknown, ends: readonly string[]): Lasting
     const { atMs: _at, forMs: _for, ...lasting } = fault as LinkFault;
     return lasting as LastingLinkFault;
   });
-}
-
-function isLinkKind(kind: string): boolean {
-  return FAULTS[kind as keyof typeof FAULTS].group === "network";
 }

@@ -13,6 +13,7 @@ import {
   type LatencyCounts,
   latencyCounts,
 } from "../../lib/experiments/stats/latency_counts.ts";
+import type { Shape } from "../../lib/node_api/routes.ts";
 
 /** The upper bounds of Prometheus' buckets, ms: some of {@link BOUNDS_MS}. */
 const METRIC_BOUNDS_MS: readonly number[] = [
@@ -23,16 +24,6 @@ const METRIC_BOUNDS_MS: readonly number[] = [
 interface RequestSeries extends Durations {
   readonly method: string;
   readonly outcome: string;
-}
-
-/** The answer to `GET /latencies`: what clients got since the process started. */
-interface Latencies {
-  /**
-   * The buckets of served requests that are not empty: the upper bound, null for the slowest
-   * requests, and the count.
-   */
-  readonly served: readonly (readonly [upToMs: number | null, count: number])[];
-  readonly failed: number;
 }
 
 export class RequestMeter {
@@ -67,7 +58,8 @@ export class RequestMeter {
     return this.all;
   }
 
-  get latencies(): Latencies {
+  /** The answer to `GET /latencies`. It leaves out empty buckets. */
+  get latencies(): Shape<"Latencies"> {
     const served = latencyCounts();
     let failed = 0;
     for (const { outcome, counts } of this.series) {

@@ -6,6 +6,9 @@ import { ProblemError } from "./problems.ts";
 
 const SPARE_DESCRIPTORS = 16;
 
+/** Describes the 503 of a route that loads a module. */
+export const SHORTAGE = "The node is short of file descriptors";
+
 /**
  * `host` is an address on which the process may listen. The result throws a {@link ProblemError} during
  * a shortage, and tries again at its next call.

@@ -2,22 +2,19 @@
  * `/anti-entropy`: an operator or a test lets a node compare itself with its co-owners now, or pauses
  * that. It needs the cluster's secret.
  */
-import { utf8Length } from "../../lib/dynamo/requests/request_options.ts";
-import type { AdminReply, AdminRequest } from "../../lib/dynamo/types/admin.ts";
-import { ConfigError, KEY_BYTES_MAX, requireInteger } from "../../lib/dynamo/types/config.ts";
-import { objectOf, shownValue } from "../faults/fault_settings.ts";
+import { ConfigError, requireInteger } from "../../lib/dynamo/types/config.ts";
+import type { Shape } from "../../lib/node_api/routes.ts";
 import type { NodeService } from "../host/node_service.ts";
-import { jsonAnswer } from "../http/json_answer.ts";
 import { problem, problemOf } from "../http/problems.ts";
-import type { RouteTable } from "./api_route.ts";
-import { jsonOf } from "./json_body.ts";
+import { askReplica } from "./ask_replica.ts";
+import type { JsonRoutes } from "./json_route.ts";
 import { readQuery, TargetError, text } from "./request_target.ts";
 
 const TREE_PARAMETERS = {
   leavesOf: text(8_192, "Ranges whose leaves to answer too, by number, separated by commas"),
 };
 
-export function antiEntropyRoutes(service: NodeService): RouteTable {
+export function antiEntropyRoutes(service: NodeService): JsonRoutes {
   return {
     "POST /anti-entropy": {
       access: "secret",
@@ -25,14 +22,15 @@ export function antiEntropyRoutes(service: NodeService): RouteTable {
       description:
         "Compares every range, or with `range` or `key` only one, and answers when it is done. With " +
         "`pause` alone it compares nothing. A restart resumes anti-entropy.",
-      body: { schema: "AntiEntropyRequest", example: { key: "greeting" } },
+      body: { example: { key: "greeting" } },
       answers: {
-        200: { description: "The results, and the state of anti-entropy", schema: "AntiEntropy" },
+        200: "The results, and the state of anti-entropy",
         400: "Malformed, or anti-entropy is switched off",
         421: "The node does not own the range",
         503: "The trees are still being built, or too many requests wait",
       },
-      handle: async (request) => compare(service, readRequest(await jsonOf(request), service)),
+      needsReady: true,
+      handle: ({ body }) => compare(service, body),
     },
     "GET /anti-entropy/trees": {
       access: "secret",
@@ -41,21 +39,19 @@ export function antiEntropyRoutes(service: NodeService): RouteTable {
         "Where two owners of a range have different roots, their leaves show about how many keys differ.",
       query: TREE_PARAMETERS,
       answers: {
-        200: { description: "Roots, and the leaves of the given ranges", schema: "Trees" },
+        200: "Roots, and the leaves of the given ranges",
         400: "Malformed, or anti-entropy is switched off",
         503: "The trees are still being built",
       },
-      handle: (_, { query }) =>
-        showTrees(readQuery(query, TREE_PARAMETERS).leavesOf ?? "", service),
+      needsReady: true,
+      handle: ({ query }) => showTrees(readQuery(query, TREE_PARAMETERS).leavesOf ?? "", service),
     },
   };
 }
 
 /** The grid, roots and leaves, as a reader compares them with those of the other owners. */
-function showTrees(leavesOf: string, service: NodeService): Response {
+function showTrees(leavesOf: string, service: NodeService): Shape<"Trees"> | Response {
   const { config, replica } = service;
-  const notReady = service.whyNotReady();
-  if (notReady !== null) return problem("not-ready", notReady);
   if (config.antiEntropyIntervalMs === 0) {
     throw new ConfigError("antiEntropyIntervalMs is 0, so this node keeps no trees");
   }
@@ -73,49 +69,26 @@ function showTrees(leavesOf: string, service: NodeService): Response {
   });
   if (!trees.ready) return problem("not-ready", "the trees are still being built");
   const wanted = new Set(leavesOf === "" ? [] : leavesOf.split(",").map(Number));
-  return jsonAnswer({
+  return {
     grid,
     ranges: owned.map(([range, tree]) => [range, tree.root()]),
     leaves: owned.filter(([range]) => wanted.has(range)).flatMap(([range, tree]) =>
-      tree.leafHashes().map(([leaf, hash]) => [range, leaf, hash])
+      tree.leafHashes().map(([leaf, hash]) => [range, leaf, hash] as const)
     ),
-  });
+  };
 }
 
 /** `{}` compares every range, `{range}` or `{key}` one; `{pause}` alone compares none. */
-function readRequest(given: unknown, { replica }: NodeService): AdminRequest {
-  const { range, key, pause } = objectOf("the request", given, ["range", "key", "pause"]);
-  if (range !== undefined && key !== undefined) {
-    throw new ConfigError("give range or key, not both: a key stands for the range that it is in");
-  }
-  if (pause !== undefined && typeof pause !== "boolean") {
-    throw new ConfigError(`pause must be true or false: current value is ${shownValue(pause)}`);
-  }
-  const pausing = pause === undefined ? {} : { pause };
-  const common = { method: "anti-entropy", ...pausing } as const;
-  if (range !== undefined) {
-    requireInteger("range", range as number, 0, replica.membership.ring.rangeCount - 1);
-    return { ...common, exchange: { range: range as number } };
-  }
-  if (key === undefined) return { ...common, exchange: pause === undefined ? {} : null };
-  if (typeof key !== "string" || key === "" || utf8Length(key) > KEY_BYTES_MAX) {
-    throw new ConfigError(
-      `key must be text of 1 to ${KEY_BYTES_MAX} bytes of UTF-8: current value is ${
-        shownValue(key)
-      }`,
-    );
-  }
-  return { ...common, exchange: { key } };
-}
-
-async function compare(service: NodeService, request: AdminRequest): Promise<Response> {
-  const notReady = service.whyNotReady();
-  if (notReady !== null) return problem("not-ready", notReady);
-  const reply = await new Promise<AdminReply>((resolve) => service.host.admin(request, resolve));
+async function compare(
+  service: NodeService,
+  { range, key, pause }: Shape<"AntiEntropyRequest">,
+): Promise<Shape<"AntiEntropy"> | Response> {
+  const { rangeCount } = service.replica.membership.ring;
+  if (range !== undefined) requireInteger("range", range, 0, rangeCount - 1);
+  const one = range !== undefined ? { range } : key !== undefined ? { key } : null;
+  const order = pause === undefined ? { exchange: one ?? {} } : { exchange: one, pause };
+  const reply = await askReplica(service, { method: "anti-entropy", ...order });
   if (reply.status === "error") return problemOf(reply.error, null);
-  if (reply.status !== "anti-entropy") {
-    throw new Error(`Anti-entropy answered with status ${reply.status}`);
-  }
   const { status: _, state, ...outcome } = reply;
-  return jsonAnswer({ ...outcome, ...state });
+  return { ...outcome, ...state };
 }

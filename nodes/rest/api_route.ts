@@ -2,10 +2,10 @@
  * A route of a node's REST API as data: who may use it, its parameters and body, its answers, and its
  * handler. `rest.ts` serves the table of routes, and `openapi.ts` describes it.
  *
- * Routes only name their schemas. A schema library would cost every node 20 ms and 20 MB at its start,
- * so schemas are loaded when somebody first asks for the API's description.
+ * Routes only name their schemas, so that a node starts without loading them. `json_route.ts` makes
+ * these routes from the typed ones, which most are.
  */
-import type { SchemaName } from "./openapi_schemas.ts";
+import type { SchemaName } from "../../lib/node_api/schemas.ts";
 import type { QueryParameters, Target } from "./request_target.ts";
 
 /** May answer synchronously, because every `await` costs time in each request. */

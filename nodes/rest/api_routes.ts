@@ -1,7 +1,7 @@
 /** The table of all routes of a node's REST API. */
 import type { NodeService } from "../host/node_service.ts";
 import { jsonAnswer } from "../http/json_answer.ts";
-import { onDemand } from "../http/on_demand.ts";
+import { onDemand, SHORTAGE } from "../http/on_demand.ts";
 import { problem } from "../http/problems.ts";
 import { METHOD_NAMES } from "../rpc/validate_requests.ts";
 import { acceptLossRoutes } from "./accept_loss.ts";
@@ -9,11 +9,11 @@ import { antiEntropyRoutes } from "./anti_entropy.ts";
 import { type ApiRoute, routesIn, type RouteTable } from "./api_route.ts";
 import { backupRoutes } from "./backup.ts";
 import { debugRoutes } from "./debug.ts";
-import { faultRoutes } from "./faults.ts";
+import { faultRoutes, ifFaultsAllowed } from "./faults.ts";
 import { healthRoutes } from "./health.ts";
+import { type JsonRoutes, jsonServer } from "./json_route.ts";
 import { kvRoutes } from "./kv.ts";
 import { membershipRoutes } from "./membership.ts";
-
 import { ringRoutes } from "./ring.ts";
 
 interface RouteOptions {
@@ -24,24 +24,26 @@ interface RouteOptions {
 }
 
 export function apiRoutes(service: NodeService, options: RouteOptions): readonly ApiRoute[] {
+  const json = jsonServer(service, options.host);
   const routes: readonly ApiRoute[] = routesIn({
     ...kvRoutes(service),
-    ...ringRoutes(service),
-    ...stateRoutes(service, options),
-    ...healthRoutes(service),
+    ...json(ringRoutes(service)),
+    ...json(stateRoutes(service, options)),
+    ...eventRoutes(service),
+    ...json(healthRoutes(service)),
     ...descriptionRoutes(service, options, () => routes),
-    ...debugRoutes(service),
-    ...antiEntropyRoutes(service),
-    ...membershipRoutes(service),
-    ...acceptLossRoutes(service),
-    ...backupRoutes(service),
-    ...faultRoutes(service),
+    ...json(debugRoutes(service)),
+    ...json(antiEntropyRoutes(service)),
+    ...json(membershipRoutes(service)),
+    ...json(acceptLossRoutes(service)),
+    ...json(backupRoutes(service)),
+    ...ifFaultsAllowed(service, json(faultRoutes(service))),
     ...rpcRoutes(service),
   });
   return routes;
 }
 
-function stateRoutes(service: NodeService, { maySeeKeys }: RouteOptions): RouteTable {
+function stateRoutes(service: NodeService, { maySeeKeys }: RouteOptions): JsonRoutes {
   return {
     "GET /status": {
       access: "open",
@@ -49,8 +51,8 @@ function stateRoutes(service: NodeService, { maySeeKeys }: RouteOptions): RouteT
       description:
         "If the node has a token for `/kv`, the warnings name keys only for a request with that token " +
         "or the cluster's secret.",
-      answers: { 200: { description: "The node's current state", schema: "Status" } },
-      handle: (request) => jsonAnswer(service.status({ namesKeys: maySeeKeys(request) })),
+      answers: { 200: "The node's current state" },
+      handle: ({ request }) => service.status({ namesKeys: maySeeKeys(request) }),
     },
     "GET /latencies": {
       access: "open",
@@ -58,9 +60,14 @@ function stateRoutes(service: NodeService, { maySeeKeys }: RouteOptions): RouteT
       description:
         "Counts in fixed buckets. The difference of two answers covers the time between them, and sums " +
         "over nodes give the percentiles of a cluster.",
-      answers: { 200: { description: "The latencies", schema: "Latencies" } },
-      handle: () => jsonAnswer(service.meter.latencies),
+      answers: { 200: "The latencies" },
+      handle: () => service.meter.latencies,
     },
+  };
+}
+
+function eventRoutes(service: NodeService): RouteTable {
+  return {
     "GET /events": {
       access: "clients",
       summary: "Protocol events, as server-sent events",
@@ -94,7 +101,6 @@ function descriptionRoutes(
   const metrics = onDemand(host, () => import("../host/metrics.ts"));
   const openApi = onDemand(host, () => import("./openapi.ts"));
   const docsPage = onDemand(host, () => import("./docs_page.ts"));
-  const shortage = "The node is short of file descriptors";
   const describe = async () => {
     const { describeApi } = await openApi();
     return describeApi(routes(), service.self.url);
@@ -105,7 +111,7 @@ function descriptionRoutes(
       summary: "Metrics for Prometheus",
       answers: {
         200: { description: "Prometheus' text format", type: "text/plain", schema: "Text" },
-        503: shortage,
+        503: SHORTAGE,
       },
       handle: async () => {
         const { renderMetrics } = await metrics();
@@ -116,13 +122,13 @@ function descriptionRoutes(
     "GET /openapi.json": {
       access: "open",
       summary: "The description of this API",
-      answers: { 200: "OpenAPI 3.1", 503: shortage },
+      answers: { 200: "OpenAPI 3.1", 503: SHORTAGE },
       handle: async () => jsonAnswer(await describe()),
     },
     "GET /docs": {
       access: "open",
       summary: "The description of this API as a page",
-      answers: { 200: "HTML", 503: shortage },
+      answers: { 200: "HTML", 503: SHORTAGE },
       handle: async () => {
         const { DOCS_HEADERS, renderDocs } = await docsPage();
         const page = renderDocs(await describe(), "/openapi.json");

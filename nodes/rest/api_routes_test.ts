@@ -1,11 +1,12 @@
 /** Every route behaves as its table describes it: who may use it, and what it answers. */
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import type { ErrorCode } from "../../lib/dynamo/types/errors.ts";
+import { JSON_ROUTES } from "../../lib/node_api/routes.ts";
+import { SCHEMAS } from "../../lib/node_api/schemas.ts";
 import { statusOf } from "../http/problems.ts";
 import { ENVELOPE_HEADER, JSON_LINES, PROTOCOL_VERSION, RPC_BYTES_MAX } from "../rpc/messages.ts";
 import type { ApiRoute } from "./api_route.ts";
 import { answersOf } from "./openapi.ts";
-import { SCHEMAS } from "./openapi_schemas.ts";
 import {
   BASE,
   contextOf,
@@ -74,6 +75,7 @@ const NOT_PROVOKED = [
   "GET /kv/{key} 421",
   "GET /metrics 503",
   "GET /openapi.json 503",
+  "PUT /faults 503",
   "PUT /kv/{key} 421",
   "PUT /kv/{key} 507",
 ];
@@ -211,7 +213,7 @@ async function askWithoutFaults(ask: Ask): Promise<void> {
 async function askStopping(ask: Ask, { service, rest }: TestNode): Promise<void> {
   service.stopAccepting();
   const refusing = rest.routes.filter(({ path, answers }) =>
-    503 in answers && !/^\/(events|debug|metrics|openapi|docs)/.test(path)
+    503 in answers && !/^\/(events|debug|faults|metrics|openapi|docs)/.test(path)
   );
   for (const { method, path } of refusing) {
     equal((await ask(`${method} ${path.replace("{key}", "k")}`)).status, 503, path);
@@ -288,6 +290,7 @@ onNode.test("the description has every route and every schema that it refers to"
     Object.keys(item).map((method) => `${method.toUpperCase()} ${path}`)
   );
   deepEqual(described.toSorted(), rest.routes.map(nameOf).toSorted());
+  deepEqual(Object.keys(JSON_ROUTES).filter((name) => !described.includes(name)), []);
   const referred = [...text.matchAll(/"#\/components\/schemas\/(\w+)"/g)].map(([, name]) => name);
   deepEqual([...new Set(referred)].toSorted(), Object.keys(SCHEMAS).toSorted());
 });

@@ -91,7 +91,10 @@ test("malformed requests are refused with their cause", async (node) => {
     [[], /must be an object/],
     [{ mode: "dvv", records: [], ["x".repeat(99)]: 1 }, /unknown field 'x{60}'/],
     [{ mode: "dvv", records: {} }, /must be a list/],
-    [{ mode: "dvv", records: [...records, records[0]] }, /at most 1000$/],
+    [
+      { mode: "dvv", records: [...records, records[0]] },
+      /^records must be a list of at most 1000: /,
+    ],
   ] as const;
   for (const [json, cause] of bodies) {
     const init = { method: "POST", headers, body: JSON.stringify(json) };

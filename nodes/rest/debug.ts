@@ -3,12 +3,11 @@
  * values, so it needs the cluster's secret.
  */
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
-import type { StoredRecord } from "../../lib/dynamo/types/records.ts";
-import type { KeyPlace } from "../../lib/dynamo/types/records.ts";
+import type { KeyPlace, StoredRecord } from "../../lib/dynamo/types/records.ts";
+import type { NodeApi, Shape } from "../../lib/node_api/routes.ts";
 import type { NodeService } from "../host/node_service.ts";
-import { jsonAnswer } from "../http/json_answer.ts";
 import { problem } from "../http/problems.ts";
-import type { RouteTable } from "./api_route.ts";
+import type { JsonRoutes } from "./json_route.ts";
 import { keyIn, readQuery, text, wholeNumber } from "./request_target.ts";
 import { shownVersion } from "./shown_version.ts";
 
@@ -25,35 +24,31 @@ const PAGE_PARAMETERS = {
   after: text(1_024, "`next` of the previous page"),
 };
 
-interface PageQuery {
-  readonly prefix: string;
-  readonly limit: number;
-  readonly after: string;
-}
+type KeyPage = Shape<"KeyPage">;
 
-export function debugRoutes(service: NodeService): RouteTable {
+export function debugRoutes(service: NodeService): JsonRoutes {
   return {
     "GET /debug/keys": {
       access: "secret",
       summary: "The keys that this node stores",
       query: PAGE_PARAMETERS,
       answers: {
-        200: { description: "A page of keys, in ring order", schema: "KeyPage" },
+        200: "A page of keys, in ring order",
         400: "An unknown or malformed parameter",
         503: "The disk failed",
       },
-      handle: (_, { query }) => listKeys(readQuery(query, PAGE_PARAMETERS), service),
+      handle: ({ query }) => listKeys(readQuery(query, PAGE_PARAMETERS), service),
     },
     "GET /debug/keys/{key}": {
       access: "secret",
       summary: "This node's record of a key",
       answers: {
-        200: { description: "The record", schema: "HeldRecord" },
+        200: "The record",
         400: "Malformed key",
         404: "The node has no record of the key",
         503: "The disk failed, or the record on it is damaged",
       },
-      handle: (_, { path }) => showKey(keyIn(path, KEYS_PREFIX), service),
+      handle: ({ path }) => showKey(keyIn(path, KEYS_PREFIX), service),
     },
   };
 }
@@ -64,12 +59,12 @@ export function debugRoutes(service: NodeService): RouteTable {
  * last page.
  */
 async function listKeys(
-  { prefix = "", limit = LIMIT_DEFAULT, after }: Partial<PageQuery>,
+  { prefix = "", limit = LIMIT_DEFAULT, after }: NodeApi["GET /debug/keys"]["query"],
   service: NodeService,
-): Promise<Response> {
+): Promise<KeyPage> {
   const { store } = service;
-  const keys: Record<string, unknown>[] = [];
-  const hints: Record<string, unknown>[] = [];
+  const keys: KeyPage["keys"][number][] = [];
+  const hints: KeyPage["hints"][number][] = [];
   let listed = 0;
   let place: KeyPlace | null = after === undefined
     ? null
@@ -95,16 +90,24 @@ async function listKeys(
       break;
     }
   }
-  return jsonAnswer({ keys, hints, next: done ? null : place?.key ?? null });
+  return { keys, hints, next: done ? null : place?.key ?? null };
 }
 
-async function showKey(key: string, service: NodeService): Promise<Response> {
+async function showKey(key: string, service: NodeService): Promise<Shape<"HeldRecord"> | Response> {
   const position = positionOf(key);
   const record = await service.store.load(key, position);
   if (record === null) {
     return problem("absent", `this node has no record of '${key}'`, { key, hash: position });
   }
-  return jsonAnswer(shownRecord(record, position, service));
+  return {
+    key,
+    hash: position,
+    node: service.self.id,
+    primary: isPrimary(service, key),
+    actor: record.actor ?? null,
+    hintFor: shownHints(record),
+    siblings: record.siblings.map(shownVersion),
+  };
 }
 
 function isPrimary({ self, replica: { ring } }: NodeService, key: string): boolean {
@@ -114,21 +117,4 @@ function isPrimary({ self, replica: { ring } }: NodeService, key: string): boole
 /** The nodes that the record is a hint for, and since when (ms since 1970). */
 function shownHints({ hintFor = [] }: StoredRecord): { node: string; sinceMs: number }[] {
   return hintFor.map(({ node, since }) => ({ node, sinceMs: Math.floor(since / 1_000) }));
-}
-
-function shownRecord(
-  record: StoredRecord,
-  hash: string,
-  service: NodeService,
-): Record<string, unknown> {
-  const { key, siblings, actor } = record;
-  return {
-    key,
-    hash,
-    node: service.self.id,
-    primary: isPrimary(service, key),
-    actor: actor ?? null,
-    hintFor: shownHints(record),
-    siblings: siblings.map(shownVersion),
-  };
 }

@@ -2,19 +2,25 @@
  * `/faults`: the faults that a node injects into itself. It needs the cluster's secret, and a node that
  * was started with `--allow-faults`.
  */
-import { NO_FAULTS, readFaults } from "../faults/fault_settings.ts";
+import type { Shape } from "../../lib/node_api/routes.ts";
+import { type FaultSettings, NO_FAULTS, readFaults } from "../faults/fault_settings.ts";
 import type { Faults } from "../faults/faults.ts";
 import type { NodeService } from "../host/node_service.ts";
-import { jsonAnswer } from "../http/json_answer.ts";
 import { problem } from "../http/problems.ts";
-import type { Handler, RouteTable } from "./api_route.ts";
-import { jsonOf } from "./json_body.ts";
+import type { RouteTable } from "./api_route.ts";
+import type { JsonRoutes } from "./json_route.ts";
 
-export function faultRoutes(service: NodeService): RouteTable {
+/** To be served through {@link ifFaultsAllowed}. */
+export function faultRoutes(service: NodeService): JsonRoutes {
+  const faults = service.faults as Faults;
+  const set = (settings: FaultSettings) => {
+    faults.set(settings);
+    return shown(faults);
+  };
   const members = () => service.members.map(({ id }) => id);
   const peers = () => members().filter((id) => id !== service.self.id);
   const answers = {
-    200: { description: "The faults now, and what they have done", schema: "Faults" },
+    200: "The faults now, and what they have done",
     403: "The node was started without --allow-faults",
   } as const;
   return {
@@ -22,43 +28,37 @@ export function faultRoutes(service: NodeService): RouteTable {
       access: "secret",
       summary: "The faults that the node injects",
       answers,
-      handle: withFaults(service, (faults) => jsonAnswer(shown(faults))),
+      handle: () => shown(faults),
     },
     "PUT /faults": {
       access: "secret",
       summary: "Set the faults that the node injects",
       description:
         "Replaces all faults. A field that is left out means no such fault, and no body none at all.",
-      body: { schema: "FaultRequest", example: { drop: 0.1 } },
+      body: { example: { drop: 0.1 } },
       answers: { ...answers, 400: "Malformed or out of range" },
-      handle: withFaults(service, async (faults, request) => {
-        faults.set(readFaults(await jsonOf(request), peers(), members()));
-        return jsonAnswer(shown(faults));
-      }),
+      handle: ({ body }) => set(readFaults(body, peers(), members())),
     },
     "DELETE /faults": {
       access: "secret",
       summary: "End all faults",
       answers,
-      handle: withFaults(service, (faults) => {
-        faults.set(NO_FAULTS);
-        return jsonAnswer(shown(faults));
-      }),
+      handle: () => set(NO_FAULTS),
     },
   };
 }
 
-function withFaults(
-  { faults, self }: NodeService,
-  answer: (faults: Faults, request: Request) => Response | Promise<Response>,
-): Handler {
-  return (request) =>
-    faults === null
-      ? problem("faults-not-allowed", `node ${self.id} was started without --allow-faults`)
-      : answer(faults, request);
+/** Without `--allow-faults`, the routes are described, but refuse each request before reading it. */
+export function ifFaultsAllowed(service: NodeService, routes: RouteTable): RouteTable {
+  if (service.faults !== null) return routes;
+  const handle = () =>
+    problem("faults-not-allowed", `node ${service.self.id} was started without --allow-faults`);
+  return Object.fromEntries(
+    Object.entries(routes).map(([name, route]) => [name, { ...route, handle }]),
+  );
 }
 
-function shown(faults: Faults): Record<string, unknown> {
+function shown(faults: Faults): Shape<"Faults"> {
   const { dropped, refused, held, delayed, duplicated } = faults.linkCounters;
   const onLinks = {
     linkMessagesDropped: dropped,

@@ -1,17 +1,16 @@
 /** The routes that supervisors and load balancers ask. */
 import type { NodeService } from "../host/node_service.ts";
-import { jsonAnswer } from "../http/json_answer.ts";
 import { problem } from "../http/problems.ts";
-import type { RouteTable } from "./api_route.ts";
+import type { JsonRoutes } from "./json_route.ts";
 import { trueOrFalse } from "./request_target.ts";
 
-export function healthRoutes(service: NodeService): RouteTable {
+export function healthRoutes(service: NodeService): JsonRoutes {
   return {
     "GET /health": {
       access: "open",
       summary: "Whether the process is alive",
-      answers: { 200: { description: "It is alive", schema: "Alive" } },
-      handle: () => jsonAnswer({ status: "alive" }),
+      answers: { 200: "It is alive" },
+      handle: () => ({ status: "alive" }),
     },
     "GET /ready": {
       access: "open",
@@ -22,15 +21,15 @@ export function healthRoutes(service: NodeService): RouteTable {
         "update waits for `/ready?quorum` before it stops the next node.",
       query: { quorum: trueOrFalse("Also demand the default quorums. The name alone means true") },
       answers: {
-        200: { description: "It is ready", schema: "Ready" },
+        200: "It is ready",
         503: "The node is starting or stopping, its peers refuse it, its storage fails, it has " +
           "left or was removed, or it is alone and another cluster claims it; or there is no quorum",
       },
-      handle: (_, { query }) => {
+      handle: ({ query }) => {
         service.polledAtMs = performance.now();
         const needsQuorum = (new URLSearchParams(query).get("quorum") ?? "false") !== "false";
         const why = service.whyUnfit() ?? (needsQuorum ? service.whyNoQuorum() : null);
-        return why === null ? jsonAnswer({ status: "ready" }) : problem("not-ready", why);
+        return why === null ? { status: "ready" } : problem("not-ready", why);
       },
     },
   };

@@ -20,6 +20,7 @@ import {
   VALUE_BYTES_MAX,
 } from "../../lib/dynamo/types/config.ts";
 import type { CausalContext } from "../../lib/dynamo/versions/versions.ts";
+import type { Shape } from "../../lib/node_api/routes.ts";
 import type { NodeService } from "../host/node_service.ts";
 import { prefers } from "../http/accept.ts";
 import { isPretty } from "../http/pretty.ts";
@@ -342,7 +343,7 @@ class KvHandlers {
   private answerWritten(request: Request, reply: WriteReply): Response {
     const { key, coordinator, acks, hints, replicas } = reply;
     const context = this.tokens.seal(key, reply.context).token;
-    const body = wantsJson(request)
+    const body: Shape<"Written"> = wantsJson(request)
       ? { key, context, coordinator, acks, hints, replicas, seen: seenIn(reply.context) }
       : { key, context, coordinator, acks, hints };
     return respond(`${JSON.stringify(body)}\n`, JSON_TYPE, { [CONTEXT_HEADER]: context });
@@ -385,7 +386,7 @@ class KvHandlers {
     if (!json && !many) {
       return respond(decodedValue(first.value ?? ""), first.contentType, headers);
     }
-    const body = {
+    const body: Shape<"Read"> = {
       key,
       context: sealed.token,
       siblings: siblings.map(shownVersion),

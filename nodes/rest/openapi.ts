@@ -4,9 +4,8 @@ import { BODY_LIMITS } from "../http/request_body.ts";
 import { VERSION } from "../system/version.ts";
 import { RPC_PATH } from "../rpc/messages.ts";
 import type { Answer, ApiRoute, Content } from "./api_route.ts";
-import { ref } from "./json_schema.ts";
+import { JSON_SCHEMAS, ref } from "./json_schemas.ts";
 import { KV_PREFIX } from "./kv.ts";
-import { SCHEMAS } from "./openapi_schemas.ts";
 
 const TEXT = { type: "string" };
 /** A context has the same form in every request and answer. */
@@ -74,7 +73,7 @@ export function describeApi(routes: readonly ApiRoute[], url: string) {
           description: "The clients' token, if the node was started with one",
         },
       },
-      schemas: SCHEMAS,
+      schemas: JSON_SCHEMAS,
     },
     paths,
   };

@@ -67,7 +67,10 @@ Deno.test("a lone node on a replaced disk has lost its ranges until that is acce
     match(warnings.join(), /4096 ranges \(100\.0% of the ring\).* disks of n1: .*accept-loss/);
     equal((await problemOf(await send("/kv/k"))).type, "range-lost");
     for (const wrong of [undefined, "all", ["7"], [null]]) {
-      match((await problemOf(await accept(wrong))).detail, /^ranges must list starts of ranges/);
+      match(
+        (await problemOf(await accept(wrong))).detail,
+        /^ranges(\[0\])? must be .*, as in \/ring: /,
+      );
     }
     const [first, ...others] = neverComplete;
     deepEqual(await (await accept([first, "f".repeat(32)])).json(), { accepted: [first] });

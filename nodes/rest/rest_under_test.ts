@@ -4,13 +4,14 @@ import { z } from "zod";
 import { makeInitialRing } from "../../lib/dynamo/ring/initial_ring.ts";
 import { type ClusterConfig, clusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
+import type { SchemaName } from "../../lib/node_api/schemas.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { NodeService } from "../host/node_service.ts";
 import { isObject } from "../codec/validation.ts";
 import { openStorage } from "../storage/open_storage.ts";
 import type { ApiRoute } from "./api_route.ts";
+import { JSON_SCHEMAS } from "./json_schemas.ts";
 import { answersOf } from "./openapi.ts";
-import { type SchemaName, SCHEMAS } from "./openapi_schemas.ts";
 import { ContextTokens } from "../codec/context_token.ts";
 import { createRest, type Rest, type RestOptions } from "./rest.ts";
 
@@ -158,7 +159,7 @@ function shapeOf(schema: SchemaName): z.ZodType {
     schema !== "Problem" && isObject(value) && "properties" in value
       ? { ...value, additionalProperties: false }
       : value;
-  const text = JSON.stringify(SCHEMAS).replaceAll("#/components/schemas/", "#/$defs/");
+  const text = JSON.stringify(JSON_SCHEMAS).replaceAll("#/components/schemas/", "#/$defs/");
   return z.fromJSONSchema({ $ref: `#/$defs/${schema}`, $defs: JSON.parse(text, exact) });
 }
 

@@ -1,35 +1,35 @@
 /** `/ring`: which nodes own which keys. A client may cache the answer until `ringVersion` changes. */
 import { withDeprecatedFields } from "../../lib/deprecated_names.ts";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
+import type { Shape } from "../../lib/node_api/routes.ts";
 import type { NodeService } from "../host/node_service.ts";
-import { jsonAnswer } from "../http/json_answer.ts";
-import type { RouteTable } from "./api_route.ts";
+import type { JsonRoutes } from "./json_route.ts";
 import { keyIn } from "./request_target.ts";
 
 const RING_PREFIX = "/ring/";
 
-export function ringRoutes(service: NodeService): RouteTable {
+export function ringRoutes(service: NodeService): JsonRoutes {
   return {
     "GET /ring": {
       access: "open",
       summary: "The partition table",
-      answers: { 200: { description: "The whole ring", schema: "Ring" } },
-      handle: () => jsonAnswer(ringTable(service)),
+      answers: { 200: "The whole ring" },
+      handle: () => ringTable(service),
     },
     "GET /ring/{key}": {
       access: "open",
       summary: "The nodes of a key",
       answers: {
-        200: { description: "Its position and preference list", schema: "Place" },
+        200: "Its position and preference list",
         400: "Malformed key",
       },
-      handle: (_, { path }) => jsonAnswer(placeOf(service, keyIn(path, RING_PREFIX))),
+      handle: ({ path }) => placeOf(service, keyIn(path, RING_PREFIX)),
     },
   };
 }
 
 /** The ring as data, which is enough to find any key's nodes, and the table of its ranges. */
-function ringTable({ membership, members }: NodeService): Record<string, unknown> {
+function ringTable({ membership }: NodeService): Shape<"Ring"> {
   const { ring } = membership;
   const { partitioning, partitions, tokens, segments } = ring.state;
   return {
@@ -37,9 +37,8 @@ function ringTable({ membership, members }: NodeService): Record<string, unknown
     n: ring.n,
     partitioning,
     partitions,
-    members: members.map((member) =>
-      withDeprecatedFields({ ...member, memberStatus: membership.memberStatus(member.id) })
-    ),
+    members: membership.entries().filter(({ member }) => membership.isActive(member.id))
+      .map(({ member, memberStatus }) => withDeprecatedFields({ ...member, memberStatus })),
     tokens,
     // Only after a membership change, when the owners may differ from those that the tokens name.
     ...(segments === undefined ? {} : { segments }),
@@ -52,10 +51,7 @@ function ringTable({ membership, members }: NodeService): Record<string, unknown
   };
 }
 
-function placeOf(
-  { membership: { ring }, urlOf }: NodeService,
-  key: string,
-): Record<string, unknown> {
+function placeOf({ membership: { ring }, urlOf }: NodeService, key: string): Shape<"Place"> {
   const partition = ring.rangeOfKey(key);
   const primaries = ring.primaries(partition);
   return {
@@ -64,7 +60,7 @@ function placeOf(
     partition,
     preferenceList: ring.preferenceList(partition).map((id) => ({
       id,
-      url: urlOf(id),
+      url: urlOf(id) as string,
       primary: primaries.includes(id),
     })),
     ringVersion: ring.version,

@@ -1,11 +1,12 @@
 /** A version as it appears in JSON answers. */
 import type { Version } from "../../lib/dynamo/versions/versions.ts";
+import type { Shape } from "../../lib/node_api/routes.ts";
 
 const UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const READABLE_BYTES_MAX = 1_024;
 
 /** A version as JSON: its value as text or in base64, its vector clock and its dot. */
-export function shownVersion(version: Version): Record<string, unknown> {
+export function shownVersion(version: Version): Shape<"Version"> {
   const { value, contentType, clock, dot, dots, stampUs } = version;
   return {
     ...shownValue(value),
@@ -17,7 +18,7 @@ export function shownVersion(version: Version): Record<string, unknown> {
   };
 }
 
-function shownValue(base64: string | null): Record<string, unknown> {
+function shownValue(base64: string | null): Partial<Shape<"Version">> {
   if (base64 === null) return { deleted: true };
   try {
     const bytes = Uint8Array.fromBase64(base64);

@@ -2,6 +2,7 @@
 import { PART_DIGESTS_LENGTH_MAX } from "../../lib/dynamo/membership/membership_difference.ts";
 import { INCARNATION_MAX } from "../../lib/dynamo/recovery/lives.ts";
 import type { MemberStatus } from "../../lib/dynamo/types/ids.ts";
+import { POSITION, URL_CHARACTERS_MAX } from "../../lib/node_api/limits.ts";
 import { type Invalid, isCount, isNodeId, isObject } from "../codec/validation.ts";
 
 /** Current and former members. */
@@ -13,12 +14,10 @@ const OWNERS_LIMIT = 1_000;
 const REMOVED_DATA_LIMIT = 1_000;
 /** Tokens of one node. */
 const TOKENS_LIMIT = 10_000;
-const URL_CHARACTERS_MAX = 2_048;
 const ZONE_CHARACTERS_MAX = 64;
 /** Versions are short digests; empty if nothing differs from the initial configuration. */
 const VERSION_CHARACTERS_MAX = 64;
 const PART_DIGESTS = /^([0-9a-f]{18})*$/;
-const POSITION = /^[0-9a-f]{32}$/;
 const MEMBER_STATUSES: Record<MemberStatus, true> = {
   member: true,
   leaving: true,

@@ -1,0 +1,19 @@
+/** Hands an operator's request to the replica. */
+import type { AdminReply, AdminRequest } from "../../lib/dynamo/types/admin.ts";
+import type { NodeService } from "../host/node_service.ts";
+
+/** The status of a successful reply, by the method of the request. */
+interface Success {
+  "anti-entropy": "anti-entropy";
+  "loss.accept": "accepted";
+  "membership.plan": "plan";
+  "membership.commit": "committed";
+  "membership.transfers": "transfers";
+}
+
+export function askReplica<Request extends AdminRequest>(
+  { host }: NodeService,
+  request: Request,
+): Promise<Extract<AdminReply, { status: Success[Request["method"]] | "error" }>> {
+  return new Promise((resolve) => host.admin(request, resolve as (reply: AdminReply) => void));
+}

@@ -1,0 +1,105 @@
+/**
+ * Serves the routes of the contract (`lib/node_api/routes.ts`). Their handlers get a validated body
+ * and return data, and the compiler holds both to the contract.
+ *
+ * Zod would cost every node 20 ms and 20 MB at its start, so the schemas are loaded for the first
+ * request that has a body.
+ */
+import { ConfigError } from "../../lib/dynamo/types/config.ts";
+import { JSON_ROUTES, type NodeApi, type Shape } from "../../lib/node_api/routes.ts";
+import type { SchemaName } from "../../lib/node_api/schemas.ts";
+import type { NodeService } from "../host/node_service.ts";
+import { jsonAnswer } from "../http/json_answer.ts";
+import { onDemand, SHORTAGE } from "../http/on_demand.ts";
+import { problem, ProblemError } from "../http/problems.ts";
+import { readBody } from "../http/request_body.ts";
+import type { Route, RouteTable } from "./api_route.ts";
+import type { QueryParameters, Target } from "./request_target.ts";
+
+const BODY_BYTES_MAX = 65_536;
+
+type Name = keyof NodeApi;
+type BodyOf<R extends Name> = typeof JSON_ROUTES[R] extends { body: infer B extends SchemaName }
+  ? Shape<B>
+  : undefined;
+
+/** The answer with status 200, or a problem. */
+type Outcome<R extends Name> = NodeApi[R]["answer"] | Response;
+
+interface JsonRoute<R extends Name> extends Pick<Route, "access" | "summary" | "description"> {
+  readonly query?: NodeApi[R] extends { query: infer Q } ? QueryParameters<Required<Q>> : never;
+  readonly body?: NodeApi[R] extends { body: infer B } ? BodyOptions<B> : never;
+  /** Descriptions by status. */
+  readonly answers: { readonly 200: string; readonly [status: number]: string };
+  /** Whether the route answers 503 while the node is starting or stopping. */
+  readonly needsReady?: boolean;
+  readonly handle: (
+    given: Target & { readonly request: Request; readonly body: BodyOf<R> },
+  ) => Outcome<R> | Promise<Outcome<R>>;
+}
+
+interface BodyOptions<Body> {
+  readonly example?: Body;
+  readonly required?: boolean;
+  readonly bytesMax?: number;
+}
+
+type AnyJsonRoute =
+  & Omit<JsonRoute<Name>, "query" | "body">
+  & Pick<Route, "query">
+  & { readonly body?: BodyOptions<unknown> };
+
+export type JsonRoutes = { readonly [R in Name]?: JsonRoute<R> };
+
+/** `host` is the address that the node listens on. */
+export function jsonServer(service: NodeService, host: string): (table: JsonRoutes) => RouteTable {
+  const loadParser = onDemand(host, () => import("../../lib/node_api/parse_body.ts"));
+  const serve = (name: Name, route: AnyJsonRoute): Route => {
+    const schemas: { body?: SchemaName; answer: SchemaName } = JSON_ROUTES[name];
+    const { body: schema, answer } = schemas;
+    const { needsReady, body: options, ...described } = route;
+    return {
+      ...described,
+      ...schema && { body: { ...options, schema } },
+      answers: {
+        ...schema && { 503: SHORTAGE },
+        ...route.answers,
+        200: { description: route.answers[200], schema: answer },
+      },
+      handle: async (request, target) => {
+        const json = schema && await jsonOf(request, options?.bytesMax);
+        const parser = schema && await loadParser();
+        // After the last `await`, since the node may begin to stop while a body arrives.
+        const notReady = needsReady ? service.whyNotReady() : null;
+        if (notReady !== null) return problem("not-ready", notReady);
+        const body = schema && parser?.parseBody(schema, json);
+        const outcome = await route.handle({ ...target, request, body: body as never });
+        return outcome instanceof Response ? outcome : jsonAnswer(outcome);
+      },
+    };
+  };
+  return (table) =>
+    Object.fromEntries(
+      Object.entries(table).map(([name, route]) => [name, serve(name as Name, route as never)]),
+    );
+}
+
+/**
+ * An empty body is `{}`. Throws {@link ConfigError} if the body is too large or is not JSON, and
+ * {@link ProblemError} if it does not arrive in time.
+ */
+async function jsonOf(request: Request, bytesMax = BODY_BYTES_MAX): Promise<unknown> {
+  const body = await readBody(request, bytesMax);
+  if (body.kind === "too-large") {
+    throw new ConfigError(`the body must have at most ${bytesMax} bytes: it has more`);
+  }
+  if (body.kind === "broken") throw new ConfigError(body.detail);
+  if (body.kind !== "read") throw new ProblemError(body.kind, body.detail, { definite: true });
+  if (body.bytes.length === 0) return {};
+  const text = new TextDecoder().decode(body.bytes);
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    throw new ConfigError(`the body must be JSON: ${(error as Error).message}`);
+  }
+}

@@ -1,0 +1,56 @@
+/** The schemas of the contract (`lib/node_api`) as JSON Schema, for `/openapi.json`. */
+import { z } from "zod";
+import { withDeprecatedProperties } from "../../lib/deprecated_names.ts";
+import { SCHEMAS } from "../../lib/node_api/schemas.ts";
+import { isObject } from "../codec/validation.ts";
+import { PROBLEM_CODES, PROBLEM_TYPE_PREFIX } from "../http/problems.ts";
+
+type JsonSchema = z.core.JSONSchema.BaseSchema;
+
+export const ref = (name: string): JsonSchema => ({ $ref: `#/components/schemas/${name}` });
+
+const Problem = SCHEMAS.Problem.extend({
+  type: z.string().describe(`${PROBLEM_TYPE_PREFIX} and one of: ${PROBLEM_CODES.join(", ")}`),
+});
+
+const names = z.registry<{ id: string }>();
+for (const [id, schema] of Object.entries({ ...SCHEMAS, Problem })) names.add(schema, { id });
+
+const { schemas } = z.toJSONSchema(names, {
+  // For output, zod would forbid other fields in answers, and a later release may add some.
+  io: "input",
+  uri: (name) => ref(name).$ref as string,
+});
+
+export const JSON_SCHEMAS: Readonly<Record<string, JsonSchema>> = JSON.parse(
+  JSON.stringify(schemas),
+  (key, value) => isObject(value) && key !== "properties" ? simplified(value) : value,
+);
+
+/** Adds the deprecated fields, and removes what says nothing or would mislead a client generator. */
+function simplified(
+  { $schema: _, $id: __, propertyNames: ___, ...schema }: JsonSchema,
+): JsonSchema {
+  // `checkedByHandler` puts "anything" before the schema that describes the value.
+  const [first, second] = schema.anyOf ?? [];
+  if (first && Object.keys(first).length === 0) return second as JsonSchema;
+  if (Array.isArray(schema.type)) {
+    schema.anyOf = schema.type.map((type) => ({ type }));
+    delete schema.type;
+  }
+  if (schema.minimum === Number.MIN_SAFE_INTEGER) delete schema.minimum;
+  if (schema.maximum === Number.MAX_SAFE_INTEGER) delete schema.maximum;
+  if (schema.const !== undefined) schema.enum = [schema.const];
+  delete schema.const;
+  // Tuples stay open: in `vector-clock` mode, an entry of a clock has a third item.
+  if (schema.prefixItems) {
+    for (const key of ["items", "minItems", "maxItems"]) {
+      delete schema[key];
+    }
+  }
+  schema.properties &&= withDeprecatedProperties(
+    schema.properties,
+    (property: JsonSchema | boolean, note) => ({ ...property as JsonSchema, ...note }),
+  );
+  return schema;
+}
