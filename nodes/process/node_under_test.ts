@@ -27,7 +27,11 @@ export interface Started {
   end(signal: Deno.Signal | null): Promise<number>;
 }
 
-function command(directory: string, args: readonly string[]): Deno.Command {
+function command(
+  directory: string,
+  args: readonly string[],
+  denoFlags: readonly string[] = [],
+): Deno.Command {
   return new Deno.Command(Deno.execPath(), {
     args: [
       "run",
@@ -37,6 +41,7 @@ function command(directory: string, args: readonly string[]): Deno.Command {
       args.includes("--cert") ? "--allow-net" : "--allow-net=127.0.0.1,0.0.0.0",
       `--allow-read=${directory}`,
       `--allow-write=${directory}`,
+      ...denoFlags,
       PROGRAM,
       "--kv",
       `${directory}/node.sqlite3`,
@@ -48,8 +53,12 @@ function command(directory: string, args: readonly string[]): Deno.Command {
   });
 }
 
-export async function start(directory: string, args: readonly string[]): Promise<Started> {
-  const child = command(directory, args).spawn();
+export async function start(
+  directory: string,
+  args: readonly string[],
+  denoFlags: readonly string[] = [],
+): Promise<Started> {
+  const child = command(directory, args, denoFlags).spawn();
   let logged = "";
   const stderr = child.stderr.pipeThrough(new TextDecoderStream())
     .pipeTo(new WritableStream({ write: (text) => void (logged += text) })).then(() => logged);
