@@ -2,9 +2,12 @@
 import assert from "node:assert/strict";
 import { PROBLEM_CODES, statusOf } from "../nodes/http/problems.ts";
 import { withNode } from "../nodes/rest/rest_under_test.ts";
+import { LOG_EVENTS } from "../nodes/system/log.ts";
 import { CONFIGURATION_PAGE, withCurrentTables } from "../tools/configuration_tables.ts";
 
-const API = await Deno.readTextFile(new URL("../docs/http-api.md", import.meta.url));
+const docsPage = (name: string) => Deno.readTextFile(new URL(`../docs/${name}`, import.meta.url));
+const quotedIn = (text = "") => text.match(/(?<=`)[\w/-]+(?=`)/g)?.toSorted();
+const API = await docsPage("http-api.md");
 
 Deno.test("docs/configuration.md has the settings of this version", async () => {
   const page = await Deno.readTextFile(CONFIGURATION_PAGE);
@@ -19,6 +22,21 @@ Deno.test("docs/http-api.md has every problem of a node, with its status", () =>
   );
   const actual = PROBLEM_CODES.map((code) => `${statusOf(code)} \`${code}\``);
   assert.deepEqual(listed.sort(), actual.sort());
+});
+
+Deno.test("docs/monitoring.md has every event of the log, and no other", async () => {
+  const [, table = ""] = /^\| `event` .*\n([^]*?)\n\n/m.exec(await docsPage("monitoring.md")) ?? [];
+  const firstColumn = table.match(/^\|[^|]*/gm)?.join();
+  assert.deepEqual(quotedIn(firstColumn), LOG_EVENTS.toSorted());
+});
+
+Deno.test("docs/security.md has every path that the secret opens, and no other", async () => {
+  const row = /^\| the secret .*/m.exec(await docsPage("security.md"))?.[0];
+  await withNode(({ rest }) => {
+    const tops = rest.routes.filter(({ access }) => access !== "open")
+      .map(({ path }) => `/${path.split("/")[1]}`).filter((top) => top !== "/kv");
+    return Promise.resolve(assert.deepEqual(quotedIn(row), [...new Set(tops)].toSorted()));
+  });
 });
 
 Deno.test("docs/http-api.md has every route of a node, and no other", async () => {

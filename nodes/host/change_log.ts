@@ -201,7 +201,7 @@ export class ChangeLog {
     this.log[level](message, { event: `${condition}-began` });
   }
 
-  private end(condition: Condition, message: string): void {
+  private end(condition: Exclude<Condition, "outdated">, message: string): void {
     const since = this.since.get(condition);
     if (since === undefined) return;
     this.since.delete(condition);

@@ -88,7 +88,7 @@ export async function startNode(
     contacts: { log, onStranger },
   });
   const onError = (error: unknown, requestId?: string) => {
-    const fields = { event: "defect", ...requestId !== undefined && { requestId } };
+    const fields = { event: "defect", ...requestId !== undefined && { requestId } } as const;
     log.error(`a request failed because of a defect: ${stackOf(error)}`, fields);
   };
   const rest = createRest(service, { ...options, host, onError, log });

@@ -32,7 +32,7 @@ export function answerLogger(
     const isProblem = status >= 400 && body !== null &&
       headers.get("content-type") === "application/problem+json";
     const why = isProblem ? `: ${(await response.clone().json()).detail}` : "";
-    const fields = { event: "request", requestId, method, path, status, tookMs };
+    const fields = { event: "request", requestId, method, path, status, tookMs } as const;
     log.debug(`${method} ${path} ${status} in ${tookMs} ms${why}`, fields);
   };
 }

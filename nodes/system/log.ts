@@ -17,8 +17,19 @@ export interface LogSettings {
   readonly format: typeof LOG_FORMATS[number];
 }
 
+/** Every `event` of the log. A test holds docs/monitoring.md to this list. */
+export const LOG_EVENTS = [
+  ...(["storage", "recovery", "loss", "unconfirmed", "transfers", "siblings", "key-limit"] as const)
+    .flatMap((condition) => [`${condition}-began`, `${condition}-ended`] as const),
+  ...["outdated-began", "loss-accepted", "member", "old-directory", "claimed", "stranger"] as const,
+  ...["peer-down", "peer-up", "settings-differ", "settings-agree", "request"] as const,
+  ...["record-unreadable", "record-repaired", "record-lost", "access-failed"] as const,
+  ...["write-failed", "file-set-aside", "orphans-removed", "migrating", "migrated"] as const,
+  ...["start-failed", "defect"] as const,
+];
+
 /** What a program may search for, such as `event`, `peer` and `requestId`. Text shows only the last. */
-type LogFields = Readonly<Record<string, string | number>>;
+type LogFields = Readonly<Record<string, string | number> & { event?: typeof LOG_EVENTS[number] }>;
 
 export type NodeLog = Readonly<Record<Level, (message: string, fields?: LogFields) => void>>;
 
