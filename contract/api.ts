@@ -3,7 +3,6 @@
  * events of `/api/clusters/{id}/events`. A name ends with its unit.
  */
 import type { AutoscaleSettings, LiveDecision } from "../lib/autoscale/live_settings.ts";
-import type { PeerHealth } from "../lib/dynamo/counters.ts";
 import type { MemberReport } from "../lib/dynamo/health.ts";
 import type { RingState } from "../lib/dynamo/ring/ring_state.ts";
 import type { AntiEntropyState, TransfersState } from "../lib/dynamo/types/admin.ts";
@@ -11,12 +10,10 @@ import type { LoadFindings } from "../lib/experiments/load/load_run.ts";
 import type { LoadedCluster } from "../lib/experiments/load/loaded_cluster.ts";
 import type { LoadMoment } from "../lib/experiments/load/report.ts";
 import type { LoadFigures } from "../lib/experiments/workload/tally.ts";
-import type { ReplicaTrace } from "../lib/dynamo/types/client_messages.ts";
 import type { ClusterConfig } from "../lib/dynamo/types/config.ts";
 import type { NodeId } from "../lib/dynamo/types/ids.ts";
-import type { MembershipPlan, NodeShare, RangeMove } from "../lib/dynamo/types/membership_plan.ts";
 import type { Observation } from "../lib/dynamo/types/observations.ts";
-import type { Clock, Dot } from "../lib/dynamo/versions/clock.ts";
+import type { NodeStatus as StatusAnswer, Shape } from "../lib/node_api/routes.ts";
 
 export type ClusterState = "starting" | "running" | "failed" | "ending";
 
@@ -38,23 +35,19 @@ export type NodeAct = typeof NODE_ACTS[number];
 export const CLUSTER_ACTS = ["stop", "restart"] as const;
 export type ClusterAct = typeof CLUSTER_ACTS[number];
 
+type ShownField =
+  | "uptimeMs"
+  | "keys"
+  | "bytesOnDisk"
+  | "requests"
+  | "memory"
+  | "hints"
+  | "peers"
+  | "warnings";
+
 /** The part of a node's `GET /status` that the pages show. */
-export interface NodeStatus extends MemberReport {
-  readonly uptimeMs: number;
-  readonly keys: number;
-  readonly bytesOnDisk: number;
-  readonly requests: {
-    readonly inFlight: number;
-    readonly served: number;
-    readonly failed: number;
-  };
-  readonly memory: { readonly rssBytes: number; readonly heapUsedBytes: number };
-  /** Number of hints that it keeps, by target node. */
-  readonly hints: Readonly<Record<NodeId, number>>;
-  /** What it believes about every other node; phi is null without gossip. */
-  readonly peers: Readonly<Record<NodeId, PeerHealth>>;
+export interface NodeStatus extends Omit<MemberReport, "peers">, Pick<StatusAnswer, ShownField> {
   readonly repairs: RepairView;
-  readonly warnings: readonly string[];
   /** Client requests per second since the previous status; 0 in the first one. */
   readonly servedPerSecond: number;
 }
@@ -95,23 +88,13 @@ export const CHANGE_KINDS = ["add", "remove", "replace"] as const;
 export type ChangeKind = typeof CHANGE_KINDS[number];
 
 /** The effects of a change of the membership, planned or committed. */
-export interface ChangePlan {
-  /** Commits exactly this plan, unless another change was committed first. */
-  readonly planId: string;
-  readonly act: "join" | "leave" | "remove" | "replace";
+export interface ChangePlan
+  extends Pick<Shape<"Plan">, "planId" | "moves" | "bytes" | "lost" | "balance"> {
+  readonly act: Shape<"Plan">["act"]["kind"];
   /** The node that is added; null if none is. */
   readonly comes: NodeId | null;
   /** The node that goes; null if none does. */
   readonly goes: NodeId | null;
-  readonly moves: readonly RangeMove[];
-  /** Approximate number of bytes to copy. */
-  readonly bytes: number;
-  /** Of a forced removal: the ranges whose last owner the node is. */
-  readonly lost?: MembershipPlan["lost"];
-  readonly balance: {
-    readonly before: Readonly<Record<NodeId, NodeShare>>;
-    readonly after: Readonly<Record<NodeId, NodeShare>>;
-  };
 }
 
 /** Progress of membership changes, as seen by the node that still has the most owner changes to make. */
@@ -372,39 +355,17 @@ export interface Problem {
   readonly errors?: readonly { readonly field: string; readonly message: string }[] | undefined;
 }
 
-export interface SiblingView {
-  readonly value?: string;
-  readonly valueBase64?: string;
-  readonly contentType: string;
-  readonly clock: Clock;
-  readonly dot: Dot;
-  /** Dots that its writer had seen in addition to the clock. */
-  readonly dots?: readonly Dot[];
-}
+export type SiblingView = Omit<Shape<"Version">, "stampUs">;
 
-/** A node's answer to a read, if the request accepts JSON. */
-export interface ReadEnvelope {
+/** A node's answer to a read, if the request accepts JSON. An absent key has no context. */
+export interface ReadEnvelope extends Partial<Pick<Shape<"Read">, "coordinator" | "replicas">> {
   readonly key: string;
   readonly context: string | null;
   readonly siblings: readonly SiblingView[];
-  readonly coordinator?: NodeId;
-  readonly replicas?: readonly ReplicaTrace[];
 }
 
 /** A node's answer to a write. */
-export interface WriteEnvelope {
-  readonly key: string;
-  readonly context: string;
-  readonly coordinator: NodeId;
-  readonly acks: readonly NodeId[];
-  readonly hints: readonly { readonly holder: NodeId; readonly for: NodeId }[];
-  readonly replicas?: readonly ReplicaTrace[];
-  /** What the context covers, this version included. */
-  readonly seen?: SeenVersions;
-}
+export type WriteEnvelope = Shape<"Written">;
 
 /** Versions, as a vector clock and single dots. */
-export interface SeenVersions {
-  readonly clock: Clock;
-  readonly dots?: readonly Dot[] | undefined;
-}
+export type SeenVersions = NonNullable<WriteEnvelope["seen"]>;

@@ -88,11 +88,11 @@ export const Plan = z.object({
       ...ownerChange,
       share: number("The range's share of the ring, 0 to 1"),
     } satisfies FieldsOf<RangeMove>,
-  )),
+  )).describe("Each is one change of one owner of one range"),
   ranges: integer("Ranges whose owners change"),
   copies: integer("Copies of ranges that move over the network"),
   keys: integer("The keys that move, estimated from what this node stores"),
-  bytes: integer("The bytes of JSON that move, estimated likewise"),
+  bytes: integer("The bytes of JSON that move, estimated from what the planning node stores"),
   balance: z.object({ before: shares, after: shares }),
   committed: z.literal(true).optional(),
   lost: z.object({ ranges: integer(), share: number("Their share of the ring, 0 to 1") })

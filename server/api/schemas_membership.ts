@@ -1,9 +1,11 @@
 /** Schemas of the API for membership changes. See `schemas.ts`. */
 import { z } from "@hono/zod-openapi";
 import { withDeprecatedProperties } from "../../lib/deprecated_names.ts";
-import { WEIGHT_MAX } from "../../nodes/config/cluster_config_file.ts";
+import { memberStatus } from "../../lib/node_api/fields.ts";
+import { WEIGHT_MAX, ZONE } from "../../lib/node_api/limits.ts";
+import { Plan, Transfers as NodeTransfers } from "../../lib/node_api/membership.ts";
 import { problemResponses, response } from "./operation.ts";
-import { ClusterParams, formatValue, LostRanges } from "./schemas.ts";
+import { ClusterParams, formatValue } from "./schemas.ts";
 
 const weightError = (issue: { readonly input?: unknown }) =>
   `weight must be a number above 0, at most ${WEIGHT_MAX}: it is ${formatValue(issue.input)}`;
@@ -15,7 +17,7 @@ export const NewNode = z.strictObject({
       description:
         "Relative capacity: the node's share of the ring is proportional to it; 1 by default",
     }),
-  zone: z.string().regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/, {
+  zone: z.string().regex(ZONE, {
     error: (issue) =>
       "zone must be 1 to 64 of A-Z a-z 0-9 . _ - and start with a letter or digit: " +
       `it is ${formatValue(issue.input)}`,
@@ -49,39 +51,23 @@ export const PlanParams = ClusterParams.extend({
   plan: z.string().openapi({ param: { name: "plan", in: "path" } }),
 });
 
-const Share = z.object({ tokens: z.number(), ranges: z.number(), share: z.number() });
-
 export const ChangePlan = z.object({
-  planId: z.string(),
-  act: z.enum(["join", "leave", "remove", "replace"]),
+  ...Plan.pick({ planId: true, moves: true, bytes: true, lost: true, balance: true }).shape,
+  act: Plan.shape.act.shape.kind,
   comes: z.string().nullable().openapi({ description: "The node that is added; null if none is" }),
   goes: z.string().nullable().openapi({ description: "The node that goes; null if none does" }),
-  moves: z.array(z.object({
-    range: z.number(),
-    from: z.string().nullable(),
-    to: z.string().nullable(),
-    share: z.number().openapi({ description: "The range's fraction of the ring, 0 to 1" }),
-  })).openapi({ description: "One change of one owner of one range each" }),
-  bytes: z.number().openapi({ description: "Approximate number of bytes to copy" }),
-  lost: LostRanges.pick({ ranges: true, share: true }).optional().openapi({
-    description: "Of a forced removal: the ranges whose last owner the node is",
-  }),
-  balance: z.object({ before: z.record(z.string(), Share), after: z.record(z.string(), Share) }),
 }).openapi("ChangePlan");
 
 /** An object in an answer, whose renamed fields also have their deprecated names. */
 const answerObject = <T extends Record<string, z.ZodType>>(fields: T) =>
   z.looseObject(
-    withDeprecatedProperties(fields, (schema: z.ZodType, note) => schema.optional().openapi(note)),
+    withDeprecatedProperties(fields, (schema: z.ZodType, note) => schema.optional().meta(note)),
   );
 
 export const Transfers = answerObject({
   seenBy: z.string(),
-  members: z.array(answerObject({ id: z.string(), url: z.string(), memberStatus: z.string() })),
-  left: z.number().openapi({ description: "Number of ownership changes still to be made" }),
-  moves: z.array(z.looseObject({})),
-  orphanedReplicas: z.boolean(),
-  hints: z.number().openapi({ description: "Hints that this node has still to deliver" }),
+  ...NodeTransfers.shape,
+  members: z.array(answerObject({ id: z.string(), url: z.string(), memberStatus })),
 }).openapi("Transfers");
 
 /** The response if a change is only planned. */

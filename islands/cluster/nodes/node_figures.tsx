@@ -92,7 +92,8 @@ export const NODE_FIGURES: readonly NodeFigure[] = [
   {
     name: "Disk",
     why: "Size of its database on disk",
-    cell: ({ status }) => status === null ? UNKNOWN : formatBytes(status.bytesOnDisk),
+    cell: ({ status }) =>
+      typeof status?.bytesOnDisk === "number" ? formatBytes(status.bytesOnDisk) : UNKNOWN,
   },
   {
     name: "Uptime",

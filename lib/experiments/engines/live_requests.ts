@@ -5,6 +5,7 @@
 import { attemptHttp, type NodeRequest } from "../../client/http.ts";
 import { askForJson } from "../../client/node_requests.ts";
 import type { ReplicaTrace } from "../../dynamo/types/client_messages.ts";
+import type { Shape } from "../../node_api/routes.ts";
 import type { RequestOutcome } from "../workload/tally.ts";
 import type { LiveCluster } from "./live_cluster.ts";
 
@@ -31,9 +32,10 @@ const TIMEOUT_MS = 60_000;
 export async function primariesOf(cluster: LiveCluster, key: string): Promise<string[]> {
   const [node] = cluster.nodes;
   if (node === undefined) throw new RangeError("the cluster must have at least one node");
-  const { preferenceList } = await askForJson<{
-    readonly preferenceList: readonly { readonly url: string; readonly primary: boolean }[];
-  }>({ url: `${node.url}/ring/${encodeURIComponent(key)}`, timeoutMs: TIMEOUT_MS });
+  const { preferenceList } = await askForJson<Shape<"Place">>({
+    url: `${node.url}/ring/${encodeURIComponent(key)}`,
+    timeoutMs: TIMEOUT_MS,
+  });
   return preferenceList.filter(({ primary }) => primary).map(({ url }) => url);
 }
 
