@@ -3,7 +3,7 @@
  *
  * It prints the nodes' addresses on stdout, as text or as one JSON line, and events on stderr.
  */
-import { InvalidArgumentError, Option } from "commander";
+import { Option } from "commander";
 import type { AutoscaleSettings } from "../lib/autoscale/live_settings.ts";
 import { ConfigError } from "../lib/dynamo/types/config.ts";
 import { LAUNCH_ABOUT } from "../lib/config/cluster_settings.ts";
@@ -19,6 +19,7 @@ import {
 } from "../cluster/launcher/launcher.ts";
 import { describeExit } from "../cluster/launcher/node_process.ts";
 import { readLines } from "../cluster/launcher/text_lines.ts";
+import { origin } from "../nodes/config/flag_values.ts";
 import { operatingSystem } from "../nodes/system/operating_system.ts";
 import { PORT_MAX } from "../nodes/system/ports.ts";
 import {
@@ -78,8 +79,8 @@ function readOptions(): Options {
     .option("--allow-faults", "allows fault injection with /faults")
     .option(
       "--allow-origin <url>",
-      "a web origin that may read answers; can be given several times",
-      addOrigin,
+      LAUNCH_ABOUT.allowOrigin,
+      (text: string, before: readonly string[] = []) => [...before, origin(text)],
     )
     .option("--json", "prints one JSON line when all nodes are ready");
   addAutoscaleFlags(command);
@@ -97,14 +98,6 @@ function readOptions(): Options {
     }),
   };
   return { ...withAutoscale(launch, flags), json: flags.json === true };
-}
-
-function addOrigin(text: string, before: readonly string[] = []): readonly string[] {
-  const url = URL.parse(text);
-  if (url === null || !["http:", "https:"].includes(url.protocol)) {
-    throw new InvalidArgumentError("It must be a URL such as http://localhost:8000.");
-  }
-  return [...before, url.origin];
 }
 
 /** Resolves with the first signal that asks the launcher to end. Later signals are ignored. */

@@ -1,18 +1,20 @@
 /**
- * One node as a process: `deno task node --id n1 --port 9101`. See `nodes/config/flags.ts` for its
- * flags.
+ * One node as a process: `deno task node --id n1 --port 9101`. Its flags are in
+ * `nodes/config/flag_table.ts`.
  *
  * It prints one line of JSON on standard output when it is ready, and everything else on standard
  * error. It exits with 0 when told to stop, with 2 when it cannot start as requested, and with 70
  * after an internal error.
  */
 import { ConfigError } from "../lib/dynamo/types/config.ts";
-import { type Legs, parseLegs, SpecError } from "../lib/random/latency.ts";
+import { parseLegs } from "../lib/random/latency.ts";
+import { commandLine } from "../lib/text/command.ts";
 import { bypassProxyForLoopback } from "../nodes/http/loopback_proxy.ts";
 import { parseInitialConfigFile } from "../nodes/config/cluster_config_file.ts";
 import { environment, readCredentials, readFlagFile } from "../nodes/process/credentials.ts";
-import { argumentsFromVariables, namingVariables } from "../nodes/config/flag_variables.ts";
-import { type NodeFlags, readFlags, USAGE } from "../nodes/config/flags.ts";
+import { nodeHelp } from "../nodes/config/flag_table.ts";
+import { type NodeFlags, parseFlags } from "../nodes/config/flags.ts";
+import { type GivenFlags, givenFlags, namingSources } from "../nodes/config/given_flags.ts";
 import { admit, admitThroughAny, JoinError } from "../nodes/process/join.ts";
 import {
   configureLog,
@@ -33,19 +35,15 @@ import { isSystemError } from "./system_errors.ts";
 const EXIT_USAGE = 2;
 const EXIT_DEFECT = 70;
 
-/** The options that were taken from variables. Errors call them by the variable's name. */
-let fromVariables: readonly string[] = [];
+/** Errors call a setting by the flag or variable that gave it. */
+let given: GivenFlags = new Map();
 
 function main(): void {
   configureLog({ level: "info", format: asksForJson() ? "json" : "text" });
-  const taken = argumentsFromVariables(Deno.args, environment);
-  fromVariables = taken.options;
-  const flags = readFlags([...taken.args, ...Deno.args]);
-  if (flags.help) {
-    console.log(`${USAGE}\n${examplesOf("node")}`);
-    return;
-  }
-  configureLog(flags.log);
+  given = givenFlags(Deno.args, environment);
+  if (given.has("--help")) return console.log(`${nodeHelp()}\n${examplesOf("node")}`);
+  const flags = parseFlags(given);
+  configureLog({ level: flags.logLevel ?? "info", format: flags.logFormat ?? "text" });
   // Deno would print these in a form of its own.
   addEventListener("error", (event) => failInstead(event, event.error));
   addEventListener("unhandledrejection", (event) => failInstead(event, event.reason));
@@ -121,19 +119,19 @@ async function findPart(node: RunningNode, flags: NodeFlags, means: Means): Prom
     : `${memberStatus === "left" ? "has left" : "was removed from"} the cluster`;
   means.log.info(
     `'${id}' ${what} and stores nothing: POST /membership/join adds it, as does ` +
-      `'dynamo admin join ${url}'`,
+      `'${commandLine(`admin join ${url}`)}'`,
   );
 }
 
 function optionsOf(flags: NodeFlags): NodeOptions {
-  const { kv, weight, zone, allowOrigins, loss, allowFaults, seed } = flags;
+  const { kv, weight, zone, allowOrigins, loss, allowFaults = false, seed } = flags;
   return {
     kv,
     keysMax: flags.keysMax ?? memoryBudget().keysMax,
     joinAttributes: { weight, zone },
     ...readCredentials(flags),
     allowOrigins,
-    legs: legsFrom(flags.latency),
+    legs: flags.latency === undefined ? undefined : parseLegs(flags.latency),
     loss,
     allowFaults,
     seed,
@@ -143,16 +141,6 @@ function optionsOf(flags: NodeFlags): NodeOptions {
       exitAfterOutput(EXIT_DEFECT);
     },
   };
-}
-
-function legsFrom(spec: string | undefined): Legs | undefined {
-  if (spec === undefined) return undefined;
-  try {
-    return parseLegs(spec);
-  } catch (error) {
-    if (error instanceof SpecError) throw new ConfigError(`--latency: ${error.message}`);
-    throw error;
-  }
 }
 
 /** Reads this one flag ahead of the others, as an error in them is a line of the log too. */
@@ -170,7 +158,7 @@ function failInstead(event: Event, error: unknown): void {
 function fail(error: unknown): void {
   const expected = error instanceof ConfigError || error instanceof StartError ||
     error instanceof JoinError || isSystemError(error);
-  if (expected) logStartError(namingVariables(error.message, fromVariables));
+  if (expected) logStartError(namingSources(error.message, given));
   else logDefect("Internal error, the node stops", error);
   exitAfterOutput(expected ? EXIT_USAGE : EXIT_DEFECT);
 }

@@ -15,47 +15,22 @@ import {
   LAUNCH_ABOUT,
   type SettingGroup,
 } from "../lib/config/cluster_settings.ts";
-import { withoutUnit } from "../lib/random/duration.ts";
-import { parseLegs, SpecError } from "../lib/random/latency.ts";
-import { wholeNumberIn } from "../lib/whole_numbers.ts";
+import { WEIGHT_MAX } from "../lib/node_api/limits.ts";
 import { bypassProxyForLoopback } from "../nodes/http/loopback_proxy.ts";
 import {
   type InitialConfigOptions,
   NODES_DEFAULT,
   NODES_MAX,
-  WEIGHT_MAX,
 } from "../nodes/config/cluster_config_file.ts";
+import { integer, settingOption, usual } from "../nodes/config/flag_values.ts";
 import { endForSystemError } from "./system_errors.ts";
+
+export { decimal, integer, latencySpec, timed } from "../nodes/config/flag_values.ts";
 
 /** The exit code for invalid input. */
 export const EXIT_REFUSED = 2;
 
 // Values ------------------------------------------------------------------------------------------
-
-/** Parses a flag's value as a whole number within bounds. */
-export function integer(least: number, most: number): (text: string) => number {
-  return (text) => {
-    const value = wholeNumberIn(text.replace(/^\+/, ""), least, most);
-    if (value !== undefined) return value;
-    throw new InvalidArgumentError(`It must be a whole number from ${least} to ${most}.`);
-  };
-}
-
-/** Parses a flag's value as a number within bounds. */
-export function decimal(least: number, most: number): (text: string) => number {
-  return (text) => {
-    const value = text.trim() === "" ? NaN : Number(text);
-    if (value >= least && value <= most) return value;
-    throw new InvalidArgumentError(
-      `It must be a number from ${least} to ${most}: '${text}' is not.`,
-    );
-  };
-}
-
-/** Lets a parser of ms take a time with a unit, such as `2s`. */
-export function timed(parse: (text: string) => number): (text: string) => number {
-  return (text) => parse(withoutUnit(text));
-}
 
 /** Parses a list such as `1,2,0.5`: numbers above 0 and at most `most`. */
 export function positives(most: number): (text: string) => number[] {
@@ -72,17 +47,6 @@ export function positives(most: number): (text: string) => number[] {
 /** Parses a list such as `a,b,b`. */
 export function items(text: string): string[] {
   return text.split(",").map((item) => item.trim());
-}
-
-/** Checks a latency spec, so that a mistake is found before anything starts. */
-export function latencySpec(text: string): string {
-  try {
-    parseLegs(text);
-    return text;
-  } catch (error) {
-    if (error instanceof SpecError) throw new InvalidArgumentError(error.message);
-    throw error;
-  }
 }
 
 // A cluster's flags -------------------------------------------------------------------------------
@@ -110,11 +74,11 @@ export function clusterFlags(
   );
   add("Cluster", new Option("--name <name>", `the cluster's name ${usual("random")}`));
   for (const setting of CONFIG_SETTINGS) {
-    add(setting.group, configFlag(setting));
+    add(setting.group, settingOption(setting));
     const deprecated = DEPRECATED_SETTING_FLAGS[setting.name];
     if (deprecated === undefined) continue;
     command.addOption(
-      configFlag({ ...setting, name: deprecated as ClusterSetting["name"] }).hideHelp()
+      settingOption({ ...setting, name: deprecated as ClusterSetting["name"] }).hideHelp()
         .conflicts(setting.name),
     );
   }
@@ -125,26 +89,6 @@ export function clusterFlags(
   add("Ring", new Option("--zones <list>", LAUNCH_ABOUT.zones).argParser(items));
   add("Ring", new Option("--seed <seed>", seedAbout));
   return command;
-}
-
-const usual = (value: string | number | boolean) => `(default: ${value})`;
-
-function configFlag(
-  { name, about, unit, input, default: value, otherwise }: ClusterSetting,
-): Option {
-  const flag = flagOf(name);
-  const text = `${about} ${usual(value ?? otherwise ?? "none")}`;
-  switch (input.kind) {
-    case "flag":
-      return new Option(`${flag} [yes]`, text).choices(["true", "false"]).preset("true");
-    case "number": {
-      const parse = (input.isWhole ? integer : decimal)(input.least, input.most);
-      return new Option(`${flag} <${unit ?? "count"}>`, text)
-        .argParser(unit === "ms" ? timed(parse) : parse);
-    }
-    default:
-      return new Option(`${flag} <choice>`, text).choices("options" in input ? input.options : []);
-  }
 }
 
 /** The options from the flags of {@link clusterFlags}. Only flags that were given are set. */

@@ -8,15 +8,16 @@ import type { ProtocolEvent } from "../contract/api.ts";
 import { FeedModel } from "../islands/cluster/requests/feed_model.ts";
 import { withDeprecatedFieldsThroughout } from "../lib/deprecated_names.ts";
 import type { Observation } from "../lib/dynamo/types/observations.ts";
+import { nodeHelp } from "../nodes/config/flag_table.ts";
 import { EventStream } from "../nodes/host/event_stream.ts";
-import { readFlags, USAGE } from "../nodes/config/flags.ts";
+import { readFlags } from "../nodes/config/flags.ts";
 import { JSON_SCHEMAS } from "../nodes/rest/json_schemas.ts";
 
 Deno.test("--founding is --initial-config, and is in no help", () => {
   assert.deepEqual(readFlags(["--founding", "a.json"]), readFlags(["--initial-config", "a.json"]));
   assert.throws(() => readFlags(["--founding=a", "--initial-config=b"]), /give only one/);
   assert.throws(() => readFlags(["--founding=a", "--join=http://127.0.0.1:1"]), /be combined/);
-  assert.doesNotMatch(USAGE, /--founding/);
+  assert.doesNotMatch(nodeHelp(), /--founding/);
 });
 
 Deno.test("--tokens is --tokens-per-node, and is in no help", () => {

@@ -282,6 +282,7 @@ export const LAUNCH_ABOUT = {
   weights: "relative capacities, one for each node: 1,1,2",
   zones: "one for each node; the replicas of a key are placed in different zones: a,a,b",
   seed: "seed for the ring's random choices",
+  allowOrigin: "a web origin that may read answers; can be given several times",
 } as const;
 
 const OPTIONS: { readonly [field in ConfigField]?: readonly string[] } = {

@@ -15,9 +15,12 @@ import {
   clusterConfig,
   ConfigError,
   fixedPart,
+  NAME_PATTERN,
+  NAME_RULE,
 } from "../../lib/dynamo/types/config.ts";
 import type { Member } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
+import { WEIGHT_MAX } from "../../lib/node_api/limits.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { requireFits } from "../../lib/config/cluster_fits.ts";
 import { isOfFormat1, withPresentSettings } from "../storage/migration/format1_cluster.ts";
@@ -42,7 +45,7 @@ export interface InitialConfigOptions {
 
 export const NODES_DEFAULT = 5;
 export const NODES_MAX = 100;
-export const WEIGHT_MAX = 100;
+export { WEIGHT_MAX };
 
 /**
  * Makes the configuration of a new cluster, with members n1, n2, … at `urls`. Throws
@@ -176,11 +179,8 @@ export function requireWeight(weight: unknown): number {
 
 /** The zone, if it is valid. Throws {@link ConfigError}. */
 export function requireZone(zone: unknown): string {
-  if (typeof zone === "string" && /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/.test(zone)) return zone;
-  throw new ConfigError(
-    "a zone must be 1 to 64 of A-Z a-z 0-9 . _ - and start with a letter or digit: current value is " +
-      `'${zone}'`,
-  );
+  if (typeof zone === "string" && NAME_PATTERN.test(zone)) return zone;
+  throw new ConfigError(`a zone must be ${NAME_RULE}: current value is '${zone}'`);
 }
 
 /** Throws {@link ConfigError} unless this is a valid number of nodes for one machine. */

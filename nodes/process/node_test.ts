@@ -94,13 +94,16 @@ inDirectory.test("a second node on the same data is refused", async (directory) 
 inDirectory.test("wrong flags are refused with what is allowed", async (directory) => {
   for (
     const [args, message] of [
-      [["--port", "70000"], /--port must be a whole number from 0 to 65535/],
-      [["--kv", "file:data?mode=memory"], /--kv must be a path, not a file: URL/],
-      [["--latency", "slow"], /--latency: .*unknown name 'slow'/],
-      [["--nodes", "3"], /Unknown option '--nodes'/],
-      [["--join", "n1"], /--join must be a URL/],
+      [["--port", "70000"], /--port '70000' is invalid. It must be a whole number from 0 to 65535/],
+      [["--kv", "file:data?mode=memory"], /--kv 'file:.*must be a path, not a file: URL/],
+      [["--latency", "slow"], /--latency 'slow' .*unknown name 'slow'/],
+      [["--nodes", "3"], /unknown option '--nodes'/],
+      [["--join", "n1"], /--join 'n1' .* must be a URL/],
       [["--weight", "2"], /--weight is for a node that joins: .* with --join/],
-      [["--join", "http://127.0.0.1:9", "--weight", "0"], /--weight must be a number above 0/],
+      [
+        ["--join", "http://127.0.0.1:9", "--weight", "0"],
+        /--weight '0' .* must be a number above 0/,
+      ],
     ] as const
   ) {
     const { code, stderr } = await refusal(directory, args);

@@ -11,7 +11,7 @@ export const LOG_LEVELS = ["debug", "info", "warn", "error"] as const;
 export const LOG_FORMATS = ["text", "json"] as const;
 type Level = typeof LOG_LEVELS[number];
 
-export interface LogSettings {
+interface LogSettings {
   /** Lines below this level are left out. */
   readonly level: Level;
   readonly format: typeof LOG_FORMATS[number];

@@ -29,7 +29,7 @@ for (const format of ["text", "json"]) {
 inDirectory.test("an error in the command line is JSON too", async (directory) => {
   const { code, stderr } = await refusal(directory, ["--log-format=json", "--log-level", "loud"]);
   equal(code, 2);
-  match(JSON.parse(stderr).message, /^--log-level must be one of debug, info, warn, error/);
+  match(JSON.parse(stderr).message, /^--log-level '\w+' is invalid.* debug, info, warn, error/);
 });
 
 Deno.test("the log tells each change of a cluster once", async (t) => {

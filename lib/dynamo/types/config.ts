@@ -117,6 +117,9 @@ const PARTITIONS_MAX = 65_536;
 const TOKENS_PER_NODE_MAX = 1_024;
 export const KEY_BYTES_MAX = 1_024;
 export const VALUE_BYTES_MAX = 1_048_576;
+/** The names of clusters, nodes and zones. */
+export const NAME_PATTERN = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
+export const NAME_RULE = "1 to 64 of A-Z a-z 0-9 . _ - and start with a letter or digit";
 
 /** But for `patienceMs`, which follows from `timeoutMs`. */
 const DEFAULTS: Omit<ClusterConfig, "patienceMs"> = {
@@ -213,10 +216,8 @@ export function clusterConfig(given: Partial<ClusterConfig> = {}): ClusterConfig
     patienceMs: Math.max(1, Math.round(timeoutMs / 4)),
     ...given,
   };
-  if (!/^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/.test(config.cluster)) {
-    throw new ConfigError(
-      `cluster must be 1 to 64 of A-Z a-z 0-9 . _ - and start with a letter or digit: current value is '${config.cluster}'`,
-    );
+  if (!NAME_PATTERN.test(config.cluster)) {
+    throw new ConfigError(`cluster must be ${NAME_RULE}: current value is '${config.cluster}'`);
   }
   for (const [field, [least, most]] of Object.entries(CONFIG_BOUNDS)) {
     const highest = QUORUMS.includes(field) ? config.n : most;

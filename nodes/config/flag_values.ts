@@ -1,0 +1,80 @@
+/**
+ * Parsers of the values of flags, for `node` and all other commands. Each throws an error that says
+ * what is allowed; the caller adds the flag and the given text.
+ */
+import { InvalidArgumentError, Option } from "commander";
+import { type ClusterSetting, flagOf } from "../../lib/config/cluster_settings.ts";
+import { withoutUnit } from "../../lib/random/duration.ts";
+import { parseLegs, SpecError } from "../../lib/random/latency.ts";
+import { wholeNumberIn } from "../../lib/whole_numbers.ts";
+
+/** Parses a flag's value as a whole number within bounds. */
+export function integer(least: number, most: number): (text: string) => number {
+  return (text) => {
+    const value = wholeNumberIn(text.replace(/^\+/, ""), least, most);
+    if (value !== undefined) return value;
+    throw new InvalidArgumentError(`It must be a whole number from ${least} to ${most}.`);
+  };
+}
+
+/** Parses a flag's value as a number within bounds. */
+export function decimal(least: number, most: number): (text: string) => number {
+  return (text) => {
+    const value = text.trim() === "" ? NaN : Number(text);
+    if (value >= least && value <= most) return value;
+    throw new InvalidArgumentError(`It must be a number from ${least} to ${most}.`);
+  };
+}
+
+/** Lets a parser of ms take a time with a unit, such as `2s`. */
+export function timed(parse: (text: string) => number): (text: string) => number {
+  return (text) => {
+    try {
+      return parse(withoutUnit(text));
+    } catch (error) {
+      (error as Error).message += " The unit is ms, unless you give one, as in 5s.";
+      throw error;
+    }
+  };
+}
+
+/** Checks a latency spec, so that a mistake is found before anything starts. */
+export function latencySpec(text: string): string {
+  try {
+    parseLegs(text);
+    return text;
+  } catch (error) {
+    if (error instanceof SpecError) throw new InvalidArgumentError(error.message);
+    throw error;
+  }
+}
+
+export function httpUrl(text: string): string {
+  if (["http:", "https:"].includes(URL.parse(text)?.protocol ?? "")) return text;
+  throw new InvalidArgumentError("It must be a URL such as http://127.0.0.1:9101.");
+}
+
+export function origin(text: string): string {
+  return new URL(httpUrl(text)).origin;
+}
+
+export const usual = (value: string | number | boolean): string => `(default: ${value})`;
+
+/** The flag of a setting. Its help has the setting's meaning and default. */
+export function settingOption(
+  { name, about, unit, input, default: value, otherwise }: ClusterSetting,
+): Option {
+  const flag = flagOf(name);
+  const text = `${about} ${usual(value ?? otherwise ?? "none")}`;
+  switch (input.kind) {
+    case "flag":
+      return new Option(`${flag} [yes]`, text).choices(["true", "false"]).preset("true");
+    case "number": {
+      const parse = (input.isWhole ? integer : decimal)(input.least, input.most);
+      return new Option(`${flag} <${unit ?? "count"}>`, text)
+        .argParser(unit === "ms" ? timed(parse) : parse);
+    }
+    default:
+      return new Option(`${flag} <choice>`, text).choices("options" in input ? input.options : []);
+  }
+}
