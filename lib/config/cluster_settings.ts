@@ -2,16 +2,13 @@
  * The settings with which a cluster can be launched, as data. The dashboard's form, its API and the
  * flags of `deno task cluster` are made from this table, so they have the same names, texts and limits.
  */
-import { PARTITIONINGS } from "../dynamo/ring/ring_state.ts";
 import {
   type ClusterConfig,
   clusterConfig,
   CONFIG_BOUNDS,
-  COORDINATOR_CHOICES,
-  DURABILITIES,
-  READ_FANOUTS,
+  CONFIG_CHOICES,
+  type SettingOf,
 } from "../dynamo/types/config.ts";
-import { VERSION_MODES } from "../dynamo/versions/versions.ts";
 import { LOSS_MAX } from "./cluster_fits.ts";
 import type { ParameterInput } from "./parameter_input.ts";
 
@@ -285,33 +282,30 @@ export const LAUNCH_ABOUT = {
   allowOrigin: "a web origin that may read answers; can be given several times",
 } as const;
 
-const OPTIONS: { readonly [field in ConfigField]?: readonly string[] } = {
-  partitioning: PARTITIONINGS,
-  mode: VERSION_MODES,
-  coordinator: COORDINATOR_CHOICES,
-  readFanout: READ_FANOUTS,
-  durability: DURABILITIES,
-};
-
-const PHI_MAX = 100;
-
 /** The settings of a cluster's configuration. */
 export const CONFIG_SETTINGS: readonly ClusterSetting[] = (() => {
   const defaults = clusterConfig();
   return (Object.keys(CONFIG) as ConfigField[]).map((name) => ({
     ...CONFIG[name],
     name,
-    input: inputOf(name, defaults[name]),
+    input: inputOf(name),
     default: CONFIG[name].otherwise === undefined ? defaults[name] : null,
   }));
 })();
 
-function inputOf(name: ConfigField, standard: string | number | boolean): ParameterInput {
-  if (typeof standard === "boolean") return { kind: "flag" };
-  if (typeof standard === "string") return { kind: "choice", options: OPTIONS[name] ?? [] };
-  if (name === "phiThreshold") return { kind: "number", isWhole: false, least: 0, most: PHI_MAX };
-  const [least, most] = CONFIG_BOUNDS[name as keyof typeof CONFIG_BOUNDS];
-  return { kind: "number", isWhole: true, least, most };
+function inputOf(name: ConfigField): ParameterInput {
+  if (isIn(CONFIG_CHOICES, name)) return { kind: "choice", options: CONFIG_CHOICES[name] };
+  if (isIn(CONFIG_BOUNDS, name)) {
+    const [least, most] = CONFIG_BOUNDS[name];
+    return { kind: "number", isWhole: name !== "phiThreshold", least, most };
+  }
+  // A setting that is no choice, number or switch needs a kind of input of its own.
+  name satisfies SettingOf<boolean>;
+  return { kind: "flag" };
+}
+
+function isIn<T extends object>(table: T, name: PropertyKey): name is keyof T {
+  return name in table;
 }
 
 /** `gossipIntervalMs` is `--gossip-interval-ms` on the command line. */

@@ -166,8 +166,16 @@ const DEFAULTS: Omit<ClusterConfig, "patienceMs"> = {
 
 const DAY_MS = 24 * 3_600_000;
 
-/** The least and the most of every whole number. R, W, PR and PW are also at most N. */
-export const CONFIG_BOUNDS = {
+/** The names of the settings whose values are of the type `T`. */
+export type SettingOf<T> = {
+  [name in keyof ClusterConfig]-?: NonNullable<ClusterConfig[name]> extends T ? name : never;
+}[keyof ClusterConfig];
+
+/**
+ * The least and the most of every number. R, W, PR and PW are also at most N. All are whole numbers
+ * but `phiThreshold`, which must be above its least.
+ */
+export const CONFIG_BOUNDS: Readonly<Record<SettingOf<number>, readonly [number, number]>> = {
   n: [1, N_MAX],
   r: [1, N_MAX],
   w: [1, N_MAX],
@@ -197,7 +205,20 @@ export const CONFIG_BOUNDS = {
   handoffReceiveMax: [1, 10_000],
   transfersMax: [1, 10_000],
   transferKeysMax: [1, 10_000],
-} as const;
+  phiThreshold: [0, 100],
+};
+
+/** The values of every setting that is a choice. */
+export const CONFIG_CHOICES: {
+  readonly [name in Exclude<SettingOf<string>, "cluster">]: readonly ClusterConfig[name][];
+} = {
+  partitioning: PARTITIONINGS,
+  mode: VERSION_MODES,
+  durability: DURABILITIES,
+  readFanout: READ_FANOUTS,
+  coordinator: COORDINATOR_CHOICES,
+};
+
 const QUORUMS: readonly string[] = ["r", "w", "pr", "pw"];
 
 /** Thrown for an invalid configuration or option; the message is for the person who gave it. */
@@ -220,20 +241,19 @@ export function clusterConfig(given: Partial<ClusterConfig> = {}): ClusterConfig
     throw new ConfigError(`cluster must be ${NAME_RULE}: current value is '${config.cluster}'`);
   }
   for (const [field, [least, most]] of Object.entries(CONFIG_BOUNDS)) {
-    const highest = QUORUMS.includes(field) ? config.n : most;
-    requireInteger(field, config[field as keyof typeof CONFIG_BOUNDS], least, highest);
-  }
-  if (!(config.phiThreshold > 0 && config.phiThreshold <= 100)) {
-    throw new ConfigError(
-      `phiThreshold must be above 0 and at most 100: current value is ${config.phiThreshold}`,
-    );
+    const value = config[field as SettingOf<number>];
+    if (field !== "phiThreshold") {
+      requireInteger(field, value, least, QUORUMS.includes(field) ? config.n : most);
+    } else if (!(value > least && value <= most)) {
+      throw new ConfigError(
+        `${field} must be above ${least} and at most ${most}: current value is ${value}`,
+      );
+    }
   }
   requireGrace(config);
-  requireOneOf("partitioning", config.partitioning, PARTITIONINGS);
-  requireOneOf("mode", config.mode, VERSION_MODES);
-  requireOneOf("durability", config.durability, DURABILITIES);
-  requireOneOf("readFanout", config.readFanout, READ_FANOUTS);
-  requireOneOf("coordinator", config.coordinator, COORDINATOR_CHOICES);
+  for (const [field, choices] of Object.entries<readonly string[]>(CONFIG_CHOICES)) {
+    requireOneOf(field, config[field as keyof typeof CONFIG_CHOICES], choices);
+  }
   return config;
 }
 

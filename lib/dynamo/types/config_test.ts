@@ -95,6 +95,7 @@ Deno.test("config: the least and the most of every number, and no more", () => {
     handoffReceiveMax: [1, 10_000],
     transfersMax: [1, 10_000],
     transferKeysMax: [1, 10_000],
+    phiThreshold: [0, 100],
   });
   const isRefused = (given: Parameters<typeof clusterConfig>[0]) => {
     try {
