@@ -1,5 +1,5 @@
 /** The bodies of `/anti-entropy`. */
-import { z } from "zod";
+import * as z from "zod";
 import { utf8Length } from "../dynamo/requests/request_options.ts";
 import type { AntiEntropyState, ExchangeReport } from "../dynamo/types/admin.ts";
 import { KEY_BYTES_MAX } from "../dynamo/types/config.ts";

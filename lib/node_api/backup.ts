@@ -1,5 +1,5 @@
 /** The bodies of `/backup`: what `admin export` and `admin import` exchange with a node. */
-import { z } from "zod";
+import * as z from "zod";
 import type { ErrorCode } from "../dynamo/types/errors.ts";
 import type { MemberStatus } from "../dynamo/types/ids.ts";
 import { type Version, VERSION_MODES } from "../dynamo/versions/versions.ts";

@@ -1,5 +1,5 @@
 /** The bodies of `/faults`. `nodes/faults/fault_settings.ts` says what the faults do. */
-import { z } from "zod";
+import * as z from "zod";
 import { MESSAGE_LEGS } from "../random/latency.ts";
 import {
   CUT_MODES,

@@ -4,7 +4,7 @@
  * In a request, the `error` of a schema is its requirement, such as "true or false". `parse_body.ts`
  * puts the field's name before it and the given value after it.
  */
-import { z } from "zod";
+import * as z from "zod";
 import type { Member as CoreMember } from "../dynamo/types/ids.ts";
 import { ID_CHARACTERS_MAX, POSITION } from "./limits.ts";
 

@@ -1,5 +1,5 @@
 /** The JSON answers of `/kv` and `/debug/keys`. */
-import { z } from "zod";
+import * as z from "zod";
 import type { ReplicaTrace as CoreTrace } from "../dynamo/types/client_messages.ts";
 import type { Clock } from "../dynamo/versions/clock.ts";
 import {

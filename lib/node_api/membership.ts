@@ -1,5 +1,5 @@
 /** The bodies of `/membership`. */
-import { z } from "zod";
+import * as z from "zod";
 import type { TransfersState } from "../dynamo/types/admin.ts";
 import type { NodeShare, RangeMove } from "../dynamo/types/membership_plan.ts";
 import {

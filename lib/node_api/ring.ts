@@ -1,5 +1,5 @@
 /** The answers of `/ring`. */
-import { z } from "zod";
+import * as z from "zod";
 import type { Partitioning, Token } from "../dynamo/ring/ring_state.ts";
 import {
   type FieldsOf,

@@ -2,9 +2,9 @@
  * All bodies of a node's API, by their names in `/openapi.json`. Generated clients name their classes
  * after these, so a name never changes.
  */
-import { z } from "zod";
+import * as z from "zod";
 import { AntiEntropy, AntiEntropyRequest, Exchange, Trees } from "./anti_entropy.ts";
-import { ExportedVersion, MergeOutcome, RecordBatch, RecordPage } from "./backup.ts";
+import * as backup from "./backup.ts";
 import { FaultRequest, Faults, LinkFault } from "./faults.ts";
 import { flag, type Frozen, integer, Member, nodeIds, oneOf, text } from "./fields.ts";
 import { contextToken, HeldRecord, KeyPage, Read, ReplicaTrace, Version, Written } from "./keys.ts";
@@ -13,10 +13,28 @@ import { Place, Ring } from "./ring.ts";
 import { Alive, Latencies, Ready, Status } from "./status.ts";
 
 export const SCHEMAS = {
-  ...{ Status, Latencies, Alive, Ready, Ring, Place, Member, ...membership },
-  ...{ Read, Written, Version, ReplicaTrace, KeyPage, HeldRecord },
-  ...{ AntiEntropyRequest, AntiEntropy, Exchange, Trees, FaultRequest, Faults, LinkFault },
-  ...{ RecordBatch, RecordPage, ExportedVersion, MergeOutcome },
+  Status,
+  Latencies,
+  Alive,
+  Ready,
+  Ring,
+  Place,
+  Member,
+  ...membership,
+  Read,
+  Written,
+  Version,
+  ReplicaTrace,
+  KeyPage,
+  HeldRecord,
+  AntiEntropyRequest,
+  AntiEntropy,
+  Exchange,
+  Trees,
+  FaultRequest,
+  Faults,
+  LinkFault,
+  ...backup,
   Anything: z.unknown(),
   Context: contextToken(),
   Problem: z.object({

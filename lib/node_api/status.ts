@@ -1,5 +1,5 @@
 /** What a node reports about itself: `/status`, `/latencies`, `/health` and `/ready`. */
-import { z } from "zod";
+import * as z from "zod";
 import type { Counters, PeerHealth } from "../dynamo/counters.ts";
 import type { RecoveryState } from "../dynamo/types/boot.ts";
 import type { ClusterConfig } from "../dynamo/types/config.ts";

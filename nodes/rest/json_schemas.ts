@@ -1,5 +1,5 @@
 /** The schemas of the contract (`lib/node_api`) as JSON Schema, for `/openapi.json`. */
-import { z } from "zod";
+import * as z from "zod";
 import { withDeprecatedProperties } from "../../lib/deprecated_names.ts";
 import { SCHEMAS } from "../../lib/node_api/schemas.ts";
 import { isObject } from "../codec/validation.ts";

@@ -21,12 +21,29 @@ interface LogSettings {
 export const LOG_EVENTS = [
   ...(["storage", "recovery", "loss", "unconfirmed", "transfers", "siblings", "key-limit"] as const)
     .flatMap((condition) => [`${condition}-began`, `${condition}-ended`] as const),
-  ...["outdated-began", "loss-accepted", "member", "old-directory", "claimed", "stranger"] as const,
-  ...["peer-down", "peer-up", "settings-differ", "settings-agree", "request"] as const,
-  ...["record-unreadable", "record-repaired", "record-lost", "access-failed"] as const,
-  ...["write-failed", "file-set-aside", "orphans-removed", "migrating", "migrated"] as const,
-  ...["start-failed", "defect"] as const,
-];
+  "outdated-began",
+  "loss-accepted",
+  "member",
+  "old-directory",
+  "claimed",
+  "stranger",
+  "peer-down",
+  "peer-up",
+  "settings-differ",
+  "settings-agree",
+  "request",
+  "record-unreadable",
+  "record-repaired",
+  "record-lost",
+  "access-failed",
+  "write-failed",
+  "file-set-aside",
+  "orphans-removed",
+  "migrating",
+  "migrated",
+  "start-failed",
+  "defect",
+] as const;
 
 /** What a program may search for, such as `event`, `peer` and `requestId`. Text shows only the last. */
 type LogFields = Readonly<Record<string, string | number> & { event?: typeof LOG_EVENTS[number] }>;
