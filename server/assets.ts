@@ -26,7 +26,7 @@ import pbs from "../static/pbs.css" with { type: "text" };
 import simulate from "../static/simulate.css" with { type: "text" };
 import { HttpError } from "./fresh/fresh.ts";
 
-/** The entry points to bundle: `islands/NAME.tsx`. */
+/** The entry points to bundle: `browser/NAME.tsx`. */
 export const ISLANDS = [
   "clusters",
   "cluster",
@@ -41,7 +41,7 @@ export const ISLANDS = [
   "style",
 ] as const;
 export type Island = typeof ISLANDS[number];
-/** Scripts that islands start as workers: `islands/NAME.ts`. Their addresses are props. */
+/** Scripts that islands start as workers: `browser/NAME.ts`. Their addresses are props. */
 const WORKERS = [
   "points_worker",
   "run_worker",
@@ -145,7 +145,7 @@ export function gather(bundles: Bundles, warning: string | null): Assets {
 /** How the islands are bundled, at the start of a clone's dashboard and in the build of the package. */
 export const ISLAND_BUNDLING: Deno.bundle.Options = {
   entrypoints: [...ISLANDS.map((name) => `${name}.tsx`), ...WORKERS.map((name) => `${name}.ts`)]
-    .map((file) => ownPath(`islands/${file}`)),
+    .map((file) => ownPath(`browser/${file}`)),
   platform: "browser",
   format: "esm",
   codeSplitting: true,

@@ -3,6 +3,6 @@ import { hydrateIsland } from "./hydrate.tsx";
 import {
   OwnExperimentPage,
   type OwnExperimentPageProps,
-} from "./experiments/own_experiment_page.tsx";
+} from "../islands/experiments/own_experiment_page.tsx";
 
 hydrateIsland((props: OwnExperimentPageProps) => <OwnExperimentPage {...props} />);

@@ -1,5 +1,5 @@
 /** Entry of the worker that runs experiments for a page without a dashboard. */
-import { type RunScope, RunServer } from "./experiments/page_runs/server.ts";
+import { type RunScope, RunServer } from "../islands/experiments/page_runs/server.ts";
 
 new RunServer(
   self as unknown as RunScope,

@@ -1,5 +1,8 @@
 /** Entry of the bundle of an experiment's page. */
-import { ExperimentPage, type ExperimentPageProps } from "./experiments/experiment_page.tsx";
+import {
+  ExperimentPage,
+  type ExperimentPageProps,
+} from "../islands/experiments/experiment_page.tsx";
 import { hydrateIsland } from "./hydrate.tsx";
 
 hydrateIsland((props: ExperimentPageProps) => <ExperimentPage {...props} />);

@@ -2,7 +2,7 @@
 import { simulateTimedReads } from "../lib/experiments/engines/simulated_timed_reads.ts";
 import type { WorkerScope } from "../lib/experiments/wars/pool.ts";
 import { shareWithin } from "../lib/experiments/workload/timed_reads.ts";
-import type { CheckMessage, CheckPlan } from "./pbs/timed_reads_check.ts";
+import type { CheckMessage, CheckPlan } from "../islands/pbs/timed_reads_check.ts";
 
 const scope = self as unknown as WorkerScope;
 const say = (message: CheckMessage) => scope.postMessage(message);
