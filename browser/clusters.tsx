@@ -1,5 +1,5 @@
 /** Entry of the front page's bundle. */
-import { ClustersPage, type ClustersPageProps } from "../islands/clusters/clusters_page.tsx";
+import { ClustersPage, type ClustersPageProps } from "../islands/clusters.tsx";
 import { hydrateIsland } from "./hydrate.tsx";
 
 hydrateIsland((props: ClustersPageProps) => <ClustersPage {...props} />);

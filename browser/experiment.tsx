@@ -1,8 +1,5 @@
 /** Entry of the bundle of an experiment's page. */
-import {
-  ExperimentPage,
-  type ExperimentPageProps,
-} from "../islands/experiments/experiment_page.tsx";
+import { ExperimentPage, type ExperimentPageProps } from "../islands/experiment.tsx";
 import { hydrateIsland } from "./hydrate.tsx";
 
 hydrateIsland((props: ExperimentPageProps) => <ExperimentPage {...props} />);

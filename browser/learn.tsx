@@ -1,5 +1,5 @@
 /** Entry of the bundle of the list of lessons. */
 import { hydrateIsland } from "./hydrate.tsx";
-import { LearnPage, type LearnPageProps } from "../islands/lesson/learn_page.tsx";
+import { LearnPage, type LearnPageProps } from "../islands/learn.tsx";
 
 hydrateIsland((props: LearnPageProps) => <LearnPage {...props} />);

@@ -1,7 +1,4 @@
-import {
-  OwnExperimentPage,
-  type OwnExperimentPageProps,
-} from "../../islands/experiments/own_experiment_page.tsx";
+import { OwnExperimentPage, type OwnExperimentPageProps } from "../../islands/own_experiment.tsx";
 import { define, type RouteContext } from "../../server/define.ts";
 import { page } from "../../server/fresh/fresh.ts";
 import {

@@ -1,5 +1,5 @@
 /** Membership changes on a page without scripts: the response to a form shows the plan. */
-import type { ClusterPageProps } from "../../islands/cluster/cluster_page.tsx";
+import type { ClusterPageProps } from "../../islands/cluster.tsx";
 import { CHANGE_KINDS } from "../../contract/api.ts";
 import type { WantedChange } from "../../islands/cluster/cluster_api.ts";
 import type { ChangeRequest } from "../../cluster/launcher/launcher.ts";

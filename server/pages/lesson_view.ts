@@ -1,6 +1,6 @@
 /** The pages of lessons and exercises, for all routes that show one. */
-import type { LearnPageProps } from "../../islands/lesson/learn_page.tsx";
-import type { LessonPageProps } from "../../islands/lesson/lesson_page.tsx";
+import type { LearnPageProps } from "../../islands/learn.tsx";
+import type { LessonPageProps } from "../../islands/lesson.tsx";
 import type { Lesson } from "../../islands/lesson/lesson.ts";
 import type { RouteContext } from "../define.ts";
 import { HttpError, page, type PageResponse } from "../fresh/fresh.ts";

@@ -1,14 +1,14 @@
 /** The page of one lesson, which can also be a teacher's own. */
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
-import { ScenarioError } from "../../lib/simulation/scenario/fields.ts";
-import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
-import { describeUnused, unusedSettings } from "../../lib/simulation/scenario/unused_settings.ts";
-import { fileText } from "../../lib/file_text.ts";
-import { UnusedSettingsNote } from "../../components/unused_settings_note.tsx";
-import { LessonView, type LessonViewProps } from "./lesson_view.tsx";
-import { type Lesson, readLesson } from "./lesson.ts";
-import { LinkError, linkLesson, readLinkedLesson } from "../simulate/timeline/link.ts";
+import { ScenarioError } from "../lib/simulation/scenario/fields.ts";
+import { parseScenario } from "../lib/simulation/scenario/scenario.ts";
+import { describeUnused, unusedSettings } from "../lib/simulation/scenario/unused_settings.ts";
+import { fileText } from "../lib/file_text.ts";
+import { UnusedSettingsNote } from "../components/unused_settings_note.tsx";
+import { LessonView, type LessonViewProps } from "./lesson/lesson_view.tsx";
+import { type Lesson, readLesson } from "./lesson/lesson.ts";
+import { LinkError, linkLesson, readLinkedLesson } from "./simulate/timeline/link.ts";
 
 export interface LessonPageProps extends Pick<LessonViewProps, "list" | "next" | "script"> {
   /** Null: a lesson of a teacher's own, from a file or from the page's link. */

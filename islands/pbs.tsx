@@ -3,13 +3,13 @@
  * and how long requests take. Works without scripts: the server answers then.
  */
 import { useEffect, useMemo } from "preact/hooks";
-import { type Curve, CurveDrawing } from "../../components/plots/curve_drawing.tsx";
-import { DeclaredFields } from "../../components/declared_field.tsx";
-import { PlotFrame } from "../../components/plots/plot_frame.tsx";
-import { ProgressState } from "../../components/states.tsx";
-import { MeasuredLatencies } from "./measured_latencies.tsx";
-import type { FieldValues } from "../../contract/forms/fields.ts";
-import { formatCount, formatMs } from "../../components/format.ts";
+import { type Curve, CurveDrawing } from "../components/plots/curve_drawing.tsx";
+import { DeclaredFields } from "../components/declared_field.tsx";
+import { PlotFrame } from "../components/plots/plot_frame.tsx";
+import { ProgressState } from "../components/states.tsx";
+import { MeasuredLatencies } from "./pbs/measured_latencies.tsx";
+import type { FieldValues } from "../contract/forms/fields.ts";
+import { formatCount, formatMs } from "../components/format.ts";
 import {
   MODEL_FIELDS,
   pbsAddress,
@@ -22,10 +22,10 @@ import {
   TARGET_FIELDS,
   uncertaintyOf,
   verdictOf,
-} from "./pbs_model.ts";
-import { nodesFor, PbsSession } from "./pbs_session.ts";
-import { axisTicks } from "../../components/plots/waterfall.ts";
-import { QuorumGrid } from "./quorum_grid.tsx";
+} from "./pbs/pbs_model.ts";
+import { nodesFor, PbsSession } from "./pbs/pbs_session.ts";
+import { axisTicks } from "../components/plots/waterfall.ts";
+import { QuorumGrid } from "./pbs/quorum_grid.tsx";
 
 export interface PbsPageProps {
   readonly state: PbsState;

@@ -1,12 +1,12 @@
 /** The catalogue: each experiment as a question with the shape of its answer. */
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
-import { ExperimentPicture } from "../../components/runs/experiment_picture.tsx";
-import { formatAbout, RunProgress, RunStateMark } from "../../components/runs/run_parts.tsx";
-import { plural } from "../../components/format.ts";
-import type { ChapterView, ExperimentCard, RunView } from "../../contract/run_api.ts";
-import { isOpen } from "./run_model.ts";
-import { RunsApi } from "./runs_api.ts";
+import { ExperimentPicture } from "../components/runs/experiment_picture.tsx";
+import { formatAbout, RunProgress, RunStateMark } from "../components/runs/run_parts.tsx";
+import { plural } from "../components/format.ts";
+import type { ChapterView, ExperimentCard, RunView } from "../contract/run_api.ts";
+import { isOpen } from "./experiments/run_model.ts";
+import { RunsApi } from "./experiments/runs_api.ts";
 
 export interface ExperimentsPageProps {
   readonly chapters: readonly ChapterView[];

@@ -1,9 +1,9 @@
 /** The lessons, or the exercises in which one looks for a bug, with what was answered so far. */
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
-import { saveText } from "../../components/save_file.ts";
-import { plural } from "../../components/format.ts";
-import { type Answered, answersCsv, answersIn, firstAnswer } from "./progress.ts";
+import { saveText } from "../components/save_file.ts";
+import { plural } from "../components/format.ts";
+import { type Answered, answersCsv, answersIn, firstAnswer } from "./lesson/progress.ts";
 
 /** What the list shows of a lesson. */
 interface LessonSummary {

@@ -3,18 +3,18 @@
  * declarations of the parameters and works without scripts.
  */
 import { useEffect, useMemo } from "preact/hooks";
-import { DeclaredFields, FoldedFields } from "../../components/declared_field.tsx";
-import { ExperimentPicture } from "../../components/runs/experiment_picture.tsx";
-import { OutlookNote } from "../../components/runs/outlook_note.tsx";
-import { ProblemNote } from "../../components/problem_note.tsx";
-import { formatAbout } from "../../components/runs/run_parts.tsx";
-import { RunTable } from "../../components/runs/run_table.tsx";
-import type { Engine } from "../../lib/experiments/experiment.ts";
-import type { Picture } from "../../lib/experiments/report/picture.ts";
-import type { ExperimentView, RunView } from "../../contract/run_api.ts";
-import { RunFormModel, type RunFormStart } from "./run_form_model.ts";
-import { RunsApi } from "./runs_api.ts";
-import { createPageRuns, PageRunView, type RunScripts } from "./page_runs/page_run.tsx";
+import { DeclaredFields, FoldedFields } from "../components/declared_field.tsx";
+import { ExperimentPicture } from "../components/runs/experiment_picture.tsx";
+import { OutlookNote } from "../components/runs/outlook_note.tsx";
+import { ProblemNote } from "../components/problem_note.tsx";
+import { formatAbout } from "../components/runs/run_parts.tsx";
+import { RunTable } from "../components/runs/run_table.tsx";
+import type { Engine } from "../lib/experiments/experiment.ts";
+import type { Picture } from "../lib/experiments/report/picture.ts";
+import type { ExperimentView, RunView } from "../contract/run_api.ts";
+import { RunFormModel, type RunFormStart } from "./experiments/run_form_model.ts";
+import { RunsApi } from "./experiments/runs_api.ts";
+import { createPageRuns, PageRunView, type RunScripts } from "./experiments/page_runs/page_run.tsx";
 
 export interface ExperimentPageProps {
   readonly experiment: ExperimentView;

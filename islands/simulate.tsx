@@ -3,11 +3,11 @@
  * of this page, with the same code as the real nodes.
  */
 import { useEffect, useMemo } from "preact/hooks";
-import { EmptyState, LoadingState } from "../../components/states.tsx";
-import { type Example, EXAMPLES } from "./timeline/examples.ts";
-import { LinkError, readLink } from "./timeline/link.ts";
-import type { TimeMachine } from "./timeline/session.ts";
-import { createMachine, everyFrame, MachineView } from "./machine_view.tsx";
+import { EmptyState, LoadingState } from "../components/states.tsx";
+import { type Example, EXAMPLES } from "./simulate/timeline/examples.ts";
+import { LinkError, readLink } from "./simulate/timeline/link.ts";
+import type { TimeMachine } from "./simulate/timeline/session.ts";
+import { createMachine, everyFrame, MachineView } from "./simulate/machine_view.tsx";
 
 export interface SimulatePageProps {
   /** The address of the worker's script; null without scripts. */

@@ -1,13 +1,13 @@
 /** The page on which people describe an experiment of their own. The form works without scripts. */
 import { useEffect, useMemo, useRef } from "preact/hooks";
-import { OutlookNote } from "../../components/runs/outlook_note.tsx";
-import { ProblemNote } from "../../components/problem_note.tsx";
-import { RunTable } from "../../components/runs/run_table.tsx";
-import { UnusedSettingsNote } from "../../components/unused_settings_note.tsx";
-import { OwnExperimentModel, type OwnExperimentStart } from "./own_experiment_model.ts";
-import type { RunView } from "../../contract/run_api.ts";
-import { RunsApi } from "./runs_api.ts";
-import { createPageRuns, PageRunView, type RunScripts } from "./page_runs/page_run.tsx";
+import { OutlookNote } from "../components/runs/outlook_note.tsx";
+import { ProblemNote } from "../components/problem_note.tsx";
+import { RunTable } from "../components/runs/run_table.tsx";
+import { UnusedSettingsNote } from "../components/unused_settings_note.tsx";
+import { OwnExperimentModel, type OwnExperimentStart } from "./experiments/own_experiment_model.ts";
+import type { RunView } from "../contract/run_api.ts";
+import { RunsApi } from "./experiments/runs_api.ts";
+import { createPageRuns, PageRunView, type RunScripts } from "./experiments/page_runs/page_run.tsx";
 
 export interface OwnExperimentPageProps {
   readonly start: OwnExperimentStart;

@@ -1,19 +1,19 @@
 /** One run: its progress, its report, and what can be done with it. */
 import { useSignal } from "@preact/signals";
 import { useEffect, useMemo } from "preact/hooks";
-import { ProblemNote } from "../../components/problem_note.tsx";
-import { Report } from "../../components/runs/report.tsx";
+import { ProblemNote } from "../components/problem_note.tsx";
+import { Report } from "../components/runs/report.tsx";
 import {
   formatAbout,
   RunProgress,
   RunSettings,
   RunStateMark,
   Verdict,
-} from "../../components/runs/run_parts.tsx";
-import { EmptyState, LoadingState } from "../../components/states.tsx";
-import type { ReportView, RunView } from "../../contract/run_api.ts";
-import { isOpen, RunModel } from "./run_model.ts";
-import { RunsApi } from "./runs_api.ts";
+} from "../components/runs/run_parts.tsx";
+import { EmptyState, LoadingState } from "../components/states.tsx";
+import type { ReportView, RunView } from "../contract/run_api.ts";
+import { isOpen, RunModel } from "./experiments/run_model.ts";
+import { RunsApi } from "./experiments/runs_api.ts";
 
 export interface RunPageProps {
   readonly run: RunView;
