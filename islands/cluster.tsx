@@ -43,7 +43,7 @@ export interface ClusterPageProps {
 /** How often the feed shows new events: fast enough to feel live, slow enough to read. */
 const FLUSH_MS = 200;
 
-export function ClusterPage(props: ClusterPageProps) {
+export default function ClusterPage(props: ClusterPageProps) {
   const api = useMemo(() => new ClusterApi(props.cluster.id), []);
   const model = useMemo(() => {
     const load = new LoadModel(api, props.runs, presetLoadOf(props.cluster)?.fields);

@@ -17,7 +17,7 @@ export interface ClustersPageProps {
 
 const REFRESH_MS = 1_500;
 
-export function ClustersPage(props: ClustersPageProps) {
+export default function ClustersPage(props: ClustersPageProps) {
   const clusters = useSignal(props.clusters);
   const values = useSignal(props.values);
   const busy = useSignal(false);

@@ -42,7 +42,9 @@ const FIRST_FIELDS = 4;
 /** Waits for the end of the typing. */
 const CHECK_AFTER_MS = 250;
 
-export function ExperimentPage({ experiment, picture, start, runs, scripts }: ExperimentPageProps) {
+export default function ExperimentPage(
+  { experiment, picture, start, runs, scripts }: ExperimentPageProps,
+) {
   const pageRuns = useMemo(() => createPageRuns(scripts), []);
   const model = useMemo(
     () => new RunFormModel(experiment, start, pageRuns ?? new RunsApi()),

@@ -8,7 +8,7 @@ import type { ChapterView, ExperimentCard, RunView } from "../contract/run_api.t
 import { isOpen } from "./experiments/run_model.ts";
 import { RunsApi } from "./experiments/runs_api.ts";
 
-export interface ExperimentsPageProps {
+interface ExperimentsPageProps {
   readonly chapters: readonly ChapterView[];
   readonly runs: readonly RunView[];
   /** Whether runs are kept. On a static site they go on in the page, and are gone with it. */
@@ -17,7 +17,9 @@ export interface ExperimentsPageProps {
 
 const REFRESH_MS = 1_000;
 
-export function ExperimentsPage({ chapters, runs: first, keepsRuns }: ExperimentsPageProps) {
+export default function ExperimentsPage(
+  { chapters, runs: first, keepsRuns }: ExperimentsPageProps,
+) {
   const runs = useSignal(first);
   const open = runs.value.filter((run) => isOpen(run.state));
   useEffect(() => {

@@ -36,7 +36,7 @@ const TEXTS = {
   },
 } as const;
 
-export function LearnPage({ kind, lessons }: LearnPageProps) {
+export default function LearnPage({ kind, lessons }: LearnPageProps) {
   const answers = useSignal<readonly Answered[]>([]);
   useEffect(() => {
     answers.value = answersIn(localStorage);

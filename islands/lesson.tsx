@@ -15,7 +15,7 @@ export interface LessonPageProps extends Pick<LessonViewProps, "list" | "next" |
   readonly lesson: Lesson | null;
 }
 
-export function LessonPage({ lesson, list, next, script }: LessonPageProps) {
+export default function LessonPage({ lesson, list, next, script }: LessonPageProps) {
   const own = useSignal<Lesson | null>(null);
   const problem = useSignal<string | null>(null);
   const open = (read: () => unknown) => {

@@ -31,7 +31,7 @@ const FIELDS: readonly (readonly [name: string, meaning: string])[] = [
   ["checks", "Bounds on figures, such as at most 0% stale reads with 3/2/2."],
 ];
 
-export function OwnExperimentPage({ start, runs, scripts }: OwnExperimentPageProps) {
+export default function OwnExperimentPage({ start, runs, scripts }: OwnExperimentPageProps) {
   const pageRuns = useMemo(() => createPageRuns(scripts), []);
   const model = useMemo(
     () => new OwnExperimentModel(start, pageRuns ?? new RunsApi()),

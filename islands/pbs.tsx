@@ -42,7 +42,7 @@ export interface PbsPageProps {
 
 const worker = (url: string | undefined) => () => new Worker(url ?? "", { type: "module" });
 
-export function PbsPage(
+export default function PbsPage(
   { state, errors, answer, samplesError, samplesSummary, scripts }: PbsPageProps,
 ) {
   const session = useMemo(

@@ -23,7 +23,9 @@ export interface RunPageProps {
   readonly others: readonly RunView[];
 }
 
-export function RunPage({ run: first, question, report: firstReport, others }: RunPageProps) {
+export default function RunPage(
+  { run: first, question, report: firstReport, others }: RunPageProps,
+) {
   const model = useMemo(() => new RunModel(first, firstReport, new RunsApi()), []);
   const tab = useSignal("results");
   const run = model.run.value;

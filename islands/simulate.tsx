@@ -14,7 +14,7 @@ export interface SimulatePageProps {
   readonly script: string | null;
 }
 
-export function SimulatePage({ script }: SimulatePageProps) {
+export default function SimulatePage({ script }: SimulatePageProps) {
   const machine = useMemo(() => createMachine(script), []);
   const open = (chosen: Example) => machine?.open(chosen.scenario);
   useEffect(() => {

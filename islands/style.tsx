@@ -72,7 +72,7 @@ const COLOURS = [
   ["put", "puts"],
 ] as const;
 
-export function StylePage() {
+export default function StylePage() {
   return (
     <>
       <header class="lede">

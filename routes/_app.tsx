@@ -19,7 +19,8 @@ export default define.page(async function App({ Component, state, url }) {
         <title>{`${title} · Dynamo Simulator`}</title>
         <link rel="icon" href="/icon.svg" type="image/svg+xml" />
         {styles.map((href) => <link key={href} rel="stylesheet" href={href} />)}
-        {script !== null && <script type="module" src={script}></script>}
+        {script !== null && <script type="module" id="island-script" src={script}></script>}
+        {script !== null && <script type="module" src={scriptOf("hydrate") ?? ""}></script>}
       </head>
       <body class={island === null ? undefined : `page-${island.name}`}>
         <a class="skip" href="#content">Skip to the content</a>

@@ -36,7 +36,7 @@ import * as apiRunReport from "./api/runs/[id]/report.ts";
 import * as apiRunResume from "./api/runs/[id]/resume.ts";
 import * as apiRunStop from "./api/runs/[id]/stop.ts";
 import * as apiRuns from "./api/runs/index.ts";
-import * as asset from "./assets/[hash]/[file].ts";
+import * as asset from "./assets/[hash]/[...file].ts";
 import * as cluster from "./clusters/[id].tsx";
 import * as clusterAct from "./clusters/[id]/[act].ts";
 import * as clusterAcceptLoss from "./clusters/[id]/accept-loss.tsx";
@@ -102,7 +102,7 @@ export const manifest: RouteFiles = {
   "./api/runs/[id]/resume.ts": apiRunResume,
   "./api/runs/[id]/stop.ts": apiRunStop,
   "./api/runs/index.ts": apiRuns,
-  "./assets/[hash]/[file].ts": asset,
+  "./assets/[hash]/[...file].ts": asset,
   "./clusters/[id].tsx": cluster,
   "./clusters/[id]/[act].ts": clusterAct,
   "./clusters/[id]/accept-loss.tsx": clusterAcceptLoss,

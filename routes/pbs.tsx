@@ -1,4 +1,4 @@
-import { PbsPage, type PbsPageProps } from "../islands/pbs.tsx";
+import PbsPage, { type PbsPageProps } from "../islands/pbs.tsx";
 import { latencyFromSamples } from "../islands/pbs/measured_samples.ts";
 import {
   answerOf,

@@ -1,4 +1,4 @@
-import { SimulatePage, type SimulatePageProps } from "../islands/simulate.tsx";
+import SimulatePage, { type SimulatePageProps } from "../islands/simulate.tsx";
 import { define } from "../server/define.ts";
 import { page } from "../server/fresh/fresh.ts";
 

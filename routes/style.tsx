@@ -1,4 +1,4 @@
-import { StylePage } from "../islands/style.tsx";
+import StylePage from "../islands/style.tsx";
 import { define } from "../server/define.ts";
 import { page } from "../server/fresh/fresh.ts";
 

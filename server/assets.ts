@@ -4,7 +4,8 @@
  * path contains a hash of their content, so browsers may cache them forever: a new version has a new path.
  */
 import { createHash } from "node:crypto";
-import { join, win32 } from "node:path";
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
 import sans from "@fontsource-variable/ibm-plex-sans/files/ibm-plex-sans-latin-wght-normal.woff2" with {
   type: "bytes",
 };
@@ -26,7 +27,7 @@ import pbs from "../static/pbs.css" with { type: "text" };
 import simulate from "../static/simulate.css" with { type: "text" };
 import { HttpError } from "./fresh/fresh.ts";
 
-/** The entry points to bundle: `browser/NAME.tsx`. */
+/** `islands/NAME.tsx`: each file's default export is the component of a page. */
 export const ISLANDS = [
   "clusters",
   "cluster",
@@ -41,15 +42,16 @@ export const ISLANDS = [
   "style",
 ] as const;
 export type Island = typeof ISLANDS[number];
-/** Scripts that islands start as workers: `browser/NAME.ts`. Their addresses are props. */
-const WORKERS = [
+/** `browser/NAME.ts`: scripts that run only in a browser. Islands get a worker's URL as a prop. */
+const BROWSER_SCRIPTS = [
+  "hydrate",
   "points_worker",
   "run_worker",
   "timed_reads_worker",
   "timeline_worker",
   "wars_worker",
 ] as const;
-type Script = Island | typeof WORKERS[number];
+type Script = Island | typeof BROWSER_SCRIPTS[number];
 
 export interface Asset {
   readonly body: Uint8Array<ArrayBuffer>;
@@ -79,7 +81,7 @@ const STYLES = [
   "learn.css",
 ] as const;
 
-/** Bundles by file name. */
+/** Bundles by path: `islands/pbs.js`, `browser/hydrate.js`, and shared chunks at the top. */
 type Bundles = ReadonlyMap<string, Uint8Array>;
 
 const JAVASCRIPT = "text/javascript; charset=utf-8";
@@ -137,15 +139,19 @@ export function gather(bundles: Bundles, warning: string | null): Assets {
   return {
     files,
     styles: STYLES.map((name) => `${base}/${name}`),
-    scriptOf: (script) => bundles.has(`${script}.js`) ? `${base}/${script}.js` : null,
+    scriptOf: (script) =>
+      [`${base}/islands/${script}.js`, `${base}/browser/${script}.js`]
+        .find((path) => files.has(path)) ?? null,
     warning,
   };
 }
 
 /** How the islands are bundled, at the start of a clone's dashboard and in the build of the package. */
 export const ISLAND_BUNDLING: Deno.bundle.Options = {
-  entrypoints: [...ISLANDS.map((name) => `${name}.tsx`), ...WORKERS.map((name) => `${name}.ts`)]
-    .map((file) => ownPath(`browser/${file}`)),
+  entrypoints: [
+    ...ISLANDS.map((name) => ownPath(`islands/${name}.tsx`)),
+    ...BROWSER_SCRIPTS.map((name) => ownPath(`browser/${name}.ts`)),
+  ],
   platform: "browser",
   format: "esm",
   codeSplitting: true,
@@ -159,8 +165,7 @@ export async function bundleIslands(): Promise<Bundles> {
   if (!result.success) throw new Error(result.errors.map((error) => error.text).join("; "));
   return new Map(
     (result.outputFiles ?? []).map((file) => [
-      // The rules of Windows accept both kinds of slash.
-      win32.basename(file.path),
+      withSlashes(file.path).replace(/^.*\/bundle\//, ""),
       file.contents ?? new Uint8Array(),
     ]),
   );
@@ -168,11 +173,17 @@ export async function bundleIslands(): Promise<Bundles> {
 
 async function readBuiltScripts(): Promise<Bundles> {
   const folder = ownPath(SCRIPTS_FOLDER);
+  const paths = readdirSync(folder, { recursive: true, encoding: "utf8" });
   const bundles = new Map<string, Uint8Array>();
-  for await (const { name } of Deno.readDir(folder)) {
-    bundles.set(name, await Deno.readFile(join(folder, name)));
+  for (const path of paths.filter((each) => each.endsWith(".js"))) {
+    bundles.set(withSlashes(path), await Deno.readFile(join(folder, path)));
   }
   return bundles;
+}
+
+/** Paths on Windows have backslashes. */
+function withSlashes(path: string): string {
+  return path.replaceAll("\\", "/");
 }
 
 function contentHash(files: ReadonlyMap<string, Asset>): string {

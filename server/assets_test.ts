@@ -21,10 +21,10 @@ function bundled(path: string): Deno.bundle.Result {
 }
 
 Deno.test("assets: pages get their scripts from the bundler's paths on every system", async () => {
-  for (const path of ["/project/bundle/pbs.js", "C:\\project\\bundle\\pbs.js"]) {
+  for (const path of ["/project/bundle/islands/pbs.js", "C:\\project\\bundle\\islands\\pbs.js"]) {
     const assets = await withBundler(() => bundled(path), () => buildAssets(async () => {}));
     const script = assets.scriptOf("pbs") ?? "";
-    assert.match(script, /^\/assets\/\w+\/pbs\.js$/, path);
+    assert.match(script, /^\/assets\/\w+\/islands\/pbs\.js$/, path);
     assert.deepEqual(assets.files.get(script)?.body, new Uint8Array([1]));
   }
 });
@@ -32,7 +32,7 @@ Deno.test("assets: pages get their scripts from the bundler's paths on every sys
 Deno.test("assets: the bundler that an updated Deno lacks is fetched", async () => {
   let isFetched = false;
   const bundle = () => {
-    if (isFetched) return bundled("/project/bundle/pbs.js");
+    if (isFetched) return bundled("/project/bundle/islands/pbs.js");
     throw new Error("failed to download esbuild package tarball @esbuild/linux-x64@0.25.5");
   };
   const fetchMissing = () => Promise.resolve(void (isFetched = true));

@@ -59,7 +59,8 @@ export function dashboardFixture(
   });
   const points = pointsOnThread();
   let laboratory: Promise<Laboratory> | undefined;
-  const bundles = new Map([["cluster.js", new Uint8Array([1])], ["clusters.js", new Uint8Array()]]);
+  const scripts = ["islands/cluster.js", "islands/clusters.js", "browser/hydrate.js"];
+  const bundles = new Map(scripts.map((path) => [path, new Uint8Array([1])]));
   const assets = Promise.resolve(gather(bundles, null));
   const dashboard = createDashboard({
     manifest,

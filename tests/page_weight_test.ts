@@ -7,17 +7,16 @@ const PAGES = ["", "clusters/demo", "experiments", "learn", "learn/siblings", "p
 /** Of a page's scripts together, compressed. */
 const MAX_SCRIPT_BYTES = 150_000;
 
-/** Loads the script and everything that it imports statically. Returns the compressed sizes. */
-async function scriptSizes(url: string, sizes = new Map<string, number>()) {
-  if (sizes.has(url)) return sizes;
+/** Loads the script and everything that it imports statically. Adds the compressed sizes. */
+async function scriptSizes(url: string, sizes: Map<string, number>): Promise<void> {
+  if (sizes.has(url)) return;
   const response = await fetch(url, { headers: { "accept-encoding": "gzip" } });
   const text = await response.text();
   assert.equal(response.headers.get("content-encoding"), "gzip", url);
   sizes.set(url, gzipSync(text).length);
-  for (const [, path = ""] of text.matchAll(/(?:import|from)\s*"(\.\/[^"]+)"/g)) {
+  for (const [, path = ""] of text.matchAll(/(?:import|from)\s*"(\.\.?\/[^"]+)"/g)) {
     await scriptSizes(new URL(path, url).href, sizes);
   }
-  return sizes;
 }
 
 /** Of the style sheets together, compressed. */
@@ -48,11 +47,12 @@ Deno.test("the weight of pages", async (t) => {
     async () => {
       for (const path of PAGES) {
         const page = await (await fetch(`${dashboard.url}/${path}`)).text();
-        const script = /<script[^>]* src="([^"]+)"/.exec(page)?.[1];
-        assert.ok(script !== undefined, `/${path} has no script`);
-        const sizes = [...(await scriptSizes(new URL(script, dashboard.url).href)).values()];
-        assert.ok(sizes.length > 1, `/${path}: imports were not found`);
-        const total = sizes.reduce((sum, size) => sum + size, 0);
+        const scripts = [...page.matchAll(/<script[^>]* src="([^"]+)"/g)];
+        assert.equal(scripts.length, 2, `/${path} must load its island and the hydration`);
+        const sizes = new Map<string, number>();
+        for (const [, script] of scripts) await scriptSizes(dashboard.url + script, sizes);
+        assert.ok(sizes.size > scripts.length, `/${path}: imports were not found`);
+        const total = sizes.values().reduce((sum, size) => sum + size, 0);
         assert.ok(total < MAX_SCRIPT_BYTES, `/${path} loads ${total} bytes`);
       }
     },

@@ -1,4 +1,4 @@
-import { ExperimentPage, type ExperimentPageProps } from "../../islands/experiment.tsx";
+import ExperimentPage, { type ExperimentPageProps } from "../../islands/experiment.tsx";
 import { define, type RouteContext } from "../../server/define.ts";
 import { page } from "../../server/fresh/fresh.ts";
 import {

@@ -1,4 +1,4 @@
-import { ExperimentsPage } from "../../islands/experiments.tsx";
+import ExperimentsPage from "../../islands/experiments.tsx";
 import { define } from "../../server/define.ts";
 import { page } from "../../server/fresh/fresh.ts";
 

@@ -1,4 +1,4 @@
-import { OwnExperimentPage, type OwnExperimentPageProps } from "../../islands/own_experiment.tsx";
+import OwnExperimentPage, { type OwnExperimentPageProps } from "../../islands/own_experiment.tsx";
 import { define, type RouteContext } from "../../server/define.ts";
 import { page } from "../../server/fresh/fresh.ts";
 import {

@@ -1,4 +1,4 @@
-import { LearnPage } from "../../islands/learn.tsx";
+import LearnPage from "../../islands/learn.tsx";
 import { define } from "../../server/define.ts";
 import { LESSONS } from "../../server/pages/lessons.ts";
 import { lessonsView } from "../../server/pages/lesson_view.ts";

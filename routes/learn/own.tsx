@@ -1,4 +1,4 @@
-import { LessonPage } from "../../islands/lesson.tsx";
+import LessonPage from "../../islands/lesson.tsx";
 import { define } from "../../server/define.ts";
 import { lessonView } from "../../server/pages/lesson_view.ts";
 

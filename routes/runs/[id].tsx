@@ -1,4 +1,4 @@
-import { RunPage } from "../../islands/run.tsx";
+import RunPage from "../../islands/run.tsx";
 import { define } from "../../server/define.ts";
 import { page } from "../../server/fresh/fresh.ts";
 import { runContent } from "../../server/pages/experiment_pages.ts";

@@ -6,9 +6,10 @@ function segmentsOf(file: string): string[] {
   return segments.at(-1) === "index" ? segments.slice(0, -1) : segments;
 }
 
-/** The path as Hono and Fresh write it: `/clusters/:id`. */
+/** The path as Hono writes it: `/clusters/:id`. `[...name]` matches the rest of a URL's path. */
 export function patternOf(file: string): string {
-  return `/${segmentsOf(file).map((each) => each.replace(/^\[(\w+)\]$/, ":$1")).join("/")}`;
+  return `/${segmentsOf(file).join("/")}`
+    .replace(/\[(\w+)\]/g, ":$1").replace(/\[\.\.\.(\w+)\]$/, ":$1{.+}");
 }
 
 /** The path as OpenAPI writes it: `/clusters/{id}`. */

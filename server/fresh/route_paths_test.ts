@@ -14,6 +14,7 @@ Deno.test("a file's path is its URL", () => {
     equal(patternOf(file), pattern);
     equal(openApiPathOf(file), openApiPath);
   }
+  equal(patternOf("./a/[hash]/[...file].ts"), "/a/:hash/:file{.+}");
 });
 
 Deno.test("files that begin with an underscore are not routes", () => {

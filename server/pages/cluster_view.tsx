@@ -1,5 +1,5 @@
 /** The page of one cluster, for all routes that respond with it. */
-import { ClusterPage, type ClusterPageProps } from "../../islands/cluster.tsx";
+import ClusterPage, { type ClusterPageProps } from "../../islands/cluster.tsx";
 import { type ChangeStart, NO_CHANGE } from "../../islands/cluster/change_model.ts";
 import type { KeysStart } from "../../islands/cluster/keys/keys_model.ts";
 import type { Registered } from "../clusters/registry.ts";

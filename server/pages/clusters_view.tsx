@@ -1,5 +1,5 @@
 /** The page of all clusters, for all routes that respond with it. */
-import { ClustersPage, type ClustersPageProps } from "../../islands/clusters.tsx";
+import ClustersPage, { type ClustersPageProps } from "../../islands/clusters.tsx";
 import type { Problem } from "../../contract/api.ts";
 import type { FieldValues } from "../../contract/forms/fields.ts";
 import type { RouteContext } from "../define.ts";

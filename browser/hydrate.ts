@@ -1,0 +1,11 @@
+/** Hydrates the island that the server rendered, with the same props. `_app.tsx` has the elements. */
+import { h, hydrate } from "preact";
+
+const root = document.getElementById("island") as HTMLElement;
+const props = document.getElementById("island-props") as HTMLScriptElement;
+// The page has already loaded this script, so the import needs no request.
+const script = document.getElementById("island-script") as HTMLScriptElement;
+const { default: Island } = await import(script.src);
+
+hydrate(h(Island, JSON.parse(props.text)), root);
+root.dataset["live"] = "true";
