@@ -1,18 +1,29 @@
-/** Responds to errors and unknown URLs: a page for browsers, otherwise a problem document. */
+/**
+ * Responds to errors and unknown URLs: a page for browsers, otherwise a problem document. These
+ * responses pass no middleware, so they get their headers and their indentation here.
+ */
 import { ProblemNote } from "../components/problem_note.tsx";
 import { prefers } from "../nodes/http/accept.ts";
+import { indented, isPretty } from "../nodes/http/pretty.ts";
 import { type ProblemDocument, ProblemError, problemResponse } from "../nodes/http/problems.ts";
 import { define, type RouteContext } from "../server/define.ts";
 import { HttpError, page } from "../server/fresh/fresh.ts";
+import { WrongMethodError } from "../server/fresh/methods.ts";
+import { SECURITY_HEADERS } from "../server/security_headers.ts";
 
 export const handler = define.handlers((ctx) => {
   const problem = problemOf(ctx);
-  if (!wantsPage(ctx)) return problemResponse(problem);
+  const allow = ctx.error instanceof WrongMethodError ? { Allow: ctx.error.allow } : {};
+  const headers = { ...SECURITY_HEADERS, ...allow };
+  if (!wantsPage(ctx)) {
+    const response = problemResponse(problem, headers);
+    return isPretty(ctx.url.href) ? indented(response) : response;
+  }
   // A browser that opens the address of an action finds no page there.
   const isMissing = problem.status === 404 || (problem.status === 405 && ctx.req.method === "GET");
   const title = isMissing ? "Page not found" : problem.title;
   ctx.state.document = { title, island: null };
-  return page({ title, problem }, { status: problem.status });
+  return page({ title, problem }, { status: problem.status, headers });
 });
 
 export default define.page<typeof handler>(({ data: { title, problem } }) => (

@@ -32,11 +32,27 @@ Deno.test("a method that a route does not have is 405, and names the ones that i
   assert.equal(answer.headers.get("Allow"), "GET, HEAD, POST");
   const { detail } = await answer.json();
   assert.equal(detail, "the method must be GET, HEAD, POST: it is PATCH");
-  const page = await ask("/clusters", HTML);
-  assert.equal(page.status, 405);
-  assert.equal(page.headers.get("Allow"), "POST");
-  assert.match(await page.text(), /<h1>Page not found<\/h1>/);
   assert.deepEqual(errors, []);
+});
+
+Deno.test("a page that only responds to a form is 405 for other methods", async () => {
+  const { ask, post, errors } = dashboardFixture();
+  await post("/api/clusters", { name: "a" });
+  const forms = ["accept-loss", "commit", "kv", "plan"].map((name) => `/clusters/a/${name}`);
+  for (const path of ["/clusters", ...forms]) {
+    for (const method of ["GET", "HEAD", "PUT", "PATCH"]) {
+      const page = await ask(path, { ...HTML, method });
+      assert.equal(page.status, 405, `${method} ${path}`);
+      assert.equal(page.headers.get("Allow"), "POST", `${method} ${path}`);
+      if (method === "GET") assert.match(await page.text(), /<h1>Page not found<\/h1>/);
+    }
+  }
+  assert.deepEqual(errors, []);
+});
+
+Deno.test("?pretty also indents a problem document", async () => {
+  const answer = await dashboardFixture().ask("/api/nowhere?pretty");
+  assert.match(await answer.text(), /^\{\n {2}"type"/);
 });
 
 Deno.test("HEAD answers with the length that GET has, and no body", async () => {

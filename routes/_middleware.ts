@@ -5,29 +5,15 @@
  *   evil.example`. So Host must be a loopback name.
  * - Cross-site requests: browsers send `Origin` with each request that changes something. It must
  *   be this server. curl does not send it and is allowed.
- * - Injected markup: the content security policy allows only scripts and styles from this server's
- *   files.
  */
 import { HostCheck } from "../nodes/http/access.ts";
 import { indented, isPretty } from "../nodes/http/pretty.ts";
 import { ProblemError } from "../nodes/http/problems.ts";
 import { define, type RouteContext } from "../server/define.ts";
+import { SECURITY_HEADERS } from "../server/security_headers.ts";
 
 /** The dashboard never listens beyond loopback. */
 const LISTENS_AT = "127.0.0.1";
-
-const CONTENT_SECURITY_POLICY = [
-  "default-src 'none'",
-  "script-src 'self'",
-  "style-src 'self'",
-  "font-src 'self'",
-  // Pico draws its select arrows and check marks from data: URLs.
-  "img-src 'self' data:",
-  "connect-src 'self'",
-  "form-action 'self'",
-  "base-uri 'none'",
-  "frame-ancestors 'none'",
-].join("; ");
 
 const hosts = new HostCheck(LISTENS_AT);
 
@@ -56,22 +42,16 @@ function checkHostAndOrigin({ req, url, next }: RouteContext): Promise<Response>
   return next();
 }
 
+/** A route may set a header itself, as stored values do for their policy and assets for caching. */
 async function setSecurityHeaders({ next }: RouteContext): Promise<Response> {
   const response = await next();
-  const { headers } = response;
-  if (!headers.has("Content-Security-Policy")) {
-    headers.set("Content-Security-Policy", CONTENT_SECURITY_POLICY);
+  for (const [name, value] of Object.entries(SECURITY_HEADERS)) {
+    if (!response.headers.has(name)) response.headers.set(name, value);
   }
-  headers.set("X-Content-Type-Options", "nosniff");
-  // Not "no-referrer": with it, browsers send forms with "Origin: null".
-  headers.set("Referrer-Policy", "same-origin");
-  headers.set("Cross-Origin-Resource-Policy", "same-origin");
-  headers.set("Cross-Origin-Opener-Policy", "same-origin");
-  if (!headers.has("Cache-Control")) headers.set("Cache-Control", "no-store");
   return response;
 }
 
-/** Indents the API's JSON on request, also that of refusals. */
+/** Indents the API's JSON on request. */
 async function indentJson({ url, next }: RouteContext): Promise<Response> {
   const response = await next();
   return isPretty(url.href) ? await indented(response) : response;

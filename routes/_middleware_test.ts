@@ -39,3 +39,26 @@ Deno.test("every response has the security headers", async () => {
     await response.body?.cancel();
   }
 });
+
+Deno.test("errors have the same security headers as a page", async () => {
+  const { ask, post, nodes } = dashboardFixture();
+  await post("/api/clusters", { name: "a" });
+  nodes.answer = () => new Response("no JSON");
+  const securityOf = ({ headers }: Response) =>
+    [...headers].filter(([name]) => name !== "content-type" && name !== "allow");
+  const expected = securityOf(await ask("/"));
+  assert.equal(expected.length, 6);
+  const errors: [number, string, Record<string, string>][] = [
+    [403, "/", { Host: "evil.example" }],
+    [404, "/nowhere", {}],
+    [405, "/clusters/a/end", {}],
+    [500, "/clusters/a?op=get&key=k", {}],
+  ];
+  for (const Accept of ["text/html", "application/json"]) {
+    for (const [status, path, headers] of errors) {
+      const response = await ask(path, { headers: { ...headers, Accept } });
+      assert.equal(response.status, status, path);
+      assert.deepEqual(securityOf(response), expected, `${path} as ${Accept}`);
+    }
+  }
+});

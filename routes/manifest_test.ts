@@ -29,7 +29,10 @@ Deno.test("the manifest has every route file under its own path", async () => {
 Deno.test("the files are served at these URLs", () => {
   const served = Object.entries(manifest).filter(([file]) => specialNameOf(file) === null)
     .flatMap(([file, { handler = {} }]) => {
-      const methods = METHODS.filter((method) => method in handler);
+      // The handlers that are functions come from `postOnly`; `_error_test.ts` tries their methods.
+      const methods = typeof handler === "function"
+        ? ["POST"]
+        : METHODS.filter((method) => method in handler);
       assert.ok(methods.length > 0, `${file} has a handler`);
       return methods.map((method) => `${method} ${patternOf(file)}`);
     });
@@ -113,6 +116,13 @@ Deno.test("the files are served at these URLs", () => {
     "PUT /api/clusters/:id/kv/:key",
     "PUT /api/clusters/:id/load/:run",
   ]);
+});
+
+Deno.test("a route with a page says what GET does, or Fresh would render it without data", () => {
+  for (const [file, { handler = {}, default: page }] of Object.entries(manifest)) {
+    if (page === undefined || specialNameOf(file) !== null) continue;
+    assert.ok(typeof handler === "function" || "GET" in handler, file);
+  }
 });
 
 Deno.test("every API route describes all of its methods", () => {

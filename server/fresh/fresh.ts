@@ -1,6 +1,6 @@
 /**
- * The part of Fresh 2's API that the route files use, under Fresh's names. To move to Fresh, import
- * these names from "fresh" and delete `hono_adapter.ts` and `manifest.ts`.
+ * The part of Fresh 2's API that the route files use, under Fresh's names. Decision 9 in
+ * ARCHITECTURE.md says what a switch to Fresh would take.
  */
 import type { ComponentType, VNode } from "preact";
 
@@ -21,17 +21,18 @@ export interface Context<State> {
   redirect(path: string, status?: number): Response;
 }
 
-/** What a handler returns to render the route's page with this data. */
-export interface PageResponse<Data> {
-  readonly data: Data;
-  readonly status: number | undefined;
+interface PageOptions {
+  readonly status?: number;
+  readonly headers?: Readonly<Record<string, string>>;
 }
 
-export function page<Data>(
-  data: Data,
-  options: { readonly status?: number } = {},
-): PageResponse<Data> {
-  return { data, status: options.status };
+/** What a handler returns to render the route's page with this data. */
+export interface PageResponse<Data> extends PageOptions {
+  readonly data: Data;
+}
+
+export function page<Data>(data: Data, options: PageOptions = {}): PageResponse<Data> {
+  return { data, ...options };
 }
 
 type Answer<Data> = Response | PageResponse<Data>;

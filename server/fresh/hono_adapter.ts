@@ -1,24 +1,25 @@
 /**
  * Serves the files below `routes/` with Hono as Fresh would. A file's path is its URL.
  * `_middleware` runs for everything below its folder, `_app` is the HTML document around every
- * page, and `_error` responds to errors, unknown URLs and methods that a route does not have.
+ * page, and `_error` responds to errors, unknown URLs and methods that a route does not have. An
+ * error passes through the middlewares as an exception, so they never see the response of `_error`.
  */
 import { type Context as HonoContext, Hono } from "hono";
 import { renderToString } from "preact-render-to-string";
-import { allowOf, wrongMethod } from "../../nodes/http/allow.ts";
+import { allowOf } from "../../nodes/http/allow.ts";
 import { measureHead, serveApp } from "../../nodes/http/head.ts";
 import {
   type Context,
   type HandlerByMethod,
   type HandlerFn,
   HttpError,
-  type Method,
   METHODS,
   type Middleware,
   page,
   type PageResponse,
   type RouteModule,
 } from "./fresh.ts";
+import { WrongMethodError } from "./methods.ts";
 import { byPath, patternOf, specialNameOf } from "./route_paths.ts";
 
 interface Env<State> {
@@ -43,39 +44,25 @@ export function requestHandler<State>({ routes, newState }: AppOptions<State>): 
   });
   const files = Object.keys(routes).toSorted(byPath);
   requireSupported(files);
-  for (const file of files.filter((each) => specialNameOf(each) === "_middleware")) {
-    const folder = patternOf(file.replace(/_middleware\.tsx?$/, "index.ts")).replace(/\/$/, "");
-    for (const middleware of routes[file]?.handler as readonly Middleware<State>[]) {
-      app.use(`${folder}/*`, (c, next) => runMiddleware(middleware, c, next));
-    }
-  }
   const appModule = routes[APP] as RouteModule<State>;
   const errorModule = routes[ERROR] as RouteModule<State>;
-  const fail = (c: HonoContext<Env<State>>, error: unknown) =>
-    respond(
-      errorModule.handler as HandlerFn<unknown, State>,
-      contextOf(c, { error }),
-      errorModule,
-      appModule,
-    );
+  const middlewaresOf = (file: string) =>
+    files.filter((each) => specialNameOf(each) === "_middleware")
+      .filter((each) => file.startsWith(each.replace(/_middleware\.tsx?$/, "")))
+      .toSorted((a, b) => a.length - b.length)
+      .flatMap((each) => routes[each]?.handler as readonly Middleware<State>[]);
   for (const file of files.filter((each) => specialNameOf(each) === null)) {
     const module = routes[file] as RouteModule<State>;
-    const allowed: Method[] = [];
-    for (const method of METHODS) {
-      const handle = handlerFor(module, method);
-      if (handle === null) continue;
-      allowed.push(method);
-      app.on(method, patternOf(file), (c) => respond(handle, contextOf(c), module, appModule));
-    }
-    const allow = allowOf(allowed);
-    app.all(patternOf(file), async (c) => {
-      const response = await fail(c, new HttpError(405, wrongMethod(c.req.method, allow)));
-      response.headers.set("allow", allow);
-      return response;
-    });
+    const handle = handlerOf(module);
+    const chain = [
+      ...middlewaresOf(file),
+      (ctx) => respond(handle, ctx, module, appModule),
+    ] satisfies Middleware<State>[];
+    app.all(patternOf(file), (c) => run(chain, contextOf(c)));
   }
-  app.notFound((c) => fail(c, new HttpError(404)));
-  app.onError((error, c) => fail(c, error));
+  app.all("*", (c) => run(middlewaresOf("./"), contextOf(c)));
+  const onError = errorModule.handler as HandlerFn<unknown, State>;
+  app.onError((error, c) => respond(onError, contextOf(c, error), errorModule, appModule));
   return (request) => serveApp(app, request);
 }
 
@@ -98,55 +85,43 @@ function requireSupported(files: readonly string[]): void {
   }
 }
 
-/** Null if the route does not have the method. A page without a handler has GET. */
-function handlerFor<State>(
+/** One handler for all methods. As in Fresh, a route with a page always has GET. */
+function handlerOf<State>(
   { handler, default: component }: RouteModule<State>,
-  method: Method,
-): HandlerFn<unknown, State> | null {
+): HandlerFn<unknown, State> {
   if (typeof handler === "function") return handler;
-  if (handler !== undefined) {
-    return (handler as HandlerByMethod<unknown, State>)[method] ?? null;
-  }
-  return component !== undefined && method === "GET" ? () => page(undefined) : null;
+  const byMethod: HandlerByMethod<unknown, State> = {
+    ...component && { GET: () => page({}) },
+    ...handler,
+  };
+  const methods = METHODS.filter((method) => method in byMethod);
+  return (ctx) => {
+    const asked = ctx.req.method === "HEAD" ? "GET" : ctx.req.method;
+    const method = methods.find((each) => each === asked);
+    const handle = method && byMethod[method];
+    if (handle === undefined) throw new WrongMethodError(ctx.req.method, allowOf(methods));
+    return handle(ctx);
+  };
 }
 
-interface ContextOptions {
-  readonly error?: unknown;
-  readonly next?: () => Promise<Response>;
-}
-
-function contextOf<State>(
-  c: HonoContext<Env<State>>,
-  { error = null, next = noNext }: ContextOptions = {},
-): Context<State> {
+function contextOf<State>(c: HonoContext<Env<State>>, error: unknown = null): Context<State> {
   return {
     req: c.req.raw,
     url: new URL(c.req.url),
     params: c.req.param(),
     state: c.get("state"),
     error,
-    next,
+    next: () => Promise.reject(new HttpError(404)),
     redirect: (path, status = 302) => new Response(null, { status, headers: { location: path } }),
   };
 }
 
-function noNext(): Promise<Response> {
-  return Promise.reject(new HttpError(404));
-}
-
-async function runMiddleware<State>(
-  middleware: Middleware<State>,
-  c: HonoContext<Env<State>>,
-  proceed: () => Promise<void>,
-): Promise<void> {
-  const next = async () => {
-    await proceed();
-    return c.res;
-  };
-  const response = await middleware(contextOf(c, { next }));
-  // Without this line, Hono would merge the headers of the earlier response into the new one.
-  c.res = undefined;
-  c.res = response;
+/** Runs the first middleware. Its `next` runs the others, and after the last one throws a 404. */
+async function run<State>(
+  [first, ...others]: readonly Middleware<State>[],
+  ctx: Context<State>,
+): Promise<Response> {
+  return await (first === undefined ? ctx.next() : first({ ...ctx, next: () => run(others, ctx) }));
 }
 
 async function respond<State>(
@@ -160,7 +135,7 @@ async function respond<State>(
 }
 
 async function render<State>(
-  { data, status = 200 }: PageResponse<unknown>,
+  { data, status = 200, headers }: PageResponse<unknown>,
   { req, url, params, state, error }: Context<State>,
   module: RouteModule<State>,
   appModule: RouteModule<State>,
@@ -175,6 +150,6 @@ async function render<State>(
   const document = await appModule.default({ ...props, Component: () => body });
   return new Response(`<!doctype html>${renderToString(document)}`, {
     status,
-    headers: { "content-type": "text/html; charset=utf-8" },
+    headers: { ...headers, "content-type": "text/html; charset=utf-8" },
   });
 }

@@ -1,6 +1,7 @@
 import { deepEqual, equal, match, throws } from "node:assert/strict";
 import { type Context, createDefine, HttpError, page, type RouteModule } from "./fresh.ts";
 import { requestHandler } from "./hono_adapter.ts";
+import { WrongMethodError } from "./methods.ts";
 
 interface State {
   readonly trail: string[];
@@ -25,8 +26,14 @@ const ROUTES: Record<string, RouteModule<State>> = {
     ),
   },
   "./_error.tsx": {
-    handler: define.handlers(({ error }) =>
-      new Response(String(error), { status: error instanceof HttpError ? error.status : 500 })
+    handler: define.handlers(({ error, state }) =>
+      new Response(String(error), {
+        status: error instanceof HttpError ? error.status : 500,
+        headers: {
+          "trail-at-error": state.trail.join(" "),
+          ...error instanceof WrongMethodError && { allow: error.allow },
+        },
+      })
     ),
   },
   "./_middleware.ts": { handler: define.middleware([marking("outer"), marking("second")]) },
@@ -45,6 +52,10 @@ const ROUTES: Record<string, RouteModule<State>> = {
         throw new RangeError("no");
       },
     }),
+    default: define.page(({ data }) => <p>{JSON.stringify(data)}</p>),
+  },
+  "./form.tsx": {
+    handler: define.handlers({ POST: () => page({ sent: true }) }),
     default: define.page(({ data }) => <p>{JSON.stringify(data)}</p>),
   },
   "./plain.tsx": { default: define.page(() => <b>plain</b>) },
@@ -68,11 +79,23 @@ Deno.test("a route gets its parameters, and a literal segment wins over a parame
   equal(redirect.headers.get("location"), "/");
 });
 
-Deno.test("middlewares run in order for everything below their folder, also for errors", async () => {
+Deno.test("middlewares run in order for everything below their folder", async () => {
   equal((await ask("/api/a/stop")).headers.get("trail"), "outer second api");
   equal((await ask("/plain")).headers.get("trail"), "outer second");
-  equal((await ask("/nowhere")).headers.get("trail"), "outer second");
-  equal((await ask("/page/x", "POST")).headers.get("trail"), "outer second");
+});
+
+Deno.test("as in Fresh, middlewares run before an error and do not see its response", async () => {
+  for (
+    const [path, method] of [["/nowhere", "GET"], ["/page/x", "POST"], ["/plain", "PUT"]] as const
+  ) {
+    const { headers } = await ask(path, method);
+    equal(headers.get("trail-at-error"), "outer second", path);
+    equal(headers.get("trail"), null, path);
+  }
+});
+
+Deno.test("as in Fresh, a page whose handler lacks GET is rendered with empty data", async () => {
+  match(await (await ask("/form")).text(), /<p>\{\}<\/p>/);
 });
 
 Deno.test("the page renders the handler's data inside _app, with the handler's status", async () => {
