@@ -3,7 +3,7 @@ import { type Command, Option } from "commander";
 import { attach, AttachError } from "../server/clusters/attach.ts";
 import type { AttachedCluster } from "../server/clusters/attached_cluster.ts";
 import { Access, AdminError, EXIT_UNWELL, nodeUrl } from "./admin/access.ts";
-import { readCredentials } from "./load/credentials.ts";
+import { readCredentials } from "../cluster/client/credentials.ts";
 import { EXIT_REFUSED, fail, items } from "./options.ts";
 
 export interface AttachOptions {

@@ -22,7 +22,7 @@ import { CURVE_FORMAT, parseCurve } from "../lib/random/load_curve.ts";
 import { curveText } from "./curve_file.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { onInterrupt } from "./interrupts.ts";
-import { readAccess, TOKEN_VARIABLE } from "./load/credentials.ts";
+import { readAccess, TOKEN_VARIABLE } from "../cluster/client/credentials.ts";
 import { writeLoadReport } from "./load/report_files.ts";
 import { progressLine, summaryOf } from "./load/summary.ts";
 import { decimal, EXIT_REFUSED, fail, integer, readArguments, writeAll } from "./options.ts";

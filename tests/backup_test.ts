@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { Access, AdminError } from "../cli/admin/access.ts";
 import { OwnerWriter } from "../cli/admin/backup/owner_writer.ts";
 import { RingReader } from "../cli/admin/backup/ring_reader.ts";
-import { findMembers } from "../cli/admin/members.ts";
+import { findMembers } from "../cluster/client/members.ts";
 import { NodeError } from "../lib/client/node_requests.ts";
 import { positionOf } from "../lib/dynamo/ring/position.ts";
 import { type Version, versioning } from "../lib/dynamo/versions/versions.ts";

@@ -7,7 +7,7 @@ import { EXIT_REFUSED } from "../options.ts";
 import { type Access, AdminError, asFailure, EXIT_UNWELL } from "./access.ts";
 import { CHANGE_TIMEOUT_MS, type ChangeFlags, confirm } from "./changes.ts";
 import { lossFields, survey } from "./loss.ts";
-import { type Cluster, findAgain, findMembers } from "./members.ts";
+import { type Cluster, findAgain, findMembers } from "../../cluster/client/members.ts";
 import { print, report } from "./output.ts";
 
 const POLL_MS = 200;

@@ -13,7 +13,7 @@ import {
   memberNamed,
   type NodeStatus,
   type ReachedMember,
-} from "./members.ts";
+} from "../../cluster/client/members.ts";
 import { counted, percent, print, report, say, size, table } from "./output.ts";
 
 export interface ChangeFlags {

@@ -4,7 +4,7 @@ import { KEY_BYTES_MAX } from "../../lib/dynamo/types/config.ts";
 import { EXIT_REFUSED } from "../options.ts";
 import { type Access, AdminError, asFailure, EXIT_UNWELL } from "./access.ts";
 import { survey } from "./loss.ts";
-import { findMembers } from "./members.ts";
+import { findMembers } from "../../cluster/client/members.ts";
 import { counted, report, size, table } from "./output.ts";
 
 const VALUE_CHARACTERS_SHOWN = 60;

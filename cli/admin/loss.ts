@@ -2,7 +2,7 @@
 import { type ClusterView, type Loss, lossOf, type RangeView } from "../../lib/dynamo/health.ts";
 import { extentOf, waysOut } from "../../nodes/host/loss.ts";
 import type { Access } from "./access.ts";
-import { type Cluster, findAgain } from "./members.ts";
+import { type Cluster, findAgain } from "../../cluster/client/members.ts";
 
 /** What is used of `GET /ring`. */
 interface RingTable {

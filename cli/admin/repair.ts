@@ -9,7 +9,7 @@ import { EXIT_REFUSED } from "../options.ts";
 import { showProgress } from "../progress.ts";
 import { type Access, AdminError, asFailure, EXIT_UNWELL } from "./access.ts";
 import { lossFields, lossLines, survey } from "./loss.ts";
-import { findMembers, type NodeStatus } from "./members.ts";
+import { findMembers, type NodeStatus } from "../../cluster/client/members.ts";
 import { counted, printable, report, table } from "./output.ts";
 
 const POLL_MS = 1_000;

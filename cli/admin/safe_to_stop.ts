@@ -8,7 +8,12 @@ import { type ClusterView, shortfallWithout } from "../../lib/dynamo/health.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { type Access, EXIT_UNWELL } from "./access.ts";
 import { survey } from "./loss.ts";
-import { type Cluster, cutOffFrom, findMembers, memberNamed } from "./members.ts";
+import {
+  type Cluster,
+  cutOffFrom,
+  findMembers,
+  memberNamed,
+} from "../../cluster/client/members.ts";
 import { counted, percent, report } from "./output.ts";
 import { readTransfers, type Transfers } from "./transfers.ts";
 

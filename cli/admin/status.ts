@@ -3,7 +3,12 @@ import { whyUnhealthy } from "../../lib/dynamo/health.ts";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
 import { type Access, AdminError, asFailure, EXIT_UNWELL } from "./access.ts";
 import { lossFields, lossLines, survey } from "./loss.ts";
-import { type Cluster, cutOffFrom, findMembers, type ReachedMember } from "./members.ts";
+import {
+  type Cluster,
+  cutOffFrom,
+  findMembers,
+  type ReachedMember,
+} from "../../cluster/client/members.ts";
 import { counted, percent, report, size, table } from "./output.ts";
 
 type State = "up" | "leaving" | "recovering" | "not-ready" | "down";

@@ -4,7 +4,7 @@ import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
 import { duration } from "../duration.ts";
 import { type Access, AdminError, asFailure, EXIT_UNWELL } from "./access.ts";
 import { lossFields, lossLines, survey } from "./loss.ts";
-import { type Cluster, findAgain, findMembers } from "./members.ts";
+import { type Cluster, findAgain, findMembers } from "../../cluster/client/members.ts";
 import { counted, report, table } from "./output.ts";
 
 const POLL_MS = 500;

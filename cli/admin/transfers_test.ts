@@ -1,6 +1,6 @@
 import { deepEqual } from "node:assert/strict";
 import type { Access } from "./access.ts";
-import type { Cluster } from "./members.ts";
+import type { Cluster } from "../../cluster/client/members.ts";
 import { readTransfers } from "./transfers.ts";
 
 Deno.test("transfers: the warnings of receivers are told, and no others", async () => {

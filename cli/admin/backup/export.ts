@@ -2,7 +2,7 @@
 import { versioning } from "../../../lib/dynamo/versions/versions.ts";
 import { showProgress } from "../../progress.ts";
 import type { Access } from "../access.ts";
-import { findMembers } from "../members.ts";
+import { findMembers } from "../../../cluster/client/members.ts";
 import { counted, percent, report, say } from "../output.ts";
 import { ExportText, SETTINGS } from "./file_format.ts";
 import { writeOutput } from "./files.ts";

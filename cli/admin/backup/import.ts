@@ -4,7 +4,7 @@ import type { KeyVersions } from "../../../nodes/backup/messages.ts";
 import { EXIT_REFUSED } from "../../options.ts";
 import { showProgress } from "../../progress.ts";
 import { type Access, AdminError, asFailure } from "../access.ts";
-import { findMembers } from "../members.ts";
+import { findMembers } from "../../../cluster/client/members.ts";
 import { counted, percent, report, say } from "../output.ts";
 import { type End, ExportReader, type Head, SETTINGS } from "./file_format.ts";
 import { type Input, openInput } from "./files.ts";

@@ -11,7 +11,7 @@ import { lastIndexWhere } from "../../../lib/dynamo/util/search.ts";
 import type { VersionMode } from "../../../lib/dynamo/versions/versions.ts";
 import type { KeyVersions, MergeOutcome } from "../../../nodes/backup/messages.ts";
 import { AdminError, asFailure, EXIT_UNWELL } from "../access.ts";
-import type { Cluster } from "../members.ts";
+import type { Cluster } from "../../../cluster/client/members.ts";
 import { type Asker, askMember } from "./requests.ts";
 
 const PAUSE_MS = 250;

@@ -1,9 +1,9 @@
 /** How members are found, and what is concluded from them, with servers that answer as a test says. */
 import assert from "node:assert/strict";
-import { Access, asFailure } from "./access.ts";
-import { survey } from "./loss.ts";
+import { Access, asFailure } from "../../cli/admin/access.ts";
+import { survey } from "../../cli/admin/loss.ts";
 import { type Cluster, findMembers, type NodeStatus } from "./members.ts";
-import { whyNotSafe } from "./safe_to_stop.ts";
+import { whyNotSafe } from "../../cli/admin/safe_to_stop.ts";
 
 const IDS = ["n1", "n2", "n3", "n4"];
 const urlOf = (id: string) => `http://${id}.invalid`;

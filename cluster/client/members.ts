@@ -6,8 +6,8 @@
  */
 import { z } from "zod";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
-import { EXIT_REFUSED } from "../options.ts";
-import { type Access, AdminError, asFailure, EXIT_UNWELL } from "./access.ts";
+import { EXIT_REFUSED } from "../../cli/options.ts";
+import { type Access, AdminError, asFailure, EXIT_UNWELL } from "../../cli/admin/access.ts";
 
 const MEMBER_STATUS = z.enum(["member", "leaving", "left", "removed"]);
 
