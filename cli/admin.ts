@@ -1,9 +1,10 @@
 /** The operator's command. It works on any running cluster, through the REST API of its nodes. */
 import type { Command } from "commander";
-import type { ActName, PlanFields } from "../lib/client/membership_client.ts";
+import { asFailure } from "../cluster/client/cluster_error.ts";
+import type { ActName, PlanFields } from "../lib/client/node_requests.ts";
 import { WEIGHT_MAX } from "../nodes/config/cluster_config_file.ts";
 import { acceptLoss } from "./admin/accept_loss.ts";
-import { Access, addCommonFlags, asFailure, type CommonFlags, nodeUrl } from "./admin/access.ts";
+import { Access, addCommonFlags, type CommonFlags, exitCodeOf, nodeUrl } from "./admin/access.ts";
 import { exportCluster } from "./admin/backup/export.ts";
 import { importCluster } from "./admin/backup/import.ts";
 import { change, type ChangeFlags } from "./admin/changes.ts";
@@ -98,7 +99,7 @@ readArguments(command);
 try {
   Deno.exit(await act());
 } catch (error) {
-  const { message, exitCode } = asFailure(error);
-  say(`error: ${message}`);
-  Deno.exit(exitCode);
+  const failure = asFailure(error);
+  say(`error: ${failure.message}`);
+  Deno.exit(exitCodeOf(failure));
 }

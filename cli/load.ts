@@ -4,6 +4,7 @@
  */
 import process from "node:process";
 import { InvalidArgumentError, Option } from "commander";
+import { ClusterError } from "../cluster/client/cluster_error.ts";
 import type { LoadReport } from "../lib/experiments/load/report.ts";
 import { FillError } from "../lib/experiments/load/load_data.ts";
 import { type LoadFindings, runLoadTest } from "../lib/experiments/load/load_run.ts";
@@ -19,10 +20,11 @@ import {
 import { quoted } from "../lib/experiments/report/shell_text.ts";
 import { KEY_PATTERNS, type KeyPattern } from "../lib/experiments/workload/keys.ts";
 import { CURVE_FORMAT, parseCurve } from "../lib/random/load_curve.ts";
+import { directFetch } from "../nodes/client/direct_fetch.ts";
 import { curveText } from "./curve_file.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { onInterrupt } from "./interrupts.ts";
-import { readAccess, TOKEN_VARIABLE } from "../cluster/client/credentials.ts";
+import { readCa, readCredential, TOKEN_VARIABLE } from "../cluster/client/credentials.ts";
 import { writeLoadReport } from "./load/report_files.ts";
 import { progressLine, summaryOf } from "./load/summary.ts";
 import { decimal, EXIT_REFUSED, fail, integer, readArguments, writeAll } from "./options.ts";
@@ -256,11 +258,15 @@ async function main(): Promise<void> {
     workloadNamed(settings.workload).mix.map(({ operation }) => operation),
   );
   const { r, w, timeoutMs, json = false, out } = flags;
+  const [token, ca] = [readCredential("token", flags.kvTokenFile), readCa(flags.ca)];
   const target = await findTarget(urls, {
     r,
     w,
     timeoutMs,
-    ...readAccess(flags.kvTokenFile, flags.ca),
+    token,
+    isTokenForAnyServer: flags.kvTokenFile !== undefined,
+    // Deno's own `fetch` refuses a self-signed certificate, and would hand the token to a proxy.
+    fetch: token === undefined && ca === undefined ? fetch : directFetch(ca),
   });
   if (target.isTokenWithheld) {
     say(`warning: ${TOKEN_VARIABLE} is sent only to nodes. For this server, give --kv-token-file`);
@@ -291,7 +297,9 @@ async function main(): Promise<void> {
 try {
   await main();
 } catch (error) {
-  if (error instanceof RangeError) fail(error.message, EXIT_REFUSED);
+  if (error instanceof RangeError || error instanceof ClusterError) {
+    fail(error.message, EXIT_REFUSED);
+  }
   if (error instanceof TargetError || error instanceof FillError) fail(error.message, 1);
   throw error;
 }

@@ -9,6 +9,7 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { InvalidArgumentError, Option } from "commander";
+import { ClusterError } from "../cluster/client/cluster_error.ts";
 import { ConfigError } from "../lib/dynamo/types/config.ts";
 import type { Scenario } from "../lib/simulation/scenario/scenario.ts";
 import {
@@ -202,7 +203,7 @@ async function main(): Promise<void> {
     Deno.exit(ok ? 0 : 1);
   } catch (error) {
     if (error instanceof ConfigError) fail(flagged(error), EXIT_REFUSED);
-    if (error instanceof LaunchError) {
+    if (error instanceof ClusterError) {
       if (error.kind === "refused") fail(error.message, EXIT_REFUSED);
       const again = `\nTo repeat it: ${commandAgain(options.soak.seed)}`;
       fail(options.scenario === null ? error.message + again : error.message, 1);

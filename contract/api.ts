@@ -5,7 +5,7 @@
 import type { AutoscaleSettings, LiveDecision } from "../lib/autoscale/live_settings.ts";
 import type { MemberReport } from "../lib/dynamo/health.ts";
 import type { RingState } from "../lib/dynamo/ring/ring_state.ts";
-import type { AntiEntropyState, TransfersState } from "../lib/dynamo/types/admin.ts";
+import type { AntiEntropyState } from "../lib/dynamo/types/admin.ts";
 import type { LoadFindings } from "../lib/experiments/load/load_run.ts";
 import type { LoadedCluster } from "../lib/experiments/load/loaded_cluster.ts";
 import type { LoadMoment } from "../lib/experiments/load/report.ts";
@@ -95,11 +95,6 @@ export interface ChangePlan
   readonly comes: NodeId | null;
   /** The node that goes; null if none does. */
   readonly goes: NodeId | null;
-}
-
-/** Progress of membership changes, as seen by the node that still has the most owner changes to make. */
-export interface ClusterTransfers extends TransfersState {
-  readonly seenBy: NodeId;
 }
 
 /** The ranges of which no owner has a disk that was ever complete. */

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { DynamoClient } from "../lib/client/client.ts";
-import { askForJson } from "../lib/client/node_requests.ts";
+import { askRoute } from "../lib/client/node_requests.ts";
 import type { MemberStatus } from "../lib/dynamo/types/ids.ts";
 import { readLines } from "../cluster/launcher/text_lines.ts";
 import { until, withDirectory } from "./live_cluster.ts";
@@ -40,9 +40,7 @@ async function start(args: readonly string[]) {
     has: (count: number, ...wanted: MemberStatus[]) =>
       waitFor(`${count} nodes are ${wanted.join(" or ")}`, async () => {
         await delay(POLL_MS);
-        const { members } = await askForJson<{ members: { memberStatus: MemberStatus }[] }>(
-          { url: `${url}/status`, timeoutMs: 10_000 },
-        );
+        const { members } = await askRoute(url, "GET /status", { timeoutMs: 10_000 });
         return members.filter(({ memberStatus }) => wanted.includes(memberStatus)).length >= count;
       }),
     async [Symbol.asyncDispose]() {

@@ -1,11 +1,12 @@
 /** `admin export` and `admin import` on real clusters. */
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { join } from "node:path";
-import { Access, AdminError } from "../cli/admin/access.ts";
+import { Access } from "../cli/admin/access.ts";
 import { OwnerWriter } from "../cli/admin/backup/owner_writer.ts";
 import { RingReader } from "../cli/admin/backup/ring_reader.ts";
+import { ClusterError } from "../cluster/client/cluster_error.ts";
 import { findMembers } from "../cluster/client/members.ts";
-import { NodeError } from "../lib/client/node_requests.ts";
+import { NodeError, type Question } from "../lib/client/node_requests.ts";
 import { positionOf } from "../lib/dynamo/ring/position.ts";
 import { type Version, versioning } from "../lib/dynamo/versions/versions.ts";
 import type { KeyVersions, RecordPage } from "../nodes/backup/messages.ts";
@@ -50,12 +51,12 @@ type Between = (id: string, ask: () => Promise<RecordPage>) => Promise<RecordPag
 
 async function readAll(cluster: RunningCluster, between: Between = (_, ask) => ask()) {
   const access = accessTo(cluster);
-  const ask = (url: string, path: string) => {
-    const direct = () => access.ask<RecordPage>(url, path);
+  const ask = (url: string, route: "GET /backup/records", question: Question<typeof route>) => {
+    const direct = () => access.ask(url, route, question);
     const id = cluster.nodes.find((node) => node.url === url)?.id ?? "";
-    return path.includes("since=") ? between(id, direct) : direct();
+    return question.query?.since ? between(id, direct) : direct();
   };
-  const { members } = await findMembers(access);
+  const { members } = await access.members();
   const asker = { ask: ask as Access["ask"], timeoutMs: 500 };
   const reader = new RingReader(asker, members, versioning("dvv"));
   const records = (await Array.fromAsync(reader.windows())).flatMap((window) => window.records);
@@ -65,7 +66,7 @@ async function readAll(cluster: RunningCluster, between: Between = (_, ask) => a
 async function writeAll(cluster: RunningCluster, records: readonly KeyVersions[]) {
   const access = accessTo(cluster);
   const asker = { ask: access.ask.bind(access), timeoutMs: 3_000 };
-  const writer = new OwnerWriter(asker, await findMembers(access), "dvv");
+  const writer = new OwnerWriter(asker, await access.members(), "dvv");
   await writer.write(records);
   return writer.behind;
 }
@@ -178,7 +179,7 @@ Deno.test("backup: replicas that differ or fail", async (t) => {
 
     await t.step("a member that fails half-way, or lacks the route, is named", async () => {
       const error = { code: "not-found", message: "", status: 404 };
-      const lacking = new AdminError("", 1, new NodeError({ definite: true, error }));
+      const lacking = new ClusterError("failed", "", new NodeError({ definite: true, error }));
       const { records, missed } = await readAll(
         cluster,
         (id, ask) => id === first ? Promise.reject(lacking) : ask(),

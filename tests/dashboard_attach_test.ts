@@ -1,8 +1,8 @@
 /** `start --attach`, on nodes that were started by hand with TLS, a secret and a token. */
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
+import { ClusterClient } from "../cluster/client/cluster_client.ts";
 import type { ClusterDetail } from "../contract/api.ts";
-import { MembershipClient } from "../lib/client/membership_client.ts";
 import { directFetch } from "../nodes/client/direct_fetch.ts";
 import { start, type Started } from "../nodes/process/node_under_test.ts";
 import { CERT, KEY } from "../nodes/rpc/testing/certificates.ts";
@@ -64,11 +64,11 @@ Deno.test("the dashboard attaches to a cluster that it did not start", (t) =>
         refusal(["--attach", url, ...ca, ...secret, "--kv-token-file", file("wrong")]),
         refusal(["--attach", `http://127.0.0.1:${closing.addr.port}`, ...secret]),
       ]);
-      assert.match(several, /^2 .*certificate is not trusted.*\n.*it is no Dynamo node/);
+      assert.match(several, /^2 .*a certificate that is not trusted.*; .* is not a Dynamo node/);
       assert.deepEqual(seen, [null]);
       assert.match(wrongSecret, /^2 .*refuses the secret/);
       assert.match(wrongToken, /^2 .*refuses the token/);
-      assert.match(silent, /^1 .*no answer/);
+      assert.match(silent, /^1 .*is unreachable/);
     });
 
     const args = ["--attach", url, ...ca, ...secret, "--kv-token-file", file("token")];
@@ -130,7 +130,9 @@ Deno.test("the dashboard attaches to a cluster that it did not start", (t) =>
         await b.end("SIGKILL");
         await page.waitForSelector(".ring-node.is-unreachable");
         await openTab(page, "membership");
-        await new MembershipClient(SECRET, send).planAndCommit(url, "remove", { node: "b" });
+        await new ClusterClient({ secret: SECRET, fetch: send }).planAndCommit(url, "remove", {
+          node: "b",
+        });
         await page.waitForSelector("table.nodes tr.is-unreachable", { state: "detached" });
         const { nodes }: ClusterDetail = JSON.parse((await ask("GET", "/shop")).text);
         assert.deepEqual(nodes.map(({ id }) => id), ["a", "c"]);

@@ -50,7 +50,7 @@ export function dashboardFixture(
   const registry = new ClusterRegistry({
     launch: (launch) => {
       if (options.failure !== undefined) return Promise.reject(new Error(options.failure));
-      const cluster = new FakeCluster(launch);
+      const cluster = new FakeCluster(launch, nodes.fetch);
       launched.push(cluster);
       return Promise.resolve(cluster);
     },

@@ -1,7 +1,7 @@
 /** The launch form in a real browser: every setting reaches the nodes, with the keyboard alone. */
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
-import { askForJson } from "../lib/client/node_requests.ts";
+import { askRoute } from "../lib/client/node_requests.ts";
 import { checkPage, hydrated, inBrowser } from "./dashboard_session.ts";
 
 interface Shown {
@@ -34,11 +34,7 @@ async function openGroup(page: Page, group: string): Promise<void> {
 
 /** What a node says about itself; the network between nodes is not part of the configuration. */
 async function statusOf(url: string) {
-  const { config, loss, members } = await askForJson<{
-    readonly config: Record<string, unknown>;
-    readonly loss: number;
-    readonly members: readonly { readonly weight: number; readonly zone?: string }[];
-  }>({ url: `${url}/status`, timeoutMs: 10_000 });
+  const { config, loss, members } = await askRoute(url, "GET /status", { timeoutMs: 10_000 });
   return { config, loss, members: members.map(({ weight, zone }) => [weight, zone]) };
 }
 
@@ -47,7 +43,7 @@ Deno.test("a cluster is launched with settings of every group, copied, stopped, 
     const page = await open("/");
     await hydrated(page);
     const show = async (id: string) =>
-      await askForJson<Shown>({ url: `${dashboard.url}/api/clusters/${id}`, timeoutMs: 30_000 });
+      await (await fetch(`${dashboard.url}/api/clusters/${id}`)).json() as Shown;
     await typeInto(page, "nodes", "3");
     await typeInto(page, "loss", "0.01");
     await typeInto(page, "name", "mine");

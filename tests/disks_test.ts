@@ -227,7 +227,7 @@ async function copyDirectory(from: string, to: string): Promise<void> {
 Deno.test("an older copy of a disk does not count for reads until it has recovered", async () => {
   await withDirectory(async (elsewhere) => {
     await withCluster({ nodes: 3, config: CONFIG }, async (cluster) => {
-      const view = await ClusterView.of(cluster);
+      const view = new ClusterView(cluster);
       const [early, late] = [named(20, "early"), named(40, "late")];
       const keys = [...early, ...late];
       const { data } = cluster.node("n1");

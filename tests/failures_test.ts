@@ -23,7 +23,7 @@ async function withView(
   options: LaunchOptions,
   work: (cluster: RunningCluster, view: ClusterView) => Promise<void>,
 ): Promise<void> {
-  await withCluster(options, async (cluster) => await work(cluster, await ClusterView.of(cluster)));
+  await withCluster(options, async (cluster) => await work(cluster, new ClusterView(cluster)));
 }
 
 /** Whether all primaries of the key have the same record, and have one at all. */
@@ -218,6 +218,6 @@ Deno.test("faults need --allow-faults, and an invalid fault is refused with the 
       /partition\.nodes must be one of n2: current value is 'n9'/,
     );
     await cluster.kill("n2");
-    await assert.rejects(cluster.setFaults("n2", null), /Cannot set faults on node n2/);
+    await assert.rejects(cluster.setFaults("n2", null), /Node n2 is down/);
   });
 });

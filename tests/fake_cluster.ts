@@ -2,17 +2,16 @@
  * A launched cluster without processes, for the tests of the dashboard's routes: an initial ring, nodes
  * whose states follow the actions, and a `fetch` that answers for the nodes.
  */
+import { ClusterClient, type ClusterTransfers } from "../cluster/client/cluster_client.ts";
 import {
   type ChangePlan,
   type ChangeRequest,
-  type ClusterTransfers,
   type FaultRequest,
   LaunchError,
   type LaunchOptions,
   type NodeProcess,
   type NodeState,
 } from "../cluster/launcher/launcher.ts";
-import type { NodeTrees } from "../cluster/client/divergence.ts";
 import { makeInitialConfig } from "../nodes/config/cluster_config_file.ts";
 import type { LaunchedCluster } from "../server/clusters/launched_cluster.ts";
 
@@ -22,7 +21,7 @@ export interface FakeNodes {
   /** The requests to nodes, as `METHOD url`. */
   readonly asked: string[];
   readonly requests: Request[];
-  /** Answers REST requests except `/status` and `/latencies`; the default is 404. */
+  /** Answers REST requests except the dashboard's polls; the default is 404. */
   answer: (request: Request) => Response | Promise<Response>;
   readonly fetch: typeof fetch;
 }
@@ -66,6 +65,7 @@ const STATUS = {
 const ANSWERS: Readonly<Record<string, unknown>> = {
   "/status": STATUS,
   "/latencies": { served: [], failed: 0 },
+  "/anti-entropy/trees": { grid: "g", ranges: [[0, "equal"]], leaves: [] },
 };
 
 export class FakeCluster implements LaunchedCluster {
@@ -76,7 +76,10 @@ export class FakeCluster implements LaunchedCluster {
   readonly acts: string[] = [];
   readonly #listeners = new Set<(change: Change) => void>();
 
-  constructor(options: LaunchOptions) {
+  client: ClusterClient;
+
+  constructor(options: LaunchOptions, fetch = fakeNodes().fetch) {
+    this.client = new ClusterClient({ fetch });
     const count = options.nodes ?? 5;
     const urls = Array.from({ length: count }, (_, i) => `http://127.0.0.1:${20_001 + i}`);
     this.initialConfig = makeInitialConfig({ ...options, seed: 7 }, urls);
@@ -194,10 +197,6 @@ export class FakeCluster implements LaunchedCluster {
     if (this.refusal !== null) return Promise.reject(this.refusal);
     this.faults.set(id, request);
     return Promise.resolve();
-  }
-
-  trees(): Promise<NodeTrees> {
-    return Promise.resolve({ grid: "g", ranges: [[0, "equal"]], leaves: [] });
   }
 
   onChange(listener: (change: Change) => void): () => void {

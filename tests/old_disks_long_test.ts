@@ -54,7 +54,7 @@ Deno.test("a backup of store format 1 brings no deleted key back, and its file i
         cpSync(join(dataDir, "n4"), backup, { recursive: true });
         const cluster = await launchCluster({ dataDir, config });
         try {
-          const view = await ClusterView.of(cluster);
+          const view = new ClusterView(cluster);
           const statusOf = async (id: string) =>
             JSON.parse((await call(`${cluster.node(id).url}/status`)).text);
           const keyCounts = () =>

@@ -65,7 +65,7 @@ for (const commit of ["036b341", "04a3087"] as const) {
       await moveToFreePorts(dataDir);
       const cluster = await launchCluster({ dataDir });
       try {
-        const view = await ClusterView.of(cluster);
+        const view = new ClusterView(cluster);
         assert.deepEqual(view.running, ["n1", "n4", "n5", "n6"]);
         const secret = await Deno.readTextFile(cluster.secretFile);
         await assertOneCluster(cluster.nodes.map(({ url }) => url), secret);

@@ -18,7 +18,7 @@ Deno.test("a key with 8 MiB of siblings is read, hinted, repaired, transferred a
   // Long, because other tests may use the processor as well: this is about limits, not speed.
   const config = { timeoutMs: 30_000, patienceMs: 2_000, antiEntropyIntervalMs: 1_000 };
   await withCluster({ nodes: 4, config, seed: "full" }, async (cluster) => {
-    const view = await ClusterView.of(cluster);
+    const view = new ClusterView(cluster);
     const client = new DynamoClient({
       nodes: cluster.nodes.map(({ url }) => url),
       timeoutMs: 60_000,

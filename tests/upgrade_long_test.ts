@@ -75,7 +75,7 @@ async function missWrites(cluster: HandStartedCluster, id: string, program: stri
     const isHeld = () => cluster.ask(node, `/debug/keys/${key}`).then(() => true, () => false);
     await until(`${id} gets the hint of ${key}`, isHeld);
   }
-  const view = await cluster.view();
+  const view = new ClusterView(cluster);
   await until("no hint is left", async () => await view.hints() === 0);
 }
 
@@ -169,7 +169,7 @@ async function untilMoreWrites({ counts }: Ledger): Promise<void> {
 }
 
 async function untilAllAreUp(cluster: HandStartedCluster): Promise<void> {
-  const view = await cluster.view();
+  const view = new ClusterView(cluster);
   const ids = cluster.nodes.map(({ id }) => id);
   for (const id of ids) {
     await until(`${id} believes that all others are up`, async () => {
@@ -195,7 +195,7 @@ async function assertAllServe(cluster: HandStartedCluster, when: string): Promis
 }
 
 async function assertNothingLost(cluster: HandStartedCluster, ledger: Ledger): Promise<void> {
-  const view = await cluster.view();
+  const view = new ClusterView(cluster);
   const compare = async () => {
     for (const id of view.running) await view.antiEntropy(id);
   };

@@ -1,13 +1,14 @@
 /** `admin accept-loss`: show what is lost, ask, and give the missing data up on each owner. */
 import { setTimeout as sleep } from "node:timers/promises";
+import { ClusterError } from "../../cluster/client/cluster_error.ts";
+import { acceptOnOwners, survey } from "../../cluster/client/loss.ts";
 import type { Loss } from "../../lib/dynamo/health.ts";
 import type { Position } from "../../lib/dynamo/ring/position.ts";
 import { extentOf } from "../../nodes/host/loss.ts";
-import { EXIT_REFUSED } from "../options.ts";
-import { type Access, AdminError, asFailure, EXIT_UNWELL } from "./access.ts";
-import { CHANGE_TIMEOUT_MS, type ChangeFlags, confirm } from "./changes.ts";
-import { lossFields, survey } from "./loss.ts";
-import { type Cluster, findAgain, findMembers } from "../../cluster/client/members.ts";
+import type { Access } from "./access.ts";
+import { type ChangeFlags, confirm } from "./changes.ts";
+import { lossFields } from "./loss.ts";
+import { findAgain, type Members } from "../../cluster/client/members.ts";
 import { print, report } from "./output.ts";
 
 const POLL_MS = 200;
@@ -18,8 +19,7 @@ export async function acceptLoss(
   access: Access,
   { yes = false, dryRun = false }: ChangeFlags,
 ): Promise<number> {
-  access.requireSecret();
-  const { cluster, loss } = await survey(access, await findMembers(access));
+  const { cluster, loss } = await survey(access, await access.members());
   const warnings = cluster.unreached.map(({ id }) =>
     `${id} does not answer, so its disk is not known: start it, or remove it if it is gone for good`
   );
@@ -55,7 +55,7 @@ function describe({ starts, share, waitingFor }: Loss): string[] {
  */
 async function acceptAll(
   access: Access,
-  cluster: Cluster,
+  cluster: Members,
   planned: ReadonlySet<Position>,
 ): Promise<void> {
   let progress = { left: Infinity, atMs: 0 };
@@ -73,26 +73,8 @@ async function acceptAll(
       const why = due.length === 0
         ? "That was not in the plan: run the command again"
         : failures.join("; ") || "No member has taken that over yet: see `transfers`";
-      throw new AdminError(`still lost: ${extentOf(starts.length, share)}. ${why}`, EXIT_UNWELL);
+      throw new ClusterError("failed", `still lost: ${extentOf(starts.length, share)}. ${why}`);
     }
-    failures = await sendToOwners(access, cluster, new Set(due));
+    failures = (await acceptOnOwners(access, cluster, due)).map(({ message }) => message);
   }
-}
-
-/** Returns why owners have failed. Throws if the input is to blame, such as a wrong secret. */
-async function sendToOwners(
-  access: Access,
-  { reached }: Cluster,
-  due: ReadonlySet<Position>,
-): Promise<string[]> {
-  const timeoutMs = Math.max(access.timeoutMs, CHANGE_TIMEOUT_MS);
-  const answers = await Promise.all(reached.map(({ url, status: { recovery } }) => {
-    const ranges = recovery.neverComplete?.filter((start) => due.has(start)) ?? [];
-    const order = { method: "POST", json: { ranges }, timeoutMs } as const;
-    return ranges.length > 0 && access.ask(url, "/membership/accept-loss", order).catch(asFailure);
-  }));
-  const failures = answers.filter((answer) => answer instanceof AdminError);
-  const refusal = failures.find(({ exitCode }) => exitCode === EXIT_REFUSED);
-  if (refusal !== undefined) throw refusal;
-  return failures.map(({ message }) => message);
 }

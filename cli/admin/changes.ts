@@ -1,19 +1,13 @@
 /** `admin join`, `leave`, `remove` and `replace`: show the plan, ask, and commit it. */
-import { setTimeout as sleep } from "node:timers/promises";
-import type { ActName, PlanAnswer, PlanFields } from "../../lib/client/membership_client.ts";
+import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
+import { survey } from "../../cluster/client/loss.ts";
+import type { ActName, PlanFields } from "../../lib/client/node_requests.ts";
 import type { Loss } from "../../lib/dynamo/health.ts";
 import { isPlanOutdated } from "../../lib/dynamo/membership/act_refusals.ts";
+import type { Shape } from "../../lib/node_api/routes.ts";
 import { extentOf } from "../../nodes/host/loss.ts";
-import { EXIT_REFUSED } from "../options.ts";
-import { type Access, AdminError, asFailure, EXIT_UNWELL } from "./access.ts";
-import { survey } from "./loss.ts";
-import {
-  type Cluster,
-  findMembers,
-  memberNamed,
-  type NodeStatus,
-  type ReachedMember,
-} from "../../cluster/client/members.ts";
+import type { Access } from "./access.ts";
+import { memberNamed, type Members } from "../../cluster/client/members.ts";
 import { counted, percent, print, report, say, size, table } from "./output.ts";
 
 export interface ChangeFlags {
@@ -24,13 +18,7 @@ export interface ChangeFlags {
   readonly dryRun?: boolean;
 }
 
-type Plan = PlanAnswer & { readonly act: { readonly member?: { readonly id: string } } };
-
-/** A plan examines every range and calls the new node, and a commit waits for a disk. */
-export const CHANGE_TIMEOUT_MS = 15_000;
-/** After so long the member's belief stands: the node may be alive, and only out of reach from here. */
-const DETECTION_MS_MAX = 30_000;
-const POLL_MS = 200;
+type Plan = Shape<"Plan">;
 
 export async function change(
   access: Access,
@@ -38,18 +26,18 @@ export async function change(
   { weight, zone, force, yes = false, dryRun = false }: ChangeFlags,
   subject: Pick<PlanFields, "node" | "url">,
 ): Promise<number> {
-  access.requireSecret();
-  const cluster = await findMembers(access);
+  const cluster = await access.members();
   if (subject.node !== undefined) memberNamed(cluster, subject.node);
   // A plan can be committed only by the member that made it.
   const planner = cluster.reached.find(({ id, status }) => status.ready && id !== subject.node) ??
     cluster.reached[0];
-  const timeoutMs = Math.max(access.timeoutMs, CHANGE_TIMEOUT_MS);
-  const post = (json: object) =>
-    access.ask<Plan>(planner.url, `/membership/${act}`, { method: "POST", json, timeoutMs });
-  const isDead = cluster.unreached.some(({ id }) => id === subject.node);
-  if (isDead && act !== "leave") await untilBelievedDown(access, planner, subject.node as string);
-  const answer = await post({ plan: true, ...subject, weight, zone, force }).catch(explainPlan);
+  const dead = cluster.unreached.find(({ id }) => id === subject.node)?.id;
+  if (dead !== undefined && act !== "leave" && planner.status.peers[dead]?.up) {
+    say(`${dead} does not answer: waiting until ${planner.id} has noticed that`);
+    await access.untilBelievedDown(planner.url, dead);
+  }
+  const answer = await access.plan(planner.url, act, { ...subject, weight, zone, force })
+    .catch(explainPlan);
   const { loss } = await survey(access, cluster);
   const warnings = [...waits(cluster, act, subject), ...awaited(loss, act, subject)];
   const plan = { ...answer, warnings: [...answer.warnings ?? [], ...warnings] };
@@ -60,7 +48,7 @@ export async function change(
     return 0;
   }
   if (!yes) await confirm(access.isJson ? lines : []);
-  await post({ planId: plan.planId }).catch(explainCommit);
+  await access.commit(planner.url, act, plan.planId).catch(explainCommit);
   report(access.isJson, { ...plan, committed: true }, [
     "Committed. The data moves in the background: `transfers --watch` follows it.",
     ...plan.lost === undefined ? [] : ["Then `accept-loss` makes the missing keys absent."],
@@ -68,23 +56,8 @@ export async function change(
   return 0;
 }
 
-/** A member refuses to remove a node that has just died, until its failure detector has noticed. */
-async function untilBelievedDown(
-  access: Access,
-  planner: ReachedMember,
-  id: string,
-): Promise<void> {
-  const deadline = performance.now() + DETECTION_MS_MAX;
-  let { peers } = planner.status;
-  if (peers[id]?.up) say(`${id} does not answer: waiting until ${planner.id} has noticed that`);
-  while (peers[id]?.up && performance.now() < deadline) {
-    await sleep(POLL_MS);
-    ({ peers } = await access.ask<NodeStatus>(planner.url, "/status"));
-  }
-}
-
 /** Warns of members that do not answer, because the transfers of their ranges may wait for them. */
-function waits({ unreached }: Cluster, act: ActName, { node }: PlanFields): string[] {
+function waits({ unreached }: Members, act: ActName, { node }: PlanFields): string[] {
   return unreached.filter(({ id }) => id !== node || act === "leave")
     .map(({ id }) => `${id} does not answer: transfers may wait until it is back or removed`);
 }
@@ -132,33 +105,33 @@ function describe(act: ActName, { node, url }: PlanFields, plan: Plan): string[]
 /** Throws unless the operator agrees. The question goes to standard error, with `lines` before it. */
 export async function confirm(lines: readonly string[]): Promise<void> {
   if (!Deno.stdin.isTerminal()) {
-    throw new AdminError(
+    throw new ClusterError(
+      "refused",
       "nothing has changed, as there is no terminal to ask in: give --yes to commit the plan, or " +
         "--dry-run to only see it",
-      EXIT_REFUSED,
     );
   }
   say(...lines, "Commit this plan? [y/N]");
   const line = new Uint8Array(1_024);
   const length = await Deno.stdin.read(line) ?? 0;
   if (/^y(es)?$/i.test(new TextDecoder().decode(line.subarray(0, length)).trim())) return;
-  throw new AdminError("cancelled: nothing has changed", EXIT_UNWELL);
+  throw new ClusterError("failed", "cancelled: nothing has changed");
 }
 
 /** A node of a release without `--force` only says that it does not know the field. */
 function explainPlan(error: unknown): never {
-  const { message, exitCode } = asFailure(error);
+  const { message, kind } = asFailure(error);
   if (!message.includes("unknown field 'force'")) throw error;
-  throw new AdminError(`${message}. Upgrade the nodes first: --force needs that`, exitCode);
+  throw new ClusterError(kind, `${message}. Upgrade the nodes first: --force needs that`);
 }
 
 /** Adds to the error of a commit whether the change may have been made. */
 function explainCommit(error: unknown): never {
-  const { message, exitCode, refusal } = asFailure(error);
-  const advice = refusal !== undefined && isPlanOutdated(refusal)
+  const { message, kind, code, request } = asFailure(error);
+  const advice = isPlanOutdated({ code })
     ? "Nothing has changed: run the command again for a new plan"
-    : refusal?.definite
+    : request?.definite
     ? "Nothing has changed"
     : "The plan may have been committed: look at `status`";
-  throw new AdminError(`${message}. ${advice}`, exitCode);
+  throw new ClusterError(kind, `${message}. ${advice}`);
 }

@@ -1,32 +1,15 @@
 /** `admin key K`: what each member stores of a key. It reads the disks, so it starts no read repair. */
+import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
+import { survey } from "../../cluster/client/loss.ts";
 import { utf8Length } from "../../lib/dynamo/requests/request_options.ts";
 import { KEY_BYTES_MAX } from "../../lib/dynamo/types/config.ts";
-import { EXIT_REFUSED } from "../options.ts";
-import { type Access, AdminError, asFailure, EXIT_UNWELL } from "./access.ts";
-import { survey } from "./loss.ts";
-import { findMembers } from "../../cluster/client/members.ts";
+import type { Shape } from "../../lib/node_api/routes.ts";
+import { type Access, EXIT_UNWELL } from "./access.ts";
 import { counted, report, size, table } from "./output.ts";
 
 const VALUE_CHARACTERS_SHOWN = 60;
 
-interface Place {
-  readonly partition: number;
-  readonly preferenceList: readonly { readonly id: string; readonly primary: boolean }[];
-}
-
-/** A version as `/debug/keys` shows it. */
-interface ShownVersion {
-  readonly value?: string;
-  readonly valueBase64?: string;
-  readonly contentType: string;
-  readonly dot: readonly [string, number];
-  readonly stampUs: number;
-}
-
-interface HeldRecord {
-  readonly siblings: readonly ShownVersion[];
-  readonly hintFor: readonly { readonly node: string }[];
-}
+type ShownVersion = Shape<"Version">;
 
 interface Holder {
   readonly id: string;
@@ -41,23 +24,20 @@ interface Holder {
 export async function showKey(access: Access, key: string): Promise<number> {
   if (["", ".", ".."].includes(key) || utf8Length(key) > KEY_BYTES_MAX) {
     const rule = `a key must have 1 to ${KEY_BYTES_MAX} bytes of UTF-8, and cannot be '.' or '..'`;
-    throw new AdminError(rule, EXIT_REFUSED);
+    throw new ClusterError("refused", rule);
   }
-  access.requireSecret();
   const { cluster: { members, reached }, view, loss } = await survey(
     access,
-    await findMembers(access),
+    await access.members(),
   );
-  const segment = encodeURIComponent(key);
-  const place = await access.ask<Place>(reached[0].url, `/ring/${segment}`, { isOpen: true });
+  const place = await access.ask(reached[0].url, "GET /ring/{key}", { key });
   const owners = place.preferenceList.filter(({ primary }) => primary).map(({ id }) => id);
   const answers = await Promise.all(members.map(async (member) => {
     if ("failure" in member) return [member.id, member.failure] as const;
-    const path = `/debug/keys/${segment}`;
-    return [member.id, await access.ask<HeldRecord>(member.url, path).catch(asFailure)] as const;
+    return [member.id, await access.record(member.url, key).catch(asFailure)] as const;
   }));
   const refusals = answers.map(([, answer]) => answer)
-    .filter((answer) => answer instanceof AdminError && answer.refusal?.status === 401);
+    .filter((answer) => answer instanceof ClusterError && answer.request?.status === 401);
   if (refusals.length === reached.length) throw refusals[0];
   const nodes = answers.map(([id, answer]) => holderOf(id, owners.includes(id), answer))
     .filter(({ owner, siblings }) => owner || siblings?.length !== 0)
@@ -76,15 +56,16 @@ export async function showKey(access: Access, key: string): Promise<number> {
   return consistent && !lost ? 0 : EXIT_UNWELL;
 }
 
-function holderOf(id: string, owner: boolean, answer: HeldRecord | AdminError): Holder {
-  if (answer instanceof AdminError) {
-    const lack = answer.refusal?.code === "absent"
-      ? { siblings: [], error: null }
-      : { siblings: null, error: answer.message };
-    return { id, owner, hintFor: [], ...lack };
+function holderOf(
+  id: string,
+  owner: boolean,
+  answer: Shape<"HeldRecord"> | null | ClusterError,
+): Holder {
+  if (answer instanceof ClusterError) {
+    return { id, owner, hintFor: [], siblings: null, error: answer.message };
   }
-  const hintFor = answer.hintFor.map(({ node }) => node);
-  return { id, owner, hintFor, siblings: answer.siblings, error: null };
+  const hintFor = answer?.hintFor.map(({ node }) => node) ?? [];
+  return { id, owner, hintFor, siblings: answer?.siblings ?? [], error: null };
 }
 
 /** Whether all owners answer and have the same versions, and that in words. */

@@ -1,25 +1,22 @@
 /**
  * `admin repair`: each member in turn compares its Merkle trees with its co-owners, and they exchange
- * what differs. One member at a time, so that the others keep their strength for clients.
+ * what differs. One member at a time, so that the others stay free for clients.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { ExchangeReport } from "../../lib/dynamo/types/admin.ts";
+import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
+import { survey } from "../../cluster/client/loss.ts";
+import type { NodeStatus, Shape } from "../../lib/node_api/routes.ts";
 import { duration } from "../duration.ts";
-import { EXIT_REFUSED } from "../options.ts";
 import { showProgress } from "../progress.ts";
-import { type Access, AdminError, asFailure, EXIT_UNWELL } from "./access.ts";
-import { lossFields, lossLines, survey } from "./loss.ts";
-import { findMembers, type NodeStatus } from "../../cluster/client/members.ts";
+import { type Access, EXIT_UNWELL } from "./access.ts";
+import { lossFields, lossLines } from "./loss.ts";
 import { counted, printable, report, table } from "./output.ts";
 
 const POLL_MS = 1_000;
 /** A comparison takes as long as the data needs. It is given up sooner if its node falls silent. */
 const COMPARISON_TIMEOUT_MS = 24 * 3_600_000;
 
-interface Comparison {
-  readonly exchanges: readonly ExchangeReport[];
-  readonly unreachable: readonly string[];
-}
+type Comparison = Shape<"AntiEntropy">;
 
 interface Outcome {
   readonly id: string;
@@ -32,21 +29,20 @@ interface Outcome {
 }
 
 export async function repair(access: Access): Promise<number> {
-  access.requireSecret();
-  const { cluster: { members }, loss } = await survey(access, await findMembers(access));
+  const { cluster: { members }, loss } = await survey(access, await access.members());
   const startedAtMs = performance.now();
   const nodes: Outcome[] = [];
-  const failures: AdminError[] = [];
+  const failures: ClusterError[] = [];
   for (const member of members) {
     showProgress(printable(`Repairing ${member.id} (${nodes.length + 1} of ${members.length})`));
     const answer = "failure" in member
       ? member.failure
       : await compare(access, member.url, member.status).catch(asFailure);
-    if (answer instanceof AdminError) failures.push(answer);
+    if (answer instanceof ClusterError) failures.push(answer);
     nodes.push(outcomeOf(member.id, answer));
   }
   // For example, the secret is wrong, or anti-entropy is switched off.
-  const refusal = failures.find(({ exitCode }) => exitCode === EXIT_REFUSED);
+  const refusal = failures.find(({ kind }) => kind === "refused");
   if (refusal !== undefined && failures.length === members.length) throw refusal;
   const complete = nodes.every(({ problems }) => problems.length === 0);
   const keysRepaired = nodes.reduce((sum, node) => sum + node.keysRepaired, 0);
@@ -71,26 +67,26 @@ export async function repair(access: Access): Promise<number> {
 async function compare(access: Access, url: string, status: NodeStatus): Promise<Comparison> {
   const look = async (signal?: AbortSignal) => {
     await sleep(POLL_MS, null, { signal });
-    return await access.ask<NodeStatus>(url, "/status", { isOpen: true, signal });
+    return await access.ask(url, "GET /status", { signal });
   };
   // A node builds its trees after each start, unless anti-entropy is switched off.
-  const hasTrees = status.config["antiEntropyIntervalMs"] !== 0;
+  const hasTrees = status.config.antiEntropyIntervalMs !== 0;
   while (hasTrees && status.ready && !status.antiEntropy.ready) status = await look();
   const over = new AbortController();
   const { signal } = over;
   const fallsSilent = async () => {
     for (;;) await look(signal);
   };
-  const order = { method: "POST", json: {}, timeoutMs: COMPARISON_TIMEOUT_MS, signal } as const;
+  const order = { body: {}, timeoutMs: COMPARISON_TIMEOUT_MS, signal };
   try {
-    return await Promise.race([access.ask<Comparison>(url, "/anti-entropy", order), fallsSilent()]);
+    return await Promise.race([access.ask(url, "POST /anti-entropy", order), fallsSilent()]);
   } finally {
     over.abort();
   }
 }
 
-function outcomeOf(id: string, answer: Comparison | AdminError): Outcome {
-  if (answer instanceof AdminError) {
+function outcomeOf(id: string, answer: Comparison | ClusterError): Outcome {
+  if (answer instanceof ClusterError) {
     return { id, ranges: 0, rangesDiffering: 0, keysRepaired: 0, problems: [answer.message] };
   }
   const { exchanges, unreachable } = answer;

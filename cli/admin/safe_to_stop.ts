@@ -4,22 +4,16 @@
  * Only owners count. A sloppy quorum would take writes with stand-ins, but a stand-in has none of the
  * older data, so a read with it could miss an acknowledged write.
  */
+import { survey } from "../../cluster/client/loss.ts";
 import { type ClusterView, shortfallWithout } from "../../lib/dynamo/health.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { type Access, EXIT_UNWELL } from "./access.ts";
-import { survey } from "./loss.ts";
-import {
-  type Cluster,
-  cutOffFrom,
-  findMembers,
-  memberNamed,
-} from "../../cluster/client/members.ts";
+import { cutOffFrom, memberNamed, type Members } from "../../cluster/client/members.ts";
 import { counted, percent, report } from "./output.ts";
 import { readTransfers, type Transfers } from "./transfers.ts";
 
 export async function safeToStop(access: Access, id: NodeId): Promise<number> {
-  access.requireSecret();
-  const { cluster, view } = await survey(access, await findMembers(access));
+  const { cluster, view } = await survey(access, await access.members());
   memberNamed(cluster, id);
   const reasons = whyNotSafe(id, cluster, view, await readTransfers(access, cluster));
   const safe = reasons.length === 0;
@@ -35,7 +29,7 @@ export async function safeToStop(access: Access, id: NodeId): Promise<number> {
 /** Empty if it is safe. */
 export function whyNotSafe(
   id: NodeId,
-  cluster: Cluster,
+  cluster: Members,
   view: ClusterView,
   transfers: Pick<Transfers, "done" | "left">,
 ): string[] {
@@ -65,7 +59,7 @@ export function whyNotSafe(
   return reasons;
 }
 
-function whyNoQuorums(id: NodeId, cluster: Cluster, view: ClusterView): string[] {
+function whyNoQuorums(id: NodeId, cluster: Members, view: ClusterView): string[] {
   const { config } = cluster.reached[0].status;
   const shortfall = shortfallWithout(id, view, config);
   if (shortfall === null) return [];

@@ -1,12 +1,14 @@
 /** `admin status`: a row for each member, and whether the cluster is healthy. */
+import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
+import { survey } from "../../cluster/client/loss.ts";
 import { whyUnhealthy } from "../../lib/dynamo/health.ts";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
-import { type Access, AdminError, asFailure, EXIT_UNWELL } from "./access.ts";
-import { lossFields, lossLines, survey } from "./loss.ts";
+import { type Access, EXIT_UNWELL } from "./access.ts";
+import { lossFields, lossLines } from "./loss.ts";
 import {
-  type Cluster,
   cutOffFrom,
   findMembers,
+  type Members,
   type ReachedMember,
 } from "../../cluster/client/members.ts";
 import { counted, percent, report, size, table } from "./output.ts";
@@ -28,11 +30,11 @@ interface Row {
 }
 
 export async function status(access: Access): Promise<number> {
-  const found = await findMembers(access).catch((error) => {
+  const found = await findMembers(access, access.urls).catch((error) => {
     // A script that reads the object gets one also when the whole cluster is down.
-    const { exitCode, message } = asFailure(error);
+    const { kind, message } = asFailure(error);
     const nothing = { healthy: false, nodes: [], error: message };
-    if (exitCode === EXIT_UNWELL) report(access.isJson, nothing, []);
+    if (kind !== "refused") report(access.isJson, nothing, []);
     throw error;
   });
   const { cluster, view, loss } = await survey(access, found);
@@ -69,32 +71,30 @@ export async function status(access: Access): Promise<number> {
 /** Empty without a secret. Throws if no member accepts the secret. */
 async function transfersOf(
   access: Access,
-  { reached }: Cluster,
-): Promise<Map<string, TransfersState | AdminError>> {
-  if (access.secret === null) return new Map();
-  const answers = await Promise.all(reached.map(async ({ id, url }) => {
-    const answer = await access.ask<TransfersState>(url, "/membership/transfers").catch(asFailure);
-    return [id, answer] as const;
-  }));
-  if (answers.every(([, answer]) => refusesSecret(answer))) throw answers[0]?.[1];
-  return new Map(answers);
+  { reached }: Members,
+): Promise<Map<string, TransfersState | ClusterError>> {
+  if (access.secret === undefined) return new Map();
+  const answers = await access.askEach(reached, "GET /membership/transfers");
+  if ([...answers.values()].every(refusesSecret)) throw answers.get(reached[0].id);
+  return answers;
 }
 
 function refusesSecret(answer: unknown): boolean {
-  return answer instanceof AdminError && answer.refusal?.status === 401;
+  return answer instanceof ClusterError && answer.request?.status === 401;
 }
 
 async function stateOf(
   access: Access,
   member: ReachedMember,
-  cluster: Cluster,
-  transfers: TransfersState | AdminError | undefined,
+  cluster: Members,
+  transfers: TransfersState | ClusterError | undefined,
 ): Promise<Omit<Row, "id" | "url" | "share">> {
-  const { ready, recovery, version, keys, hints, bytesOnDisk } = member.status;
+  // Only the releases 0.1.0 do not tell their version.
+  const { ready, recovery, version = "0.1.0", keys, hints, bytesOnDisk } = member.status;
   const warnings = [...member.status.warnings];
   if (!ready) {
-    const answer = await access.ask(member.url, "/ready", { isOpen: true }).catch(asFailure);
-    const why = answer instanceof AdminError ? answer.refusal?.message ?? answer.message : null;
+    const answer = await access.ask(member.url, "GET /ready").catch(asFailure);
+    const why = answer instanceof ClusterError ? answer.request?.message ?? answer.message : null;
     if (why !== null && !warnings.includes(why)) warnings.unshift(why);
   }
   if (recovery.status !== "settled") {

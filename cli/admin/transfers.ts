@@ -1,10 +1,12 @@
 /** `admin transfers`: how far the data has moved after a change of the membership. */
 import { setTimeout as sleep } from "node:timers/promises";
+import { ClusterError } from "../../cluster/client/cluster_error.ts";
+import { survey } from "../../cluster/client/loss.ts";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
 import { duration } from "../duration.ts";
-import { type Access, AdminError, asFailure, EXIT_UNWELL } from "./access.ts";
-import { lossFields, lossLines, survey } from "./loss.ts";
-import { type Cluster, findAgain, findMembers } from "../../cluster/client/members.ts";
+import { type Access, EXIT_UNWELL } from "./access.ts";
+import { lossFields, lossLines } from "./loss.ts";
+import { findAgain, type Members } from "../../cluster/client/members.ts";
 import { counted, report, table } from "./output.ts";
 
 const POLL_MS = 500;
@@ -25,15 +27,11 @@ export interface Transfers {
 }
 
 /** Asks every member, as only a receiver knows its progress, and others may not know of a change yet. */
-export async function readTransfers(access: Access, cluster: Cluster): Promise<Transfers> {
-  const answers = await Promise.all(
-    cluster.reached.map(({ url }) =>
-      access.ask<TransfersState>(url, "/membership/transfers").catch(asFailure)
-    ),
-  );
-  const states = answers.filter((each): each is TransfersState => !(each instanceof AdminError));
-  if (states.length === 0) throw answers[0];
-  const silent = cluster.reached.filter((_, i) => answers[i] instanceof AdminError);
+export async function readTransfers(access: Access, cluster: Members): Promise<Transfers> {
+  const answers = await access.askEach(cluster.reached, "GET /membership/transfers");
+  const states = [...answers.values()].flatMap((each) => each instanceof ClusterError ? [] : each);
+  if (states.length === 0) throw answers.get(cluster.reached[0].id);
+  const silent = cluster.reached.filter(({ id }) => answers.get(id) instanceof ClusterError);
   const left = Math.max(...states.map((state) => state.left));
   const leaving = cluster.members.filter(({ isLeaving }) => isLeaving).map(({ id }) => id);
   const receivers = new Set(states.flatMap(({ moves }) => moves.map(({ to }) => to)));
@@ -52,8 +50,7 @@ export async function transfers(
   access: Access,
   { watch = false }: { readonly watch?: boolean },
 ): Promise<number> {
-  access.requireSecret();
-  const cluster = await findMembers(access);
+  const cluster = await access.members();
   if (watch) return await follow(access, cluster);
   const state = await readTransfers(access, cluster);
   const { loss } = await survey(access, cluster);
@@ -71,7 +68,7 @@ export async function transfers(
 }
 
 /** Prints a line for each change until all transfers are done. */
-async function follow(access: Access, cluster: Cluster): Promise<number> {
+async function follow(access: Access, cluster: Members): Promise<number> {
   let start = { left: -1, atMs: 0 };
   let last = { left: 0, facts: "", atMs: 0 };
   for (;;) {

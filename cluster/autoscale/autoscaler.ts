@@ -1,5 +1,5 @@
 /**
- * Runs the autoscaler of `lib/autoscale` on a launched cluster: takes samples, asks for a wish, and
+ * Runs the autoscaler of `lib/autoscale` on a launched cluster: takes samples, asks for the desired size, and
  * changes the membership by plan and commit, as an operator would. It stores nothing, so a launcher that
  * starts again only has to continue the change that was committed.
  */
@@ -7,9 +7,9 @@ import { decide } from "../../lib/autoscale/decide.ts";
 import type { AutoscaleSettings, LiveDecision } from "../../lib/autoscale/live_settings.ts";
 import { historyMs, type Policy, policyProblem } from "../../lib/autoscale/policy.ts";
 import type { Sample } from "../../lib/autoscale/signal.ts";
-import { whilePlansAreOutdated } from "../../lib/client/membership_client.ts";
+import { whilePlansAreOutdated } from "../../lib/client/node_requests.ts";
 import type { Member } from "../../lib/dynamo/types/ids.ts";
-import { pollDelay } from "../launcher/decommissions.ts";
+import { pollDelay } from "../client/cluster_client.ts";
 import { LaunchError } from "../launcher/launch_error.ts";
 import { LoadSampler } from "./load_sampler.ts";
 import type { ChangeRequest } from "../launcher/membership.ts";
@@ -17,7 +17,13 @@ import type { RunningCluster } from "../launcher/running_cluster.ts";
 
 export type ScaledCluster = Pick<
   RunningCluster,
-  "initialConfig" | "nodes" | "transfers" | "planChange" | "commitChange" | "discardChange"
+  | "initialConfig"
+  | "client"
+  | "nodes"
+  | "transfers"
+  | "planChange"
+  | "commitChange"
+  | "discardChange"
 >;
 
 const SAMPLE_MS = 1_000;
@@ -40,12 +46,11 @@ export class Autoscaler {
     private readonly cluster: ScaledCluster,
     readonly settings: AutoscaleSettings,
     private readonly onDecision: (decision: LiveDecision) => void,
-    fetchFrom: typeof fetch = fetch,
   ) {
     this.policy = { ...settings, n: cluster.initialConfig.config.n };
     const problem = policyProblem(this.policy);
     if (problem !== null) throw new LaunchError("refused", problem);
-    this.running = this.run(new LoadSampler(cluster, fetchFrom));
+    this.running = this.run(new LoadSampler(cluster));
   }
 
   /** Commits nothing more. The cluster completes a change that was committed. */

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { AUTOSCALE_DEFAULTS, type LiveDecision } from "../../lib/autoscale/live_settings.ts";
 import { FakeCluster } from "../../tests/fake_cluster.ts";
 import { until } from "../../tests/live_cluster.ts";
+import { ClusterClient } from "../client/cluster_client.ts";
 import { Autoscaler } from "./autoscaler.ts";
 import { LaunchError } from "../launcher/launch_error.ts";
 import { LoadSampler } from "./load_sampler.ts";
@@ -28,8 +29,8 @@ function nodesWith(
 }
 
 Deno.test("a sample charges the offered requests to the replicas, wherever they arrive", async () => {
-  const cluster = new FakeCluster({ nodes: 4 });
-  const sampler = new LoadSampler(cluster, nodesWith([[100, 60], [0, 60], [0, 180]]));
+  const cluster = new FakeCluster({ nodes: 4 }, nodesWith([[100, 60], [0, 60], [0, 180]]));
+  const sampler = new LoadSampler(cluster);
   assert.deepEqual((await sampler.sample()).sample.offeredPerSecond, {});
   cluster.left = 1;
   const { sample } = await sampler.sample();
@@ -42,8 +43,8 @@ Deno.test("a sample charges the offered requests to the replicas, wherever they 
 async function overloaded(cluster: FakeCluster, dryRun: boolean, count: number) {
   const decisions: LiveDecision[] = [];
   const settings = { ...AUTOSCALE_DEFAULTS, nodesMin: 4, nodesMax: 6, dryRun };
-  const nodes = nodesWith(cluster.nodes.map(() => [2_000, 6_000]));
-  const autoscaler = new Autoscaler(cluster, settings, (each) => decisions.push(each), nodes);
+  cluster.client = new ClusterClient({ fetch: nodesWith(cluster.nodes.map(() => [2_000, 6_000])) });
+  const autoscaler = new Autoscaler(cluster, settings, (each) => decisions.push(each));
   await until("it decides", () => decisions.length >= count).finally(() => autoscaler.stop());
   assert.equal(decisions[0]?.wish, 6);
   return decisions;

@@ -6,32 +6,19 @@
  * client's choice of address, makes a node stand out.
  */
 import type { Sample } from "../../lib/autoscale/signal.ts";
-import { askForJson } from "../../lib/client/node_requests.ts";
 import type { Member, NodeId } from "../../lib/dynamo/types/ids.ts";
+import type { NodeStatus } from "../../lib/node_api/routes.ts";
+import { ClusterError } from "../client/cluster_error.ts";
 import type { RunningCluster } from "../launcher/running_cluster.ts";
-
-/** The part of `GET /status` that is used. */
-interface Status {
-  readonly pid: number;
-  readonly uptimeMs: number;
-  readonly ready: boolean;
-  readonly recovery: { readonly status: string };
-  readonly peers: Readonly<Record<NodeId, { readonly up: boolean }>>;
-  /** A node of an earlier release does not count these. */
-  readonly requests: { readonly offered?: number; readonly asReplica?: number };
-}
 
 const STATUS_TIMEOUT_MS = 3_000;
 
 export class LoadSampler {
-  private last = new Map<NodeId, Status>();
+  private last = new Map<NodeId, NodeStatus>();
 
-  constructor(
-    private readonly cluster: Pick<RunningCluster, "nodes" | "transfers">,
-    private readonly fetchFrom: typeof fetch,
-  ) {}
+  constructor(private readonly cluster: Pick<RunningCluster, "client" | "nodes" | "transfers">) {}
 
-  /** Rates count from the previous call. Throws `LaunchError` if no member answers. */
+  /** Rates count from the previous call. Throws `ClusterError` if no member answers. */
   async sample(): Promise<{ sample: Sample; members: readonly Member[] }> {
     const view = await this.cluster.transfers();
     const members = view.members.filter(({ memberStatus }) => memberStatus === "member");
@@ -57,20 +44,19 @@ export class LoadSampler {
   }
 
   /** A node that does not answer has no entry. */
-  private async statusesOf(nodes: readonly Member[]): Promise<Map<NodeId, Status>> {
-    const statuses = new Map<NodeId, Status>();
-    await Promise.allSettled(nodes.map(async ({ id, url }) => {
-      const request = { url: `${url}/status`, timeoutMs: STATUS_TIMEOUT_MS };
-      statuses.set(id, await askForJson<Status>(request, this.fetchFrom));
-    }));
-    return statuses;
+  private async statusesOf(nodes: readonly Member[]): Promise<Map<NodeId, NodeStatus>> {
+    const answers = await this.cluster.client
+      .askEach(nodes, "GET /status", { timeoutMs: STATUS_TIMEOUT_MS });
+    return new Map(
+      [...answers].flatMap(([id, each]) => each instanceof ClusterError ? [] : [[id, each]]),
+    );
   }
 }
 
 function offeredTo(
   members: readonly NodeId[],
-  statuses: ReadonlyMap<NodeId, Status>,
-  earlier: ReadonlyMap<NodeId, Status>,
+  statuses: ReadonlyMap<NodeId, NodeStatus>,
+  earlier: ReadonlyMap<NodeId, NodeStatus>,
 ): Record<NodeId, number> {
   const rates = [...statuses].flatMap(([id, now]) => {
     const before = earlier.get(id);
@@ -78,7 +64,7 @@ function offeredTo(
     if (before === undefined || before.pid !== now.pid || now.uptimeMs <= before.uptimeMs) {
       return [];
     }
-    const rateOf = (name: keyof Status["requests"]) =>
+    const rateOf = (name: "offered" | "asReplica") =>
       Math.max(0, (now.requests[name] ?? 0) - (before.requests[name] ?? 0)) * 1_000 /
       (now.uptimeMs - before.uptimeMs);
     return [{ id, offered: rateOf("offered"), work: rateOf("asReplica") }];

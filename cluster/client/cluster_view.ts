@@ -1,32 +1,15 @@
 /**
- * What each node of a running cluster stores and knows. Tests, the soak and experiments use it to check
- * the nodes' disks rather than a quorum's answers.
+ * What each running node of a supervised cluster stores and knows. Tests, the soak and live scenarios use
+ * it to check the nodes' disks rather than a quorum's answers.
  */
-import { askForJson, NodeError } from "../../lib/client/node_requests.ts";
-import type { MemberReport } from "../../lib/dynamo/health.ts";
+import type { Position } from "../../lib/dynamo/ring/position.ts";
 import { Ring } from "../../lib/dynamo/ring/ring.ts";
-import type { RingMember, RingState } from "../../lib/dynamo/ring/ring_state.ts";
-import type {
-  AntiEntropyState,
-  ExchangeReport,
-  TransfersState,
-} from "../../lib/dynamo/types/admin.ts";
 import type { MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
-import { readSecret } from "../../nodes/system/secret.ts";
-import type { MethodTraffic } from "../../nodes/rpc/traffic.ts";
-import type { RunningCluster } from "../launcher/launcher.ts";
-
-/** The part of `GET /status` that shows failures and repairs. */
-interface NodeView extends MemberReport {
-  readonly id: NodeId;
-  readonly dataId: string;
-  readonly keys: number;
-  readonly hints: Readonly<Record<NodeId, number>>;
-  readonly peers: Readonly<Record<NodeId, { readonly up: boolean; readonly phi: number | null }>>;
-  readonly antiEntropy: AntiEntropyState;
-  readonly traffic: Readonly<Record<string, MethodTraffic>>;
-  readonly counters: Readonly<Record<string, number>>;
-}
+import type { NodeApi, NodeStatus, Shape } from "../../lib/node_api/routes.ts";
+import { type ClusterClient, type NodeAddress, ringStateOf } from "./cluster_client.ts";
+import { asFailure, ClusterError } from "./cluster_error.ts";
+import { acceptOnOwners, type Survey, survey } from "./loss.ts";
+import { findMembers } from "./members.ts";
 
 /** The membership as one node knows it. */
 export interface MembershipView {
@@ -38,59 +21,30 @@ export interface MembershipView {
   readonly isMoving: boolean;
 }
 
-/** The part of `GET /ring` that is needed to build a `Ring`. */
-interface RingTable extends Omit<RingState, "members"> {
-  readonly n: number;
-  readonly members: readonly (RingMember & { readonly memberStatus: MemberStatus })[];
-}
-
-interface HeldVersion {
-  readonly value?: string;
-  readonly valueBase64?: string;
-  readonly deleted?: true;
-  readonly clock: readonly (readonly [string, number])[];
-  readonly dot: readonly [string, number];
-  readonly dots?: readonly (readonly [string, number])[];
-  readonly contentType?: string;
-  readonly stampUs?: number;
-}
-
-export interface HeldRecord {
-  readonly key: string;
-  readonly primary: boolean;
-  readonly actor: string | null;
-  readonly hintFor: readonly { readonly node: NodeId; readonly sinceMs: number }[];
-  readonly siblings: readonly HeldVersion[];
-}
+export type HeldRecord = Shape<"HeldRecord">;
 
 interface HeldKeys {
-  readonly keys: readonly string[];
-  readonly hints: readonly { readonly key: string; readonly for: readonly NodeId[] }[];
+  readonly keys: string[];
+  readonly hints: { readonly key: string; readonly for: readonly NodeId[] }[];
 }
 
-interface RequestedExchanges extends AntiEntropyState {
-  readonly exchanges: readonly ExchangeReport[];
-  readonly unreachable: readonly NodeId[];
+interface ViewedCluster {
+  readonly client: ClusterClient;
+  readonly nodes: readonly (NodeAddress & { readonly state: string })[];
+  node(id: NodeId): NodeAddress;
 }
 
-type ViewedCluster = Pick<RunningCluster, "nodes" | "node" | "secretFile">;
-
-const REQUEST_TIMEOUT_MS = 10_000;
 const PAGE_KEYS = 1_000;
 
 export class ClusterView {
-  private constructor(
-    private readonly cluster: ViewedCluster,
-    private readonly secret: string,
-    private readonly ring: { readonly ring: Ring } | undefined,
-  ) {}
+  private readonly client: ClusterClient;
 
-  /** `ring`: the current ring, if the caller follows it. Then no node is asked for a key's primaries. */
-  static async of(
-    cluster: ViewedCluster,
-    ring?: { readonly ring: Ring },
-  ): Promise<ClusterView> {
-    return new ClusterView(cluster, await readSecret(cluster.secretFile), ring);
+  /** `followed`: the current ring, if the caller follows it. Then no node is asked for primaries. */
+  constructor(
+    private readonly cluster: ViewedCluster,
+    private readonly followed?: { readonly ring: Ring },
+  ) {
+    this.client = cluster.client;
   }
 
   /** The nodes that are running now. */
@@ -98,8 +52,8 @@ export class ClusterView {
     return this.cluster.nodes.filter(({ state }) => state === "running").map(({ id }) => id);
   }
 
-  async status(id: NodeId): Promise<NodeView> {
-    return await this.ask<NodeView>(id, "/status");
+  async status(id: NodeId): Promise<NodeStatus> {
+    return await this.client.ask(this.cluster.node(id), "GET /status");
   }
 
   /** The number of hints that all running nodes hold. */
@@ -118,91 +72,80 @@ export class ClusterView {
 
   /** The membership as the node knows it, and the ring that follows from it. */
   async membership(id: NodeId): Promise<MembershipView> {
-    const [table, transfers] = await Promise.all([
-      this.ask<RingTable>(id, "/ring"),
-      this.ask<TransfersState>(id, "/membership/transfers"),
+    const node = this.cluster.node(id);
+    const [ring, transfers] = await Promise.all([
+      this.client.ask(node, "GET /ring"),
+      this.client.transfers(node),
     ]);
-    const { partitioning, partitions, tokens, segments, n } = table;
-    const members = table.members.filter(({ memberStatus }) => memberStatus === "member")
-      .map(({ id, weight, zone }) => zone === undefined ? { id, weight } : { id, weight, zone });
-    const state = { partitioning, partitions, tokens, members };
     return {
       node: id,
       memberStatuses: new Map(transfers.members.map((each) => [each.id, each.memberStatus])),
-      ring: new Ring(segments === undefined ? state : { ...state, segments }, n),
+      ring: new Ring(ringStateOf(ring), ring.n),
       isMoving: transfers.left > 0 || transfers.orphanedReplicas,
     };
   }
 
   /** The node's own record of the key; null if it has none. */
   async record(id: NodeId, key: string): Promise<HeldRecord | null> {
-    try {
-      return await this.ask<HeldRecord>(id, `/debug/keys/${encodeURIComponent(key)}`);
-    } catch (error) {
-      const { cause } = error as Error;
-      if (cause instanceof NodeError && cause.status === 404) return null;
-      throw error;
-    }
+    return await this.client.record(this.cluster.node(id), key);
   }
 
   /** Every key that the node stores. Keys stored as hints for other nodes are listed separately. */
   async keys(id: NodeId): Promise<HeldKeys> {
-    const keys: string[] = [];
-    const hints: { key: string; for: NodeId[] }[] = [];
-    let after = "";
-    for (;;) {
-      const page = await this.ask<{
-        keys: { key: string }[];
-        hints: { key: string; for: { node: NodeId }[] }[];
-        next: string | null;
-      }>(id, `/debug/keys?limit=${PAGE_KEYS}${after}`);
-      keys.push(...page.keys.map(({ key }) => key));
-      hints.push(...page.hints.map((each) => ({
-        key: each.key,
-        for: each.for.map(({ node }) => node),
-      })));
-      if (page.next === null) return { keys, hints };
-      after = `&after=${encodeURIComponent(page.next)}`;
+    const held: HeldKeys = { keys: [], hints: [] };
+    for (let query: NodeApi["GET /debug/keys"]["query"] = { limit: PAGE_KEYS };;) {
+      const page: Shape<"KeyPage"> = await this.client
+        .ask(this.cluster.node(id), "GET /debug/keys", { query });
+      held.keys.push(...page.keys.map(({ key }) => key));
+      for (const hint of page.hints) {
+        held.hints.push({ key: hint.key, for: hint.for.map(({ node }) => node) });
+      }
+      if (page.next === null) return held;
+      query = { ...query, after: page.next };
     }
   }
 
   /** A key's primaries, as the followed ring or else the first running node knows them. */
   async primaries(key: string): Promise<readonly NodeId[]> {
-    if (this.ring !== undefined) return this.ring.ring.primariesOfKey(key);
+    if (this.followed !== undefined) return this.followed.ring.primariesOfKey(key);
     const [running] = this.running;
     if (running === undefined) throw new Error("Cannot find a key's primaries: no node is running");
-    const { preferenceList } = await this.ask<{
-      preferenceList: { id: NodeId; primary: boolean }[];
-    }>(running, `/ring/${encodeURIComponent(key)}`);
-    return preferenceList.filter(({ primary }) => primary).map(({ id }) => id);
+    const place = await this.client.ask(this.cluster.node(running), "GET /ring/{key}", { key });
+    return place.preferenceList.filter(({ primary }) => primary).map(({ id }) => id);
   }
 
   /** Compares a node with its co-owners, or pauses or resumes anti-entropy. Resolves when done. */
   async antiEntropy(
     id: NodeId,
-    request: { readonly range?: number; readonly key?: string; readonly pause?: boolean } = {},
-  ): Promise<RequestedExchanges> {
-    // Comparing equal replicas again changes nothing.
-    const call = { method: "POST", json: request, isIdempotent: true } as const;
-    return await this.ask<RequestedExchanges>(id, "/anti-entropy", call);
+    body: NodeApi["POST /anti-entropy"]["body"] = {},
+  ): Promise<Shape<"AntiEntropy">> {
+    return await this.client.ask(this.cluster.node(id), "POST /anti-entropy", { body });
   }
 
-  private async ask<T>(
-    id: NodeId,
-    path: string,
-    call: { readonly method?: "POST"; readonly json?: unknown; readonly isIdempotent?: true } = {},
-  ): Promise<T> {
-    const url = `${this.cluster.node(id).url}${path}`;
-    try {
-      return await askForJson<T>({
-        ...call,
-        url,
-        secret: this.secret,
-        timeoutMs: REQUEST_TIMEOUT_MS,
-      });
-    } catch (cause) {
-      throw new Error(`Cannot get ${path} from node ${id}: ${(cause as Error).message}`, { cause });
-    }
+  /** The starts of the lost ranges. */
+  async lostRanges(): Promise<readonly Position[]> {
+    return (await this.survey())?.loss.starts ?? [];
+  }
+
+  /** Does what `admin accept-loss` does, once. Returns the number of ranges that were lost. */
+  async acceptLoss(): Promise<number> {
+    const found = await this.survey();
+    if (found !== null) await acceptOnOwners(this.client, found.cluster, found.loss.starts);
+    return found?.loss.starts.length ?? 0;
+  }
+
+  /** Null while no member answers, or the members disagree about the ring. */
+  private async survey(): Promise<Survey | null> {
+    const { up = [], down = [] } = Object.groupBy(
+      this.cluster.nodes,
+      ({ state }) => state === "running" ? "up" : "down",
+    );
+    const urlsOf = (nodes: readonly NodeAddress[]) => nodes.map(({ url }) => url);
+    const found = await findMembers(this.client, urlsOf(up), urlsOf(down))
+      .then((members) => survey(this.client, members)).catch(asFailure);
+    if (found instanceof ClusterError) return null;
+    const versions = new Set(found.cluster.reached.map(({ status }) => status.ringVersion));
+    return versions.size === 1 ? found : null;
   }
 }
 

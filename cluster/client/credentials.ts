@@ -1,48 +1,55 @@
-/** The token and the CA of a load, from files or the environment. No message shows their content. */
-import type { Access } from "../../lib/experiments/load/target.ts";
-import { directFetch } from "../../nodes/client/direct_fetch.ts";
+/** Reads the secret, the token and the CA that a command was given. No message shows their content. */
 import { secretsIn, validateSecrets } from "../../nodes/system/secret.ts";
+import { ClusterError } from "./cluster_error.ts";
 
-export const TOKEN_VARIABLE = "DYNAMO_KV_TOKEN";
+/** Each credential comes from the flag's file, the variable `VARIABLE_FILE`'s file, or the variable. */
+const SOURCES = {
+  secret: { flag: "--secret-file", variable: "DYNAMO_SECRET" },
+  token: { flag: "--kv-token-file", variable: "DYNAMO_KV_TOKEN" },
+} as const;
 
-/** Throws {@link RangeError} for a file that cannot be read or used. */
-export function readAccess(tokenFile: string | undefined, caFile: string | undefined): Access {
-  const { token, ca } = readCredentials(tokenFile, caFile);
-  return {
-    token,
-    isTokenForAnyServer: tokenFile !== undefined,
-    // Deno's own `fetch` refuses a self-signed certificate, and would hand the token to a proxy.
-    fetch: token === undefined && ca === undefined ? fetch : directFetch(ca),
-  };
-}
+export const TOKEN_VARIABLE = SOURCES.token.variable;
 
-/** Throws {@link RangeError} for a file that cannot be read or used. */
-export function readCredentials(
-  tokenFile: string | undefined,
-  caFile: string | undefined,
-): { readonly token: string | undefined; readonly ca: string | undefined } {
-  const file = tokenFile ?? (Deno.env.get(`${TOKEN_VARIABLE}_FILE`) || undefined);
+/**
+ * The credential to send, or undefined if none was given. While a cluster changes a credential its file
+ * has two, and the first is sent. Throws {@link ClusterError}.
+ */
+export function readCredential(name: keyof typeof SOURCES, given?: string): string | undefined {
+  const { flag, variable } = SOURCES[name];
+  const file = given ?? (Deno.env.get(`${variable}_FILE`) || undefined);
   const text = file === undefined
-    ? Deno.env.get(TOKEN_VARIABLE) || undefined
-    : readFile(tokenFile === undefined ? `${TOKEN_VARIABLE}_FILE` : "--kv-token-file", file);
-  const invalid = text === undefined ? null : validateSecrets(text);
-  if (invalid !== null) {
-    throw new RangeError(`${file ?? TOKEN_VARIABLE} must contain a valid token: ${invalid}`);
-  }
-  const token = text === undefined ? undefined : secretsIn(text)[0];
-  const ca = caFile === undefined ? undefined : readFile("--ca", caFile);
-  if (ca !== undefined && !ca.includes("-----BEGIN CERTIFICATE-----")) {
-    throw new RangeError(`--ca must be a PEM file: ${caFile} has no BEGIN CERTIFICATE line`);
-  }
-  return { token, ca };
+    ? Deno.env.get(variable) || undefined
+    : readFile(given === undefined ? `${variable}_FILE` : flag, file);
+  if (text === undefined) return undefined;
+  const invalid = validateSecrets(text);
+  if (invalid === null) return secretsIn(text)[0];
+  throw new ClusterError("refused", `${file ?? variable} must contain a valid ${name}: ${invalid}`);
 }
 
-function readFile(flag: string, path: string): string {
+/** Throws {@link ClusterError} unless a secret was given. */
+export function requireSecret(secret: string | undefined): string {
+  if (secret !== undefined) return secret;
+  const sources = "--secret-file, DYNAMO_SECRET or DYNAMO_SECRET_FILE";
+  throw new ClusterError("refused", `this needs the cluster's secret: give ${sources}`);
+}
+
+/** The certificates of `--ca`, as PEM. Throws {@link ClusterError}. */
+export function readCa(file: string | undefined): string | undefined {
+  if (file === undefined) return undefined;
+  const text = readFile("--ca", file);
+  if (text.includes("-----BEGIN CERTIFICATE-----")) return text;
+  throw new ClusterError(
+    "refused",
+    `--ca must be a PEM file: ${file} has no BEGIN CERTIFICATE line`,
+  );
+}
+
+function readFile(source: string, path: string): string {
   try {
     return Deno.readTextFileSync(path);
   } catch (error) {
-    // Without the path, which may be the token itself, given by mistake.
+    // The path is left out, because it may be the credential itself, given by mistake.
     const [reason] = (error as Error).message.split(":");
-    throw new RangeError(`${flag} must name a file that can be read: ${reason}`);
+    throw new ClusterError("refused", `${source} must name a file that can be read: ${reason}`);
   }
 }

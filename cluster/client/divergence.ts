@@ -7,20 +7,17 @@
  * moment. A leaf therefore counts only if it differed at the look before too, and one of its replicas
  * has not changed since.
  */
+import type { Shape } from "../../lib/node_api/routes.ts";
+import type { ClusterClient } from "./cluster_client.ts";
 
-/** The answer to `GET /anti-entropy/trees`. */
-export interface NodeTrees {
-  readonly grid: string;
-  readonly ranges: readonly (readonly [range: number, root: string])[];
-  readonly leaves: readonly (readonly [range: number, leaf: number, hash: string])[];
-}
+type NodeTrees = Shape<"Trees">;
 
-/** Reads the trees of the node at a URL, with the leaves of some ranges. */
-type ReadTrees = (url: string, leavesOf: readonly number[]) => Promise<NodeTrees>;
+/** Trees are read every second. */
+const TIMEOUT_MS = 900;
 
-/** Where more hashes have to be read, looks are rarer: one second for each so many. */
+/** Large trees are read less often: one look is skipped for each this many hashes. */
 const HASHES_PER_LOOK = 20_000;
-/** Differing ranges whose leaves are read. Of more, these are a sample. */
+/** Differing ranges whose leaves are read. If more ranges differ, this many are sampled. */
 const RANGES_READ_MAX = 32;
 
 type Hashes = ReadonlyMap<string, string>;
@@ -31,7 +28,7 @@ export class DivergenceWatch {
   private last: number | null = null;
   private looksToSkip = 0;
 
-  constructor(private readonly read: ReadTrees) {}
+  constructor(private readonly client: Pick<ClusterClient, "ask">) {}
 
   /** The number of keys that differ on the nodes at these URLs; null if no two nodes have trees to compare. */
   async look(nodes: readonly string[]): Promise<number | null> {
@@ -79,7 +76,10 @@ export class DivergenceWatch {
     nodes: readonly string[],
     leavesOf: readonly number[],
   ): Promise<Map<string, NodeTrees>> {
-    const answers = await Promise.allSettled(nodes.map((node) => this.read(node, leavesOf)));
+    const question = { query: { leavesOf: leavesOf.join() }, timeoutMs: TIMEOUT_MS };
+    const answers = await Promise.allSettled(
+      nodes.map((node) => this.client.ask(node, "GET /anti-entropy/trees", question)),
+    );
     const trees = answers.flatMap((answer, i) =>
       answer.status === "fulfilled" ? [[nodes[i] as string, answer.value] as const] : []
     );

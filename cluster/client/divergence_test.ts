@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
-import { DivergenceWatch, type NodeTrees } from "./divergence.ts";
+import type { ClusterClient } from "./cluster_client.ts";
+import { DivergenceWatch } from "./divergence.ts";
 
 /** Nodes whose leaves the test sets, as `range/leaf` and hash. */
 function watched(nodes: Record<string, Record<string, string> | null>, ranges = [0, 1]) {
   const asked: (readonly number[])[] = [];
-  const watch = new DivergenceWatch((node, leavesOf) => {
+  const ask = (node: string, _: string, { query }: { query: { leavesOf: string } }) => {
+    const leavesOf = query.leavesOf.split(",").filter(Boolean).map(Number);
     const held = nodes[node];
     if (!held) return Promise.reject(new Error("it does not answer"));
     asked.push(leavesOf);
@@ -12,7 +14,7 @@ function watched(nodes: Record<string, Record<string, string> | null>, ranges = 
       const [range = 0, leaf = 0] = place.split("/").map(Number);
       return [range, leaf, hash] as const;
     });
-    const trees: NodeTrees = {
+    const trees = {
       grid: "g",
       ranges: ranges.map((range) => [
         range,
@@ -21,7 +23,8 @@ function watched(nodes: Record<string, Record<string, string> | null>, ranges = 
       leaves: leaves.filter(([range]) => leavesOf.includes(range)),
     };
     return Promise.resolve(trees);
-  });
+  };
+  const watch = new DivergenceWatch({ ask: ask as ClusterClient["ask"] });
   return { look: () => watch.look(Object.keys(nodes)), asked };
 }
 

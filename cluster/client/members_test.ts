@@ -1,14 +1,15 @@
 /** How members are found, and what is concluded from them, with servers that answer as a test says. */
 import assert from "node:assert/strict";
-import { Access, asFailure } from "../../cli/admin/access.ts";
-import { survey } from "../../cli/admin/loss.ts";
-import { type Cluster, findMembers, type NodeStatus } from "./members.ts";
+import { ClusterClient } from "./cluster_client.ts";
+import { asFailure } from "./cluster_error.ts";
+import { survey } from "./loss.ts";
+import { findMembers, type Members } from "./members.ts";
 import { whyNotSafe } from "../../cli/admin/safe_to_stop.ts";
 
 const IDS = ["n1", "n2", "n3", "n4"];
 const urlOf = (id: string) => `http://${id}.invalid`;
 
-function statusOf(id: string, memberStatuses: Record<string, "removed"> = {}): NodeStatus {
+function statusOf(id: string, memberStatuses: Record<string, "removed"> = {}) {
   return {
     id,
     cluster: "test",
@@ -36,10 +37,10 @@ const RANGES = IDS.map((start) => ({
   primaries: IDS.filter((id) => id !== start),
 }));
 
-type Changes = Record<string, Partial<NodeStatus> | null>;
+type Changes = Record<string, object | null>;
 
 /** Reaches the members without a network. A host that is changed to null is down. */
-function accessTo(changes: Changes, from = "n1"): Access {
+function accessTo(changes: Changes): ClusterClient {
   const fetch = (url: string) => {
     if (url.endsWith("/ring")) {
       return Promise.resolve(Response.json({ ringVersion: "1", ranges: RANGES }));
@@ -48,34 +49,34 @@ function accessTo(changes: Changes, from = "n1"): Access {
     if (changes[id] === null) return Promise.reject(new Error("ECONNREFUSED"));
     return Promise.resolve(Response.json({ ...statusOf(id), ...changes[id] }));
   };
-  return Object.assign(new Access({ url: from.split(",").map(urlOf) }), { fetch });
+  return new ClusterClient({ fetch });
 }
 
-function find(changes: Changes, from?: string): Promise<Cluster> {
-  return findMembers(accessTo(changes, from));
+function find(changes: Changes, from = "n1"): Promise<Members> {
+  return findMembers(accessTo(changes), from.split(",").map(urlOf));
 }
 
-Deno.test("admin: states from before a transfer do not hide a lost range", async () => {
+Deno.test("members: states from before a transfer do not hide a lost range", async () => {
   const early = await find({ n2: { ringVersion: "0" } });
   const lacks = { recovery: { status: "settled", waitingFor: [], neverComplete: ["n1"] } };
   const { loss } = await survey(accessTo({ n2: lacks, n3: lacks, n4: lacks }), early);
   assert.deepEqual(loss, { starts: ["n1"], share: 0.25, waitingFor: ["n2", "n3", "n4"] });
 });
 
-Deno.test("admin: a node that does not know of its removal is outvoted", async () => {
+Deno.test("members: a node that does not know of its removal is outvoted", async () => {
   const { members } = statusOf("n2", { n1: "removed" });
   const { reached } = await find({ n2: { members }, n3: { members }, n4: { members } });
   assert.deepEqual(reached.map(({ id }) => id), ["n2", "n3", "n4"]);
 });
 
-Deno.test("admin: a node of another cluster with the same name is no member", async () => {
+Deno.test("members: a node of another cluster with the same name is no member", async () => {
   const members = [{ id: "n2", url: urlOf("n2"), dataId: "new", memberStatus: "member" } as const];
   const { unreached } = await find({ n2: { members } });
   assert.match(unreached[0]?.failure.message ?? "", /is a node of another cluster/);
   await assert.rejects(find({ n2: { members } }, "n1,n2"), /nodes of different clusters/);
 });
 
-Deno.test("admin: a server that is no node is named, and gets no secret", async () => {
+Deno.test("members: a server that is no node is named, and gets no secret", async () => {
   const authorizations: (string | null)[] = [];
   const answers = [
     new Response("<html>"),
@@ -88,11 +89,11 @@ Deno.test("admin: a server that is no node is named, and gets no secret", async 
     return answers[authorizations.length - 1] as Response;
   });
   const url = [`http://127.0.0.1:${server.addr.port}`];
-  const access = Object.assign(new Access({ url }), { secret: "the-secret", fetch });
+  const access = new ClusterClient({ secret: "the-secret" });
   for (const _ of answers) {
-    const { message, exitCode } = await findMembers(access).then(() => assert.fail(), asFailure);
+    const { message, kind } = await findMembers(access, url).then(() => assert.fail(), asFailure);
     assert.match(message, /is not a Dynamo node/);
-    assert.equal(exitCode, 2);
+    assert.equal(kind, "refused");
   }
   assert.deepEqual(authorizations, answers.map(() => null));
 });

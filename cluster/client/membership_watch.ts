@@ -4,8 +4,8 @@
  */
 import { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import { pollDelay } from "./cluster_client.ts";
 import type { ClusterView, MembershipView } from "./cluster_view.ts";
-import { pollDelay } from "../launcher/decommissions.ts";
 
 /** How nodes are asked for their views: a `ClusterView`, or a test's. */
 type MembershipSource = Pick<ClusterView, "running" | "membership">;

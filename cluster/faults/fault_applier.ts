@@ -4,7 +4,7 @@
  * time. So this keeps the desired state, and takes one action after another until the node has it.
  */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
-import { LaunchError } from "../launcher/launch_error.ts";
+import { ClusterError } from "../client/cluster_error.ts";
 import type { NodeProcess, NodeState } from "../launcher/supervised_node.ts";
 import type { FaultRequest } from "../../nodes/faults/fault_settings.ts";
 
@@ -154,7 +154,7 @@ export class FaultApplier {
       this.faultsSet = faults;
     } catch (error) {
       const isGone = GONE.includes(this.cluster.node(this.id).state);
-      if (!(error instanceof LaunchError) || !isGone) throw error;
+      if (!(error instanceof ClusterError) || !isGone) throw error;
     }
     return true;
   }

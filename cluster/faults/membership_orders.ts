@@ -3,19 +3,15 @@
  * asked to plan and commit the change, until one commits it or it is no longer possible. In virtual time
  * `lib/simulation/world/membership_orders.ts` does the same.
  */
-import type { PlanFields } from "../../lib/client/membership_client.ts";
+import type { PlanFields } from "../../lib/client/node_requests.ts";
 import { afterRefusal, isMemberFor } from "../../lib/dynamo/membership/act_refusals.ts";
 import type { MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { MembershipAct } from "../../lib/dynamo/types/membership_plan.ts";
 import { shuffled } from "../../lib/dynamo/types/random.ts";
 import type { SeededRandom } from "../../lib/random/seeded.ts";
-import { memberStatusAt, pollDelay } from "../launcher/decommissions.ts";
+import { type ClusterClient, type NodeAddress, pollDelay } from "../client/cluster_client.ts";
+import { asFailure } from "../client/cluster_error.ts";
 import { LaunchError } from "../launcher/launch_error.ts";
-import {
-  MembershipRequests,
-  type NodeAddress,
-  RequestRefused,
-} from "../launcher/membership_requests.ts";
 import type { NodeProcess } from "../launcher/supervised_node.ts";
 
 export type ActKind = MembershipAct["kind"];
@@ -26,7 +22,7 @@ const ATTEMPTS_MAX = 400;
 /** The part of a `RunningCluster` that is needed. */
 interface ChangedCluster {
   readonly nodes: readonly NodeProcess[];
-  readonly secretFile: string;
+  readonly client: ClusterClient;
 }
 
 interface ScenarioOrdersOptions {
@@ -48,11 +44,8 @@ export class ScenarioOrders {
   readonly committed: Partial<Record<ActKind, number>> = {};
   private readonly open = new Set<MembershipAct>();
   private readonly closing = new AbortController();
-  private readonly requests: MembershipRequests;
 
-  constructor(private readonly options: ScenarioOrdersOptions) {
-    this.requests = new MembershipRequests(options.cluster.secretFile);
-  }
+  constructor(private readonly options: ScenarioOrdersOptions) {}
 
   /** Whether all changes are decided. */
   get isIdle(): boolean {
@@ -100,11 +93,11 @@ export class ScenarioOrders {
     const member = await this.memberOtherThan(target);
     if (member === null) return "again";
     try {
-      await this.requests.planAndCommit(member, act.kind, fieldsOf(act));
+      await this.options.cluster.client.planAndCommit(member, act.kind, fieldsOf(act));
       return "committed";
     } catch (error) {
-      if (!(error instanceof LaunchError)) throw error;
-      const refusal = error instanceof RequestRefused ? error : null;
+      const failure = asFailure(error);
+      const refusal = failure.isRefusal ? failure : null;
       const isMember = await this.isSomewhere(target, (status) => isMemberFor(act, status));
       // Here a removed node loses its disk, so no joining node has a disk that it was removed with.
       return afterRefusal(act, refusal, isMember) === "ask-again" ? "again" : "given-up";
@@ -115,7 +108,7 @@ export class ScenarioOrders {
   private async memberOtherThan(target: NodeId): Promise<NodeAddress | null> {
     for (const node of shuffled(this.options.random, this.running)) {
       if (node.id === target) continue;
-      const memberStatus = await memberStatusAt(this.requests, node, node.id);
+      const [memberStatus] = await this.options.cluster.client.memberStatusesAt([node], node.id);
       if (memberStatus === "member" || memberStatus === "leaving") return node;
     }
     return null;
@@ -126,8 +119,7 @@ export class ScenarioOrders {
     id: NodeId,
     matches: (memberStatus: MemberStatus | null) => boolean,
   ): Promise<boolean> {
-    const memberStatuses = this.running.map((node) => memberStatusAt(this.requests, node, id));
-    return (await Promise.all(memberStatuses)).some(matches);
+    return (await this.options.cluster.client.memberStatusesAt(this.running, id)).some(matches);
   }
 
   private get running(): NodeProcess[] {

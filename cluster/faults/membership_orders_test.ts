@@ -4,6 +4,7 @@ import type { MemberStatus } from "../../lib/dynamo/types/ids.ts";
 import type { MembershipAct } from "../../lib/dynamo/types/membership_plan.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { problem } from "../../nodes/http/problems.ts";
+import { ClusterClient } from "../client/cluster_client.ts";
 import { ScenarioOrders } from "./membership_orders.ts";
 
 type Answer = "ok" | readonly [code: "act-refused" | "ring-moved" | "not-ready", detail: string];
@@ -45,12 +46,11 @@ async function carriedOut(act: MembershipAct, answers: Answer[], known = {}): Pr
     { hostname: "127.0.0.1", port: 0, onListen: () => {} },
     (request) => member.handle(request),
   );
-  const secretFile = await Deno.makeTempFile();
   const url = `http://127.0.0.1:${server.addr.port}`;
   const about = { pid: 1, data: "", state: "running", exit: null } as const;
   const { promise, resolve, reject } = Promise.withResolvers<string>();
   const orders = new ScenarioOrders({
-    cluster: { nodes: [{ id: "n1", url, ...about }], secretFile },
+    cluster: { nodes: [{ id: "n1", url, ...about }], client: new ClusterClient({}) },
     random: SeededRandom.from(1),
     onCommitted: ({ kind }) => resolve(`${kind} committed`),
     onDropped: ({ kind }, isGone) => resolve(`${kind} dropped${isGone ? ", and gone" : ""}`),
@@ -65,7 +65,6 @@ async function carriedOut(act: MembershipAct, answers: Answer[], known = {}): Pr
   } finally {
     orders.close();
     await server.shutdown();
-    await Deno.remove(secretFile);
   }
 }
 

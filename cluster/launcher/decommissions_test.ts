@@ -1,21 +1,19 @@
 /** When the process of a leaving node may end. */
 import assert from "node:assert/strict";
-import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
+import { ClusterClient } from "../client/cluster_client.ts";
 import { Decommissions } from "./decommissions.ts";
-import { MembershipRequests } from "./membership_requests.ts";
 import type { NodeProcess, NodeState } from "./supervised_node.ts";
 
 /** Every node that answers knows that n2 has left. */
-class Answers extends MembershipRequests {
-  override transfers(): Promise<TransfersState> {
-    const member = { id: "n2", url: "", weight: 1, memberStatus: "left" } as const;
-    const done = { left: 0, moves: [], orphanedReplicas: false, hints: 0 };
-    return Promise.resolve({ ...done, members: [member] });
-  }
-}
+const client = new ClusterClient({
+  fetch: () => {
+    const members = [{ id: "n2", url: "", weight: 1, memberStatus: "left" }];
+    return Promise.resolve(Response.json({ members, orphanedReplicas: false, hints: 0 }));
+  },
+});
 
 function nodeIn(id: string, state: NodeState): NodeProcess {
-  return { id, url: "", pid: null, data: "", state, exit: null };
+  return { id, url: `http://${id}.invalid`, pid: null, data: "", state, exit: null };
 }
 
 /** Watches n2 until it is ended; `others` are asked for at each look. The number of looks. */
@@ -24,7 +22,7 @@ async function looksUntilLeft(others: (look: number) => readonly NodeProcess[]):
   let looks = 0;
   let endedAt = 0;
   const nodes = () => [nodeIn("n2", "running"), ...others(Math.ceil(++looks / 2))];
-  const decommissions = new Decommissions(nodes, new Answers(""), closing.signal, () => {
+  const decommissions = new Decommissions(nodes, client, closing.signal, () => {
     endedAt = Math.ceil(looks / 2);
     return Promise.resolve();
   });

@@ -1,18 +1,16 @@
+import { ClusterError } from "../client/cluster_error.ts";
 import type { FailureCause } from "./start_failures.ts";
 
-/** A cluster could not start, or an action on a node failed. The message is for a person. */
-export class LaunchError extends Error {
+/** A cluster could not start, or an action on a process failed. */
+export class LaunchError extends ClusterError {
   override name = "LaunchError";
 
-  /**
-   * `refused`: not possible, so nothing was done; `failed`: it was tried and failed; `unfit`: the
-   * node's state does not allow the action. `reason` is the cause, if it is a known one.
-   */
+  /** `reason` is the cause, if it is a known one. */
   constructor(
-    readonly kind: "refused" | "failed" | "unfit",
+    kind: ClusterError["kind"],
     message: string,
     readonly reason: FailureCause | null = null,
   ) {
-    super(message);
+    super(kind, message);
   }
 }

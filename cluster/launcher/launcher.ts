@@ -24,7 +24,7 @@ import { RunningCluster } from "./running_cluster.ts";
 export { PORT_DEFAULT } from "./cluster_ports.ts";
 export { LaunchError } from "./launch_error.ts";
 export type { LaunchOptions } from "./launch_options.ts";
-export type { ChangePlan, ChangeRequest, ClusterTransfers } from "./membership.ts";
+export type { ChangePlan, ChangeRequest } from "./membership.ts";
 export type { FaultRequest } from "../../nodes/faults/fault_settings.ts";
 export type { NodeExit } from "./node_process.ts";
 export type { NodeChange, RunningCluster } from "./running_cluster.ts";

@@ -6,10 +6,18 @@
  * data; its process ends when the others know that it has left (`decommissions.ts`). Changes that were
  * requested at a node directly are learnt from the members.
  */
-import type { ActName, PlanAnswer, PlanFields } from "../../lib/client/membership_client.ts";
+import type { ActName, PlanFields } from "../../lib/client/node_requests.ts";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
 import type { Member, MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
-import { Decommissions, memberStatusAt, memberStatusIn, pollDelay } from "./decommissions.ts";
+import type { Shape } from "../../lib/node_api/routes.ts";
+import {
+  type ClusterClient,
+  memberStatusIn,
+  type NodeAddress,
+  pollDelay,
+} from "../client/cluster_client.ts";
+import { asFailure, ClusterError } from "../client/cluster_error.ts";
+import { Decommissions } from "./decommissions.ts";
 import { JoiningNode } from "./joining_node.ts";
 import { LaunchError } from "./launch_error.ts";
 import {
@@ -19,7 +27,6 @@ import {
   withLeaving,
   withoutChange,
 } from "./member_list.ts";
-import { MembershipRequests, type NodeAddress, RequestRefused } from "./membership_requests.ts";
 import { DEAD, type NodeProcess, type SupervisedNode } from "./supervised_node.ts";
 
 export type ChangeRequest =
@@ -34,7 +41,7 @@ export type ChangeRequest =
   | { readonly kind: "replace"; readonly node: NodeId };
 
 export interface ChangePlan
-  extends Pick<PlanAnswer, "planId" | "moves" | "bytes" | "balance" | "lost"> {
+  extends Pick<Shape<"Plan">, "planId" | "moves" | "bytes" | "balance" | "lost"> {
   readonly act: ActName;
   /** The id of the new node; null if there is none. */
   readonly comes: NodeId | null;
@@ -42,18 +49,12 @@ export interface ChangePlan
   readonly goes: NodeId | null;
 }
 
-/** The progress of the changes, as seen by the running member that reports the most work left. */
-export interface ClusterTransfers extends TransfersState {
-  /** The member that reports it. */
-  readonly seenBy: NodeId;
-}
-
 /** What membership changes need from the cluster. */
 export interface ChangingCluster {
   /** Members' processes. */
   nodes(): readonly NodeProcess[];
   memberList(): MemberList;
-  readonly secretFile: string;
+  readonly client: ClusterClient;
   /** Stores the list of nodes to run, for this launcher and for a later one. */
   saveMemberList(memberList: MemberList): Promise<void>;
   /** A new process, not started, with an id that is not `taken`, a free port and an empty disk. */
@@ -76,14 +77,12 @@ interface PendingPlan {
   readonly member: Member | null;
 }
 
-/** How long to wait until the nodes' failure detectors notice that a process is gone. */
-const DETECTION_MS = 30_000;
 /** The time between two polls of the membership: one small request to one node. */
 const WATCH_MS = 1_000;
 
 export class MembershipChanges {
   private readonly pending = new Map<string, PendingPlan>();
-  private readonly requests: MembershipRequests;
+  private readonly client: ClusterClient;
   private readonly closing = new AbortController();
   private readonly decommissions: Decommissions;
   private watching: Promise<void> = Promise.resolve();
@@ -92,27 +91,27 @@ export class MembershipChanges {
   private last: Promise<unknown> = Promise.resolve();
 
   constructor(private readonly cluster: ChangingCluster) {
-    this.requests = new MembershipRequests(cluster.secretFile);
+    this.client = cluster.client;
     this.joiningNode = new JoiningNode(cluster, this.closing.signal, () => {
       // If the cluster closes first, closing ends the node.
       this.inTurn(() => this.expirePlans()).catch(() => {});
     });
     this.decommissions = new Decommissions(
       () => cluster.nodes(),
-      this.requests,
+      this.client,
       this.closing.signal,
       (id) => this.forgetGone(id),
     );
   }
 
-  /** Plans a change; nothing moves. Throws {@link LaunchError}. */
+  /** Plans a change; nothing moves. Throws {@link ClusterError}. */
   plan(request: ChangeRequest): Promise<ChangePlan> {
     return this.inTurn(() => this.makePlan(request));
   }
 
   /**
    * Commits a plan. Resolves when the cluster has accepted it and a new node knows that it is a member;
-   * data may still be moving. Throws {@link LaunchError}, also when the membership has changed since
+   * data may still be moving. Throws {@link ClusterError}, also when the membership has changed since
    * the plan was made.
    */
   commit(planId: string): Promise<ChangePlan> {
@@ -138,23 +137,6 @@ export class MembershipChanges {
       const isNeeded = [...this.pending.values()].some(({ joiningNode }) => joiningNode !== null);
       if (!isNeeded) await this.joiningNode.discard();
     });
-  }
-
-  /** Throws {@link LaunchError} when no member answers. */
-  async transfers(): Promise<ClusterTransfers> {
-    const members = this.running();
-    const views = await Promise.allSettled(members.map((node) => this.requests.transfers(node)));
-    let furthestBack: ClusterTransfers | null = null;
-    for (const [i, view] of views.entries()) {
-      const seenBy = members[i]?.id;
-      if (view.status === "rejected" || seenBy === undefined) continue;
-      if (furthestBack !== null && furthestBack.left >= view.value.left) continue;
-      furthestBack = { ...view.value, seenBy };
-    }
-    if (furthestBack !== null) return furthestBack;
-    const reason = views.find((view) => view.status === "rejected")?.reason;
-    if (reason instanceof Error) throw reason;
-    throw new LaunchError("unfit", "Cannot tell the progress of the changes: no node is running");
   }
 
   /** Continues what an earlier launcher began, and follows changes that others request. */
@@ -187,12 +169,12 @@ export class MembershipChanges {
         const { node } = request;
         const act = this.actOfRemoval(node);
         const via = this.memberToAsk(node);
-        if (act === "remove") await this.untilBelievedDown(via, node);
+        if (act === "remove") await this.client.untilBelievedDown(via, node, this.closing.signal);
         const plan = (fields: PlanFields) =>
           this.requestPlan(via, act, fields, { joiningNode: null, goes: node });
         // Force is used only if it is needed, so a plan that shows no loss can cause none.
         return plan({ node }).catch((error: unknown) => {
-          if (act === "leave" || request.force !== true || !(error instanceof RequestRefused)) {
+          if (act === "leave" || request.force !== true || !asFailure(error).isRefusal) {
             throw error;
           }
           return plan({ node, force: true });
@@ -203,7 +185,7 @@ export class MembershipChanges {
         this.requireDead("replace", node);
         const via = this.memberToAsk(node);
         const joiningNode = await this.startJoiningNode(via);
-        await this.untilBelievedDown(via, node);
+        await this.client.untilBelievedDown(via, node, this.closing.signal);
         const fields = { node, url: joiningNode.process.url };
         return this.requestPlan(via, "replace", fields, { joiningNode, goes: node });
       }
@@ -216,7 +198,7 @@ export class MembershipChanges {
     fields: PlanFields,
     { joiningNode, goes }: { joiningNode: SupervisedNode | null; goes: NodeId | null },
   ): Promise<ChangePlan> {
-    const answer = await this.requests.plan(via, act, fields);
+    const answer = await this.client.plan(via, act, fields);
     const { planId, moves, bytes, balance, lost } = answer;
     const comes = joiningNode?.process.id ?? null;
     const plan = { planId, moves, bytes, balance, act, comes, goes, ...lost && { lost } };
@@ -246,15 +228,6 @@ export class MembershipChanges {
     );
   }
 
-  /** The launcher knows at once that a process is gone. The nodes' failure detectors need time. */
-  private async untilBelievedDown(via: NodeAddress, id: NodeId): Promise<void> {
-    const deadline = performance.now() + DETECTION_MS;
-    // After the deadline the node refuses the plan and says why.
-    while (performance.now() < deadline && await this.requests.believesUp(via, id)) {
-      await pollDelay(this.closing.signal);
-    }
-  }
-
   private process(id: NodeId): NodeProcess {
     const found = this.cluster.nodes().find((node) => node.id === id);
     if (found !== undefined) return found;
@@ -281,7 +254,7 @@ export class MembershipChanges {
   /** Starts a node under an id that the member `via` has never seen, or reuses the one that waits. */
   private async startJoiningNode(via: NodeAddress): Promise<SupervisedNode> {
     // A node that was not started by this launcher has an id too.
-    const { members } = await this.requests.transfers(via);
+    const { members } = await this.client.transfers(via);
     return await this.joiningNode.start(members.map(({ id }) => id));
   }
 
@@ -304,7 +277,7 @@ export class MembershipChanges {
     // Saved before the commit: if this launcher dies in between, the next one starts every member.
     await cluster.saveMemberList(withChange(cluster.memberList(), change));
     try {
-      await this.requests.commit(via, act, planId);
+      await this.client.commit(via, act, planId);
     } catch (error) {
       if (!await this.wasCommitted(error, plan)) {
         await cluster.saveMemberList(withoutChange(cluster.memberList(), change));
@@ -327,7 +300,7 @@ export class MembershipChanges {
         const running = this.running();
         const node = running[turn % running.length];
         if (node === undefined) continue;
-        const view = await this.requests.transfers(node, signal);
+        const view = await this.client.transfers(node, signal);
         // In turn, because a commit under way already handles the nodes that it changes.
         await this.inTurn(() => this.learn(view));
       } catch {
@@ -367,19 +340,14 @@ export class MembershipChanges {
 
   /** If the member failed after it had committed, gossip may have told the others of the change. */
   private async wasCommitted(error: unknown, { act, comes, goes }: ChangePlan): Promise<boolean> {
-    if (!(error instanceof LaunchError) || error.kind === "refused") return false;
+    if (!(error instanceof ClusterError) || error.isRefusal) return false;
     const changed = comes ?? goes as NodeId;
     const wanted: MemberStatus = comes !== null
       ? "member"
       : act === "leave"
       ? "leaving"
       : "removed";
-    const views = await Promise.allSettled(
-      this.running().map((node) => this.requests.transfers(node)),
-    );
-    return views.some((view) =>
-      view.status === "fulfilled" && memberStatusIn(view.value, changed) === wanted
-    );
+    return (await this.client.memberStatusesAt(this.running(), changed)).includes(wanted);
   }
 
   /** Waits until the new node itself knows that it is a member. */
@@ -393,7 +361,7 @@ export class MembershipChanges {
           `Node ${id} is ${state}: the cluster admitted it, but it ended before it learnt so`,
         );
       }
-      if (await memberStatusAt(this.requests, node.process, id) === "member") return;
+      if ((await this.client.memberStatusesAt([node.process], id)).includes("member")) return;
       await pollDelay(this.closing.signal);
     }
   }

@@ -3,9 +3,10 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { isAlive, statusOf, until, withCluster, withDirectory } from "../../tests/live_cluster.ts";
+import { ClusterError } from "../client/cluster_error.ts";
 import { ClusterView } from "../client/cluster_view.ts";
 import { readLines } from "./text_lines.ts";
-import { type ChangePlan, launchCluster, LaunchError, type RunningCluster } from "./launcher.ts";
+import { type ChangePlan, launchCluster, type RunningCluster } from "./launcher.ts";
 
 const KEYS = 60;
 const PROJECT = fileURLToPath(new URL("../..", import.meta.url));
@@ -88,7 +89,7 @@ Deno.test("a dead node is removed, another is replaced, and every key keeps N re
   await withCluster({ nodes: 5, config: { partitions: 16 } }, async (cluster) => {
     await fill(cluster);
     await assert.rejects(cluster.replaceNode("n2"), (error) => {
-      assert.ok(error instanceof LaunchError);
+      assert.ok(error instanceof ClusterError);
       assert.match(error.message, /replace node n2: .*it is running.*can leave instead/);
       return true;
     });
@@ -108,7 +109,7 @@ Deno.test("a dead node is removed, another is replaced, and every key keeps N re
       replaced.balance.before["n3"]?.ranges,
     );
     await requireAll(cluster);
-    const view = await ClusterView.of(cluster);
+    const view = new ClusterView(cluster);
     for (let i = 0; i < KEYS; i++) {
       for (const id of await view.primaries(`key-${i}`)) {
         assert.notEqual(await view.record(id, `key-${i}`), null, `${id} holds key-${i}`);

@@ -2,18 +2,16 @@
  * A cluster of node processes that runs on this machine: its nodes, the actions on them, and changes of
  * its membership. A node that is killed here is as dead as one on another machine.
  */
-import { whilePlansAreOutdated } from "../../lib/client/membership_client.ts";
-import { askForJson, NodeError } from "../../lib/client/node_requests.ts";
+import { whilePlansAreOutdated } from "../../lib/client/node_requests.ts";
 import type { Member, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import { warningsOf, whyImpossible } from "../../lib/config/cluster_fits.ts";
 import type { FaultRequest } from "../../nodes/faults/fault_settings.ts";
 import { availableMemory } from "../../nodes/system/operating_system.ts";
 import { freePorts } from "../../nodes/system/ports.ts";
-import { readSecret } from "../../nodes/system/secret.ts";
+import { ClusterClient, type ClusterTransfers } from "../client/cluster_client.ts";
 import type { ClusterDirectory } from "./cluster_directory.ts";
 import { HOST } from "./cluster_ports.ts";
-import type { NodeTrees } from "../client/divergence.ts";
 import { LaunchError } from "./launch_error.ts";
 import type { LaunchOptions } from "./launch_options.ts";
 import { currentMembers, type MemberList, nextId } from "./member_list.ts";
@@ -21,7 +19,6 @@ import {
   type ChangePlan,
   type ChangeRequest,
   type ChangingCluster,
-  type ClusterTransfers,
   MembershipChanges,
 } from "./membership.ts";
 import { type NodeProcess, type NodeState, SupervisedNode } from "./supervised_node.ts";
@@ -34,12 +31,9 @@ export interface NodeChange {
 /** Reasons that concern all nodes, and that another attempt may remove. */
 const ENDS_A_START: readonly LaunchError["reason"][] = ["package-missing", "port-taken"];
 
-/** How long a node may take to answer a request at `/faults`. */
-const FAULTS_TIMEOUT_MS = 5_000;
-/** Trees are read every second. */
-const TREES_TIMEOUT_MS = 900;
-
 export class RunningCluster {
+  /** Sends requests to the nodes, with the cluster's secret. */
+  readonly client: ClusterClient;
   private readonly supervised: Map<NodeId, SupervisedNode>;
   private readonly listeners = new Set<(change: NodeChange) => void>();
   /** Processes that are not members yet. Listeners are not told about them. */
@@ -47,7 +41,6 @@ export class RunningCluster {
   private readonly changes: MembershipChanges;
   private memberList: MemberList;
   private closing: Promise<void> | null = null;
-  private secret: string | null = null;
   /** Why some nodes of a cluster that started from its data are down. */
   readonly failures: string[] = [];
 
@@ -59,6 +52,7 @@ export class RunningCluster {
     private readonly program: string,
     private readonly spares: readonly Member[] = [],
   ) {
+    this.client = new ClusterClient({ secretFile: directory.secretFile });
     this.memberList = directory.storedMemberList;
     const members = currentMembers(initialConfig.members, this.memberList);
     this.supervised = new Map(
@@ -166,52 +160,21 @@ export class RunningCluster {
     await this.find(id).changeDisk("mount", () => this.directory.mount(id));
   }
 
-  /**
-   * Sets the faults that a running node injects; null: none. Only in a cluster that was launched with
-   * `allowFaults`. A restart ends all faults. Throws {@link LaunchError} with the node's message if it
-   * refuses.
-   */
+  /** Sets the faults that a running node injects; null ends them. The cluster needs `allowFaults`. */
   async setFaults(id: NodeId, settings: FaultRequest | null): Promise<void> {
-    const { url } = this.find(id).process;
-    this.secret ??= await readSecret(this.secretFile);
-    const request = {
-      url: `${url}/faults`,
-      secret: this.secret,
-      isIdempotent: true,
-      timeoutMs: FAULTS_TIMEOUT_MS,
-    };
-    try {
-      if (settings === null) await askForJson({ ...request, method: "DELETE" });
-      else await askForJson({ ...request, method: "PUT", json: settings });
-    } catch (error) {
-      if (!(error instanceof NodeError)) throw error;
-      const { status, message } = error;
-      throw status === null
-        ? new LaunchError("failed", `Cannot set faults on node ${id}: ${message}`)
-        : new LaunchError("unfit", `Node ${id} refuses the faults: ${message}`);
-    }
-  }
-
-  /** The Merkle trees of the member at `url`, with the leaves of some ranges. Throws if it has none. */
-  async trees(url: string, leavesOf: readonly number[]): Promise<NodeTrees> {
-    this.secret ??= await readSecret(this.secretFile);
-    return await askForJson<NodeTrees>({
-      url: `${url}/anti-entropy/trees?leavesOf=${leavesOf.join()}`,
-      secret: this.secret,
-      timeoutMs: TREES_TIMEOUT_MS,
-    });
+    await this.client.setFaults(this.node(id), settings);
   }
 
   // Membership changes: see `membership.ts`.
 
-  /** Plans a change; nothing moves. Throws {@link LaunchError} that says why it is not possible. */
+  /** Plans a change; nothing moves. Throws `ClusterError` that says why it is not possible. */
   planChange(request: ChangeRequest): Promise<ChangePlan> {
     return this.changes.plan(request);
   }
 
   /**
    * Commits a plan. Resolves when the change is accepted and a new node has been admitted. Throws
-   * {@link LaunchError}.
+   * `ClusterError`.
    */
   commitChange(planId: string): Promise<ChangePlan> {
     return this.changes.commit(planId);
@@ -237,13 +200,13 @@ export class RunningCluster {
     return this.change({ kind: "replace", node: id });
   }
 
-  /** An id that no node of the cluster ever had, whoever started it. Throws {@link LaunchError}. */
+  /** An id that no node of the cluster ever had, whoever started it. Throws `ClusterError`. */
   async unusedId(): Promise<NodeId> {
     const { members } = await this.transfers();
     return this.nextId(members.map(({ id }) => id));
   }
 
-  /** Members that this launcher did not start, by hand or on other machines. Throws {@link LaunchError}. */
+  /** Members that this launcher did not start, by hand or on other machines. Throws `ClusterError`. */
   async otherMembers(): Promise<readonly Member[]> {
     const { members } = await this.transfers();
     return members.filter(({ id, memberStatus }) =>
@@ -258,7 +221,7 @@ export class RunningCluster {
 
   /** The progress of the changes. `left` is 0 once every range has its new owners. */
   transfers(): Promise<ClusterTransfers> {
-    return this.changes.transfers();
+    return this.client.slowestTransfers(this.nodes.filter(({ state }) => state === "running"));
   }
 
   private change(request: ChangeRequest): Promise<ChangePlan> {
@@ -331,7 +294,7 @@ export class RunningCluster {
     return {
       nodes: () => this.nodes,
       memberList: () => this.memberList,
-      secretFile: this.secretFile,
+      client: this.client,
       saveMemberList: async (memberList) => {
         await directory.writeMemberList(memberList);
         this.memberList = memberList;

@@ -23,7 +23,6 @@ import { type Convergence, forEachConcurrently, untilConverged } from "../client
 import { ClusterView } from "../client/cluster_view.ts";
 import { launchCluster, type RunningCluster } from "../launcher/launcher.ts";
 import { LinkFaults } from "../../nodes/faults/link_faults.ts";
-import { acceptLoss } from "../client/accept_loss.ts";
 import { ScenarioClients } from "./clients.ts";
 import { judgeLiveRun } from "./evidence.ts";
 import { isMembershipFault, ScenarioFaults } from "../faults/live_faults.ts";
@@ -126,7 +125,7 @@ async function carryOut(
   { signal, onFault, onHealing, historyListener }: LiveRunOptions,
 ): Promise<Omit<LiveRunResult, "skipped">> {
   const followed = new FollowedRing(Ring.over(cluster.initialConfig.ring, scenario.config.n));
-  const view = await ClusterView.of(cluster, followed);
+  const view = new ClusterView(cluster, followed);
   const mayMove = scenario.faults.some(isMembershipFault);
   const random = SeededRandom.from(scenario.seed).child("live");
   const startedMs = performance.now();
@@ -138,7 +137,7 @@ async function carryOut(
     clientLinks,
     nowUs,
     random: random.child("membership"),
-    acceptLoss: () => acceptLoss(cluster, view),
+    acceptLoss: () => view.acceptLoss(),
     onFault: (fault, begins) => onFault?.(fault, begins, nowUs() / 1_000),
   });
   const urlOf = (node: NodeId) => cluster.node(node).url;
@@ -169,14 +168,14 @@ async function carryOut(
     followed.ring = settling?.views[0]?.ring ?? followed.ring;
     const { ring } = followed;
     // Every disk that will ever return is back.
-    await acceptLoss(cluster, view);
+    await view.acceptLoss();
     const convergence = await untilConverged(
       view,
       [...clients.keys],
       scenario.convergeWithinMs - (settling?.tookMs ?? 0),
       async (keys) => {
         // A wiped node may have learnt only now which ranges it owns.
-        await acceptLoss(cluster, view);
+        await view.acceptLoss();
         if (!healsItself(scenario)) await readAll(ring, urlOf, keys);
       },
     );

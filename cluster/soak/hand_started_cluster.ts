@@ -3,12 +3,12 @@
  * come with `--join`, one after another. Or as few nodes as the quorums allow found it with `--peers`,
  * and the others come with the same list.
  */
-import { askForJson } from "../../lib/client/node_requests.ts";
 import { makeInitialRing } from "../../lib/dynamo/ring/initial_ring.ts";
 import { type ClusterConfig, fixedPart } from "../../lib/dynamo/types/config.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import { flagOf } from "../../lib/config/cluster_settings.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
+import { ClusterClient } from "../client/cluster_client.ts";
 import { ClusterDirectory } from "../launcher/cluster_directory.ts";
 import { HOST } from "../launcher/cluster_ports.ts";
 import { ClusterView } from "../client/cluster_view.ts";
@@ -26,7 +26,6 @@ import { HandStartedNode, runByHand } from "./hand_started_node.ts";
 
 const FOUNDER = "n1";
 const JOINS_MS_MAX = 120_000;
-const REQUEST_TIMEOUT_MS = 10_000;
 
 interface HandStartOptions
   extends Pick<LaunchOptions, "nodes" | "config" | "weights" | "zones" | "onOutput" | "signal"> {
@@ -44,6 +43,7 @@ export class HandStartedCluster {
   private readonly strangers: HandStartedNode[] = [];
   private readonly listeners = new Set<(change: NodeChange) => void>();
   private readonly secret = crypto.randomUUID();
+  readonly client = new ClusterClient({ secret: this.secret });
   /** Null if the founder gets its settings from a file. */
   private founderFlags: readonly string[] | null = null;
 
@@ -97,10 +97,6 @@ export class HandStartedCluster {
     return node;
   }
 
-  view(): Promise<ClusterView> {
-    return ClusterView.of(this);
-  }
-
   /** Calls `listener` at every change of a member's state. Returns a function that unsubscribes it. */
   onChange(listener: (change: NodeChange) => void): () => void {
     this.listeners.add(listener);
@@ -134,7 +130,7 @@ export class HandStartedCluster {
   /** Waits until all members agree on the ring, and no range moves. Throws {@link LaunchError}. */
   async untilJoined(): Promise<void> {
     const signal = this.options.signal ?? new AbortController().signal;
-    const { settled } = await untilSettled(await this.view(), () => true, JOINS_MS_MAX, signal);
+    const { settled } = await untilSettled(new ClusterView(this), () => true, JOINS_MS_MAX, signal);
     if (!settled) throw new LaunchError("failed", `The joins took over ${JOINS_MS_MAX} ms`);
   }
 
@@ -149,15 +145,6 @@ export class HandStartedCluster {
   /** The flags that found a cluster with this name and these fixed settings. */
   get foundingFlags(): string[] {
     return flagsOf(fixedPart(this.initialConfig.config));
-  }
-
-  /** A request with the secret. Throws `NodeError`. */
-  ask<T>(node: HandStartedNode, path: string, put?: object): Promise<T> {
-    const { secret } = this;
-    const request = { url: `${node.url}${path}`, secret, timeoutMs: REQUEST_TIMEOUT_MS };
-    return askForJson<T>(
-      put === undefined ? request : { ...request, method: "PUT", json: put, isIdempotent: true },
-    );
   }
 
   /** Ends every node and removes the data. */

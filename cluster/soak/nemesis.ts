@@ -9,8 +9,9 @@
  * same nodes.
  */
 import type { SeededRandom } from "../../lib/random/seeded.ts";
+import { ClusterError } from "../client/cluster_error.ts";
 import type { ClusterView } from "../client/cluster_view.ts";
-import { type FaultRequest, LaunchError, type RunningCluster } from "../launcher/launcher.ts";
+import type { FaultRequest, RunningCluster } from "../launcher/launcher.ts";
 import { DESTROYING, type FaultAct } from "./acts.ts";
 import { Backup, untilRedundant } from "./disks.ts";
 import { shuffled, waitAbout } from "./pacing.ts";
@@ -202,7 +203,7 @@ export class Nemesis {
       try {
         await act(id);
       } catch (error) {
-        if (!(error instanceof LaunchError) || !this.leaving.has(id) || !isGone(id)) throw error;
+        if (!(error instanceof ClusterError) || !this.leaving.has(id) || !isGone(id)) throw error;
       }
     }));
   }

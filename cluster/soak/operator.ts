@@ -5,10 +5,8 @@
  */
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { SeededRandom } from "../../lib/random/seeded.ts";
-import { BACKUP_PATH, type RecordPage } from "../../nodes/backup/messages.ts";
 import { forEachConcurrently } from "../client/convergence.ts";
 import type { ClusterView } from "../client/cluster_view.ts";
-import { findLoss } from "../client/accept_loss.ts";
 import type { OperatorAct } from "./acts.ts";
 import { Backup, untilRedundant } from "./disks.ts";
 import { freePort, type HandStartedCluster } from "./hand_started_cluster.ts";
@@ -42,13 +40,6 @@ interface OperatorOptions {
   readonly onAct: (act: OperatorAct, nodes: readonly string[]) => void;
   readonly onDisturbed: (nodes: readonly string[]) => void;
   readonly onFailure: (failure: FailedAct) => void;
-}
-
-interface Status {
-  readonly clusterId: string;
-  readonly ready: boolean;
-  readonly config: ClusterConfig;
-  readonly members: readonly { readonly id: string; readonly url: string }[];
 }
 
 /** The settings with which tombstones are reaped within seconds, also under load. */
@@ -145,10 +136,10 @@ export class Operator {
 
   private async restartWithoutFlags(node: HandStartedNode): Promise<void> {
     const { cluster } = this.options;
-    const before = await cluster.ask<Status>(node, "/status");
+    const before = await cluster.client.ask(node, "GET /status");
     await node.end("SIGTERM");
     await node.start([]);
-    const after = await cluster.ask<Status>(node, "/status");
+    const after = await cluster.client.ask(node, "GET /status");
     const changes = (Object.keys(before.config) as (keyof ClusterConfig)[])
       .filter((name) => before.config[name] !== after.config[name])
       .map((name) => `${name} from ${before.config[name]} to ${after.config[name]}`);
@@ -198,10 +189,9 @@ export class Operator {
       if (taken > 0) {
         throw new CheckFailure(`the stranger acknowledged ${taken} of ${KEYS} puts as ${node.id}`);
       }
-      const { keys } = await cluster.ask<{ keys: { key: string }[] }>(
-        stranger,
-        "/debug/keys?limit=1000",
-      );
+      const { keys } = await cluster.client.ask(stranger, "GET /debug/keys", {
+        query: { limit: 1_000 },
+      });
       const leaked = keys.filter(({ key }) => ours.includes(key)).length;
       if (leaked > 0) throw new CheckFailure(`the stranger stores ${leaked} of ${KEYS} puts`);
     });
@@ -212,16 +202,16 @@ export class Operator {
     const theirs = await this.probes.newKeys(node.id, KEYS);
     await this.withStrangerAt(node, theirs, async (lone) => {
       await this.probes.until(async () => {
-        const { ready } = await cluster.ask<Status>(lone, "/status");
+        const { ready } = await cluster.client.ask(lone, "GET /status");
         return ready ? "it is still a ready cluster of its own" : null;
       });
       await this.wait();
       const client = clientOf(lone);
       const results = [await client.get("any", { r: 1 }), await client.put("any", "", { w: 1 })];
       if (results.some(({ outcome }) => outcome === "ok")) throw new CheckFailure("it serves /kv");
-      const { mark } = await cluster.ask<RecordPage>(lone, BACKUP_PATH);
-      const query = new URLSearchParams({ since: mark });
-      const { records } = await cluster.ask<RecordPage>(lone, `${BACKUP_PATH}?${query}`);
+      const { mark } = await cluster.client.ask(lone, "GET /backup/records");
+      const query = { since: mark };
+      const { records } = await cluster.client.ask(lone, "GET /backup/records", { query });
       if (records.length === 0) throw new CheckFailure("an export gets none of its keys");
     });
   }
@@ -229,7 +219,7 @@ export class Operator {
   private async emptyFounders(nodes: readonly HandStartedNode[]): Promise<void> {
     const { cluster } = this.options;
     const idAt = async (node: HandStartedNode) =>
-      (await cluster.ask<Status>(node, "/status")).clusterId;
+      (await cluster.client.ask(node, "GET /status")).clusterId;
     const clusterId = await idAt(cluster.founder);
     await this.withoutVolumes(nodes, async () => {
       for (const node of nodes) {
@@ -257,7 +247,7 @@ export class Operator {
         throw new CheckFailure(`${member.id} calls a stored key absent`);
       }
     };
-    const hasLoss = async () => (await findLoss(view)).starts.length > 0;
+    const hasLoss = async () => (await view.lostRanges()).length > 0;
     const isLost = nodes.length === (await view.primaries(UNMOUNTED_KEY)).length;
     await this.withoutVolumes(nodes, async () => {
       await this.probes.until(async () => {
@@ -331,7 +321,7 @@ export class Operator {
     const { n, w, pw } = cluster.initialConfig.config;
     const others = Math.min(n, this.members.length) - 1;
     const quorum = { w: Math.min(w, others), pw: Math.min(pw, others) };
-    await cluster.ask(node, "/faults", { disk: { full: true } });
+    await cluster.client.setFaults(node, { disk: { full: true } });
     for (const through of this.members) {
       const keys = await this.probes.newKeys(node.id, KEYS);
       const puts = await forEachConcurrently(keys, (key) => clientOf(through).put(key, "", quorum));
@@ -344,7 +334,7 @@ export class Operator {
       );
     }
     await this.wait();
-    await cluster.ask(node, "/faults", { disk: { full: false } });
+    await cluster.client.setFaults(node, { disk: { full: false } });
   }
 
   /** Waits until every member has the node's address, and a put through it reaches all owners. */
@@ -352,7 +342,7 @@ export class Operator {
     const { cluster } = this.options;
     for (const through of this.members) {
       await this.probes.until(async () => {
-        const { members } = await cluster.ask<Status>(through, "/status");
+        const { members } = await cluster.client.ask(through, "GET /status");
         const url = members.find(({ id }) => id === node.id)?.url;
         if (url !== node.url) return `${through.id} has ${node.id} at ${url}, not at ${node.url}`;
         const [key = ""] = await this.probes.newKeys(node.id, 1);

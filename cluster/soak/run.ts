@@ -20,7 +20,6 @@ import {
   type LaunchOptions,
   type RunningCluster,
 } from "../launcher/launcher.ts";
-import { acceptLoss } from "../client/accept_loss.ts";
 import { untilSettled } from "../client/membership_watch.ts";
 import {
   type Act,
@@ -203,7 +202,7 @@ class Soak {
     const { actMs, settleMs } = this.options;
     const cluster = await launchCluster({ ...this.launch, allowFaults: true });
     try {
-      const watched = this.watch(cluster, await ClusterView.of(cluster));
+      const watched = this.watch(cluster, new ClusterView(cluster));
       const { view, meter, suspicions } = watched;
       const nemesis = new Nemesis({
         cluster,
@@ -239,7 +238,7 @@ class Soak {
     const how = { config, program: nodeProgram, hasList: acts.some(needsPeers) };
     const cluster = await HandStartedCluster.start({ ...launch, ...how });
     try {
-      const watched = this.watch(cluster, await cluster.view());
+      const watched = this.watch(cluster, new ClusterView(cluster));
       const operator = new Operator({
         cluster,
         view: watched.view,
@@ -334,7 +333,7 @@ class Soak {
     this.loadMs += Math.round(performance.now() - startedMs);
     options.onHealing?.();
     const moves = await part.untilMoved();
-    this.lostRangesAccepted += await acceptLoss(cluster, view);
+    this.lostRangesAccepted += await view.acceptLoss();
     const { written } = ledger;
     const settleMs = options.settleMs - (moves?.tookMs ?? 0);
     const convergence = await untilConverged(view, written, settleMs);

@@ -1,16 +1,39 @@
 /**
- * JSON requests to a node, to read its state or to administer it. Reads and writes of keys use
- * `client.ts`.
+ * Requests to the JSON routes of a node, typed by `lib/node_api`. Reads and writes of keys use
+ * `client.ts`. Programs outside a node use `ClusterClient`, which is built on this file.
  */
+import { isPlanOutdated } from "../dynamo/membership/act_refusals.ts";
+import type { NodeId } from "../dynamo/types/ids.ts";
+import type { MembershipAct } from "../dynamo/types/membership_plan.ts";
+import type { NodeApi } from "../node_api/routes.ts";
 import { attemptHttp, type Fetch, type NodeRequest } from "./http.ts";
 import { readRefusal, type Refusal } from "./results.ts";
 
-export interface JsonRequest extends Omit<NodeRequest, "method" | "body"> {
-  /** Default: GET. */
-  readonly method?: NodeRequest["method"];
-  /** The body. */
-  readonly json?: unknown;
+/** What a request to a route may have. `key` takes the place of `{key}` in the route's path. */
+export interface Question<R extends keyof NodeApi> {
+  readonly key?: R extends `${string}{key}` ? string : never;
+  readonly query?: NodeApi[R] extends { query: infer Query } ? Query : never;
+  readonly body?: NodeApi[R] extends { body: infer Body } ? Body : never;
+  readonly timeoutMs?: number;
+  readonly signal?: AbortSignal | undefined;
 }
+
+export type ActName = MembershipAct["kind"];
+
+/** The properties of a membership change. Which are needed depends on its kind. */
+export interface PlanFields {
+  readonly node?: NodeId | undefined;
+  readonly url?: string | undefined;
+  readonly weight?: number | undefined;
+  readonly zone?: string | undefined;
+  /** Removes a dead node even if it is the last owner of some ranges, which are then lost. */
+  readonly force?: boolean | undefined;
+}
+
+/** The least time for a membership change: a plan examines every range, and a commit waits for a disk. */
+export const CHANGE_TIMEOUT_MS = 15_000;
+/** Other changes can be committed between a plan and its commit, so there may be several plans. */
+const PLANS_MAX = 10;
 
 /** The node answered with an error (RFC 9457), or not at all. The message is for a person. */
 export class NodeError extends Error {
@@ -30,26 +53,47 @@ export class NodeError extends Error {
   }
 }
 
-/** Throws {@link NodeError} unless the node answers with a success and JSON. */
-export async function askForJson<T>(request: JsonRequest, fetchFrom: Fetch = fetch): Promise<T> {
-  const { method = "GET", json, headers, ...rest } = request;
-  const answer = await attemptHttp(
-    fetchFrom,
-    json === undefined ? { ...rest, method, headers } : {
-      ...rest,
-      method,
-      headers: { ...headers, "content-type": "application/json" },
-      body: new TextEncoder().encode(JSON.stringify(json)),
+/** Asks the node at `base`. Throws {@link NodeError} unless it answers with a success and JSON. */
+export async function askRoute<R extends keyof NodeApi>(
+  base: string,
+  route: R,
+  { key, query, body, ...rest }: Question<R> & Pick<NodeRequest, "timeoutMs" | "secret">,
+  fetchFrom: Fetch = fetch,
+): Promise<NodeApi[R]["answer"]> {
+  const [method, pattern] = route.split(" ") as [NodeRequest["method"], string];
+  const search = new URLSearchParams(query ?? {}).toString();
+  const path = pattern.replace("{key}", () => encodeURIComponent(key ?? ""));
+  const url = `${base.replace(/\/$/, "")}${path}${search === "" ? "" : `?${search}`}`;
+  const answer = await attemptHttp(fetchFrom, {
+    ...rest,
+    method,
+    url,
+    // A second commit would be refused although the first was made. All else may be repeated.
+    isIdempotent: !route.startsWith("POST /membership/"),
+    ...body && {
+      headers: { "content-type": "application/json" },
+      body: new TextEncoder().encode(JSON.stringify(body)),
     },
-  );
+  });
   if (!("response" in answer)) throw new NodeError(answer);
   const { response } = answer;
   if (!response.ok) throw new NodeError(await readRefusal(response));
   try {
     return await response.json();
   } catch (error) {
-    const message = `the answer to ${request.url} is not JSON: ${(error as Error).message}`;
+    const message = `the answer to ${url} is not JSON: ${(error as Error).message}`;
     const { status } = response;
     throw new NodeError({ definite: false, error: { code: "bad-answer", message, status } });
+  }
+}
+
+/** Calls `planAndCommit`, and again as long as the membership changes between plan and commit. */
+export async function whilePlansAreOutdated<T>(planAndCommit: () => Promise<T>): Promise<T> {
+  for (let plans = 1;; plans++) {
+    try {
+      return await planAndCommit();
+    } catch (error) {
+      if (plans >= PLANS_MAX || !isPlanOutdated(error as { code: string })) throw error;
+    }
   }
 }

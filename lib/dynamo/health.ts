@@ -23,7 +23,7 @@ export interface MemberReport {
   readonly peers: Readonly<Record<NodeId, { readonly up: boolean }>>;
 }
 
-export interface RangeView {
+interface RangeView {
   readonly start: Position;
   /** Its part of the ring, 0 to 1. */
   readonly share: number;

@@ -4,8 +4,6 @@ import type { Siblings } from "../../lib/dynamo/versions/versions.ts";
 import type { Shape } from "../../lib/node_api/routes.ts";
 import { type Invalid, isKey, isObject, validateSiblings } from "../codec/validation.ts";
 
-export const BACKUP_PATH = "/backup/records";
-
 /** What one node holds in a part of the ring, as an owner or for others. */
 export type RecordPage = Shape<"RecordPage">;
 

@@ -2,7 +2,7 @@
 import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { isDeepStrictEqual } from "node:util";
-import { MembershipClient } from "../../lib/client/membership_client.ts";
+import { ClusterClient } from "../../cluster/client/cluster_client.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import { until, withDirectory } from "../../tests/live_cluster.ts";
 import { nodeProgram } from "../../cluster/launcher/node_program.ts";
@@ -143,7 +143,7 @@ class Nodes {
   async foundAndGrow(): Promise<InitialClusterConfig> {
     await Promise.all([this.startAll(), this.startN4().says(/is admitted;/)]);
     await until("the join to end", async () => {
-      const client = new MembershipClient(SECRET, directFetch(undefined));
+      const client = new ClusterClient({ secret: SECRET, fetch: directFetch(undefined) });
       return (await client.transfers(this.urls.n4!)).left === 0;
     });
     return (await this.cluster("n4")).initialConfig;
@@ -234,7 +234,7 @@ test("one line founds a cluster, restarts a member, refills a disk and moves mem
 
 test("a node that is not listed joins, but not again after it has left or was removed", async (nodes) => {
   const args = ["--url", nodes.urls.n4!];
-  const client = new MembershipClient(SECRET, directFetch(undefined));
+  const client = new ClusterClient({ secret: SECRET, fetch: directFetch(undefined) });
   const statusOfN4 = async () =>
     (await nodes.cluster("n2")).state?.members.find(({ member }) => member.id === "n4")
       ?.memberStatus;

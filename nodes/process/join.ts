@@ -3,11 +3,17 @@
  * what would move, and commits the plan. It uses the same REST requests as an operator. Joining stays an
  * explicit membership change (SOSP 2007, section 4.8.1), as this node was started in order to join.
  */
-import { MembershipClient, type PlanAnswer } from "../../lib/client/membership_client.ts";
-import { NodeError } from "../../lib/client/node_requests.ts";
+import type { Fetch } from "../../lib/client/http.ts";
+import {
+  askRoute,
+  CHANGE_TIMEOUT_MS,
+  NodeError,
+  whilePlansAreOutdated,
+} from "../../lib/client/node_requests.ts";
 import { isPassingStatus } from "../../lib/client/results.ts";
 import { isPlanOutdated } from "../../lib/dynamo/membership/act_refusals.ts";
 import type { MemberStatus } from "../../lib/dynamo/types/ids.ts";
+import type { NodeApi, Shape } from "../../lib/node_api/routes.ts";
 import type { JoinAttributes } from "../host/node_service.ts";
 import { post } from "../rpc/http2/post.ts";
 import { isWrongServer } from "../rpc/http2/request.ts";
@@ -116,12 +122,14 @@ async function planAndCommit(
   const fields = { url: service.self.url, ...joinAttributes };
   const isNew = (topic: string) => !said.has(topic) && said.add(topic).has(topic);
   let isServerWrong = false;
-  const client = new MembershipClient(secret, (url, init) =>
+  const send: Fetch = (url, init) =>
     post(url, init, ca).catch((error) => {
       isServerWrong = isWrongServer(error);
       throw error;
-    }));
-  const onPlan = (plan: PlanAnswer) => {
+    });
+  const ask = (body: NodeApi["POST /membership/join"]["body"]) =>
+    askRoute(join, "POST /membership/join", { body, secret, timeoutMs: CHANGE_TIMEOUT_MS }, send);
+  const onPlan = (plan: Shape<"Plan">) => {
     if (isNew("plan")) {
       log.info(`joining the cluster of ${join} as '${id}' at ${fields.url}: ${describe(plan)}`);
     }
@@ -129,7 +137,11 @@ async function planAndCommit(
   };
   if (service.memberStatus === "member") return true;
   try {
-    await client.planAndCommit(join, "join", fields, onPlan);
+    await whilePlansAreOutdated(async () => {
+      const plan = await ask({ plan: true, ...fields });
+      onPlan(plan);
+      await ask({ planId: plan.planId });
+    });
     return true;
   } catch (error) {
     if (!(error instanceof NodeError)) throw error;
@@ -169,7 +181,7 @@ async function hasGone(
 }
 
 /** Describes a plan in one line. */
-function describe({ ranges, copies, keys, bytes }: PlanAnswer): string {
+function describe({ ranges, copies, keys, bytes }: Shape<"Plan">): string {
   return `${ranges} ranges change owners, and ${copies} copies of ranges move: about ${keys} keys, ` +
     `${bytes} bytes`;
 }

@@ -17,6 +17,7 @@ export async function startAutoscaler(
   if (problem !== null) throw new ProblemError("invalid", problem);
   const withinLimits: ScaledCluster = {
     initialConfig: cluster.initialConfig,
+    client: cluster.client,
     get nodes() {
       return cluster.nodes;
     },

@@ -1,7 +1,8 @@
 /** Plans, commits and follows membership changes, for the API and the forms. */
-import type { ChangePlan, ClusterTransfers, LostRanges } from "../../contract/api.ts";
-import { type ChangeRequest, LaunchError } from "../../cluster/launcher/launcher.ts";
-import { MembershipRequests } from "../../cluster/launcher/membership_requests.ts";
+import type { ClusterTransfers } from "../../cluster/client/cluster_client.ts";
+import { asFailure } from "../../cluster/client/cluster_error.ts";
+import type { ChangePlan, LostRanges } from "../../contract/api.ts";
+import type { ChangeRequest } from "../../cluster/launcher/launcher.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import { requireNode } from "../clusters/launched_cluster.ts";
 import type { ClusterRegistry, Registered } from "../clusters/registry.ts";
@@ -57,23 +58,22 @@ export async function acceptLoss(registered: Registered, planId?: string): Promi
     );
   }
   const { starts } = live.loss;
-  const requests = new MembershipRequests(live.requireLaunched("accept a loss").secretFile);
+  const { client } = live.requireLaunched("accept a loss");
   // An owner that is down copies the ranges from the others when it is back.
   const owners = live.summary().nodes.filter(({ id, state }) =>
     state === "running" && plan.waitingFor.includes(id)
   );
-  await asProblem(() => Promise.all(owners.map((owner) => requests.acceptLoss(owner, starts))));
+  await asProblem(() => Promise.all(owners.map((owner) => client.acceptLoss(owner, starts))));
   await live.refreshAnew();
   return plan;
 }
 
-/** Turns a launcher's error into a {@link ProblemError}: 409 for a refusal, 502 for a failure. */
+/** Turns a `ClusterError` into a {@link ProblemError}: 409 for a refusal, 502 for a failure. */
 async function asProblem<T>(act: () => Promise<T>): Promise<T> {
   try {
     return await act();
   } catch (error) {
-    if (!(error instanceof LaunchError)) throw error;
-    if (error.kind === "failed") throw new ProblemError("node-unreachable", error.message);
-    throw new ProblemError("conflict", error.message);
+    const { kind, message } = asFailure(error);
+    throw new ProblemError(kind === "failed" ? "node-unreachable" : "conflict", message);
   }
 }

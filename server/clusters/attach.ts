@@ -1,4 +1,7 @@
 /** The first contact with a cluster that runs elsewhere. Each failure names its cause. */
+import { ClusterClient } from "../../cluster/client/cluster_client.ts";
+import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
+import { noAnswer, statusAt } from "../../cluster/client/members.ts";
 import { attemptHttp, type Fetch } from "../../lib/client/http.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { directFetch } from "../../nodes/client/direct_fetch.ts";
@@ -12,15 +15,6 @@ const TIMEOUT_MS = 5_000;
 const NO_TOKEN = "The nodes demand a token for /kv, so the dashboard cannot get or put keys. " +
   "Start it with --kv-token-file.";
 
-export class AttachError extends Error {
-  override name = "AttachError";
-
-  /** `isBadInput`: trying again will not help. */
-  constructor(message: string, readonly isBadInput: boolean) {
-    super(message);
-  }
-}
-
 interface Contact {
   readonly url: string;
   readonly identity: Identity;
@@ -28,21 +22,25 @@ interface Contact {
   readonly lacksToken: boolean;
 }
 
-/** One of the URLs must answer; `warn` is told of the others. Throws {@link AttachError}. */
+/** One of the URLs must answer; `warn` is told of the others. Throws {@link ClusterError}. */
 export async function attach(
   urls: readonly string[],
   credentials: Credentials,
   warn: (text: string) => void,
 ): Promise<AttachedCluster> {
   const send = directFetch(credentials.ca);
-  const outcomes = await Promise.all(urls.map((url) => contactAt(url, credentials, send)));
-  const failures = outcomes.filter((outcome) => outcome instanceof AttachError);
+  const client = new ClusterClient({
+    secret: credentials.secret,
+    fetch: send,
+    timeoutMs: TIMEOUT_MS,
+  });
+  const outcomes = await Promise.all(
+    urls.map((url) => contactAt(url, client, credentials, send).catch(asFailure)),
+  );
+  const failures = outcomes.filter((outcome) => outcome instanceof ClusterError);
   const contacts = outcomes.filter((outcome): outcome is Contact => "view" in outcome);
   const [first] = contacts;
-  if (first === undefined) {
-    const isBadInput = failures.some((failure) => failure.isBadInput);
-    throw new AttachError(failures.map(({ message }) => message).join("\n"), isBadInput);
-  }
+  if (first === undefined) throw noAnswer(failures);
   for (const { message } of failures) warn(message);
   const { initialConfig, state } = first.view;
   const membership = membershipIn(first.view, "");
@@ -50,11 +48,16 @@ export async function attach(
   for (const { url, identity, view } of contacts) {
     const difference = initialConfigDifference(initialConfig, state, identity);
     if (difference !== null) {
-      throw new AttachError(`${url} is not in the cluster of ${first.url}: ${difference}`, true);
+      throw new ClusterError(
+        "refused",
+        `${url} is not in the cluster of ${first.url}: ${difference}`,
+      );
     }
     if (view.state !== undefined) membership.merge(view.state);
     const own = membership.entry(identity.id)?.member.url ?? url;
-    if (own !== url && await idAt(own, send) !== identity.id) detours.set(identity.id, url);
+    if (own === url) continue;
+    const status = await statusAt(client, own);
+    if (status instanceof ClusterError || status.id !== identity.id) detours.set(identity.id, url);
   }
   const warnings = contacts.some(({ lacksToken }) => lacksToken) ? [NO_TOKEN] : [];
   const view = { initialConfig, state: membership.state() };
@@ -63,55 +66,30 @@ export async function attach(
 
 async function contactAt(
   url: string,
+  client: ClusterClient,
   credentials: Credentials,
   send: Fetch,
-): Promise<Contact | AttachError> {
-  const failure = (cause: string, isBadInput = true) =>
-    new AttachError(`Cannot attach to ${url}: ${cause}`, isBadInput);
-  // Without the secret, which a server that is no node must not get.
-  const answer = await get(`${url}/status`, send);
-  if (!("response" in answer)) {
-    const reason = answer.error.message.replace(url, "").replace(/^:? /, "");
-    return /certificate|issuer|altnames/i.test(reason)
-      ? failure(`its certificate is not trusted (${reason}). Check --ca and the host's name`)
-      : failure(`no answer (${reason}). Check the address, and http or https`, false);
-  }
-  const { status } = answer.response;
-  if (await idIn(answer.response) === null) {
-    return status >= 500
-      ? failure(`it is starting, or is no Dynamo node: GET /status answers ${status}`, false)
-      : failure(`it is no Dynamo node: GET /status answers ${status} without a node's status`);
-  }
-  const isRefused = async (path: string, bearer: string | undefined) => {
-    const answer = await get(url + path, send, bearer);
-    return "response" in answer && answer.response.status === 401;
-  };
-  if (await isRefused("/membership/transfers", credentials.secret)) {
-    return failure("it refuses the secret. Check --secret-file or DYNAMO_SECRET");
-  }
+): Promise<Contact> {
+  const status = await statusAt(client, url);
+  if (status instanceof ClusterError) throw status;
+  // This shows whether the node accepts the secret.
+  await client.transfers(url);
   // A node checks the token before it finds that the key is missing.
-  const lacksToken = await isRefused("/kv/", credentials.token);
+  const probe = { url: `${url}/kv/`, secret: credentials.token, timeoutMs: TIMEOUT_MS };
+  const answer = await attemptHttp(send, { method: "GET", ...probe });
+  const lacksToken = "response" in answer && answer.response.status === 401;
   if (lacksToken && credentials.token !== undefined) {
-    return failure("it refuses the token. Check --kv-token-file or DYNAMO_KV_TOKEN");
+    const advice = "check --kv-token-file or DYNAMO_KV_TOKEN";
+    throw new ClusterError("refused", `${url} refuses the token: ${advice}`);
   }
   const view = await askCluster(url, credentials);
-  if (view.kind !== "cluster") return failure(view.reason, view.kind === "refused");
+  if (view.kind !== "cluster") {
+    throw new ClusterError(
+      view.kind === "refused" ? "refused" : "failed",
+      `${url}: ${view.reason}`,
+    );
+  }
   const identity = await identityAt(url, credentials);
-  if (identity === null) return failure("it has stopped answering", false);
+  if (identity === null) throw new ClusterError("failed", `${url} has stopped answering`);
   return { url, identity, view, lacksToken };
-}
-
-function get(url: string, send: Fetch, secret?: string) {
-  return attemptHttp(send, { method: "GET", url, secret, timeoutMs: TIMEOUT_MS });
-}
-
-async function idAt(url: string, send: Fetch): Promise<NodeId | null> {
-  const answer = await get(`${url}/status`, send);
-  return "response" in answer ? await idIn(answer.response) : null;
-}
-
-/** Null if the answer is not a node's status. */
-async function idIn(response: Response): Promise<NodeId | null> {
-  const status = await response.json().catch(() => null);
-  return typeof status?.id === "string" && "ringVersion" in status ? status.id : null;
 }

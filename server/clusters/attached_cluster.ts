@@ -5,21 +5,20 @@
  * Nodes may disagree about the members for a while. Their views are merged as gossip merges them, so a
  * node that is cut off cannot bring back a member that has gone.
  */
-import type { ClusterTransfers } from "../../contract/api.ts";
-import { askForJson } from "../../lib/client/node_requests.ts";
+import {
+  ClusterClient,
+  type ClusterTransfers,
+  type NodeAddress,
+} from "../../cluster/client/cluster_client.ts";
 import type { Membership } from "../../lib/dynamo/membership/membership.ts";
-import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
-import type { NodeTrees } from "../../cluster/client/divergence.ts";
-import { LaunchError } from "../../cluster/launcher/launch_error.ts";
-import type { NodeAddress } from "../../cluster/launcher/membership_requests.ts";
+import type { NodeStatus } from "../../lib/node_api/routes.ts";
 import { initialConfigDifference } from "../../nodes/host/node_identity.ts";
 import { askCluster, identityAt } from "../../nodes/process/ask_peers.ts";
 import { type ClusterView, membershipIn } from "../../nodes/process/cluster_choice.ts";
 import { attachedFetch, type Credentials } from "./attached_fetch.ts";
 import type { WatchedCluster } from "./launched_cluster.ts";
-import type { StatusAnswer } from "./node_status.ts";
 
 const TIMEOUT_MS = 900;
 /** How long a refusal of the secret is shown. It is renewed for as long as the node refuses. */
@@ -30,6 +29,7 @@ export class AttachedCluster implements WatchedCluster {
   /** With the ring as it was when the dashboard attached. */
   readonly initialConfig: InitialClusterConfig;
   readonly fetch: typeof fetch;
+  readonly client: ClusterClient;
   readonly #membership: Membership;
   /** The members that each node listed last, as JSON. */
   readonly #listed = new Map<NodeId, string>();
@@ -46,6 +46,7 @@ export class AttachedCluster implements WatchedCluster {
     this.#membership = membershipIn(view, "");
     this.initialConfig = { ...view.initialConfig, ring: this.#membership.ring.state };
     this.fetch = attachedFetch(credentials, (origin) => this.#refusedAt.set(origin, Date.now()));
+    this.client = new ClusterClient({ fetch: this.fetch, timeoutMs: TIMEOUT_MS });
   }
 
   get members(): readonly NodeAddress[] {
@@ -64,7 +65,7 @@ export class AttachedCluster implements WatchedCluster {
   }
 
   /** Takes a member's status, or null if it gave none, and asks for its view if that has changed. */
-  async learn({ id, url }: NodeAddress, status: StatusAnswer | null): Promise<void> {
+  async learn({ id, url }: NodeAddress, status: NodeStatus | null): Promise<void> {
     if (status === null) return void this.#silent.add(id);
     this.#silent.delete(id);
     const listed = JSON.stringify(status.members);
@@ -80,26 +81,8 @@ export class AttachedCluster implements WatchedCluster {
     this.#listed.set(id, listed);
   }
 
-  /** The view of the member that has the most left to do. Throws {@link LaunchError}. */
-  async transfers(): Promise<ClusterTransfers> {
-    const answers = await Promise.allSettled(
-      this.members.filter(({ id }) => !this.#silent.has(id)).map(async ({ id, url }) => ({
-        ...await this.#ask<TransfersState>(`${url}/membership/transfers`),
-        seenBy: id,
-      })),
-    );
-    const [furthestBack] = answers.filter((answer) => answer.status === "fulfilled")
-      .map(({ value }) => value).sort((a, b) => b.left - a.left);
-    if (furthestBack !== undefined) return furthestBack;
-    throw new LaunchError("failed", "Cannot tell the progress of the changes: no member answers");
-  }
-
-  trees(url: string, leavesOf: readonly number[]): Promise<NodeTrees> {
-    return this.#ask(`${url}/anti-entropy/trees?leavesOf=${leavesOf.join()}`);
-  }
-
-  #ask<T>(url: string): Promise<T> {
-    return askForJson<T>({ url, timeoutMs: TIMEOUT_MS }, this.fetch);
+  transfers(): Promise<ClusterTransfers> {
+    return this.client.slowestTransfers(this.members.filter(({ id }) => !this.#silent.has(id)));
   }
 
   onChange(): () => void {

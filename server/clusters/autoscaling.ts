@@ -9,10 +9,7 @@ export class Autoscaling {
   #autoscaler: Autoscaler | null = null;
   #decisions: readonly LiveDecision[] = [];
 
-  constructor(
-    private readonly fetchFrom: typeof fetch,
-    private readonly publish: (view: AutoscaleView) => void,
-  ) {}
+  constructor(private readonly publish: (view: AutoscaleView) => void) {}
 
   get view(): AutoscaleView {
     return { settings: this.#autoscaler?.settings ?? null, decisions: this.#decisions };
@@ -24,7 +21,7 @@ export class Autoscaling {
       this.#decisions = [...this.#decisions, decision].slice(-DECISIONS_MAX);
       this.publish(this.view);
     };
-    return this.#replace(new Autoscaler(cluster, settings, record, this.fetchFrom));
+    return this.#replace(new Autoscaler(cluster, settings, record));
   }
 
   stop(): Promise<void> {

@@ -26,11 +26,10 @@ export class ClusterRecorder {
 
   constructor(
     private readonly cluster: WatchedCluster,
-    fetchFrom: typeof fetch,
     private readonly publish: (message: LiveMessage) => void,
   ) {
-    this.#rates = new RequestRates(fetchFrom);
-    this.#divergence = new DivergenceWatch((url, leavesOf) => cluster.trees(url, leavesOf));
+    this.#rates = new RequestRates(cluster.client);
+    this.#divergence = new DivergenceWatch(cluster.client);
   }
 
   get history(): ClusterHistory {

@@ -7,6 +7,7 @@ export type LaunchedCluster = Pick<
   RunningCluster,
   | "initialConfig"
   | "nodes"
+  | "client"
   | "secretFile"
   | "kill"
   | "stop"
@@ -19,7 +20,6 @@ export type LaunchedCluster = Pick<
   | "discardChange"
   | "transfers"
   | "setFaults"
-  | "trees"
   | "onChange"
   | "close"
 >;
@@ -27,7 +27,7 @@ export type LaunchedCluster = Pick<
 /** What it takes to show a cluster, whoever launched it. */
 export type WatchedCluster = Pick<
   LaunchedCluster,
-  "initialConfig" | "nodes" | "transfers" | "trees" | "onChange" | "close"
+  "initialConfig" | "nodes" | "client" | "transfers" | "onChange" | "close"
 >;
 
 /** The node with this id. Throws a 404 {@link ProblemError} that lists the nodes. */

@@ -6,6 +6,7 @@
  * The dashboard follows the nodes' events only while there are subscribers. It polls the nodes from
  * the start, so that a page that is opened later shows what happened before.
  */
+import type { NodeAddress } from "../../cluster/client/cluster_client.ts";
 import { withDeprecatedFields } from "../../lib/deprecated_names.ts";
 import type {
   ActiveFault,
@@ -20,13 +21,11 @@ import type {
 import { NO_HISTORY } from "../../contract/cluster/cluster_history.ts";
 import { describeFault } from "../../contract/cluster/fault_words.ts";
 import { currentLoss, lostRangesOf } from "../../contract/cluster/losses.ts";
-import { askForJson } from "../../lib/client/node_requests.ts";
 import type { Loss } from "../../lib/dynamo/health.ts";
 import { Ring } from "../../lib/dynamo/ring/ring.ts";
 import { type ClusterConfig, clusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { LaunchOptions, NodeChange } from "../../cluster/launcher/launcher.ts";
-import type { NodeAddress } from "../../cluster/launcher/membership_requests.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import { warningsOf } from "../../lib/config/cluster_fits.ts";
 import { availableMemory } from "../../nodes/system/operating_system.ts";
@@ -36,7 +35,7 @@ import { ClusterRecorder } from "./cluster_recorder.ts";
 import { InjectedFaults } from "./injected_faults.ts";
 import type { LaunchedCluster, WatchedCluster } from "./launched_cluster.ts";
 import { MovesWatch, NO_TRANSFERS } from "./moves_watch.ts";
-import { type KnownStatus, type StatusAnswer, statusOf } from "./node_status.ts";
+import { type KnownStatus, statusOf } from "./node_status.ts";
 import { followEvents } from "./node_stream.ts";
 
 const POLL_MS = 1_000;
@@ -93,16 +92,13 @@ export class LiveCluster {
     readonly id: string,
     readonly options: LaunchOptions & { readonly nodes: number },
     launch: Launch,
-    /** Sends requests to its nodes. */
+    /** Follows the nodes' events, and forwards the requests of pages. */
     readonly fetchFrom: typeof fetch,
     /** Whether nodes are polled while there are no subscribers too. */
     private readonly keepsHistory: boolean,
   ) {
     this.#config = clusterConfig(options.config);
-    this.autoscaling = new Autoscaling(
-      fetchFrom,
-      (data) => this.#send({ event: "autoscale", data }),
-    );
+    this.autoscaling = new Autoscaling((data) => this.#send({ event: "autoscale", data }));
     this.settled = this.#start(launch);
   }
 
@@ -115,12 +111,8 @@ export class LiveCluster {
         return;
       }
       this.#cluster = cluster;
-      this.#moves = new MovesWatch(cluster, this.fetchFrom);
-      this.#recorder = new ClusterRecorder(
-        cluster,
-        this.fetchFrom,
-        (message) => this.#send(message),
-      );
+      this.#moves = new MovesWatch(cluster);
+      this.#recorder = new ClusterRecorder(cluster, (message) => this.#send(message));
       if (!(cluster instanceof AttachedCluster)) this.#faults = new InjectedFaults(cluster);
       this.#state = "running";
       this.#unsubscribe = cluster.onChange((change) => this.#onChange(change));
@@ -225,7 +217,7 @@ export class LiveCluster {
     return { id, status: this.#statuses.get(id)?.status ?? null, mark: this.#markOf(id) };
   }
 
-  /** Also of a launched node that is gone the ring may know for a moment. */
+  /** Leaves out launched nodes: the ring may still list one for a moment after its process has ended. */
   #startedByHand(): readonly NodeAddress[] {
     if (this.#attached !== null) return this.#attached.members;
     return (this.#moves?.members ?? []).filter(({ id }) => !this.#launched.has(id));
@@ -366,14 +358,14 @@ export class LiveCluster {
   /** Updates the node's status and returns its ring version; null if it does not answer. */
   async #askNode({ id, url }: NodeAddress): Promise<string | null> {
     try {
-      const request = { url: `${url}/status`, timeoutMs: STATUS_TIMEOUT_MS };
-      const status = await askForJson<StatusAnswer>(request, this.fetchFrom);
+      const status = await this.requireRunning().client
+        .ask(url, "GET /status", { timeoutMs: STATUS_TIMEOUT_MS });
       if (this.#attached !== null && status.id !== id) {
         throw new Error(`Another node has the address of ${id}`);
       }
       this.#statuses.set(id, statusOf(status, this.#statuses.get(id)));
       await this.#attached?.learn({ id, url }, status);
-      return status.ringVersion ?? null;
+      return status.ringVersion;
     } catch {
       // No answer: the last status stays. The process's state shows whether the node is alive.
       await this.#attached?.learn({ id, url }, null);

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { ClusterClient } from "../../cluster/client/cluster_client.ts";
 import { FakeCluster, fakeNodes } from "../../tests/fake_cluster.ts";
 import { LiveCluster } from "./live_cluster.ts";
 
@@ -11,6 +12,7 @@ Deno.test("a member that was started by hand is shown with the others, and what 
     id,
     url,
     weight: 1,
+    memberStatus: "member",
   }));
   const fetchFrom: typeof fetch = async (input, init) => {
     const { pathname } = new URL(String(input));
@@ -20,6 +22,7 @@ Deno.test("a member that was started by hand is shown with the others, and what 
       ? Response.json({ ...await answer.json(), ringVersion: "b" })
       : answer;
   };
+  cluster.client = new ClusterClient({ fetch: fetchFrom });
   const live = new LiveCluster("a", { nodes: 3 }, () => Promise.resolve(cluster), fetchFrom, false);
   await live.settled;
   const shown = () =>

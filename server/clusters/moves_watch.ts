@@ -3,42 +3,31 @@
  * Every node's status contains its ring version. Only if a version differs from the known one are
  * nodes asked for more, so a cluster without membership changes causes no such requests.
  */
-import type { ClusterTransfers, LiveMessage, TransfersView } from "../../contract/api.ts";
-import { askForJson } from "../../lib/client/node_requests.ts";
+import {
+  type ClusterTransfers,
+  type NodeAddress,
+  ringStateOf,
+} from "../../cluster/client/cluster_client.ts";
+import { ClusterError } from "../../cluster/client/cluster_error.ts";
+import type { LiveMessage, TransfersView } from "../../contract/api.ts";
 import { Ring } from "../../lib/dynamo/ring/ring.ts";
-import type { RingMember, RingState, Token } from "../../lib/dynamo/ring/ring_state.ts";
-import type { NodeId } from "../../lib/dynamo/types/ids.ts";
-import type { NodeAddress } from "../../cluster/launcher/membership_requests.ts";
+import type { RingState } from "../../lib/dynamo/ring/ring_state.ts";
+import type { Shape } from "../../lib/node_api/routes.ts";
 import type { WatchedCluster } from "./launched_cluster.ts";
 
 export const NO_TRANSFERS: TransfersView = { left: 0, most: 0, leaving: [] };
 const RING_TIMEOUT_MS = 2_000;
 
-/** The part of `GET /ring` that is needed to draw the ring. */
-interface RingAnswer {
-  readonly ringVersion: string;
-  readonly partitioning: RingState["partitioning"];
-  readonly partitions: number;
-  readonly tokens: readonly Token[];
-  readonly members: readonly (RingMember & {
-    readonly url: string;
-    readonly memberStatus?: string;
-  })[];
-  /** The owners of each range, if they differ from those that the tokens give. */
-  readonly segments?: NonNullable<RingState["segments"]>;
-}
+type RingAnswer = Shape<"Ring">;
 
 export class MovesWatch {
   ring: RingState;
   transfers: TransfersView = NO_TRANSFERS;
   /** Where the members are, also those that the launcher has not started. */
-  members: readonly { readonly id: NodeId; readonly url: string }[] = [];
+  members: readonly NodeAddress[] = [];
   #version: string;
 
-  constructor(
-    private readonly cluster: WatchedCluster,
-    private readonly fetchFrom: typeof fetch,
-  ) {
+  constructor(private readonly cluster: WatchedCluster) {
     const { ring, config } = cluster.initialConfig;
     this.ring = ring;
     this.#version = Ring.over(ring, config.n).version;
@@ -58,8 +47,8 @@ export class MovesWatch {
     ]);
     const updates: LiveMessage[] = [];
     if (ring !== null) {
-      this.ring = stateOf(ring);
-      this.members = ring.members.filter(({ memberStatus = "member" }) =>
+      this.ring = ringStateOf(ring);
+      this.members = ring.members.filter(({ memberStatus }) =>
         memberStatus === "member" || memberStatus === "leaving"
       );
       this.#version = ring.ringVersion;
@@ -85,39 +74,22 @@ export class MovesWatch {
       const version = versions[i] ?? null;
       if (version !== null && version !== this.#version) unknown.set(version, node);
     }
-    const answers = await Promise.all([...unknown.values()].map((node) => this.#ringOf(node)));
+    const answers = await this.cluster.client
+      .askEach([...unknown.values()], "GET /ring", { timeoutMs: RING_TIMEOUT_MS });
     let best: RingAnswer | null = null;
     let bestEpochs = epochSum(this.ring);
-    for (const answer of answers) {
-      if (answer === null || epochSum(answer) < bestEpochs) continue;
+    for (const answer of answers.values()) {
+      if (answer instanceof ClusterError || epochSum(answer) < bestEpochs) continue;
       bestEpochs = epochSum(answer);
       best = answer;
     }
     return best;
   }
-
-  /** Null if the node does not answer. */
-  #ringOf({ url }: NodeAddress): Promise<RingAnswer | null> {
-    const request = { url: `${url}/ring`, timeoutMs: RING_TIMEOUT_MS };
-    return askForJson<RingAnswer>(request, this.fetchFrom).catch(() => null);
-  }
 }
 
 /** The sum of all epochs. Epochs only increase: of two rings, the later has the larger sum. */
-function epochSum({ segments = [] }: Pick<RingAnswer, "segments">): number {
+function epochSum({ segments = [] }: Pick<RingState, "segments">): number {
   return segments.reduce((sum, { epoch }) => sum + epoch, 0);
-}
-
-/** The ring as data for the pages, which build their own index from it. */
-function stateOf({ partitioning, partitions, tokens, members, segments }: RingAnswer): RingState {
-  const state = {
-    partitioning,
-    partitions,
-    tokens,
-    members: members.filter(({ memberStatus = "member" }) => memberStatus === "member")
-      .map(({ id, weight, zone }) => zone === undefined ? { id, weight } : { id, weight, zone }),
-  };
-  return segments === undefined ? state : { ...state, segments };
 }
 
 function viewOf({ left, members }: ClusterTransfers, before: TransfersView): TransfersView {

@@ -14,7 +14,11 @@ function answerOf(state: RingState, version: string, moved: readonly number[]) {
     partitions: state.partitions,
     tokens: state.tokens,
     members: [
-      ...state.members.map((member) => ({ ...member, url: "http://127.0.0.1:1" })),
+      ...state.members.map((member) => ({
+        ...member,
+        url: "http://127.0.0.1:1",
+        memberStatus: "member",
+      })),
       { id: "n9", weight: 1, url: "http://127.0.0.1:9", memberStatus: "removed" },
     ],
     segments: Array.from({ length: ring.rangeCount }, (_, index) => ({
@@ -26,10 +30,10 @@ function answerOf(state: RingState, version: string, moved: readonly number[]) {
 }
 
 function fixture() {
-  const cluster = new FakeCluster({ nodes: 3 });
   const nodes = fakeNodes();
+  const cluster = new FakeCluster({ nodes: 3 }, nodes.fetch);
   const { ring, config } = cluster.initialConfig;
-  const watch = new MovesWatch(cluster, nodes.fetch);
+  const watch = new MovesWatch(cluster);
   const initialVersion = Ring.over(ring, config.n).version;
   return { cluster, nodes, watch, ring, initialVersion };
 }

@@ -1,17 +1,6 @@
 /** Turns a node's `GET /status` into what the pages show of it. */
 import type { NodeStatus } from "../../contract/api.ts";
-import type { AntiEntropyState } from "../../lib/dynamo/types/admin.ts";
-import type { MethodTraffic } from "../../nodes/rpc/traffic.ts";
-
-/** The part of the answer that is used. */
-export interface StatusAnswer extends Omit<NodeStatus, "servedPerSecond" | "repairs"> {
-  readonly id?: string;
-  readonly members?: unknown;
-  readonly ringVersion?: string;
-  readonly antiEntropy: AntiEntropyState;
-  readonly counters: { readonly keysRepaired: number };
-  readonly traffic: Readonly<Record<string, MethodTraffic>>;
-}
+import type { NodeStatus as StatusAnswer } from "../../lib/node_api/routes.ts";
 
 /** A status, and when it came. */
 export interface KnownStatus {

@@ -3,8 +3,8 @@
  * percentiles of their latencies. Each node counts latencies in the same buckets
  * (`GET /latencies`). The counts of all nodes are added first, and percentiles are taken from the sum.
  */
+import type { ClusterClient } from "../../cluster/client/cluster_client.ts";
 import type { NodeView, Sample } from "../../contract/api.ts";
-import { askForJson } from "../../lib/client/node_requests.ts";
 import {
   bucketOf,
   type LatencyCounts,
@@ -14,11 +14,6 @@ import {
 } from "../../lib/experiments/stats/latency_counts.ts";
 
 const TIMEOUT_MS = 900;
-
-interface LatenciesAnswer {
-  readonly served: readonly (readonly [upToMs: number | null, count: number])[];
-  readonly failed: number;
-}
 
 /** A process's counts at one look. */
 interface Look {
@@ -33,7 +28,7 @@ type Rates = Pick<Sample, "opsPerSecond" | "failedPerSecond" | "p50Ms" | "p99Ms"
 export class RequestRates {
   readonly #last = new Map<string, Look>();
 
-  constructor(private readonly fetchFrom: typeof fetch) {}
+  constructor(private readonly client: ClusterClient) {}
 
   /** Asks the running nodes. A process that is new or does not answer counts from the next look on. */
   async look(nodes: readonly NodeView[]): Promise<Rates> {
@@ -63,8 +58,7 @@ export class RequestRates {
   }
 
   async #ask({ url, pid }: NodeView): Promise<Look> {
-    const request = { url: `${url}/latencies`, timeoutMs: TIMEOUT_MS };
-    const answer = await askForJson<LatenciesAnswer>(request, this.fetchFrom);
+    const answer = await this.client.ask(url, "GET /latencies", { timeoutMs: TIMEOUT_MS });
     const served = latencyCounts();
     for (const [upToMs, count] of answer.served) served[bucketOf(upToMs ?? Infinity)] = count;
     return { pid, atMs: performance.now(), served, failed: answer.failed };

@@ -2,16 +2,14 @@
 import { versioning } from "../../../lib/dynamo/versions/versions.ts";
 import { showProgress } from "../../progress.ts";
 import type { Access } from "../access.ts";
-import { findMembers } from "../../../cluster/client/members.ts";
 import { counted, percent, report, say } from "../output.ts";
 import { ExportText, SETTINGS } from "./file_format.ts";
 import { writeOutput } from "./files.ts";
 import { RingReader } from "./ring_reader.ts";
 
 export async function exportCluster(access: Access, { out }: { out: string }): Promise<number> {
-  access.requireSecret();
   const startedAt = new Date().toISOString();
-  const { members, reached: [{ status }] } = await findMembers(access);
+  const { members, reached: [{ status }] } = await access.members();
   const { cluster, config } = status;
   // A node that another cluster claims is exported alone, which must not pass for that cluster's backup.
   if (members.length === 1 && !status.ready) {

@@ -1,5 +1,6 @@
 /** What `admin export` writes and says, and how its file comes to be. */
 import { deepEqual, equal, match, notEqual, rejects } from "node:assert/strict";
+import { findMembers } from "../../../cluster/client/members.ts";
 import { withDirectory } from "../../../tests/live_cluster.ts";
 import type { Access } from "../access.ts";
 import { exportCluster } from "./export.ts";
@@ -59,12 +60,16 @@ async function exported(out: string, given: Case = {}) {
     warnings: ["it is claimed"],
   };
   const access = {
-    urls: ["http://n1"],
     isJson,
     timeoutMs: members.timeoutMs,
-    requireSecret: () => equal(hasSecret, true, "this needs the secret"),
-    ask: (url: string, path: string) =>
-      url === "http://n1" && path === "/status" ? Promise.resolve(status) : members.ask(url, path),
+    members() {
+      equal(hasSecret, true, "this needs the secret");
+      return findMembers(this as unknown as Access, ["http://n1"]);
+    },
+    ask: (url: string, route: "GET /status", question = {}) =>
+      url === "http://n1" && route === "GET /status"
+        ? Promise.resolve(status)
+        : members.ask(url, route, question),
   };
   using seen = capturing();
   equal(await exportCluster(access as unknown as Access, { out }), 0);
@@ -147,7 +152,7 @@ Deno.test("export: a failure or Ctrl-C leaves the earlier file, and nothing else
       deepEqual(namesIn(directory), ["file"]);
     });
     await rejects(interrupted, {
-      exitCode: 1,
+      kind: "failed",
       message: `cannot write ${out}: No such file or directory`,
     });
     equal(await Deno.readTextFile(out), "earlier");
@@ -164,7 +169,7 @@ Deno.test("export: it writes into a pipe, and says which output cannot be writte
     // With this byte, the read cannot wait for ever.
     await reader.write(new Uint8Array(1));
     equal(await reader.read(new Uint8Array(9)), 5);
-    await rejects(writeOutput(`${directory}/none/file`, (write) => write("")), { exitCode: 2 });
+    await rejects(writeOutput(`${directory}/none/file`, (write) => write("")), { kind: "refused" });
     using _broken = replacing(
       Deno.stdout,
       "write",
@@ -204,5 +209,5 @@ Deno.test("import: a file is read in place, and standard input from a copy witho
     opened.use(replacing(Deno, "open", async (...args) => opened.use(await open(...args))));
     opened.use(readingInput(() => Promise.reject(new Error("Broken pipe"))));
     await rejects(openInput("-"), { message: "cannot read standard input: Broken pipe" });
-    await rejects(openInput(`${directory}/none`), { exitCode: 2, message: /^cannot read/ });
+    await rejects(openInput(`${directory}/none`), { kind: "refused", message: /^cannot read/ });
   }));

@@ -4,12 +4,11 @@
  */
 import { createHash } from "node:crypto";
 import { z } from "zod";
+import { ClusterError } from "../../../cluster/client/cluster_error.ts";
 import { VERSION_MODES } from "../../../lib/dynamo/versions/versions.ts";
 import { type KeyVersions, validateKeyVersions } from "../../../nodes/backup/messages.ts";
 import { isObject } from "../../../nodes/codec/validation.ts";
 import { RECORD_BYTES_MAX } from "../../../nodes/storage/storage.ts";
-import { EXIT_REFUSED } from "../../options.ts";
-import { AdminError } from "../access.ts";
 import { counted } from "../output.ts";
 
 const FORMAT = "dynamo-export";
@@ -57,7 +56,7 @@ export class ExportText {
   }
 }
 
-/** Reads a file once. Throws {@link AdminError} where it is not a whole export. */
+/** Reads a file once. Throws {@link ClusterError} where it is not a whole export. */
 export class ExportReader {
   /** Null until the line has been read. */
   head: Head | null = null;
@@ -149,12 +148,12 @@ export class ExportReader {
     throw this.damage(`'${error?.issues[0]?.path.join(".")}' is missing or wrong`);
   }
 
-  private damage(why: string): AdminError {
+  private damage(why: string): ClusterError {
     return this.refusal(`is damaged in line ${this.lineNumber}: ${why}`);
   }
 
-  private refusal(text: string): AdminError {
-    return new AdminError(`${this.name} ${text}`, EXIT_REFUSED);
+  private refusal(text: string): ClusterError {
+    return new ClusterError("refused", `${this.name} ${text}`);
   }
 }
 

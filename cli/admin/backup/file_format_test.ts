@@ -44,9 +44,9 @@ Deno.test("export file: the checksum is that of all lines before the last", () =
 Deno.test("export file: it is refused wherever it is cut, and whichever byte is changed", async () => {
   const bytes = new TextEncoder().encode(FILE.trimEnd());
   for (let at = 0; at < bytes.length; at++) {
-    await rejects(read(bytes.subarray(0, at), 1_000), { exitCode: 2 }, `cut at ${at}`);
+    await rejects(read(bytes.subarray(0, at), 1_000), { kind: "refused" }, `cut at ${at}`);
     const changed = bytes.with(at, bytes[at] as number ^ 1);
-    await rejects(read(changed, 1_000), { exitCode: 2 }, `changed at ${at}`);
+    await rejects(read(changed, 1_000), { kind: "refused" }, `changed at ${at}`);
   }
 });
 

@@ -1,8 +1,7 @@
 /** Where an export goes and where an import comes from: a file, a pipe, or `-`. */
 import { dirname } from "node:path";
+import { ClusterError } from "../../../cluster/client/cluster_error.ts";
 import { onInterrupt } from "../../interrupts.ts";
-import { EXIT_REFUSED } from "../../options.ts";
-import { AdminError, EXIT_UNWELL } from "../access.ts";
 
 const CHUNK_BYTES = 65_536;
 const EXIT_INTERRUPTED = 130;
@@ -18,8 +17,8 @@ export async function writeOutput(
   path: string,
   produce: (write: (text: string) => Promise<void>) => Promise<void>,
 ): Promise<void> {
-  const cannotOpen = failing(`cannot write ${path}`, EXIT_REFUSED);
-  const cannotWrite = failing(`cannot write ${path === "-" ? "the output" : path}`, EXIT_UNWELL);
+  const cannotOpen = failing(`cannot write ${path}`, "refused");
+  const cannotWrite = failing(`cannot write ${path === "-" ? "the output" : path}`, "failed");
   const encoder = new TextEncoder();
   const into = (sink: Sink) =>
     produce((text) => writeBytes(sink, encoder.encode(text)).catch(cannotWrite));
@@ -55,12 +54,12 @@ export interface Input extends Disposable {
 /** What can be read only once is first copied to a temporary file. */
 export async function openInput(path: string): Promise<Input> {
   const name = path === "-" ? "standard input" : path;
-  const cannotRead = failing(`cannot read ${name}`, EXIT_REFUSED);
+  const cannotRead = failing(`cannot read ${name}`, "refused");
   const opened = path === "-" ? null : await Deno.open(path).catch(cannotRead);
   const file = opened !== null && (await opened.stat()).isFile
     ? opened
     : await spooled(chunksOf(opened ?? Deno.stdin, cannotRead))
-      .catch(failing(`cannot copy ${name} to a temporary file (see TMPDIR)`, EXIT_UNWELL));
+      .catch(failing(`cannot copy ${name} to a temporary file (see TMPDIR)`, "failed"));
   return {
     name,
     async *chunks() {
@@ -97,9 +96,9 @@ async function writeBytes(sink: Sink, bytes: Uint8Array): Promise<void> {
   for (let at = 0; at < bytes.length;) at += await sink.write(bytes.subarray(at));
 }
 
-function failing(what: string, exitCode: number): (error: Error) => never {
+function failing(what: string, kind: ClusterError["kind"]): (error: Error) => never {
   return (error) => {
-    if (error instanceof AdminError) throw error;
-    throw new AdminError(`${what}: ${error.message.split(/ \(os error|:/)[0]}`, exitCode);
+    if (error instanceof ClusterError) throw error;
+    throw new ClusterError(kind, `${what}: ${error.message.split(/ \(os error|:/)[0]}`);
   };
 }

@@ -1,10 +1,9 @@
 /** `admin import`: checks a whole export, and then merges its keys into a cluster. */
+import { asFailure, ClusterError } from "../../../cluster/client/cluster_error.ts";
 import { valueBytes } from "../../../lib/dynamo/versions/value_bytes.ts";
 import type { KeyVersions } from "../../../nodes/backup/messages.ts";
-import { EXIT_REFUSED } from "../../options.ts";
 import { showProgress } from "../../progress.ts";
-import { type Access, AdminError, asFailure } from "../access.ts";
-import { findMembers } from "../../../cluster/client/members.ts";
+import type { Access } from "../access.ts";
 import { counted, percent, report, say } from "../output.ts";
 import { type End, ExportReader, type Head, SETTINGS } from "./file_format.ts";
 import { type Input, openInput } from "./files.ts";
@@ -18,13 +17,12 @@ const BATCHES_AT_ONCE = 3;
 type Settings = ReturnType<typeof SETTINGS.parse>;
 
 export async function importCluster(access: Access, flags: { in: string }): Promise<number> {
-  access.requireSecret();
-  const settings = SETTINGS.parse((await findMembers(access)).reached[0].status.config);
+  const settings = SETTINGS.parse((await access.members()).reached[0].status.config);
   using input = await openInput(flags.in);
   const { keys, unreachable } = await check(input, settings).catch(adding("Nothing was written"));
   if (unreachable.length > 0) say(`warning: the export was made without ${unreachable.join(", ")}`);
   // The members are asked again, as a large input takes long to arrive and to check.
-  const writer = new OwnerWriter(access, await findMembers(access), settings.mode);
+  const writer = new OwnerWriter(access, await access.members(), settings.mode);
   await send(input, writer, keys)
     .catch(adding("The import is incomplete: remove the cause and run it again"));
   for (const [id, { keys, reason }] of writer.behind) {
@@ -37,8 +35,8 @@ export async function importCluster(access: Access, flags: { in: string }): Prom
 
 function adding(sentence: string): (error: unknown) => never {
   return (error) => {
-    const { message, exitCode } = asFailure(error);
-    throw new AdminError(`${message}. ${sentence}`, exitCode);
+    const { message, kind } = asFailure(error);
+    throw new ClusterError(kind, `${message}. ${sentence}`);
   };
 }
 
@@ -56,7 +54,7 @@ async function check(input: Input, target: Settings): Promise<End> {
     misfit = `${input.name} has the version mode ${mode}, and the cluster has ${target.mode}: ` +
       `import it into a cluster that was created with --mode ${mode}`;
   }
-  if (misfit !== null) throw new AdminError(misfit, EXIT_REFUSED);
+  if (misfit !== null) throw new ClusterError("refused", misfit);
   return reader.end as End;
 }
 

@@ -1,9 +1,11 @@
 /** For tests: members whose pages a test writes, in virtual time. */
 import { ok } from "node:assert/strict";
+import { ClusterError } from "../../../cluster/client/cluster_error.ts";
 import type { Position } from "../../../lib/dynamo/ring/position.ts";
 import type { MemberStatus } from "../../../lib/dynamo/types/ids.ts";
+import type { NodeApi } from "../../../lib/node_api/routes.ts";
 import type { KnownMember, RecordPage } from "../../../nodes/backup/messages.ts";
-import { type Access, AdminError, EXIT_UNWELL } from "../access.ts";
+import type { Access } from "../access.ts";
 
 /** More requests, or more looks at the clock between two requests, are an endless loop. */
 const REQUESTS_MAX = 400;
@@ -11,7 +13,7 @@ const LOOKS_MAX = 30;
 
 /** The position that begins with these hex digits. */
 export const at = (digits: string): Position => digits.padEnd(32, "0");
-export const DOWN = new AdminError("it is down", EXIT_UNWELL);
+export const DOWN = new ClusterError("failed", "it is down");
 
 export function known(id: string, memberStatus: MemberStatus = "member", version = 0): KnownMember {
   return { id, url: `http://${id}`, memberStatus, version };
@@ -38,6 +40,8 @@ export function replacing<T extends object, K extends keyof T>(
   };
 }
 
+type Query = NodeApi["GET /backup/records"]["query"];
+
 interface PageRequest {
   readonly url: string;
   readonly id: string;
@@ -52,7 +56,7 @@ interface PageRequest {
 /** How an answer differs from that of a sound member without records, and how long it takes. */
 export type Script = (
   request: PageRequest,
-) => (Partial<RecordPage> & { readonly failure?: AdminError; readonly ms?: number }) | undefined;
+) => (Partial<RecordPage> & { readonly failure?: ClusterError; readonly ms?: number }) | undefined;
 
 export class ScriptedMembers implements Disposable {
   readonly requests: PageRequest[] = [];
@@ -66,20 +70,27 @@ export class ScriptedMembers implements Disposable {
 
   constructor(private readonly script: Script) {}
 
-  readonly ask = ((url: string, path: string) => this.page(url, path)) as Access["ask"];
+  readonly ask =
+    ((url: string, _: string, { query = {} }: { query?: Query }) =>
+      this.page(url, query)) as Access[
+        "ask"
+      ];
 
   requestsOf(id: string): PageRequest[] {
     return this.requests.filter((request) => request.id === id);
   }
 
-  private async page(url: string, path: string): Promise<RecordPage> {
-    const { hostname: id, searchParams: query } = new URL(path, url);
-    const [from, to, since] = [query.get("from") as Position, query.get("to"), query.get("since")];
+  private async page(url: string, query: Query): Promise<RecordPage> {
+    const id = new URL(url).hostname;
+    const { from = "", to = null, since = null } = query;
     this.looks = 0;
     const nth = this.requestsOf(id).length;
     const request = { url, id, nth, atMs: this.nowMs, from, to, since };
     ok(this.requests.push(request) <= REQUESTS_MAX, "the reader does not come to an end");
-    ok(to === null || (to.length === from.length && from < to), `${path} is no part of the ring`);
+    ok(
+      to === null || (to.length === from.length && from < to),
+      `${from} to ${to} is no part of the ring`,
+    );
     const { failure, ms = 0, records = [], ...page } = this.script(request) ?? {};
     // All requests of a round leave at the same moment.
     await Promise.resolve();

@@ -5,25 +5,21 @@
  * never counted as two copies. A merge can be repeated, so whatever has failed is simply sent again.
  */
 import { setTimeout as delay } from "node:timers/promises";
-import { type Position, positionOf } from "../../../lib/dynamo/ring/position.ts";
+import { asFailure, ClusterError } from "../../../cluster/client/cluster_error.ts";
+import { positionOf } from "../../../lib/dynamo/ring/position.ts";
 import type { NodeId } from "../../../lib/dynamo/types/ids.ts";
 import { lastIndexWhere } from "../../../lib/dynamo/util/search.ts";
 import type { VersionMode } from "../../../lib/dynamo/versions/versions.ts";
-import type { KeyVersions, MergeOutcome } from "../../../nodes/backup/messages.ts";
-import { AdminError, asFailure, EXIT_UNWELL } from "../access.ts";
-import type { Cluster } from "../../../cluster/client/members.ts";
+import type { Shape } from "../../../lib/node_api/routes.ts";
+import type { KeyVersions } from "../../../nodes/backup/messages.ts";
+import type { Members } from "../../../cluster/client/members.ts";
 import { type Asker, askMember } from "./requests.ts";
 
 const PAUSE_MS = 250;
 /** A batch waits for a commit, which may take much longer than an answer from memory. */
 const TIMEOUTS_PER_BATCH = 3;
 
-/** What is used of `GET /ring`. */
-interface Ring {
-  readonly members: readonly { readonly id: NodeId; readonly url: string }[];
-  /** Sorted by start. */
-  readonly ranges: readonly { readonly start: Position; readonly primaries: readonly NodeId[] }[];
-}
+type Ring = Shape<"Ring">;
 
 interface Attempt {
   readonly record: KeyVersions;
@@ -41,14 +37,14 @@ export class OwnerWriter {
 
   constructor(
     private readonly access: Asker,
-    private readonly cluster: Cluster,
+    private readonly cluster: Members,
     private readonly mode: VersionMode,
   ) {
     for (const { id, failure } of cluster.unreached) this.leaveOut(id, failure, access.timeoutMs);
     this.ring = this.readRing();
   }
 
-  /** Throws {@link AdminError} if a record does not reach its quorum in time. */
+  /** Throws {@link ClusterError} if a record does not reach its quorum in time. */
   async write(records: readonly KeyVersions[]): Promise<void> {
     const { w } = this.cluster.reached[0].status.config;
     let deadlineMs: number | undefined;
@@ -70,7 +66,7 @@ export class OwnerWriter {
         const causes = [...first.refusals].map(([id, reason]) => `${id}: ${reason}`).join("; ");
         const message = `'${first.record.key}' is on ${stored(first)} of the ${needed(first)} ` +
           `owners needed (${causes})`;
-        throw new AdminError(message, EXIT_UNWELL);
+        throw new ClusterError("failed", message);
       }
       await delay(PAUSE_MS);
       this.ring = this.readRing();
@@ -96,12 +92,11 @@ export class OwnerWriter {
         return refuseAll(silent.reason);
       }
       const startedAtMs = performance.now();
-      const answer = await askMember<MergeOutcome>(this.access, member, "", {
-        method: "POST",
-        json: { mode: this.mode, records: own.map(({ record }) => record) },
+      const answer = await askMember(this.access, member, "POST /backup/records", {
+        body: { mode: this.mode, records: own.map(({ record }) => record) },
         timeoutMs: TIMEOUTS_PER_BATCH * this.access.timeoutMs,
       });
-      if (answer instanceof AdminError) {
+      if (answer instanceof ClusterError) {
         this.leaveOut(id, answer, performance.now() - startedAtMs);
         return refuseAll(answer.message);
       }
@@ -113,7 +108,7 @@ export class OwnerWriter {
   }
 
   /** A silent member must not take most of the time. */
-  private leaveOut(id: NodeId, { message }: AdminError, tookMs: number): void {
+  private leaveOut(id: NodeId, { message }: ClusterError, tookMs: number): void {
     this.silent.set(id, { reason: message, retryAtMs: performance.now() + 10 * tookMs });
   }
 
@@ -122,11 +117,11 @@ export class OwnerWriter {
     const last = this.ring as Promise<Ring> | undefined;
     const { reached } = this.cluster;
     const first = this.turn++ % reached.length;
-    let failure: AdminError | undefined;
+    let failure: ClusterError | undefined;
     for (const { id, url } of [...reached.slice(first), ...reached.slice(0, first)]) {
       if (this.silent.has(id)) continue;
-      const ring = await this.access.ask<Ring>(url, "/ring", { isOpen: true }).catch(asFailure);
-      if (!(ring instanceof AdminError)) return ring;
+      const ring = await this.access.ask(url, "GET /ring").catch(asFailure);
+      if (!(ring instanceof ClusterError)) return ring;
       failure = ring;
     }
     return last ?? Promise.reject(failure);

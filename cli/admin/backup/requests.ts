@@ -1,23 +1,26 @@
 /** Requests to a member's `/backup` routes. */
-import type { NodeId } from "../../../lib/dynamo/types/ids.ts";
-import { BACKUP_PATH } from "../../../nodes/backup/messages.ts";
-import { type Access, AdminError, asFailure, EXIT_UNWELL } from "../access.ts";
+import type { ClusterClient, NodeAddress } from "../../../cluster/client/cluster_client.ts";
+import { asFailure, ClusterError } from "../../../cluster/client/cluster_error.ts";
+import type { Question } from "../../../lib/client/node_requests.ts";
+import type { NodeApi } from "../../../lib/node_api/routes.ts";
 
-/** What a tool needs of {@link Access}. */
-export type Asker = Pick<Access, "ask" | "timeoutMs">;
+/** What export and import need of a client. */
+export type Asker = Pick<ClusterClient, "ask" | "timeoutMs">;
 
 /** The member's answer, or why there is none. Throws if the secret is wrong. */
-export async function askMember<T extends { readonly node: NodeId }>(
+export async function askMember<R extends `${"GET" | "POST"} /backup/records`>(
   access: Asker,
-  { id, url }: { readonly id: NodeId; readonly url: string },
-  query: string,
-  question: Parameters<Access["ask"]>[2] = {},
-): Promise<T | AdminError> {
-  const answer = await access.ask<T>(url, `${BACKUP_PATH}${query}`, question).catch(asFailure);
-  const unwell = (text: string) => new AdminError(`${url} ${text}`, EXIT_UNWELL);
-  if (!(answer instanceof AdminError)) return answer.node === id ? answer : unwell(`is not ${id}`);
-  if (answer.refusal?.code === "unauthorized") throw answer;
-  return answer.refusal?.code === "not-found"
+  { id, url }: NodeAddress,
+  route: R,
+  question: Question<R>,
+): Promise<NodeApi[R]["answer"] | ClusterError> {
+  const answer = await access.ask(url, route, question).catch(asFailure);
+  const unwell = (text: string) => new ClusterError("failed", `${url} ${text}`);
+  if (!(answer instanceof ClusterError)) {
+    return answer.node === id ? answer : unwell(`is not ${id}`);
+  }
+  if (answer.request?.code === "unauthorized") throw answer;
+  return answer.request?.code === "not-found"
     ? unwell("runs a release without export and import: upgrade it")
     : answer;
 }

@@ -9,13 +9,13 @@
  * and a smaller window is read. The same holds when a member comes, goes or fails.
  */
 import { setTimeout as delay } from "node:timers/promises";
+import { ClusterError } from "../../../cluster/client/cluster_error.ts";
 import { isWithin } from "../../../lib/dynamo/ring/ownership.ts";
 import { type Position, toPosition } from "../../../lib/dynamo/ring/position.ts";
 import type { NodeId } from "../../../lib/dynamo/types/ids.ts";
 import { compareText } from "../../../lib/dynamo/util/compare.ts";
 import type { Versioning } from "../../../lib/dynamo/versions/versions.ts";
 import type { KeyVersions, KnownMember, RecordPage } from "../../../nodes/backup/messages.ts";
-import { AdminError, EXIT_UNWELL } from "../access.ts";
 import { type Asker, askMember } from "./requests.ts";
 
 const RING = 1n << 128n;
@@ -24,7 +24,7 @@ const STALL_MS = 120_000;
 const PAUSE_MS = 250;
 
 /** A member at the start. `failure` is set if it did not answer. */
-type FirstMember = Pick<KnownMember, "id" | "url"> & { readonly failure?: AdminError };
+type FirstMember = Pick<KnownMember, "id" | "url"> & { readonly failure?: ClusterError };
 
 interface Failure {
   readonly reason: string;
@@ -59,7 +59,7 @@ export class RingReader {
     let gapSinceMs: number | null = null;
     for (let from = 0n; from < RING;) {
       if (performance.now() - progressAtMs > STALL_MS) {
-        throw new AdminError("members or keys move too often to be read: try again", EXIT_UNWELL);
+        throw new ClusterError("failed", "members or keys move too often to be read: try again");
       }
       const to = least(from + width, RING);
       const hadMarks = this.marks.size > 0;
@@ -112,17 +112,19 @@ export class RingReader {
   }
 
   private async page(member: KnownMember, from: bigint, to: bigint): Promise<RecordPage | null> {
-    const query = new URLSearchParams({ from: toPosition(from) });
-    if (to < RING) query.set("to", toPosition(to));
-    const mark = this.marks.get(member.id);
-    if (mark !== undefined) query.set("since", mark);
+    const since = this.marks.get(member.id);
+    const query = {
+      from: toPosition(from),
+      ...to < RING && { to: toPosition(to) },
+      ...since !== undefined && { since },
+    };
     // The address at which the member first answered may be the only one that works from here.
     const known = this.failures.has(member.id)
       ? undefined
       : this.first.find(({ id }) => id === member.id);
     const startedAtMs = performance.now();
-    const answer = await askMember<RecordPage>(this.access, known ?? member, `?${query}`);
-    if (!(answer instanceof AdminError)) return answer;
+    const answer = await askMember(this.access, known ?? member, "GET /backup/records", { query });
+    if (!(answer instanceof ClusterError)) return answer;
     // A silent member must not take most of the time, and one that fails again and again must not end every round.
     const count = this.failures.get(member.id)?.count ?? 0;
     const now = performance.now();
@@ -151,7 +153,7 @@ export class RingReader {
         this.missed.set(node, `it has ${what}`);
         if (hasOtherCopy(pages, position, key)) continue;
         const message = `${node} has ${what}, and no other owner has a copy that can be read`;
-        throw new AdminError(message, EXIT_UNWELL);
+        throw new ClusterError("failed", message);
       }
       for (const record of records) {
         if (!isInside(record.position)) break;
@@ -172,12 +174,12 @@ export class RingReader {
     });
   }
 
-  private noOwner(position: Position, pages: readonly RecordPage[]): AdminError {
+  private noOwner(position: Position, pages: readonly RecordPage[]): ClusterError {
     const causes = this.absences(pages).map(([id, why]) => `${id}: ${why}`).join("; ");
-    return new AdminError(
+    return new ClusterError(
+      "failed",
       `the range at ${position} has no reachable owner with complete data ` +
         `(${causes || "it is being moved, or is lost: see `status`"})`,
-      EXIT_UNWELL,
     );
   }
 }

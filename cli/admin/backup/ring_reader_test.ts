@@ -1,9 +1,9 @@
 /** The reader of an export, against members that move keys, fail, come and go at chosen moments. */
 import { deepEqual, equal, rejects } from "node:assert/strict";
+import { ClusterError } from "../../../cluster/client/cluster_error.ts";
 import { NodeError } from "../../../lib/client/node_requests.ts";
 import { type Position, toPosition } from "../../../lib/dynamo/ring/position.ts";
 import { versioning } from "../../../lib/dynamo/versions/versions.ts";
-import { AdminError } from "../access.ts";
 import { at, DOWN, known, record, type Script, ScriptedMembers } from "./members_under_test.ts";
 import { RingReader } from "./ring_reader.ts";
 
@@ -139,9 +139,9 @@ Deno.test("ring reader: a member that fails at once is left alone for a quarter 
 
 Deno.test("ring reader: a wrong secret ends it, and another node or an old release is named", async () => {
   const refusal = (code: string) =>
-    new AdminError(
+    new ClusterError(
+      "refused",
       code,
-      2,
       new NodeError({ definite: true, error: { code, message: "", status: 400 } }),
     );
   const withN2 = (answer: ReturnType<Script>) => read(({ id }) => id === "n2" ? answer : {});

@@ -3,9 +3,8 @@
  * part of what it studies. The client library would choose by itself.
  */
 import { attemptHttp, type NodeRequest } from "../../client/http.ts";
-import { askForJson } from "../../client/node_requests.ts";
+import { askRoute } from "../../client/node_requests.ts";
 import type { ReplicaTrace } from "../../dynamo/types/client_messages.ts";
-import type { Shape } from "../../node_api/routes.ts";
 import type { RequestOutcome } from "../workload/tally.ts";
 import type { LiveCluster } from "./live_cluster.ts";
 
@@ -32,8 +31,8 @@ const TIMEOUT_MS = 60_000;
 export async function primariesOf(cluster: LiveCluster, key: string): Promise<string[]> {
   const [node] = cluster.nodes;
   if (node === undefined) throw new RangeError("the cluster must have at least one node");
-  const { preferenceList } = await askForJson<Shape<"Place">>({
-    url: `${node.url}/ring/${encodeURIComponent(key)}`,
+  const { preferenceList } = await askRoute(node.url, "GET /ring/{key}", {
+    key,
     timeoutMs: TIMEOUT_MS,
   });
   return preferenceList.filter(({ primary }) => primary).map(({ url }) => url);

@@ -1,14 +1,14 @@
 /** Asks a node, or a cluster of the dashboard, for the settings that a load's report names. */
 import { z } from "zod";
 import { attemptHttp, type Fetch } from "../../client/http.ts";
+import { Status } from "../../node_api/status.ts";
 import type { LoadedCluster } from "./loaded_cluster.ts";
 
 /** A node's status lists `members`; the dashboard lists `nodes`. */
-const Settings = z.object({
+const Settings = Status.pick({ latency: true }).extend({
   config: z.object({ n: z.number(), r: z.number(), w: z.number() }),
-  latency: z.string().nullable(),
-  loss: z.number().default(0),
-  members: z.array(z.object({ memberStatus: z.string().optional() })).optional(),
+  loss: Status.shape.loss.default(0),
+  members: z.array(Status.shape.members.element.pick({ memberStatus: true }).partial()).optional(),
   nodes: z.array(z.unknown()).optional(),
 });
 

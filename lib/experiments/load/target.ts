@@ -19,7 +19,7 @@ export interface LoadTarget {
 }
 
 /** How the servers are reached. */
-export interface Access {
+interface Access {
   readonly fetch: Fetch;
   readonly token: string | undefined;
   /** False: only nodes of this store get the token. */

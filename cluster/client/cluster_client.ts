@@ -1,0 +1,193 @@
+/**
+ * Drives the nodes of one cluster through their REST API. Every program that does so uses this client:
+ * `admin`, the launcher, the dashboard, the autoscaler, `soak` and live scenarios.
+ *
+ * All methods throw {@link ClusterError}. Reads and writes of keys use `lib/client`.
+ */
+import { setTimeout as delay } from "node:timers/promises";
+import type { Fetch } from "../../lib/client/http.ts";
+import {
+  type ActName,
+  askRoute,
+  CHANGE_TIMEOUT_MS,
+  NodeError,
+  type PlanFields,
+  type Question,
+  whilePlansAreOutdated,
+} from "../../lib/client/node_requests.ts";
+import type { Position } from "../../lib/dynamo/ring/position.ts";
+import type { RingState } from "../../lib/dynamo/ring/ring_state.ts";
+import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
+import type { MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
+import type { NodeApi, Shape } from "../../lib/node_api/routes.ts";
+import { readSecret } from "../../nodes/system/secret.ts";
+import { asFailure, ClusterError, explain } from "./cluster_error.ts";
+
+export interface NodeAddress {
+  readonly id: NodeId;
+  readonly url: string;
+}
+
+/** A node's URL, or its address. Errors name the node by the URL or by the id, accordingly. */
+type Target = string | NodeAddress;
+
+/** The progress of membership changes, as seen by the member that reports the most work left. */
+export interface ClusterTransfers extends TransfersState {
+  readonly seenBy: NodeId;
+}
+
+interface ClientOptions {
+  readonly secret?: string | undefined;
+  /** Is read for each request, in place of `secret`, so that the secret can be changed. */
+  readonly secretFile?: string;
+  readonly fetch?: Fetch;
+  /** How long a node may take to answer. */
+  readonly timeoutMs?: number;
+}
+
+/** These routes need no secret and are sent none, so a server that is not a node never sees it. */
+const OPEN_ROUTES = /^GET \/(status|ready|health|latencies|ring)\b/;
+const FAULTS_TIMEOUT_MS = 5_000;
+/** How long to wait for a failure detector. After that the node may be alive, and only cut off from us. */
+const DETECTION_MS_MAX = 30_000;
+const POLL_MS = 100;
+
+export class ClusterClient {
+  readonly timeoutMs: number;
+
+  constructor(private readonly options: ClientOptions) {
+    this.timeoutMs = options.timeoutMs ?? CHANGE_TIMEOUT_MS;
+  }
+
+  /** The node's answer to a route of `lib/node_api`. */
+  async ask<R extends keyof NodeApi>(
+    node: Target,
+    route: R,
+    question: Question<R> = {},
+  ): Promise<NodeApi[R]["answer"]> {
+    const { url, id } = typeof node === "string" ? { url: node, id: undefined } : node;
+    const secret = OPEN_ROUTES.test(route) ? null : await this.#secret();
+    const request = { timeoutMs: this.timeoutMs, ...question, secret };
+    try {
+      return await askRoute(url, route, request, this.options.fetch);
+    } catch (error) {
+      throw error instanceof NodeError ? explain(error, url, id) : error;
+    }
+  }
+
+  /** Asks the nodes at once. The result has each node's answer or failure, in the nodes' order. */
+  async askEach<R extends keyof NodeApi>(
+    nodes: readonly NodeAddress[],
+    route: R,
+    question?: Question<R>,
+  ): Promise<Map<NodeId, NodeApi[R]["answer"] | ClusterError>> {
+    const entryOf = async (node: NodeAddress) =>
+      [node.id, await this.ask(node, route, question).catch(asFailure)] as const;
+    return new Map(await Promise.all(nodes.map(entryOf)));
+  }
+
+  /** Plans a membership change; nothing moves. Only the same node can commit the plan. */
+  plan(node: Target, act: ActName, fields: PlanFields): Promise<Shape<"Plan">> {
+    // The node checks that the fields fit the act.
+    const body = { plan: true, ...fields } as NodeApi[`POST /membership/${ActName}`]["body"];
+    return this.ask(node, `POST /membership/${act}`, { body, timeoutMs: this.#changeTimeoutMs });
+  }
+
+  /** Unless the error is a refusal, the plan may have been committed. */
+  async commit(node: Target, act: ActName, planId: string): Promise<void> {
+    const question = { body: { planId }, timeoutMs: this.#changeTimeoutMs };
+    await this.ask(node, `POST /membership/${act}`, question);
+  }
+
+  /** Plans and commits, and repeats both if the membership changes in between. */
+  planAndCommit(node: Target, act: ActName, fields: PlanFields): Promise<void> {
+    return whilePlansAreOutdated(async () =>
+      this.commit(node, act, (await this.plan(node, act, fields)).planId)
+    );
+  }
+
+  /**
+   * Waits until the failure detector of `node` has noticed that `id` is dead, since `node` refuses to
+   * remove or replace `id` until then. Gives up after a while: the plan is then refused with its reason.
+   */
+  async untilBelievedDown(node: Target, id: NodeId, signal?: AbortSignal): Promise<void> {
+    const deadlineMs = performance.now() + DETECTION_MS_MAX;
+    const isUp = async () => (await this.ask(node, "GET /status")).peers[id]?.up === true;
+    while (performance.now() < deadlineMs && await isUp()) await pollDelay(signal);
+  }
+
+  /** Gives up the missing data of the lost ranges with these starts, on one of their owners. */
+  async acceptLoss(owner: Target, ranges: readonly Position[]): Promise<void> {
+    const question = { body: { ranges }, timeoutMs: this.#changeTimeoutMs };
+    await this.ask(owner, "POST /membership/accept-loss", question);
+  }
+
+  /** The progress of membership changes, as the node knows it. */
+  transfers(node: Target, signal?: AbortSignal): Promise<TransfersState> {
+    return this.ask(node, "GET /membership/transfers", { signal });
+  }
+
+  /** The progress according to the node that has the most work left. Throws if none answers. */
+  async slowestTransfers(nodes: readonly NodeAddress[]): Promise<ClusterTransfers> {
+    const answers = await this.askEach(nodes, "GET /membership/transfers");
+    const [slowest] = [...answers]
+      .flatMap(([seenBy, answer]) => answer instanceof ClusterError ? [] : { ...answer, seenBy })
+      .sort((a, b) => b.left - a.left);
+    if (slowest !== undefined) return slowest;
+    throw [...answers.values()][0] ??
+      new ClusterError("unfit", "Cannot tell the progress of the changes: no node is running");
+  }
+
+  /** The status of `id` as each node knows it; null for a node that does not know `id` or is silent. */
+  async memberStatusesAt(
+    nodes: readonly NodeAddress[],
+    id: NodeId,
+    signal?: AbortSignal,
+  ): Promise<(MemberStatus | null)[]> {
+    const answers = await this.askEach(nodes, "GET /membership/transfers", { signal });
+    return [...answers.values()].map((each) =>
+      each instanceof ClusterError ? null : memberStatusIn(each, id)
+    );
+  }
+
+  /** Sets the faults that a node with `--allow-faults` injects; null ends them, as a restart does. */
+  async setFaults(node: Target, body: NodeApi["PUT /faults"]["body"] | null): Promise<void> {
+    const timeoutMs = FAULTS_TIMEOUT_MS;
+    if (body === null) await this.ask(node, "DELETE /faults", { timeoutMs });
+    else await this.ask(node, "PUT /faults", { body, timeoutMs });
+  }
+
+  /** The node's own record of the key, read without a repair; null if it has none. */
+  record(node: Target, key: string): Promise<Shape<"HeldRecord"> | null> {
+    return this.ask(node, "GET /debug/keys/{key}", { key }).catch((error) => {
+      if (asFailure(error).code === "absent") return null;
+      throw error;
+    });
+  }
+
+  get #changeTimeoutMs(): number {
+    return Math.max(this.timeoutMs, CHANGE_TIMEOUT_MS);
+  }
+
+  async #secret(): Promise<string | undefined> {
+    const { secret, secretFile } = this.options;
+    return secretFile === undefined ? secret : await readSecret(secretFile);
+  }
+}
+
+export function memberStatusIn({ members }: TransfersState, id: NodeId): MemberStatus | null {
+  return members.find((member) => member.id === id)?.memberStatus ?? null;
+}
+
+/** The state from which a `Ring` can be built. */
+export function ringStateOf(answer: Shape<"Ring">): RingState {
+  const { partitioning, partitions, tokens, segments } = answer;
+  const members = answer.members.filter(({ memberStatus }) => memberStatus === "member")
+    .map(({ id, weight, zone }) => zone === undefined ? { id, weight } : { id, weight, zone });
+  return { partitioning, partitions, tokens, members, ...segments && { segments } };
+}
+
+/** Waits before the next poll. Rejects with the signal's reason when it aborts. */
+export function pollDelay(signal?: AbortSignal, delayMs = POLL_MS): Promise<void> {
+  return delay(delayMs, undefined, { signal }).catch(() => signal?.throwIfAborted());
+}
