@@ -5,7 +5,6 @@ import { Access } from "../cli/admin/access.ts";
 import { OwnerWriter } from "../cli/admin/backup/owner_writer.ts";
 import { RingReader } from "../cli/admin/backup/ring_reader.ts";
 import { ClusterError } from "../cluster/client/cluster_error.ts";
-import { findMembers } from "../cluster/client/members.ts";
 import { NodeError, type Question } from "../lib/client/node_requests.ts";
 import { positionOf } from "../lib/dynamo/ring/position.ts";
 import { type Version, versioning } from "../lib/dynamo/versions/versions.ts";
@@ -72,7 +71,7 @@ async function writeAll(cluster: RunningCluster, records: readonly KeyVersions[]
 }
 
 async function keyCounts(cluster: RunningCluster): Promise<number[]> {
-  const { reached } = await findMembers(accessTo(cluster));
+  const { reached } = await accessTo(cluster).members();
   return reached.map(({ status }) => status.keys);
 }
 
@@ -170,9 +169,9 @@ Deno.test("backup: replicas that differ or fail", async (t) => {
 
     await t.step("a tombstone wins over a stale replica", async () => {
       const siblings = [{ ...VERSION, value: null, dot: ["a", 2], clock: [["a", 1]] }];
-      const json = { mode: "dvv", records: [{ key: "key-0", siblings }] };
+      const body = { mode: "dvv", records: [{ key: "key-0", siblings }] } as const;
       const { url } = cluster.node(second);
-      await accessTo(cluster).ask(url, "/backup/records", { method: "POST", json });
+      await accessTo(cluster).ask(url, "POST /backup/records", { body });
       const { records } = await readAll(cluster);
       deepEqual(records.find(({ key }) => key === "key-0")?.siblings, siblings);
     });

@@ -1,6 +1,7 @@
 /** A rolling upgrade: hand-started nodes of a release are replaced one by one, under load. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { ClusterView } from "../cluster/client/cluster_view.ts";
 import { AvailabilityMeter } from "../cluster/soak/availability.ts";
 import { HandStartedCluster } from "../cluster/soak/hand_started_cluster.ts";
 import { Ledger } from "../cluster/soak/ledger.ts";
@@ -72,7 +73,7 @@ async function missWrites(cluster: HandStartedCluster, id: string, program: stri
   await cluster.start(node);
   await untilAllAreUp(cluster);
   for (const key of hinted) {
-    const isHeld = () => cluster.ask(node, `/debug/keys/${key}`).then(() => true, () => false);
+    const isHeld = () => cluster.client.record(node.url, key).then(Boolean, () => false);
     await until(`${id} gets the hint of ${key}`, isHeld);
   }
   const view = new ClusterView(cluster);
@@ -207,7 +208,7 @@ async function assertNothingLost(cluster: HandStartedCluster, ledger: Ledger): P
 
 async function assertOneClusterId(cluster: HandStartedCluster): Promise<void> {
   const clusterIdOf = async (id: string) =>
-    (await cluster.ask<{ clusterId?: unknown }>(cluster.member(id), "/status")).clusterId;
+    (await cluster.client.ask(cluster.node(id), "GET /status")).clusterId;
   await until("all nodes report the same clusterId", async () => {
     const ids = await Promise.all(cluster.nodes.map(({ id }) => clusterIdOf(id)));
     return ids.every((id) => typeof id === "string" && id !== "" && id === ids[0]);

@@ -63,7 +63,7 @@ export class Access extends ClusterClient {
       throw new ClusterError("refused", "--url must name a node, such as http://127.0.0.1:9101");
     }
     const secret = readCredential("secret", secretFile);
-    super({ secret, fetch: directFetch(readCa(ca)), timeoutMs: timeout });
+    super({ secret, fetch: directFetch(readCa(ca)), timeoutMs: timeout, namesByUrl: true });
     this.urls = url;
     this.isJson = json;
     this.secret = secret;

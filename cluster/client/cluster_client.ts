@@ -43,6 +43,8 @@ interface ClientOptions {
   readonly fetch?: Fetch;
   /** How long a node may take to answer. */
   readonly timeoutMs?: number;
+  /** Errors name a node by its URL even if its id is known. */
+  readonly namesByUrl?: boolean;
 }
 
 /** These routes need no secret and are sent none, so a server that is not a node never sees it. */
@@ -71,7 +73,9 @@ export class ClusterClient {
     try {
       return await askRoute(url, route, request, this.options.fetch);
     } catch (error) {
-      throw error instanceof NodeError ? explain(error, url, id) : error;
+      throw error instanceof NodeError
+        ? explain(error, url, this.options.namesByUrl ? undefined : id)
+        : error;
     }
   }
 
