@@ -10,6 +10,7 @@
 import { InvalidArgumentError, Option } from "commander";
 import { type ClusterConfig, READ_FANOUTS } from "../lib/dynamo/types/config.ts";
 import { LaunchError } from "../cluster/launcher/launch_error.ts";
+import { formatCount } from "../lib/text/format.ts";
 import { NODES_MAX } from "../nodes/config/cluster_config_file.ts";
 import { compareRows, compareWithEtcd, parseEarlierRun } from "./bench/comparison.ts";
 import type { BenchOperation } from "./bench/load.ts";
@@ -261,7 +262,7 @@ if (flags.json === true) {
   const parts: string[] = [];
   if (store.length > 0) {
     const { warmUp, keys, r, w, readFanout, situation } = flags;
-    const before = (keys + warmUp).toLocaleString("en");
+    const before = formatCount(keys + warmUp);
     parts.push(
       `N=3 R=${r} W=${w}, ${situation}${readFanout === "quorum" ? ", gets ask R" : ""}; ` +
         `${before} operations on each system before; ` +

@@ -19,6 +19,9 @@ import {
 } from "../cluster/launcher/launcher.ts";
 import { describeExit } from "../cluster/launcher/node_process.ts";
 import { readLines } from "../cluster/launcher/text_lines.ts";
+import { commandLine } from "../lib/text/command.ts";
+import { formatSeconds } from "../lib/text/format.ts";
+import { tableLines } from "../lib/text/table.ts";
 import { origin } from "../nodes/config/flag_values.ts";
 import { operatingSystem } from "../nodes/system/operating_system.ts";
 import { PORT_MAX } from "../nodes/system/ports.ts";
@@ -159,12 +162,11 @@ function describe(cluster: RunningCluster, tookMs: number, unusedId: string): st
   const { n, r, w } = cluster.initialConfig.config;
   const [first, second, third] = [0, 1, 2].map((i) => cluster.nodes[i % cluster.nodes.length]);
   const { curl, kill, shellWord } = operatingSystem();
-  const width = Math.max(...cluster.nodes.map((node) => node.id.length));
   return [
     `Cluster ${cluster.id}: ${cluster.nodes.length} nodes, N=${n} R=${r} W=${w}, ` +
-    `${cluster.reopened ? "restarted" : "created"} in ${(tookMs / 1000).toFixed(1)} s`,
+    `${cluster.reopened ? "restarted" : "created"} in ${formatSeconds(tookMs)}`,
     "",
-    ...cluster.nodes.map((node) => `  ${node.id.padEnd(width)}  ${node.url}  pid ${node.pid}`),
+    ...tableLines(cluster.nodes.map(({ id, url, pid }) => ["", id, url, `pid ${pid}`])),
     "",
     "Store a value on one node, read it on another, and see which nodes keep it:",
     `  ${curl} -X PUT --data-binary hello ${first?.url}/kv/greeting`,
@@ -173,7 +175,7 @@ function describe(cluster: RunningCluster, tookMs: number, unusedId: string): st
     `Kill a node, then read again:  ${kill} ${first?.pid}`,
     `Restart nodes that are down:   ${howToRestart()}`,
     "Add a node:",
-    `  deno task node --id ${unusedId} --port 0 --join ${first?.url} ` +
+    `  ${commandLine("node")} --id ${unusedId} --port 0 --join ${first?.url} ` +
     `--secret-file ${shellWord(cluster.secretFile)}`,
     `API documentation:             ${first?.url}/docs`,
     "",

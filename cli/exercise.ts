@@ -6,6 +6,7 @@
  */
 import { dirname, join } from "node:path";
 import { Option } from "commander";
+import { commandLine } from "../lib/text/command.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { commandFor, type Exercise, failureOf, firstFailure } from "./exercise/failure.ts";
 import { describeLadder, LADDER, loadSolution, writeStarters } from "./exercise/ladder.ts";
@@ -62,7 +63,7 @@ async function main(): Promise<void> {
   }
   if (file === undefined) {
     fail(
-      "Name the file to check. For starter files, run: deno task exercise --start",
+      `Name the file to check. For starter files, run: ${commandLine("exercise")} --start`,
       EXIT_REFUSED,
     );
   }

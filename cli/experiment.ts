@@ -18,6 +18,8 @@ import { type Result, resultOf } from "../lib/experiments/report/result.ts";
 import { SpecError } from "../lib/random/latency.ts";
 import { CURVE_FORMAT } from "../lib/random/load_curve.ts";
 import { environmentOf } from "../cluster/experiments/environment.ts";
+import { formatSeconds } from "../lib/text/format.ts";
+import { tableLines } from "../lib/text/table.ts";
 import { curveText, withCurvePoints } from "./curve_file.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import {
@@ -135,13 +137,10 @@ function list(name: string | undefined, flags: { readonly json?: boolean }): voi
     print(JSON.stringify(shown.map(describeExperiment)));
     return;
   }
+  const rows = shown.map(({ name, engines, question }) => [name, engines.join(", "), question]);
+  print(tableLines(rows).join("\n"));
+  if (name === undefined) return;
   for (const experiment of shown) {
-    print(
-      `${experiment.name.padEnd(20)} ${
-        experiment.engines.join(", ").padEnd(24)
-      } ${experiment.question}`,
-    );
-    if (name === undefined) continue;
     print(`\nReproduces ${experiment.reproduces}.\nVaries ${experiment.varies}.\n`);
     for (const [name, parameter] of Object.entries(experiment.parameters)) {
       print(`  ${name}=${formatValue(parameter.default)}`);
@@ -266,7 +265,7 @@ function tellListed({ prepared, ended }: Listed, { json }: Flags, out: string): 
   const bad = result.checks.filter(({ passed }) => !passed);
   const said = `${prepared.experiment.name} (${prepared.engine}): ${
     result.checks.length - bad.length
-  } of ${result.checks.length} checks passed, ${(result.durationMs / 1_000).toFixed(1)} s of work`;
+  } of ${result.checks.length} checks passed, ${formatSeconds(result.durationMs)} of work`;
   if (json !== true) {
     print(`${bad.length === 0 && ended.failure === null ? "✓" : "✗"} ${said}`);
     for (const { name, measured, accepted } of bad) print(`    ${name}: ${measured} (${accepted})`);

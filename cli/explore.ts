@@ -6,6 +6,7 @@ import { Option } from "commander";
 import type { Scope } from "../lib/simulation/explore/scope.ts";
 import { SCOPES } from "../lib/simulation/explore/scopes.ts";
 import { type Progress, Search } from "../lib/simulation/explore/search.ts";
+import { formatSeconds, plural } from "../lib/text/format.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { explain } from "./fuzz/explain.ts";
 import { EXIT_REFUSED, fail, integer, readArguments, writeAll } from "./options.ts";
@@ -93,7 +94,7 @@ function describe(
   { scope, states, distinct, depth, seconds, completed, ...rest }: Explored,
 ): string {
   const rate = Math.round(states / seconds);
-  const bound = `all runs with up to ${completed} deviation${completed === 1 ? "" : "s"}`;
+  const bound = `all runs with up to ${plural(completed, "deviation")}`;
   const end = rest.violation !== null
     ? `FAILED ${rest.violation}`
     : rest.toTheEnd
@@ -102,7 +103,7 @@ function describe(
     ? "not explored to the end"
     : `not explored to the end, but ${bound}`;
   return `${scope}: ${end}\n  ${states} states (${distinct} distinct), longest run ${depth} events, ` +
-    `${seconds.toFixed(1)} s, ${rate} states a second`;
+    `${formatSeconds(1_000 * seconds)}, ${rate} states a second`;
 }
 
 function main(): void {

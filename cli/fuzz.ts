@@ -14,7 +14,8 @@ import {
   type SeedOutcome,
 } from "../lib/simulation/scenario/fuzz.ts";
 import { type SwarmLimits, swarmScenario } from "../lib/simulation/scenario/swarm.ts";
-import { duration } from "./duration.ts";
+import { commandLine } from "../lib/text/command.ts";
+import { formatAbout } from "../lib/text/format.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { kindsOf } from "./faults_flag.ts";
 import { explain } from "./fuzz/explain.ts";
@@ -112,7 +113,7 @@ async function fuzz(flags: Flags, limits: SwarmLimits): Promise<FuzzSummary> {
         const leftMs = (nowMs - begunMs) / summary.seeds * (flags.seeds - summary.seeds);
         const line =
           `${summary.seeds} of ${flags.seeds} seeds, ${summary.failures.length} failing, ` +
-          `about ${duration(leftMs)} left`;
+          `about ${formatAbout(leftMs)} left`;
         if (SHOWS_PROGRESS) showProgress(line);
         else writeAll(Deno.stderr, `${line}\n`);
       },
@@ -130,7 +131,7 @@ function announce({ seed, violations: [first] }: SeedOutcome, sweep: Sweep): voi
   const held = faults === undefined ? "" : ` --faults ${faults}`;
   const fanout = readFanout === undefined ? "" : ` --read-fanout ${readFanout}`;
   const limits = `${held}${churn === true ? " --churn" : ""}${fanout}`;
-  const again = `deno task fuzz --seeds 1 --from ${seed}${limits}`;
+  const again = `${commandLine("fuzz")} --seeds 1 --from ${seed}${limits}`;
   showProgress("");
   writeAll(Deno.stderr, `seed ${seed}: ${first?.checker}: ${first?.message}\n  again: ${again}\n`);
 }

@@ -31,6 +31,7 @@ import {
 import { fileText } from "../lib/file_text.ts";
 import { TIME_UNITS, type TimeUnit, timeUnitNamed } from "../lib/random/duration.ts";
 import { type Legs, parseLegs, PROFILES, SpecError } from "../lib/random/latency.ts";
+import { tableLines } from "../lib/text/table.ts";
 import { childUrl } from "../nodes/system/installation.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import {
@@ -218,28 +219,26 @@ const percent = (share: number) => `${(100 * share).toFixed(3)}%`;
 
 function describe(name: string, { coordinator, seed }: Flags, report: WarsReport): string {
   const { n, r, w, trials } = report;
+  const sees = report.pConsistent.map(({ t, p }) => [`${t} ms`, percent(p)]);
   const lines = [
     `${name}: N=${n} R=${r} W=${w}, coordinator ${coordinator}, ${trials} trials, seed ${seed}`,
     "",
-    "        mean        p50         p99         p99.9",
-    `read    ${columns(report.readMean, report.readP50, report.readP99, report.readP999)}`,
-    `write   ${columns(report.writeMean, report.writeP50, report.writeP99, report.writeP999)}`,
+    ...tableLines([
+      ["", "mean", "p50", "p99", "p99.9"],
+      ["read", ...[report.readMean, report.readP50, report.readP99, report.readP999].map(ms)],
+      ["write", ...[report.writeMean, report.writeP50, report.writeP99, report.writeP999].map(ms)],
+    ]),
     "",
     `99.9% of reads see a write that was answered ${ms(report.tVisibility999)} before ` +
     `(PBS estimates ${ms(report.tVisibility999FirstCrossing)})`,
     "",
-    "read after the write   sees it",
-    ...report.pConsistent.map(({ t, p }) => `${`${t} ms`.padEnd(22)} ${percent(p)}`),
+    ...tableLines([["read after the write", "sees it"], ...sees]),
     "",
     "P(reading one of the last k versions), at least (closed form):",
     `  ${report.kFreshness.map(({ k, p }) => `k=${k} ${percent(p)}`).join("   ")}`,
     `P(monotonic reads), with one write per read, at least: ${percent(report.monotonicReads)}`,
   ];
   return lines.join("\n");
-}
-
-function columns(...values: number[]): string {
-  return values.map((value) => ms(value).padEnd(11)).join(" ").trimEnd();
 }
 
 function describeRanking(
@@ -251,14 +250,12 @@ function describeRanking(
     target.readMs === undefined ? "" : `, reads within ${target.readMs} ms`,
     target.writeMs === undefined ? "" : `, writes within ${target.writeMs} ms`,
   ].join("");
+  const rows = ranking.map(({ meets, r, w, readMs, writeMs, pConsistent }) => {
+    return [meets ? "yes" : "no", `${r}`, `${w}`, ms(readMs), ms(writeMs), percent(pConsistent)];
+  });
   return [
     `Target: ${percent(target.consistent)} consistent after ${target.afterMs} ms${limits} (p99.9)`,
-    "meets  R  W  read        write       consistent",
-    ...ranking.map((each) =>
-      `${each.meets ? "yes" : "no "}   ${String(each.r).padStart(3)}${
-        String(each.w).padStart(3)
-      }  ${ms(each.readMs).padEnd(11)} ${ms(each.writeMs).padEnd(11)} ${percent(each.pConsistent)}`
-    ),
+    ...tableLines([["meets", "R", "W", "read", "write", "consistent"], ...rows]),
     "",
     describeSuggestion({ r, w }, target, ranking),
   ].join("\n");

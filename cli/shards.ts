@@ -4,6 +4,7 @@
  */
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { type Shard, SHARDS_MAX } from "../lib/experiments/runner.ts";
+import { wordFor } from "../lib/text/format.ts";
 import { wholeNumberIn } from "../lib/whole_numbers.ts";
 import { integer } from "./options.ts";
 
@@ -105,5 +106,5 @@ function variable(env: Variables, name: string, least: number, most = 2 ** 32): 
 export function namedShards(numbers: readonly number[], n: number): string {
   const named = numbers.slice(0, NAMED_MAX).map((i) => `${i}/${n}`).join(", ");
   const more = numbers.length > NAMED_MAX ? ` and ${numbers.length - NAMED_MAX} more` : "";
-  return `${numbers.length === 1 ? "shard" : "shards"} ${named}${more}`;
+  return `${wordFor(numbers.length, "shard")} ${named}${more}`;
 }

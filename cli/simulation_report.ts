@@ -3,6 +3,7 @@ import type { CheckResult } from "../lib/simulation/checkers/mod.ts";
 import type { RunResult } from "../lib/simulation/run.ts";
 import type { FuzzSummary } from "../lib/simulation/scenario/fuzz.ts";
 import type { Scenario } from "../lib/simulation/scenario/scenario.ts";
+import { formatSeconds } from "../lib/text/format.ts";
 
 /** The results of a run and of its checks. */
 export function describeRun(scenario: Scenario, result: RunResult, realMs: number): string {
@@ -64,7 +65,7 @@ export function describeFuzz(summary: FuzzSummary, realMs: number): string {
   const { ok, failed, indeterminate } = summary.operations;
   const seconds = realMs / 1_000;
   return [
-    `${summary.seeds} seeds in ${seconds.toFixed(1)} s (${
+    `${summary.seeds} seeds in ${formatSeconds(realMs)} (${
       (summary.seeds / seconds).toFixed(1)
     } a ` +
     `second), ${summary.events} events, ${

@@ -1,6 +1,6 @@
 /** Actions on a whole cluster. They are plain forms, so they work without scripts. */
 import type { ClusterAct, ClusterSummary } from "../contract/api.ts";
-import { plural } from "./format.ts";
+import { plural } from "../lib/text/format.ts";
 
 interface FormEvent {
   readonly currentTarget: HTMLFormElement;

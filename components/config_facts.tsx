@@ -1,7 +1,7 @@
 /** A cluster's configuration, each value with an explanation. */
 import type { ClusterSummary } from "../contract/api.ts";
-import { formatShare } from "./format.ts";
 import { changedSettings } from "../contract/forms/launch_fields.ts";
+import { formatShare } from "../lib/text/format.ts";
 import { explainQuorum } from "./quorum.ts";
 
 const PARTITIONINGS = {

@@ -4,7 +4,7 @@
  */
 import type { ComponentChildren } from "preact";
 import type { FieldDeclaration, FieldValues } from "../contract/forms/fields.ts";
-import { formatCount, plural } from "./format.ts";
+import { formatCount, plural } from "../lib/text/format.ts";
 
 interface DeclaredFieldProps {
   readonly field: FieldDeclaration;

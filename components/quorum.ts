@@ -2,6 +2,7 @@
  * Explains a choice of N, R and W to a person who has not read the paper (SOSP 2007, sections 4.5 and
  * 6: N, R, W "impact object availability, durability and consistency").
  */
+import { plural } from "../lib/text/format.ts";
 
 interface QuorumMeaning {
   /** Whether every read quorum overlaps every write quorum. */
@@ -31,7 +32,7 @@ export function explainQuorum(
     meaning: overlapping
       ? "Every read has an answer from a replica that stored the last acknowledged write, as long as the key’s own replicas are up."
       : "A read can miss the last acknowledged write for a while: faster, but sometimes stale.",
-    failures: `Of a key’s ${replicas} ${replicas === 1 ? "replica" : "replicas"}, ${
+    failures: `Of a key’s ${plural(replicas, "replica")}, ${
       spare(replicas - r)
     } can be down for reads and ${spare(replicas - w)} for writes before ${
       nodes > n ? "fallback nodes are needed" : "requests fail"

@@ -2,6 +2,7 @@
  * Requests to the dashboard's JSON API. Problems are returned as values, not thrown: the page shows what
  * was refused, and why.
  */
+import { commandLine } from "../lib/text/command.ts";
 import type { Problem } from "./api.ts";
 
 export type Answer<T> =
@@ -28,7 +29,7 @@ export async function askApi<T>(
         type: "about:blank",
         title: "The dashboard did not answer",
         status: 0,
-        detail: "It may have stopped. Start it again with: deno task start",
+        detail: `It may have stopped. Start it again with: ${commandLine("start")}`,
       },
     };
   }

@@ -1,4 +1,5 @@
 /** Reports and comparisons as the pages show them: plots as SVG, and tables cut to their first rows. */
+import { formatSeconds } from "../lib/text/format.ts";
 import type { ComparisonView, PlotView, ReportView, TableView } from "./run_api.ts";
 import type { Experiment, Row } from "../lib/experiments/experiment.ts";
 import { formatValue } from "../lib/experiments/parameters.ts";
@@ -52,7 +53,7 @@ export function reportView(
     facts: [
       ["Seed", result.seed],
       ["Started", result.startedAt],
-      ["Work", `${(result.durationMs / 1_000).toFixed(1)} s`],
+      ["Work", formatSeconds(result.durationMs)],
       ["Version", environment.version],
       ["Runtime", environment.runtime],
       ["System", `${environment.os}, ${environment.cores} cores`],

@@ -1,5 +1,6 @@
 /** How cost grows with the number of keys and of nodes. */
 import type { Row } from "../../lib/experiments/experiment.ts";
+import { paddedCells } from "../../lib/text/table.ts";
 import { usageOf } from "./process_usage.ts";
 import { type BenchOptions, type BenchRow, runRounds } from "./rounds.ts";
 import { type BenchedSystem, startDynamo } from "./systems.ts";
@@ -148,13 +149,10 @@ const TITLES: Readonly<Record<string, string>> = {
 /** As `deno fmt` formats it. */
 export function markdownTable(rows: readonly Row[]): string {
   const columns = Object.keys(rows[0] ?? {});
-  const lines = [
+  const [header = [], ...body] = paddedCells([
     columns.map((column) => TITLES[column] ?? column),
     ...rows.map((row) => columns.map((column) => row[column]?.toLocaleString("en") ?? "-")),
-  ];
-  const widths = columns.map((_, i) => Math.max(...lines.map((line) => line[i]?.length ?? 0)));
-  const lineOf = (cells: readonly string[]) =>
-    `| ${cells.map((cell, i) => cell.padEnd(widths[i] ?? 0)).join(" | ")} |`;
-  const [header = [], ...body] = lines.map(lineOf);
-  return [header, lineOf(widths.map((width) => "-".repeat(width))), ...body].join("\n");
+  ]);
+  const rule = header.map((title) => "-".repeat(title.length));
+  return [header, rule, ...body].map((cells) => `| ${cells.join(" | ")} |`).join("\n");
 }

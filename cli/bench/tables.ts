@@ -1,4 +1,6 @@
 /** The results of the benchmark as tables for a terminal. */
+import { formatCount } from "../../lib/text/format.ts";
+import { tableLines } from "../../lib/text/table.ts";
 import type { Comparison } from "./comparison.ts";
 import type { ModelRow } from "./models.ts";
 import type { ProfileLine, ProfileSummary } from "./profiles.ts";
@@ -9,21 +11,12 @@ import type { Sweep, SweepPoint } from "./sweep.ts";
 
 const PROFILE_LINES = 25;
 
-const whole = (value: number) => Math.round(value).toLocaleString("en");
 const ms = (value: number | null) => value?.toFixed(2) ?? "-";
 const percent = (share: number) => `${Math.round(100 * share)}%`;
 const megabytes = (bytes: number) => `${Math.round(bytes / 1_048_576)}`;
 
 function table(header: readonly string[], rows: readonly (readonly string[])[]): string {
-  const widths = header.map((title, i) =>
-    Math.max(title.length, ...rows.map((row) => (row[i] as string).length))
-  );
-  const line = (cells: readonly string[]) =>
-    cells.map((cell, i) =>
-      i === 0 ? cell.padEnd(widths[i] as number) : cell.padStart(widths[i] as number)
-    )
-      .join("  ").trimEnd();
-  return [line(header), ...rows.map(line)].join("\n");
+  return tableLines([header, ...rows], (column) => column > 0).join("\n");
 }
 
 export function storeTable(rows: readonly BenchRow[]): string {
@@ -41,9 +34,9 @@ export function storeTable(rows: readonly BenchRow[]): string {
     rows.map((row) => [
       row.system,
       row.operation,
-      whole(row.valueBytes),
+      formatCount(row.valueBytes),
       `${row.clients}`,
-      whole(row.opsPerSecond),
+      formatCount(row.opsPerSecond),
       ms(row.p50Ms),
       ms(row.p99Ms),
       ms(row.p999Ms),
@@ -64,9 +57,9 @@ export function sweepTables({ sizes, clients, nodeDown }: Sweep): string {
       [title, ...header],
       points.map((point) => [
         point.operation,
-        whole(point.valueBytes),
+        formatCount(point.valueBytes),
         `${point.clients}`,
-        whole(point.opsPerSecond),
+        formatCount(point.opsPerSecond),
         ms(point.p99Ms),
         ms(point.cpuMsPerOperation),
         `${point.failed}`,
@@ -81,7 +74,7 @@ export function sweepTables({ sizes, clients, nodeDown }: Sweep): string {
     curve("by size", sizes),
     curve("by clients", clients),
     curve("a node down", nodeDown),
-    `Steps: ${steps}. Failed operations: ${whole(failed)}. "of implied" is the throughput ` +
+    `Steps: ${steps}. Failed operations: ${formatCount(failed)}. "of implied" is the throughput ` +
     `divided by the least that a point's neighbours imply.`,
   ].join("\n\n");
 }
@@ -92,7 +85,7 @@ export function comparisonTable(rows: readonly Comparison[]): string {
     rows.map((row) => [
       row.system,
       row.operation,
-      whole(row.valueBytes),
+      formatCount(row.valueBytes),
       `${row.clients}`,
       formatQuartiles(row.opsPerSecond),
       formatQuartiles(row.cpuMsPerOperation),
@@ -106,7 +99,7 @@ export function profileTables({ functions, files }: ProfileSummary): string {
       [title, "ms", "share"],
       all.slice(0, PROFILE_LINES).map(({ name, selfMs, share }) => [
         name,
-        whole(selfMs),
+        formatCount(selfMs),
         `${(100 * share).toFixed(1)}%`,
       ]),
     );
@@ -116,7 +109,11 @@ export function profileTables({ functions, files }: ProfileSummary): string {
 export function modelTable(rows: readonly ModelRow[]): string {
   return table(
     ["WARS, N=3, one core", "trials/s", "trials/s of CPU"],
-    rows.map((row) => [row.legs, whole(row.trialsPerSecond), whole(row.trialsPerCpuSecond)]),
+    rows.map((row) => [
+      row.legs,
+      formatCount(row.trialsPerSecond),
+      formatCount(row.trialsPerCpuSecond),
+    ]),
   );
 }
 
@@ -133,12 +130,12 @@ export function simulationTable(rows: readonly SimulationRow[]): string {
     [...header, "heap bytes an operation"],
     rows.map((row) => [
       row.name,
-      whole(row.operations),
-      whole(row.events),
-      whole(row.eventsPerSecond),
-      whole(row.eventsPerCpuSecond),
+      formatCount(row.operations),
+      formatCount(row.events),
+      formatCount(row.eventsPerSecond),
+      formatCount(row.eventsPerCpuSecond),
       (row.elapsedMs / 1_000).toFixed(2),
-      whole(row.heapBytesPerOperation),
+      formatCount(row.heapBytesPerOperation),
     ]),
   );
 }

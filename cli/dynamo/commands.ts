@@ -1,8 +1,5 @@
-/**
- * The commands for users. Each is `dynamo NAME` in the package and a task in a clone.
- *
- * Texts name a command as a task, here and everywhere else. The build changes them for the package.
- */
+/** The commands for users. Each is `dynamo NAME` in the package and a task in a clone. */
+import { commandLine } from "../../lib/text/command.ts";
 
 interface UserCommand {
   /** The source of its program. */
@@ -140,6 +137,6 @@ export type CommandName = keyof typeof COMMANDS;
 /** The last section of a command's help. */
 export function examplesOf(name: CommandName): string {
   const examples = COMMANDS[name].examples
-    .map(([about, args]) => `  # ${about}\n  deno task ${name} ${args}`.trimEnd());
+    .map(([about, args]) => `  # ${about}\n  ${commandLine(name)} ${args}`.trimEnd());
   return `Examples:\n${examples.join("\n")}`;
 }

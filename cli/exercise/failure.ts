@@ -1,7 +1,9 @@
 /** Runs clusters with a student's function, and tells the first failure in words. */
 import { join } from "node:path";
+import { quoted } from "../../lib/experiments/report/shell_text.ts";
 import { runScenario } from "../../lib/simulation/run.ts";
 import { formatScenario, type Scenario } from "../../lib/simulation/scenario/scenario.ts";
+import { commandLine } from "../../lib/text/command.ts";
 import { explain } from "../fuzz/explain.ts";
 import { CallError, type Solution, type Step } from "./step.ts";
 
@@ -47,9 +49,7 @@ export function failureOf(
 
 /** The command that checks a file. Its paths are quoted for a shell. */
 export function commandFor(...words: string[]): string {
-  const quoted = (word: string) =>
-    /^[\w./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
-  return `deno task exercise ${words.map(quoted).join(" ")}`;
+  return commandLine(`exercise ${words.map(quoted).join(" ")}`);
 }
 
 /** Describes the smallest form found of a failing run, and writes its files. */

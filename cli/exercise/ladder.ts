@@ -1,6 +1,8 @@
 /** The steps in their order: writes their starter files, and finds the step that a file solves. */
 import { basename, extname, join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
+import { commandLine } from "../../lib/text/command.ts";
+import { tableLines } from "../../lib/text/table.ts";
 import { EXIT_REFUSED, fail } from "../options.ts";
 import { cart } from "./cart.ts";
 import { clocks } from "./clocks.ts";
@@ -15,9 +17,8 @@ const reasonOf = (error: unknown) => error instanceof Error ? error.message : `$
 
 /** The steps as a table, for the help. */
 export function describeLadder(): string {
-  return LADDER.map((step, i) =>
-    `  ${i + 1}. ${step.title.padEnd(17)}${`${step.name}.ts`.padEnd(11)}${signatureOf(step)}\n`
-  ).join("");
+  const rows = LADDER.map((step) => [step.title, `${step.name}.ts`, signatureOf(step)]);
+  return tableLines(rows).map((line, i) => `  ${i + 1}. ${line}\n`).join("");
 }
 
 export function starterOf({ starter, exported }: Step): string {
@@ -48,7 +49,7 @@ export async function loadSolution(path: string): Promise<{ step: Step; solution
     const wanted = (named.length > 0 ? named : LADDER).map((step) => `'${signatureOf(step)}'`);
     return fail(
       `The exercise must be a file that exports ${wanted.join(" or ")}: '${path}' ${why}\n` +
-        "For starter files, run: deno task exercise --start",
+        `For starter files, run: ${commandLine("exercise")} --start`,
       EXIT_REFUSED,
     );
   };

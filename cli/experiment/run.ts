@@ -15,8 +15,8 @@ import {
 } from "../../lib/experiments/runner.ts";
 import { environmentOf } from "../../cluster/experiments/environment.ts";
 import { computePoints } from "../../cluster/experiments/points.ts";
+import { formatAbout } from "../../lib/text/format.ts";
 import { VERSION } from "../../nodes/system/version.ts";
-import { duration } from "../duration.ts";
 import { showProgress } from "../progress.ts";
 import {
   difference,
@@ -184,7 +184,7 @@ function progressLine(name: string): (progress: RunProgress) => void {
     const nowMs = performance.now();
     if (nowMs - saidMs < SAY_EVERY_MS && done < total) return;
     saidMs = nowMs;
-    const left = leftMs === null ? "" : `, ${duration(leftMs)} left`;
+    const left = leftMs === null ? "" : `, ${formatAbout(leftMs)} left`;
     showProgress(done >= total ? "" : `${name}: ${done.toFixed(1)} of ${total} points${left}`);
   };
 }

@@ -9,6 +9,8 @@ import { TraceMemory } from "../../lib/simulation/report/trace.ts";
 import { type RunOptions, runScenario } from "../../lib/simulation/run.ts";
 import { formatScenario, type Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import { shrink } from "../../lib/simulation/scenario/shrink.ts";
+import { commandLine } from "../../lib/text/command.ts";
+import { plural } from "../../lib/text/format.ts";
 
 interface ExplainOptions {
   readonly checker: string;
@@ -69,21 +71,18 @@ export function explain(whole: Scenario, options: ExplainOptions): Explanation {
   const text = [
     `${name} fails ${checker}:`,
     `  ${violation?.message}`,
-    `  replay: deno task simulate --replay ${files.scenario}`,
-    `  shrunk in ${tries} runs to ${counted(nodes.length, "node")}, ` +
-    `${counted(operations, "operation")} and ${counted(faults.length, "fault")}` +
-    `${order === undefined ? "" : `, with ${counted(order.length, "deviation")}`}:`,
-    `          deno task simulate --replay ${files.shrunk}`,
+    `  replay: ${commandLine("simulate")} --replay ${files.scenario}`,
+    `  shrunk in ${tries} runs to ${plural(nodes.length, "node")}, ` +
+    `${plural(operations, "operation")} and ${plural(faults.length, "fault")}` +
+    `${order === undefined ? "" : `, with ${plural(order.length, "deviation")}`}:`,
+    `          ${commandLine("simulate")} --replay ${files.shrunk}`,
     `  drawn:  ${files.svg}`,
-    `  watch:  open ${files.shrunk} in the time machine (deno task start, page /simulate, tab Run)`,
+    `  watch:  open ${files.shrunk} in the time machine ` +
+    `(${commandLine("start")}, page /simulate, tab Run)`,
     "",
     renderText(diagram),
   ].join("\n");
   return { text, scenario, files };
-}
-
-function counted(count: number, what: string): string {
-  return `${count} ${what}${count === 1 ? "" : "s"}`;
 }
 
 /** The virtual time of the last operation or fault, µs; Infinity when it is not known. */

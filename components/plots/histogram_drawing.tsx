@@ -2,7 +2,7 @@
  * Overlaid latency histograms. Gets are solid, puts are hatched and outlined: both stay visible where
  * they overlap, and can be distinguished without colour. Of a second load only the outlines are drawn.
  */
-import { formatMs, formatShare } from "../format.ts";
+import { formatMs, formatShare } from "../../lib/text/format.ts";
 import type { Overlay } from "./histogram.ts";
 import { axisTicks } from "./waterfall.ts";
 

@@ -8,7 +8,7 @@
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import type { Marker } from "../../contract/api.ts";
-import { formatClock } from "../format.ts";
+import { formatClock, formatSpan } from "../../lib/text/format.ts";
 
 /** One line. Its values belong to the times of the plots; null where there is none. */
 interface TimeLine {
@@ -109,7 +109,7 @@ export function TimePlots(props: TimePlotsProps) {
       </div>
       <div class="time-spans">{children}</div>
       <p class="time-note">
-        <span>−{spanOf(to - from)}</span>
+        <span>−{formatSpan(to - from)}</span>
         <span class="time-named">
           {cursor.value !== null && at !== undefined && formatClock(at).slice(0, 8)}
           {named.map(({ at, kind, text }) => (
@@ -239,4 +239,3 @@ function roundUp(value: number): number {
 }
 
 const percent = (share: number) => `${(100 * share).toFixed(2)}%`;
-const spanOf = (ms: number) => ms < 120_000 ? `${ms / 1_000} s` : `${ms / 60_000} min`;

@@ -1,5 +1,5 @@
 /** Draws a key's versions: see `version_graph.ts`. */
-import { plural } from "../format.ts";
+import { plural } from "../../lib/text/format.ts";
 import type { VersionGraph } from "./version_graph.ts";
 
 const STEP = 40;

@@ -4,7 +4,7 @@
  */
 import type { ReplicaTrace } from "../../lib/dynamo/types/client_messages.ts";
 import type { ProtocolEvent } from "../../contract/api.ts";
-import { formatMs } from "../format.ts";
+import { formatMs } from "../../lib/text/format.ts";
 
 export interface WaterfallBar {
   readonly node: string;

@@ -2,7 +2,7 @@
  * One request, with a line for each replica. Positions are percentages, so text keeps its size on a
  * narrow page.
  */
-import { formatMs } from "../format.ts";
+import { formatMs } from "../../lib/text/format.ts";
 import { axisTicks, describeAnswer, type Waterfall, type WaterfallBar } from "./waterfall.ts";
 import { ownerClass } from "../owner.tsx";
 

@@ -4,7 +4,7 @@
  */
 import { Fragment } from "preact";
 import type { FaultOrder } from "../../contract/api.ts";
-import { plural, shorten } from "../format.ts";
+import { plural, shorten, wordFor } from "../../lib/text/format.ts";
 import {
   type KeyOnRing,
   nodeTurns,
@@ -345,7 +345,7 @@ function Middle(
   },
 ) {
   const [big, small, smaller] = place === null
-    ? [String(partitions), partitions === 1 ? "partition" : "partitions", `${n} replicas per key`]
+    ? [String(partitions), wordFor(partitions, "partition"), `${n} replicas per key`]
     : [shorten(place.key, 11), `${place.position.slice(0, 8)}…`, `partition ${place.partition}`];
   return (
     <>

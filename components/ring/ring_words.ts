@@ -1,8 +1,7 @@
 /** What the ring's caption and labels say about a key's owners, and about hints. */
-import { plural, shorten } from "../format.ts";
 import type { HintQueue } from "../../contract/cluster/repairs.ts";
+import { listed, plural, shorten, wordFor } from "../../lib/text/format.ts";
 import type { KeyOnRing, RingNode } from "./ring_geometry.ts";
-import { listed } from "../../contract/cluster/suspicion.ts";
 
 export type HeldHints = readonly Pick<HintQueue, "holder" | "target" | "count">[];
 
@@ -20,7 +19,8 @@ export function describeOwners(
   const lines = owners.length === 1
     ? "A line leads to its owner"
     : `Lines lead to its ${owners.length} owners`;
-  const but = down.length === 0 ? "" : `; ${listed(down)} ${down.length === 1 ? "is" : "are"} down`;
+  const verb = wordFor(down.length, "is", "are");
+  const but = down.length === 0 ? "" : `; ${listed(down)} ${verb} down`;
   return `The triangle marks “${shorten(key, 20)}”. ${lines}${but}.`;
 }
 
@@ -33,8 +33,8 @@ export function describeHolders(hints: HeldHints): string | null {
   const who = holders.length === 1
     ? `${holders[0]} keeps`
     : `${holders.length > 3 ? `${holders.length} nodes` : listed(holders)} keep`;
-  const what = `${plural(total, "hint")}: ${total === 1 ? "a write" : "writes"}`;
-  const when = targets.length === 1 ? "it is" : "they are";
+  const what = `${plural(total, "hint")}: ${wordFor(total, "a write", "writes")}`;
+  const when = wordFor(targets.length, "it is", "they are");
   return `${who} ${what} to hand to ${listed(targets)} when ${when} back.`;
 }
 

@@ -1,9 +1,9 @@
 /** Two runs of an experiment: their plots over each other, and what differs. */
-import { formatCount, plural } from "../format.ts";
 import type { ComparisonView, RunView } from "../../contract/run_api.ts";
+import { formatAbout, formatCount, plural } from "../../lib/text/format.ts";
 import { DataTable } from "../data_table.tsx";
 import { PlotFigure } from "./report.tsx";
-import { formatAbout, RunSettings, RunStateMark, Verdict } from "./run_parts.tsx";
+import { RunSettings, RunStateMark, Verdict } from "./run_parts.tsx";
 
 interface ComparisonProps {
   readonly a: RunView;

@@ -1,7 +1,6 @@
 /** What a run would do: how long it takes, and the same on the command line. */
-import { plural } from "../format.ts";
 import type { RunOutlook } from "../../contract/run_api.ts";
-import { formatAbout } from "./run_parts.tsx";
+import { formatAbout, plural } from "../../lib/text/format.ts";
 
 export function OutlookNote({ outlook }: { readonly outlook: RunOutlook | null }) {
   if (outlook === null) return <p class="outlook" role="status">Correct the errors first.</p>;

@@ -1,6 +1,6 @@
 /** The report of a run: what it found first, then the data, then how it was made. */
 import type { PlotView, ReportView, TableView } from "../../contract/run_api.ts";
-import { formatCount, plural } from "../format.ts";
+import { formatCount, plural } from "../../lib/text/format.ts";
 import { DataTable } from "../data_table.tsx";
 import { Verdict } from "./run_parts.tsx";
 import { Tabs } from "../tabs.tsx";

@@ -1,7 +1,7 @@
 /** How a run is shown wherever it appears: its state, its progress, its checks. */
 import type { Check } from "../../lib/experiments/experiment.ts";
-import { formatDuration, plural } from "../format.ts";
 import type { RunState, RunView } from "../../contract/run_api.ts";
+import { formatAbout, plural } from "../../lib/text/format.ts";
 import { ProgressState } from "../states.tsx";
 
 const STATES: Readonly<Record<RunState, readonly [sign: string, text: string]>> = {
@@ -45,12 +45,7 @@ export function Verdict({ checks }: { readonly checks: readonly Check[] }) {
     : <span class="verdict-bad">✗ {failed} of {plural(checks.length, "check")} failed</span>;
 }
 
-/** "1 s", "40 s", "3 min": an estimate needs no more digits. */
-export function formatAbout(ms: number): string {
-  if (ms < 60_000) return `${Math.max(1, Math.ceil(ms / 1_000))} s`;
-  if (ms < 3_600_000) return `${Math.round(ms / 60_000)} min`;
-  return formatDuration(ms);
-}
+export { formatAbout };
 
 /** The parameters that were given, as on the command line. */
 export function RunSettings({ run }: { readonly run: RunView }) {

@@ -1,6 +1,7 @@
 /** Runs as a table. Two of them can be chosen and compared; that is a plain form. */
 import type { RunView } from "../../contract/run_api.ts";
-import { formatAbout, RunSettings, RunStateMark, Verdict } from "./run_parts.tsx";
+import { formatAbout } from "../../lib/text/format.ts";
+import { RunSettings, RunStateMark, Verdict } from "./run_parts.tsx";
 
 interface RunTableProps {
   readonly runs: readonly RunView[];

@@ -1,6 +1,7 @@
 /** What the running nodes believe about each other. Suspicion is local: nodes can disagree. */
 import { describeDownCause, type DownCause } from "../../lib/dynamo/gossip/down_cause.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import { formatCount, listed, plural, wordFor } from "../../lib/text/format.ts";
 import type { NodeView } from "../api.ts";
 
 export interface Suspicion {
@@ -36,7 +37,7 @@ export function describeSuspicion({ phi, downBy, causes, reports }: Suspicion): 
   if (downBy.length === 0) return null;
   const who = downBy.length === reports && reports > 2
     ? `all ${reports} other nodes believe`
-    : `${listed(downBy)} ${downBy.length === 1 ? "believes" : "believe"}`;
+    : `${listed(downBy)} ${wordFor(downBy.length, "believes", "believe")}`;
   const why = causes.map((cause) => describeDownCause(cause, phi)).join("; ");
   return `${who} it is down${why === "" ? "" : ` (${why})`}`;
 }
@@ -46,18 +47,12 @@ export function describeHints(hints: Readonly<Record<NodeId, number>>): string |
   const held = Object.entries(hints).filter(([, count]) => count > 0);
   if (held.length === 0) return null;
   const total = held.reduce((sum, [, count]) => sum + count, 0);
-  const targets = listed(held.map(([id, count]) => `${count} for ${id}`));
-  const hintWord = total === 1 ? "hint" : "hints";
-  return held.length === 1
-    ? `${total} ${hintWord} for ${held[0]?.[0]}`
-    : `${total} ${hintWord}: ${targets}`;
+  const targets = listed(held.map(([id, count]) => `${formatCount(count)} for ${id}`));
+  return plural(total, "hint") + (held.length === 1 ? ` for ${held[0]?.[0]}` : `: ${targets}`);
 }
 
 export function hintsHeld(hints: Readonly<Record<NodeId, number>>): number {
   return Object.values(hints).reduce((sum, count) => sum + count, 0);
 }
 
-/** "n1, n2 and n3". */
-export function listed(items: readonly string[]): string {
-  return items.length < 2 ? items.join("") : `${items.slice(0, -1).join(", ")} and ${items.at(-1)}`;
-}
+export { listed };

@@ -13,6 +13,7 @@ import { quoted } from "../../lib/experiments/report/shell_text.ts";
 import { withoutUnit } from "../../lib/random/duration.ts";
 import { LOSS_MAX } from "../../lib/config/cluster_fits.ts";
 import { type ClusterConfig, clusterConfig } from "../../lib/dynamo/types/config.ts";
+import { commandLine } from "../../lib/text/command.ts";
 import type { Problem } from "../api.ts";
 import { errorsByField, type FieldDeclaration, type FieldValues } from "./fields.ts";
 
@@ -123,7 +124,7 @@ export function launchCommandOf(body: Readonly<Record<string, unknown>>): string
   const flags = Object.entries(body).map(([name, value]) =>
     `${flagOf(name)} ${quoted(`${value}`)}`
   );
-  return ["deno task cluster", ...flags].join(" ");
+  return [commandLine("cluster"), ...flags].join(" ");
 }
 
 /** What a problem says about each field; about an item of a list, at the field of the list. */

@@ -5,6 +5,7 @@
 import { type ClusterConfig, ConfigError } from "../dynamo/types/config.ts";
 import { type Leg, legDelayMs, type Legs, parseLegs } from "../random/latency.ts";
 import { SeededRandom } from "../random/seeded.ts";
+import { formatBytes } from "../text/format.ts";
 
 interface PlannedCluster {
   readonly config: ClusterConfig;
@@ -87,8 +88,8 @@ export function warningsOf(cluster: PlannedCluster, freeBytes = Infinity): strin
   }
   if (nodes * NODE_BYTES > freeBytes) {
     warnings.push(
-      `${nodes} nodes need about ${gigabytes(nodes * NODE_BYTES)} GB of memory under load, and ` +
-        `${gigabytes(freeBytes)} GB are free.`,
+      `${nodes} nodes need about ${formatBytes(nodes * NODE_BYTES)} of memory under load, and ` +
+        `${formatBytes(freeBytes)} are free.`,
     );
   }
   return warnings;
@@ -130,5 +131,3 @@ function drawn(
   const shareWithin = (ms: number) => tookMs.filter((took) => took < ms).length / DRAWS;
   return { name, shareWithin };
 }
-
-const gigabytes = (bytes: number) => (bytes / 1_073_741_824).toFixed(1);

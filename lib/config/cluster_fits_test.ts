@@ -45,6 +45,6 @@ Deno.test("what works badly is said: replicas, time, hints, memory", () => {
   assert.match(warned(5, { hintTtlMs: 10 }), /^Hints expire after 10 ms/);
   assert.match(
     warningsOf(planned(64), 2 ** 31).join(),
-    /^64 nodes need about 6\.3 GB of memory under load, and 2\.0 GB are free\.$/,
+    /^64 nodes need about 6\.3 GiB of memory under load, and 2\.0 GiB are free\.$/,
   );
 });

@@ -168,7 +168,7 @@ export function requireZones(zones: readonly string[] | undefined, nodes: number
 }
 
 /** The weight, if it is valid. Throws {@link ConfigError}. */
-export function requireWeight(weight: unknown): number {
+function requireWeight(weight: unknown): number {
   if (typeof weight === "number" && weight > 0 && weight <= WEIGHT_MAX) return weight;
   throw new ConfigError(
     `a weight must be a number above 0, at most ${WEIGHT_MAX}: current value is ${
@@ -178,7 +178,7 @@ export function requireWeight(weight: unknown): number {
 }
 
 /** The zone, if it is valid. Throws {@link ConfigError}. */
-export function requireZone(zone: unknown): string {
+function requireZone(zone: unknown): string {
   if (typeof zone === "string" && NAME_PATTERN.test(zone)) return zone;
   throw new ConfigError(`a zone must be ${NAME_RULE}: current value is '${zone}'`);
 }

@@ -5,6 +5,7 @@
  */
 import type { MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { Observation } from "../../lib/dynamo/types/observations.ts";
+import { formatSeconds } from "../../lib/text/format.ts";
 import type { NodeLog } from "../system/log.ts";
 import { siblingWarnings } from "./fitness.ts";
 import { lossWarnings, ownLoss } from "./loss.ts";
@@ -205,7 +206,7 @@ export class ChangeLog {
     const since = this.since.get(condition);
     if (since === undefined) return;
     this.since.delete(condition);
-    const seconds = ((performance.now() - since) / 1_000).toFixed(1);
-    this.log.info(`${message} (after ${seconds} s)`, { event: `${condition}-ended` });
+    const took = formatSeconds(performance.now() - since);
+    this.log.info(`${message} (after ${took})`, { event: `${condition}-ended` });
   }
 }

@@ -2,6 +2,7 @@
 import type { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import { plural } from "../../lib/text/format.ts";
 
 /** Warns if a cluster of so many members keeps fewer copies than people would assume. */
 export function copyWarnings({ n, r, w }: ClusterConfig, members: number): string[] {
@@ -14,7 +15,7 @@ export function copyWarnings({ n, r, w }: ClusterConfig, members: number): strin
   if (members >= n) return [];
   const failing = members < Math.max(r, w) ? `, and requests need R=${r} and W=${w} of them` : "";
   return [
-    `N is ${n}, but the cluster has only ${members} ${members === 1 ? "member" : "members"}: ` +
+    `N is ${n}, but the cluster has only ${plural(members, "member")}: ` +
     `there are fewer than ${n} copies of each key${failing}. Add nodes with --join`,
   ];
 }

@@ -1,6 +1,7 @@
 /** What a node and `admin` say of lost ranges (`lib/dynamo/recovery/lost_ranges.ts`). */
 import type { Loss } from "../../lib/dynamo/health.ts";
 import type { Replica } from "../../lib/dynamo/replica.ts";
+import { wordFor } from "../../lib/text/format.ts";
 
 /** The lost ranges among those that the node owns. It knows nothing of the others. */
 export function ownLoss({ lostRanges: starts, membership }: Replica): Loss {
@@ -17,7 +18,7 @@ export function ownLoss({ lostRanges: starts, membership }: Replica): Loss {
 /** For example "3 ranges (4.7% of the ring)". */
 export function extentOf(ranges: number, share: number): string {
   const percent = share < 0.001 ? "less than 0.1" : (100 * share).toFixed(1);
-  return `${ranges} ${ranges === 1 ? "range" : "ranges"} (${percent}% of the ring)`;
+  return `${ranges} ${wordFor(ranges, "range")} (${percent}% of the ring)`;
 }
 
 /** The two ways to end a loss, without the last full stop. */

@@ -6,6 +6,7 @@ import { describeDownCause } from "../../lib/dynamo/gossip/down_cause.ts";
 import { type ClusterConfig, tunablePart } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { Observation } from "../../lib/dynamo/types/observations.ts";
+import { commandLine } from "../../lib/text/command.ts";
 import type { NodeLog } from "../system/log.ts";
 import { type Envelope, type Handshake, type Introduction, shown } from "../rpc/messages.ts";
 import type { PeerCaller } from "../rpc/peer_caller.ts";
@@ -181,10 +182,10 @@ export class PeerContacts implements Handshake {
     if (claimant === null || node.peerIds.length > 0) return null;
     return `the cluster of ${claimant} lists '${node.self.id}' as a member, but this node is a ` +
       "cluster of its own, so it refuses clients. Export still works: save its keys with " +
-      `'dynamo admin export --url ${node.self.url} --out FILE', start it with ` +
+      `'${commandLine("admin")} export --url ${node.self.url} --out FILE', start it with ` +
       `--join ${claimant} and the member's own --kv or an empty one, and run ` +
-      `'dynamo admin import --url ${claimant} --in FILE'. If it is not that member, give it ` +
-      "another --port";
+      `'${commandLine("admin")} import --url ${claimant} --in FILE'. If it is not that member, ` +
+      "give it another --port";
   }
 
   get warnings(): string[] {
@@ -234,9 +235,9 @@ export class PeerContacts implements Handshake {
   /** Both clusters hear it from each other, so it takes no side. */
   private warningOf(stranger: Envelope & Introduction): string {
     return `'${stranger.sender}' of another cluster takes this node for its member ` +
-      `'${this.node.self.id}', and is refused. Run 'dynamo admin status' on both to see which ` +
-      "cluster has the data to keep. If it is that one, make this node its member: export its " +
-      "keys, and start it on the member's own --kv, or with " +
+      `'${this.node.self.id}', and is refused. Run '${commandLine("admin")} status' on both to ` +
+      "see which cluster has the data to keep. If it is that one, make this node its member: " +
+      "export its keys, and start it on the member's own --kv, or with " +
       `--join ${originOf(stranger) ?? "URL"} and an empty --kv. If it is this one, leave this ` +
       `node as it is, and bring '${stranger.sender}' over in that way. To keep both clusters, ` +
       "give this node another --port";

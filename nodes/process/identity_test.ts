@@ -244,7 +244,7 @@ Deno.test("a lone node with writes refuses clients when members claim it, and it
     const { title, detail } = await (await fetch(`${site.url(0)}/kv/early`)).json();
     equal(title, "The node is not ready");
     const advice =
-      /'dynamo admin (export .*?)', start it with --join (\S+) .* 'dynamo admin (import .*?)'/;
+      /'deno task admin (export .*?)', start it with --join (\S+) .* 'deno task admin (import .*?)'/;
     match(detail, advice);
     const [, exporting = "", member = "", importing = ""] = advice.exec(detail) ?? [];
     match(await site.warnings(0), advice);

@@ -12,6 +12,7 @@ import { usageOf } from "../../cli/bench/process_usage.ts";
 import { runtimeFlagsOf } from "../../cli/dynamo/runtime.ts";
 import { clusterConfig } from "../../lib/dynamo/types/config.ts";
 import { launchCluster, type RunningCluster } from "../../cluster/launcher/launcher.ts";
+import { formatBytes, formatSeconds } from "../../lib/text/format.ts";
 
 const ADMIN = fileURLToPath(new URL("../../cli/admin.ts", import.meta.url));
 const VALUE = new Uint8Array(100).fill(120).toBase64();
@@ -67,9 +68,9 @@ async function measure(cluster: RunningCluster, keys: number, ...verb: string[])
   assert.equal(JSON.parse(new TextDecoder().decode(stdout)).keys, keys);
   const seconds = (performance.now() - startedAtMs) / 1_000;
   console.log(
-    `${verb[0]} of ${keys} keys: ${seconds.toFixed(1)} s, ${Math.round(keys / seconds)} keys/s, ` +
-      `peak ${Math.round(peakBytes / 1_048_576)} MiB; CPU time: tool ${cpuMs} ms, ` +
-      `nodes ${await cpuMsOf(cluster) - nodesBeforeMs} ms`,
+    `${verb[0]} of ${keys} keys: ${formatSeconds(1_000 * seconds)}, ` +
+      `${Math.round(keys / seconds)} keys/s, peak ${formatBytes(peakBytes)}; ` +
+      `CPU time: tool ${cpuMs} ms, nodes ${await cpuMsOf(cluster) - nodesBeforeMs} ms`,
   );
 }
 

@@ -11,6 +11,7 @@ import process from "node:process";
 import { parseArgs } from "node:util";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import type { StoredRecord } from "../../lib/dynamo/types/records.ts";
+import { formatBytes } from "../../lib/text/format.ts";
 import { openStorage } from "../../nodes/storage/open_storage.ts";
 import type { RecordStore } from "../../nodes/storage/storage.ts";
 
@@ -117,7 +118,7 @@ async function benchSize(location: string, bytes: number, seconds: number): Prom
 
 function memory(): string {
   const { rss, heapUsed } = Deno.memoryUsage();
-  return `${rss >> 20} MiB resident, ${heapUsed >> 20} MiB of heap`;
+  return `${formatBytes(rss)} resident, ${formatBytes(heapUsed)} of heap`;
 }
 
 async function benchSmallValues(location: string, keys: number, seconds: number): Promise<void> {
@@ -131,7 +132,7 @@ async function benchSmallValues(location: string, keys: number, seconds: number)
   console.log(
     `closed in ${Math.round(openingAt - closingAt)} ms, opened in ${
       Math.round(performance.now() - openingAt)
-    } ms, ${store.count()} keys, ${(store.stats().bytesOnDisk ?? 0) >> 20} MiB on disk`,
+    } ms, ${store.count()} keys, ${formatBytes(store.stats().bytesOnDisk ?? 0)} on disk`,
   );
   await benchLoads(store, keys, seconds);
   console.log(`at the end: ${memory()}`);

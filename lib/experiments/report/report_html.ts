@@ -2,6 +2,7 @@
  * The report of a run: one self-contained HTML file, for light and dark, that loads nothing. The
  * question comes first, then the results, then how they were made.
  */
+import { formatSeconds } from "../../text/format.ts";
 import type { Cell, Experiment, Row } from "../experiment.ts";
 import { formatValue } from "../parameters.ts";
 import { columnHead } from "./column_heads.ts";
@@ -136,7 +137,7 @@ function provenance({ environment, seed, startedAt, durationMs }: Result): strin
   const facts: [string, string][] = [
     ["seed", seed],
     ["started", startedAt],
-    ["work", `${(durationMs / 1_000).toFixed(1)} s on ${environment.cores} cores`],
+    ["work", `${formatSeconds(durationMs)} on ${environment.cores} cores`],
     ["version", environment.version],
     ["runtime", environment.runtime],
     ["system", environment.os],

@@ -2,6 +2,7 @@
  * The index page of many reports: the experiments, their questions, and whether their checks
  * passed.
  */
+import { formatSeconds } from "../../text/format.ts";
 import type { Experiment } from "../experiment.ts";
 import { escaped } from "./plot_svg.ts";
 import { reportPage } from "./report_html.ts";
@@ -29,7 +30,7 @@ export function listHtml(reports: readonly ListedReport[]): string {
       : `✓ ${checks.length} passed`;
     return `<tr><td><a href="${escaped(path)}">${escaped(experiment.name)}</a></td>` +
       `<td>${engine}</td><td class="${isBad ? "bad" : "ok"}">${said}</td>` +
-      `<td class="n">${(durationMs / 1_000).toFixed(1)} s</td><td>${
+      `<td class="n">${formatSeconds(durationMs)}</td><td>${
         escaped(experiment.question)
       }</td></tr>`;
   });

@@ -3,6 +3,7 @@
  * points. The JSON schema is in `result.schema.json`.
  */
 import { z } from "zod";
+import { commandLine } from "../../text/command.ts";
 import {
   type Experiment,
   type Findings,
@@ -194,7 +195,7 @@ function firstOf({ issues: [issue] }: z.ZodError): string {
 export function commandOf({ experiment, definition, engine, seed, given }: RunPlan): string {
   const source = definition === undefined ? experiment : `${experiment}.json`;
   const sets = Object.entries(given).map(([name, text]) => ` --set ${quoted(`${name}=${text}`)}`);
-  return `deno task experiment run ${source} --engine ${engine} --seed ${quoted(seed)}${
+  return `${commandLine("experiment")} run ${source} --engine ${engine} --seed ${quoted(seed)}${
     sets.join("")
   } --out out/${experiment}`;
 }

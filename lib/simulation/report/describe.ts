@@ -15,6 +15,7 @@ import type { KeyDigest, StoredRecord } from "../../dynamo/types/records.ts";
 import type { Clock, Dot } from "../../dynamo/versions/clock.ts";
 import { decodeNumbers } from "../../dynamo/util/vlq.ts";
 import type { CausalContext, Siblings, Version } from "../../dynamo/versions/versions.ts";
+import { plural, wordFor } from "../../text/format.ts";
 
 const TEXT_SHOWN_MAX = 24;
 
@@ -134,7 +135,7 @@ function describeRequest(request: ClientRequest | PeerRequest): string {
       return `era ${request.era}` +
         (request.rounds.length === 0
           ? ""
-          : `; mark the tombstones of ${plural("round", request.rounds)} ${
+          : `; mark the tombstones of ${wordFor(request.rounds.length, "round")} ${
             request.rounds.map(describeRound).join(", ")
           }`);
     case "reap.drop":
@@ -147,10 +148,10 @@ function describeRequest(request: ClientRequest | PeerRequest): string {
       }`;
     case "tree.children":
       return `tree children of range ${request.range}, level ${request.level}, ` +
-        `${plural("node", request.nodes)} ${request.nodes.join(" ")}`;
+        `${wordFor(request.nodes.length, "node")} ${request.nodes.join(" ")}`;
     case "tree.keys":
       return `tree keys of range ${request.range}, ` +
-        `${request.leaves.length === 1 ? "leaf" : "leaves"} ${request.leaves.join(" ")}`;
+        `${wordFor(request.leaves.length, "leaf", "leaves")} ${request.leaves.join(" ")}`;
   }
 }
 
@@ -189,17 +190,9 @@ function describeRing(version: string): string {
 
 function describeMembership({ members, tokens, registers }: MembershipState): string {
   const parts = members.map(({ member, memberStatus }) => `${member.id} is ${memberStatus}`);
-  if (tokens.length > 0) parts.push(`${counted(tokens.length, "token")} to other nodes`);
-  if (registers.length > 0) parts.push(`${counted(registers.length, "range")} with other owners`);
+  if (tokens.length > 0) parts.push(`${plural(tokens.length, "token")} to other nodes`);
+  if (registers.length > 0) parts.push(`${plural(registers.length, "range")} with other owners`);
   return parts.length === 0 ? "nothing new" : parts.join(", ");
-}
-
-function plural(noun: string, items: readonly unknown[]): string {
-  return items.length === 1 ? noun : `${noun}s`;
-}
-
-function counted(count: number, noun: string): string {
-  return count === 1 ? `1 ${noun}` : `${count} ${noun}s`;
 }
 
 function describeOptions({ r, w }: ClientRequest): string {
@@ -257,7 +250,7 @@ function describeKnownReply(reply: ClientReply | PeerReply): string {
     case "roots":
       return reply.differing.length === 0
         ? "all roots are equal"
-        : `roots differ: ${plural("range", reply.differing)} ${reply.differing.join(", ")}`;
+        : `roots differ: ${wordFor(reply.differing.length, "range")} ${reply.differing.join(", ")}`;
     case "tree":
       return `children: ${reply.children.map(describeChildren).join(" | ")}`;
     case "keys":
@@ -303,9 +296,9 @@ export function describeEvent(event: Event): string {
     case "storage-failed":
       return `disk failed: ${event.reason}`;
     case "scanned":
-      return `scanned ${counted(event.records.length, "record")}`;
+      return `scanned ${plural(event.records.length, "record")}`;
     case "hints-scanned":
-      return `found ${counted(event.places.length, "hint")}`;
+      return `found ${plural(event.places.length, "hint")}`;
     case "admin":
       return `administrator asks: ${describeAdminRequest(event.request)}`;
     default:
@@ -387,7 +380,7 @@ function describeObservation(observation: Observation): string {
       return `status of ${observation.member}: ${observation.memberStatus}`;
     case "range-taken":
       return `range taken over from ${observation.from ?? "nobody"}, ${
-        counted(observation.keys, "key")
+        plural(observation.keys, "key")
       } copied`;
     case "range-moved":
       return `range register advanced: from ${observation.from ?? "nobody"} to ${
@@ -406,8 +399,8 @@ function describeObservation(observation: Observation): string {
       return "its disk has all that the other owners hold";
     case "anti-entropy":
       return `trees compared with ${observation.peer}: ${observation.rangesDiffering} of ` +
-        `${counted(observation.ranges, "range")} differed, ` +
-        `${counted(observation.keysRepaired, "key")} repaired`;
+        `${plural(observation.ranges, "range")} differed, ` +
+        `${plural(observation.keysRepaired, "key")} repaired`;
     default: {
       const { type: _type, ...rest } = observation;
       return `${type} ${

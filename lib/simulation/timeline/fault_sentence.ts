@@ -1,5 +1,6 @@
 /** A fault as a sentence, for people who have not read the fields of a scenario file. */
 import type { MessageLeg } from "../../random/latency.ts";
+import { formatSpan, listed } from "../../text/format.ts";
 import { CLIENTS, type CutMode, type Fault, type Links } from "../faults/faults.ts";
 
 const LEG_NAMES: Readonly<Record<MessageLeg, string>> = {
@@ -18,7 +19,7 @@ const CUTS: Readonly<Record<CutMode, string>> = {
 
 /** In the present tense and without a full stop, like the text of every mark. */
 export function faultSentence(fault: Fault): string {
-  const lasting = "forMs" in fault ? `For ${duration(fault.forMs)}, ` : "";
+  const lasting = "forMs" in fault ? `For ${formatSpan(fault.forMs)}, ` : "";
   return lasting + whatHappens(fault);
 }
 
@@ -73,10 +74,10 @@ function whatHappens(fault: Fault): string {
     case "duplicate":
       return `${messages(fault, fault.probability)} arrive twice`;
     case "reorder":
-      return `${messages(fault, fault.probability)} are up to ${duration(fault.byMs)} late`;
+      return `${messages(fault, fault.probability)} are up to ${formatSpan(fault.byMs)} late`;
     case "delay": {
       const ms = Number(fault.latency);
-      const delay = Number.isNaN(ms) ? `a random time, ${fault.latency} ms` : duration(ms);
+      const delay = Number.isNaN(ms) ? `a random time, ${fault.latency} ms` : formatSpan(ms);
       return `${messages(fault)} are delayed by ${delay}`;
     }
     case "priorities":
@@ -93,25 +94,25 @@ function whatHappens(fault: Fault): string {
     case "partition-oneway":
       return `${messages(fault)} ${CUTS[fault.how]}`;
     case "flapping":
-      return `${messages(fault)} ${CUTS[fault.how]} during ${duration(fault.downMs)} of every ` +
-        duration(fault.periodMs);
+      return `${messages(fault)} ${CUTS[fault.how]} during ${formatSpan(fault.downMs)} of every ` +
+        formatSpan(fault.periodMs);
     case "crash":
-      return `${fault.node} crashes and is down for ${duration(fault.downMs)}`;
+      return `${fault.node} crashes and is down for ${formatSpan(fault.downMs)}`;
     case "kill":
-      return `${fault.node} loses power and is down for ${duration(fault.downMs)}`;
+      return `${fault.node} loses power and is down for ${formatSpan(fault.downMs)}`;
     case "restart":
       return `${fault.node} restarts`;
     case "pause":
       return `${fault.node} is paused`;
     case "slow-node":
-      return `${fault.node} needs ${duration(fault.stepMs)} for every event`;
+      return `${fault.node} needs ${formatSpan(fault.stepMs)} for every event`;
     case "wipe":
       return `${fault.node} stops and comes back after ${
-        duration(fault.downMs)
+        formatSpan(fault.downMs)
       } with an empty disk`;
     case "restore":
-      return `${fault.node} stops and comes back after ${duration(fault.downMs)} with a backup ` +
-        `from ${duration(fault.agoMs)} earlier`;
+      return `${fault.node} stops and comes back after ${formatSpan(fault.downMs)} with a backup ` +
+        `from ${formatSpan(fault.agoMs)} earlier`;
     case "disk-slow":
       return `the disk of ${fault.node} takes ${rounded(fault.factor)} times as long`;
     case "disk-failing": {
@@ -132,11 +133,11 @@ function whatHappens(fault: Fault): string {
       } ` +
         `unreadable on the disk of ${fault.node}`;
     case "clock-skew":
-      return `the clock of ${fault.node} is ${duration(Math.abs(fault.byMs))} ` +
+      return `the clock of ${fault.node} is ${formatSpan(Math.abs(fault.byMs))} ` +
         (fault.byMs < 0 ? "behind" : "ahead");
     case "clock-jump":
       return `The clock of ${fault.node} jumps ${fault.byMs < 0 ? "back" : "forward"} by ` +
-        duration(Math.abs(fault.byMs));
+        formatSpan(Math.abs(fault.byMs));
     case "join":
       return `${fault.node} begins to join the cluster`;
     case "leave":
@@ -164,13 +165,4 @@ function messages({ from, to, legs }: Links, probability = 1): string {
 const share = (probability: number) =>
   probability === 1 ? "" : `${rounded(100 * probability)}% of `;
 
-function listed(items: readonly string[]): string {
-  return items.length < 2 ? items.join("") : `${items.slice(0, -1).join(", ")} and ${items.at(-1)}`;
-}
-
 const rounded = (value: number) => Number(value.toPrecision(4));
-
-function duration(ms: number): string {
-  if (ms > 0 && ms < 0.1) return `${rounded(ms * 1_000)} µs`;
-  return ms < 1_000 ? `${rounded(ms)} ms` : `${rounded(ms / 1_000)} s`;
-}

@@ -5,6 +5,7 @@
 import type { ClientReply, ClientRequest } from "../../dynamo/types/client_messages.ts";
 import type { Event } from "../../dynamo/types/events.ts";
 import type { PeerReply, PeerRequest } from "../../dynamo/types/peer_messages.ts";
+import { plural } from "../../text/format.ts";
 import { describeContent, describeEvent } from "../report/describe.ts";
 import type { RecordedMessage, RecordedStep } from "./recorder.ts";
 import type { Things } from "./things.ts";
@@ -107,7 +108,7 @@ function requestWords(request: Request, things: Things): Words | null {
     case "range.keys":
       return ["list a range", "list the keys of a range, so that I can copy what I lack"];
     case "tree.roots": {
-      const roots = counted(request.roots.length, "Merkle root");
+      const roots = plural(request.roots.length, "Merkle root");
       return [`compare ${roots}`, `compare ${roots} of our common ranges with yours (hashes only)`];
     }
     case "tree.children": {
@@ -157,7 +158,7 @@ function replyWords(reply: Reply, asked: Request | null, things: Things): Words 
       return rootsWords(reply.differing, asked);
     case "tree": {
       const count = reply.children.flat().filter((hash) => hash !== "").length;
-      const hashes = counted(count, "hash", "hashes");
+      const hashes = plural(count, "hash", "hashes");
       return [
         hashes + ofRange,
         `${hashes} from the next level of the Merkle tree${ofRange} (hashes only)`,
@@ -198,8 +199,4 @@ function differ(one: string, many: string, numbers: readonly number[]): string {
 function listed(items: readonly (string | number)[]): string {
   const more = items.length - LISTED_MAX;
   return items.slice(0, LISTED_MAX).join(", ") + (more > 0 ? ` and ${more} more` : "");
-}
-
-export function counted(count: number, one: string, many = `${one}s`): string {
-  return `${count} ${count === 1 ? one : many}`;
 }

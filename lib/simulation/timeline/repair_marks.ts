@@ -1,6 +1,6 @@
 /** Marks for what the nodes do about missed writes: hints, read repair, Merkle trees, recovery. */
 import type { Observation } from "../../dynamo/types/observations.ts";
-import { counted } from "./message_words.ts";
+import { plural } from "../../text/format.ts";
 import type { RecordedNote } from "./recorder.ts";
 
 /** What a node keeps of a key as a hint at an instant, in words; null if that is not known. */
@@ -53,7 +53,7 @@ function textOf(
       const { peer, ranges, rangesDiffering, keysRepaired } = observation;
       if (keysRepaired === 0) return null;
       return `${node} compared Merkle trees with ${peer}: ${rangesDiffering} of ` +
-        `${counted(ranges, "range")} differed, ${counted(keysRepaired, "key")} repaired`;
+        `${plural(ranges, "range")} differed, ${plural(keysRepaired, "key")} repaired`;
     }
     case "recovering":
       return `${node} finds that its disk lacks data, and copies it from the other owners`;

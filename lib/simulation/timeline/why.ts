@@ -3,6 +3,7 @@
  * its smallest cause, and gives the scenario without that cause. Running it shows whether the explanation is
  * right: then the anomaly is gone.
  */
+import { formatMs } from "../../text/format.ts";
 import { hadSeen } from "../checkers/causality.ts";
 import { isExact } from "../checkers/checker.ts";
 import type { Scenario } from "../scenario/scenario.ts";
@@ -94,7 +95,7 @@ function whyStale(timeline: Timeline, read: Operation, write: Operation): Explan
       Number.isFinite(storedAt)
         ? {
           text: `${node} stored the write ${
-            timeOf(storedAt - read.startedAt)
+            formatMs((storedAt - read.startedAt) / 1_000)
           } after the read began.`,
           at: storedAt,
         }
@@ -375,8 +376,4 @@ function changed(
   // A later operation may need a longer run.
   const durationMs = Math.max(scenario.durationMs, Math.ceil(listed.atUs / 1_000) + SPARE_MS);
   return { text, scenario: { ...scenario, durationMs, workload: { ...workload, operations } } };
-}
-
-function timeOf(us: number): string {
-  return `${Number((us / 1_000).toPrecision(3))} ms`;
 }

@@ -5,6 +5,7 @@
  */
 import type { TimeUnit } from "../../../random/duration.ts";
 import { empiricalDistribution, type Leg, type Legs, legsFrom } from "../../../random/latency.ts";
+import { wordFor } from "../../../text/format.ts";
 import { LineError, type Measurements, type SampleOptions } from "./measurements.ts";
 import { plainText, readTable } from "./table.ts";
 import { tableSamples } from "./table_samples.ts";
@@ -81,11 +82,11 @@ export function describeSamples(summary: SamplesSummary): string {
   const noun = count === 1 ? kind.replace(/ies$/, "y").replace(/s$/, "") : kind;
   const from = columns.length === 0
     ? ""
-    : ` from ${columns.length === 1 ? "column" : "columns"} ${columns.join(", ")}`;
+    : ` from ${wordFor(columns.length, "column")} ${columns.join(", ")}`;
   return [
     `Read ${count} ${noun}${from} in ${describeUnits(units)}:`,
     `median ${ms(medianMs)}, largest ${ms(largestMs)},`,
-    `${rowsLeftOut} ${rowsLeftOut === 1 ? "row" : "rows"} left out.`,
+    `${rowsLeftOut} ${wordFor(rowsLeftOut, "row")} left out.`,
     ...notes,
   ].join(" ");
 }
