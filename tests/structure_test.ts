@@ -22,6 +22,7 @@ function layers(room: string, folders: readonly string[], below: readonly string
 }
 
 const NODES = "system codec http storage rpc config faults host backup rest process client";
+const CLUSTER = "client launcher faults autoscale scenario soak experiments";
 
 /** The rooms that each room may import. npm packages are listed in `deno.json`. */
 const ROOMS: Readonly<Record<string, readonly string[]>> = {
@@ -37,10 +38,12 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   // A new folder may import nothing until it has its place in the order.
   "nodes": [],
   ...layers("nodes", NODES.split(" "), ["lib", "package.json"]),
-  "cluster": ["cluster", "nodes", "lib"],
+  "cluster": [],
+  ...layers("cluster", CLUSTER.split(" "), ["nodes", "lib"]),
   "contract": ["contract", "lib"],
   "components": ["components", "contract", "lib"],
   "islands": ["islands", "components", "contract", "lib"],
+  "browser": ["islands", "lib"],
   "server": ["server", "contract", "cluster", "nodes", "lib", "static"],
   "server/pages": ["server", "islands", "contract", "cluster", "nodes", "lib", "static"],
   "routes": ["routes", "server", "islands", "components", "contract", "cluster", "nodes", "lib"],
