@@ -8,6 +8,7 @@ import { CERT, KEY } from "../rpc/testing/certificates.ts";
 import { withDirectory } from "../../tests/live_cluster.ts";
 
 const PROGRAM = fileURLToPath(new URL("../../cli/node.ts", import.meta.url));
+const SECRET = "a-secret-of-tests";
 const DESCRIPTORS = 100;
 const PATIENCE_MS = 60_000;
 
@@ -30,6 +31,7 @@ async function withNode(scheme: string, use: (url: URL) => Promise<void>): Promi
         ...["-c", `ulimit -n ${DESCRIPTORS} && exec "$@"`, "sh", Deno.execPath(), "run", "-A"],
         ...[PROGRAM, "--port", "0", "--kv", `${directory}/db`, ...(scheme === "https" ? tls : [])],
       ],
+      env: { DYNAMO_SECRET: SECRET },
       stdout: "piped",
       stderr: "piped",
     }).spawn();
@@ -50,7 +52,8 @@ function clientOf(url: URL) {
   const { Agent, request } = url.protocol === "https:" ? https : http;
   const agent = new Agent({ keepAlive: true, ca: CERT });
   const ask = async (method: string, path: string) => {
-    const options = { agent, method, signal: AbortSignal.timeout(PATIENCE_MS) };
+    const headers = { authorization: `Bearer ${SECRET}` };
+    const options = { agent, method, headers, signal: AbortSignal.timeout(PATIENCE_MS) };
     const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
       request(new URL(path, url), options, resolve).on("error", reject).end();
     });
@@ -73,12 +76,18 @@ async function outlastShortage(url: URL): Promise<void> {
     return JSON.parse((await early.ask("GET", "/status")).body).memory.rssBytes === 0;
   });
   equal((await early.ask("GET", "/metrics")).status, 503);
+  // The first request with a JSON body loads the schemas.
+  equal((await early.ask("POST", "/anti-entropy")).status, 503);
   equal((await early.ask("PUT", "/kv/during")).status, 200);
   for (const connection of idle) connection.close();
   using late = clientOf(url);
   await until(
     "a new connection gets metrics",
     () => late.ask("GET", "/metrics").then(({ status }) => status === 200, () => false),
+  );
+  await until(
+    "a JSON body is read",
+    async () => (await late.ask("POST", "/anti-entropy")).status === 200,
   );
   equal((await late.ask("PUT", "/kv/after")).status, 200);
 }
