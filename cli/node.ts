@@ -16,6 +16,7 @@ import { nodeHelp } from "../nodes/config/flag_table.ts";
 import { type NodeFlags, parseFlags } from "../nodes/config/flags.ts";
 import { type GivenFlags, givenFlags, namingSources } from "../nodes/config/given_flags.ts";
 import { admit, admitThroughAny, JoinError } from "../nodes/process/join.ts";
+import { preloadSchemas } from "../nodes/rest/json_route.ts";
 import {
   configureLog,
   exitAfterOutput,
@@ -55,7 +56,8 @@ function main(): void {
     : parseInitialConfigFile(readFlagFile("--initial-config", path), path);
   let isAnnounced = false;
   const onStarted = async (node: RunningNode, log: NodeLog) => {
-    await node.settled;
+    // A launcher starts many nodes, and most of them never get a request that needs a schema.
+    await Promise.all([node.settled, flags.child || preloadSchemas()]);
     await findPart(node, flags, { secret: node.service.secret, ca: node.service.ca, log });
     const { url, service: { boot: { self: id }, self: { url: advertisedUrl } } } = node;
     const line = { ready: true, id, url, pid: Deno.pid, advertisedUrl };

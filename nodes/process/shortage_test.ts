@@ -76,18 +76,14 @@ async function outlastShortage(url: URL): Promise<void> {
     return JSON.parse((await early.ask("GET", "/status")).body).memory.rssBytes === 0;
   });
   equal((await early.ask("GET", "/metrics")).status, 503);
-  // The first request with a JSON body loads the schemas.
-  equal((await early.ask("POST", "/anti-entropy")).status, 503);
+  // An operator's request loads no code, so it also works after an upgrade has replaced the files.
+  equal((await early.ask("POST", "/anti-entropy")).status, 200);
   equal((await early.ask("PUT", "/kv/during")).status, 200);
   for (const connection of idle) connection.close();
   using late = clientOf(url);
   await until(
     "a new connection gets metrics",
     () => late.ask("GET", "/metrics").then(({ status }) => status === 200, () => false),
-  );
-  await until(
-    "a JSON body is read",
-    async () => (await late.ask("POST", "/anti-entropy")).status === 200,
   );
   equal((await late.ask("PUT", "/kv/after")).status, 200);
 }

@@ -1,4 +1,4 @@
-/** Zod costs a node 20 ms and 20 MB, so a node loads it only when a request needs a schema. */
+/** Zod makes a start a quarter slower, so a launcher's node loads it only when a request needs a schema. */
 import { equal } from "node:assert/strict";
 import { inDirectory, start } from "./node_under_test.ts";
 
@@ -16,7 +16,7 @@ const WATCH_ZOD = `Object.defineProperty(globalThis, "__zod_globalRegistry", {
 async function loadsZod(directory: string, requests: readonly string[]): Promise<boolean> {
   await Deno.writeTextFile(`${directory}/watch.js`, WATCH_ZOD);
   await Deno.writeTextFile(`${directory}/secret`, "a-secret-of-tests", { mode: 0o600 });
-  const args = ["--id", "n1", "--port", "0", "--secret-file", `${directory}/secret`];
+  const args = ["--child", "--id", "n1", "--port", "0", "--secret-file", `${directory}/secret`];
   const node = await start(directory, args, [`--preload=${directory}/watch.js`]);
   try {
     for (const request of requests) {
@@ -31,7 +31,7 @@ async function loadsZod(directory: string, requests: readonly string[]): Promise
   return (await node.stderr).includes(SIGN);
 }
 
-inDirectory.test("a node loads zod only for a request with a JSON body", async (directory) => {
+inDirectory.test("a child loads zod only for a request with a JSON body", async (directory) => {
   const reads = ["/kv/k", "/status", "/ready", "/ring", "/metrics", "/membership/transfers"];
   equal(await loadsZod(directory, ["PUT /kv/k", ...reads.map((path) => `GET ${path}`)]), false);
   equal(await loadsZod(directory, ["POST /anti-entropy"]), true);

@@ -2,8 +2,8 @@
  * Serves the routes of the contract (`lib/node_api/routes.ts`). Their handlers get a validated body
  * and return data, and the compiler holds both to the contract.
  *
- * Zod would cost every node 20 ms and 20 MB at its start, so the schemas are loaded for the first
- * request that has a body.
+ * The schemas would add a quarter to the CPU time of a start, and 7 MB. So they are loaded for the first
+ * request that has a body, or by {@link preloadSchemas}.
  */
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import { JSON_ROUTES, type NodeApi, type Shape } from "../../lib/node_api/routes.ts";
@@ -51,9 +51,20 @@ type AnyJsonRoute =
 
 export type JsonRoutes = { readonly [R in Name]?: JsonRoute<R> };
 
+const importParser = () => import("../../lib/node_api/parse_body.ts");
+let preloaded: Awaited<ReturnType<typeof importParser>> | undefined;
+
+/**
+ * For a node that an operator runs. Its files may be replaced by an upgrade while it serves, or it may
+ * run short of descriptors, and it must still take membership changes, repairs and imports.
+ */
+export async function preloadSchemas(): Promise<void> {
+  preloaded = await importParser();
+}
+
 /** `host` is the address that the node listens on. */
 export function jsonServer(service: NodeService, host: string): (table: JsonRoutes) => RouteTable {
-  const loadParser = onDemand(host, () => import("../../lib/node_api/parse_body.ts"));
+  const loadParser = onDemand(host, importParser);
   const serve = (name: Name, route: AnyJsonRoute): Route => {
     const schemas: { body?: SchemaName; answer: SchemaName } = JSON_ROUTES[name];
     const { body: schema, answer } = schemas;
@@ -68,7 +79,7 @@ export function jsonServer(service: NodeService, host: string): (table: JsonRout
       },
       handle: async (request, target) => {
         const json = schema && await jsonOf(request, options?.bytesMax);
-        const parser = schema && await loadParser();
+        const parser = schema && (preloaded ?? await loadParser());
         // After the last `await`, since the node may begin to stop while a body arrives.
         const notReady = needsReady ? service.whyNotReady() : null;
         if (notReady !== null) return problem("not-ready", notReady);
