@@ -20,6 +20,7 @@ import {
 import { quoted } from "../lib/experiments/report/shell_text.ts";
 import { KEY_PATTERNS, type KeyPattern } from "../lib/experiments/workload/keys.ts";
 import { CURVE_FORMAT, parseCurve } from "../lib/random/load_curve.ts";
+import { commandLine } from "../lib/text/command.ts";
 import { directFetch } from "../nodes/client/direct_fetch.ts";
 import { curveText } from "./curve_file.ts";
 import { userCommand } from "./dynamo/user_command.ts";
@@ -282,7 +283,7 @@ async function main(): Promise<void> {
     isComplete,
     ...findings,
     moments: [],
-    command: `deno task load ${Deno.args.map(quoted).join(" ")}`,
+    command: `${commandLine("load")} ${Deno.args.map(quoted).join(" ")}`,
   };
   print(json ? JSON.stringify(report) : summaryOf(report));
   if (out !== undefined) {

@@ -3,10 +3,10 @@ import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { ClusterActs } from "../components/cluster_acts.tsx";
 import { FailureText } from "../components/failure_text.tsx";
+import { formatRanges, plural } from "../lib/text/format.ts";
 import { LaunchForm } from "./clusters/launch_form.tsx";
 import type { ClusterSummary, Problem } from "../contract/api.ts";
 import type { FieldValues } from "../contract/forms/fields.ts";
-import { formatRanges, plural } from "../components/format.ts";
 
 export interface ClustersPageProps {
   readonly clusters: readonly ClusterSummary[];

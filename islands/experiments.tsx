@@ -2,9 +2,9 @@
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { ExperimentPicture } from "../components/runs/experiment_picture.tsx";
-import { formatAbout, RunProgress, RunStateMark } from "../components/runs/run_parts.tsx";
-import { plural } from "../components/format.ts";
+import { RunProgress, RunStateMark } from "../components/runs/run_parts.tsx";
 import type { ChapterView, ExperimentCard, RunView } from "../contract/run_api.ts";
+import { formatAbout, plural } from "../lib/text/format.ts";
 import { isOpen } from "./experiments/run_model.ts";
 import { RunsApi } from "./experiments/runs_api.ts";
 

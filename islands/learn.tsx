@@ -2,7 +2,7 @@
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { saveText } from "../components/save_file.ts";
-import { plural } from "../components/format.ts";
+import { plural } from "../lib/text/format.ts";
 import { type Answered, answersCsv, answersIn, firstAnswer } from "./lesson/progress.ts";
 
 /** What the list shows of a lesson. */

@@ -7,9 +7,9 @@ import { type Curve, CurveDrawing } from "../components/plots/curve_drawing.tsx"
 import { DeclaredFields } from "../components/declared_field.tsx";
 import { PlotFrame } from "../components/plots/plot_frame.tsx";
 import { ProgressState } from "../components/states.tsx";
+import { formatCount, formatMs } from "../lib/text/format.ts";
 import { MeasuredLatencies } from "./pbs/measured_latencies.tsx";
 import type { FieldValues } from "../contract/forms/fields.ts";
-import { formatCount, formatMs } from "../components/format.ts";
 import {
   MODEL_FIELDS,
   pbsAddress,

@@ -3,15 +3,10 @@ import { useSignal } from "@preact/signals";
 import { useEffect, useMemo } from "preact/hooks";
 import { ProblemNote } from "../components/problem_note.tsx";
 import { Report } from "../components/runs/report.tsx";
-import {
-  formatAbout,
-  RunProgress,
-  RunSettings,
-  RunStateMark,
-  Verdict,
-} from "../components/runs/run_parts.tsx";
+import { RunProgress, RunSettings, RunStateMark, Verdict } from "../components/runs/run_parts.tsx";
 import { EmptyState, LoadingState } from "../components/states.tsx";
 import type { ReportView, RunView } from "../contract/run_api.ts";
+import { formatAbout } from "../lib/text/format.ts";
 import { isOpen, RunModel } from "./experiments/run_model.ts";
 import { RunsApi } from "./experiments/runs_api.ts";
 

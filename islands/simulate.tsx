@@ -4,6 +4,7 @@
  */
 import { useEffect, useMemo } from "preact/hooks";
 import { EmptyState, LoadingState } from "../components/states.tsx";
+import { commandLine } from "../lib/text/command.ts";
 import { type Example, EXAMPLES } from "./simulate/timeline/examples.ts";
 import { LinkError, readLink } from "./simulate/timeline/link.ts";
 import type { TimeMachine } from "./simulate/timeline/session.ts";
@@ -72,7 +73,7 @@ function Waiting({ machine }: { readonly machine: TimeMachine | null }) {
       <div class="no-js-only">
         <EmptyState title="This page needs scripts">
           The simulator runs in your browser. Without scripts, run it in a terminal:{" "}
-          <code>deno task simulate</code>.
+          <code>{commandLine("simulate")}</code>.
         </EmptyState>
       </div>
     </>

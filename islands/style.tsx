@@ -9,7 +9,7 @@ import { EmptyState, LoadingState, ProgressState } from "../components/states.ts
 import { Tabs } from "../components/tabs.tsx";
 import { TimePlots } from "../components/plots/time_plots.tsx";
 import { defaultsOf, type FieldDeclaration } from "../contract/forms/fields.ts";
-import { formatCount, formatMs } from "../components/format.ts";
+import { formatCount, formatMs } from "../lib/text/format.ts";
 
 const FIELDS: readonly FieldDeclaration[] = [
   {

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import type { ClusterDetail } from "../contract/api.ts";
-import { formatRanges } from "../components/format.ts";
 import { Ring } from "../lib/dynamo/ring/ring.ts";
+import { formatRanges } from "../lib/text/format.ts";
 import { checkPage, get, hydrated, inBrowser, openTab } from "./dashboard_session.ts";
 import { until } from "./live_cluster.ts";
 

@@ -5,10 +5,11 @@ import type { ActName, PlanFields } from "../../lib/client/node_requests.ts";
 import type { Loss } from "../../lib/dynamo/health.ts";
 import { isPlanOutdated } from "../../lib/dynamo/membership/act_refusals.ts";
 import type { Shape } from "../../lib/node_api/routes.ts";
+import { formatBytes, formatShare, plural } from "../../lib/text/format.ts";
 import { extentOf } from "../../nodes/host/loss.ts";
 import type { Access } from "./access.ts";
 import { memberNamed, type Members } from "../../cluster/client/members.ts";
-import { counted, percent, print, report, say, size, table } from "./output.ts";
+import { print, report, say, table } from "./output.ts";
 
 export interface ChangeFlags {
   readonly weight?: number;
@@ -85,15 +86,15 @@ function describe(act: ActName, { node, url }: PlanFields, plan: Plan): string[]
   const shares = ["SHARE NOW", "SHARE AFTER"];
   const rows = Object.keys({ ...before, ...after }).map((id) => [
     id,
-    ...[before[id], after[id]].map((each) => each === undefined ? "-" : percent(each.share)),
+    ...[before[id], after[id]].map((each) => each === undefined ? "-" : formatShare(each.share)),
   ]);
   return [
     `Plan: ${title}.`,
     "",
     ...table(["NODE", ...shares], rows, shares),
     "",
-    `To be copied: ${counted(plan.copies, "range")}, about ${counted(plan.keys, "key")} ` +
-    `(${size(plan.bytes)}).`,
+    `To be copied: ${plural(plan.copies, "range")}, about ${plural(plan.keys, "key")} ` +
+    `(${formatBytes(plan.bytes)}).`,
     ...plan.lost === undefined ? [] : [
       `To be lost: ${extentOf(plan.lost.ranges, plan.lost.share)}, of which ${node} is the last ` +
       "owner. Once it is removed, its disk cannot bring them back.",

@@ -4,8 +4,9 @@ import { survey } from "../../cluster/client/loss.ts";
 import { utf8Length } from "../../lib/dynamo/requests/request_options.ts";
 import { KEY_BYTES_MAX } from "../../lib/dynamo/types/config.ts";
 import type { Shape } from "../../lib/node_api/routes.ts";
+import { formatBytes, plural } from "../../lib/text/format.ts";
 import { type Access, EXIT_UNWELL } from "./access.ts";
-import { counted, report, size, table } from "./output.ts";
+import { report, table } from "./output.ts";
 
 const VALUE_CHARACTERS_SHOWN = 60;
 
@@ -78,7 +79,7 @@ function verdictOf(nodes: readonly Holder[]): [boolean, string] {
   if (told.length < held.length) return [false, "Not all owners have answered."];
   const count = told[0]?.length ?? 0;
   if (count === 0) return [true, "No owner has the key."];
-  return [true, `All owners have the same ${count === 1 ? "version" : counted(count, "sibling")}.`];
+  return [true, `All owners have the same ${count === 1 ? "version" : plural(count, "sibling")}.`];
 }
 
 function rowsOf({ id, owner, hintFor, siblings }: Holder): string[][] {
@@ -99,8 +100,12 @@ function nameOf({ dot }: ShownVersion): string {
 }
 
 function valueOf({ value, valueBase64 }: ShownVersion): string {
-  if (valueBase64 !== undefined) return `(${size(Uint8Array.fromBase64(valueBase64).length)})`;
+  if (valueBase64 !== undefined) {
+    return `(${formatBytes(Uint8Array.fromBase64(valueBase64).length)})`;
+  }
   if (value === undefined) return "(deleted)";
   const shown = JSON.stringify(value.slice(0, VALUE_CHARACTERS_SHOWN));
-  return value.length > VALUE_CHARACTERS_SHOWN ? `${shown}... (${size(utf8Length(value))})` : shown;
+  return value.length > VALUE_CHARACTERS_SHOWN
+    ? `${shown}... (${formatBytes(utf8Length(value))})`
+    : shown;
 }

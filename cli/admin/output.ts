@@ -2,6 +2,7 @@
  * What `admin` prints. Keys, warnings and errors come from nodes and their clients, so every line is
  * escaped here: no text can move the cursor, forge a line or reorder what is shown.
  */
+import { tableLines } from "../../lib/text/table.ts";
 import { writeAll } from "../options.ts";
 import { showProgress } from "../progress.ts";
 
@@ -40,24 +41,5 @@ export function table(
   numeric: readonly string[] = [],
 ): string[] {
   const cells = [header, ...rows].map((row) => row.map(printable));
-  const pad = header.map((title, i) => {
-    const width = Math.max(...cells.map((row) => row[i]?.length ?? 0));
-    return (cell = "") => numeric.includes(title) ? cell.padStart(width) : cell.padEnd(width);
-  });
-  return cells.map((row) => pad.map((padded, i) => padded(row[i])).join("  ").trimEnd());
-}
-
-/** "1 key", "12,000 keys". */
-export function counted(count: number, one: string, many = `${one}s`): string {
-  return `${count.toLocaleString("en")} ${count === 1 ? one : many}`;
-}
-
-export function percent(share: number): string {
-  return `${(100 * share).toFixed(1)}%`;
-}
-
-/** "512 B", "1.5 MiB". */
-export function size(bytes: number): string {
-  const power = Math.min(4, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
-  return power === 0 ? `${bytes} B` : `${(bytes / 1_024 ** power).toFixed(1)} ${" KMGT"[power]}iB`;
+  return tableLines(cells, (column) => numeric.includes(header[column] as string));
 }

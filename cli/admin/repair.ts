@@ -6,11 +6,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
 import { survey } from "../../cluster/client/loss.ts";
 import type { NodeStatus, Shape } from "../../lib/node_api/routes.ts";
-import { duration } from "../duration.ts";
+import { formatAbout, plural } from "../../lib/text/format.ts";
 import { showProgress } from "../progress.ts";
 import { type Access, EXIT_UNWELL } from "./access.ts";
 import { lossFields, lossLines } from "./loss.ts";
-import { counted, printable, report, table } from "./output.ts";
+import { printable, report, table } from "./output.ts";
 
 const POLL_MS = 1_000;
 /** A comparison takes as long as the data needs. It is given up sooner if its node falls silent. */
@@ -50,10 +50,10 @@ export async function repair(access: Access): Promise<number> {
   const rows = nodes.map(({ id, ranges, rangesDiffering, keysRepaired }) =>
     [id, ranges, rangesDiffering, keysRepaired].map((cell) => cell.toLocaleString("en"))
   );
-  const took = duration(performance.now() - startedAtMs);
+  const took = formatAbout(performance.now() - startedAtMs);
   const found = complete && nodes.every(({ rangesDiffering }) => rangesDiffering === 0)
     ? "all replicas were equal"
-    : `${counted(keysRepaired, "copy of a key", "copies of keys")} repaired`;
+    : `${plural(keysRepaired, "copy of a key", "copies of keys")} repaired`;
   report(access.isJson, { complete, keysRepaired, ...lossFields(loss), nodes }, [
     ...table(["NODE", ...numeric], rows, numeric),
     "",
@@ -101,7 +101,7 @@ function outcomeOf(id: string, answer: Comparison | ClusterError): Outcome {
     keysRepaired: sum("keysRepaired"),
     problems: [
       ...missed.length > 0 ? [`it could not compare with ${missed.join(", ")}`] : [],
-      ...failed > 0 ? [`${counted(failed, "key")} could not be repaired`] : [],
+      ...failed > 0 ? [`${plural(failed, "key")} could not be repaired`] : [],
     ],
   };
 }

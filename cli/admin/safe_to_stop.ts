@@ -7,9 +7,10 @@
 import { survey } from "../../cluster/client/loss.ts";
 import { type ClusterView, shortfallWithout } from "../../lib/dynamo/health.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import { formatShare, plural } from "../../lib/text/format.ts";
 import { type Access, EXIT_UNWELL } from "./access.ts";
 import { cutOffFrom, memberNamed, type Members } from "../../cluster/client/members.ts";
-import { counted, percent, report } from "./output.ts";
+import { report } from "./output.ts";
 import { readTransfers, type Transfers } from "./transfers.ts";
 
 export async function safeToStop(access: Access, id: NodeId): Promise<number> {
@@ -35,7 +36,7 @@ export function whyNotSafe(
 ): string[] {
   const reasons = whyNoQuorums(id, cluster, view);
   if (!transfers.done) {
-    reasons.push(`the membership is changing: ${counted(transfers.left, "transfer")} left`);
+    reasons.push(`the membership is changing: ${plural(transfers.left, "transfer")} left`);
   } else if (new Set(cluster.reached.map(({ status }) => status.ringVersion)).size > 1) {
     reasons.push("the members do not agree on the ring yet");
   }
@@ -53,7 +54,7 @@ export function whyNotSafe(
     // A hint is a write that an owner lacks. It matters if that owner stays, or if the hint goes away.
     for (const [owner, count] of Object.entries(hints)) {
       if (count === 0 || (member.id !== id && !others.includes(owner))) continue;
-      reasons.push(`${member.id} has yet to deliver ${counted(count, "hint")} to ${owner}`);
+      reasons.push(`${member.id} has yet to deliver ${plural(count, "hint")} to ${owner}`);
     }
   }
   return reasons;
@@ -65,7 +66,7 @@ function whyNoQuorums(id: NodeId, cluster: Members, view: ClusterView): string[]
   if (shortfall === null) return [];
   const { needed, share, causes } = shortfall;
   return [
-    `${percent(share)} of the keys would have fewer than the ${counted(needed, "owner")} that ` +
+    `${formatShare(share)} of the keys would have fewer than the ${plural(needed, "owner")} that ` +
     `R=${config.r} and W=${config.w} need${
       causes.length > 0 ? `, as ${causes.join(" and ")}` : ""
     }`,

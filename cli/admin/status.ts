@@ -3,6 +3,7 @@ import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
 import { survey } from "../../cluster/client/loss.ts";
 import { whyUnhealthy } from "../../lib/dynamo/health.ts";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
+import { formatBytes, formatShare, plural } from "../../lib/text/format.ts";
 import { type Access, EXIT_UNWELL } from "./access.ts";
 import { lossFields, lossLines } from "./loss.ts";
 import {
@@ -11,7 +12,7 @@ import {
   type Members,
   type ReachedMember,
 } from "../../cluster/client/members.ts";
-import { counted, percent, report, size, table } from "./output.ts";
+import { report, table } from "./output.ts";
 
 type State = "up" | "leaving" | "recovering" | "not-ready" | "down";
 
@@ -56,12 +57,12 @@ export async function status(access: Access): Promise<number> {
   const healthy = faults.length === 0;
   const result = { healthy, cluster: name, n, r, w, transfersLeft, ...lossFields(loss), nodes };
   report(access.isJson, result, [
-    `Cluster ${name}: ${counted(nodes.length, "member")}, N=${n} R=${r} W=${w}`,
+    `Cluster ${name}: ${plural(nodes.length, "member")}, N=${n} R=${r} W=${w}`,
     "",
     ...tableOf(nodes),
     "",
     ...nodes.flatMap(({ id, warnings }) => warnings.map((warning) => `${id}: ${warning}`)),
-    ...transfersLeft ? [`${counted(transfersLeft, "transfer")} left.`] : [],
+    ...transfersLeft ? [`${plural(transfersLeft, "transfer")} left.`] : [],
     ...lossLines(loss),
     healthy ? "Healthy: all members are up and ready." : `Not healthy: ${faults.join(", ")}.`,
   ]);
@@ -123,10 +124,10 @@ function tableOf(nodes: readonly Row[]): string[] {
     node.url,
     node.state,
     node.version ?? "-",
-    percent(node.share),
+    formatShare(node.share),
     node.keys?.toLocaleString("en") ?? "-",
     node.hints?.toLocaleString("en") ?? "-",
-    node.bytesOnDisk === null ? "-" : size(node.bytesOnDisk),
+    node.bytesOnDisk === null ? "-" : formatBytes(node.bytesOnDisk),
     `${node.warnings.length}`,
   ]);
   return table(["NODE", "URL", "STATE", "VERSION", ...numeric], rows, numeric);

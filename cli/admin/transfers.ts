@@ -3,11 +3,11 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { ClusterError } from "../../cluster/client/cluster_error.ts";
 import { survey } from "../../cluster/client/loss.ts";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
-import { duration } from "../duration.ts";
+import { formatAbout, plural } from "../../lib/text/format.ts";
 import { type Access, EXIT_UNWELL } from "./access.ts";
 import { lossFields, lossLines } from "./loss.ts";
 import { findAgain, type Members } from "../../cluster/client/members.ts";
-import { counted, report, table } from "./output.ts";
+import { report, table } from "./output.ts";
 
 const POLL_MS = 500;
 /** A watch without progress says so at this interval. */
@@ -102,7 +102,7 @@ function sentence({ done, left, leaving, unreachable }: Transfers, msLeft: numbe
   const silent = `No answer from ${unreachable.join(", ")}`;
   if (done) return `No transfers are left.${unreachable.length > 0 ? ` ${silent}.` : ""}`;
   return [
-    `${counted(left, "transfer")} left${msLeft ? `, about ${duration(msLeft)}` : ""}.`,
+    `${plural(left, "transfer")} left${msLeft ? `, about ${formatAbout(msLeft)}` : ""}.`,
     ...leaving.length > 0 ? [`Leaving: ${leaving.join(", ")}.`] : [],
     ...unreachable.length > 0 ? [`${silent}: some transfers may wait for that.`] : [],
   ].join(" ");

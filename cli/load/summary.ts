@@ -7,13 +7,13 @@ import type { LoadFindings } from "../../lib/experiments/load/load_run.ts";
 import { describeCluster } from "../../lib/experiments/load/loaded_cluster.ts";
 import { describeSettings, type LoadSettings } from "../../lib/experiments/load/settings.ts";
 import {
-  countText,
   latencyTexts,
   measuredText,
   msText,
   percentText,
 } from "../../lib/experiments/load/text.ts";
 import type { LoadFigures } from "../../lib/experiments/workload/tally.ts";
+import { formatCount, formatSeconds } from "../../lib/text/format.ts";
 
 /** How wide names and dots are together. */
 const NAME_WIDTH = 26;
@@ -29,7 +29,7 @@ export function summaryOf(report: LoadReport): string {
     `  ${describeSettings(settings)}`,
     `  ${target}`,
     ...(report.cluster === null ? [] : [`  ${describeCluster(report.cluster)}`]),
-    `  ${(all.elapsedMs / 1_000).toFixed(1)} s${isComplete ? "" : ", stopped early"}`,
+    `  ${formatSeconds(all.elapsedMs)}${isComplete ? "" : ", stopped early"}`,
     "",
     ...thresholds.map((each) =>
       line(`${each.passed ? "✓" : "✗"} ${each.text}`, measuredText(each))
@@ -37,17 +37,17 @@ export function summaryOf(report: LoadReport): string {
     ...(thresholds.length === 0 ? [] : [""]),
     ...operations.map((each) => latencyLine(each.operation, each)),
     "",
-    line("operations", `${countText(all.ok)}  ${all.opsPerSecond.toFixed(1)}/s`),
-    line("errors", `${countText(failed)}  ${share(failed)}`),
+    line("operations", `${formatCount(all.ok)}  ${all.opsPerSecond.toFixed(1)}/s`),
+    line("errors", `${formatCount(failed)}  ${share(failed)}`),
     ...errors.map(({ code, count, example }) =>
-      line(`  ${code}`, `${countText(count)}  ${shortened(example)}`.trimEnd())
+      line(`  ${code}`, `${formatCount(count)}  ${shortened(example)}`.trimEnd())
     ),
     ...(absent === 0
       ? []
-      : [line("gets without a value", `${countText(absent)}  ${share(absent)}`)]),
+      : [line("gets without a value", `${formatCount(absent)}  ${share(absent)}`)]),
     ...(missed === 0
       ? []
-      : [line("missed reads", `${countText(missed)}  the key had been written`)]),
+      : [line("missed reads", `${formatCount(missed)}  the key had been written`)]),
   ];
   return lines.join("\n");
 }
@@ -78,7 +78,7 @@ export function progressLine(
   const atSeconds = point.atSeconds + point.seconds;
   const ends = [
     ...(seconds === null ? [] : [`${seconds + rampUpSeconds} s`]),
-    ...(operations === null ? [] : [`${countText(operations)} operations`]),
+    ...(operations === null ? [] : [`${formatCount(operations)} operations`]),
   ].join(" or ");
   const latencies = point.operations.flatMap(({ operation, p50Ms, p99Ms }) =>
     p50Ms === null || p99Ms === null
@@ -88,8 +88,8 @@ export function progressLine(
   const ok = point.operations.reduce((sum, each) => sum + each.ok, 0);
   return [
     `${atSeconds} s of ${ends}`,
-    `${countText(Math.round(ok / point.seconds))}/s`,
+    `${formatCount(ok / point.seconds)}/s`,
     ...latencies,
-    `${countText(all.attempted - all.ok)} errors`,
+    `${formatCount(all.attempted - all.ok)} errors`,
   ].join(" │ ");
 }

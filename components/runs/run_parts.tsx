@@ -45,8 +45,6 @@ export function Verdict({ checks }: { readonly checks: readonly Check[] }) {
     : <span class="verdict-bad">✗ {failed} of {plural(checks.length, "check")} failed</span>;
 }
 
-export { formatAbout };
-
 /** The parameters that were given, as on the command line. */
 export function RunSettings({ run }: { readonly run: RunView }) {
   const settings = Object.entries(run.set);

@@ -54,5 +54,3 @@ export function describeHints(hints: Readonly<Record<NodeId, number>>): string |
 export function hintsHeld(hints: Readonly<Record<NodeId, number>>): number {
   return Object.values(hints).reduce((sum, count) => sum + count, 0);
 }
-
-export { listed };

@@ -1,6 +1,5 @@
 /** The autoscaler: its switch, its settings, and its decisions with their reasons, newest first. */
 import { useSignal } from "@preact/signals";
-import { formatClock } from "../../components/format.ts";
 import { ProblemNote } from "../../components/problem_note.tsx";
 import type { Problem } from "../../contract/api.ts";
 import {
@@ -12,6 +11,7 @@ import {
   ONE_MACHINE_NOTE,
   POLICY_KINDS,
 } from "../../lib/autoscale/live_settings.ts";
+import { formatClock } from "../../lib/text/format.ts";
 import type { ClusterModel } from "./cluster_model.ts";
 
 export function AutoscalePanel({ model }: { readonly model: ClusterModel }) {

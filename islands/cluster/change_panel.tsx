@@ -6,6 +6,8 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { Swatch } from "../../components/owner.tsx";
 import { ProblemNote } from "../../components/problem_note.tsx";
+import { commandLine } from "../../lib/text/command.ts";
+import { formatBytes, formatCount, formatRanges, plural, wordFor } from "../../lib/text/format.ts";
 import {
   type BalanceRow,
   balanceRows,
@@ -16,7 +18,6 @@ import {
   rangesTouched,
 } from "./change_model.ts";
 import type { ClusterModel } from "./cluster_model.ts";
-import { formatBytes, formatCount, formatRanges, plural } from "../../components/format.ts";
 
 export function ChangePanel({ model }: { readonly model: ClusterModel }) {
   const { planned, problem, busy, requested } = model.change;
@@ -26,7 +27,7 @@ export function ChangePanel({ model }: { readonly model: ClusterModel }) {
         <Progress model={model} />
         <p class="small">
           This cluster is attached. Change its members with{" "}
-          <code>dynamo admin</code>, and follow the transfers here.
+          <code>{commandLine("admin")}</code>, and follow the transfers here.
         </p>
       </div>
     );
@@ -123,7 +124,7 @@ function Plan(
         {plan.moves.length === 0 ? "No data moves." : (
           <>
             <strong>{plural(rangesTouched(plan), "partition")}</strong>{" "}
-            {rangesTouched(plan) === 1 ? "changes an owner" : "change owners"}{" "}
+            {wordFor(rangesTouched(plan), "changes an owner", "change owners")}{" "}
             ({plural(plan.moves.length, "replica")} to add or drop), about{" "}
             <strong>{formatBytes(plan.bytes)}</strong> of data. {describeSource(plan)}
           </>

@@ -1,9 +1,9 @@
 /** The row above the page of a cluster: its name, its connection, its configuration, its acts. */
 import { ClusterActs } from "../../components/cluster_acts.tsx";
 import { ConfigFacts } from "../../components/config_facts.tsx";
+import { plural } from "../../lib/text/format.ts";
 import { Acting } from "./acting.tsx";
 import type { ClusterModel } from "./cluster_model.ts";
-import { plural } from "../../components/format.ts";
 
 export function ClusterHead({ model }: { readonly model: ClusterModel }) {
   const cluster = model.cluster.value;

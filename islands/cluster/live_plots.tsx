@@ -2,8 +2,8 @@
 import { useComputed, useSignal } from "@preact/signals";
 import { type TimePlot, TimePlots } from "../../components/plots/time_plots.tsx";
 import type { Sample } from "../../contract/api.ts";
+import { formatCount, formatMs } from "../../lib/text/format.ts";
 import type { ClusterModel } from "./cluster_model.ts";
-import { formatCount, formatMs } from "../../components/format.ts";
 
 /** The time spans that can be shown, in minutes. The server keeps the longest. */
 const SPANS_MIN = [2, 5, 15] as const;

@@ -1,5 +1,6 @@
 /** The lost ranges, and the way to accept their loss: it is shown first, and then confirmed. */
-import { formatRanges } from "../../components/format.ts";
+import { commandLine } from "../../lib/text/command.ts";
+import { formatRanges } from "../../lib/text/format.ts";
 import { Acting } from "./acting.tsx";
 import { PostForm } from "./change_panel.tsx";
 import type { ClusterModel } from "./cluster_model.ts";
@@ -19,7 +20,7 @@ export function LostNote({ model }: { readonly model: ClusterModel }) {
         written since.
         {isAttached && (
           <>
-            {" "}If they are gone for good, run <code>dynamo admin accept-loss</code>.
+            {" "}If they are gone for good, run <code>{commandLine("admin accept-loss")}</code>.
           </>
         )}
       </p>

@@ -1,7 +1,7 @@
 /** One partition of the ring: how much of the hash space it covers, and who holds it. */
 import { Swatch } from "../../components/owner.tsx";
+import { formatShare } from "../../lib/text/format.ts";
 import type { ClusterModel } from "./cluster_model.ts";
-import { formatShare } from "../../components/format.ts";
 import { markOf } from "./keys/key_place.tsx";
 
 export function RangeDetails(

@@ -1,9 +1,9 @@
 /** What is wrong with the whole cluster or with the connection to it, and what to do: above all else. */
 import type { ComponentChildren } from "preact";
 import { ProblemNote } from "../../components/problem_note.tsx";
+import { formatClock } from "../../lib/text/format.ts";
 import type { ClusterModel } from "./cluster_model.ts";
 import { LostNote } from "./lost_note.tsx";
-import { formatClock } from "../../components/format.ts";
 
 export function Trouble({ model }: { readonly model: ClusterModel }) {
   const problem = model.clusterProblem.value;

@@ -24,7 +24,7 @@ import {
   type FieldDeclaration,
   type FieldValues,
 } from "../../contract/forms/fields.ts";
-import { formatCount, formatMs } from "../../components/format.ts";
+import { formatCount, formatMs } from "../../lib/text/format.ts";
 
 /** Trials for the first answer: in a tenth of a second. */
 export const FIRST_TRIALS = 100_000;

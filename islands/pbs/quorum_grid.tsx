@@ -1,7 +1,7 @@
 /** All R and W of one N, each with its figures and whether it meets the target. */
 import type { QuorumFigures, Target } from "../../lib/experiments/wars/quorum_choice.ts";
 import type { Quorum } from "../../lib/experiments/wars/wars.ts";
-import { formatMs } from "../../components/format.ts";
+import { formatMs } from "../../lib/text/format.ts";
 import { type PbsAnswer, percent } from "./pbs_model.ts";
 
 interface QuorumGridProps {

@@ -1,7 +1,7 @@
 /** Changes by hand at the shown instant. Each is an edit of the scenario, and can be taken back. */
 import { useSignal } from "@preact/signals";
 import { DurationInput } from "../../components/fields.tsx";
-import { formatMs } from "../../components/format.ts";
+import { formatMs } from "../../lib/text/format.ts";
 import { delayMessage, dropMessage, NODE_ACTS, nodeFault } from "./timeline/edits.ts";
 import { messageAt } from "./timeline/messages.ts";
 import type { RunView } from "./timeline/protocol.ts";

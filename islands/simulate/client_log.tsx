@@ -1,7 +1,7 @@
 /** What the clients have written and read up to the shown instant, each with its result. */
 import { useComputed } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
-import { formatMs, plural } from "../../components/format.ts";
+import { formatMs, plural } from "../../lib/text/format.ts";
 import type { RunView } from "./timeline/protocol.ts";
 import { requestLines } from "./timeline/request_lines.ts";
 import type { TimeMachine } from "./timeline/session.ts";

@@ -1,6 +1,6 @@
 /** Play, pause, step, speed, and the bar that shows where in the run one is. */
 import { useMemo } from "preact/hooks";
-import { formatMs } from "../../components/format.ts";
+import { formatMs } from "../../lib/text/format.ts";
 import type { RunView } from "./timeline/protocol.ts";
 import { AUTOMATIC, SPEEDS, type TimeMachine } from "./timeline/session.ts";
 import type { MarkKind } from "../../lib/simulation/timeline/marks.ts";

@@ -3,7 +3,7 @@ import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
 import { Tabs } from "../../components/tabs.tsx";
-import { formatMs } from "../../components/format.ts";
+import { formatMs } from "../../lib/text/format.ts";
 import { messagesWithin } from "./timeline/messages.ts";
 import type { RunView } from "./timeline/protocol.ts";
 import { TimeMachine } from "./timeline/session.ts";

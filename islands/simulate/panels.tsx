@@ -8,7 +8,7 @@ import { describeContext, describeDot } from "../../lib/simulation/report/descri
 import { type CopyFrame, type KeyFrame, NO_BELIEF } from "../../lib/simulation/timeline/frame.ts";
 import type { Mark, MarkKind } from "../../lib/simulation/timeline/marks.ts";
 import { quotedValues } from "../../lib/simulation/timeline/things.ts";
-import { formatMs, plural } from "../../components/format.ts";
+import { formatMs, plural } from "../../lib/text/format.ts";
 import type { OperationView, RunView } from "./timeline/protocol.ts";
 import type { TimeMachine } from "./timeline/session.ts";
 import {

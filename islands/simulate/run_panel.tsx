@@ -6,7 +6,8 @@ import { describeUnused, unusedSettings } from "../../lib/simulation/scenario/un
 import { fileText } from "../../lib/file_text.ts";
 import { UnusedSettingsNote } from "../../components/unused_settings_note.tsx";
 import { formatScenario } from "../../lib/simulation/scenario/scenario.ts";
-import { formatCount } from "../../components/format.ts";
+import { commandLine } from "../../lib/text/command.ts";
+import { formatCount } from "../../lib/text/format.ts";
 import { linkTo } from "./timeline/link.ts";
 import type { RunView } from "./timeline/protocol.ts";
 import type { TimeMachine } from "./timeline/session.ts";
@@ -105,7 +106,8 @@ export function RunPanel({ machine, run, lesson }: RunPanelProps) {
           />
           <small>
             A file from here, or from <code>simulate --save</code> and{" "}
-            <code>fuzz</code>. Run a saved one with <code>deno task simulate --replay {FILE}</code>.
+            <code>fuzz</code>. Run a saved one with{" "}
+            <code>{commandLine("simulate --replay")} {FILE}</code>.
           </small>
         </label>
       )}

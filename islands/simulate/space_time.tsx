@@ -3,9 +3,9 @@
  * has a line, and each message goes from one line to another.
  */
 import { useEffect, useRef } from "preact/hooks";
+import { formatMs } from "../../lib/text/format.ts";
 import { inkOf } from "./canvas_ink.ts";
 import { drawLabels, type Label } from "./canvas_labels.ts";
-import { formatMs } from "../../components/format.ts";
 import { messagesWithin, type MessageView } from "./timeline/messages.ts";
 import type { RunView } from "./timeline/protocol.ts";
 import type { TimeMachine } from "./timeline/session.ts";

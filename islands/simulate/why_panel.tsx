@@ -1,5 +1,5 @@
 /** Why something happened, told from the run itself, with a way to check the explanation. */
-import { formatMs } from "../../components/format.ts";
+import { formatMs } from "../../lib/text/format.ts";
 import type { TimeMachine } from "./timeline/session.ts";
 
 export function WhyPanel({ machine }: { readonly machine: TimeMachine }) {

@@ -1,8 +1,9 @@
 /** `admin export`: writes every key of a cluster, with all its versions, to a file. */
 import { versioning } from "../../../lib/dynamo/versions/versions.ts";
+import { formatShare, plural } from "../../../lib/text/format.ts";
 import { showProgress } from "../../progress.ts";
 import type { Access } from "../access.ts";
-import { counted, percent, report, say } from "../output.ts";
+import { report, say } from "../output.ts";
 import { ExportText, SETTINGS } from "./file_format.ts";
 import { writeOutput } from "./files.ts";
 import { RingReader } from "./ring_reader.ts";
@@ -23,7 +24,7 @@ export async function exportCluster(access: Access, { out }: { out: string }): P
     await write(text.head({ cluster, startedAt, ...settings }));
     for await (const { records, done } of reader.windows()) {
       await write(text.records(records));
-      showProgress(`exporting: ${percent(done)}, ${counted(text.keys, "key")}`);
+      showProgress(`exporting: ${formatShare(done)}, ${plural(text.keys, "key")}`);
     }
     await write(text.end(unreachable()));
   });
@@ -36,7 +37,7 @@ export async function exportCluster(access: Access, { out }: { out: string }): P
     );
   }
   const result = { keys: text.keys, unreachable: missed };
-  const line = `Exported ${counted(text.keys, "key")}${out === "-" ? "" : ` to ${out}`}.`;
+  const line = `Exported ${plural(text.keys, "key")}${out === "-" ? "" : ` to ${out}`}.`;
   // Standard output may be taken by the data.
   if (out === "-") say(access.isJson ? JSON.stringify(result) : line);
   else report(access.isJson, result, [line]);

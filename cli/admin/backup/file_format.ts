@@ -6,10 +6,10 @@ import { createHash } from "node:crypto";
 import { z } from "zod";
 import { ClusterError } from "../../../cluster/client/cluster_error.ts";
 import { VERSION_MODES } from "../../../lib/dynamo/versions/versions.ts";
+import { plural } from "../../../lib/text/format.ts";
 import { type KeyVersions, validateKeyVersions } from "../../../nodes/backup/messages.ts";
 import { isObject } from "../../../nodes/codec/validation.ts";
 import { RECORD_BYTES_MAX } from "../../../nodes/storage/storage.ts";
-import { counted } from "../output.ts";
 
 const FORMAT = "dynamo-export";
 const VERSION = 1;
@@ -87,7 +87,7 @@ export class ExportReader {
     if (this.head === null) throw this.refusal("is empty");
     if (this.end !== null) return;
     throw this.refusal(
-      `is cut: it ends after ${counted(this.keys, "key")}, without count and checksum`,
+      `is cut: it ends after ${plural(this.keys, "key")}, without count and checksum`,
     );
   }
 
@@ -132,7 +132,7 @@ export class ExportReader {
     const end = this.checked(END, json);
     if (end.keys !== this.keys) {
       throw this.refusal(
-        `is damaged: it has ${counted(this.keys, "key")}, and its last line says ${end.keys}`,
+        `is damaged: it has ${plural(this.keys, "key")}, and its last line says ${end.keys}`,
       );
     }
     if (end.sha256 !== this.hash.digest("hex")) {

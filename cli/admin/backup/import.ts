@@ -1,10 +1,11 @@
 /** `admin import`: checks a whole export, and then merges its keys into a cluster. */
 import { asFailure, ClusterError } from "../../../cluster/client/cluster_error.ts";
 import { valueBytes } from "../../../lib/dynamo/versions/value_bytes.ts";
+import { formatShare, plural } from "../../../lib/text/format.ts";
 import type { KeyVersions } from "../../../nodes/backup/messages.ts";
 import { showProgress } from "../../progress.ts";
 import type { Access } from "../access.ts";
-import { counted, percent, report, say } from "../output.ts";
+import { report, say } from "../output.ts";
 import { type End, ExportReader, type Head, SETTINGS } from "./file_format.ts";
 import { type Input, openInput } from "./files.ts";
 import { OwnerWriter } from "./owner_writer.ts";
@@ -26,10 +27,10 @@ export async function importCluster(access: Access, flags: { in: string }): Prom
   await send(input, writer, keys)
     .catch(adding("The import is incomplete: remove the cause and run it again"));
   for (const [id, { keys, reason }] of writer.behind) {
-    say(`warning: ${id} lacks ${counted(keys, "key")} until it is repaired: ${reason}`);
+    say(`warning: ${id} lacks ${plural(keys, "key")} until it is repaired: ${reason}`);
   }
   const result = { keys, behind: [...writer.behind.keys()].sort() };
-  report(access.isJson, result, [`Imported ${counted(keys, "key")}.`]);
+  report(access.isJson, result, [`Imported ${plural(keys, "key")}.`]);
   return 0;
 }
 
@@ -47,7 +48,7 @@ async function check(input: Input, target: Settings): Promise<End> {
   for await (const lines of reader.records(input.chunks())) {
     for (const { record } of lines) misfit ??= siblingMisfit(record, reader.head as Head, target);
     keys += lines.length;
-    showProgress(`checking: ${counted(keys, "key")}`);
+    showProgress(`checking: ${plural(keys, "key")}`);
   }
   const { mode } = reader.head as Head;
   if (mode !== target.mode) {
@@ -88,7 +89,7 @@ async function send(input: Input, writer: OwnerWriter, total: number): Promise<v
     for await (const batch of batches) {
       await writer.write(batch);
       written += batch.length;
-      showProgress(`importing: ${percent(written / total)}, ${counted(written, "key")}`);
+      showProgress(`importing: ${formatShare(written / total)}, ${plural(written, "key")}`);
     }
   };
   await Promise.all(Array.from({ length: BATCHES_AT_ONCE }, loop));

@@ -1,9 +1,9 @@
 /** What is out of order on purpose, each with a way to end it, and a form to inject more. */
 import { ProblemNote } from "../../../components/problem_note.tsx";
 import type { ActiveFault, NodeAct, NodeView } from "../../../contract/api.ts";
+import { formatShare } from "../../../lib/text/format.ts";
 import type { ClusterModel } from "../cluster_model.ts";
 import { describeFault } from "../../../contract/cluster/fault_words.ts";
-import { formatShare } from "../../../components/format.ts";
 import { Acting } from "../acting.tsx";
 import { FaultForm } from "./fault_form.tsx";
 

@@ -1,7 +1,7 @@
 /** The result of the last request: a value, siblings to reconcile, an acknowledgement, or a problem. */
 import { ProblemNote } from "../../../components/problem_note.tsx";
+import { formatBytes, plural } from "../../../lib/text/format.ts";
 import type { ClusterModel } from "../cluster_model.ts";
-import { formatBytes, plural } from "../../../components/format.ts";
 import type { KeyRequestResult, ReadResult } from "./keys_model.ts";
 import { type ClockText, clockTexts } from "./sibling_clocks.ts";
 import { type SiblingCard, unionOf } from "./siblings.ts";

@@ -1,8 +1,8 @@
 /** The versions of a key that this page has seen: which replaced which, and what each one said. */
 import { VersionDrawing } from "../../../components/plots/version_drawing.tsx";
+import { plural } from "../../../lib/text/format.ts";
 import type { ClusterModel } from "../cluster_model.ts";
 import { type KnownVersion, writesOf } from "./key_history.ts";
-import { plural } from "../../../components/format.ts";
 import { versionGraph } from "../../../components/plots/version_graph.ts";
 
 const CHARACTERS_MAX = 60;

@@ -2,7 +2,7 @@
 import type { LoadFindings } from "../../../lib/experiments/load/load_run.ts";
 import { describeQuorums } from "../../../lib/experiments/load/loaded_cluster.ts";
 import type { LoadRunView } from "../../../contract/api.ts";
-import { formatCount, formatMs, formatShare, plural } from "../../../components/format.ts";
+import { formatCount, formatMs, formatShare, plural } from "../../../lib/text/format.ts";
 
 interface ComparisonProps {
   readonly run: LoadRunView;

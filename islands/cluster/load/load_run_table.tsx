@@ -1,7 +1,7 @@
 /** The last loads. One is shown; another can be drawn beside it. */
 import { describeCluster, describeQuorums } from "../../../lib/experiments/load/loaded_cluster.ts";
 import type { LoadRunView } from "../../../contract/api.ts";
-import { formatCount, formatMs } from "../../../components/format.ts";
+import { formatCount, formatMs } from "../../../lib/text/format.ts";
 import type { LoadModel } from "./load_model.ts";
 
 export function LoadRunTable({ load }: { readonly load: LoadModel }) {

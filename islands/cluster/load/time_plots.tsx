@@ -2,7 +2,6 @@
 import { CurveDrawing } from "../../../components/plots/curve_drawing.tsx";
 import { PlotFrame } from "../../../components/plots/plot_frame.tsx";
 import type { LoadRunView } from "../../../contract/api.ts";
-import { formatCount } from "../../../components/format.ts";
 import {
   endOf,
   errorCurves,
@@ -12,6 +11,7 @@ import {
   type TimeCurve,
 } from "../../../components/plots/load_curves.ts";
 import { axisTicks } from "../../../components/plots/waterfall.ts";
+import { formatCount, formatSpan } from "../../../lib/text/format.ts";
 
 interface TimePlotsProps {
   readonly run: LoadRunView;
@@ -131,13 +131,7 @@ function logarithmic(curves: readonly TimeCurve[]): Scale {
     place: (value) => (Math.log10(Math.max(value, 1e-6)) - least) / (most - least),
     ticks: Array.from({ length: most - least + 1 }, (_, i) => {
       const value = 10 ** (least + i);
-      return { value, text: powerText(value) };
+      return { value, text: formatSpan(value) };
     }),
   };
-}
-
-/** "100 µs", "10 ms", "1 s". */
-function powerText(ms: number): string {
-  if (ms < 1) return `${Math.round(1_000 * ms)} µs`;
-  return ms < 1_000 ? `${ms} ms` : `${ms / 1_000} s`;
 }

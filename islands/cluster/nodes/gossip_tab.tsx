@@ -1,14 +1,14 @@
 /** What the nodes believe of each other, and how they bring replicas up to date. */
 import { formatPhi } from "../../../lib/dynamo/gossip/down_cause.ts";
 import type { NodeView } from "../../../contract/api.ts";
-import type { ClusterModel } from "../cluster_model.ts";
 import {
   formatBytes,
   formatClock,
   formatCount,
   formatMs,
   plural,
-} from "../../../components/format.ts";
+} from "../../../lib/text/format.ts";
+import type { ClusterModel } from "../cluster_model.ts";
 import { type Exchange, lastExchanges, repairTotals } from "../../../contract/cluster/repairs.ts";
 import { describeSuspicion, suspicionOf } from "../../../contract/cluster/suspicion.ts";
 

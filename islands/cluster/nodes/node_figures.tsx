@@ -2,13 +2,8 @@
 import type { ComponentChildren } from "preact";
 import { formatPhi } from "../../../lib/dynamo/gossip/down_cause.ts";
 import type { NodeStatus, NodeView } from "../../../contract/api.ts";
+import { formatBytes, formatCount, formatDuration, formatShare } from "../../../lib/text/format.ts";
 import type { ClusterModel } from "../cluster_model.ts";
-import {
-  formatBytes,
-  formatCount,
-  formatDuration,
-  formatShare,
-} from "../../../components/format.ts";
 import { sharesOf } from "../../../components/ring/ring_geometry.ts";
 import {
   describeHints,

@@ -1,8 +1,8 @@
 /** Nodes in short: state, requests, and what the others believe. Choosing one selects it. */
 import { Swatch } from "../../../components/owner.tsx";
 import type { NodeView } from "../../../contract/api.ts";
+import { formatCount, plural } from "../../../lib/text/format.ts";
 import type { ClusterModel } from "../cluster_model.ts";
-import { formatCount, plural } from "../../../components/format.ts";
 import { describeSuspicion, hintsHeld, suspicionOf } from "../../../contract/cluster/suspicion.ts";
 import { StateMark } from "./node_figures.tsx";
 

@@ -1,11 +1,11 @@
 /** The selected node: its figures, and the acts on it. Without scripts the acts of every node are shown. */
 import { FailureText } from "../../../components/failure_text.tsx";
-import { formatRanges } from "../../../components/format.ts";
 import { Swatch } from "../../../components/owner.tsx";
 import { ProblemNote } from "../../../components/problem_note.tsx";
 import type { NodeView } from "../../../contract/api.ts";
 import { allowedActs } from "../../../contract/cluster/allowed_acts.ts";
 import { lossByWipe } from "../../../contract/cluster/losses.ts";
+import { formatRanges } from "../../../lib/text/format.ts";
 import { ACTS, CHANGES, type ClusterModel } from "../cluster_model.ts";
 import {
   describeHints,

@@ -6,8 +6,8 @@ import { type ReadonlySignal, signal } from "@preact/signals";
 import { DEPRECATED_EVENTS } from "../../../lib/deprecated_names.ts";
 import { describeDownCause } from "../../../lib/dynamo/gossip/down_cause.ts";
 import type { ProtocolEvent } from "../../../contract/api.ts";
-import { formatMs, plural } from "../../../components/format.ts";
 import { servedUs } from "../../../components/plots/waterfall.ts";
+import { formatMs, plural } from "../../../lib/text/format.ts";
 
 /** A join in a small cluster emits 100 to 200 events; the feed should still show that it began. */
 export const FEED_MAX = 300;

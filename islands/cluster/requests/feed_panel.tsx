@@ -1,9 +1,8 @@
 /** The live feed of protocol events. */
 import { useMemo } from "preact/hooks";
+import { formatClock, listed, plural, wordFor } from "../../../lib/text/format.ts";
 import type { ClusterModel } from "../cluster_model.ts";
 import { FEED_KINDS, type FeedEntry, type FeedModel } from "./feed_model.ts";
-import { formatClock, plural } from "../../../components/format.ts";
-import { listed } from "../../../contract/cluster/suspicion.ts";
 import { waterfallOf } from "../../../components/plots/waterfall.ts";
 
 /** More lines would cost more than they tell. */
@@ -115,7 +114,7 @@ function Line(
       <span class="feed-node">{entry.node}</span>
       <span class="feed-text">
         {entry.text}
-        {others.length > 0 && `; so ${others.length === 1 ? "does" : "do"} ${listed(others)}`}
+        {others.length > 0 && `; so ${wordFor(others.length, "does", "do")} ${listed(others)}`}
       </span>
       {event.type === "request" && (
         <button

@@ -1,7 +1,7 @@
 /** Shows a request again on the ring, slowly enough to be followed, or at one instant. */
 import { useEffect } from "preact/hooks";
+import { formatMs } from "../../../lib/text/format.ts";
 import type { ClusterModel } from "../cluster_model.ts";
-import { formatMs } from "../../../components/format.ts";
 import { motionOf, playedOn, replayOf } from "./request_motion.ts";
 import type { Waterfall } from "../../../components/plots/waterfall.ts";
 

@@ -4,6 +4,7 @@ import { useEffect, useRef } from "preact/hooks";
 import { Report } from "../../../components/runs/report.tsx";
 import { RunProgress, RunStateMark, Verdict } from "../../../components/runs/run_parts.tsx";
 import { saveText } from "../../../components/save_file.ts";
+import { commandLine } from "../../../lib/text/command.ts";
 import { PageRuns } from "./session.ts";
 
 /** The addresses of the scripts that run experiments in a page. */
@@ -47,7 +48,7 @@ export function PageRunView({ runs }: { readonly runs: PageRuns | null }) {
       <p class="no-js-only">
         Experiments run in your browser, which needs scripts. Without them, run one in a terminal:
         {" "}
-        <code>deno task experiment</code>.
+        <code>{commandLine("experiment")}</code>.
       </p>
     );
   }

@@ -1,6 +1,6 @@
 /** Whether the change that "Why?" proposed has removed what was asked about. */
 import { AFTERMATH_US, type Mark } from "../../../lib/simulation/timeline/marks.ts";
-import { formatMs } from "../../../components/format.ts";
+import { formatMs, wordFor } from "../../../lib/text/format.ts";
 import type { OperationView, RunView } from "./protocol.ts";
 
 type Run = Pick<RunView, "marks" | "operations">;
@@ -20,7 +20,7 @@ export function remedyVerdict(mark: Mark, remedy: string, run: Run, changed: Run
   const rest = others === 0
     ? ""
     : ` ${others === 1 ? "One other event" : `${others} other events`} of this kind ` +
-      `${others === 1 ? "remains" : "remain"}.`;
+      `${wordFor(others, "remains", "remain")}.`;
   const when = formatMs(mark.at / 1_000);
   return {
     met: true,

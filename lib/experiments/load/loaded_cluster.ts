@@ -1,4 +1,5 @@
 /** The cluster that a load measured, as it was when the load began. */
+import { plural } from "../../text/format.ts";
 
 export interface LoadedCluster {
   readonly nodes: number;
@@ -16,7 +17,7 @@ export interface LoadedCluster {
 
 /** "8 nodes, N=4, R=1, W=3" */
 export function describeQuorums({ nodes, n, r, w }: LoadedCluster): string {
-  return `${nodes} node${nodes === 1 ? "" : "s"}, N=${n}, R=${r}, W=${w}`;
+  return `${plural(nodes, "node")}, N=${n}, R=${r}, W=${w}`;
 }
 
 /** "8 nodes, N=4, R=1, W=3, injected latency 10 (ms)", then loss and faults if there are any. */

@@ -1,4 +1,5 @@
 /** The report of a load test: one self-contained HTML page with plots over time and a histogram. */
+import { formatCount, formatSeconds } from "../../text/format.ts";
 import type { PlotSpec, Row } from "../experiment.ts";
 import { columnHead } from "../report/column_heads.ts";
 import { escaped, plotSvg } from "../report/plot_svg.ts";
@@ -8,7 +9,7 @@ import type { LoadFigures } from "../workload/tally.ts";
 import { describeCluster } from "./loaded_cluster.ts";
 import type { LoadMoment, LoadReport } from "./report.ts";
 import { curveName, describeSettings, measuredLoad } from "./settings.ts";
-import { countText, latencyTexts, measuredText } from "./text.ts";
+import { latencyTexts, measuredText } from "./text.ts";
 import type { LoadPoint } from "./timeline.ts";
 
 const TIME = { x: "atSeconds", xLabel: "time, s", mark: "line" } as const;
@@ -79,9 +80,7 @@ export function loadReportHtml(report: LoadReport): string {
 <h1>${escaped(name)}</h1>
 <p class="question">${escaped(describeSettings(settings))}</p>
 ${cluster === null ? "" : `<p class="question">${escaped(describeCluster(cluster))}</p>`}
-<p class="dim">${escaped(target)}. ${(all.elapsedMs / 1_000).toFixed(1)} s from ${
-    escaped(startedAt)
-  }.</p>
+<p class="dim">${escaped(target)}. ${formatSeconds(all.elapsedMs)} from ${escaped(startedAt)}.</p>
 ${stopped}${thresholds(report)}
 ${figures(report)}
 ${plots.join("\n")}
@@ -100,8 +99,8 @@ function figures({ all, operations }: LoadReport): string {
   const lines = rows.map(([name, each]) =>
     [
       name,
-      countText(each.attempted),
-      countText(each.attempted - each.ok),
+      formatCount(each.attempted),
+      formatCount(each.attempted - each.ok),
       each.opsPerSecond.toFixed(1),
       ...latencyTexts(each).map(([, text]) => text.replace(" ", "\u00a0")),
     ].map((cell, i) => `<td${i === 0 ? "" : ' class="n"'}>${escaped(cell)}</td>`).join("")

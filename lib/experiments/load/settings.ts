@@ -4,6 +4,8 @@
  */
 import { parseCurve } from "../../random/load_curve.ts";
 import { SeededRandom } from "../../random/seeded.ts";
+import { commandLine } from "../../text/command.ts";
+import { plural } from "../../text/format.ts";
 import { quoted } from "../report/shell_text.ts";
 import { inOrder, keyChooser, type KeyPattern } from "../workload/keys.ts";
 import { COUNT_MAX, type LoadOptions } from "../workload/load.ts";
@@ -71,15 +73,15 @@ export function describeSettings(settings: LoadSettings): string {
   const { ratePerSecond, clients, keys, pattern, valueBytes, rampUpSeconds } = settings;
   const { name, about } = workloadNamed(settings.workload);
   const arrivals = ratePerSecond === null
-    ? `${counted(clients, "client")} in a closed loop`
-    : `${shown(ratePerSecond)} operations a second in an open loop`;
+    ? `${plural(clients, "client")} in a closed loop`
+    : `${ratePerSecond.toLocaleString("en")} operations a second in an open loop`;
   const curve = settings.curve === undefined ? "" : `, at the peak of ${curveName(settings.curve)}`;
   const rampUp = rampUpSeconds === 0 ? "" : ` after a ramp-up of ${rampUpSeconds} s`;
   const workload = YCSB.some((mix) => mix.name === name) ? `YCSB ${name}, ${about}` : about;
   return `${workload}; ${arrivals}${curve}${curve && rampUp && ","}${rampUp}; ${
-    counted(keys, "key")
+    plural(keys, "key")
   }, ${pattern}; ` +
-    `values of ${counted(valueBytes, "byte")}`;
+    `values of ${plural(valueBytes, "byte")}`;
 }
 
 /** A list of points is too long for a sentence. */
@@ -87,12 +89,6 @@ export function curveName(curve: string): string {
   return /^\s*[a-z]/.test(curve)
     ? `the curve ${curve}`
     : `a curve of ${curve.split(",").length} points`;
-}
-
-const shown = (value: number) => value.toLocaleString("en");
-
-function counted(count: number, what: string): string {
-  return `${shown(count)} ${what}${count === 1 ? "" : "s"}`;
 }
 
 /** The command that runs the same load on the store at that URL. */
@@ -113,6 +109,6 @@ export function commandFor(url: string, settings: LoadSettings, more: readonly s
     ["seed", settings.seed],
   ];
   const words = flags.flatMap(([name, value]) => value === null ? [] : [`--${name}`, `${value}`]);
-  return ["deno task load", url, ...words, ...(fill ? [] : ["--no-fill"]), ...more]
-    .map((word, i) => i === 0 ? word : quoted(word)).join(" ");
+  const args = [url, ...words, ...(fill ? [] : ["--no-fill"]), ...more];
+  return commandLine(`load ${args.map(quoted).join(" ")}`);
 }

@@ -12,10 +12,6 @@ export function percentText(percent: number): string {
   return `${percent === 0 || percent >= 100 ? percent : Number(percent.toPrecision(3))}%`;
 }
 
-export function countText(count: number): string {
-  return count.toLocaleString("en");
-}
-
 const LATENCIES = [
   ["mean", "meanMs"],
   ["p50", "p50Ms"],

@@ -1,4 +1,5 @@
 /** Limits that a load must keep: `p99<50ms`, `get.p99.9<=0.2s`, `errors<0.1%`, `rate>450`. */
+import { durationMs } from "../../random/duration.ts";
 import { isRead, type Operation } from "../workload/mixes.ts";
 import { LoadTally } from "./load_tally.ts";
 
@@ -32,7 +33,6 @@ export const THRESHOLD_FORMAT = "a figure, a comparison (<, <=, >, >=) and a lim
 
 const FORMAT =
   /^(?:(get|put|insert|read-modify-write)\.)?(p\d+(?:\.\d+)?|mean|max|errors|missed|rate)(<=|>=|<|>)(\d+(?:\.\d+)?)(us|µs|ms|s|%|\/s)?$/;
-const MS: Readonly<Record<string, number>> = { us: 0.001, µs: 0.001, ms: 1, s: 1_000 };
 const UNITS: Readonly<Record<string, ThresholdResult["unit"]>> = {
   "errors": "",
   "errors%": "%",
@@ -62,9 +62,9 @@ export function parseThreshold(text: string): Threshold {
       if (unit !== undefined && unit !== "%") throw refuse();
       return { ...common, figure: `${figure}${unit ?? ""}`, limit };
     default: {
-      const scale = MS[unit ?? "ms"];
-      if (scale === undefined || Number(figure.slice(1)) > 100) throw refuse();
-      return { ...common, figure, limit: limit * scale };
+      const ms = durationMs(`${limit}${unit ?? ""}`);
+      if (Number.isNaN(ms) || Number(figure.slice(1)) > 100) throw refuse();
+      return { ...common, figure, limit: ms };
     }
   }
 }

@@ -1,1 +1,0 @@
-export * from "../lib/text/format.ts";
