@@ -37,7 +37,7 @@ Deno.test("islands: each renders without a DOM, from the JSON props of its page"
   assert.equal("document" in globalThis, false);
   await using dashboard = dashboardFixture();
   await dashboard.post("/api/clusters", { name: "a" });
-  await dashboard.post("/api/runs", { experiment: "load-balance" });
+  await dashboard.post("/api/runs", { experiment: "load-balance", set: { rings: 1, nodes: 5 } });
   await dashboard.post("/api/runs/1/stop");
   for (const [name, path] of Object.entries(PAGES)) {
     await t.step(name, async () => {

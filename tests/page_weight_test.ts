@@ -13,6 +13,7 @@ async function scriptSizes(url: string, sizes: Map<string, number>): Promise<voi
   const response = await fetch(url, { headers: { "accept-encoding": "gzip" } });
   const text = await response.text();
   assert.equal(response.headers.get("content-encoding"), "gzip", url);
+  assert.ok(!text.includes("__zod_globalRegistry"), `${url} contains zod`);
   sizes.set(url, gzipSync(text).length);
   for (const [, path = ""] of text.matchAll(/(?:import|from)\s*"(\.\.?\/[^"]+)"/g)) {
     await scriptSizes(new URL(path, url).href, sizes);
