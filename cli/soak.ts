@@ -18,6 +18,7 @@ import {
   HistoryWriter,
 } from "../lib/simulation/workload/history_file.ts";
 import { LaunchError } from "../cluster/launcher/launcher.ts";
+import { suggestion } from "../lib/text/suggestion.ts";
 import { operatingSystem } from "../nodes/system/operating_system.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { onInterrupt } from "./interrupts.ts";
@@ -34,7 +35,16 @@ import {
 } from "./options.ts";
 import { openLines } from "./lines_file.ts";
 import { readScenarioFile, requireAlone } from "./scenario_flag.ts";
-import { ABOUT_ACTS, type Act, ACTS, ACTS_DEFAULT, isOperatorAct } from "../cluster/soak/acts.ts";
+import {
+  ABOUT_ACTS,
+  type Act,
+  ACT_NAMES,
+  ACTS,
+  ACTS_DEFAULT,
+  FURTHER_ACTS,
+  isOperatorAct,
+  REFUSED_ACTS,
+} from "../cluster/soak/acts.ts";
 import { describe, describeFailedAct, seconds1 } from "./soak/report.ts";
 import { runSoak, type SoakOptions } from "../cluster/soak/run.ts";
 import { describeFaultMoment, describeLiveRun, runScenarioFile } from "./soak/scenario.ts";
@@ -78,11 +88,14 @@ function readOptions(): Options {
     .option("--skip-unsupported", "skip faults that real processes do not support")
     .option("--history <file>", "write the clients' operations to this file (docs/history.md)")
     .option("--json", "prints one JSON line");
-  const listed = (acts: readonly Act[]) =>
+  const listed = (acts: typeof ACTS) =>
     acts.map((act) => `  ${act.padEnd(10)} ${ABOUT_ACTS[act]}`).join("\n");
   command.addHelpText(
     "after",
     `\nActs:\n${listed(ACTS.filter((act) => !isOperatorAct(act)))}\n\n` +
+      `These names of a scenario's faults are acts too, but not part of all:\n  ${
+        FURTHER_ACTS.join(", ").replace(/(.{70,}?) /g, "$1\n  ")
+      }\n\n` +
       "Acts on clusters that are started by hand, in later parts of the run. Each happens at\n" +
       `least once, even if the load then lasts longer:\n${listed(ACTS.filter(isOperatorAct))}`,
   );
@@ -128,9 +141,13 @@ const onHealing = () => say("healed; waiting until all replicas are equal");
 function actsIn(text: string): readonly Act[] {
   if (text === "all") return ACTS;
   const acts = items(text).map((item) => {
-    const act = ACTS.find((each) => each === item);
+    const act = ACT_NAMES.find((each) => each === item);
     if (act !== undefined) return act;
-    throw new InvalidArgumentError(`It must be some of ${ACTS.join(", ")}: '${item}' is not.`);
+    const why = Object.entries(REFUSED_ACTS).find(([kind]) => kind === item)?.[1];
+    if (why !== undefined) throw new InvalidArgumentError(`A soak cannot do ${item}: ${why}.`);
+    throw new InvalidArgumentError(
+      `It must be some of ${ACT_NAMES.join(", ")}: '${item}' is not.${suggestion(item, ACT_NAMES)}`,
+    );
   });
   if (!acts.includes("leave") || acts.includes("join")) return acts;
   throw new InvalidArgumentError("leave needs join: only nodes that have joined leave again.");

@@ -1,6 +1,11 @@
 /** A soak of several rounds with real processes. */
 import assert from "node:assert/strict";
+import { ClusterView } from "../cluster/client/cluster_view.ts";
+import { FURTHER_ACTS } from "../cluster/soak/acts.ts";
+import { Nemesis } from "../cluster/soak/nemesis.ts";
+import { SeededRandom } from "../lib/random/seeded.ts";
 import { type HistoryEntry, HistoryWriter } from "../lib/simulation/workload/history_file.ts";
+import { until, withCluster } from "../tests/live_cluster.ts";
 import { describe } from "./soak/report.ts";
 import { runSoak } from "../cluster/soak/run.ts";
 
@@ -57,4 +62,46 @@ Deno.test("soak: nothing is lost with wiped and restored disks and a stop of all
     describe(report),
     new RegExp(`ok {4}every owner has all ${acknowledged} acknowledged`),
   );
+});
+
+Deno.test("soak: nothing is lost with each of the scenario's faults as an act", async () => {
+  const enough = new AbortController();
+  const done = new Set<string>();
+  const config = { timeoutMs: 1_000, partitions: 16, gossipIntervalMs: 200 };
+  const report = await runSoak({
+    launch: { nodes: 4, port: 0, config: { ...config, antiEntropyIntervalMs: 200 } },
+    clients: 4,
+    keys: 8,
+    seconds: 600,
+    roundSeconds: 600,
+    signal: enough.signal,
+    acts: FURTHER_ACTS,
+    actMs: 300,
+    settleMs: 120_000,
+    seed: "soak of the scenario's faults",
+    onAct: (act) => void (done.add(act).size === FURTHER_ACTS.length && enough.abort()),
+  });
+  assert.equal(report.ok, true, describe(report));
+  assert.deepEqual(FURTHER_ACTS.filter((act) => report.acts[act] === 0), []);
+  assert.deepEqual([report.nodes, report.moves?.settled], [4, true]);
+});
+
+Deno.test("soak: a node that ends by itself ends the run, and no act hides it", async () => {
+  await withCluster({ nodes: 1, config: { r: 1, w: 1 } }, async (cluster) => {
+    const ignore = () => {};
+    const nemesis = new Nemesis({
+      cluster,
+      view: new ClusterView(cluster),
+      random: SeededRandom.from(1),
+      acts: ["kill"],
+      actMs: 1,
+      onAct: ignore,
+      onCut: ignore,
+      onEnding: ignore,
+      onDisturbed: ignore,
+    });
+    Deno.kill(cluster.node("n1").pid as number, "SIGKILL");
+    await until("n1 has crashed", () => cluster.node("n1").state === "crashed");
+    await assert.rejects(nemesis.run(AbortSignal.timeout(5_000)), /Node n1 ended by itself/);
+  });
 });

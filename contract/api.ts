@@ -14,6 +14,7 @@ import type { ClusterConfig } from "../lib/dynamo/types/config.ts";
 import type { NodeId } from "../lib/dynamo/types/ids.ts";
 import type { Observation } from "../lib/dynamo/types/observations.ts";
 import type { NodeStatus as StatusAnswer, Shape } from "../lib/node_api/routes.ts";
+import type { LinkFault } from "../lib/simulation/faults/faults.ts";
 
 export type ClusterState = "starting" | "running" | "failed" | "ending";
 
@@ -201,7 +202,8 @@ export const DIRECTIONS = ["both", "out", "in"] as const;
 
 /** A fault as the API takes it. */
 export interface FaultOrder {
-  readonly kind: FaultKind;
+  /** A link fault of a scenario that is no {@link FaultKind} has the scenario's fields too. */
+  readonly kind: FaultKind | LinkFault["kind"];
   readonly node: NodeId;
   /** The other end of the link; undefined: every other node. */
   readonly peer?: NodeId | undefined;

@@ -1,5 +1,6 @@
 /** The client library with real node processes. */
 import assert from "node:assert/strict";
+import { FaultApplier } from "../cluster/faults/fault_applier.ts";
 import { CounterWriter, DynamoClient, SetWriter } from "../lib/client/mod.ts";
 import { uniform } from "../lib/experiments/workload/keys.ts";
 import { runLoad } from "../lib/experiments/workload/wall_clock_load.ts";
@@ -141,7 +142,8 @@ Deno.test("client: changes go on in a lost range, and merge with the disk that r
     for (const put of before) assert.ok(put.outcome === "ok" && !("rangeLost" in put));
 
     await Promise.all(["n1", "n2"].map((id) => cluster.stop(id)));
-    await Promise.all([cluster.unmount("n1"), cluster.wipe("n2")]);
+    const faults = new FaultApplier(cluster);
+    await Promise.all([faults.set([{ kind: "unmount", node: "n1" }]), cluster.wipe("n2")]);
     const isLost = async (key: string) => {
       const read = await client.get(key);
       return read.outcome === "failed" && read.error.code === "range-lost" &&
@@ -180,7 +182,7 @@ Deno.test("client: changes go on in a lost range, and merge with the disk that r
     assert.deepEqual(await totalOf("kept-writer"), { outcome: "ok", value: 4 });
     assert.deepEqual(await totalOf("new-writer"), { outcome: "ok", value: 2 });
 
-    await cluster.mount("n1");
+    await faults.set([]);
     await until("the range is complete", async () => (await client.get("none")).outcome === "ok");
     for (const key of ["kept-writer", "new-writer", "set", "text"]) {
       await until(`${key} is readable`, async () => (await client.get(key)).outcome === "ok");

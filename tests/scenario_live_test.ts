@@ -2,10 +2,14 @@
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { ScenarioFaults } from "../cluster/faults/live_faults.ts";
+import { launchCluster } from "../cluster/launcher/launcher.ts";
+import { SeededRandom } from "../lib/random/seeded.ts";
 import { runScenario } from "../lib/simulation/run.ts";
 import { parseScenario } from "../lib/simulation/scenario/scenario.ts";
 import { runScenarioLive } from "../cluster/scenario/run.ts";
-import { withDirectory } from "./live_cluster.ts";
+import { LinkFaults } from "../nodes/faults/link_faults.ts";
+import { until, withDirectory } from "./live_cluster.ts";
 
 const PROJECT = dirname(dirname(fileURLToPath(import.meta.url)));
 
@@ -59,6 +63,51 @@ Deno.test("one scenario loses no write, in virtual time and on real processes", 
   const examined = new Map(live.checks.map(({ name, examined }) => [name, examined]));
   for (const name of ["no-lost-write", "exact-siblings", "convergence", "honest-replies"]) {
     assert.ok((examined.get(name) ?? 0) > 0, `${name} must examine something`);
+  }
+});
+
+Deno.test("a restore brings an older disk back on real processes, and a crash does not", async () => {
+  const older = new Set<string>();
+  const live = await runScenarioLive(
+    parseScenario({
+      nodes: 4,
+      config: { timeoutMs: 500 },
+      workload: { clients: 2, operations: 300, think: "20" },
+      durationMs: 4_000,
+      endWhenIdle: false,
+      faults: [
+        { kind: "crash", atMs: 0, downMs: 100, node: "n2" },
+        { kind: "restore", atMs: 3_500, agoMs: 2_000, downMs: 100, node: "n1" },
+      ],
+    }),
+    { onOutput: (id, line) => void (line.includes("the disk is an older copy") && older.add(id)) },
+  );
+  assert.deepEqual([...older], ["n1"]);
+  assert.deepEqual([live.violations, live.excused, live.ok], [[], 0, true]);
+  assert.deepEqual(live.faults, { crash: 1, restore: 1 });
+});
+
+Deno.test("a process that ends by itself during a scenario is reported, and started again", async () => {
+  const cluster = await launchCluster({ nodes: 1, config: { r: 1, w: 1 }, port: 0 });
+  const random = SeededRandom.from(1);
+  const faults = new ScenarioFaults({
+    cluster,
+    scenario: parseScenario({}),
+    clientLinks: new LinkFaults(random),
+    random,
+    nowUs: () => 0,
+    acceptLoss: () => Promise.resolve(),
+    onFault: () => {},
+  });
+  try {
+    Deno.kill(cluster.node("n1").pid as number, "SIGKILL");
+    await until("the crash is noticed", () => faults.crashes.length > 0);
+    await faults.heal();
+    assert.equal(cluster.node("n1").state, "running");
+    assert.match(faults.crashes.join("\n"), /^n1 ended by itself with (SIGKILL|code \d+): .*$/);
+  } finally {
+    faults.close();
+    await cluster.close();
   }
 });
 

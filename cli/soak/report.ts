@@ -1,7 +1,7 @@
 /** Describes the result of a soak to a person: what happened, sums that add up, and each check. */
 import type { Convergence } from "../../cluster/client/convergence.ts";
 import type { Availability, Share } from "../../cluster/soak/availability.ts";
-import { ACTS, isOperatorAct } from "../../cluster/soak/acts.ts";
+import { ACT_NAMES, ACTS, isOperatorAct } from "../../cluster/soak/acts.ts";
 import type { FailedAct } from "../../cluster/soak/operator.ts";
 import type { SoakReport } from "../../cluster/soak/run.ts";
 
@@ -13,7 +13,7 @@ export function describe(report: SoakReport): string {
   const { operations: { gets, getsFailed, puts, acknowledged, failed, indeterminate } } = report;
   const { rounds, availability } = report;
   const { requests: { whole, cut }, attempts, excluded } = availability;
-  const acts = ACTS.filter((act) => report.acts[act] > 0)
+  const acts = ACT_NAMES.filter((act) => report.acts[act] > 0)
     .map((act) => `${report.acts[act]} ${act}`);
   const both = (pick: (from: Availability) => Share) => shareOf(pick(whole), pick(cut));
   return [

@@ -3,6 +3,7 @@
  * result.
  */
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
+import { describeFault } from "../../lib/simulation/faults/fault_driver.ts";
 import { type Fault, FAULTS } from "../../lib/simulation/faults/faults.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import {
@@ -32,12 +33,9 @@ export async function runScenarioFile(
 
 /** The beginning or the end of a fault, in one line. */
 export function describeFaultMoment(fault: Fault, begins: boolean): string {
-  const { kind, atMs: _at, ...rest } = fault;
+  const { kind } = fault;
   if (!begins) return `${kind}${"node" in fault ? ` of ${fault.node}` : ""} ends`;
-  const details = Object.entries(rest).map(([name, value]) =>
-    `${name} ${typeof value === "string" ? value : JSON.stringify(value)}`
-  );
-  return [`${kind} (${FAULTS[kind].about})`, ...details].join(", ");
+  return describeFault(fault).replace(kind, `${kind} (${FAULTS[kind].about})`);
 }
 
 export function describeLiveRun(scenario: Scenario, result: LiveRunResult): string {

@@ -1,5 +1,6 @@
 /** Clusters of real processes for live experiments: the launcher behind `lib/experiments`' interface. */
 import type { ClusterLauncher } from "../../lib/experiments/engines/live_cluster.ts";
+import { FaultApplier } from "../faults/fault_applier.ts";
 import { launchCluster } from "../launcher/launcher.ts";
 
 /** Starts clusters that close at the latest when `signal` aborts, so no process outlives the run. */
@@ -14,17 +15,13 @@ export function clusterLauncher(signal: AbortSignal): ClusterLauncher {
       ...(latency === undefined ? {} : { latency }),
       ...(seed === undefined ? {} : { seed }),
     });
+    const faults = new FaultApplier(cluster);
     let closing: Promise<void> | null = null;
     const close = () => closing ??= cluster.close();
     signal.addEventListener("abort", close, { once: true });
     return {
       nodes: cluster.nodes.map(({ id, url }) => ({ id, url })),
-      partition: async (groups) => {
-        await Promise.all(cluster.nodes.map(({ id }) => {
-          const nodes = groups.filter((group) => !group.includes(id)).flat();
-          return cluster.setFaults(id, nodes.length === 0 ? null : { partition: { nodes } });
-        }));
-      },
+      partition: (groups) => faults.set([{ kind: "partition", groups, how: "drop" }]),
       close: async () => {
         signal.removeEventListener("abort", close);
         await close();

@@ -1,161 +1,224 @@
 /**
- * Brings one node into the state that a scenario's faults ask for: running, paused or down, and with
- * injected faults. Actions on a node take time and exclude each other, while faults begin and end at any
- * time. So this keeps the desired state, and takes one action after another until the node has it.
+ * Applies faults to real processes, for live scenarios, `soak` and the dashboard. The caller says which
+ * faults are active, and the applier brings each node into the state that follows from all of them.
+ *
+ * Actions on a node take time and exclude each other, while faults begin and end at any time. So each
+ * node takes one step after another towards the latest state. The applier undoes only its own actions:
+ * a node that crashed, or that somebody else killed or paused, stays so.
  */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
-import { ClusterError } from "../client/cluster_error.ts";
-import type { NodeProcess, NodeState } from "../launcher/supervised_node.ts";
-import type { FaultRequest } from "../../nodes/faults/fault_settings.ts";
+import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
+import { DiskCopy, emptyDirectory } from "../launcher/disk_copy.ts";
+import { LaunchError, type NodeProcess, type RunningCluster } from "../launcher/launcher.ts";
+import { faultsOf, type NodeFault, type ProcessFault, requestFor } from "./fault_request.ts";
 
-interface DesiredState {
-  readonly down: boolean;
-  readonly paused: boolean;
-  /** Whether it runs on an empty directory in place of its disk. */
-  readonly unmounted?: boolean;
-  /** Faults that the node injects; null: none. */
-  readonly faults: FaultRequest | null;
+export type FaultTarget = Pick<
+  RunningCluster,
+  "nodes" | "kill" | "stop" | "pause" | "resume" | "restart" | "setFaults"
+>;
+
+interface ApplierOptions {
+  /** The latencies that the factor of `disk-slow` multiplies. */
+  readonly disk?: Scenario["disk"];
+  /** Called before the applier ends a node's process. */
+  readonly onEnding?: (id: NodeId) => void;
 }
 
-/** The actions on a node: those of a `RunningCluster`, or a test's. */
-export interface NodeActions {
-  node(id: NodeId): NodeProcess;
-  kill(id: NodeId): Promise<void>;
-  pause(id: NodeId): Promise<void>;
-  resume(id: NodeId): Promise<void>;
-  restart(id: NodeId): Promise<void>;
-  wipe(id: NodeId): Promise<void>;
-  unmount(id: NodeId): Promise<void>;
-  mount(id: NodeId): Promise<void>;
-  setFaults(id: NodeId, settings: FaultRequest | null): Promise<void>;
-  onChange(listener: (change: { readonly node: NodeProcess }) => void): () => void;
+/** The end of a process, and what happens to its disk before the next start. */
+interface Outage {
+  readonly how: "kill" | "stop";
+  readonly changeDisk?: (directory: string) => Promise<void>;
+  /** A node that had a process is started again, even if its next outage is due already. */
+  readonly isBrief?: true;
 }
 
-const NO_FAULTS = JSON.stringify(null);
-const GONE: readonly NodeState[] = ["killed", "stopped", "crashed"];
+/** What the applier has done to a node, and what it still has to do. */
+interface Progress {
+  readonly outages: Outage[];
+  mustStart: boolean;
+  hasPaused: boolean;
+  isUnmounted: boolean;
+  /** The last body of `PUT /faults` as JSON, and the process that got it. A new process has no faults. */
+  injected: { readonly pid: number | null; readonly json: string } | null;
+  steps: Promise<unknown>;
+}
+
+/** While one of these is active, its node has no process. */
+const DOWN: readonly NodeFault["kind"][] = ["crash", "kill", "stop", "wipe", "restore"];
 
 export class FaultApplier {
-  /** How its process ended, each time that it ended by itself. */
-  readonly crashes: string[] = [];
-  private desired: DesiredState = { down: false, paused: false, faults: null };
-  private mustWipe = false;
-  private mustRestart = false;
-  private isUnmounted = false;
-  /** The faults that were set on the process, as JSON. */
-  private faultsSet = NO_FAULTS;
-  private reconciling: Promise<void> | null = null;
-  /** Something has changed since the last step. */
-  private hasChanged = false;
+  private active: readonly ProcessFault[] = [];
+  private readonly progress = new Map<NodeId, Progress>();
+  private readonly backups = new Map<ProcessFault, DiskCopy>();
+  private backupsTaken = 0;
+  private callsOpen = 0;
   private closed = false;
-  private readonly unsubscribe: () => void;
 
   constructor(
-    private readonly cluster: NodeActions,
-    private readonly id: NodeId,
-    /** Called at most once, when an action fails. Afterwards nothing more is done. */
-    private readonly onFailure: (error: unknown) => void,
-  ) {
-    this.unsubscribe = cluster.onChange(({ node }) => {
-      if (node.id !== id || node.state !== "crashed") return;
-      const { code, signal, stderrTail } = node.exit ?? { code: -1, signal: null, stderrTail: "" };
-      const lastLine = stderrTail.trimEnd().split("\n").at(-1) ?? "";
-      this.crashes.push(`${id} ended by itself with ${signal ?? `code ${code}`}: ${lastLine}`);
-      this.reconcile();
-    });
-  }
+    private readonly cluster: FaultTarget,
+    private readonly options: ApplierOptions = {},
+  ) {}
 
-  setDesired(state: DesiredState): void {
-    this.desired = state;
-    this.reconcile();
-  }
-
-  /** Stops the node and starts it again at once. */
-  restart(): void {
-    this.mustRestart = true;
-    this.reconcile();
-  }
-
-  /** Makes the next start one with an empty disk. Call {@link setDesired} with `down` afterwards. */
-  wipe(): void {
-    this.mustWipe = true;
-  }
-
+  /** Whether all nodes have reached their states. */
   get isSettled(): boolean {
-    return this.reconciling === null;
+    return this.callsOpen === 0;
   }
 
-  /** Resolves when the node is in its desired state. */
-  async settled(): Promise<void> {
-    while (this.reconciling !== null) await this.reconciling;
+  /**
+   * Replaces the active faults; one begins if its object was not in the last list. Resolves when all
+   * nodes have reached their states. Throws {@link LaunchError} that names each failed action.
+   */
+  set(faults: readonly ProcessFault[]): Promise<void> {
+    const before = new Set(this.active);
+    this.active = faults;
+    for (const fault of faults) {
+      if (before.has(fault) || !("node" in fault)) continue;
+      const outage = this.outageOf(fault);
+      if (outage !== null) this.progressOf(fault.node).outages.push(outage);
+    }
+    return this.reconcile();
   }
 
+  /**
+   * Copies the disk that the fault will restore. The node is stopped for that and started again, so the
+   * copy is consistent, and its peers can tell that it is from an earlier start. Throws like {@link set}.
+   */
+  backUp(fault: Extract<NodeFault, { kind: "restore" }>): Promise<void> {
+    const changeDisk = (directory: string) => {
+      const backup = new DiskCopy(directory, `backup${++this.backupsTaken}`);
+      this.backups.set(fault, backup);
+      return backup.take();
+    };
+    this.progressOf(fault.node).outages.push({ how: "stop", changeDisk, isBrief: true });
+    return this.reconcile();
+  }
+
+  /** No further action begins. */
   close(): void {
     this.closed = true;
-    this.unsubscribe();
   }
 
-  private reconcile(): void {
-    this.hasChanged = true;
-    if (!this.closed) this.reconciling ??= this.takeSteps();
-  }
-
-  private async takeSteps(): Promise<void> {
-    try {
-      for (let acted = true; !this.closed && (acted || this.hasChanged);) {
-        this.hasChanged = false;
-        acted = await this.step();
-      }
-    } catch (error) {
-      if (this.closed) return;
-      this.close();
-      this.onFailure(error);
-    } finally {
-      this.reconciling = null;
+  private outageOf(fault: NodeFault): Outage | null {
+    switch (fault.kind) {
+      case "crash":
+      case "kill":
+        return { how: "kill" };
+      case "stop":
+      case "restart":
+        return { how: "stop" };
+      case "wipe":
+        return { how: "kill", changeDisk: emptyDirectory };
+      case "restore":
+        return {
+          how: "kill",
+          changeDisk: async () => {
+            await this.backups.get(fault)?.putBack();
+            this.backups.delete(fault);
+          },
+        };
+      case "pause":
+      case "unmount":
+      case "disk-slow":
+      case "disk-failing":
+      case "disk-full":
+        return null;
     }
   }
 
-  /** Takes one action towards the desired state; false if the node has it already. */
-  private async step(): Promise<boolean> {
-    const { cluster, id, desired } = this;
-    const { state } = cluster.node(id);
-    const isGone = GONE.includes(state);
-    if (desired.down) {
-      if (isGone) return false;
-      await cluster.kill(id);
-    } else if (this.mustWipe) {
-      this.mustWipe = false;
-      await this.started(cluster.wipe(id));
-    } else if (this.isUnmounted !== (desired.unmounted === true)) {
+  private async reconcile(): Promise<void> {
+    this.callsOpen++;
+    const results = await Promise.allSettled(this.cluster.nodes.map(({ id }) => {
+      const progress = this.progressOf(id);
+      const takeSteps = () => this.takeSteps(id, progress);
+      return progress.steps = progress.steps.then(takeSteps, takeSteps);
+    }));
+    this.callsOpen--;
+    const failures = results.flatMap((each) => "reason" in each ? [each.reason.message] : []);
+    if (failures.length > 0) throw new LaunchError("failed", failures.join("; "));
+  }
+
+  private async takeSteps(id: NodeId, progress: Progress): Promise<void> {
+    for (let node = this.find(id); node !== undefined && !this.closed; node = this.find(id)) {
+      const step = this.nextStep(node, progress);
+      if (step === null) return;
+      await step.catch((error) => {
+        // A node that was told to leave may be gone at any time.
+        if (this.find(id) !== undefined) throw error;
+      });
+    }
+  }
+
+  /** Begins the node's next action; null if none is needed. */
+  private nextStep(node: NodeProcess, progress: Progress): Promise<void> | null {
+    const { id, state, pid } = node;
+    const kinds = faultsOf(id, this.active).map(({ kind }) => kind);
+    if (progress.isUnmounted !== kinds.includes("unmount")) {
+      progress.isUnmounted = !progress.isUnmounted;
       // A node that stops in order would go on acknowledging writes to the disk that goes.
-      if (!isGone) await cluster.kill(id);
-      this.isUnmounted = !this.isUnmounted;
-      await this.started(this.isUnmounted ? cluster.unmount(id) : cluster.mount(id));
-    } else if (isGone || this.mustRestart) {
-      this.mustRestart = false;
-      await this.started(cluster.restart(id));
-    } else if (desired.paused) {
-      if (state === "paused") return false;
-      await cluster.pause(id);
-    } else if (state === "paused") await cluster.resume(id);
-    else return await this.setFaults(JSON.stringify(desired.faults));
-    return true;
-  }
-
-  private async started(action: Promise<void>): Promise<void> {
-    await action;
-    // A new process injects no faults.
-    this.faultsSet = NO_FAULTS;
-  }
-
-  private async setFaults(faults: string): Promise<boolean> {
-    if (faults === this.faultsSet) return false;
-    try {
-      await this.cluster.setFaults(this.id, JSON.parse(faults));
-      this.faultsSet = faults;
-    } catch (error) {
-      const isGone = GONE.includes(this.cluster.node(this.id).state);
-      if (!(error instanceof ClusterError) || !isGone) throw error;
+      progress.outages.push({ how: "kill", changeDisk: progress.isUnmounted ? unmount : mount });
     }
-    return true;
+    const outage = progress.outages.shift();
+    if (outage !== undefined) {
+      progress.mustStart = pid === null || !outage.isBrief;
+      progress.hasPaused = false;
+      progress.injected = null;
+      return this.takeDown(node, outage);
+    }
+    if (kinds.some((kind) => DOWN.includes(kind))) return null;
+    if (progress.mustStart) {
+      progress.mustStart = false;
+      return this.cluster.restart(id);
+    }
+    if (progress.hasPaused !== kinds.includes("pause")) {
+      progress.hasPaused = !progress.hasPaused;
+      return progress.hasPaused ? this.cluster.pause(id) : this.cluster.resume(id);
+    }
+    if (state !== "running") return null;
+    const request = requestFor(id, this.active, this.options.disk);
+    const json = JSON.stringify(request);
+    if (json === (progress.injected?.pid === pid ? progress.injected.json : "null")) return null;
+    return this.cluster.setFaults(id, request).then(
+      () => void (progress.injected = { pid, json }),
+      (error) => {
+        // A process that has ended meanwhile needs no faults.
+        if (this.find(id)?.pid === pid) throw error;
+      },
+    );
   }
+
+  private async takeDown({ id, state, pid, data }: NodeProcess, outage: Outage): Promise<void> {
+    if (pid !== null) {
+      this.options.onEnding?.(id);
+      // A paused node cannot stop in order.
+      await this.cluster[state === "running" ? outage.how : "kill"](id);
+    }
+    await outage.changeDisk?.(data);
+    if (pid !== null && outage.isBrief && !this.closed) await this.cluster.restart(id);
+  }
+
+  private find(id: NodeId): NodeProcess | undefined {
+    return this.cluster.nodes.find((node) => node.id === id);
+  }
+
+  private progressOf(id: NodeId): Progress {
+    const progress = this.progress.get(id) ?? {
+      outages: [],
+      mustStart: false,
+      hasPaused: false,
+      isUnmounted: false,
+      injected: null,
+      steps: Promise.resolve(),
+    };
+    this.progress.set(id, progress);
+    return progress;
+  }
+}
+
+async function unmount(directory: string): Promise<void> {
+  await new DiskCopy(directory).takeAway();
+  await emptyDirectory(directory);
+}
+
+function mount(directory: string): Promise<void> {
+  return new DiskCopy(directory).putBack();
 }

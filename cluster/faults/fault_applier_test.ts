@@ -1,148 +1,181 @@
-/** A node reaches its desired state, even when that changes while an action is in progress. */
-import { deepEqual, equal, match } from "node:assert/strict";
-import { LaunchError } from "../launcher/launch_error.ts";
-import type { NodeProcess, NodeState } from "../launcher/supervised_node.ts";
-import type { FaultRequest } from "../../nodes/faults/fault_settings.ts";
-import { FaultApplier, type NodeActions } from "./fault_applier.ts";
+/** A node reaches the state of its faults, even when they change while an action is in progress. */
+import { deepEqual, equal, rejects } from "node:assert/strict";
+import { join } from "node:path";
+import { withDirectory } from "../../tests/live_cluster.ts";
+import {
+  type FaultRequest,
+  LaunchError,
+  type NodeProcess,
+  type NodeState,
+} from "../launcher/launcher.ts";
+import { FaultApplier, type FaultTarget } from "./fault_applier.ts";
 
-const HEALTHY = { down: false, paused: false, faults: null } as const;
+const CRASH = { kind: "crash", node: "n1" } as const;
+const PAUSE = { kind: "pause", node: "n1" } as const;
+const loss = (probability: number) => ({ kind: "loss", probability } as const);
 
 /** A node that records its actions and lets the test decide how long they take. */
-class FakeNode implements NodeActions {
+class FakeNode implements FaultTarget {
   readonly done: string[] = [];
   state: NodeState = "running";
-  /** While this is set and pending, no action completes. */
-  held: PromiseWithResolvers<void> | null = null;
-  refusal: Error | null = null;
-  private listener: (change: { readonly node: NodeProcess }) => void = () => {};
+  isMember = true;
+  /** Runs during each action. */
+  meanwhile: () => void | Promise<void> = () => {};
+  private starts = 1;
 
-  node(): NodeProcess {
-    const exit = { pid: 7, code: 70, signal: null, stderrTail: "a line\nout of memory\n" };
-    return { id: "n1", url: "", pid: 7, data: "", state: this.state, exit };
+  constructor(readonly data = "") {}
+
+  get nodes(): NodeProcess[] {
+    const { state, data } = this;
+    const pid = state === "running" || state === "paused" ? this.starts : null;
+    return this.isMember ? [{ id: "n1", url: "", pid, data, state, exit: null }] : [];
   }
 
   readonly kill = () => this.act("kill", "killed");
+  readonly stop = () => this.act("stop", "stopped");
   readonly pause = () => this.act("pause", "paused");
   readonly resume = () => this.act("resume", "running");
-  readonly restart = () => this.act("restart", "running");
-  readonly wipe = () => this.act("wipe", "running");
-  readonly unmount = () => this.act("unmount", "running");
-  readonly mount = () => this.act("mount", "running");
-  readonly setFaults = (_: string, settings: FaultRequest | null) =>
-    this.act(settings === null ? "no faults" : `drop ${settings.drop}`, this.state);
-
-  onChange(listener: (change: { readonly node: NodeProcess }) => void): () => void {
-    this.listener = listener;
-    return () => this.listener = () => {};
-  }
-
-  crash(): void {
-    this.state = "crashed";
-    this.listener({ node: this.node() });
-  }
+  readonly restart = () => this.act("restart", "running").then(() => void this.starts++);
+  readonly setFaults = (_: string, request: FaultRequest | null) =>
+    this.act(Object.values(request?.links?.[0] ?? ["no faults"]).join(" "), this.state);
 
   private async act(name: string, state: NodeState): Promise<void> {
     this.done.push(name);
-    await this.held?.promise;
-    if (this.refusal !== null) throw this.refusal;
+    await this.meanwhile();
     this.state = state;
   }
 }
 
-function applierOf(
-  node: FakeNode,
-): { readonly applier: FaultApplier; readonly failures: unknown[] } {
-  const failures: unknown[] = [];
-  return { applier: new FaultApplier(node, "n1", (error) => failures.push(error)), failures };
+/** Runs `body` with a node whose directory has one file, which holds "first". */
+function withDisk(
+  body: (node: FakeNode, applier: FaultApplier, file: string) => Promise<void>,
+): Promise<void> {
+  return withDirectory(async (directory) => {
+    const node = new FakeNode(join(directory, "n1"));
+    Deno.mkdirSync(node.data);
+    Deno.writeTextFileSync(join(node.data, "file"), "first");
+    await body(node, new FaultApplier(node), join(node.data, "file"));
+  });
 }
+
+const filesOf = ({ data }: FakeNode) => [...Deno.readDirSync(data)].map(({ name }) => name);
 
 Deno.test("applier: a node is killed to go down and restarted to come up, each only once", async () => {
   const node = new FakeNode();
-  const { applier } = applierOf(node);
-  for (const down of [true, true, false, false]) {
-    applier.setDesired({ ...HEALTHY, down });
-    await applier.settled();
-  }
+  const ending: string[] = [];
+  const applier = new FaultApplier(node, { onEnding: (id) => ending.push(`${id} ${node.state}`) });
+  for (const faults of [[CRASH], [CRASH, { ...CRASH }], [CRASH], [], []]) await applier.set(faults);
+  deepEqual(node.done, ["kill", "restart"]);
+  deepEqual(ending, ["n1 running"]);
+});
+
+Deno.test("applier: a crash that ends as it begins still happens", async () => {
+  const node = new FakeNode();
+  const applier = new FaultApplier(node);
+  await Promise.all([applier.set([CRASH]), applier.set([])]);
   deepEqual(node.done, ["kill", "restart"]);
 });
 
 Deno.test("applier: a change during an action is applied after it", async () => {
   const node = new FakeNode();
-  const { applier } = applierOf(node);
-  node.held = Promise.withResolvers();
-  applier.setDesired({ ...HEALTHY, down: true });
-  applier.setDesired(HEALTHY);
-  applier.setDesired({ ...HEALTHY, paused: true });
-  node.held.resolve();
-  await applier.settled();
+  const applier = new FaultApplier(node);
+  node.meanwhile = () => {
+    node.meanwhile = () => {};
+    applier.set([]);
+    applier.set([PAUSE]);
+    equal(applier.isSettled, false);
+  };
+  await applier.set([CRASH]);
   deepEqual(node.done, ["kill", "restart", "pause"]);
-  applier.setDesired(HEALTHY);
-  await applier.settled();
+  await applier.set([]);
   equal(node.done.at(-1), "resume");
+  equal(applier.isSettled, true);
 });
 
 Deno.test("applier: faults are set again on a new process, and on a paused one when it resumes", async () => {
   const node = new FakeNode();
-  const { applier } = applierOf(node);
-  const faults = { drop: 0.5 };
-  applier.setDesired({ ...HEALTHY, faults });
-  await applier.settled();
-  applier.restart();
-  await applier.settled();
-  applier.setDesired({ ...HEALTHY, faults: { drop: 0.1 }, paused: true });
-  await applier.settled();
-  applier.setDesired({ ...HEALTHY, faults: { drop: 0.1 } });
-  await applier.settled();
-  applier.setDesired(HEALTHY);
-  await applier.settled();
-  const told = ["drop 0.5", "restart", "drop 0.5", "pause", "resume", "drop 0.1", "no faults"];
-  deepEqual(node.done, told);
+  const applier = new FaultApplier(node);
+  await applier.set([loss(0.5)]);
+  await applier.set([loss(0.5), { kind: "restart", node: "n1" }]);
+  await applier.set([loss(0.1), PAUSE]);
+  await applier.set([loss(0.1)]);
+  await applier.set([]);
+  deepEqual(node.done, [
+    ...["loss 0.5", "stop", "restart", "loss 0.5"],
+    ...["pause", "resume", "loss 0.1", "no faults"],
+  ]);
 });
 
-Deno.test("applier: a wiped node stays down as long as desired, and comes back empty", async () => {
-  const node = new FakeNode();
-  const { applier } = applierOf(node);
-  applier.wipe();
-  applier.setDesired({ ...HEALTHY, down: true });
-  await applier.settled();
-  deepEqual(node.done, ["kill"]);
-  applier.setDesired(HEALTHY);
-  await applier.settled();
-  deepEqual(node.done, ["kill", "wipe"]);
-});
-
-Deno.test("applier: a process that ends by itself is started again and reported", async () => {
-  const node = new FakeNode();
-  const { applier } = applierOf(node);
-  node.crash();
-  await applier.settled();
-  deepEqual(node.done, ["restart"]);
-  equal(applier.crashes.length, 1);
-  match(applier.crashes[0] ?? "", /^n1 ended by itself with code 70: out of memory$/);
-});
-
-Deno.test("applier: a failed action is reported once; failing to set faults on an ended process is ignored", async () => {
-  const node = new FakeNode();
-  const { applier, failures } = applierOf(node);
-  node.refusal = new LaunchError("failed", "no answer");
-  applier.setDesired({ ...HEALTHY, faults: { drop: 1 } });
-  node.state = "killed";
-  await applier.settled();
-  deepEqual(failures, [node.refusal], "the restart that follows fails");
-  applier.setDesired({ ...HEALTHY, down: true });
-  await applier.settled();
-  deepEqual(node.done, ["drop 1", "restart"], "nothing is done after the failure");
-});
-
-Deno.test("applier: a disk is unmounted and mounted once, and only while the node should run", async () => {
-  const node = new FakeNode();
-  const { applier } = applierOf(node);
-  for (const [unmounted, down] of [[true, false], [true, false], [false, true]] as const) {
-    applier.setDesired({ ...HEALTHY, unmounted, down });
-    await applier.settled();
+Deno.test("applier: a node that it has not killed or paused stays so", async () => {
+  for (const state of ["crashed", "killed", "paused"] as const) {
+    const node = new FakeNode();
+    node.state = state;
+    await new FaultApplier(node).set([loss(1)]);
+    deepEqual(node.done, []);
   }
-  deepEqual(node.done, ["kill", "unmount", "kill"]);
-  applier.setDesired(HEALTHY);
-  await applier.settled();
-  deepEqual(node.done.slice(3), ["mount"]);
+});
+
+Deno.test("applier: a wiped node stays down as long as desired, and comes back empty", () =>
+  withDisk(async (node, applier) => {
+    await applier.set([{ kind: "wipe", node: "n1" }]);
+    deepEqual(node.done, ["kill"]);
+    await applier.set([]);
+    deepEqual([node.done, filesOf(node)], [["kill", "restart"], []]);
+  }));
+
+Deno.test("applier: each restore brings back the disk of its own backup", () =>
+  withDisk(async (node, applier, file) => {
+    const restore = () => ({ kind: "restore", node: "n1" } as const);
+    const [older, newer] = [restore(), restore()];
+    await applier.backUp(older);
+    deepEqual(node.done, ["stop", "restart"]);
+    Deno.writeTextFileSync(file, "second");
+    await applier.backUp(newer);
+    Deno.writeTextFileSync(`${file} of later`, "");
+    await applier.set([older]);
+    deepEqual([filesOf(node), Deno.readTextFileSync(file)], [["file"], "first"]);
+    await applier.set([newer]);
+    deepEqual([node.state, Deno.readTextFileSync(file)], ["killed", "second"]);
+  }));
+
+Deno.test("applier: a node starts between its backup and the restore, however close they are", () =>
+  withDisk(async (node, applier) => {
+    const restore = { kind: "restore", node: "n1" } as const;
+    await Promise.all([applier.backUp(restore), applier.set([restore])]);
+    deepEqual(node.done, ["stop", "restart", "kill"]);
+  }));
+
+Deno.test("applier: a disk is back when the last of its unmounts has ended", () =>
+  withDisk(async (node, applier, file) => {
+    const unmount = () => ({ kind: "unmount", node: "n1" } as const);
+    const [first, second] = [unmount(), unmount()];
+    for (const faults of [[first], [first, second], [second]]) await applier.set(faults);
+    deepEqual([node.done, filesOf(node)], [["kill", "restart"], []]);
+    await applier.set([CRASH]);
+    deepEqual(node.done.slice(2), ["kill"]);
+    await applier.set([]);
+    deepEqual([node.state, Deno.readTextFileSync(file)], ["running", "first"]);
+  }));
+
+Deno.test("applier: a failed action is an error, unless its process or its node is gone", async () => {
+  const failing = (change: Partial<FakeNode>) => {
+    const node = new FakeNode();
+    node.meanwhile = () => {
+      Object.assign(node, change);
+      throw new LaunchError("failed", "no answer");
+    };
+    return new FaultApplier(node);
+  };
+  await rejects(failing({}).set([loss(1)]), /no answer/);
+  await rejects(failing({ state: "crashed" }).set([PAUSE]), /no answer/);
+  await failing({ state: "killed" }).set([loss(1)]);
+  await failing({ isMember: false }).set([CRASH]);
+});
+
+Deno.test("applier: nothing is done after it is closed", async () => {
+  const node = new FakeNode();
+  const applier = new FaultApplier(node);
+  node.meanwhile = () => applier.close();
+  await applier.set([{ kind: "restart", node: "n1" }]);
+  deepEqual(node.done, ["stop"]);
 });

@@ -2,7 +2,7 @@
 import { deepEqual, equal, match, throws } from "node:assert/strict";
 import { FAULT_KINDS, type MachineFault } from "../../lib/simulation/faults/faults.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
-import { betweenNodes, diskUnder } from "./live_faults.ts";
+import { betweenNodes, diskUnder } from "./fault_request.ts";
 import { requireRunnable, unsupportedFaults, withoutFaults } from "./support.ts";
 
 const ON_NODE = { atMs: 1, node: "n1" } as const;
@@ -42,7 +42,6 @@ Deno.test("scenario: most kinds of faults are possible on real processes", () =>
   );
   deepEqual(missing, [
     "slow-node",
-    "restore",
     "disk-corrupt",
     "clock-skew",
     "clock-jump",
@@ -80,18 +79,25 @@ Deno.test("scenario: nodes get the link faults between nodes, without the client
 Deno.test("scenario: disk faults combine, and a factor becomes an additional time", () => {
   const scenario = parseScenario({ disk: { load: "1", store: "3" } });
   const lasts = { ...ON_NODE, forMs: 1 } as const;
-  equal(diskUnder([], scenario), null);
+  equal(diskUnder([], scenario.disk), null);
   const slow = { kind: "disk-slow", ...lasts, factor: 3 } as const;
   const healthy = { slowMs: 0, failing: 0, operations: "both", full: false } as const;
-  deepEqual(diskUnder([slow, slow], scenario), { ...healthy, slowMs: 16 }, "9 times 2 ms, less 2");
+  deepEqual(
+    diskUnder([slow, slow], scenario.disk),
+    { ...healthy, slowMs: 16 },
+    "9 times 2 ms, less 2",
+  );
   const failing = {
     kind: "disk-failing",
     ...lasts,
     probability: 0.2,
     operations: "loads",
   } as const;
-  deepEqual(diskUnder([failing], scenario), { ...healthy, failing: 0.2, operations: "loads" });
+  deepEqual(diskUnder([failing], scenario.disk), { ...healthy, failing: 0.2, operations: "loads" });
   const stores = { ...failing, probability: 0.1, operations: "stores" } as const;
-  deepEqual(diskUnder([failing, stores], scenario), { ...healthy, failing: 0.2 });
-  deepEqual(diskUnder([{ kind: "disk-full", ...lasts }], scenario), { ...healthy, full: true });
+  deepEqual(diskUnder([failing, stores], scenario.disk), { ...healthy, failing: 0.2 });
+  deepEqual(diskUnder([{ kind: "disk-full", ...lasts }], scenario.disk), {
+    ...healthy,
+    full: true,
+  });
 });

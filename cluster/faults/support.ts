@@ -6,23 +6,23 @@ import { NODES_MAX } from "../../nodes/config/cluster_config_file.ts";
 
 const CLIENTS_MAX = 1_000;
 
-const SUPPORTED: ReadonlySet<FaultKind> = new Set<FaultKind>([
-  ...["loss", "duplicate", "reorder", "delay", "priorities", "bandwidth", "clog"] as const,
-  ...["partition", "partition-oneway", "flapping"] as const,
-  ...["crash", "kill", "restart", "pause", "wipe", "unmount"] as const,
-  ...["disk-slow", "disk-failing", "disk-full"] as const,
-  ...["join", "leave", "remove", "replace", "accept-loss"] as const,
-]);
+const ONE_CLOCK = "processes of one machine share its clock";
 
-const WHY_NOT: { readonly [kind in FaultKind]?: string } = {
-  "slow-node": "a real process cannot be slowed down by a given time",
-  "restore": "the database of a running process cannot be copied from outside",
-  "disk-corrupt": "all records of a node are in one file, so a single one cannot be damaged",
-  "clock-skew": "processes of one machine share its clock",
-  "return": "the disk of a removed node is not kept",
+/** The kinds that only the simulator has, each with the reason. */
+export const UNSUPPORTED = {
+  "slow-node": "a node has no setting that makes each of its steps take longer",
+  "disk-corrupt": "a node can make its disk slow, full or failing, but cannot damage a record",
+  "clock-skew": ONE_CLOCK,
+  "clock-jump": ONE_CLOCK,
+  "return": "the disk of a removed node is not kept, and none is rebuilt from a member's view",
   "key-limit": "the limit of keys is fixed when a node starts",
-  "clock-jump": "processes of one machine share its clock",
-};
+} as const satisfies { [kind in FaultKind]?: string };
+
+export type UnsupportedKind = keyof typeof UNSUPPORTED;
+
+export function isUnsupported(kind: string): kind is UnsupportedKind {
+  return Object.hasOwn(UNSUPPORTED, kind);
+}
 
 /** A fault that is not possible on real processes. */
 export interface SkippedFault {
@@ -45,9 +45,9 @@ function whyNot(fault: Fault): string | null {
     return "the system completes the writes of a killed process, so no write is torn";
   }
   if (fault.kind === "remove" && fault.alive === true) {
-    return "the launcher ends the process of a node that was removed";
+    return "a run on processes kills every node that it removes";
   }
-  return SUPPORTED.has(fault.kind) ? null : WHY_NOT[fault.kind] ?? "it is not supported";
+  return isUnsupported(fault.kind) ? UNSUPPORTED[fault.kind] : null;
 }
 
 /** The scenario without the skipped faults. */

@@ -50,8 +50,6 @@ const INITIAL_CONFIG_DRAFT = "cluster.json.draft";
 const MEMBER_LIST = "members.json";
 const MEMBER_LIST_DRAFT = "members.json.draft";
 const SECRET = "secret";
-/** Added to the name of a directory that is put aside. */
-const UNMOUNTED = "+unmounted";
 const SECRET_BYTES = 32;
 
 export class ClusterDirectory {
@@ -173,26 +171,6 @@ export class ClusterDirectory {
     await removeAll(this.initialConfigFile);
     await removeAll(this.secretFile);
     for (const { id } of initialConfig.members) await removeAll(this.nodeDirectory(id));
-  }
-
-  /** Empties a node's directory, as if its disk were replaced. */
-  async wipe(id: NodeId): Promise<void> {
-    for await (const entry of Deno.readDir(this.nodeDirectory(id))) {
-      await removeAll(join(this.nodeDirectory(id), entry.name));
-    }
-  }
-
-  /** Puts a node's directory aside, and an empty one in its place. */
-  async unmount(id: NodeId): Promise<void> {
-    await makeDirectory(this.nodeDirectory(id));
-    await Deno.rename(this.nodeDirectory(id), this.nodeDirectory(id) + UNMOUNTED);
-    await makeDirectory(this.nodeDirectory(id));
-  }
-
-  /** Undoes {@link unmount}. What the node has stored meanwhile is removed. */
-  async mount(id: NodeId): Promise<void> {
-    await removeAll(this.nodeDirectory(id));
-    await Deno.rename(this.nodeDirectory(id) + UNMOUNTED, this.nodeDirectory(id));
   }
 
   /** Releases the lock, and removes a temporary directory. */

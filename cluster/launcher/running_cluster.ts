@@ -147,17 +147,7 @@ export class RunningCluster {
 
   /** Restarts the node with an empty disk. Resolves when it serves. */
   async wipe(id: NodeId): Promise<void> {
-    await this.find(id).changeDisk("wipe", () => this.directory.wipe(id));
-  }
-
-  /** As {@link wipe}, but the disk is kept for {@link mount}. */
-  async unmount(id: NodeId): Promise<void> {
-    await this.find(id).changeDisk("unmount", () => this.directory.unmount(id));
-  }
-
-  /** Restarts an unmounted node with its own disk. Resolves when it serves. */
-  async mount(id: NodeId): Promise<void> {
-    await this.find(id).changeDisk("mount", () => this.directory.mount(id));
+    await this.find(id).wipe();
   }
 
   /** Sets the faults that a running node injects; null ends them. The cluster needs `allowFaults`. */

@@ -7,6 +7,7 @@
  *                 killed · stopped · crashed ── restart ──▶ starting
  */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import { emptyDirectory } from "./disk_copy.ts";
 import { LaunchError } from "./launch_error.ts";
 import { describeExit, NodeChild, type NodeExit, type NodeStart } from "./node_process.ts";
 
@@ -31,7 +32,7 @@ export interface NodeProcess {
 /** How long a node may take to stop before it is killed. */
 const STOP_GRACE_MS = 5_000;
 
-interface NodeListeners {
+export interface NodeListeners {
   readonly onState: (node: NodeProcess, before: NodeState) => void;
   readonly onOutput: (id: NodeId, line: string) => void;
 }
@@ -96,9 +97,9 @@ export class SupervisedNode {
     return this.relaunch("restart");
   }
 
-  /** Restarts the node with another disk. `change` runs while it has no process. */
-  changeDisk(action: "wipe" | "unmount" | "mount", change: () => Promise<void>): Promise<void> {
-    return this.relaunch(action, change);
+  /** Like {@link restart}, but with an empty disk. */
+  wipe(): Promise<void> {
+    return this.relaunch("wipe", () => emptyDirectory(this.start.directory));
   }
 
   /**

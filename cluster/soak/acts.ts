@@ -1,4 +1,6 @@
-/** What can happen to the nodes of a soak. */
+/** What can happen to the nodes of a soak: its own acts, and the scenario's kinds of faults. */
+import { FAULT_NAMES, type FaultName } from "../../lib/simulation/faults/fault_aliases.ts";
+import { UNSUPPORTED } from "../faults/support.ts";
 
 /** Faults, which befall the nodes of a launched cluster. */
 const ABOUT_FAULTS = {
@@ -31,16 +33,35 @@ const ABOUT_LISTED_ACTS = {
   unmounted: "several or all owners of a range start without their volumes, which come back later",
 } as const;
 
-/** Every act, and what it does. */
+/** The scenario's kinds that are no acts, each with the reason. */
+export const REFUSED_ACTS = {
+  ...UNSUPPORTED,
+  "accept-loss":
+    "a soak destroys no range, and after each round it accepts the loss of any that is lost",
+} as const;
+
+/** The acts of `--acts all`, and what they do. */
 export const ABOUT_ACTS = { ...ABOUT_FAULTS, ...ABOUT_OPERATOR_ACTS, ...ABOUT_LISTED_ACTS };
-export type FaultAct = keyof typeof ABOUT_FAULTS;
 export type OperatorAct = keyof typeof ABOUT_OPERATOR_ACTS | keyof typeof ABOUT_LISTED_ACTS;
+export type FaultAct =
+  | keyof typeof ABOUT_FAULTS
+  | Exclude<FaultName, keyof typeof REFUSED_ACTS | OperatorAct>;
 export type Act = FaultAct | OperatorAct;
-export const ACTS = Object.keys(ABOUT_ACTS) as readonly Act[];
+export const ACTS = Object.keys(ABOUT_ACTS) as readonly (keyof typeof ABOUT_ACTS)[];
+/** The acts that happen only if they are named. */
+export const FURTHER_ACTS = FAULT_NAMES
+  .filter((name) => !(name in ABOUT_ACTS || name in REFUSED_ACTS)) as readonly Act[];
+export const ACT_NAMES: readonly Act[] = [...ACTS, ...FURTHER_ACTS];
 export const ACTS_DEFAULT: readonly Act[] = ["kill", "pause", "cut"];
 
 /** Acts that destroy what a disk has stored. */
-export const DESTROYING: readonly Act[] = ["wipe", "restore", "old-backup", "refound", "unmounted"];
+export const DESTROYING: readonly Act[] = [
+  ...["wipe", "restore", "unmount", "remove", "replace"] as const,
+  ...["old-backup", "refound", "unmounted"] as const,
+];
+
+/** Acts that bring a new node. */
+export const JOINING: readonly Act[] = ["join", "remove", "replace"];
 
 export function isOperatorAct(act: Act): act is OperatorAct {
   return act in ABOUT_OPERATOR_ACTS || needsPeers(act);

@@ -1,36 +1,7 @@
-/** Copies of a node's disk for a soak, and when a cluster can lose a disk without losing writes. */
-import { cp, rm } from "node:fs/promises";
+/** When a cluster can lose a disk without losing writes. */
 import type { ClusterView } from "../client/cluster_view.ts";
 
 const POLL_MS = 250;
-
-/** A copy of a data directory, beside it. The node must not run when it is taken or put back. */
-export class Backup {
-  private readonly copy: string;
-
-  constructor(private readonly directory: string) {
-    this.copy = `${directory}.backup`;
-  }
-
-  async take(): Promise<void> {
-    await replaceDirectory(this.directory, this.copy);
-  }
-
-  /** Leaves the node without a directory, as if its volume were not mounted. */
-  async takeAway(): Promise<void> {
-    await Deno.rename(this.directory, this.copy);
-  }
-
-  async putBack(): Promise<void> {
-    await replaceDirectory(this.copy, this.directory);
-    await Deno.remove(this.copy, { recursive: true });
-  }
-}
-
-async function replaceDirectory(from: string, to: string): Promise<void> {
-  await rm(to, { recursive: true, force: true });
-  await cp(from, to, { recursive: true });
-}
 
 /**
  * Waits until every write acknowledged before has a copy on all its owners again: no node recovers, no

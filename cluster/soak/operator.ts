@@ -7,8 +7,9 @@ import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { SeededRandom } from "../../lib/random/seeded.ts";
 import { forEachConcurrently } from "../client/convergence.ts";
 import type { ClusterView } from "../client/cluster_view.ts";
+import { DiskCopy } from "../launcher/disk_copy.ts";
 import type { OperatorAct } from "./acts.ts";
-import { Backup, untilRedundant } from "./disks.ts";
+import { untilRedundant } from "./disks.ts";
 import { freePort, type HandStartedCluster } from "./hand_started_cluster.ts";
 import type { HandStartedNode } from "./hand_started_node.ts";
 import { shuffled, waitAbout } from "./pacing.ts";
@@ -273,7 +274,7 @@ export class Operator {
   ): Promise<void> {
     const { cluster } = this.options;
     await this.requireRedundant();
-    const missing = new Map(nodes.map((node) => [node, new Backup(node.process.data)]));
+    const missing = new Map(nodes.map((node) => [node, new DiskCopy(node.process.data)]));
     const mount = async (node: HandStartedNode) => {
       await node.end("SIGKILL");
       await missing.get(node)?.putBack();
@@ -299,7 +300,7 @@ export class Operator {
     const keys = await this.probes.newKeys(node.id, KEYS);
     const through = clientOf(this.otherThan(node));
     await this.writeAll(keys, (key) => through.put(key, "deleted later", this.toAll));
-    const backup = new Backup(node.process.data);
+    const backup = new DiskCopy(node.process.data);
     await node.end("SIGTERM");
     await backup.take();
     await cluster.start(node);

@@ -23,10 +23,11 @@ import {
 import { untilSettled } from "../client/membership_watch.ts";
 import {
   type Act,
-  ACTS,
+  ACT_NAMES,
   DESTROYING,
   type FaultAct,
   isOperatorAct,
+  JOINING,
   needsPeers,
   type OperatorAct,
 } from "./acts.ts";
@@ -160,7 +161,10 @@ interface RoundEnd {
 
 class Soak {
   private readonly random: SeededRandom;
-  private readonly acts = Object.fromEntries(ACTS.map((act) => [act, 0])) as Record<Act, number>;
+  private readonly acts = Object.fromEntries(ACT_NAMES.map((act) => [act, 0])) as Record<
+    Act,
+    number
+  >;
   private readonly availability = newAvailabilityReport();
   private readonly watches: SuspicionWatch[] = [];
   private readonly counts = newCounts();
@@ -212,11 +216,11 @@ class Soak {
         actMs,
         onAct: (act, nodes) => this.noteAct(act, nodes),
         onCut: (isCut) => meter.isCut = isCut,
-        onEnding: (nodes) => meter.ending(nodes),
+        onEnding: (node) => meter.ending([node]),
         onDisturbed: (nodes) => suspicions.disturb(nodes),
       });
       const untilMoved = async () => {
-        if (!acts.includes("join")) return null;
+        if (!acts.some((act) => JOINING.includes(act))) return null;
         const never = new AbortController().signal;
         const isDecided = () => nemesis.areDecommissionsDone;
         const { settled, tookMs } = await untilSettled(view, isDecided, settleMs, never);

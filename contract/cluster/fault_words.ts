@@ -17,6 +17,8 @@ export function describeFault(fault: FaultOrder): string {
       return `the disk of ${node} is full`;
     case "failing-disk":
       return `${percentOf(probability)} of the disk accesses of ${node} fail`;
+    default:
+      return `messages ${linkOf(fault)} have the fault ${kind}`;
   }
 }
 
@@ -53,6 +55,8 @@ export function shortFault({ kind, ms = 0, probability = 0 }: FaultOrder): strin
       return "disk full";
     case "failing-disk":
       return "bad disk";
+    default:
+      return kind;
   }
 }
 

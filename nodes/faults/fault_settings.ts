@@ -15,8 +15,6 @@ import { parseLegs, SpecError } from "../../lib/random/latency.ts";
 import { ScenarioError } from "../../lib/simulation/scenario/fields.ts";
 import { readLinkFaults } from "./link_faults.ts";
 
-export { DISK_SLOW_MS_MAX } from "../../lib/node_api/limits.ts";
-
 export type FaultSettings = Omit<Shape<"Faults">, "injected">;
 
 /** The body of `PUT /faults`. A field that is left out means no such fault. */

@@ -8,12 +8,7 @@
 import type { LastingLinkFault } from "../../lib/node_api/faults.ts";
 import { parseDistribution, parseLegs } from "../../lib/random/latency.ts";
 import type { SeededRandom } from "../../lib/random/seeded.ts";
-import {
-  FAULT_KINDS,
-  isLinkFault,
-  type LinkFault,
-  readFault,
-} from "../../lib/simulation/faults/faults.ts";
+import { LINK_KINDS, type LinkFault, readFault } from "../../lib/simulation/faults/faults.ts";
 import { type InTransit, ruleOf } from "../../lib/simulation/faults/link_rules.ts";
 import { Fields, ScenarioError } from "../../lib/simulation/scenario/fields.ts";
 import { Network, type NetworkCounters } from "../../lib/simulation/world/network.ts";
@@ -100,12 +95,11 @@ export function readLinkFaults(given: unknown, ends: readonly string[]): Lasting
   if (!Array.isArray(given) || given.length > LINK_FAULTS_MAX) {
     throw new ScenarioError("links", description, given);
   }
-  const names = FAULT_KINDS.filter((kind) => isLinkFault({ kind }));
   return given.map((each: unknown, i) => {
     const path = `links[${i}]`;
     const kind = new Fields(path, each).raw("kind");
-    if (!names.some((name) => name === kind)) {
-      throw new ScenarioError(`${path}.kind`, `one of ${names.join(", ")}`, kind);
+    if (!LINK_KINDS.some((name) => name === kind)) {
+      throw new ScenarioError(`${path}.kind`, `one of ${LINK_KINDS.join(", ")}`, kind);
     }
     for (const time of ["atMs", "forMs"] as const) {
       if (!Object.hasOwn(each as object, time)) continue;

@@ -1,41 +1,40 @@
 /** Actions on a node's process, for the API and the forms. */
-import { NODE_ACTS, type NodeAct } from "../../contract/api.ts";
+import { NODE_ACTS } from "../../contract/api.ts";
 import { allowedActs } from "../../contract/cluster/allowed_acts.ts";
+import { suggestion } from "../../lib/text/suggestion.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
-import { type LaunchedCluster, requireNode } from "../clusters/launched_cluster.ts";
+import { whyNoOrder } from "../api/schemas_faults.ts";
+import { requireNode } from "../clusters/launched_cluster.ts";
 import type { LiveCluster } from "../clusters/live_cluster.ts";
-
-const ACTS: Record<NodeAct, (cluster: LaunchedCluster, id: string) => Promise<void>> = {
-  kill: (cluster, id) => cluster.kill(id),
-  stop: (cluster, id) => cluster.stop(id),
-  pause: (cluster, id) => cluster.pause(id),
-  resume: (cluster, id) => cluster.resume(id),
-  restart: (cluster, id) => cluster.restart(id),
-  wipe: (cluster, id) => cluster.wipe(id),
-};
 
 /**
  * Performs an act. Throws {@link ProblemError}: 404 if there is no such act or node, 409 if the
  * state does not allow it, 502 if it fails.
  */
-export async function actOnNode(live: LiveCluster, id: string, act: string): Promise<void> {
-  if (!(NODE_ACTS as readonly string[]).includes(act)) {
+export async function actOnNode(live: LiveCluster, id: string, name: string): Promise<void> {
+  // A process cannot tell the scenario's `crash` from its `kill`.
+  const act = NODE_ACTS.find((each) => each === (name === "crash" ? "kill" : name));
+  if (act === undefined) {
+    const why = whyNoOrder(name);
+    const hint = suggestion(name, [...NODE_ACTS, "crash"]);
     throw new ProblemError(
       "not-found",
-      `act must be one of ${NODE_ACTS.join(", ")}: it is '${act}'`,
+      why !== null
+        ? `${name} is no act on a node: ${why}`
+        : `act must be one of ${NODE_ACTS.join(", ")}: it is '${name}'${hint && `.${hint}`}`,
     );
   }
   const cluster = live.requireLaunched(`${act} ${id}`);
   const { state } = requireNode(cluster, id);
   const allowed = allowedActs(state);
-  if (!allowed.includes(act as NodeAct)) {
+  if (!allowed.includes(act)) {
     throw new ProblemError(
       "conflict",
       `Cannot ${act} ${id} while it is ${state}: allowed are ${allowed.join(", ")}`,
     );
   }
   try {
-    await ACTS[act as NodeAct](cluster, id);
+    await cluster[act](id);
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
     throw new ProblemError("node-unreachable", `Cannot ${act} ${id}: ${reason}`);

@@ -208,7 +208,7 @@ export const NodeParams = ClusterParams.extend({
 });
 
 export const ActParams = NodeParams.extend({
-  act: oneOf("act", nonEmpty(NODE_ACTS)).openapi({
+  act: oneOf("act", [...NODE_ACTS, "crash"]).openapi({
     param: { name: "act", in: "path" },
     example: "kill",
   }),

@@ -1,7 +1,13 @@
 /** Schemas of the API for faults. See `schemas.ts`. */
 import { z } from "@hono/zod-openapi";
+import { isUnsupported, UNSUPPORTED } from "../../cluster/faults/support.ts";
 import { DIRECTIONS, DISK_FAULTS, LINK_FAULTS } from "../../contract/api.ts";
-import { DISK_SLOW_MS_MAX } from "../../nodes/faults/fault_settings.ts";
+import { DISK_SLOW_MS_MAX } from "../../lib/node_api/limits.ts";
+import { type FaultName, kindsNamed } from "../../lib/simulation/faults/fault_aliases.ts";
+import { FAULT_KINDS, FAULTS, LINK_KINDS, readFault } from "../../lib/simulation/faults/faults.ts";
+import { Fields, ScenarioError } from "../../lib/simulation/scenario/fields.ts";
+import { suggestion } from "../../lib/text/suggestion.ts";
+
 import { ClusterParams, formatValue, numberFrom, oneOf, text } from "./schemas.ts";
 
 const node = text("node", 64).openapi({ description: "A node's id", example: "n1" });
@@ -20,10 +26,55 @@ const link = {
   }),
 };
 
-const KINDS = [...LINK_FAULTS, ...DISK_FAULTS];
+const OWN_KINDS = [...LINK_FAULTS, ...DISK_FAULTS];
+/** The scenario's link faults that have no order of their own below. */
+const FURTHER_KINDS = LINK_KINDS.filter((kind) =>
+  kind !== "partition-oneway" && !OWN_KINDS.flatMap(kindsNamed).includes(kind)
+);
+const KINDS = [...OWN_KINDS, ...FURTHER_KINDS];
+const NAMES = [...new Set([...OWN_KINDS, ...LINK_KINDS, ...OWN_KINDS.flatMap(kindsNamed)])];
+
+/** The scenario's name is taken too. Answers have the dashboard's name, which its clients know. */
+function named<Name extends FaultName>(name: Name) {
+  return z.enum([name, ...kindsNamed(name)]).transform(() => name);
+}
+
+const FurtherLinkFault = z.looseObject({ kind: z.enum(FURTHER_KINDS), ...link })
+  .superRefine(({ node: _node, peer: _peer, direction: _direction, ...fields }, context) => {
+    try {
+      for (const name of ["from", "to", "atMs", "forMs"].filter((name) => name in fields)) {
+        new Fields("", fields).fail(name, "left out, as an order names a node and has no times");
+      }
+      readFault(new Fields("", { ...fields, atMs: 0, forMs: 0 }), []);
+    } catch (error) {
+      if (!(error instanceof ScenarioError)) throw error;
+      context.addIssue({ code: "custom", path: [error.field], message: error.message });
+    }
+  }).openapi({ description: "Has the fields of this kind in a scenario, without times and ends" });
+
+/** Why a kind of the scenario is no order; null for any other name. */
+export function whyNoOrder(name: unknown): string | null {
+  const kind = FAULT_KINDS.find((each) => each === name);
+  if (kind === undefined) return null;
+  if (isUnsupported(kind)) return UNSUPPORTED[kind];
+  if (kind === "restore" || kind === "unmount") return "the dashboard keeps no copy of a disk";
+  if (FAULTS[kind].group === "membership") {
+    return kind === "accept-loss"
+      ? "it is a request of its own, POST to accept-loss below the cluster"
+      : "it changes the members, which POST nodes, DELETE nodes/{node} and POST nodes/{node}/replace do";
+  }
+  return NAMES.includes(kind)
+    ? "it lasts until it is ended, so it is a POST to faults"
+    : `it acts on a process, so it is a POST to nodes/{node}/${kind}`;
+}
 
 export const FaultBody = z.discriminatedUnion("kind", [
-  z.strictObject({ kind: z.literal("cut"), ...link }),
+  z.strictObject({ kind: named("cut"), ...link }),
+  z.strictObject({
+    kind: z.literal("partition-oneway").transform(() => "cut" as const),
+    ...link,
+    direction: oneOf("direction", ["out", "in"]).default("out"),
+  }),
   z.strictObject({
     kind: z.literal("delay"),
     ...link,
@@ -35,20 +86,26 @@ export const FaultBody = z.discriminatedUnion("kind", [
     probability: probability.openapi({ description: "The probability that a message is lost" }),
   }),
   z.strictObject({
-    kind: z.literal("slow-disk"),
+    kind: named("slow-disk"),
     node,
     ms: ms.openapi({ description: "How much longer each access takes" }),
   }),
-  z.strictObject({ kind: z.literal("full-disk"), node }),
+  z.strictObject({ kind: named("full-disk"), node }),
   z.strictObject({
-    kind: z.literal("failing-disk"),
+    kind: named("failing-disk"),
     node,
     probability: probability.openapi({ description: "The probability that an access fails" }),
   }),
+  FurtherLinkFault,
 ], {
   error: (issue) => {
     const kind = (issue.input as { readonly kind?: unknown } | null)?.kind;
-    return `kind must be one of ${KINDS.join(", ")}: it is ${formatValue(kind)}`;
+    const why = whyNoOrder(kind);
+    if (why !== null) return `Cannot inject ${kind}: ${why}`;
+    const hint = typeof kind === "string" ? suggestion(kind, NAMES) : "";
+    return `kind must be one of ${NAMES.join(", ")}: it is ${formatValue(kind)}${
+      hint && `.${hint}`
+    }`;
   },
 }).openapi("FaultOrder");
 

@@ -1,29 +1,25 @@
 /**
- * The faults that the dashboard injects into a cluster, as one list. Nodes inject them into their own
- * calls and disks (`/faults`), and a process forgets them when it ends. So this keeps the list, and
- * tells each running node whatever differs from what its process was told last.
+ * The faults that the dashboard injects into a cluster, as one numbered list. Each order is translated to
+ * the scenario's faults, which a {@link FaultApplier} brings to the nodes.
  */
-import { type ActiveFault, type FaultOrder, LINK_FAULTS } from "../../contract/api.ts";
+import { FaultApplier } from "../../cluster/faults/fault_applier.ts";
+import type { ProcessFault } from "../../cluster/faults/fault_request.ts";
+import type { ActiveFault, FaultOrder } from "../../contract/api.ts";
 import { describeFault } from "../../contract/cluster/fault_words.ts";
-import type { FaultRequest } from "../../cluster/launcher/launcher.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import type { LaunchedCluster } from "./launched_cluster.ts";
 
 /** Beyond this nobody sees which fault causes what. */
 const FAULTS_MAX = 32;
 
-const NO_FAULTS = JSON.stringify(null);
-
-type Link = NonNullable<FaultRequest["links"]>[number];
-
 export class InjectedFaults {
   #active: readonly ActiveFault[] = [];
   #lastId = 0;
-  /** The faults that a process was told last, as JSON. */
-  readonly #told = new Map<string, { readonly pid: number | null; readonly faults: string }>();
-  #telling: Promise<unknown> = Promise.resolve();
+  readonly #applier: FaultApplier;
 
-  constructor(private readonly cluster: LaunchedCluster) {}
+  constructor(private readonly cluster: LaunchedCluster) {
+    this.#applier = new FaultApplier(cluster);
+  }
 
   get active(): readonly ActiveFault[] {
     return this.#active;
@@ -40,13 +36,13 @@ export class InjectedFaults {
     }
     const fault = { ...order, id: ++this.#lastId, since: Date.now() };
     this.#active = [...this.#active, fault];
-    const failures = await this.apply();
-    if (failures.length === 0) return fault;
+    const failure = await this.apply();
+    if (failure === null) return fault;
     this.#active = this.#active.filter((each) => each !== fault);
     await this.apply();
     throw new ProblemError(
       "node-unreachable",
-      `Cannot inject '${describeFault(fault)}': ${failures.join("; ")}`,
+      `Cannot inject '${describeFault(order)}': ${failure}`,
     );
   }
 
@@ -97,67 +93,30 @@ export class InjectedFaults {
     throw new ProblemError("invalid", errors.map(({ message }) => message).join("; "), { errors });
   }
 
-  /** Tells the running nodes what has changed. Returns what went wrong. */
-  private apply(): Promise<readonly string[]> {
-    const applied = this.#telling.then(() => this.tellAll());
-    this.#telling = applied;
-    return applied;
-  }
-
-  private async tellAll(): Promise<readonly string[]> {
-    const failures = await Promise.all(this.cluster.nodes.map(async ({ id, pid, state }) => {
-      if (state !== "running") return [];
-      const request = this.requestFor(id);
-      const faults = JSON.stringify(request);
-      const told = this.#told.get(id);
-      if (faults === (told?.pid === pid ? told.faults : NO_FAULTS)) return [];
-      try {
-        await this.cluster.setFaults(id, request);
-        this.#told.set(id, { pid, faults });
-        return [];
-      } catch (error) {
-        // A node that ended meanwhile has no faults; it is told when it is back.
-        const isRunning = this.cluster.nodes.some((node) => node.id === id && node.pid === pid);
-        return isRunning ? [(error as Error).message] : [];
-      }
-    }));
-    return failures.flat();
-  }
-
-  /** Every node gets the faults of all links, as each message is judged by the node that calls. */
-  private requestFor(id: string): FaultRequest | null {
-    const ids = this.cluster.nodes.map((node) => node.id);
-    const links = this.#active.flatMap((fault) => linksOf(fault, ids));
-    const own = this.#active.filter(({ node }) => node === id);
-    const slowMs = own.reduce((sum, { kind, ms = 0 }) => kind === "slow-disk" ? sum + ms : sum, 0);
-    const failing = own.reduce(
-      (most, { kind, probability = 0 }) =>
-        kind === "failing-disk" ? Math.max(most, probability) : most,
-      0,
-    );
-    const full = own.some(({ kind }) => kind === "full-disk");
-    if (links.length === 0 && slowMs === 0 && failing === 0 && !full) return null;
-    return { links, disk: { slowMs, failing, full }, strangers: ids };
+  /** Returns what went wrong; null if nothing did. A node that failed is told again at the next change. */
+  private apply(): Promise<string | null> {
+    const ids = this.cluster.nodes.map(({ id }) => id);
+    const faults = this.#active.flatMap((fault) => faultsOf(fault, ids));
+    return this.#applier.set(faults).then(() => null, (error: Error) => error.message);
   }
 }
 
-/** The fault in a node's own terms: one for each direction. */
-function linksOf(fault: ActiveFault, ids: readonly string[]): Link[] {
-  const { kind, node, peer, direction = "both", ms = 0, probability = 0 } = fault;
-  if (!LINK_FAULTS.some((each) => each === kind)) return [];
+/** The order as the scenario's faults. A link has one for each direction. */
+function faultsOf(order: ActiveFault, ids: readonly string[]): ProcessFault[] {
+  const { id: _id, since: _since, node, peer, direction = "both", ms = 0, ...fields } = order;
+  const { kind, probability = 0 } = fields;
+  if (kind === "slow-disk") return [{ kind: "disk-slow", node, ms }];
+  if (kind === "full-disk") return [{ kind: "disk-full", node }];
+  if (kind === "failing-disk") {
+    return [{ kind: "disk-failing", node, probability, operations: "both" }];
+  }
   const others = peer === undefined ? ids.filter((id) => id !== node) : [peer];
-  if (others.length === 0) return [];
   const out = { from: [node], to: others };
   const back = { from: others, to: [node] };
-  const ends = direction === "out" ? [out] : direction === "in" ? [back] : [out, back];
-  return ends.map((each): Link => {
-    switch (kind) {
-      case "delay":
-        return { kind, ...each, latency: `${ms}` };
-      case "loss":
-        return { kind, ...each, probability };
-      default:
-        return { kind: "partition-oneway", ...each, how: "drop" };
-    }
+  return { out: [out], in: [back], both: [out, back] }[direction].map((ends) => {
+    if (kind === "cut") return { kind: "partition-oneway", ...ends, how: "drop" };
+    if (kind === "delay") return { kind, ...ends, latency: `${ms}` };
+    // The other orders have the scenario's fields, which `FaultBody` has checked.
+    return { ...fields, ...ends } as ProcessFault;
   });
 }

@@ -11,7 +11,7 @@ const FAULT_ALIASES = {
 } as const satisfies Record<string, readonly FaultKind[]>;
 
 type FaultAlias = keyof typeof FAULT_ALIASES;
-type FaultName = FaultKind | FaultAlias;
+export type FaultName = FaultKind | FaultAlias;
 export const FAULT_NAMES = [...FAULT_KINDS, ...Object.keys(FAULT_ALIASES)] as readonly FaultName[];
 
 /** The kinds that a kind or an alias stands for. */

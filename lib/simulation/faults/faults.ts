@@ -220,6 +220,7 @@ export const FAULTS: Readonly<Record<FaultKind, FaultAbout>> = {
 };
 
 export const FAULT_KINDS = Object.keys(FAULTS) as FaultKind[];
+export const LINK_KINDS = Object.keys(LINK_FAULTS) as LinkFault["kind"][];
 
 export function isLinkFault<F extends { readonly kind: string }>(
   fault: F,

@@ -25,6 +25,7 @@ import { parseJsonText } from "./json_text.ts";
 const SCENARIO_FORMAT = "dynamo-scenario";
 const SCENARIO_VERSION = 1;
 const NODES_MAX = 10_000;
+export const DISK_DEFAULT = { load: "0.05", store: "0.2" };
 
 export interface Scenario {
   readonly format: typeof SCENARIO_FORMAT;
@@ -107,7 +108,10 @@ export function parseScenario(input: unknown): Scenario {
     spares,
     config,
     network: { latency: network.legs("latency", "1"), clients: network.latency("clients", "0") },
-    disk: { load: disk.latency("load", "0.05"), store: disk.latency("store", "0.2") },
+    disk: {
+      load: disk.latency("load", DISK_DEFAULT.load),
+      store: disk.latency("store", DISK_DEFAULT.store),
+    },
     ...(fields.has("capacity") ? { capacity: readCapacity(fields) } : {}),
     workload: readWorkload(fields.object("workload"), ids, config),
     durationMs: fields.number("durationMs", 0, DURATION_MS_MAX, 3_600_000),

@@ -16,7 +16,7 @@ import { CALM_FAULTS, OBSTACLES } from "../checkers/always_writeable.ts";
 import { CLIENTS, type Fault, FAULT_KINDS, type FaultKind, FAULTS } from "../faults/faults.ts";
 import { type Act, ACTS, ROUTINGS } from "../workload/workload_plan.ts";
 import { parseScenario, type Scenario } from "./scenario.ts";
-import { drawChurn, drawFault, drawOldBackup, type FaultDice } from "./swarm_faults.ts";
+import { drawChurn, drawFault, drawOldBackup, type FaultDice, plainDice } from "./swarm_faults.ts";
 import { drawStory, STORY_NAMES, type StoryName } from "./swarm_stories.ts";
 
 /** Restrictions on the random scenarios. */
@@ -297,23 +297,10 @@ function drawDisk(random: SeededRandom) {
 export function faultsFor(scenario: Scenario, kinds: readonly FaultKind[]): Fault[] {
   const random = SeededRandom.from(scenario.seed).child("chosen faults");
   const nodes = scenario.nodes.map((node) => node.id);
-  const horizonMs = estimatedMs(scenario);
   const fragile = shuffled(random, nodes).slice(0, scenario.config.w - 1);
   const spares = scenario.spares.map((node) => node.id);
   const mayChange = scenario.config.gossipIntervalMs > 0;
-  const ends = nodes;
-  const dice: FaultDice = {
-    random,
-    nodes,
-    ends,
-    fragile,
-    spares,
-    mayChange,
-    removesAlive: false,
-    switchesOff: false,
-    cachesDamage: false,
-    horizonMs,
-  };
+  const dice = { ...plainDice(random, nodes, estimatedMs(scenario)), fragile, spares, mayChange };
   return kinds.flatMap((kind) =>
     Array.from({ length: FAULTS_PER_KIND }, () => drawFault(kind, dice)).flat()
   );

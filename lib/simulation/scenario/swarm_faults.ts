@@ -27,6 +27,16 @@ export interface FaultDice {
   readonly horizonMs: number;
 }
 
+/** Dice that destroy no copy and change no membership, unless the caller replaces those fields. */
+export function plainDice(
+  random: SeededRandom,
+  nodes: readonly string[],
+  horizonMs: number,
+): FaultDice {
+  const never = { mayChange: false, removesAlive: false, switchesOff: false, cachesDamage: false };
+  return { random, nodes, ends: nodes, fragile: [], spares: [], ...never, horizonMs };
+}
+
 /** Faults after which ranges are copied. */
 const CHANGES: readonly FaultKind[] = [
   "join",

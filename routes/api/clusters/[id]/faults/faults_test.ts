@@ -36,10 +36,10 @@ Deno.test("every node is told of the faults of links, and a node of those of its
   ];
   for (const id of ids) {
     const disk = id === "n3"
-      ? { slowMs: 20, failing: 0, full: true }
-      : { slowMs: 0, failing: 0, full: false };
+      ? { disk: { slowMs: 20, failing: 0, operations: "both", full: true } }
+      : {};
     const told = cluster.faults.get(id);
-    assert.deepEqual(told, { links, disk, strangers: ids });
+    assert.deepEqual(told, { links, ...disk, strangers: ["n1", "n4", "n2", "n3"] });
     // A node accepts it as it is.
     assert.equal(readFaults(told, ids.filter((peer) => peer !== id), ids).links.length, 3);
   }
@@ -52,6 +52,37 @@ Deno.test("every node is told of the faults of links, and a node of those of its
   assert.equal(await end(), 204);
   assert.deepEqual([...cluster.faults.values()], [null, null, null, null]);
   assert.deepEqual(await active(), []);
+});
+
+Deno.test("the scenario's names are orders too", async () => {
+  const { cluster, begin, active, post } = await withCluster();
+  await begin({ kind: "disk-slow", node: "n1", ms: 20 });
+  await begin({ kind: "slow-disk", node: "n1", ms: 5 });
+  await begin({ kind: "disk-failing", node: "n1", probability: 0.5 });
+  await begin({ kind: "disk-full", node: "n1" });
+  const link = { node: "n1", peer: "n2" };
+  await begin({ kind: "partition", ...link, direction: "in" });
+  await begin({ kind: "partition-oneway", ...link });
+  await begin({ kind: "duplicate", ...link, direction: "out", probability: 1, withinMs: 9 });
+  assert.deepEqual(cluster.faults.get("n1"), {
+    disk: { slowMs: 25, failing: 0.5, operations: "both", full: true },
+    links: [
+      { kind: "partition-oneway", from: ["n2"], to: ["n1"], how: "drop" },
+      { kind: "partition-oneway", from: ["n1"], to: ["n2"], how: "drop" },
+      { kind: "duplicate", from: ["n1"], to: ["n2"], probability: 1, withinMs: 9 },
+    ],
+    strangers: ["n2", "n1"],
+  });
+  assert.deepEqual((await active()).map(({ kind }) => kind), [
+    ...["slow-disk", "slow-disk", "failing-disk", "full-disk", "cut", "cut", "duplicate"],
+  ]);
+
+  const act = (name: string) => post(`/api/clusters/a/nodes/n2/${name}`, {});
+  assert.match((await (await act("restore")).json()).detail, /keeps no copy of a disk$/);
+  assert.match((await (await act("clog")).json()).detail, /it is a POST to faults$/);
+  assert.match((await (await act("crsh")).json()).detail, /Did you mean 'crash'\?$/);
+  assert.equal((await act("crash")).status, 200);
+  assert.deepEqual(cluster.acts, ["kill n2"]);
 });
 
 Deno.test("a process that starts anew is told again, and what was done is marked", async () => {
@@ -86,7 +117,14 @@ Deno.test("a fault that a node refuses is taken back", async () => {
 
 for (
   const [order, field, message] of [
-    [{}, "kind", /^kind must be one of cut, delay, .*failing-disk: it is missing$/],
+    [{}, "kind", /^kind must be one of cut, delay, .*disk-failing: it is missing$/],
+    [{ kind: "disk-slw", node: "n1" }, "kind", /"disk-slw"\. Did you mean 'disk-slow'\?$/],
+    [{ kind: "clock-skew", node: "n1" }, "kind", /^Cannot inject clock-skew: .* share its clock$/],
+    [{ kind: "crash", node: "n1" }, "kind", /a POST to nodes\/\{node\}\/crash$/],
+    [{ kind: "leave", node: "n1" }, "kind", /it changes the members/],
+    [{ kind: "bandwidth", node: "n1" }, "bytesPerSecond", /^bytesPerSecond must be a whole/],
+    [{ kind: "clog", node: "n1", forMs: 5 }, "forMs", /^forMs must be left out/],
+    [{ kind: "clog", node: "n1", id: 5 }, "id", /^id must be left out/],
     [{ kind: "fire", node: "n1" }, "kind", /it is "fire"$/],
     [{ kind: "cut", node: "n9" }, "node", /^node must be one of n1, n2, n3, n4: it is 'n9'$/],
     [{ kind: "cut", node: "n1", peer: "n1" }, "peer", /^peer must be one of n2, n3, n4/],
