@@ -16,15 +16,20 @@ import { explain, quoted, withoutColours } from "./start_failures.ts";
 import { startTimeoutMs } from "./start_timeout.ts";
 import { readLines } from "./text_lines.ts";
 
-/** How to start a node. */
-export interface NodeStart {
+/** How to start a node: with the launcher's command line, or with other arguments of Deno. */
+export type NodeStart = LaunchedStart | NodePlace & { readonly args: string[] };
+
+interface NodePlace {
   readonly id: NodeId;
-  /** The path of the program: see `node_program.ts`. */
-  readonly program: string;
   /** Where it listens: `http://host:port`. */
   readonly url: string;
-  /** Its own directory, the only one that it may write to. */
+  /** Its own directory, the only one that a launched node may write to. */
   readonly directory: string;
+}
+
+interface LaunchedStart extends NodePlace {
+  /** The path of the program: see `node_program.ts`. */
+  readonly program: string;
   readonly initialConfigFile: string;
   readonly secretFile: string;
   readonly latency?: string | undefined;
@@ -202,6 +207,7 @@ export function sendSignal(child: Deno.ChildProcess, signal: Deno.Signal): void 
 
 function commandOf(start: NodeStart): Deno.CommandOptions {
   const env: Record<string, string> = { ...Deno.env.toObject(), NO_COLOR: "1" };
+  if ("args" in start) return { args: start.args, env };
   if (!start.directory.includes(",")) return { args: argumentsOf(start, (path) => path), env };
   // Commas separate the paths of a permission, and Deno has no escape for them. So the node runs in
   // the cluster's directory, and its permissions are relative. Deno compares them with the real path
@@ -209,7 +215,7 @@ function commandOf(start: NodeStart): Deno.CommandOptions {
   const base = dirname(start.directory);
   const cwd = Deno.realPathSync(base);
   const real = (path: string) => join(cwd, relative(base, path));
-  const moved: NodeStart = {
+  const moved: LaunchedStart = {
     ...start,
     directory: real(start.directory),
     initialConfigFile: real(start.initialConfigFile),
@@ -221,7 +227,7 @@ function commandOf(start: NodeStart): Deno.CommandOptions {
 }
 
 /** `permitted` gives a path as it is written in a permission. */
-function argumentsOf(start: NodeStart, permitted: (path: string) => string): string[] {
+function argumentsOf(start: LaunchedStart, permitted: (path: string) => string): string[] {
   const pathList = (...paths: string[]) => paths.map(permitted).join(",");
   const { hostname, port } = new URL(start.url);
   return [

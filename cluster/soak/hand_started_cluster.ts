@@ -22,6 +22,7 @@ import { nodeProgram } from "../launcher/node_program.ts";
 import { untilSettled } from "../client/membership_watch.ts";
 import { makeInitialConfig, NODES_DEFAULT } from "../../nodes/config/cluster_config_file.ts";
 import { freePorts } from "../../nodes/system/ports.ts";
+import type { NodeListeners } from "../launcher/supervised_node.ts";
 import { HandStartedNode, runByHand } from "./hand_started_node.ts";
 
 const FOUNDER = "n1";
@@ -200,26 +201,22 @@ export class HandStartedCluster {
 
   private addMember(program: string): HandStartedNode {
     const id = `n${this.members.size + 1}`;
-    let before: NodeProcess["state"] = "stopped";
-    const member = this.newNode(id, id, program, () => {
-      const node = member.process;
+    const member = this.newNode(id, id, program, (node, before) => {
       for (const listener of this.listeners) listener({ node, before });
-      before = node.state;
     });
     this.members.set(id, member);
     return member;
   }
 
-  private newNode(id: string, name: string, program: string, onState: () => void): HandStartedNode {
-    return new HandStartedNode({
-      id,
-      port: freePort(),
-      program,
-      directory: this.directory.nodeDirectory(name),
-      secretFile: this.secretFile,
-      onOutput: (line) => this.options.onOutput?.(name, line),
-      onState,
-    });
+  private newNode(
+    id: string,
+    name: string,
+    program: string,
+    onState: NodeListeners["onState"],
+  ): HandStartedNode {
+    const files = { directory: this.directory.nodeDirectory(name), secretFile: this.secretFile };
+    const onOutput = (_: string, line: string) => this.options.onOutput?.(name, line);
+    return new HandStartedNode(id, freePort(), program, files, { onState, onOutput });
   }
 }
 
