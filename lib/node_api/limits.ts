@@ -5,6 +5,5 @@ export const ID_CHARACTERS_MAX = 128;
 export const TOKEN_CHARACTERS_MAX = 61_440;
 export const URL_CHARACTERS_MAX = 2_048;
 export const WEIGHT_MAX = 100;
-export const ZONE = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
 export const POSITION = /^[0-9a-f]{32}$/;
 export const DISK_SLOW_MS_MAX = 60_000;

@@ -1,6 +1,7 @@
 /** The bodies of `/membership`. */
 import * as z from "zod";
 import type { TransfersState } from "../dynamo/types/admin.ts";
+import { NAME_PATTERN, NAME_RULE } from "../dynamo/types/config.ts";
 import type { NodeShare, RangeMove } from "../dynamo/types/membership_plan.ts";
 import {
   type FieldsOf,
@@ -17,7 +18,7 @@ import {
   request,
   text,
 } from "./fields.ts";
-import { URL_CHARACTERS_MAX, WEIGHT_MAX, ZONE } from "./limits.ts";
+import { URL_CHARACTERS_MAX, WEIGHT_MAX } from "./limits.ts";
 
 /** A node cannot be called at a wildcard address. */
 function isCallable(given: string): boolean {
@@ -35,7 +36,7 @@ const newNode = {
   }),
   weight: z.number(`a number above 0, at most ${WEIGHT_MAX}`).positive().max(WEIGHT_MAX)
     .describe("Its capacity relative to the others; default 1").optional(),
-  zone: z.string("1 to 64 of A-Z a-z 0-9 . _ - and start with a letter or digit").regex(ZONE)
+  zone: z.string(NAME_RULE).regex(NAME_PATTERN)
     .optional(),
 };
 

@@ -1,8 +1,9 @@
 /** Schemas of the API for membership changes. See `schemas.ts`. */
 import { z } from "@hono/zod-openapi";
 import { withDeprecatedProperties } from "../../lib/deprecated_names.ts";
+import { NAME_PATTERN } from "../../lib/dynamo/types/config.ts";
 import { memberStatus } from "../../lib/node_api/fields.ts";
-import { WEIGHT_MAX, ZONE } from "../../lib/node_api/limits.ts";
+import { WEIGHT_MAX } from "../../lib/node_api/limits.ts";
 import { Plan, Transfers as NodeTransfers } from "../../lib/node_api/membership.ts";
 import { problemResponses, response } from "./operation.ts";
 import { ClusterParams, formatValue } from "./schemas.ts";
@@ -17,7 +18,7 @@ export const NewNode = z.strictObject({
       description:
         "Relative capacity: the node's share of the ring is proportional to it; 1 by default",
     }),
-  zone: z.string().regex(ZONE, {
+  zone: z.string().regex(NAME_PATTERN, {
     error: (issue) =>
       "zone must be 1 to 64 of A-Z a-z 0-9 . _ - and start with a letter or digit: " +
       `it is ${formatValue(issue.input)}`,
