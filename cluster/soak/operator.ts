@@ -3,6 +3,7 @@
  * and the nodes. Each act checks what the nodes make of it, and ends with the check that its node is a
  * full member again. The first failed check ends the acts.
  */
+import { setTimeout as delay } from "node:timers/promises";
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { SeededRandom } from "../../lib/random/seeded.ts";
 import { forEachConcurrently } from "../client/convergence.ts";
@@ -17,6 +18,8 @@ import { CheckFailure, clientOf, errorOf, Probes } from "./probes.ts";
 
 /** How many keys a check uses. */
 const KEYS = 16;
+/** After so many rounds of gossip, members that take a stranger for the founder believe it up. */
+const GOSSIP_ROUNDS = 5;
 /** The key whose owners start without their volumes. */
 const UNMOUNTED_KEY = "unmounted";
 
@@ -184,6 +187,8 @@ export class Operator {
     const ours = await this.probes.newKeys(node.id, KEYS);
     await this.withStrangerAt(node, theirs, async (stranger) => {
       await this.wait();
+      // The members believe the founder down, and send it no put until gossip says otherwise.
+      await delay(GOSSIP_ROUNDS * cluster.initialConfig.config.gossipIntervalMs);
       const through = clientOf(this.otherThan(node));
       const puts = await forEachConcurrently(ours, (key) => through.put(key, "ours", this.toAll));
       const taken = puts.filter(({ outcome }) => outcome === "ok").length;
