@@ -18,6 +18,8 @@ import {
   HistoryWriter,
 } from "../lib/simulation/workload/history_file.ts";
 import { LaunchError } from "../cluster/launcher/launcher.ts";
+import { commandLine } from "../lib/text/command.ts";
+import { formatSeconds } from "../lib/text/format.ts";
 import { suggestion } from "../lib/text/suggestion.ts";
 import { operatingSystem } from "../nodes/system/operating_system.ts";
 import { userCommand } from "./dynamo/user_command.ts";
@@ -45,7 +47,7 @@ import {
   isOperatorAct,
   REFUSED_ACTS,
 } from "../cluster/soak/acts.ts";
-import { describe, describeFailedAct, seconds1 } from "./soak/report.ts";
+import { describe, describeFailedAct } from "./soak/report.ts";
 import { runSoak, type SoakOptions } from "../cluster/soak/run.ts";
 import { describeFaultMoment, describeLiveRun, runScenarioFile } from "./soak/scenario.ts";
 
@@ -125,12 +127,14 @@ function readOptions(): Options {
       seed,
       settleMs: settleSeconds * 1_000,
       signal: untilAskedToEnd(),
-      onAct: (act, nodes, atMs) => say(`${seconds1(atMs)} ${act} ${nodes.join(", ")}`),
+      onAct: (act, nodes, atMs) => say(`${formatSeconds(atMs)} ${act} ${nodes.join(", ")}`),
       onFailedAct: (failure) => say(`FAIL ${describeFailedAct(failure)}`),
       onHealing,
       onRound: ({ rounds, loadMs, operations: { acknowledged } }) =>
         say(
-          `round ${rounds} ok: ${acknowledged} acknowledged writes in ${seconds1(loadMs)} of load`,
+          `round ${rounds} ok: ${acknowledged} acknowledged writes in ${
+            formatSeconds(loadMs)
+          } of load`,
         ),
     },
   };
@@ -181,7 +185,7 @@ function commandAgain(seed: string): string {
     arg !== "--seed" && !arg.startsWith("--seed=") && Deno.args[i - 1] !== "--seed"
   );
   const words = [...given, "--seed", seed].map(operatingSystem().shellWord);
-  return `deno task soak ${words.join(" ")}`;
+  return commandLine(`soak ${words.join(" ")}`);
 }
 
 /** The text to print, and whether the run succeeded. */
@@ -205,7 +209,7 @@ async function carryOut(
     onHealing,
     onOutput: sayFor,
     onFault: (fault, begins, atMs) =>
-      say(`${seconds1(atMs)} ${describeFaultMoment(fault, begins)}`),
+      say(`${formatSeconds(atMs)} ${describeFaultMoment(fault, begins)}`),
     ...(soak.signal === undefined ? {} : { signal: soak.signal }),
     ...(file === null ? {} : { historyListener: new HistoryExport(write) }),
   }).finally(() => file?.close());

@@ -4,10 +4,9 @@ import type { Availability, Share } from "../../cluster/soak/availability.ts";
 import { ACT_NAMES, ACTS, isOperatorAct } from "../../cluster/soak/acts.ts";
 import type { FailedAct } from "../../cluster/soak/operator.ts";
 import type { SoakReport } from "../../cluster/soak/run.ts";
+import { formatSeconds } from "../../lib/text/format.ts";
 
 const SHOWN_MAX = 10;
-
-export const seconds1 = (ms: number) => `${(ms / 1_000).toFixed(1)} s`;
 
 export function describe(report: SoakReport): string {
   const { operations: { gets, getsFailed, puts, acknowledged, failed, indeterminate } } = report;
@@ -18,7 +17,7 @@ export function describe(report: SoakReport): string {
   const both = (pick: (from: Availability) => Share) => shareOf(pick(whole), pick(cut));
   return [
     `Cluster ${report.cluster}: ${report.nodes} nodes, N=${report.n} R=${report.r} W=${report.w}, ` +
-    `${report.clients} clients for ${seconds1(report.loadMs)}` +
+    `${report.clients} clients for ${formatSeconds(report.loadMs)}` +
     (rounds === 1 ? "" : ` in ${rounds} rounds`),
     `  acts          ${acts.join(", ") || "none"}`,
     `  requests      ${gets + puts} = ${gets} gets + ${puts} puts`,
@@ -71,10 +70,13 @@ function checks(report: SoakReport): string[] {
       convergence.converged,
       `all owners of ${report.keysChecked} keys have equal replicas: ` +
         `${convergence.keysDiffering.length} keys differ, ${hintsOf(convergence)}, ` +
-        `${seconds1(convergence.tookMs)} after ${moves === null ? "the faults" : "the moves"}`,
+        `${formatSeconds(convergence.tookMs)} after ${moves === null ? "the faults" : "the moves"}`,
     ),
     ...(moves === null ? [] : [
-      line(moves.settled, `all membership changes are complete, after ${seconds1(moves.tookMs)}`),
+      line(
+        moves.settled,
+        `all membership changes are complete, after ${formatSeconds(moves.tookMs)}`,
+      ),
     ]),
     ...ACTS.filter((act) => isOperatorAct(act) && report.acts[act] > 0).map((act) =>
       act === failedAct?.act
@@ -92,7 +94,7 @@ function lostLines(lost: SoakReport["verdict"]["lost"]): string[] {
   return lost.slice(0, SHOWN_MAX).map(({ key, element, coordinator, acks, hints, atMs }) => {
     const forWhom = hints.map(({ holder, for: target }) => `${holder} for ${target}`);
     return `        lost: '${element}' of ${key}, acknowledged at ${
-      seconds1(atMs)
+      formatSeconds(atMs)
     } by ${coordinator}, ` +
       `on ${acks.join(", ")}${forWhom.length === 0 ? "" : `; hints: ${forWhom.join(", ")}`}`;
   });
@@ -101,7 +103,7 @@ function lostLines(lost: SoakReport["verdict"]["lost"]): string[] {
 function hintsOf({ hintsLeft, hintsTookMs }: Convergence): string {
   return hintsTookMs === null
     ? `${hintsLeft} hints left`
-    : `no hint left after ${seconds1(hintsTookMs)}`;
+    : `no hint left after ${formatSeconds(hintsTookMs)}`;
 }
 
 function shareOf(...shares: readonly Share[]): string {

@@ -12,6 +12,7 @@ import {
   runScenarioLive,
   UnsupportedFaultsError,
 } from "../../cluster/scenario/run.ts";
+import { formatSeconds } from "../../lib/text/format.ts";
 import { EXIT_REFUSED, fail } from "../options.ts";
 import { describeChecks, describeUnproven } from "../simulation_report.ts";
 
@@ -46,13 +47,13 @@ export function describeLiveRun(scenario: Scenario, result: LiveRunResult): stri
   const acts = Object.entries(result.committed).map(([kind, count]) => `${kind} ${count}`);
   return [
     `${scenario.nodes.length} real nodes, N=${n} R=${r} W=${w}, ${mode}, seed ${result.seed}`,
-    `${total} operations in ${(result.loadMs / 1_000).toFixed(1)} s: ${ok} ok, ${failed} failed, ` +
+    `${total} operations in ${formatSeconds(result.loadMs)}: ${ok} ok, ${failed} failed, ` +
     `${indeterminate} indeterminate`,
     `faults: ${happened.join(", ") || "none"}`,
     ...(acts.length === 0 ? [] : [`accepted: ${acts.join(", ")}`]),
     ...result.skipped.map(({ index, kind, why }) => `skipped: faults[${index}] (${kind}): ${why}`),
     converged
-      ? `converged ${(tookMs / 1_000).toFixed(1)} s after healing`
+      ? `converged ${formatSeconds(tookMs)} after healing`
       : `NOT converged: ${hintsLeft} hints left, ${keysDiffering.length} keys differ`,
     "",
     ...describeChecks(result.checks),
