@@ -44,7 +44,7 @@ export class ScenarioFaults {
   /** Descriptions of processes that ended by themselves. */
   readonly crashes: string[] = [];
   private readonly applier: FaultApplier;
-  private readonly active = new Set<Fault & ProcessFault>();
+  private readonly active = new Set<Fault>();
   private timers: ReturnType<typeof setTimeout>[] = [];
   private readonly failed = Promise.withResolvers<never>();
   /** What keeps a node down until it joins: `crash` for a spare, `wipe` if it died for good. */
@@ -120,26 +120,31 @@ export class ScenarioFaults {
   }
 
   private start(fault: Fault): void {
-    const { onFault, acceptLoss, nowUs } = this.options;
+    const { onFault, acceptLoss } = this.options;
     this.injected[fault.kind] = (this.injected[fault.kind] ?? 0) + 1;
     onFault(fault, true);
     if (isMembershipFault(fault)) this.change(fault);
     else if (fault.kind === "accept-loss") {
       this.acceptances.push(acceptLoss().catch(this.failed.reject));
     } else if (fault.kind === "restart") this.apply(fault);
+    else this.activate(fault);
+  }
+
+  private activate(fault: Fault): void {
     // A node that has died for good keeps its empty disk.
-    else if (fault.kind !== "restore" || !this.isGone(fault.node)) {
-      if (fault.kind === "wipe") this.wipes.push({ node: fault.node, at: nowUs() });
-      // The scenario has only supported faults: see `support.ts`.
-      this.active.add(fault as Fault & ProcessFault);
-      const applied = this.apply();
-      if (fault.kind === "restore") {
-        // The node may take writes until then, if it is still starting after its backup.
-        const since = (fault.atMs - fault.agoMs) * 1_000;
-        applied.then(() => this.wipes.push({ node: fault.node, at: nowUs(), since }));
-      }
-      if (endOf(fault) === fault.atMs) this.end(fault);
+    if (fault.kind === "restore" && this.isGone(fault.node)) return;
+    this.active.add(fault);
+    const applied = this.apply();
+    if (fault.kind === "wipe") this.noteWipe(fault.node);
+    if (fault.kind === "restore") {
+      // A node that is still starting after its backup takes writes until the fault is applied.
+      applied.then(() => this.noteWipe(fault.node, fault.atMs - fault.agoMs));
     }
+    if (endOf(fault) === fault.atMs) this.end(fault);
+  }
+
+  private noteWipe(node: NodeId, sinceMs = 0): void {
+    this.wipes.push({ node, at: this.options.nowUs(), since: sinceMs * 1_000 });
   }
 
   private change(fault: MembershipFault): void {
@@ -180,7 +185,7 @@ export class ScenarioFaults {
   private destroy(node: NodeId): void {
     if (this.isGone(node)) return;
     this.absent.set(node, { kind: "wipe", node });
-    this.wipes.push({ node, at: this.options.nowUs() });
+    this.noteWipe(node);
     this.apply();
   }
 
@@ -194,11 +199,9 @@ export class ScenarioFaults {
   }
 
   private end(fault: Fault): void {
-    if (!this.active.delete(fault as Fault & ProcessFault)) return;
+    if (!this.active.delete(fault)) return;
     this.options.onFault(fault, false);
-    if (fault.kind === "unmount") {
-      this.wipes.push({ node: fault.node, at: this.options.nowUs(), since: fault.atMs * 1_000 });
-    }
+    if (fault.kind === "unmount") this.noteWipe(fault.node, fault.atMs);
     this.apply();
   }
 
@@ -212,7 +215,8 @@ export class ScenarioFaults {
 
   /** Applies the active faults, and `instant` ones that end as they begin. Never rejects. */
   private apply(...instant: ProcessFault[]): Promise<void> {
-    const faults = [...this.active, ...this.absent.values(), ...instant];
+    // The scenario has only supported faults: see `support.ts`.
+    const faults = [...this.active, ...this.absent.values(), ...instant] as ProcessFault[];
     this.options.clientLinks.set(linksIn(faults));
     return this.applier.set(faults).catch(this.failed.reject);
   }

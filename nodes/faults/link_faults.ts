@@ -13,8 +13,6 @@ import { type InTransit, ruleOf } from "../../lib/simulation/faults/link_rules.t
 import { Fields, ScenarioError } from "../../lib/simulation/scenario/fields.ts";
 import { Network, type NetworkCounters } from "../../lib/simulation/world/network.ts";
 
-export type { LastingLinkFault };
-
 const LINK_FAULTS_MAX = 64;
 
 /** What to do with a message once it has been judged. A message held back gets its verdict later. */
