@@ -4,6 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { join, relative } from "node:path";
+import { COMMANDS } from "../cli/dynamo/commands.ts";
 import { filesBelow, PROJECT, type Source, sources } from "./sources.ts";
 
 const LINES_MAX = 450;
@@ -128,6 +129,24 @@ Deno.test("house: no retired phrase is used", async () => {
     const found = RETIRED_PHRASES.exec(await Deno.readTextFile(file));
     if (found !== null) wrong.push(`${relative(PROJECT, file)}: ${found[0]}`);
   }
+  assert.deepEqual(wrong, []);
+});
+
+/** A clone has only the tasks, and the package only `dynamo`. */
+const COMMAND = new RegExp(`deno\\s+task\\b|\\bdynamo\\s+(${Object.keys(COMMANDS).join("|")})\\b`);
+const NAMES_COMMANDS = ["lib/text/command.ts", "cli/dynamo.ts"];
+
+Deno.test("house: what ships names a command only through commandLine", async () => {
+  const texts = (await sources())
+    .filter(({ path, isTest }) => !isTest && !path.startsWith("tools/"))
+    .filter(({ path }) => !NAMES_COMMANDS.includes(path))
+    .map(({ path, code }) => ({ path, code }));
+  for await (const file of filesBelow(join(PROJECT, "static"))) {
+    texts.push({ path: relative(PROJECT, file), code: await Deno.readTextFile(file) });
+  }
+  assert.ok(texts.some(({ path }) => path.includes("lessons")), "the rule must apply to data");
+  const wrong = texts.filter(({ code }) => COMMAND.test(code))
+    .map(({ path, code }) => `${path}: ${COMMAND.exec(code)?.[0]}`);
   assert.deepEqual(wrong, []);
 });
 

@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { COMMANDS } from "../cli/dynamo/commands.ts";
 import { NODE_V8_FLAGS } from "../cluster/launcher/node_runtime.ts";
+import { PACKAGE_HEADER } from "../lib/text/command.ts";
 import { VERSION } from "../nodes/system/version.ts";
 import { untilRunning } from "./dashboard_process.ts";
 import {
@@ -17,6 +18,7 @@ import {
 } from "./installed_package.ts";
 import { isAlive, until, withDirectory } from "./live_cluster.ts";
 import type { Task } from "./new_machine.ts";
+import { filesBelow } from "./sources.ts";
 
 const CLIENT_PROGRAM = `
 import { DynamoClient } from "dynamo-simulator/client";
@@ -47,6 +49,7 @@ function withDashboard(user: Installed, work: (node: string) => Promise<void>): 
     const [url] = await task.untilOutput(/http:\/\/127\.0\.0\.1:\d+(?=\/)/);
     const script = /src="(\/assets\/[^"]+\.js)"/.exec(await textAt(`${url}/`))?.[1];
     assert.ok((await textAt(url + script)).length > 1_000);
+    assert.match(await textAt(`${url}/simulate`), /<code>dynamo simulate<\/code>/);
     await untilRunning(`${url}/api/clusters/demo`);
     const { nodes } = JSON.parse(await textAt(`${url}/api/clusters/demo`));
     assert.equal(nodes.length, 5);
@@ -157,6 +160,15 @@ Deno.test("package: it installs in both ways, and works with the clone gone", as
     });
     await t.step("a node has the launcher's runtime settings", () => runsNode(project));
     await t.step("the other commands run", () => runsOtherCommands(project));
+    await t.step("programs, workers and pages all know that they are the package", async () => {
+      const scripts = (await Array.fromAsync(filesBelow(join(project.files, "dist"))))
+        .filter((path) => /\.m?js$/.test(path));
+      assert.ok(scripts.length > 30);
+      for (const path of scripts) {
+        const text = (await Deno.readTextFile(path)).replace(/^#!.*\n/, "");
+        assert.ok(text.startsWith(PACKAGE_HEADER), path);
+      }
+    });
     await t.step("signals arrive, and no process is left", () => passesSignalsOn(global));
     await t.step("the package is unchanged, and has the licences of its libraries", async () => {
       assert.deepEqual(fingerprints(), before);

@@ -42,7 +42,7 @@ async function build(options: Deno.bundle.Options, shebang = ""): Promise<void> 
 
 async function write(path: string, bundle: string): Promise<void> {
   check(path, bundle);
-  const text = withInstalledCommands(bundle).replace(LIBRARY_FILE, (file, cache) => {
+  const text = bundle.replace(LIBRARY_FILE, (file, cache) => {
     // Fonts are in no map, and the exports have none.
     sources.push(resolve(file));
     return file.replace(cache, "npm:");
@@ -60,11 +60,6 @@ function check(path: string, text: string): void {
   if (basename(path).startsWith("chunk-") && text.includes("import.meta.main")) {
     throw new Error("A program that another one imports would never run: move what they share");
   }
-}
-
-/** Help, messages, pages and reports name commands as tasks, which only a clone has. */
-function withInstalledCommands(text: string): string {
-  return text.replaceAll("deno task ", "dynamo ");
 }
 
 function programs(sources: readonly string[], outputDir: string): Deno.bundle.Options {
