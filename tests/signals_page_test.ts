@@ -54,6 +54,12 @@ Deno.test("two nodes are cut off from each other, come to believe it, and find e
     assert.equal(await page.locator(".ring .fault-line").count(), 1);
     await checkLooks(page, "a fault");
 
+    // A belief needs three unanswered calls. Gossip picks its peers at random, and may take long to make them.
+    await Promise.all(["n1", "n4"].flatMap((node) =>
+      Array.from({ length: 64 }, async (_, i) => {
+        await (await fetch(`${dashboard.url}/api/clusters/demo/kv/k${i}?node=${node}`)).text();
+      })
+    ));
     await page.click("#gossip-tab");
     await page.waitForSelector(`${belief(1, 4)}.belief-down`);
     await page.waitForSelector(`${belief(4, 1)}.belief-down`);
