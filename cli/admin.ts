@@ -9,7 +9,7 @@ import { exportCluster } from "./admin/backup/export.ts";
 import { importCluster } from "./admin/backup/import.ts";
 import { change, type ChangeFlags } from "./admin/changes.ts";
 import { showKey } from "./admin/key.ts";
-import { say } from "./admin/output.ts";
+import { log } from "./admin/output.ts";
 import { repair } from "./admin/repair.ts";
 import { safeToStop } from "./admin/safe_to_stop.ts";
 import { status } from "./admin/status.ts";
@@ -100,6 +100,6 @@ try {
   Deno.exit(await act());
 } catch (error) {
   const failure = asFailure(error);
-  say(`error: ${failure.message}`);
+  log(`error: ${failure.message}`);
   Deno.exit(exitCodeOf(failure));
 }

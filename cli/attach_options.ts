@@ -28,7 +28,7 @@ export function addAttachOptions(command: Command): void {
 /** Null without `--attach`. Ends the process if it cannot attach. */
 export async function attachedBy(
   { attach: nodes, secretFile, kvTokenFile, ca }: AttachOptions,
-  say: (text: string) => void,
+  log: (text: string) => void,
 ): Promise<AttachedCluster | null> {
   if (nodes === undefined) {
     if ((secretFile ?? kvTokenFile ?? ca) === undefined) return null;
@@ -40,7 +40,7 @@ export async function attachedBy(
       token: readCredential("token", kvTokenFile),
       ca: readCa(ca),
     };
-    return await attach(nodes, credentials, (text) => say(`warning: ${text}`));
+    return await attach(nodes, credentials, (text) => log(`warning: ${text}`));
   } catch (error) {
     const failure = asFailure(error);
     fail(`--attach: ${failure.message}`, exitCodeOf(failure));

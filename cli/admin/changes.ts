@@ -9,7 +9,7 @@ import { formatBytes, formatShare, plural } from "../../lib/text/format.ts";
 import { extentOf } from "../../nodes/host/loss.ts";
 import type { Access } from "./access.ts";
 import { memberNamed, type Members } from "../../cluster/client/members.ts";
-import { print, report, say, table } from "./output.ts";
+import { log, print, report, table } from "./output.ts";
 
 export interface ChangeFlags {
   readonly weight?: number;
@@ -34,7 +34,7 @@ export async function change(
     cluster.reached[0];
   const dead = cluster.unreached.find(({ id }) => id === subject.node)?.id;
   if (dead !== undefined && act !== "leave" && planner.status.peers[dead]?.up) {
-    say(`${dead} does not answer: waiting until ${planner.id} has noticed that`);
+    log(`${dead} does not answer: waiting until ${planner.id} has noticed that`);
     await access.untilBelievedDown(planner.url, dead);
   }
   const answer = await access.plan(planner.url, act, { ...subject, weight, zone, force })
@@ -112,7 +112,7 @@ export async function confirm(lines: readonly string[]): Promise<void> {
         "--dry-run to only see it",
     );
   }
-  say(...lines, "Commit this plan? [y/N]");
+  log(...lines, "Commit this plan? [y/N]");
   const line = new Uint8Array(1_024);
   const length = await Deno.stdin.read(line) ?? 0;
   if (/^y(es)?$/i.test(new TextDecoder().decode(line.subarray(0, length)).trim())) return;

@@ -72,12 +72,12 @@ function holderOf(
 /** Whether all owners answer and have the same versions, and that in words. */
 function verdictOf(nodes: readonly Holder[]): [boolean, string] {
   const held = nodes.filter(({ owner }) => owner).map(({ siblings }) => siblings);
-  const told = held.filter((siblings) => siblings !== null);
-  if (new Set(told.map((siblings) => siblings.map(nameOf).sort().join())).size > 1) {
+  const reported = held.filter((siblings) => siblings !== null);
+  if (new Set(reported.map((siblings) => siblings.map(nameOf).sort().join())).size > 1) {
     return [false, "The owners differ. A read of the key, or `repair`, makes them equal."];
   }
-  if (told.length < held.length) return [false, "Not all owners have answered."];
-  const count = told[0]?.length ?? 0;
+  if (reported.length < held.length) return [false, "Not all owners have answered."];
+  const count = reported[0]?.length ?? 0;
   if (count === 0) return [true, "No owner has the key."];
   return [true, `All owners have the same ${count === 1 ? "version" : plural(count, "sibling")}.`];
 }

@@ -25,7 +25,7 @@ export function print(...lines: readonly string[]): void {
 }
 
 /** Prints lines that are not the result on standard error. */
-export function say(...lines: readonly string[]): void {
+export function log(...lines: readonly string[]): void {
   write(Deno.stderr, lines);
 }
 

@@ -83,24 +83,24 @@ export class Autoscaler {
   }
 
   private step(members: readonly Member[]): void {
-    const { wish, reason } = decide(this.samples, this.policy);
+    const { wish: desired, reason } = decide(this.samples, this.policy);
     const nodes = members.length;
-    this.report(nodes, wish, reason);
-    if (wish === nodes || this.settings.dryRun) return;
+    this.report(nodes, desired, reason);
+    if (desired === nodes || this.settings.dryRun) return;
     // Sampling goes on meanwhile, so that the history has no gap.
-    this.change = (wish > nodes ? this.grow(members, wish) : this.shrink(members))
+    this.change = (desired > nodes ? this.grow(members, desired) : this.shrink(members))
       .catch((error: Error) => {
         this.retryAtMs = performance.now() + RETRY_MS;
         const { length } = this.cluster.nodes;
-        this.report(length, length, `The change to ${wish} nodes failed. ${error.message}`);
+        this.report(length, length, `The change to ${desired} nodes failed. ${error.message}`);
       })
       .finally(() => this.change = null);
   }
 
   /** Each join is committed without waiting for the transfers of the one before. */
-  private async grow(members: readonly Member[], wish: number): Promise<void> {
+  private async grow(members: readonly Member[], desired: number): Promise<void> {
     const zones = members.map(({ zone }) => zone);
-    while (zones.length < wish && !this.stopping.signal.aborted) {
+    while (zones.length < desired && !this.stopping.signal.aborted) {
       const [zone] = zones.toSorted((a, b) => countOf(zones, a) - countOf(zones, b));
       await this.planAndCommit({ kind: "add", zone });
       zones.push(zone);
@@ -128,11 +128,11 @@ export class Autoscaler {
   }
 
   /** A decision that differs from the last one only in its percentages is not reported again. */
-  private report(nodes: number, wish: number, reason: string): void {
-    const gist = reason.replaceAll(/\d+%/g, "");
-    if (gist === this.lastReported || this.stopping.signal.aborted) return;
-    this.lastReported = gist;
-    this.onDecision({ at: Date.now(), nodes, wish, reason, dryRun: this.settings.dryRun });
+  private report(nodes: number, desired: number, reason: string): void {
+    const withoutFigures = reason.replaceAll(/\d+%/g, "");
+    if (withoutFigures === this.lastReported || this.stopping.signal.aborted) return;
+    this.lastReported = withoutFigures;
+    this.onDecision({ at: Date.now(), nodes, wish: desired, reason, dryRun: this.settings.dryRun });
   }
 }
 

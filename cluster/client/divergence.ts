@@ -115,11 +115,11 @@ function differingIn<P>(places: ReadonlyMap<P, Hashes>): Map<P, Hashes> {
 }
 
 /**
- * At most `most` of the ranges, from all over the ring. The same ones are chosen at the next look, so
+ * At most `count` of the ranges, from all over the ring. The same ones are chosen at the next look, so
  * that their leaves can be compared with this one.
  */
-function sampleOf(ranges: readonly number[], most: number): readonly number[] {
-  if (ranges.length <= most) return ranges;
+function sampleOf(ranges: readonly number[], count: number): readonly number[] {
+  if (ranges.length <= count) return ranges;
   const scattered = (range: number) => Math.imul(range + 1, 0x9e3779b1) >>> 0;
-  return ranges.toSorted((a, b) => scattered(a) - scattered(b)).slice(0, most);
+  return ranges.toSorted((a, b) => scattered(a) - scattered(b)).slice(0, count);
 }

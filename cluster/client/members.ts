@@ -38,7 +38,7 @@ export async function findMembers(
   urls: readonly string[],
   down: readonly string[] = [],
 ): Promise<Members> {
-  const answers: Answers = new Map(down.map((url) => [url, unwell(`${url} is not running`)]));
+  const answers: Answers = new Map(down.map((url) => [url, failed(`${url} is not running`)]));
   const askAll = (all: readonly string[]) =>
     Promise.all(all.map(async (url) => [url, await statusAt(client, url)] as const));
   for (const [url, answer] of await askAll(urls)) answers.set(url, answer);
@@ -55,7 +55,7 @@ export async function findMembers(
     if (unasked.size === 0) return clusterOf(answers);
     for (const [url, answer] of await askAll([...unasked])) {
       const belongs = answer instanceof ClusterError || isSameCluster(first[1], answer);
-      answers.set(url, belongs ? answer : unwell(`${url} is a node of another cluster`));
+      answers.set(url, belongs ? answer : failed(`${url} is a node of another cluster`));
     }
   }
 }
@@ -106,7 +106,7 @@ function clusterOf(answers: Answers): Members {
       if (found !== undefined) return { id, url: found[0], isLeaving, status: found[1] };
       const url = known[0] as string;
       const answer = answers.get(url) as NodeStatus | ClusterError;
-      const failure = answer instanceof ClusterError ? answer : unwell(`${url} is '${answer.id}'`);
+      const failure = answer instanceof ClusterError ? answer : failed(`${url} is '${answer.id}'`);
       return { id, url, isLeaving, failure };
     });
   const [first, ...others] = members.filter((member) => "status" in member);
@@ -139,6 +139,6 @@ export function noAnswer(failures: readonly ClusterError[]): ClusterError {
   return new ClusterError(kind, failures.length === 1 ? causes : `no member answers: ${causes}`);
 }
 
-function unwell(message: string): ClusterError {
+function failed(message: string): ClusterError {
   return new ClusterError("failed", message);
 }

@@ -3,7 +3,7 @@ import { versioning } from "../../../lib/dynamo/versions/versions.ts";
 import { formatShare, plural } from "../../../lib/text/format.ts";
 import { showProgress } from "../../progress.ts";
 import type { Access } from "../access.ts";
-import { report, say } from "../output.ts";
+import { log, report } from "../output.ts";
 import { ExportText, SETTINGS } from "./file_format.ts";
 import { writeOutput } from "./files.ts";
 import { RingReader } from "./ring_reader.ts";
@@ -14,7 +14,7 @@ export async function exportCluster(access: Access, { out }: { out: string }): P
   const { cluster, config } = status;
   // A node that another cluster claims is exported alone, which must not pass for that cluster's backup.
   if (members.length === 1 && !status.ready) {
-    say(...status.warnings.map((each) => `warning: ${each}`));
+    log(...status.warnings.map((each) => `warning: ${each}`));
   }
   const settings = SETTINGS.parse(config);
   const reader = new RingReader(access, members, versioning(settings.mode));
@@ -29,9 +29,9 @@ export async function exportCluster(access: Access, { out }: { out: string }): P
     await write(text.end(unreachable()));
   });
   const missed = unreachable();
-  say(...missed.map((id) => `warning: ${id} was not read completely: ${reader.missed.get(id)}`));
+  log(...missed.map((id) => `warning: ${id} was not read completely: ${reader.missed.get(id)}`));
   if (missed.length > 0) {
-    say(
+    log(
       `warning: only writes with W of ${missed.length + 1} or more are certain to be in the ` +
         `export (the cluster's W is ${config.w})`,
     );
@@ -39,7 +39,7 @@ export async function exportCluster(access: Access, { out }: { out: string }): P
   const result = { keys: text.keys, unreachable: missed };
   const line = `Exported ${plural(text.keys, "key")}${out === "-" ? "" : ` to ${out}`}.`;
   // Standard output may be taken by the data.
-  if (out === "-") say(access.isJson ? JSON.stringify(result) : line);
+  if (out === "-") log(access.isJson ? JSON.stringify(result) : line);
   else report(access.isJson, result, [line]);
   return 0;
 }

@@ -5,7 +5,7 @@ import { formatShare, plural } from "../../../lib/text/format.ts";
 import type { KeyVersions } from "../../../nodes/backup/messages.ts";
 import { showProgress } from "../../progress.ts";
 import type { Access } from "../access.ts";
-import { report, say } from "../output.ts";
+import { log, report } from "../output.ts";
 import { type End, ExportReader, type Head, SETTINGS } from "./file_format.ts";
 import { type Input, openInput } from "./files.ts";
 import { OwnerWriter } from "./owner_writer.ts";
@@ -21,13 +21,13 @@ export async function importCluster(access: Access, flags: { in: string }): Prom
   const settings = SETTINGS.parse((await access.members()).reached[0].status.config);
   using input = await openInput(flags.in);
   const { keys, unreachable } = await check(input, settings).catch(adding("Nothing was written"));
-  if (unreachable.length > 0) say(`warning: the export was made without ${unreachable.join(", ")}`);
+  if (unreachable.length > 0) log(`warning: the export was made without ${unreachable.join(", ")}`);
   // The members are asked again, as a large input takes long to arrive and to check.
   const writer = new OwnerWriter(access, await access.members(), settings.mode);
   await send(input, writer, keys)
     .catch(adding("The import is incomplete: remove the cause and run it again"));
   for (const [id, { keys, reason }] of writer.behind) {
-    say(`warning: ${id} lacks ${plural(keys, "key")} until it is repaired: ${reason}`);
+    log(`warning: ${id} lacks ${plural(keys, "key")} until it is repaired: ${reason}`);
   }
   const result = { keys, behind: [...writer.behind.keys()].sort() };
   report(access.isJson, result, [`Imported ${plural(keys, "key")}.`]);
@@ -43,19 +43,21 @@ function adding(sentence: string): (error: unknown) => never {
 
 async function check(input: Input, target: Settings): Promise<End> {
   const reader = new ExportReader(input.name);
-  let misfit: string | null = null;
+  let mismatch: string | null = null;
   let keys = 0;
   for await (const lines of reader.records(input.chunks())) {
-    for (const { record } of lines) misfit ??= siblingMisfit(record, reader.head as Head, target);
+    for (const { record } of lines) {
+      mismatch ??= siblingMismatch(record, reader.head as Head, target);
+    }
     keys += lines.length;
     showProgress(`checking: ${plural(keys, "key")}`);
   }
   const { mode } = reader.head as Head;
   if (mode !== target.mode) {
-    misfit = `${input.name} has the version mode ${mode}, and the cluster has ${target.mode}: ` +
+    mismatch = `${input.name} has the version mode ${mode}, and the cluster has ${target.mode}: ` +
       `import it into a cluster that was created with --mode ${mode}`;
   }
-  if (misfit !== null) throw new ClusterError("refused", misfit);
+  if (mismatch !== null) throw new ClusterError("refused", mismatch);
   return reader.end as End;
 }
 
@@ -63,7 +65,7 @@ async function check(input: Input, target: Settings): Promise<End> {
  * Merges between replicas can take a key past its own cluster's limits. Such a key must not keep a backup
  * from being restored, so only a lower limit refuses it.
  */
-function siblingMisfit(
+function siblingMismatch(
   { key, siblings }: KeyVersions,
   source: Settings,
   target: Settings,

@@ -15,12 +15,12 @@ export async function askMember<R extends `${"GET" | "POST"} /backup/records`>(
   question: Question<R>,
 ): Promise<NodeApi[R]["answer"] | ClusterError> {
   const answer = await access.ask(url, route, question).catch(asFailure);
-  const unwell = (text: string) => new ClusterError("failed", `${url} ${text}`);
+  const failed = (text: string) => new ClusterError("failed", `${url} ${text}`);
   if (!(answer instanceof ClusterError)) {
-    return answer.node === id ? answer : unwell(`is not ${id}`);
+    return answer.node === id ? answer : failed(`is not ${id}`);
   }
   if (answer.request?.code === "unauthorized") throw answer;
   return answer.request?.code === "not-found"
-    ? unwell("runs a release without export and import: upgrade it")
+    ? failed("runs a release without export and import: upgrade it")
     : answer;
 }

@@ -61,11 +61,11 @@ export class RingReader {
       if (performance.now() - progressAtMs > STALL_MS) {
         throw new ClusterError("failed", "members or keys move too often to be read: try again");
       }
-      const to = least(from + width, RING);
+      const to = min(from + width, RING);
       const hadMarks = this.marks.size > 0;
       const pages = await this.round(from, to, gapSinceMs !== null);
       if (pages === null) continue;
-      const end = pages.map(({ end }) => end === null ? RING : pointOf(end)).reduce(least, to);
+      const end = pages.map(({ end }) => end === null ? RING : pointOf(end)).reduce(min, to);
       const gap = gapIn(pages, from, end);
       if (gap !== null) {
         // A range has no complete owner for a moment while it moves or a member restarts.
@@ -185,7 +185,7 @@ export class RingReader {
 }
 
 const pointOf = (position: Position) => BigInt(`0x${position}`);
-const least = (a: bigint, b: bigint) => a < b ? a : b;
+const min = (a: bigint, b: bigint) => a < b ? a : b;
 
 /** The first position of the window that no member owns completely; null if there is none. */
 function gapIn(pages: readonly RecordPage[], from: bigint, end: bigint): Position | null {
