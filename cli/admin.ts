@@ -2,7 +2,7 @@
 import type { Command } from "commander";
 import { asFailure } from "../cluster/client/cluster_error.ts";
 import type { ActName, PlanFields } from "../lib/client/node_requests.ts";
-import { WEIGHT_MAX } from "../nodes/config/cluster_config_file.ts";
+import { WEIGHT_MAX } from "../lib/node_api/limits.ts";
 import { acceptLoss } from "./admin/accept_loss.ts";
 import { Access, addCommonFlags, type CommonFlags, exitCodeOf, nodeUrl } from "./admin/access.ts";
 import { exportCluster } from "./admin/backup/export.ts";

@@ -45,7 +45,6 @@ export interface InitialConfigOptions {
 
 export const NODES_DEFAULT = 5;
 export const NODES_MAX = 100;
-export { WEIGHT_MAX };
 
 /**
  * Makes the configuration of a new cluster, with members n1, n2, … at `urls`. Throws
