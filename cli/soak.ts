@@ -51,7 +51,7 @@ import { describe, describeFailedAct } from "./soak/report.ts";
 import { runSoak, type SoakOptions } from "../cluster/soak/run.ts";
 import { describeFaultMoment, describeLiveRun, runScenarioFile } from "./soak/scenario.ts";
 
-const say = (text: string) => writeAll(Deno.stderr, `${text}\n`);
+const log = (text: string) => writeAll(Deno.stderr, `${text}\n`);
 const print = (text: string) => writeAll(Deno.stdout, `${text}\n`);
 
 interface Options {
@@ -66,8 +66,8 @@ interface Options {
 const BESIDE_SCENARIO: readonly string[] = ["skipUnsupported", "history", "json"];
 
 function readOptions(): Options {
-  const count = (flags: string, description: string, most: number, preset: number) =>
-    new Option(flags, description).argParser(integer(1, most)).default(preset);
+  const count = (flags: string, description: string, max: number, preset: number) =>
+    new Option(flags, description).argParser(integer(1, max)).default(preset);
   const command = clusterFlags(
     userCommand("soak", "Kills, pauses and cuts off nodes under load, then looks for lost writes."),
   )
@@ -127,11 +127,11 @@ function readOptions(): Options {
       seed,
       settleMs: settleSeconds * 1_000,
       signal: untilAskedToEnd(),
-      onAct: (act, nodes, atMs) => say(`${formatSeconds(atMs)} ${act} ${nodes.join(", ")}`),
-      onFailedAct: (failure) => say(`FAIL ${describeFailedAct(failure)}`),
+      onAct: (act, nodes, atMs) => log(`${formatSeconds(atMs)} ${act} ${nodes.join(", ")}`),
+      onFailedAct: (failure) => log(`FAIL ${describeFailedAct(failure)}`),
       onHealing,
       onRound: ({ rounds, loadMs, operations: { acknowledged } }) =>
-        say(
+        log(
           `round ${rounds} ok: ${acknowledged} acknowledged writes in ${
             formatSeconds(loadMs)
           } of load`,
@@ -140,7 +140,7 @@ function readOptions(): Options {
   };
 }
 
-const onHealing = () => say("healed; waiting until all replicas are equal");
+const onHealing = () => log("healed; waiting until all replicas are equal");
 
 function actsIn(text: string): readonly Act[] {
   if (text === "all") return ACTS;
@@ -168,7 +168,7 @@ function nodeProgramIn(path: string | undefined, acts: readonly Act[]): string |
 }
 
 function sayFor(id: string, line: string): void {
-  say(`${id} | ${line}`);
+  log(`${id} | ${line}`);
 }
 
 /** The first Ctrl-C aborts the signal: the load ends and is verified. The second one exits. */
@@ -209,7 +209,7 @@ async function carryOut(
     onHealing,
     onOutput: sayFor,
     onFault: (fault, begins, atMs) =>
-      say(`${formatSeconds(atMs)} ${describeFaultMoment(fault, begins)}`),
+      log(`${formatSeconds(atMs)} ${describeFaultMoment(fault, begins)}`),
     ...(soak.signal === undefined ? {} : { signal: soak.signal }),
     ...(file === null ? {} : { historyListener: new HistoryExport(write) }),
   }).finally(() => file?.close());

@@ -70,10 +70,10 @@ export function requireRunnable({ nodes, spares, workload, order, capacity }: Sc
         `current value is ${JSON.stringify(capacity)}`,
     );
   }
-  const limit = (field: string, value: number, most: number) => {
-    if (value <= most) return;
+  const limit = (field: string, value: number, max: number) => {
+    if (value <= max) return;
     throw new ConfigError(
-      `${field} must be at most ${most} on real processes: current value is ${value}`,
+      `${field} must be at most ${max} on real processes: current value is ${value}`,
     );
   };
   limit("nodes", nodes.length, NODES_MAX);

@@ -43,7 +43,7 @@ export interface LiveRunOptions {
   readonly signal?: AbortSignal;
   readonly onFault?: (fault: Fault, begins: boolean, atMs: number) => void;
   readonly onHealing?: () => void;
-  /** Is told of every operation of the clients. */
+  /** Is called for every operation of the clients. */
   readonly historyListener?: HistoryListener;
   /** Called with each line that a node writes to stderr. */
   readonly onOutput?: (id: NodeId, line: string) => void;

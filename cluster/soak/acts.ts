@@ -2,7 +2,7 @@
 import { FAULT_NAMES, type FaultName } from "../../lib/simulation/faults/fault_aliases.ts";
 import { UNSUPPORTED } from "../faults/support.ts";
 
-/** Faults, which befall the nodes of a launched cluster. */
+/** Faults, which hit the nodes of a launched cluster. */
 const ABOUT_FAULTS = {
   kill: "kill -9 of one or two nodes",
   pause: "a node stops answering for a while",

@@ -1,11 +1,11 @@
 /**
- * A soak: real node processes under load while faults befall them. Then everything heals, and the disks
+ * A soak: real node processes under load while faults are injected. Then everything heals, and the disks
  * must contain all acknowledged writes.
  *
  * A long soak is a series of rounds, each with its own keys and its own check. So a lost write is found
  * within minutes, and neither memory nor disks grow with the duration.
  *
- * Faults befall a launched cluster. The acts of operators need nodes that were started by hand, so they
+ * Faults are injected into a launched cluster. The acts of operators need nodes that were started by hand, so they
  * get clusters of their own afterwards: one with `--join`, and one with `--peers`. The parts share the
  * time by their numbers of acts.
  */

@@ -1,5 +1,5 @@
 /**
- * Counts false suspicions: a node believes another one down although no act has befallen either of
+ * Counts false suspicions: a node believes another one down although no act has hit either of
  * them for a while. Soon after an act a suspicion is right, or late, because nodes also hear of it from
  * others. Suspicions in calm would mean that the failure detector flaps.
  */

@@ -9,20 +9,20 @@ import { parseLegs, SpecError } from "../../lib/random/latency.ts";
 import { wholeNumberIn } from "../../lib/whole_numbers.ts";
 
 /** Parses a flag's value as a whole number within bounds. */
-export function integer(least: number, most: number): (text: string) => number {
+export function integer(min: number, max: number): (text: string) => number {
   return (text) => {
-    const value = wholeNumberIn(text.replace(/^\+/, ""), least, most);
+    const value = wholeNumberIn(text.replace(/^\+/, ""), min, max);
     if (value !== undefined) return value;
-    throw new InvalidArgumentError(`It must be a whole number from ${least} to ${most}.`);
+    throw new InvalidArgumentError(`It must be a whole number from ${min} to ${max}.`);
   };
 }
 
 /** Parses a flag's value as a number within bounds. */
-export function decimal(least: number, most: number): (text: string) => number {
+export function decimal(min: number, max: number): (text: string) => number {
   return (text) => {
     const value = text.trim() === "" ? NaN : Number(text);
-    if (value >= least && value <= most) return value;
-    throw new InvalidArgumentError(`It must be a number from ${least} to ${most}.`);
+    if (value >= min && value <= max) return value;
+    throw new InvalidArgumentError(`It must be a number from ${min} to ${max}.`);
   };
 }
 

@@ -172,8 +172,8 @@ export type SettingOf<T> = {
 }[keyof ClusterConfig];
 
 /**
- * The least and the most of every number. R, W, PR and PW are also at most N. All are whole numbers
- * but `phiThreshold`, which must be above its least.
+ * The minimum and maximum of every number. R, W, PR and PW are also at most N. All are whole numbers
+ * but `phiThreshold`, which must be above its minimum.
  */
 export const CONFIG_BOUNDS: Readonly<Record<SettingOf<number>, readonly [number, number]>> = {
   n: [1, N_MAX],
