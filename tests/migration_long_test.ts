@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { assertOpensWhole, rowsOf, withLoneStore } from "./released_data.ts";
 import { PROJECT } from "./sources.ts";
 
-const KILLED = join(PROJECT, "nodes", "migration", "testing", "killed_migration.ts");
+const KILLED = join(PROJECT, "nodes", "storage", "migration", "testing", "killed_migration.ts");
 
 Deno.test("migration: it survives a kill at each of its steps, and keeps the old file", async () => {
   let rows: unknown[] = [];

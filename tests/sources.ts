@@ -56,6 +56,7 @@ function withoutComments(text: string): string {
 
 const STATIC_IMPORT =
   /^(?:import|export)\s+(?:type\s+)?((?:\w+\s*,?\s*)?(?:\{[^}]*\}|\*(?:\s+as\s+\w+)?)?)\s*from\s+"(\.[^"]+)"/gm;
+const BARE_IMPORT = /^import\s+"(\.[^"]+)"/gm;
 const LATE_IMPORT = /\bimport\("(\.[^"]+)"\)/g;
 const FILE_URL = /\bnew URL\(\s*"(\.[^"]*)",\s*import\.meta\.url/g;
 
@@ -72,7 +73,12 @@ export function importsOf({ path, code }: Source): Import[] {
     target: targetOf(specifier),
     names: null,
   }));
-  return [...fixed, ...late];
+  const bare = [...code.matchAll(BARE_IMPORT)].map(([, specifier = ""]) => ({
+    from: path,
+    target: targetOf(specifier),
+    names: [],
+  }));
+  return [...fixed, ...late, ...bare];
 }
 
 /** The imported names of `a, { b, type c as d }`; null for `*`. */

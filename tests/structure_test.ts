@@ -127,7 +127,10 @@ Deno.test("structure: the rules find violations in example files", () => {
     sourceOf("a.ts", 'import type { B } from "./b.ts";\nexport class A {}\n// import("./no.ts")'),
     sourceOf("b.ts", 'import c, { type A as D } from "./a.ts";\nexport type B = D;'),
     sourceOf("c.ts", "await imp" + 'ort("./d.ts");\nnew URL("./e.ts", import.meta.url);'),
-    sourceOf("d.ts", "export const lone = 1;\nexport default function d() {}"),
+    sourceOf(
+      "d.ts",
+      "imp" + 'ort "./e.ts";\n' + "export const lone = 1;\nexport default function d() {}",
+    ),
     sourceOf("e.ts", 'export { f } from "./b.ts";\nexport async function* unused() {}'),
   ];
   const imports = files.flatMap(importsOf);
@@ -135,6 +138,7 @@ Deno.test("structure: the rules find violations in example files", () => {
     ["a.ts", "b.ts", ["B"]],
     ["b.ts", "a.ts", ["default", "A"]],
     ["c.ts", "d.ts", null],
+    ["d.ts", "e.ts", []],
     ["e.ts", "b.ts", ["f"]],
   ]);
   assert.deepEqual(circlesIn(imports), [["a.ts", "b.ts"]]);

@@ -1,4 +1,6 @@
 /** Faults in words, for the list of active faults, the marks on the plots, and messages. */
+import type { Fault } from "../../lib/simulation/faults/faults.ts";
+import { faultSentence } from "../../lib/simulation/timeline/fault_sentence.ts";
 import type { FaultOrder } from "../api.ts";
 
 /** "n1 and n4 are cut off from each other", "every disk access of n3 takes 50 ms longer". */
@@ -18,7 +20,9 @@ export function describeFault(fault: FaultOrder): string {
     case "failing-disk":
       return `${percentOf(probability)} of the disk accesses of ${node} fail`;
     default:
-      return `messages ${linkOf(fault)} have the fault ${kind}`;
+      // The other link faults have the scenario's fields, and no ends.
+      return faultSentence({ how: "drop", ...fault } as unknown as Fault)
+        .replace("between nodes", () => linkOf(fault));
   }
 }
 

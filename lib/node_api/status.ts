@@ -1,6 +1,7 @@
 /** What a node reports about itself: `/status`, `/latencies`, `/health` and `/ready`. */
 import * as z from "zod";
 import type { Counters, PeerHealth } from "../dynamo/counters.ts";
+import type { MemberReport } from "../dynamo/health.ts";
 import type { RecoveryState } from "../dynamo/types/boot.ts";
 import type { ClusterConfig } from "../dynamo/types/config.ts";
 import { antiEntropyState } from "./anti_entropy.ts";
@@ -90,6 +91,11 @@ export const Status = z.object({
   claimed: flag("Whether a member of another cluster calls it, and that cluster lists it")
     .optional(),
 });
+
+// The verdicts of `health.ts` take a status as a report. Without these lines they would take a renamed
+// field for one that an older node leaves out.
+Status.shape satisfies Record<keyof MemberReport, z.ZodType>;
+recovery.shape satisfies Record<keyof MemberReport["recovery"], z.ZodType>;
 
 /** The status that a node of this release sends. */
 export type CurrentStatus = Required<Frozen<z.infer<typeof Status>>>;

@@ -368,12 +368,12 @@ Deno.test("a commit is refused after another change; invalid requests get a reas
     equal((await order("leave", { planId: late })).status, 404, "the plan is discarded");
     const refused = [
       ["leave", {}, /plan must be true, or planId must name a plan/],
-      ["leave", { plan: true }, /node must be a member's id: current value is missing/],
+      ["leave", { plan: true }, /node must be a node's id: current value is missing/],
       ["join", { plan: true, url: "n5" }, /url must be where the node listens/],
-      ["join", { plan: true, url: first, weight: -1 }, /a weight must be a number above 0/],
-      ["join", { plan: true, url: first, zone: "?" }, /a zone must be/],
+      ["join", { plan: true, url: first, weight: -1 }, /^weight must be a number above 0/],
+      ["join", { plan: true, url: first, zone: "?" }, /^zone must be/],
       ["leave", { planId: 7 }, /planId must be the id of a plan: current value is 7/],
-      ["leave", { planId: "x", node: "n2" }, /give planId alone/],
+      ["leave", { planId: "x", node: "n2" }, /unknown field 'node'.*planId alone/],
       ["leave", { plan: true, node: "n2", url: first }, /unknown field 'url'/],
     ] as const;
     for (const [act, body, reason] of refused) {

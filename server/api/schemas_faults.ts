@@ -7,7 +7,6 @@ import { type FaultName, kindsNamed } from "../../lib/simulation/faults/fault_al
 import { FAULT_KINDS, FAULTS, LINK_KINDS, readFault } from "../../lib/simulation/faults/faults.ts";
 import { Fields, ScenarioError } from "../../lib/simulation/scenario/fields.ts";
 import { suggestion } from "../../lib/text/suggestion.ts";
-
 import { ClusterParams, formatValue, numberFrom, oneOf, text } from "./schemas.ts";
 
 const node = text("node", 64).openapi({ description: "A node's id", example: "n1" });
@@ -39,16 +38,26 @@ function named<Name extends FaultName>(name: Name) {
   return z.enum([name, ...kindsNamed(name)]).transform(() => name);
 }
 
+const NOT_IN_ORDERS = ["from", "to", "atMs", "forMs"];
+
+/** Turns the list of a scenario's fields in the message into that of an order's fields. */
+function forOrders(message: string): string {
+  return message.replace(/(?<=known fields here are )[^:]*/, (names) => {
+    const own = names.split(", ").filter((name) => !NOT_IN_ORDERS.includes(name));
+    return [...own, ...Object.keys(link)].sort().join(", ");
+  });
+}
+
 const FurtherLinkFault = z.looseObject({ kind: z.enum(FURTHER_KINDS), ...link })
   .superRefine(({ node: _node, peer: _peer, direction: _direction, ...fields }, context) => {
     try {
-      for (const name of ["from", "to", "atMs", "forMs"].filter((name) => name in fields)) {
+      for (const name of NOT_IN_ORDERS.filter((name) => name in fields)) {
         new Fields("", fields).fail(name, "left out, as an order names a node and has no times");
       }
       readFault(new Fields("", { ...fields, atMs: 0, forMs: 0 }), []);
     } catch (error) {
       if (!(error instanceof ScenarioError)) throw error;
-      context.addIssue({ code: "custom", path: [error.field], message: error.message });
+      context.addIssue({ code: "custom", path: [error.field], message: forOrders(error.message) });
     }
   }).openapi({ description: "Has the fields of this kind in a scenario, without times and ends" });
 

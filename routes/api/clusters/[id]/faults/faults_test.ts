@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { ActiveFault, ClusterHistory } from "../../../../../contract/api.ts";
 import { LaunchError } from "../../../../../cluster/launcher/launcher.ts";
+import { describeFault } from "../../../../../contract/cluster/fault_words.ts";
 import { readFaults } from "../../../../../nodes/faults/fault_settings.ts";
 import { dashboardFixture } from "../../../../../tests/dashboard_fixture.ts";
 import { until } from "../../../../../tests/live_cluster.ts";
@@ -77,6 +78,12 @@ Deno.test("the scenario's names are orders too", async () => {
     ...["slow-disk", "slow-disk", "failing-disk", "full-disk", "cut", "cut", "duplicate"],
   ]);
 
+  await begin({ kind: "flapping", node: "n1", peer: "n2", periodMs: 2_000, downMs: 500 });
+  assert.equal(
+    describeFault((await active()).at(-1)!),
+    "messages between n1 and n2 are lost during 500 ms of every 2 s",
+  );
+
   const act = (name: string) => post(`/api/clusters/a/nodes/n2/${name}`, {});
   assert.match((await (await act("restore")).json()).detail, /keeps no copy of a disk$/);
   assert.match((await (await act("clog")).json()).detail, /it is a POST to faults$/);
@@ -124,7 +131,7 @@ for (
     [{ kind: "leave", node: "n1" }, "kind", /it changes the members/],
     [{ kind: "bandwidth", node: "n1" }, "bytesPerSecond", /^bytesPerSecond must be a whole/],
     [{ kind: "clog", node: "n1", forMs: 5 }, "forMs", /^forMs must be left out/],
-    [{ kind: "clog", node: "n1", id: 5 }, "id", /^id must be left out/],
+    [{ kind: "clog", node: "n1", id: 5 }, "id", /are direction, kind, legs, node, peer: /],
     [{ kind: "fire", node: "n1" }, "kind", /it is "fire"$/],
     [{ kind: "cut", node: "n9" }, "node", /^node must be one of n1, n2, n3, n4: it is 'n9'$/],
     [{ kind: "cut", node: "n1", peer: "n1" }, "peer", /^peer must be one of n2, n3, n4/],
