@@ -19,7 +19,8 @@ Deno.test("lost ranges: three of five nodes lose their disks", (t) =>
   withDirectory(async (volumes) => {
     let log = "";
     const onOutput = (id: string, line: string) => void (log += `${id} | ${line}\n`);
-    await withCluster({ nodes: 5, config: CONFIG, onOutput }, async (cluster) => {
+    // The story needs a range that n1 does not own, and one random ring in 60 has none.
+    await withCluster({ nodes: 5, config: CONFIG, seed: 1, onOutput }, async (cluster) => {
       const { run, json } = operatorOf(cluster);
       const { url } = cluster.node("n1");
       const statusOf = async (id: string) =>
