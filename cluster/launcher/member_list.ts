@@ -110,3 +110,23 @@ export function parseMemberList(text: string, path: string): MemberList {
 function isIds(value: unknown): value is NodeId[] {
   return Array.isArray(value) && value.every((id) => typeof id === "string");
 }
+
+/** The list and its file. A leave can end during a commit, so updates wait for each other. */
+export class StoredMemberList {
+  private last: Promise<void> = Promise.resolve();
+
+  constructor(
+    public current: MemberList,
+    private readonly write: (list: MemberList) => Promise<void>,
+  ) {}
+
+  /** Resolves when the changed list is stored. If that fails, the list stays as it was. */
+  update(change: (list: MemberList) => MemberList): Promise<void> {
+    const apply = async () => {
+      const changed = change(this.current);
+      await this.write(changed);
+      this.current = changed;
+    };
+    return this.last = this.last.then(apply, apply);
+  }
+}

@@ -5,6 +5,7 @@ import {
   type MemberList,
   nextId,
   parseMemberList,
+  StoredMemberList,
   withChange,
   withGone,
   withLeaving,
@@ -67,4 +68,19 @@ Deno.test("a damaged file is refused with the reason", () => {
 
 Deno.test("an id that a node of another launcher has is not used", () => {
   assert.equal(nextId(initial, INITIAL_MEMBER_LIST, ["n4", "n7", "alpha"]), "n8");
+});
+
+Deno.test("member list: updates at the same time are written in turn, and none is lost", async () => {
+  const steps: string[] = [];
+  const stored = new StoredMemberList(INITIAL_MEMBER_LIST, async () => {
+    steps.push("begin");
+    await Promise.resolve();
+    steps.push("end");
+  });
+  await Promise.all([
+    stored.update((list) => withGone(list, "n1")),
+    stored.update((list) => withLeaving(list, "n2")),
+  ]);
+  assert.deepEqual(steps, ["begin", "end", "begin", "end"]);
+  assert.deepEqual([stored.current.gone, stored.current.leaving], [["n1"], ["n2"]]);
 });

@@ -21,7 +21,7 @@ import { Decommissions } from "./decommissions.ts";
 import { JoiningNode } from "./joining_node.ts";
 import { LaunchError } from "./launch_error.ts";
 import {
-  type MemberList,
+  type StoredMemberList,
   withChange,
   withGone,
   withLeaving,
@@ -53,10 +53,9 @@ export interface ChangePlan
 export interface ChangingCluster {
   /** Members' processes. */
   nodes(): readonly NodeProcess[];
-  memberList(): MemberList;
+  /** The nodes to run, for this launcher and for a later one. */
+  readonly memberList: StoredMemberList;
   readonly client: ClusterClient;
-  /** Stores the list of nodes to run, for this launcher and for a later one. */
-  saveMemberList(memberList: MemberList): Promise<void>;
   /** A new process, not started, with an id that is not `taken`, a free port and an empty disk. */
   createJoiningNode(taken: readonly NodeId[]): Promise<SupervisedNode>;
   /** Whether to follow changes requested at the nodes, and end the processes of nodes that are gone. */
@@ -141,7 +140,7 @@ export class MembershipChanges {
 
   /** Continues what an earlier launcher began, and follows changes that others request. */
   resume(): void {
-    for (const id of this.cluster.memberList().leaving) this.decommissions.watch(id);
+    for (const id of this.cluster.memberList.current.leaving) this.decommissions.watch(id);
     if (this.cluster.followsMembers) this.watching = this.watch();
   }
 
@@ -241,7 +240,7 @@ export class MembershipChanges {
 
   /** A running member to send requests to. The one that goes may stop before the change is complete. */
   private memberToAsk(goes: NodeId | null): NodeAddress {
-    const { leaving } = this.cluster.memberList();
+    const { leaving } = this.cluster.memberList.current;
     const running = this.running().filter(({ id }) => id !== goes);
     const staying = running.find(({ id }) => !leaving.includes(id)) ?? running[0];
     if (staying !== undefined) return staying;
@@ -275,12 +274,12 @@ export class MembershipChanges {
     const { cluster } = this;
     const change = { act, goes, member };
     // Saved before the commit: if this launcher dies in between, the next one starts every member.
-    await cluster.saveMemberList(withChange(cluster.memberList(), change));
+    await cluster.memberList.update((list) => withChange(list, change));
     try {
       await this.client.commit(via, act, planId);
     } catch (error) {
       if (!await this.wasCommitted(error, plan)) {
-        await cluster.saveMemberList(withoutChange(cluster.memberList(), change));
+        await cluster.memberList.update((list) => withoutChange(list, change));
         throw error;
       }
     }
@@ -319,8 +318,8 @@ export class MembershipChanges {
       switch (memberStatusIn(view, id)) {
         case "leaving":
         case "left":
-          if (!cluster.memberList().leaving.includes(id)) {
-            await cluster.saveMemberList(withLeaving(cluster.memberList(), id));
+          if (!cluster.memberList.current.leaving.includes(id)) {
+            await cluster.memberList.update((list) => withLeaving(list, id));
           }
           this.decommissions.watch(id);
           break;
@@ -333,7 +332,7 @@ export class MembershipChanges {
   /** Ends the process of a node that has left or was removed. */
   private async forgetGone(id: NodeId): Promise<void> {
     const { cluster } = this;
-    await cluster.saveMemberList(withGone(cluster.memberList(), id));
+    await cluster.memberList.update((list) => withGone(list, id));
     // A leaving node may also have been removed, and its process ended already.
     if (cluster.nodes().some((node) => node.id === id)) await cluster.removeNode(id);
   }

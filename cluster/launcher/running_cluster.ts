@@ -14,7 +14,7 @@ import type { ClusterDirectory } from "./cluster_directory.ts";
 import { HOST } from "./cluster_ports.ts";
 import { LaunchError } from "./launch_error.ts";
 import type { LaunchOptions } from "./launch_options.ts";
-import { currentMembers, type MemberList, nextId } from "./member_list.ts";
+import { currentMembers, nextId, StoredMemberList } from "./member_list.ts";
 import {
   type ChangePlan,
   type ChangeRequest,
@@ -39,7 +39,7 @@ export class RunningCluster {
   /** Processes that are not members yet. Listeners are not told about them. */
   private readonly joiningNodes = new Set<NodeId>();
   private readonly changes: MembershipChanges;
-  private memberList: MemberList;
+  private readonly memberList: StoredMemberList;
   private closing: Promise<void> | null = null;
   /** Why some nodes of a cluster that started from its data are down. */
   readonly failures: string[] = [];
@@ -53,8 +53,11 @@ export class RunningCluster {
     private readonly spares: readonly Member[] = [],
   ) {
     this.client = new ClusterClient({ secretFile: directory.secretFile });
-    this.memberList = directory.storedMemberList;
-    const members = currentMembers(initialConfig.members, this.memberList);
+    this.memberList = new StoredMemberList(
+      directory.storedMemberList,
+      (list) => directory.writeMemberList(list),
+    );
+    const members = currentMembers(initialConfig.members, this.memberList.current);
     this.supervised = new Map(
       [...members, ...spares].map(({ id, url }) => [id, this.supervise(id, url)]),
     );
@@ -206,7 +209,7 @@ export class RunningCluster {
 
   private nextId(taken: readonly NodeId[]): NodeId {
     const others = [...this.spares.map(({ id }) => id), ...taken];
-    return nextId(this.initialConfig.members, this.memberList, others);
+    return nextId(this.initialConfig.members, this.memberList.current, others);
   }
 
   /** The progress of the changes. `left` is 0 once every range has its new owners. */
@@ -283,12 +286,8 @@ export class RunningCluster {
     const { directory, supervised } = this;
     return {
       nodes: () => this.nodes,
-      memberList: () => this.memberList,
+      memberList: this.memberList,
       client: this.client,
-      saveMemberList: async (memberList) => {
-        await directory.writeMemberList(memberList);
-        this.memberList = memberList;
-      },
       // A caller that passes spares is responsible for the membership.
       followsMembers: this.options.spares === undefined,
       createJoiningNode: async (taken) => {
