@@ -12,7 +12,7 @@ import { constants, getPriority, setPriority } from "node:os";
 import { stripVTControlCharacters } from "node:util";
 import { bypassProxyForLoopback } from "../nodes/http/loopback_proxy.ts";
 import { shareOfFreePorts } from "../nodes/system/ports.ts";
-import { chromium, DEVELOPMENT_LOCK, fetchPackages, PROJECT } from "./set_up.ts";
+import { chromium, DEVELOPMENT_LOCK, fetchBundler, fetchPackages, PROJECT } from "./set_up.ts";
 import {
   type Batch,
   countsOf,
@@ -99,6 +99,7 @@ async function main(): Promise<number> {
   const given = Deno.args.slice(suite === "quick" ? 0 : 1);
   const files = projectFiles().filter(isTest);
   await fetchPackages();
+  await fetchBundler();
   Deno.env.set("DENO_NO_UPDATE_CHECK", "1");
   if (suite !== "outside") Deno.env.set("CHROMIUM_PATH", await chromium());
   // Ctrl-C also reaches the tests. They stop what they have started, and this process waits for

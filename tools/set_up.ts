@@ -17,6 +17,15 @@ export async function fetchPackages(): Promise<void> {
   fail("Cannot download the development packages. They need a network once");
 }
 
+/**
+ * Deno downloads its bundler at the first use, and that can fail if two processes do it at once. If it
+ * fails here, the tests that bundle say why.
+ */
+export async function fetchBundler(): Promise<void> {
+  const bundle = 'await Deno.bundle({ entrypoints: ["lib/text/table.ts"], write: false })';
+  await run([Deno.execPath(), "eval", "--quiet", bundle]);
+}
+
 /** An installed Chromium. As root on a system like Debian, it installs the smallest one otherwise. */
 export async function chromium(): Promise<string> {
   const given = Deno.env.get("CHROMIUM_PATH");
