@@ -65,7 +65,8 @@ function withNewNode(declared: Command): void {
     .option("--zone <name>", "its zone");
 }
 
-verb("status", "show all members; exit with 1 unless the cluster is healthy", status);
+verb("status", "show all members; exit with 1 unless the cluster is healthy", status)
+  .option("--strict", "also exit with 1 if there is any warning");
 withNewNode(changeVerb("join", "let a waiting node join", (url) => ({ url })));
 changeVerb("leave <id>", "let a member hand its data over and leave", (node) => ({ node }));
 changeVerb("remove <id>", "remove a dead member", (node) => ({ node }))

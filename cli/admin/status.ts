@@ -30,7 +30,7 @@ interface Row {
   readonly warnings: readonly string[];
 }
 
-export async function status(access: Access): Promise<number> {
+export async function status(access: Access, flags: { readonly strict?: true }): Promise<number> {
   const found = await findMembers(access, access.urls).catch((error) => {
     // A script that reads the object gets one also when the whole cluster is down.
     const { kind, message } = asFailure(error);
@@ -66,7 +66,8 @@ export async function status(access: Access): Promise<number> {
     ...lossLines(loss),
     healthy ? "Healthy: all members are up and ready." : `Not healthy: ${faults.join(", ")}.`,
   ]);
-  return healthy ? 0 : EXIT_UNWELL;
+  const isWarned = nodes.some(({ warnings }) => warnings.length > 0);
+  return healthy && !(flags.strict && isWarned) ? 0 : EXIT_UNWELL;
 }
 
 /** Empty without a secret. Throws if no member accepts the secret. */

@@ -84,6 +84,7 @@ export const Status = z.object({
   counters: map(number()) as z.ZodType as z.ZodType<Counters>,
   memory: z.object({ rssBytes: number(), heapUsedBytes: number() }),
   warnings: z.array(text()),
+  warningCodes: z.array(text()).describe("The code of each warning, in the same order").optional(),
   clusterId: text("Tells this cluster from others with the same name").optional(),
   version: text("The version of the node's program").optional(),
   lostRanges: integer("Its ranges of which no owner has a disk that was ever complete").optional(),

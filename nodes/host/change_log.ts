@@ -133,7 +133,7 @@ export class ChangeLog {
     const [crowded] = siblingWarnings(this.node.config, replica.stats().crowdedKeys, true);
     if (crowded !== undefined) {
       this.crowdedAt = uptimeMs;
-      this.begin("siblings", crowded);
+      this.begin("siblings", crowded.text);
     } else if (uptimeMs - this.crowdedAt >= PAUSE_MS) {
       this.end("siblings", "no key has had many siblings for a minute");
     }
@@ -150,7 +150,7 @@ export class ChangeLog {
     if (length === 0) return this.end("loss", `no range of the node is lost: ${whyOver}`);
     if (!isNews) return;
     if (!this.since.has("loss")) this.since.set("loss", performance.now());
-    this.log.error(lossWarnings(loss).join(), { event: "loss-began" });
+    for (const { text } of lossWarnings(loss)) this.log.error(text, { event: "loss-began" });
   }
 
   private lookAtStorage(): void {

@@ -2,22 +2,22 @@
 import type { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import type { Warning } from "../../lib/node_api/warnings.ts";
 import { plural } from "../../lib/text/format.ts";
 
 /** Warns if a cluster of so many members keeps fewer copies than people would assume. */
-export function copyWarnings({ n, r, w }: ClusterConfig, members: number): string[] {
+export function copyWarnings({ n, r, w }: ClusterConfig, members: number): Warning[] {
   if (n === 1 && members > 1) {
-    return [
+    const text =
       `N is 1: each key is on only one of the ${members} members, and is lost with that member's ` +
-      "disk. N cannot change; for more copies, found a new cluster with --n 3",
-    ];
+      "disk. N cannot change; for more copies, found a new cluster with --n 3";
+    return [{ code: "single-copy", text }];
   }
   if (members >= n) return [];
   const failing = members < Math.max(r, w) ? `, and requests need R=${r} and W=${w} of them` : "";
-  return [
-    `N is ${n}, but the cluster has only ${plural(members, "member")}: ` +
-    `there are fewer than ${n} copies of each key${failing}. Add nodes with --join`,
-  ];
+  const text = `N is ${n}, but the cluster has only ${plural(members, "member")}: ` +
+    `there are fewer than ${n} copies of each key${failing}. Add nodes with --join`;
+  return [{ code: "too-few-members", text }];
 }
 
 /** Warns of keys with many siblings. Without `namesKeys`, it names none of them. */
@@ -25,14 +25,13 @@ export function siblingWarnings(
   { siblingsWarn }: ClusterConfig,
   crowded: readonly string[],
   namesKeys: boolean,
-): string[] {
+): Warning[] {
   if (crowded.length === 0) return [];
   const shown = crowded.slice(0, 3).map((key) => `'${key.slice(0, 60)}'`).join(", ");
   const examples = namesKeys ? `, for example ${shown}` : "";
-  return [
-    `${crowded.length} keys have ${siblingsWarn} siblings or more${examples}: ` +
-    "clients should send the context of their last read with each write",
-  ];
+  const text = `${crowded.length} keys have ${siblingsWarn} siblings or more${examples}: ` +
+    "clients should send the context of their last read with each write";
+  return [{ code: "many-siblings", text }];
 }
 
 /** Why the default quorums cannot be met for some key by the members that are `up`; null if they can. */

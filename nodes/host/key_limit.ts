@@ -11,6 +11,7 @@ import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import type { Boot } from "../../lib/dynamo/types/boot.ts";
 import type { ClientRequest } from "../../lib/dynamo/types/client_messages.ts";
 import { type DynamoError, refusal } from "../../lib/dynamo/types/errors.ts";
+import type { Warning } from "../../lib/node_api/warnings.ts";
 import type { NodeLog } from "../system/log.ts";
 import type { RecordStore } from "../storage/storage.ts";
 
@@ -35,23 +36,21 @@ export class KeyLimit {
     private readonly log?: Pick<NodeLog, "info" | "warn">,
   ) {}
 
-  get warnings(): string[] {
+  get warnings(): Warning[] {
     const keys = this.node.store.count();
     if (keys < WARNING_SHARE * this.keysMax) return [];
+    const holds = `the node holds ${keys} keys of at most ${this.keysMax}`;
     if (keys >= recordsMaxFor(this.keysMax)) {
-      return [
-        `the node holds ${keys} keys of at most ${this.keysMax}, and refuses new ones even from its ` +
-        "peers, so no transfer to it and no refill can end. Restart it with more memory or a " +
-        "higher --keys-max",
-      ];
+      const text = `${holds}, and refuses new ones even from its peers, so no transfer to it and ` +
+        "no refill can end. Restart it with more memory or a higher --keys-max";
+      return [{ code: "copies-refused", text }];
     }
-    const when = keys < this.keysMax ? "will soon refuse" : "refuses";
-    return [
-      `the node holds ${keys} keys of at most ${this.keysMax}, and ${when} new ones. ${WAY_OUT}`,
-    ];
+    return keys < this.keysMax
+      ? [{ code: "keys-near-limit", text: `${holds}, and will soon refuse new ones. ${WAY_OUT}` }]
+      : [{ code: "keys-at-limit", text: `${holds}, and refuses new ones. ${WAY_OUT}` }];
   }
 
-  /** Logs once each that the number of keys is near the limit, has reached it, fills the store, and is well below. */
+  /** Logs each change of the key count's state: near the limit, at it, full, or back to normal. */
   watch(): void {
     const share = this.node.store.count() / this.keysMax;
     if (this.toldShare > 0 && share < WARNING_SHARE - 0.1) {
@@ -62,7 +61,7 @@ export class KeyLimit {
     const reached = marks.find((mark) => share >= mark) ?? 0;
     if (reached <= this.toldShare) return;
     this.toldShare = reached;
-    for (const warning of this.warnings) this.log?.warn(warning, { event: "key-limit-began" });
+    for (const { text } of this.warnings) this.log?.warn(text, { event: "key-limit-began" });
   }
 
   /** Why the request is refused; false if it is not. A forwarded request has a `requestId`. */

@@ -139,7 +139,7 @@ Deno.test("key limit: a node whose store is full says once that transfers to it 
   const full = recordsMaxFor(100);
   for (keys of [100, full - 1, full, full + 1]) limit.watch();
   assert.deepEqual(lines.map((line) => line.includes("no transfer to it")), [false, true]);
-  assert.match(String(limit.warnings), /no transfer to it.*--keys-max/);
+  assert.match(limit.warnings[0].text, /no transfer to it.*--keys-max/);
 });
 
 Deno.test("key limit: the default follows the heap or the memory, whichever is scarcer", () => {

@@ -1,6 +1,7 @@
 /** What a node and `admin` say of lost ranges (`lib/dynamo/recovery/lost_ranges.ts`). */
 import type { Loss } from "../../lib/dynamo/health.ts";
 import type { Replica } from "../../lib/dynamo/replica.ts";
+import type { Warning } from "../../lib/node_api/warnings.ts";
 import { wordFor } from "../../lib/text/format.ts";
 
 /** The lost ranges among those that the node owns. It knows nothing of the others. */
@@ -31,10 +32,9 @@ export function waysOut({ waitingFor }: Loss): string {
 }
 
 /** Empty if none of the node's ranges is lost. */
-export function lossWarnings(loss: Loss): string[] {
+export function lossWarnings(loss: Loss): Warning[] {
   if (loss.starts.length === 0) return [];
-  return [
-    `the node owns ${extentOf(loss.starts.length, loss.share)} whose data is lost: no owner has ` +
-    `a disk that was ever complete. ${waysOut(loss)}`,
-  ];
+  const text = `the node owns ${extentOf(loss.starts.length, loss.share)} whose data is lost: no ` +
+    `owner has a disk that was ever complete. ${waysOut(loss)}`;
+  return [{ code: "ranges-lost", text }];
 }

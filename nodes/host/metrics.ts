@@ -15,6 +15,7 @@ import {
 } from "../../lib/deprecated_names.ts";
 import type { Counters } from "../../lib/dynamo/counters.ts";
 import type { Durations } from "../../lib/experiments/stats/latency_counts.ts";
+import { WARNING_CODES } from "../../lib/node_api/warnings.ts";
 import { VERSION } from "../system/version.ts";
 import { ownLoss } from "./loss.ts";
 import type { NodeService } from "./node_service.ts";
@@ -98,6 +99,14 @@ function addState(registry: Registry, service: NodeService): void {
   const { starts, share } = ownLoss(service.replica);
   gauge(registry, "dynamo_lost_ranges", "This node's ranges that are lost", starts.length);
   gauge(registry, "dynamo_lost_ring_ratio", "Their share of the ring, 0 to 1", share);
+  const warnings = new Gauge({
+    name: "dynamo_warnings",
+    help: "The warnings in /status, by code",
+    labelNames: ["code"],
+    registers: [registry],
+  });
+  for (const code of WARNING_CODES) warnings.set({ code }, 0);
+  for (const { code } of service.warnings(false)) warnings.inc({ code });
   new Gauge({
     name: "dynamo_build_info",
     help: "Always 1, with the versions of the node and of Deno",

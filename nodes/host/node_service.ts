@@ -12,6 +12,7 @@ import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { Member, MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import type { CurrentStatus } from "../../lib/node_api/status.ts";
+import type { Warning } from "../../lib/node_api/warnings.ts";
 import type { Legs } from "../../lib/random/latency.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { Faults } from "../faults/faults.ts";
@@ -65,7 +66,7 @@ interface ServiceOptions {
   readonly allowFaults?: boolean | undefined;
   readonly seed?: string | undefined;
   /** Warnings for the operator, for example that a file was set aside. */
-  readonly warnings?: (namesKeys: boolean) => readonly string[];
+  readonly warnings?: (namesKeys: boolean) => readonly Warning[];
   readonly contacts?: ContactListener;
   /** Called when the replica throws; the process should end. */
   readonly onDefect: (error: unknown) => void;
@@ -315,16 +316,31 @@ export class NodeService {
     return Math.round(performance.now() - this.startedAtMs);
   }
 
+  /** What needs attention at present. Without `namesKeys`, the texts name no key. */
+  warnings(namesKeys: boolean): Warning[] {
+    const { storageFailure, replica, config } = this;
+    const text = `the storage fails: ${storageFailure}`;
+    return [
+      ...storageFailure === null ? [] : [{ code: "storage-failing", text } as const],
+      ...lossWarnings(ownLoss(replica)),
+      ...this.keyLimit.warnings,
+      ...this.options.warnings?.(namesKeys) ?? [],
+      ...copyWarnings(config, this.members.length),
+      ...this.contacts.warnings,
+      ...siblingWarnings(config, replica.stats().crowdedKeys, namesKeys),
+    ];
+  }
+
   /** The answer to `GET /status`. Without `namesKeys`, its warnings name no key. */
   status(
     { namesKeys }: { readonly namesKeys: boolean } = { namesKeys: true },
   ): CurrentStatus {
     const { initialConfig, self, boot, replica, options } = this;
     const { keys, bytesOnDisk } = this.store.stats();
-    const { requestsInFlight, counters, crowdedKeys, hints, peers, antiEntropy } = replica.stats();
+    const { requestsInFlight, counters, hints, peers, antiEntropy } = replica.stats();
     const { offered, readsOfOthers, passedOn } = this.meter;
     const { rss, heapUsed } = Deno.memoryUsage();
-    const loss = ownLoss(replica);
+    const warnings = this.warnings(namesKeys);
     return withDeprecatedFields<CurrentStatus>({
       id: self.id,
       cluster: initialConfig.config.cluster,
@@ -340,7 +356,7 @@ export class NodeService {
       ringVersion: this.membership.ring.version,
       memberStatus: this.memberStatus,
       recovery: replica.recovery,
-      lostRanges: loss.starts.length,
+      lostRanges: replica.lostRanges.length,
       refusesCopies: this.store.refusesNewKeys || this.faults?.settings.disk.full === true,
       claimed: this.contacts.isClaimed,
       members: this.membership.entries().map(({ member, memberStatus }) =>
@@ -365,15 +381,8 @@ export class NodeService {
       faults: this.faults?.settings ?? null,
       counters: withDeprecatedFields(counters),
       memory: { rssBytes: rss, heapUsedBytes: heapUsed },
-      warnings: [
-        ...this.storageFailure === null ? [] : [`the storage fails: ${this.storageFailure}`],
-        ...lossWarnings(loss),
-        ...this.keyLimit.warnings,
-        ...options.warnings?.(namesKeys) ?? [],
-        ...copyWarnings(this.config, this.members.length),
-        ...this.contacts.warnings,
-        ...siblingWarnings(this.config, crowdedKeys, namesKeys),
-      ],
+      warnings: warnings.map(({ text }) => text),
+      warningCodes: warnings.map(({ code }) => code),
     });
   }
 

@@ -6,6 +6,7 @@ import { describeDownCause } from "../../lib/dynamo/gossip/down_cause.ts";
 import { type ClusterConfig, tunablePart } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { Observation } from "../../lib/dynamo/types/observations.ts";
+import type { Warning, WarningCode } from "../../lib/node_api/warnings.ts";
 import { commandLine } from "../../lib/text/command.ts";
 import type { NodeLog } from "../system/log.ts";
 import { type Envelope, type Handshake, type Introduction, shown } from "../rpc/messages.ts";
@@ -188,16 +189,22 @@ export class PeerContacts implements Handshake {
       "give it another --port";
   }
 
-  get warnings(): string[] {
+  get warnings(): Warning[] {
+    const warn = (code: WarningCode, text: string | null): Warning[] =>
+      text === null ? [] : [{ code, text }];
     const ofPeers = this.node.peerIds.flatMap((id) => {
       const { failure, isDown, logged, difference } = this.contactOf(id);
       // A peer that is down shows as such. One that is alive and cannot be called would not show.
       const isOneWay = !isDown && logged.size > 0;
       const isWarned = failure !== null && (isOneWay || REFUSAL.test(failure));
-      return [isWarned ? this.unreachable(id, failure) : null, difference];
+      return [
+        ...warn("peer-unreachable", isWarned ? this.unreachable(id, failure) : null),
+        ...warn("settings-differ", difference),
+      ];
     });
     this.forgetStrangers();
-    return [this.claim, ...ofPeers, ...this.strangers.keys()].filter((warning) => warning !== null);
+    const ofStrangers = [...this.strangers.keys()].flatMap((text) => warn("other-cluster", text));
+    return [...warn("claimed", this.claim), ...ofPeers, ...ofStrangers];
   }
 
   private judge(envelope: Envelope & Introduction): string | null {

@@ -29,12 +29,12 @@ function contactsOfN1(uptimeMs = 60_000) {
 Deno.test("a peer that is heard of but refuses connections is not reached again", () => {
   const { contacts, lines, failAndBeHeard } = contactsOfN1();
   for (let i = 0; i < 3; i++) failAndBeHeard("connection refused");
-  deepEqual(contacts.warnings, []);
+  deepEqual(textsOf(contacts), []);
   contacts.observe({ type: "call-failed", to: "n2", reason: "connection refused" } as Observation);
   const warning = "'n2' cannot be reached at http://b: connection refused";
-  deepEqual([lines, contacts.warnings], [[warning], [warning]]);
+  deepEqual([lines, textsOf(contacts)], [[warning], [warning]]);
   contacts.onCallee({ cluster: clusterConfig().cluster, sender: "n2" } as Envelope);
-  deepEqual([lines, contacts.warnings], [[warning, "'n2' is reached again"], []]);
+  deepEqual([lines, textsOf(contacts)], [[warning, "'n2' is reached again"], []]);
 });
 
 Deno.test("a silent peer is reached again when it answers, not when it is heard of", () => {
@@ -68,9 +68,9 @@ Deno.test("a peer that counts as up is told of once all calls to it keep failing
   equal(lines.length, 0);
   for (const step of [failLater, failLater]) step();
   const warning = "'n2' cannot be reached at http://b: calls are not answered";
-  deepEqual([lines, contacts.warnings], [[warning], [warning]]);
+  deepEqual([lines, textsOf(contacts)], [[warning], [warning]]);
   answer();
-  deepEqual([lines.length, contacts.warnings], [2, []]);
+  deepEqual([lines.length, textsOf(contacts)], [2, []]);
 });
 
 Deno.test("a member that serves keys without the token is warned of", () => {
@@ -78,7 +78,7 @@ Deno.test("a member that serves keys without the token is warned of", () => {
   const settings = { ...contacts.introduction().settings, requiresToken: false };
   contacts.onCaller({ protocol: 8, cluster: "dynamo", sender: "n2", incarnation: 1, settings });
   match(
-    contacts.warnings.join(),
+    textsOf(contacts).join(),
     /'n2' has other settings: requiresToken is false there and true here/,
   );
 });
@@ -108,7 +108,7 @@ Deno.test("a claim holds while the node has no peers and the members keep callin
   match(contacts.claim ?? "", /the cluster of http:..b lists 'n1' as a member/);
   equal(lines.length, 1);
   node.uptimeMs += 30_001;
-  deepEqual([contacts.claim, contacts.warnings], [null, []]);
+  deepEqual([contacts.claim, textsOf(contacts)], [null, []]);
 });
 
 Deno.test("a node with peers is claimed until its claimants are of its cluster, or silent", () => {
@@ -122,12 +122,16 @@ Deno.test("a node with peers is claimed until its claimants are of its cluster, 
     contacts.onClaim(`http://${sender}`);
   }
   deepEqual([contacts.isClaimed, contacts.claim], [true, null]);
-  match(contacts.warnings[0] ?? "", /If it is that one, .* If it is this one, leave this node/);
+  match(textsOf(contacts)[0] ?? "", /If it is that one, .* If it is this one, leave this node/);
   call("n3", "first");
-  deepEqual([contacts.isClaimed, contacts.warnings.length], [true, 1]);
+  deepEqual([contacts.isClaimed, textsOf(contacts).length], [true, 1]);
   call("n2", "first");
-  deepEqual([contacts.isClaimed, contacts.warnings], [false, []]);
+  deepEqual([contacts.isClaimed, textsOf(contacts)], [false, []]);
   contacts.onClaim("http://n2");
   node.uptimeMs += 30_001;
   equal(contacts.isClaimed, false);
 });
+
+function textsOf(contacts) {
+  return contacts.warnings.map(({ text }) => text);
+}

@@ -1,4 +1,5 @@
 /** One life of a node: it serves on an open store, as its setup says, until it is stopped. */
+import type { Warning } from "../../lib/node_api/warnings.ts";
 import type { Legs } from "../../lib/random/latency.ts";
 import { ChangeLog } from "../host/change_log.ts";
 import { type JoinAttributes, NodeService } from "../host/node_service.ts";
@@ -34,7 +35,7 @@ interface Life {
   readonly store: RecordStore;
   readonly setup: NodeSetup;
   readonly log: NodeLog;
-  readonly warnings: (namesKeys: boolean) => readonly string[];
+  readonly warnings: (namesKeys: boolean) => readonly Warning[];
   readonly onStranger: (url: string) => void;
   /** Called before the replica takes its first step. */
   readonly onService: (service: NodeService) => void;

@@ -1,6 +1,7 @@
 /** Opens a node's store. A damaged file gives way to an empty one only if peers can refill that. */
 import { basename } from "node:path";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
+import type { Warning } from "../../lib/node_api/warnings.ts";
 import { recordsMaxFor } from "../host/key_limit.ts";
 import { exists, outdatedFiles } from "../storage/disk/kv_file.ts";
 import { CACHE_BYTES_MAX, openStorage } from "../storage/open_storage.ts";
@@ -30,7 +31,7 @@ export interface NodeStore {
   /** Whether the store has just taken the place of a file that was set aside. */
   readonly isReplacement: boolean;
   /** For `/status`: files that were set aside and still exist, and records that are still damaged. */
-  readonly warnings: (namesKeys: boolean) => string[];
+  readonly warnings: (namesKeys: boolean) => Warning[];
 }
 
 /** A key that only an outdated file has was either deleted and reaped, or is the last copy. */
@@ -74,15 +75,18 @@ export async function openNodeStore(options: StoreOptions): Promise<NodeStore> {
       store,
       isReplacement: setAside.length > 0,
       warnings: (namesKeys) => [
-        ...earlier.filter(exists).map((path) =>
-          `an outdated store was set aside as ${path}. ${KEEP_OUTDATED}`
-        ),
-        ...setAside.filter(({ movedTo }) => exists(movedTo)).map((report) =>
-          describeReport(report, namesKeys)
-        ),
-        ...Iterator.from(store.unreadable?.() ?? []).take(WARNINGS_MAX).map((record) =>
-          describeReport({ kind: "record-unreadable", record }, namesKeys)
-        ),
+        ...earlier.filter(exists).map((path): Warning => ({
+          code: "outdated-store",
+          text: `an outdated store was set aside as ${path}. ${KEEP_OUTDATED}`,
+        })),
+        ...setAside.filter(({ movedTo }) => exists(movedTo)).map((report): Warning => ({
+          code: report.label === "outdated" ? "outdated-store" : "store-set-aside",
+          text: describeReport(report, namesKeys),
+        })),
+        ...Iterator.from(store.unreadable?.() ?? []).take(WARNINGS_MAX).map((record): Warning => ({
+          code: "record-unreadable",
+          text: describeReport({ kind: "record-unreadable", record }, namesKeys),
+        })),
       ],
     };
   } catch (error) {

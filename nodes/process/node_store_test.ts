@@ -11,7 +11,7 @@ const OPTIONS = { keysMax: 10, id: "n1", log, whyNoRefill: () => Promise.resolve
 async function warningsAtStart(kv: string, outdated?: string, isUnused = false): Promise<string[]> {
   const { store, warnings } = await openNodeStore({ ...OPTIONS, kv, outdated, isUnused });
   await store.close();
-  return warnings(true);
+  return warnings(true).map(({ text }) => text);
 }
 
 onFile.test("each start warns of an outdated file for as long as it exists", async (kv) => {
@@ -39,7 +39,7 @@ onFile.test("the warning of a damaged record ends with its repair", async (kv) =
   const { store, warnings } = await open();
   try {
     await store.load("k", position).catch(() => {});
-    match(warnings(true).join(), /^a record cannot be read/);
+    match(warnings(true)[0].text, /^a record cannot be read/);
     await store.store(recordFor("k", "repaired"), position);
     deepEqual(warnings(true), []);
   } finally {

@@ -135,7 +135,9 @@ function setUp(facts: StartFacts, id: NodeId, choice: Choice): NodeSetup {
     formerUrl,
     warnings: [
       ...choice.warning === undefined ? [] : [choice.warning],
-      ...member === undefined ? [] : copyWarnings(config, membership.peers.length + 1),
+      ...member === undefined
+        ? []
+        : copyWarnings(config, membership.peers.length + 1).map(({ text }) => text),
       ...addressWarnings(id, address, hasMoved ? formerUrl : null, flags.peers !== undefined),
       ...opensKv(facts) ? ["/kv has demanded a token, and is open to every client"] : [],
     ],

@@ -170,7 +170,7 @@ function describePlan(plan: MembershipPlan, service: NodeService): Plan {
     lost,
     balance,
     warnings: [
-      ...copyWarnings(service.config, Object.keys(balance.after).length),
+      ...copyWarnings(service.config, Object.keys(balance.after).length).map(({ text }) => text),
       ..."member" in act ? loopbackWarnings(act.member, service.members) : [],
     ],
   };

@@ -1,0 +1,28 @@
+/** The warnings of a node. Scripts and alerts go by the code; the text is for people, and may change. */
+
+/** docs/monitoring.md explains each. */
+export const WARNING_CODES = [
+  "storage-failing",
+  "record-unreadable",
+  "store-set-aside",
+  "outdated-store",
+  "ranges-lost",
+  "keys-near-limit",
+  "keys-at-limit",
+  "copies-refused",
+  "single-copy",
+  "too-few-members",
+  "peer-unreachable",
+  "settings-differ",
+  "other-cluster",
+  "claimed",
+  "many-siblings",
+] as const;
+
+export type WarningCode = typeof WARNING_CODES[number];
+
+export interface Warning {
+  readonly code: WarningCode;
+  /** One or more sentences, in lower case at the start and without the last full stop. */
+  readonly text: string;
+}
