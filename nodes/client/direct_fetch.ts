@@ -10,6 +10,7 @@ import http from "node:http";
 import https from "node:https";
 import { Readable } from "node:stream";
 import { type Fetch, NotConnected } from "../../lib/client/http.ts";
+import { explainTlsError } from "../system/certificate_dates.ts";
 
 /** Servers and firewalls drop idle connections, and a write on a dropped one is indeterminate. */
 const IDLE_MS = 4_000;
@@ -37,7 +38,11 @@ export function directFetch(ca: string | undefined): Fetch {
       // For example, Deno lacks a permission.
       throw new NotConnected(wordsOf(error as Error));
     }
-    return responseOf(await send(request, bytes, isSecure ? "secureConnect" : "connect"));
+    const explain = (error: Error) =>
+      error instanceof AggregateError || !isSecure
+        ? Promise.resolve(wordsOf(error))
+        : explainTlsError(error, request.host, +new URL(url).port || 443, signal ?? undefined);
+    return responseOf(await send(request, bytes, isSecure ? "secureConnect" : "connect", explain));
   };
 }
 
@@ -46,6 +51,7 @@ function send(
   request: http.ClientRequest,
   body: Uint8Array | undefined,
   connected: "connect" | "secureConnect",
+  explain: (error: Error) => Promise<string>,
 ): Promise<http.IncomingMessage> {
   return new Promise((resolve, reject) => {
     let isConnecting = true;
@@ -56,7 +62,9 @@ function send(
       isConnecting = socket.connecting;
       if (isConnecting) socket.once(connected, () => isConnecting = false);
     });
-    request.on("error", (error) => reject(isConnecting ? new NotConnected(wordsOf(error)) : error));
+    request.on("error", async (error) => {
+      reject(isConnecting ? new NotConnected(await explain(error)) : error);
+    });
     request.once("response", resolve);
     request.end(body);
   });

@@ -1,6 +1,8 @@
-import { doesNotMatch, match, throws } from "node:assert/strict";
+import { doesNotMatch, match, ok, throws } from "node:assert/strict";
 import type { ClientOptions } from "../../lib/client/mod.ts";
+import { openTlsFront } from "../process/tls_front.ts";
 import { CERT, KEY } from "../rpc/testing/certificates.ts";
+import { DAY_MS, makeCertificate } from "../rpc/testing/make_certificate.ts";
 import { DynamoClient } from "./mod.ts";
 
 Deno.test("client: a token or a CA that cannot work is refused, and is not shown", () => {
@@ -17,5 +19,32 @@ Deno.test("client: a token or a CA that cannot work is refused, and is not shown
       doesNotMatch((error as Error).message, /hidden|PRIVATE/);
       return error instanceof RangeError;
     });
+  }
+});
+
+Deno.test("client: a certificate out of date is called so, and no other is", async () => {
+  const ca = makeCertificate({ name: "ca" });
+  const old = makeCertificate({ name: "old", issuer: ca, isCa: true, endsInMs: -DAY_MS });
+  const ofOld = makeCertificate({ issuer: old });
+  const selfSigned = makeCertificate({ endsInMs: -DAY_MS });
+  const until = new Date(selfSigned.endsAtMs).toISOString().slice(0, 10);
+  const cases = [
+    [selfSigned, new RegExp(`certificate has expired \\(valid until ${until} `)],
+    [makeCertificate({ issuer: ca, endsInMs: -DAY_MS }), /certificate has expired/],
+    [{ ...ofOld, cert: ofOld.cert + old.cert }, /certificate has expired/],
+    [makeCertificate({ issuer: ca, startsInMs: DAY_MS }), /certificate is not yet valid/],
+    [makeCertificate({ issuer: makeCertificate({ name: "other" }) }), /unable to verify/],
+  ] as const;
+  for (const [tls, reason] of cases) {
+    // No handshake succeeds, so the proxy needs no server behind it.
+    const front = await openTlsFront(tls, "127.0.0.1", 0, { path: "unused" });
+    try {
+      const nodes = [`https://127.0.0.1:${front.port}`];
+      const result = await new DynamoClient({ nodes, ca: ca.cert + selfSigned.cert }).put("k", "v");
+      ok(result.outcome === "failed", JSON.stringify(result));
+      match(result.error.message, reason);
+    } finally {
+      await front.close();
+    }
   }
 });

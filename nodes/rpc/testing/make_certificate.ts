@@ -1,0 +1,75 @@
+/** For tests: X.509 certificates (RFC 5280) with any dates, made without `openssl`. */
+import { Buffer } from "node:buffer";
+import { generateKeyPairSync, randomBytes, sign } from "node:crypto";
+
+export const DAY_MS = 86_400_000;
+
+export interface TestCertificate {
+  readonly name: string;
+  /** PEM. */
+  readonly cert: string;
+  readonly key: string;
+  readonly endsAtMs: number;
+}
+
+interface CertificateOptions {
+  readonly name?: string;
+  /** Without it the certificate is self-signed, and a CA, as that of `openssl req -x509`. */
+  readonly issuer?: TestCertificate;
+  readonly isCa?: boolean;
+  readonly ip?: string;
+  /** From now. */
+  readonly startsInMs?: number;
+  readonly endsInMs?: number;
+}
+
+const [SEQUENCE, SET, BOOLEAN, INTEGER, BITS, OCTETS, OID, TEXT] = [48, 49, 1, 2, 3, 4, 6, 12];
+const [UTC_TIME, VERSION, EXTENSIONS, IP_ADDRESS] = [0x17, 0xa0, 0xa3, 0x87];
+
+function der(tag: number, ...parts: ArrayLike<number>[]): Buffer {
+  const content = Buffer.concat(parts.map((part) => Uint8Array.from(part)));
+  const { length } = content;
+  const size = length < 128
+    ? [length]
+    : length < 256
+    ? [0x81, length]
+    : [0x82, length >> 8, length];
+  return Buffer.concat([Uint8Array.from([tag, ...size]), content]);
+}
+
+const oid = (hex: string) => der(OID, Buffer.from(hex, "hex"));
+const ECDSA_WITH_SHA256 = der(SEQUENCE, oid("2a8648ce3d040302"));
+const commonName = (name: string) =>
+  der(SEQUENCE, der(SET, der(SEQUENCE, oid("550403"), der(TEXT, Buffer.from(name)))));
+const time = (atMs: number) =>
+  der(UTC_TIME, Buffer.from(new Date(atMs).toISOString().replace(/^..|[-T:]|\.\d+/g, "")));
+const extension = (id: string, ...content: Buffer[]) =>
+  der(SEQUENCE, oid(id), der(OCTETS, der(SEQUENCE, ...content)));
+
+export function makeCertificate(options: CertificateOptions = {}): TestCertificate {
+  const { name = "node", issuer, isCa = issuer === undefined, ip = "127.0.0.1" } = options;
+  const { startsInMs = -100 * DAY_MS, endsInMs = 365 * DAY_MS } = options;
+  const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+  const key = privateKey.export({ type: "pkcs8", format: "pem" }) as string;
+  const endsAtMs = Math.floor((Date.now() + endsInMs) / 1_000) * 1_000;
+  const extensions = [
+    extension("551d11", der(IP_ADDRESS, ip.split(".").map(Number))),
+    extension("551d13", ...isCa ? [der(BOOLEAN, [255])] : []),
+  ];
+  const signed = der(
+    SEQUENCE,
+    der(VERSION, der(INTEGER, [2])),
+    der(INTEGER, [1], randomBytes(8)),
+    ECDSA_WITH_SHA256,
+    commonName(issuer?.name ?? name),
+    der(SEQUENCE, time(Date.now() + startsInMs), time(endsAtMs)),
+    commonName(name),
+    publicKey.export({ type: "spki", format: "der" }),
+    der(EXTENSIONS, der(SEQUENCE, ...extensions)),
+  );
+  const signature = der(BITS, [0], sign("sha256", signed, issuer?.key ?? key));
+  const text = der(SEQUENCE, signed, ECDSA_WITH_SHA256, signature).toString("base64");
+  const lines = text.match(/.{1,64}/g)?.join("\n");
+  const cert = `-----BEGIN CERTIFICATE-----\n${lines}\n-----END CERTIFICATE-----\n`;
+  return { name, cert, key, endsAtMs };
+}
