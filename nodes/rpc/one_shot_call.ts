@@ -1,20 +1,33 @@
 /**
  * A single call to an address that may not belong to a member, or not to a node at all: the open
  * methods of `POST /rpc`. Members call each other over `PeerLink`s.
+ *
+ * The caller waits for the name lookup, and for a limited time at each later step. A call that it has
+ * given up goes on: if the answer comes after all, the link is slow, and the next call waits longer.
  */
 import { plainMessage } from "./attachments.ts";
 import { RpcCode } from "./messages.ts";
 import { RpcSession } from "./session.ts";
 import { isObject } from "../codec/validation.ts";
 
-/** How long to wait for the answer, in ms. */
-const ANSWER_MS = 5_000;
+/** How long to wait at a step, in ms, beyond twice the time of the last call. */
+const STEP_MS = 5_000;
+/** How long a call goes on that was given up, in ms. */
+const LATE_MS = 60_000;
+
+/** By URL: how long the last call took from its connection on, if it was answered, in ms. */
+const lastCalls = new Map<string, number>();
+/** The URLs to which a late call goes on. There is one such call at most for each. */
+const late = new Set<string>();
 
 interface OneShotCallOptions {
   readonly secret: string | null;
   /** Certificates to trust in addition to the system's, PEM. */
   readonly ca?: string | undefined;
+  /** A limit for the whole call, for a caller that can do without the answer. */
   readonly timeoutMs?: number;
+  /** For tests, in place of {@link STEP_MS}. */
+  readonly stepMs?: number;
 }
 
 /** Why there is no answer. The message is made to follow "Cannot …: ". */
@@ -35,28 +48,49 @@ export class OneShotCallError extends Error {
 export async function askNode(
   url: string,
   method: "initial-config" | "identify",
-  { secret, ca, timeoutMs = ANSWER_MS }: OneShotCallOptions,
+  options: OneShotCallOptions,
 ): Promise<Record<string, unknown>> {
-  let session: RpcSession | undefined;
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  try {
-    const answer = await new Promise<string>((resolve, reject) => {
-      const fail = (reason: string) => reject(new OneShotCallError(reason, opened.wasRefused));
-      timer = setTimeout(() => fail(`no answer within ${timeoutMs} ms`), timeoutMs);
-      const opened: RpcSession = new RpcSession({ url, secret, ca }, {
-        onWritable: () =>
-          opened.write([plainMessage(`{"jsonrpc":"2.0","id":1,"method":"${method}"}`)]),
-        onMessage: ({ text }) => resolve(text),
-        onClosing: () => {},
-        onEnd: fail,
-      });
-      session = opened;
-    });
-    return resultIn(answer);
-  } finally {
-    clearTimeout(timer);
-    session?.drop("done");
-  }
+  return resultIn(await answerTo(`{"jsonrpc":"2.0","id":1,"method":"${method}"}`, url, options));
+}
+
+/** How long the last call to this URL took, without its name lookup; 0 if it had no answer. */
+export function lastCallMs(url: string): number {
+  return lastCalls.get(url) ?? 0;
+}
+
+function answerTo(call: string, url: string, options: OneShotCallOptions): Promise<string> {
+  const { secret, ca, timeoutMs, stepMs = STEP_MS } = options;
+  const limitMs = timeoutMs ?? Math.round(stepMs + 2 * lastCallMs(url));
+  const { promise, resolve, reject } = Promise.withResolvers<string>();
+  let isLate = false;
+  const session: RpcSession = new RpcSession({ url, secret, ca }, {
+    onWritable: () => session.write([plainMessage(call)]),
+    onMessage: ({ text }) => {
+      lastCalls.set(url, performance.now() - session.startedAt - session.steps.lookupMs);
+      resolve(text);
+      session.drop("done");
+    },
+    onClosing: () => {},
+    onEnd: (reason) => {
+      clearTimeout(timer);
+      if (isLate) late.delete(url);
+      reject(new OneShotCallError(reason, session.wasRefused));
+    },
+  });
+  const check = (): void => {
+    const leftMs = timeoutMs === undefined ? limitMs - session.steps.waitedMs : 0;
+    if (leftMs > 0) return void (timer = setTimeout(check, leftMs));
+    // Joining nodes of earlier releases go by the end of this text.
+    const reason = `waiting for the ${session.steps.current}: no answer within ${limitMs} ms`;
+    reject(new OneShotCallError(reason, false));
+    if (timeoutMs === undefined) lastCalls.delete(url);
+    if (timeoutMs !== undefined || late.has(url)) return session.drop(reason);
+    isLate = true;
+    late.add(url);
+    timer = setTimeout(() => session.drop(reason), LATE_MS);
+  };
+  let timer = setTimeout(check, limitMs);
+  return promise;
 }
 
 function resultIn(answer: string): Record<string, unknown> {

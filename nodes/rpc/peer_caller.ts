@@ -5,6 +5,9 @@ import type { PeerReply, PeerRequest } from "../../lib/dynamo/types/peer_message
 /** Why calls to a member's former address fail. It says nothing about the new one. */
 export const ADDRESS_CHANGED = "the address is no longer used";
 
+/** Begins the reason if the peer's certificate is refused, or if the peer does not speak TLS. */
+export const TLS_FAILED = "TLS failed: ";
+
 /** How a call ended. */
 export type CallAnswer =
   | { readonly kind: "reply"; readonly reply: PeerReply }

@@ -12,6 +12,7 @@
  */
 import { IdTable } from "../../lib/dynamo/util/id_table.ts";
 import { bytesOf, charactersOf, type Message } from "./attachments.ts";
+import { Attempts } from "./attempts.ts";
 import { type CallAnswer, refuseCall } from "./peer_caller.ts";
 import { RpcSession, type SessionOptions } from "./session.ts";
 import type { MethodTraffic } from "./traffic.ts";
@@ -51,15 +52,16 @@ const BATCH_CHARACTERS_MAX = 262_144;
  */
 const CALLS_MAX = 50_000;
 const CHARACTERS_MAX = 128 * 1_048_576;
-/** If a session is silent for this long while calls are pending, a new one is tried. */
+/** If a session with pending calls is silent for this long and two round trips, a new one is tried. */
 const SILENCE_MS = 1_000;
-const CONNECT_MS = 1_000;
 const SWEEP_MS = 100;
 /** After a failed attempt to connect, calls wait this long and share the next attempt. */
 const RECONNECT_MS = 10;
 
 export class PeerLink {
+  /** The session that has opened, and takes new calls. */
   private session: RpcSession | null = null;
+  private readonly attempts = new Attempts(() => this.newSession());
   private queue: OutgoingCall[] = [];
   /** Of all calls without an answer. */
   private characters = 0;
@@ -103,8 +105,9 @@ export class PeerLink {
 
   /** Makes further calls on a new session. Those under way still get their answers. */
   renew(): void {
+    this.attempts.end();
     const { session } = this;
-    if (session === null) return;
+    if (session === null) return this.flushSoon();
     this.leave(session);
     session.retire();
   }
@@ -114,6 +117,7 @@ export class PeerLink {
     this.isClosed = true;
     clearTimeout(this.sweeper);
     clearTimeout(this.pause);
+    this.attempts.end();
     this.session?.drop(reason);
     for (const session of [...this.retired]) session.drop(reason);
     this.failQueued(reason, () => true);
@@ -136,7 +140,7 @@ export class PeerLink {
 
   private flush(): void {
     if (this.isClosed || this.pause !== undefined) return;
-    if (this.session === null && this.queue.length > 0) this.session = this.newSession();
+    if (this.session === null && this.queue.length > 0) this.attempts.tryAgain();
     const { session } = this;
     while (session !== null && session.isWritable && this.queue.length > 0) {
       const calls = this.takeBatch();
@@ -167,21 +171,26 @@ export class PeerLink {
     this.counters.sessions++;
     const session: RpcSession = new RpcSession(this.options, {
       onWritable: () => {
+        if (this.attempts.has(session)) {
+          this.session = session;
+          this.attempts.end(session);
+        }
         if (session === this.session) this.flush();
       },
       onMessage: (message) => this.onMessage(session, message),
       onClosing: () => this.leave(session),
       onEnd: (reason, undelivered) => {
-        const neverOpened = session.heardAt === -Infinity;
+        const wasAttempt = this.attempts.has(session);
         const wasCurrent = session === this.session;
         this.leave(session);
         this.retired.delete(session);
-        if (wasCurrent && neverOpened && !this.isClosed) {
+        if (wasAttempt) {
+          this.attempts.end();
           this.pause = setTimeout(() => this.resume(), RECONNECT_MS);
         }
         this.failPending(session, reason, undelivered);
         // Queued calls have certainly not arrived, as no session opened for them.
-        if (wasCurrent && (neverOpened || undelivered)) this.failQueued(reason, () => true);
+        if (wasAttempt || (wasCurrent && undelivered)) this.failQueued(reason, () => true);
       },
     });
     return session;
@@ -205,6 +214,7 @@ export class PeerLink {
     const call = this.pending.get(reply.id);
     if (call === undefined || call.session !== session) return;
     this.pending.take(reply.id);
+    session.roundTripMs = Math.min(session.roundTripMs, session.heardAt - call.sentAt);
     call.traffic.receivedBytes += bytesOf(message);
     this.finish(call, reply.answer);
   }
@@ -217,14 +227,13 @@ export class PeerLink {
   /** Fails late calls. It is coarse, because callers have timers of their own. */
   private sweep(): void {
     const now = performance.now();
-    this.failQueued("the peer could not be reached in time", (call) => call.deadline <= now);
+    const { slowStep } = this.attempts;
+    const cause = slowStep === null ? "" : `: waiting for the ${slowStep}`;
+    this.failQueued(
+      `the peer could not be reached in time${cause}`,
+      (call) => call.deadline <= now,
+    );
     this.sweepPending(now);
-    const { session } = this;
-    if (session?.state === "connecting" && now - session.startedAt > CONNECT_MS) {
-      // Tries again as long as calls are queued. Their deadlines still apply.
-      this.leave(session);
-      session.drop("the peer accepts connections but does not answer");
-    }
     this.flush();
     const isIdle = this.isClosed || this.queue.length + this.pending.size === 0;
     this.sweeper = isIdle ? undefined : setTimeout(() => this.sweepNextTurn(), SWEEP_MS);
@@ -240,8 +249,8 @@ export class PeerLink {
         continue;
       }
       waitedFor.add(session);
-      const isSilent = now - sentAt > SILENCE_MS && session !== null && session.heardAt < sentAt;
-      if (isSilent && session === this.session) session.retire();
+      if (session === null || session !== this.session || session.heardAt >= sentAt) continue;
+      if (now - sentAt > SILENCE_MS + 2 * session.roundTripMs) session.retire();
     }
     for (const session of [...this.retired]) {
       if (!waitedFor.has(session)) session.drop("the connection is no longer used");

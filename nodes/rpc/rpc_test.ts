@@ -280,7 +280,12 @@ Deno.test("calls that wait for a silent peer are bounded in bytes; further ones 
         )
       ),
     );
-    deepEqual(reasons.slice(0, 2), [1, 2].map((n) => `${n} the peer could not be reached in time`));
+    for (const n of [1, 2]) {
+      match(
+        reasons[n - 1] ?? "",
+        new RegExp(`^${n} the peer could not be reached in time: waiting`),
+      );
+    }
     match(
       reasons[2] ?? "",
       /^3 calls with 1048\d+ characters wait for the peer, and 134217728 may$/,

@@ -8,6 +8,7 @@ import { PROBLEM_TYPE_PREFIX } from "../http/problems.ts";
 import { type Message, MessageReader, piecesOf } from "./attachments.ts";
 import type { HeaderMap } from "./http2/hpack.ts";
 import { Http2Request, isWrongServer } from "./http2/request.ts";
+import type { Steps } from "./http2/steps.ts";
 import { ENVELOPE_HEADER, JSON_LINES, RPC_BYTES_MAX, RPC_PATH, RpcCode } from "./messages.ts";
 
 export interface SessionOptions {
@@ -43,6 +44,8 @@ export class RpcSession {
   /** When data last arrived from the peer, ms of `performance.now()`. */
   heardAt = -Infinity;
   readonly startedAt = performance.now();
+  /** The link's round trip is at most this: the time to open, or that of the fastest answer since. */
+  roundTripMs = Infinity;
   /** The session has ended for a reason that lasts, such as a wrong secret or certificate. */
   wasRefused = false;
   private readonly request: Http2Request;
@@ -75,6 +78,10 @@ export class RpcSession {
     });
   }
 
+  get steps(): Steps {
+    return this.request.steps;
+  }
+
   get isWritable(): boolean {
     return this.state === "open" && !this.isFull;
   }
@@ -97,6 +104,7 @@ export class RpcSession {
 
   private onOpen(): void {
     this.heardAt = performance.now();
+    this.roundTripMs = this.heardAt - this.startedAt;
     this.state = "open";
     this.listener.onWritable();
   }

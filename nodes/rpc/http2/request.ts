@@ -23,6 +23,7 @@ import {
 } from "./frames.ts";
 import { decodeHeaders, encodeHeaders, type HeaderMap, NO_DYNAMIC_TABLE } from "./hpack.ts";
 import { openSocket, TlsError } from "./socket.ts";
+import { Steps } from "./steps.ts";
 
 interface RequestOptions {
   /** `http://host:port/path`, or `https://…` for TLS. */
@@ -60,6 +61,7 @@ const WINDOW_BYTES = 16 * 1_048_576;
 const WINDOW_UPDATE_BYTES = WINDOW_BYTES / 4;
 
 export class Http2Request {
+  readonly steps = new Steps();
   private readonly closing = new AbortController();
   private isClosed = false;
   private writer: FrameWriter | null = null;
@@ -103,7 +105,8 @@ export class Http2Request {
 
   private async run(): Promise<void> {
     const { url, ca } = this.options;
-    const socket = await openSocket(url, ca, this.closing.signal);
+    const socket = await openSocket(url, ca, this.closing.signal, this.steps);
+    this.steps.begin("first answer");
     const writer = this.writer = new FrameWriter(socket, () => {
       if (!this.isClosed) this.listener.onWritten();
     });
@@ -183,6 +186,7 @@ export class Http2Request {
     if (this.isOpen) return;
     writer.send(headersFrame(this.options));
     this.isOpen = true;
+    this.steps.onOpen(this.options.url);
     this.listener.onOpen();
   }
 

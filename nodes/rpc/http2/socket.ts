@@ -1,4 +1,8 @@
 /** A TCP connection without Nagle's algorithm, with or without TLS. */
+import { explainTlsError } from "../../system/certificate_dates.ts";
+import { addressesOf, needsLookup, notFound } from "../../system/host_lookup.ts";
+import { TLS_FAILED } from "../peer_caller.ts";
+import type { Steps } from "./steps.ts";
 
 export interface Socket {
   /** Reads until the connection ends; rejects if it breaks. `data` may change once `onData` has returned. */
@@ -17,6 +21,17 @@ type Trusted = (tls: typeof import("node:tls")) => string[] | undefined;
 
 /** A read takes at most so many bytes. A node has such a buffer for each peer. */
 const READ_BYTES = 32_768;
+/** How long an address has before the host's next one is tried beside it, in ms (RFC 8305). */
+const HEAD_START_MS = 250;
+
+/** One address of a server. */
+interface Target {
+  readonly hostname: string;
+  readonly address: string;
+  readonly port: number;
+  readonly steps: Steps;
+  readonly signal: AbortSignal;
+}
 
 /**
  * Connects to `http://host:port`, or with TLS to `https://host:port`. `ca`: certificates to trust in
@@ -26,25 +41,50 @@ export async function openSocket(
   url: URL,
   ca: string | undefined,
   signal: AbortSignal,
+  steps: Steps,
 ): Promise<Socket> {
   const hostname = url.hostname.replace(/^\[(.*)\]$/, "$1");
-  if (url.protocol === "https:") {
-    const open = (trusted: Trusted) => openTls(hostname, +url.port || 443, trusted, signal);
-    if (!ca) return await open(() => undefined);
-    // The system's roots are parsed for each connection, which then takes 32 ms of CPU time and not 3.
-    return await open(() => [ca]).catch((error) => {
-      if (!(error instanceof TlsError)) throw error;
-      return open((tls) => [...usualRoots(tls), ca]);
-    });
-  }
-  const connection = await Deno.connect({ hostname, port: +url.port || 80, signal }).catch(
-    (error) => {
-      // Deno's message does not say which name it could not find.
-      throw /lookup address/.test(error.message)
-        ? new Error(`the host ${hostname} was not found`)
-        : error;
-    },
-  );
+  const hasTls = url.protocol === "https:";
+  const port = +url.port || (hasTls ? 443 : 80);
+  const found = needsLookup(hostname) ? await addressesOf(hostname) : [{ address: hostname }];
+  steps.begin("TCP connect");
+  return await openFirst(found.map(({ address }) => address), signal, (address, signal) => {
+    const target = { hostname, address, port, steps, signal };
+    return hasTls ? openTrusted(target, ca) : openPlain(target);
+  });
+}
+
+/** The first connection that opens. A slow address is not given up for the next, which may not work. */
+async function openFirst(
+  [first = "", ...rest]: readonly string[],
+  signal: AbortSignal,
+  open: (address: string, signal: AbortSignal) => Promise<Socket>,
+): Promise<Socket> {
+  signal.throwIfAborted();
+  if (rest.length === 0) return await open(first, signal);
+  const [one, others] = [new AbortController(), new AbortController()];
+  closeOn(signal, () => [one, others].forEach((each) => each.abort()));
+  const opening = open(first, one.signal);
+  const later = new Promise((resolve) => {
+    setTimeout(resolve, HEAD_START_MS);
+    opening.catch(resolve);
+  });
+  const { socket, loser } = await Promise.any([
+    opening.then((socket) => ({ socket, loser: others })),
+    later.then(() => openFirst(rest, others.signal, open))
+      .then((socket) => ({ socket, loser: one })),
+  ]).catch(({ errors }: AggregateError) => {
+    throw errors.find((error) => error instanceof TlsError) ?? errors[0];
+  });
+  loser.abort();
+  return socket;
+}
+
+async function openPlain({ hostname, address, port, signal }: Target): Promise<Socket> {
+  const connection = await Deno.connect({ hostname: address, port, signal }).catch((error) => {
+    // Deno's message does not say which name it could not find.
+    throw /lookup address/.test(error.message) ? notFound(hostname) : error;
+  });
   closeOn(signal, () => connection.close());
   connection.setNoDelay(true);
   return {
@@ -58,25 +98,42 @@ export async function openSocket(
   };
 }
 
+async function openTrusted(target: Target, ca: string | undefined): Promise<Socket> {
+  // The system's roots are parsed for each connection, which then takes 32 ms of CPU time and not 3.
+  const choices: Trusted[] = ca
+    ? [() => [ca], (tls) => [...usualRoots(tls), ca]]
+    : [() => undefined];
+  let refusal = new Error();
+  for (const trusted of choices) {
+    try {
+      return await openTls(target, trusted);
+    } catch (error) {
+      if (!(error instanceof TlsError)) throw error;
+      refusal = error.cause as Error;
+    }
+  }
+  const { hostname, port, signal } = target;
+  throw new TlsError(TLS_FAILED + await explainTlsError(refusal, hostname, port, signal));
+}
+
 /** With `node:tls`, because `Deno.startTls` refuses the usual self-signed certificate, which is its own CA. */
 async function openTls(
-  host: string,
-  port: number,
+  { hostname, address, port, steps, signal }: Target,
   trusted: Trusted,
-  signal: AbortSignal,
 ): Promise<Socket> {
   const [{ isIP }, tls] = await Promise.all([
     import("node:net"),
     import("node:tls"),
   ]);
-  const servername = isIP(host) === 0 ? host : undefined;
+  const servername = isIP(hostname) === 0 ? hostname : undefined;
   const socket = tls.connect({
-    host,
+    host: address,
     port,
     ca: trusted(tls),
     servername,
     ALPNProtocols: ["h2"],
   });
+  socket.once("connect", () => steps.begin("TLS handshake"));
   const closed = new Promise<void>((resolve, reject) =>
     socket.on("error", reject).on("close", () => resolve())
   );
@@ -85,7 +142,7 @@ async function openTls(
     .catch((error) => {
       // The system's codes, such as ECONNRESET or EAI_AGAIN, are those of the network.
       const isOfNetwork = "syscall" in error || /^E(?!RR_|PROTO)[A-Z]+$/.test(error.code);
-      throw isOfNetwork ? error : new TlsError(error.message);
+      throw isOfNetwork ? error : new TlsError(error.message, { cause: error });
     });
   socket.setNoDelay(true);
   return {
