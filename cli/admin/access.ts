@@ -1,15 +1,25 @@
 /** How `admin` reaches a cluster: the flags of all verbs, and the client that they describe. */
 import { type Command, InvalidArgumentError } from "commander";
-import { ClusterClient } from "../../cluster/client/cluster_client.ts";
+import { ClusterClient, type NodeAddress } from "../../cluster/client/cluster_client.ts";
 import { ClusterError } from "../../cluster/client/cluster_error.ts";
 import { readCa, readCredential, requireSecret } from "../../cluster/client/credentials.ts";
 import { findMembers, type Members } from "../../cluster/client/members.ts";
+import type { Question } from "../../lib/client/node_requests.ts";
+import type { NodeApi } from "../../lib/node_api/routes.ts";
+import { formatSeconds } from "../../lib/text/format.ts";
 import { directFetch } from "../../nodes/client/direct_fetch.ts";
+import {
+  addressesOf,
+  mayLookUp,
+  needsLookup,
+  socketLookup,
+} from "../../nodes/system/host_lookup.ts";
 import { EXIT_REFUSED, integer, items, timed } from "../options.ts";
 
 /** The exit code if a check fails or the cluster is not well. */
 export const EXIT_UNWELL = 1;
 const TIMEOUT_MS = 5_000;
+const SLOW_LOOKUP_MS = 1_000;
 
 export function exitCodeOf({ kind }: ClusterError): number {
   return kind === "refused" ? EXIT_REFUSED : EXIT_UNWELL;
@@ -33,7 +43,7 @@ export function addCommonFlags(command: Command): Command {
     .option("--ca <file>", "the certificates to trust, as PEM (default: those of the system)")
     .option(
       "--timeout <ms>",
-      `how long a node may take to answer (default: ${TIMEOUT_MS})`,
+      `how long a node may take to answer, after its name is resolved (default: ${TIMEOUT_MS})`,
       timed(integer(1, 3_600_000)),
     )
     .option("--json", "print the result as JSON");
@@ -56,6 +66,8 @@ export class Access extends ClusterClient {
   readonly urls: readonly string[];
   readonly isJson: boolean;
   readonly secret: string | undefined;
+  /** The host names whose addresses are known. */
+  readonly #resolved = new Set<string>();
 
   /** Throws {@link ClusterError} for flags or files that cannot be used. */
   constructor({ url, secretFile, ca, timeout = TIMEOUT_MS, json = false }: CommonFlags) {
@@ -63,10 +75,33 @@ export class Access extends ClusterClient {
       throw new ClusterError("refused", "--url must name a node, such as http://127.0.0.1:9101");
     }
     const secret = readCredential("secret", secretFile);
-    super({ secret, fetch: directFetch(readCa(ca)), timeoutMs: timeout, namesByUrl: true });
+    const fetch = directFetch(readCa(ca), mayLookUp() ? socketLookup : undefined);
+    super({ secret, fetch, timeoutMs: timeout, namesByUrl: true });
     this.urls = url;
     this.isJson = json;
     this.secret = secret;
+  }
+
+  /** The first lookup of a name has the resolver's time limits, and not that of the request. */
+  override async ask<R extends keyof NodeApi>(
+    node: string | NodeAddress,
+    route: R,
+    question?: Question<R>,
+  ): Promise<NodeApi[R]["answer"]> {
+    const url = typeof node === "string" ? node : node.url;
+    const host = URL.parse(url)?.hostname;
+    if (host !== undefined && !this.#resolved.has(host) && needsLookup(host)) {
+      const startedAtMs = performance.now();
+      await addressesOf(host).catch(() => {
+        throw new ClusterError("failed", `${url} is unreachable: its name is not known`);
+      });
+      this.#resolved.add(host);
+      const tookMs = performance.now() - startedAtMs;
+      if (tookMs >= SLOW_LOOKUP_MS) {
+        console.error(`warning: the name lookup of ${host} took ${formatSeconds(tookMs)}`);
+      }
+    }
+    return await super.ask(node, route, question);
   }
 
   /** Finds the members, for a verb that cannot work without the secret. */

@@ -8,6 +8,7 @@
 import { Buffer } from "node:buffer";
 import http from "node:http";
 import https from "node:https";
+import type { LookupFunction } from "node:net";
 import { Readable } from "node:stream";
 import { type Fetch, NotConnected } from "../../lib/client/http.ts";
 import { explainTlsError } from "../system/certificate_dates.ts";
@@ -15,10 +16,19 @@ import { explainTlsError } from "../system/certificate_dates.ts";
 /** Servers and firewalls drop idle connections, and a write on a dropped one is indeterminate. */
 const IDLE_MS = 4_000;
 
-/** `ca`: the certificates to trust in place of the system's. Idle connections keep no program alive. */
-export function directFetch(ca: string | undefined): Fetch {
+/**
+ * `ca`: the certificates to trust in place of the system's. `lookup` takes the place of the resolver.
+ * Idle connections keep no program alive.
+ */
+export function directFetch(ca: string | undefined, lookup?: LookupFunction): Fetch {
   // Without `proxyEnv`, Deno's agents obey NODE_USE_ENV_PROXY.
-  const pooling = { keepAlive: true, timeout: IDLE_MS, noDelay: true, proxyEnv: {} };
+  const pooling = {
+    keepAlive: true,
+    timeout: IDLE_MS,
+    noDelay: true,
+    proxyEnv: {},
+    ...lookup && { lookup },
+  };
   const plain = new http.Agent(pooling);
   const secure = new https.Agent(ca === undefined ? pooling : { ...pooling, ca });
   return async (url, { method = "GET", headers, body, signal }) => {

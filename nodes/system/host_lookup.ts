@@ -6,6 +6,7 @@
  * callers share one lookup of a name, and the name's last addresses serve while the lookup is slow.
  */
 import type { LookupAddress } from "node:dns";
+import type { LookupFunction } from "node:net";
 
 /** How long callers wait for a lookup if they can use the last addresses instead, in ms. */
 const SLOW_MS = 250;
@@ -20,13 +21,22 @@ export function addressesOf(hostname: string): Promise<LookupAddress[]> {
   return shared;
 }
 
-/**
- * Whether the host is a name that {@link addressesOf} should look up. A process that may only call
- * certain names may not call their addresses, and leaves the lookup to the connection.
- */
+/** {@link addressesOf} for the sockets of `node:net`. */
+export const socketLookup: LookupFunction = (hostname, { all }, done) => {
+  addressesOf(hostname).then(
+    (found) => all ? done(null, found) : done(null, found[0]?.address ?? "", found[0]?.family),
+    (error) => done(error, []),
+  );
+};
+
+/** A process that may only call certain names may not call their addresses. Its connections look them up. */
+export function mayLookUp(): boolean {
+  return Deno.permissions.querySync({ name: "net" }).state === "granted";
+}
+
+/** Whether the host is a name, and {@link addressesOf} may be asked for it. */
 export function needsLookup(hostname: string): boolean {
-  return !/^[\d.]+$|:/.test(hostname) &&
-    Deno.permissions.querySync({ name: "net" }).state === "granted";
+  return !/^[\d.]+$|:/.test(hostname) && mayLookUp();
 }
 
 export function notFound(hostname: string): Error {
