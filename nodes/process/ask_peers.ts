@@ -22,7 +22,7 @@ interface Credentials {
   readonly timeoutMs?: number;
 }
 
-/** How long to wait for a node that may not be running, in ms. */
+/** How long a member that can start without an answer waits for one, in ms. */
 export const IDENTIFY_MS = 1_000;
 
 export async function askCluster(url: string, credentials: Credentials): Promise<PeerAnswer> {
@@ -63,9 +63,7 @@ export async function askClusterOf(
 /** Null if no node answers at the address. */
 export async function identityAt(url: string, credentials: Credentials): Promise<Identity | null> {
   try {
-    return parseIdentity(
-      await askNode(url, "identify", { ...credentials, timeoutMs: IDENTIFY_MS }),
-    );
+    return parseIdentity(await askNode(url, "identify", credentials));
   } catch (error) {
     if (error instanceof OneShotCallError) return null;
     throw error;

@@ -17,7 +17,7 @@ import type { NodeApi, Shape } from "../../lib/node_api/routes.ts";
 import type { JoinAttributes } from "../host/node_service.ts";
 import { post } from "../rpc/http2/post.ts";
 import { isWrongServer } from "../rpc/http2/request.ts";
-import { askNode } from "../rpc/one_shot_call.ts";
+import { askNode, lastCallMs } from "../rpc/one_shot_call.ts";
 import { askCluster } from "./ask_peers.ts";
 import { membershipIn } from "./cluster_choice.ts";
 import type { NodeLog, RunningNode } from "./node.ts";
@@ -127,8 +127,10 @@ async function planAndCommit(
       isServerWrong = isWrongServer(error);
       throw error;
     });
+  // Over a slow link, this request and the member's call to this node each take about one call's time.
+  const timeoutMs = CHANGE_TIMEOUT_MS + 4 * lastCallMs(join);
   const ask = (body: NodeApi["POST /membership/join"]["body"]) =>
-    askRoute(join, "POST /membership/join", { body, secret, timeoutMs: CHANGE_TIMEOUT_MS }, send);
+    askRoute(join, "POST /membership/join", { body, secret, timeoutMs }, send);
   const onPlan = (plan: Shape<"Plan">) => {
     if (isNew("plan")) {
       log.info(`joining the cluster of ${join} as '${id}' at ${fields.url}: ${describe(plan)}`);
@@ -167,6 +169,13 @@ function passingCause(error: NodeError): string | null {
   if (message.endsWith("which is not a member itself")) return "is not a member";
   // On a busy machine, the member's call to this node can be late.
   if (/no answer within \d+ ms$/.test(message)) return "has no answer from this node";
+  // A new machine or pod starts before the name servers know it. Earlier releases say getaddrinfo.
+  if (/the host \S+ was not found$|getaddrinfo/.test(message)) {
+    return "cannot resolve this node's name yet";
+  }
+  if (/No route to host|is unreachable|E(HOST|NET)UNREACH/.test(message)) {
+    return "has no route to this node yet";
+  }
   return isPassingStatus(status) && code !== "removed" ? "is not ready" : null;
 }
 

@@ -76,6 +76,19 @@ Deno.test("the admission goes on if the member's call to the node was late", asy
   deepEqual(await joinWith([late, plan, plan]), ["has no answer from this node", "N is 1"]);
 });
 
+Deno.test("the admission waits until the member can resolve and route to the node's name", async () => {
+  const answers = [
+    ["the host n2.test was not found", "cannot resolve this node's name yet"],
+    ["getaddrinfo EAI_AGAIN n2.test", "cannot resolve this node's name yet"],
+    ["No route to host (os error 113)", "has no route to this node yet"],
+    ["waiting for the TCP connect: no answer within 5000 ms", "has no answer from this node"],
+  ];
+  await Promise.all(answers.map(async ([reason, cause]) => {
+    const refused = () => problem("act-refused", `Cannot join with the node: ${reason}`);
+    deepEqual(await joinWith([refused, plan, plan]), [cause, "N is 1"]);
+  }));
+});
+
 Deno.test("a commit whose answer was lost admits the node", async () => {
   const already = () =>
     problem("act-refused", `Cannot join as a node with this id is a member already, at ${OWN_URL}`);
