@@ -1,5 +1,6 @@
 /** Reads the secret, the token and the CA that a command was given. No message shows their content. */
-import { secretsIn, validateSecrets } from "../../nodes/system/secret.ts";
+import { fileText } from "../../lib/file_text.ts";
+import { doubtAbout, secretsIn, validateSecrets } from "../../nodes/system/secret.ts";
 import { ClusterError } from "./cluster_error.ts";
 
 /** Each credential comes from the flag's file, the variable `VARIABLE_FILE`'s file, or the variable. */
@@ -16,14 +17,20 @@ export const TOKEN_VARIABLE = SOURCES.token.variable;
  */
 export function readCredential(name: keyof typeof SOURCES, given?: string): string | undefined {
   const { flag, variable } = SOURCES[name];
-  const file = given ?? (Deno.env.get(`${variable}_FILE`) || undefined);
+  const file = given ?? (Deno.env.get(`${variable}_FILE`)?.trim() || undefined);
   const text = file === undefined
-    ? Deno.env.get(variable) || undefined
+    ? Deno.env.get(variable)?.trim() || undefined
     : readFile(given === undefined ? `${variable}_FILE` : flag, file);
   if (text === undefined) return undefined;
   const invalid = validateSecrets(text);
-  if (invalid === null) return secretsIn(text)[0];
-  throw new ClusterError("refused", `${file ?? variable} must contain a valid ${name}: ${invalid}`);
+  const source = file ?? variable;
+  if (invalid !== null) {
+    throw new ClusterError("refused", `${source} must contain a valid ${name}: ${invalid}`);
+  }
+  const secrets = secretsIn(text);
+  const doubt = doubtAbout(secrets);
+  if (doubt !== null) console.error(`warning: ${source}: ${doubt}`);
+  return secrets[0];
 }
 
 /** Throws {@link ClusterError} unless a secret was given. */
@@ -46,7 +53,7 @@ export function readCa(file: string | undefined): string | undefined {
 
 function readFile(source: string, path: string): string {
   try {
-    return Deno.readTextFileSync(path);
+    return fileText(Deno.readFileSync(path));
   } catch (error) {
     // The path is left out, because it may be the credential itself, given by mistake.
     const [reason] = (error as Error).message.split(":");

@@ -4,8 +4,10 @@
  */
 import { createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
+import { fileText } from "../../lib/file_text.ts";
 import type { NodeFlags } from "../config/flags.ts";
-import { secretsIn, validateSecrets } from "../system/secret.ts";
+import type { NodeLog } from "../system/log.ts";
+import { doubtAbout, secretsIn, validateSecrets } from "../system/secret.ts";
 import type { TlsOptions } from "./tls_front.ts";
 
 export interface Credentials {
@@ -57,9 +59,21 @@ export function changesBetween(old: Credentials, next: Credentials): string[] {
 /** Throws {@link ConfigError}. */
 export function readFlagFile(flag: string, path: string): string {
   try {
-    return Deno.readTextFileSync(path);
+    return fileText(Deno.readFileSync(path));
   } catch (error) {
     throw new ConfigError(`Cannot read ${flag} ${path}: ${(error as Error).message}`);
+  }
+}
+
+/** Says how the secret and the token were read, where their author may have meant something else. */
+export function logReading(credentials: Credentials, log: NodeLog): void {
+  const { secret, secondSecret, kvToken, secondKvToken } = credentials;
+  const read = { "the secret": [secret, secondSecret], "the token": [kvToken, secondKvToken] };
+  for (const [name, both] of Object.entries(read)) {
+    const lines = both.filter((line) => line !== null);
+    const doubt = doubtAbout(lines);
+    if (doubt !== null) log.warn(`${name}: ${doubt}`);
+    else if (lines.length > 1) log.info(`${name} has two lines, and each is accepted by itself`);
   }
 }
 
@@ -76,6 +90,12 @@ function readSecrets(flag: string, path: string | undefined, variable: string): 
 export function environment(variable: string): string | undefined {
   const { state } = Deno.permissions.querySync({ name: "env", variable });
   return state === "granted" ? Deno.env.get(variable) : undefined;
+}
+
+/** Empty without the permission to list the variables. */
+export function wholeEnvironment(): Record<string, string> {
+  const { state, partial } = Deno.permissions.querySync({ name: "env" });
+  return state === "granted" && !partial ? Deno.env.toObject() : {};
 }
 
 /** `node:tls` takes a key of another certificate without an error, and then fails every handshake. */

@@ -7,27 +7,69 @@
  */
 import { Buffer } from "node:buffer";
 import { timingSafeEqual } from "node:crypto";
+import { fileText } from "../../lib/file_text.ts";
 
 const SECRET_CHARACTERS_MIN = 8;
 const SECRET_CHARACTERS_MAX = 1_024;
+const WRAP_ADVICE = "If one secret was wrapped, put it on one line";
+const COMMENT_ADVICE = "A comment needs a space after its #";
 /** In any case, and with one or more spaces after it (RFC 9110, sections 11.1 and 11.4). */
 const SCHEME = /^bearer +/i;
 
 /** The secret to send, from the file of a cluster that was launched here. */
 export async function readSecret(file: string): Promise<string> {
-  return secretsIn(await Deno.readTextFile(file))[0];
+  return secretsIn(fileText(await Deno.readFile(file)))[0];
 }
 
-/** The lines of a file of secrets or tokens. */
+/**
+ * The lines of a file of secrets or tokens, without blank lines and comments. A line that is a valid
+ * secret is never a comment, as a secret may begin with `#`.
+ */
 export function secretsIn(text: string): [string, ...string[]] {
-  return text.trim().split(/\s*\n\s*/) as [string, ...string[]];
+  const [first = "", ...rest] = linesOf(text).filter((line) => !isComment(line));
+  return [first, ...rest];
+}
+
+function linesOf(text: string): string[] {
+  return text.trim().split(/\s*[\r\n]\s*/);
+}
+
+function isComment(line: string): boolean {
+  return line.startsWith("#") && validateSecret(line) !== null;
 }
 
 /** Why the text is not one or two valid secrets; null if it is. */
 export function validateSecrets(text: string): string | null {
   const secrets = secretsIn(text);
-  if (secrets.length > 2) return `it must have one or two lines: it has ${secrets.length}`;
-  return secrets.map(validateSecret).find((invalid) => invalid !== null) ?? null;
+  const hasComment = linesOf(text).some(isComment);
+  if (hasComment && secrets[0] === "") return "it has nothing but a comment";
+  // A rule such as #-------- among comments must not become the secret.
+  if ((hasComment || secrets.length > 2) && secrets.some((line) => line.startsWith("#"))) {
+    return `a line that begins with # could be a comment or a secret. ${COMMENT_ADVICE}`;
+  }
+  if (secrets.length > 2) {
+    return `it must have one or two lines: it has ${secrets.length}. ${WRAP_ADVICE}`;
+  }
+  if (secrets.some((line) => /\s#/.test(line))) return "a comment needs a line of its own";
+  const [first, second = null] = secrets.map(validateSecret);
+  if (first !== null || second === null) return first ?? null;
+  return `its second line is read as a second secret, and ${second}. ${WRAP_ADVICE}`;
+}
+
+/**
+ * Why valid secrets may not be what their author meant; null if nothing suggests it. They are used as
+ * they are: the other nodes of a running cluster have read them in the same way.
+ */
+export function doubtAbout([first, second]: readonly string[]): string | null {
+  if (first === undefined) return null;
+  if (second !== undefined && [first, second].some((line) => line.startsWith("#"))) {
+    return `a line that begins with # is read as a secret. ${COMMENT_ADVICE}`;
+  }
+  if (second !== undefined && second.length < first.length) {
+    return `its two lines are read as two secrets, of which the first is sent. ${WRAP_ADVICE}`;
+  }
+  if (/^(["']).*\1$/.test(first)) return "the quotes around it are read as part of the secret";
+  return /^DYNAMO_\w+=/.test(first) ? "the variable's name is read as part of the secret" : null;
 }
 
 /** Why the text is not a valid secret; null if it is. The result never contains the text. */
