@@ -16,6 +16,7 @@ import {
   type SettingGroup,
 } from "../lib/config/cluster_settings.ts";
 import { WEIGHT_MAX } from "../lib/node_api/limits.ts";
+import { items } from "../lib/text/list.ts";
 import { bypassProxyForLoopback } from "../nodes/http/loopback_proxy.ts";
 import {
   type InitialConfigOptions,
@@ -44,10 +45,7 @@ export function positives(most: number): (text: string) => number[] {
     });
 }
 
-/** Parses a list such as `a,b,b`. */
-export function items(text: string): string[] {
-  return text.split(",").map((item) => item.trim());
-}
+export { items };
 
 // A cluster's flags -------------------------------------------------------------------------------
 

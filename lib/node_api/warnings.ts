@@ -17,6 +17,7 @@ export const WARNING_CODES = [
   "other-cluster",
   "claimed",
   "many-siblings",
+  "unknown-variable",
 ] as const;
 
 export type WarningCode = typeof WARNING_CODES[number];

@@ -42,6 +42,14 @@ export function parseFlags(given: GivenFlags): NodeFlags {
   if ((cert === undefined) !== (key === undefined)) {
     throw new ConfigError("--cert and --key must be given together: one of them is missing");
   }
+  // Applications use this name for the node that they call. The flag may differ, for a member that moves.
+  const listed = peers?.find((peer) => peer.id === id)?.url;
+  if (given.get("--url")?.source === "DYNAMO_URL" && listed !== undefined && listed !== url) {
+    throw new ConfigError(
+      `DYNAMO_URL is ${url}, but --peers lists '${id}' at ${listed}. The variable gives this ` +
+        "node's own address: unset it, or make the two agree",
+    );
+  }
   const { source: originSource = "", texts: origins = [] } = given.get("--allow-origin") ?? {};
   return {
     ...values,

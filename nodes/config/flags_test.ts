@@ -103,3 +103,46 @@ Deno.test("an error names the variable that has the wrong value", () => {
   const given = givenFlags([], (name) => name === "DYNAMO_KV" ? "db" : undefined);
   equal(namingSources("--kv-token-file, --kv", given), "--kv-token-file, DYNAMO_KV");
 });
+
+Deno.test("--peers is read as people type a list", () => {
+  const [one, two] = PEERS.split(",");
+  const typed = [
+    `${one},${two},`,
+    `${one}\n${two}\n`,
+    `\r\n  ${one},\r\n  ${two},\r\n`,
+    `${one}, \\\n  ${two}`,
+    `${one} ${two}`,
+    `${one}; ${two}`,
+    `# the founders\n${one} # first\n${two.replace("=", " = ")}`,
+  ];
+  const peersOf = (text: string) => parseFlags(givenFlags(["--id", "n1", "--peers", text])).peers;
+  for (const text of typed) deepEqual(peersOf(text), peersOf(PEERS), text);
+  throws(() => peersOf(","), /must be a list of ID=URL/);
+  throws(() => peersOf(`"${PEERS}"`), /is not, as it has a quote/);
+  throws(() => peersOf(`${one},n2=http://b"`), /is not, as it has a quote/);
+});
+
+Deno.test("variables with CRLF are clean, and a flag's error names the carriage return", () => {
+  const variables = {
+    DYNAMO_ID: "n1",
+    DYNAMO_PEERS: PEERS,
+    DYNAMO_SLOPPY: "false",
+    DYNAMO_ZONE: "",
+    DYNAMO_KV: "db",
+    DYNAMO_ALLOW_ORIGIN: "http://a,\nhttp://b,",
+  };
+  const saved = Object.entries(variables).map(([name, value]) => [name, `${value}\r`]);
+  deepEqual(flagsOf("", Object.fromEntries(saved)), flagsOf("", variables));
+  throws(() => flagsOf("--id n1\r"), /--id 'n1\\r' is invalid.* is a carriage return/);
+});
+
+Deno.test("DYNAMO_URL must agree with the node's entry in --peers, but --url need not", () => {
+  const line = `--id n1 --peers ${PEERS}`;
+  throws(
+    () => flagsOf(line, { DYNAMO_URL: "http://127.0.0.1:2" }),
+    /DYNAMO_URL is http:\/\/127.0.0.1:2, but --peers lists 'n1' at http:\/\/127.0.0.1:1/,
+  );
+  deepEqual(flagsOf(line, { DYNAMO_URL: "http://127.0.0.1:1/" }), flagsOf(line));
+  equal(flagsOf(`${line} --url http://a`, { DYNAMO_URL: "http://b" }).url, "http://a");
+  equal(flagsOf(`--id n3 --peers ${PEERS}`, { DYNAMO_URL: "http://c" }).url, "http://c");
+});

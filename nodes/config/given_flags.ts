@@ -5,6 +5,7 @@
 import { Command, Option } from "commander";
 import { flagOf } from "../../lib/config/cluster_settings.ts";
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
+import { items } from "../../lib/text/list.ts";
 import { ALIASES, OPTIONS } from "./flag_table.ts";
 
 /** The value of a variable; undefined if it is not set. */
@@ -28,16 +29,26 @@ const RIVALS = [CONFIG_SOURCES, ["--kv-token-file", "--no-kv-token"]];
 
 const mainNameOf = (option: Option): string => ALIASES.get(option) ?? `--${option.name()}`;
 
+const variableOf = (option: Option): string =>
+  `DYNAMO_${option.name().toUpperCase().replaceAll("-", "_")}`;
+
+/** Each variable, with the main name of its flag. */
+export const VARIABLES: ReadonlyMap<string, string> = new Map(
+  OPTIONS.filter((option) => !option.hidden && !WITHOUT_VARIABLES.includes(mainNameOf(option)))
+    .map((option) => [variableOf(option), mainNameOf(option)]),
+);
+
 /** The command line wins over the variables. Throws {@link ConfigError}. */
 export function givenFlags(args: readonly string[], environment?: Environment): GivenFlags {
   const given = fromArguments(args);
   if (WITHOUT_VARIABLES.some((flag) => given.has(flag))) return given;
   const rivals = RIVALS.filter((flags) => flags.some((flag) => given.has(flag))).flat();
-  const settled = [...WITHOUT_VARIABLES, ...given.keys(), ...rivals];
+  const settled = [...given.keys(), ...rivals];
   for (const option of OPTIONS) {
-    if (option.hidden || settled.includes(mainNameOf(option))) continue;
-    const variable = `DYNAMO_${option.name().toUpperCase().replaceAll("-", "_")}`;
-    const texts = textsIn(environment?.(variable) ?? "", variable, option);
+    const variable = variableOf(option);
+    if (!VARIABLES.has(variable) || settled.includes(mainNameOf(option))) continue;
+    // A file of variables that was saved on Windows leaves a carriage return after each value.
+    const texts = textsIn(environment?.(variable)?.trim() ?? "", variable, option);
     for (const text of texts) add(given, option, variable, text);
   }
   return given;
@@ -73,9 +84,7 @@ function fromArguments(args: readonly string[]): Map<string, Given> {
 function textsIn(value: string, variable: string, option: Option): string[] {
   // Kubernetes sets DYNAMO_PORT=tcp://… in every pod beside a service named dynamo.
   if (value === "" || (variable === "DYNAMO_PORT" && /^(tcp|udp|sctp):\/\//.test(value))) return [];
-  if (option.required) {
-    return (variable === "DYNAMO_ALLOW_ORIGIN" ? value.split(",") : [value]).map((v) => v.trim());
-  }
+  if (option.required) return variable === "DYNAMO_ALLOW_ORIGIN" ? items(value) : [value];
   if (/^(true|1|false|0)$/i.test(value)) return [`${/^(true|1)$/i.test(value)}`];
   throw new ConfigError(`${variable} '${value}' is invalid. It must be true, false, 1 or 0.`);
 }
@@ -89,6 +98,13 @@ function add(given: Map<string, Given>, option: Option, source: string, text: st
   given.set(mainNameOf(option), { source, texts: [...earlier.texts, value] });
 }
 
+/** A carriage return cannot be seen, and makes a terminal write over the start of the message. */
+function showingReturns(message: string): string {
+  if (!message.includes("\r")) return message;
+  return `${message.replaceAll("\r", "\\r")} (\\r is a carriage return: save the script or the ` +
+    "file of variables with LF line ends)";
+}
+
 /**
  * Puts an error in the user's terms. A flag, or the setting at the start of the message, becomes the
  * flag or variable that the user gave, and that setting's value becomes the given text.
@@ -96,7 +112,8 @@ function add(given: Map<string, Given>, option: Option, source: string, text: st
 export function namingSources(message: string, given: GivenFlags): string {
   const [setting = ""] = /^\w+(?= must )/.exec(message) ?? [];
   const own = given.get(flagOf(setting));
-  const named = message.replace(/(?<![\w-])--[a-z][a-z-]*/g, (f) => given.get(f)?.source ?? f);
+  const named = showingReturns(message)
+    .replace(/(?<![\w-])--[a-z][a-z-]*/g, (f) => given.get(f)?.source ?? f);
   if (own === undefined) return named;
   return named.replace(setting, own.source)
     .replace(/(?<=current value is )[\d.]+$/, () => `'${own.texts.at(-1)}'`);

@@ -12,7 +12,10 @@ export interface ListedPeer {
 
 /** The entries by id, so that their order does not matter. Throws {@link ConfigError}. */
 export function parsePeers(text: string): ListedPeer[] {
-  const peers = text.split(",").map((entry) => parseEntry(entry.trim()));
+  // Lines may have comments, or end in a backslash that quotes have kept from the shell.
+  const entries = text.replace(/(^|\s)#.*|\\(?=\s|$)/g, " ").replace(/[ \t]*=[ \t]*/g, "=")
+    .match(/[^\s,;]+/g) ?? [text];
+  const peers = entries.map(parseEntry);
   if (peers.length > NODES_MAX) {
     throw new ConfigError(`--peers must list at most ${NODES_MAX} nodes: it has ${peers.length}`);
   }
@@ -28,10 +31,10 @@ function parseEntry(entry: string): ListedPeer {
   const [, id, given = ""] = /^([A-Za-z0-9][A-Za-z0-9._-]{0,63})=(https?:\/\/.+)$/.exec(entry) ??
     [];
   const url = URL.parse(given);
-  if (id === undefined || url === null || url.href !== `${url.origin}/`) {
+  if (id === undefined || url === null || url.href !== `${url.origin}/` || /["'=]/.test(given)) {
     throw new ConfigError(
       "--peers must be a list of ID=URL, such as n1=http://10.0.0.1:9101,n2=http://10.0.0.2:9101: " +
-        `'${entry}' is not`,
+        `'${entry}' is not${/^["']|["']$/.test(entry) ? ", as it has a quote" : ""}`,
     );
   }
   if (isWildcardUrl(url.href) || url.port === "0") {

@@ -1,0 +1,69 @@
+/** Tells which `DYNAMO_*` variables a node has taken, and which it does not know. It shows no values. */
+import { distance } from "fastest-levenshtein";
+import type { Warning } from "../../lib/node_api/warnings.ts";
+import { type GivenFlags, VARIABLES } from "./given_flags.ts";
+
+export interface VariableReport {
+  /** The line for the log; null if no known variable is set. */
+  readonly summary: string | null;
+  readonly warnings: readonly Warning[];
+}
+
+/** The variables that hold a credential itself, each with the flag whose file wins over it. */
+const CREDENTIALS = new Map([
+  ["DYNAMO_SECRET", "--secret-file"],
+  ["DYNAMO_KV_TOKEN", "--kv-token-file"],
+]);
+const KNOWN = [...VARIABLES.keys(), ...CREDENTIALS.keys()];
+/** Other programs of this project read these. */
+const OF_OTHER_PROGRAMS = ["DYNAMO_FREE_PORTS_SHARE"];
+/** In lower case too, and after what an editor may leave at the start of a file. */
+const PREFIX = /^\W*DYNAMO_/i;
+const TYPOS_MAX = 2;
+
+export function reportVariables(
+  given: GivenFlags,
+  environment: Readonly<Record<string, string>>,
+): VariableReport {
+  const names = Object.entries(given.has("--child") ? {} : environment)
+    .filter(([name, value]) => PREFIX.test(name) && value.trim() !== "")
+    .filter(([name, value]) => !isServiceLink(name, value) && !OF_OTHER_PROGRAMS.includes(name))
+    .map(([name]) => name).toSorted();
+  const isTaken = (name: string) =>
+    CREDENTIALS.has(name)
+      ? !given.has(CREDENTIALS.get(name) as string)
+      : given.get(VARIABLES.get(name) as string)?.source.startsWith("DYNAMO_");
+  const { taken, overridden, unknown = [] } = Object.groupBy(
+    names,
+    (name) => !KNOWN.includes(name) ? "unknown" : isTaken(name) ? "taken" : "overridden",
+  );
+  const lists = Object.entries({ taken, overridden })
+    .flatMap(([kind, list]) => list === undefined ? [] : `${kind}: ${list.join(", ")}`);
+  return {
+    summary: lists.length === 0 ? null : `variables ${lists.join("; ")}`,
+    warnings: unknown.map((name) => ({
+      code: "unknown-variable",
+      text: `the variable ${name} is unknown and has no effect${adviceFor(name)}`,
+    })),
+  };
+}
+
+/** Kubernetes sets these in every pod beside a service named `dynamo` or `dynamo-something`. */
+function isServiceLink(name: string, value: string): boolean {
+  return /_SERVICE_(HOST|PORT(_\w+)?)$|_PORT_\d+_(TCP|UDP|SCTP)(_ADDR|_PORT|_PROTO)?$/.test(name) ||
+    (name.endsWith("_PORT") && /^(tcp|udp|sctp):\/\//.test(value));
+}
+
+/** A known name is meant if it differs by a typo, or by words that one of the two leaves out. */
+function adviceFor(name: string): string {
+  const bare = (each: string) => each.replace(PREFIX, "").trim().toUpperCase();
+  const hasWordsOf = (whole: string, part: string) =>
+    bare(part).split("_").every((word) => bare(whole).split("_").includes(word));
+  const typos = (known: string) => distance(bare(name), bare(known));
+  const closest = KNOWN.toSorted((a, b) => typos(a) - typos(b));
+  const meant =
+    closest.find((known) => typos(known) <= Math.min(TYPOS_MAX, bare(known).length / 2)) ??
+      closest.find((known) => hasWordsOf(known, name)) ??
+      closest.find((known) => hasWordsOf(name, known));
+  return meant === undefined ? "; each variable is named after a flag" : `: did you mean ${meant}?`;
+}
