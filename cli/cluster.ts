@@ -1,7 +1,8 @@
 /**
  * `deno task cluster`: a cluster of real processes on this machine, until Ctrl-C.
  *
- * It prints the nodes' addresses on stdout, as text or as one JSON line, and events on stderr.
+ * It prints the nodes' addresses on stdout, as text or as one JSON line, and events on stderr. The nodes
+ * go on serving when nobody reads these streams.
  */
 import { Option } from "commander";
 import type { AutoscaleSettings } from "../lib/autoscale/live_settings.ts";
@@ -24,6 +25,7 @@ import { formatSeconds } from "../lib/text/format.ts";
 import { tableLines } from "../lib/text/table.ts";
 import { origin } from "../nodes/config/flag_values.ts";
 import { operatingSystem } from "../nodes/system/operating_system.ts";
+import { exitAfterOutput, printError as say, printLine as print } from "../nodes/system/output.ts";
 import { PORT_MAX } from "../nodes/system/ports.ts";
 import {
   addAutoscaleFlags,
@@ -37,18 +39,13 @@ import {
   clusterFlags,
   decimal,
   EXIT_REFUSED,
-  fail,
   flagged,
   given,
   initialConfigOptions,
   integer,
   latencySpec,
   readArguments,
-  writeAll,
 } from "./options.ts";
-
-const say = (text: string) => writeAll(Deno.stderr, `${text}\n`);
-const print = (text: string) => writeAll(Deno.stdout, `${text}\n`);
 
 interface Options {
   readonly launch: LaunchOptions;
@@ -195,13 +192,19 @@ function asJson(cluster: RunningCluster): string {
   });
 }
 
+/** Exits with an error, after the lines that still wait to be written. */
+function fail(message: string, code: number): Promise<never> {
+  say(`error: ${message}`);
+  return exitAfterOutput(code);
+}
+
 async function launched(options: LaunchOptions): Promise<RunningCluster> {
   try {
     return await launchCluster(options);
   } catch (error) {
-    if (error instanceof ConfigError) fail(flagged(error), EXIT_REFUSED);
+    if (error instanceof ConfigError) return fail(flagged(error), EXIT_REFUSED);
     if (error instanceof LaunchError) {
-      fail(error.message, error.kind === "refused" ? EXIT_REFUSED : 1);
+      return fail(error.message, error.kind === "refused" ? EXIT_REFUSED : 1);
     }
     throw error;
   }
@@ -217,7 +220,7 @@ async function startAutoscaler(
     return autoscaler;
   } catch (error) {
     await cluster.close();
-    if (error instanceof LaunchError) fail(error.message, EXIT_REFUSED);
+    if (error instanceof LaunchError) return fail(error.message, EXIT_REFUSED);
     throw error;
   }
 }
@@ -262,7 +265,7 @@ async function main(): Promise<void> {
   print(json ? asJson(cluster) : describe(cluster, tookMs, await cluster.unusedId()));
   await asked;
   await Promise.all([autoscaler?.stop(), cluster.close()]);
-  Deno.exit(0);
+  await exitAfterOutput(0);
 }
 
 if (import.meta.main) await main();

@@ -53,6 +53,7 @@ async function run(word: string, args: readonly string[]): Promise<number> {
       ["run", "-A", ...CACHED_ONLY, ...flags, program, ...args],
       // The package pins its Deno, so Deno need not look for a newer one.
       { ...process.env, DENO_NO_UPDATE_CHECK: "1" },
+      { reloadsOnHangup: name === "node" },
     );
   } catch (error) {
     console.error(`error: ${(error as Error).message}`);

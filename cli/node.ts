@@ -5,168 +5,23 @@
  * It prints one line of JSON on standard output when it is ready, and everything else on standard
  * error. It exits with 0 when told to stop, with 2 when it cannot start as requested, and with 70
  * after an internal error.
+ *
+ * SIGHUP ends a process that does not listen for it. So this file listens first, and only then loads
+ * the node's modules, which takes most of a start.
  */
-import { ConfigError } from "../lib/dynamo/types/config.ts";
-import { parseLegs } from "../lib/random/latency.ts";
-import { commandLine } from "../lib/text/command.ts";
-import { bypassProxyForLoopback } from "../nodes/http/loopback_proxy.ts";
-import { parseInitialConfigFile } from "../nodes/config/cluster_config_file.ts";
-import { environment, readCredentials, readFlagFile } from "../nodes/process/credentials.ts";
-import { nodeHelp } from "../nodes/config/flag_table.ts";
-import { type NodeFlags, parseFlags } from "../nodes/config/flags.ts";
-import { type GivenFlags, givenFlags, namingSources } from "../nodes/config/given_flags.ts";
-import { admit, admitThroughAny, JoinError } from "../nodes/process/join.ts";
-import { preloadSchemas } from "../nodes/rest/json_route.ts";
-import {
-  configureLog,
-  exitAfterOutput,
-  logDefect,
-  logStartError,
-  openLog,
-  printLine,
-} from "../nodes/system/log.ts";
-import { memoryBudget } from "../nodes/system/memory_budget.ts";
-import type { NodeLog, NodeOptions, RunningNode } from "../nodes/process/node.ts";
-import { NodeRunner } from "../nodes/process/node_runner.ts";
-import { obeyParent } from "../nodes/system/parent_pipe.ts";
-import { StartError } from "../nodes/process/start_error.ts";
-import { examplesOf } from "./dynamo/commands.ts";
-import { isSystemError } from "./system_errors.ts";
+import type { NodeControls } from "./node/run.ts";
 
-const EXIT_USAGE = 2;
-const EXIT_DEFECT = 70;
-
-/** Errors call a setting by the flag or variable that gave it. */
-let given: GivenFlags = new Map();
-
-function main(): void {
-  configureLog({ level: "info", format: asksForJson() ? "json" : "text" });
-  given = givenFlags(Deno.args, environment);
-  if (given.has("--help")) return console.log(`${nodeHelp()}\n${examplesOf("node")}`);
-  const flags = parseFlags(given);
-  configureLog({ level: flags.logLevel ?? "info", format: flags.logFormat ?? "text" });
-  // Deno would print these in a form of its own.
-  addEventListener("error", (event) => failInstead(event, event.error));
-  addEventListener("unhandledrejection", (event) => failInstead(event, event.reason));
-  bypassProxyForLoopback();
-  const options = optionsOf(flags);
-  const path = flags.initialConfig;
-  const file = path === undefined
-    ? undefined
-    : parseInitialConfigFile(readFlagFile("--initial-config", path), path);
-  let isAnnounced = false;
-  const onStarted = async (node: RunningNode, log: NodeLog) => {
-    // A launcher starts many nodes, and most of them never get a request that needs a schema.
-    await Promise.all([node.settled, flags.child || preloadSchemas()]);
-    await findPart(node, flags, { secret: node.service.secret, ca: node.service.ca, log });
-    const { url, service: { boot: { self: id }, self: { url: advertisedUrl } } } = node;
-    const line = { ready: true, id, url, pid: Deno.pid, advertisedUrl };
-    if (!isAnnounced) printLine(JSON.stringify(line));
-    isAnnounced = true;
-  };
-  const runner = new NodeRunner({
-    ...options,
-    flags,
-    file,
-    openLog,
-    onStarted: (node, log) => void onStarted(node, log).catch(fail),
-    onFailed: fail,
-  });
-  const stop = () => void runner.stop().then(() => exitAfterOutput(0), fail);
-  const drain = () => void runner.drainAndStop().then(() => exitAfterOutput(0), fail);
-  Deno.addSignalListener("SIGTERM", flags.child && flags.drainMs === undefined ? stop : drain);
-  // A terminal that closes sends SIGHUP too, and the node must not outlive it.
+async function main(): Promise<void> {
   const hadTerminal = Deno.stdin.isTerminal();
-  const reload = () => hadTerminal && !Deno.stdin.isTerminal() ? stop() : runner.reload();
-  Deno.addSignalListener("SIGHUP", reload);
-  // Ctrl-C reaches every process on the terminal. A child leaves the reaction to its parent.
-  Deno.addSignalListener("SIGINT", flags.child ? () => {} : stop);
-  if (flags.child) obeyParent().then(stop);
-  runner.start();
+  // A node that is still loading has nothing to reload: it reads its files afterwards.
+  let node: NodeControls | null = null;
+  Deno.addSignalListener("SIGHUP", () => {
+    // A terminal that closes sends SIGHUP too, and the node must not outlive it.
+    if (!hadTerminal || Deno.stdin.isTerminal()) node?.reload();
+    else if (node === null) Deno.exit(0);
+    else node.stop();
+  });
+  node = (await import("./node/run.ts")).runNode();
 }
 
-interface Means {
-  readonly log: NodeLog;
-  readonly secret: string | null;
-  readonly ca: string | undefined;
-}
-
-/** Joins the cluster if the node was started for that. A member stays one. */
-async function findPart(node: RunningNode, flags: NodeFlags, means: Means): Promise<void> {
-  const { service } = node;
-  const id = service.boot.self;
-  const tellOfEnd = () => {
-    if (service.memberStatus === "left") {
-      means.log.info(`'${id}' has left the cluster and can be stopped`);
-    }
-    if (service.memberStatus === "removed") {
-      means.log.error(`'${id}' was removed from the cluster and serves no requests: stop it`);
-    }
-  };
-  service.onMemberStatus(tellOfEnd);
-  if (service.memberStatus === "member" || service.memberStatus === "leaving") return;
-  const { join, peers, weight, zone } = flags;
-  const options = { ...means, joinAttributes: { weight, zone } };
-  try {
-    if (flags.admit && join !== undefined) return void await admit(node, { ...options, join });
-    if (flags.admit && peers !== undefined && await admitThroughAny(node, options)) return;
-  } catch (error) {
-    await node.stop();
-    throw error;
-  }
-  const { memberStatus, self: { url } } = service;
-  if (memberStatus === "removed" && peers === undefined) return tellOfEnd();
-  const what = memberStatus === null
-    ? "is not a member yet"
-    : `${memberStatus === "left" ? "has left" : "was removed from"} the cluster`;
-  means.log.info(
-    `'${id}' ${what} and stores nothing: POST /membership/join adds it, as does ` +
-      `'${commandLine(`admin join ${url}`)}'`,
-  );
-}
-
-function optionsOf(flags: NodeFlags): NodeOptions {
-  const { kv, weight, zone, allowOrigins, loss, allowFaults = false, seed } = flags;
-  return {
-    kv,
-    keysMax: flags.keysMax ?? memoryBudget().keysMax,
-    joinAttributes: { weight, zone },
-    ...readCredentials(flags),
-    allowOrigins,
-    legs: flags.latency === undefined ? undefined : parseLegs(flags.latency),
-    loss,
-    allowFaults,
-    seed,
-    onDefect: (error) => {
-      // The state may be wrong. Everything that was acknowledged is on disk.
-      logDefect("Internal error, the node stops", error);
-      exitAfterOutput(EXIT_DEFECT);
-    },
-  };
-}
-
-/** Reads this one flag ahead of the others, as an error in them is a line of the log too. */
-function asksForJson(): boolean {
-  const flag = Deno.args.join(" ").match(/.*--log-format[ =](\S*)/s)?.[1];
-  return (flag ?? environment("DYNAMO_LOG_FORMAT")) === "json";
-}
-
-function failInstead(event: Event, error: unknown): void {
-  event.preventDefault();
-  logDefect("Internal error, the node stops", error);
-  exitAfterOutput(EXIT_DEFECT);
-}
-
-function fail(error: unknown): void {
-  const expected = error instanceof ConfigError || error instanceof StartError ||
-    error instanceof JoinError || isSystemError(error);
-  if (expected) logStartError(namingSources(error.message, given));
-  else logDefect("Internal error, the node stops", error);
-  exitAfterOutput(expected ? EXIT_USAGE : EXIT_DEFECT);
-}
-
-try {
-  if (import.meta.main) main();
-} catch (error) {
-  fail(error);
-}
+if (import.meta.main) await main();

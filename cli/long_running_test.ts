@@ -1,0 +1,128 @@
+/** The commands that run until they are stopped outlive an early reload, and the reader of their output. */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { readLines } from "../cluster/launcher/text_lines.ts";
+import { freePorts } from "../nodes/system/ports.ts";
+import { isAlive, statusOf, until, withDirectory } from "../tests/live_cluster.ts";
+import { PROJECT } from "../tests/sources.ts";
+
+const RUN = ["run", "-A", "--cached-only"];
+const SIGHUP_BIT = 1n;
+
+function spawn(...args: string[]): Deno.ChildProcess {
+  const streams = { stdin: "null", stdout: "piped", stderr: "piped" } as const;
+  return new Deno.Command(Deno.execPath(), { args: [...RUN, ...args], cwd: PROJECT, ...streams })
+    .spawn();
+}
+
+/** Throws if the process ends first. */
+async function untilAnswers(child: Deno.ChildProcess, url: string): Promise<void> {
+  await until(`${url} answers`, async () => {
+    return await statusOf(url).catch(() => 0) === 200 || !await isAlive(child.pid);
+  });
+  if (!await isAlive(child.pid)) assert.fail(`it has ended: ${JSON.stringify(await child.status)}`);
+}
+
+async function assertStops(child: Deno.ChildProcess): Promise<void> {
+  child.kill("SIGINT");
+  assert.equal((await child.status).code, 0);
+}
+
+function catchesHangup(pid: number): boolean {
+  const [, mask] = /SigCgt:\s*(\w+)/.exec(Deno.readTextFileSync(`/proc/${pid}/status`)) ?? [];
+  return (BigInt(`0x${mask}`) & SIGHUP_BIT) !== 0n;
+}
+
+Deno.test("cli/node.ts listens for SIGHUP before it loads the node's modules", () =>
+  withDirectory(async (directory) => {
+    // One of those modules is replaced by a wrapper that signals its own process while it is loaded.
+    const real = import.meta.resolve("../nodes/system/parent_pipe.ts");
+    const wrapper = `export * from "${real}?real"; Deno.kill(Deno.pid, "SIGHUP");`;
+    const { imports } = JSON.parse(await Deno.readTextFile(join(PROJECT, "deno.json")));
+    const map = join(directory, "imports.json");
+    await Deno.writeTextFile(join(directory, "wrapper.js"), wrapper);
+    await Deno.writeTextFile(
+      map,
+      JSON.stringify({ imports: { ...imports, [real]: "./wrapper.js" } }),
+    );
+    const [port] = freePorts("127.0.0.1", 1);
+    await using node = spawn(
+      `--import-map=${map}`,
+      "cli/node.ts",
+      `--port=${port}`,
+      "--kv=:memory:",
+    );
+    await untilAnswers(node, `http://127.0.0.1:${port}/health`);
+    await assertStops(node);
+  }));
+
+Deno.test({
+  name: "dynamo node starts under a stream of reloads, and has the last token",
+  ignore: Deno.build.os !== "linux",
+  fn: () =>
+    withDirectory(async (directory) => {
+      const [port] = freePorts("127.0.0.1", 1);
+      const file = join(directory, "token");
+      await Deno.writeTextFile(file, "the-first-token-of-tests", { mode: 0o600 });
+      const flags = [`--port=${port}`, "--kv=:memory:", `--kv-token-file=${file}`];
+      await using dynamo = spawn("cli/dynamo.ts", "node", ...flags);
+      await until("the command's own code runs", () => catchesHangup(dynamo.pid));
+      await Deno.writeTextFile(`${file}.new`, "the-second-token-of-tests", { mode: 0o600 });
+      await Deno.rename(`${file}.new`, file);
+      const reloads = setInterval(() => dynamo.kill("SIGHUP"), 2);
+      void dynamo.status.then(() => clearInterval(reloads));
+      await untilAnswers(dynamo, `http://127.0.0.1:${port}/health`);
+      clearInterval(reloads);
+      const headers = { authorization: "Bearer the-second-token-of-tests" };
+      await until("the node takes the token", async () => {
+        const answer = await fetch(`http://127.0.0.1:${port}/kv/absent`, { headers });
+        await answer.body?.cancel();
+        return answer.status === 404;
+      });
+      await assertStops(dynamo);
+    }),
+});
+
+const ONE_NODE = ["--nodes=1", "--n=1", "--r=1", "--w=1"];
+
+for (
+  const [program, flags, path] of [
+    ["cli/node.ts", ["--kv=:memory:"], "/health"],
+    ["main.ts", ["--no-cluster"], "/api/clusters"],
+  ] as const
+) {
+  Deno.test(`${program} serves although nobody reads its output and errors`, () =>
+    withDirectory(async (directory) => {
+      const [port] = freePorts("127.0.0.1", 1);
+      const data = program === "main.ts" ? [`--data=${directory}`] : [];
+      await using child = spawn(program, `--port=${port}`, ...flags, ...data);
+      await Promise.all([child.stdout.cancel(), child.stderr.cancel()]);
+      await untilAnswers(child, `http://127.0.0.1:${port}${path}`);
+      await assertStops(child);
+    }));
+}
+
+Deno.test("cluster runs until it is stopped, although nobody reads its output", async () => {
+  await using launcher = spawn("cli/cluster.ts", "--port=0", "--autoscale=1..2", ...ONE_NODE);
+  await launcher.stdout.cancel();
+  // This line comes just before the addresses on stdout.
+  let isStarted = false;
+  void readLines(launcher.stderr, (line) => isStarted ||= /^autoscal/i.test(line));
+  await until("the autoscaler runs", () => isStarted);
+  await assertStops(launcher);
+});
+
+Deno.test("cluster restarts a node after the reader of its errors has gone", async () => {
+  await using launcher = spawn("cli/cluster.ts", "--port=0", "--json", ...ONE_NODE);
+  const line = await new Promise<string>((resolve) => void readLines(launcher.stdout, resolve));
+  const [{ url, pid }] = JSON.parse(line).nodes;
+  await launcher.stderr.cancel();
+  Deno.kill(pid, "SIGKILL");
+  await until("the node is back, or the launcher has ended", async () => {
+    if (!await isAlive(launcher.pid)) return true;
+    launcher.kill("SIGUSR2");
+    return !await isAlive(pid) && await statusOf(`${url}/health`).catch(() => 0) === 200;
+  });
+  await untilAnswers(launcher, `${url}/health`);
+  await assertStops(launcher);
+});
