@@ -1,5 +1,6 @@
 /** The reference pages list what the code has. */
 import assert from "node:assert/strict";
+import { ADMIN_WARNING_CODES } from "../cli/admin/member_warnings.ts";
 import { WARNING_CODES } from "../lib/node_api/warnings.ts";
 import { PROBLEM_CODES, statusOf } from "../nodes/http/problems.ts";
 import { withNode } from "../nodes/rest/rest_under_test.ts";
@@ -32,8 +33,11 @@ Deno.test("docs/monitoring.md has every event of the log, and no other", async (
 });
 
 Deno.test("docs/monitoring.md has every code of a warning, and no other", async () => {
-  const [, table = ""] = /^\| code .*\n([^]*?)\n\n/m.exec(await docsPage("monitoring.md")) ?? [];
-  assert.deepEqual(quotedIn(table.match(/^\|[^|]*/gm)?.join()), WARNING_CODES.toSorted());
+  const tables = (await docsPage("monitoring.md")).matchAll(/^\| code .*\n([^]*?)\n\n/gm);
+  assert.deepEqual(
+    [...tables].map(([, table]) => quotedIn(table.match(/^\|[^|]*/gm)?.join())),
+    [WARNING_CODES.toSorted(), ADMIN_WARNING_CODES.toSorted()],
+  );
 });
 
 Deno.test("docs/security.md has every path that the secret opens, and no other", async () => {

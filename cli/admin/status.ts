@@ -3,7 +3,8 @@ import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
 import { survey } from "../../cluster/client/loss.ts";
 import { whyUnhealthy } from "../../lib/dynamo/health.ts";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
-import { formatBytes, formatShare, plural } from "../../lib/text/format.ts";
+import type { NodeStatus } from "../../lib/node_api/routes.ts";
+import { formatBytes, formatShare, plural, wordFor } from "../../lib/text/format.ts";
 import { type Access, EXIT_UNWELL } from "./access.ts";
 import { lossFields, lossLines } from "./loss.ts";
 import {
@@ -12,6 +13,7 @@ import {
   type Members,
   type ReachedMember,
 } from "../../cluster/client/members.ts";
+import { type AdminWarning, lagWarnings } from "./member_warnings.ts";
 import { report, table } from "./output.ts";
 
 type State = "up" | "leaving" | "recovering" | "not-ready" | "down";
@@ -28,6 +30,8 @@ interface Row {
   readonly hints: number | null;
   readonly bytesOnDisk: number | null;
   readonly warnings: readonly string[];
+  /** The code of each warning, in the same order. */
+  readonly warningCodes: readonly string[];
 }
 
 export async function status(access: Access, flags: { readonly strict?: true }): Promise<number> {
@@ -39,35 +43,64 @@ export async function status(access: Access, flags: { readonly strict?: true }):
     throw error;
   });
   const { cluster, view, loss } = await survey(access, found);
-  const { cluster: name, config: { n, r, w } } = cluster.reached[0].status;
+  const { cluster: name, clusterId = null, config: { n, r, w } } = cluster.reached[0].status;
   const transfers = await transfersOf(access, cluster);
+  const shareOf = (id: string): number =>
+    view.ranges.reduce(
+      (sum, { primaries, share }) => primaries.includes(id) ? sum + share : sum,
+      0,
+    );
+  const holders = cluster.reached.map(({ id, status }) => ({ ...status, share: shareOf(id) }));
   const nodes = await Promise.all(cluster.members.map(async (member): Promise<Row> => {
     const { id, url } = member;
-    const owned = view.ranges.filter(({ primaries }) => primaries.includes(id));
-    const known = { id, url, share: owned.reduce((sum, { share }) => sum + share, 0) };
+    const known = { id, url, share: shareOf(id) };
     if ("status" in member) {
-      return { ...known, ...await stateOf(access, member, cluster, transfers.get(id)) };
+      const lag = lagWarnings({ ...member.status, ...known }, holders);
+      return { ...known, ...await stateOf(access, member, cluster, transfers.get(id), lag) };
     }
     const unknown = { version: null, keys: null, hints: null, bytesOnDisk: null };
-    return { ...known, state: "down", ...unknown, warnings: [member.failure.message] };
+    const warned = warningFields([{ code: "down", text: member.failure.message }]);
+    return { ...known, state: "down", ...unknown, ...warned };
   }));
   const faults = whyUnhealthy(view);
   const lefts = [...transfers.values()].flatMap((each) => "left" in each ? each.left : []);
   const transfersLeft = lefts.length === 0 ? null : Math.max(...lefts);
   const healthy = faults.length === 0;
-  const result = { healthy, cluster: name, n, r, w, transfersLeft, ...lossFields(loss), nodes };
-  report(access.isJson, result, [
-    `Cluster ${name}: ${plural(nodes.length, "member")}, N=${n} R=${r} W=${w}`,
+  const warnings = nodes.flatMap(({ id, warnings, warningCodes }) =>
+    warnings.map((warning, i) => `${id}: ${warning} [${warningCodes[i]}]`)
+  );
+  const facts = { cluster: name, clusterId, n, r, w, transfersLeft, ...lossFields(loss) };
+  const verdict = [
+    healthy ? "Healthy: all members are up and ready." : `Not healthy: ${faults.join(", ")}.`,
+    ...Math.min(n, nodes.length) === 1 ? ["Each key has only one copy."] : [],
+    ...healthy && warnings.length > 0
+      ? [`See the ${wordFor(warnings.length, "warning")} above.`]
+      : [],
+  ];
+  report(access.isJson, { healthy, ...facts, nodes }, [
+    `Cluster ${name}: ${plural(nodes.length, "member")}, N=${n} R=${r} W=${w}` +
+    (clusterId === null ? "" : `, id ${clusterId}`),
     "",
     ...tableOf(nodes),
     "",
-    ...nodes.flatMap(({ id, warnings }) => warnings.map((warning) => `${id}: ${warning}`)),
+    ...warnings,
     ...transfersLeft ? [`${plural(transfersLeft, "transfer")} left.`] : [],
     ...lossLines(loss),
-    healthy ? "Healthy: all members are up and ready." : `Not healthy: ${faults.join(", ")}.`,
+    verdict.join(" "),
   ]);
-  const isWarned = nodes.some(({ warnings }) => warnings.length > 0);
-  return healthy && !(flags.strict && isWarned) ? 0 : EXIT_UNWELL;
+  return healthy && !(flags.strict && warnings.length > 0) ? 0 : EXIT_UNWELL;
+}
+
+/** `own` are the member's own warnings. */
+function warningFields(
+  found: readonly AdminWarning[],
+  own: Pick<NodeStatus, "warnings" | "warningCodes"> = { warnings: [] },
+): Pick<Row, "warnings" | "warningCodes"> {
+  const ownCodes = own.warningCodes ?? own.warnings.map(() => "unknown");
+  return {
+    warnings: [...found.map(({ text }) => text), ...own.warnings],
+    warningCodes: [...found.map(({ code }) => code), ...ownCodes],
+  };
 }
 
 /** Empty without a secret. Throws if no member accepts the secret. */
@@ -90,23 +123,27 @@ async function stateOf(
   member: ReachedMember,
   cluster: Members,
   transfers: TransfersState | ClusterError | undefined,
+  lag: readonly AdminWarning[],
 ): Promise<Omit<Row, "id" | "url" | "share">> {
   // Only the releases 0.1.0 do not tell their version.
   const { ready, recovery, version = "0.1.0", keys, hints, bytesOnDisk } = member.status;
-  const warnings = [...member.status.warnings];
+  const found: AdminWarning[] = [];
   if (!ready) {
     const answer = await access.ask(member.url, "GET /ready").catch(asFailure);
-    const why = answer instanceof ClusterError ? answer.request?.message ?? answer.message : null;
-    if (why !== null && !warnings.includes(why)) warnings.unshift(why);
+    const text = answer instanceof ClusterError ? answer.request?.message ?? answer.message : null;
+    if (text !== null && !member.status.warnings.includes(text)) {
+      found.push({ code: "not-ready", text });
+    }
   }
   if (recovery.status !== "settled") {
-    warnings.push(
-      `its disk counts for no read yet: it waits for ${recovery.waitingFor.join(", ")}`,
-    );
+    const text = `its disk counts for no read yet: it waits for ${recovery.waitingFor.join(", ")}`;
+    found.push({ code: "recovering", text });
+  } else found.push(...lag);
+  const cutOff = cutOffFrom(member, cluster).join(", ");
+  if (cutOff !== "") found.push({ code: "cut-off", text: `it does not reach ${cutOff}` });
+  if (refusesSecret(transfers)) {
+    found.push({ code: "secret-refused", text: "it refuses the secret that other members accept" });
   }
-  const cutOff = cutOffFrom(member, cluster);
-  if (cutOff.length > 0) warnings.push(`it does not reach ${cutOff.join(", ")}`);
-  if (refusesSecret(transfers)) warnings.push("it refuses the secret that other members accept");
   const serving = member.isLeaving ? "leaving" : "up";
   return {
     state: !ready ? "not-ready" : recovery.status === "recovering" ? "recovering" : serving,
@@ -114,7 +151,7 @@ async function stateOf(
     keys,
     hints: Object.values(hints).reduce((sum, count) => sum + count, 0),
     bytesOnDisk,
-    warnings,
+    ...warningFields(found, member.status),
   };
 }
 

@@ -63,6 +63,9 @@ export function explain(error: NodeError, url: string, id?: string): ClusterErro
   if (/ENOTFOUND|EAI_AGAIN/.test(detail)) {
     return as("failed", " is unreachable: its name is not known");
   }
+  if (/certificate (has expired|is not yet valid)/.test(detail)) {
+    return as("refused", ` is not trusted: its ${detail}. Renew it, or check this machine's clock`);
+  }
   if (/certificate|issuer|altnames/i.test(detail)) {
     const advice = "check the host name and --ca";
     return as("refused", ` has a certificate that is not trusted (${detail}): ${advice}`);

@@ -20,6 +20,7 @@ export interface MemberReport {
   readonly refusesCopies?: boolean | undefined;
   /** True while another cluster lists it as a member, and may have keys that it calls absent. */
   readonly claimed?: boolean | undefined;
+  readonly warningCodes?: readonly string[] | undefined;
   readonly peers: Readonly<Record<NodeId, { readonly up: boolean }>>;
 }
 
@@ -72,7 +73,16 @@ export function lossOf({ ranges, members }: ClusterView): Loss {
   };
 }
 
-/** Empty if the cluster is healthy: no range is lost, and every member serves with all its data. */
+/** The warnings with which a member serves, but its cluster is not healthy. */
+const GRAVE_WARNINGS: ReadonlyMap<string, string> = new Map([
+  ["other-cluster", "is in contact with a second cluster"],
+  ["transfer-stalled", "has transfers that cannot end"],
+]);
+
+/**
+ * Empty if the cluster is healthy: no range is lost, every member serves with all its data and reaches
+ * the others, transfers go on, and no second cluster is in sight.
+ */
 export function whyUnhealthy(view: ClusterView): string[] {
   const { members } = view;
   const loss = lossOf(view);
@@ -82,11 +92,16 @@ export function whyUnhealthy(view: ClusterView): string[] {
     if (state !== null) return [`${id} ${state}`];
     // The other owners of its ranges have them, and it has yet to copy them.
     const isBehind = report?.recovery.neverComplete?.some((start) => !lost.has(start)) === true;
-    return isBehind ? [`${id} is recovering`] : [];
+    const grave = new Set(report?.warningCodes?.flatMap((code) => GRAVE_WARNINGS.get(code) ?? []));
+    return [...isBehind ? ["is recovering"] : [], ...grave].map((fault) => `${id} ${fault}`);
   });
-  const isCut = [...members.values()].some((report) =>
-    Object.entries(report?.peers ?? {}).some(([id, { up }]) => !up && Boolean(members.get(id)))
-  );
+  // A peer that is heard of counts as up, even if no call gets through to it.
+  const isOneWay = faults.length === 0 &&
+    [...members.values()].some((report) => report?.warningCodes?.includes("peer-unreachable"));
+  const isCut = isOneWay ||
+    [...members.values()].some((report) =>
+      Object.entries(report?.peers ?? {}).some(([id, { up }]) => !up && Boolean(members.get(id)))
+    );
   return [
     ...lost.size === 0 ? [] : [`${lost.size} ${lost.size === 1 ? "range is" : "ranges are"} lost`],
     ...faults,
@@ -135,6 +150,7 @@ function stateOf(report: MemberReport | null): string | null {
   if (report === null) return "is down";
   if (!report.ready) return "is not ready";
   if (report.claimed === true) return "is claimed by another cluster";
+  if (report.warningCodes?.includes("unreachable") === true) return "is not reached by its peers";
   if (!servesAsMember(report)) return "does not serve as a member";
   if (report.recovery.status !== "settled") return `is ${report.recovery.status}`;
   return report.refusesCopies === true ? "refuses new keys" : null;

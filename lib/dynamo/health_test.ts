@@ -87,6 +87,12 @@ Deno.test("health: each fault alone makes a cluster unhealthy", () => {
     [{ n2: { memberStatus: null } }, ["n2 does not serve as a member"]],
     [{ n2: { refusesCopies: true } }, ["n2 refuses new keys"]],
     [{ n1: cutFrom("n2") }, ["some members do not reach each other"]],
+    [{ n1: { warningCodes: ["single-copy", "toString"] } }, []],
+    [{ n1: { warningCodes: ["peer-unreachable"] } }, ["some members do not reach each other"]],
+    [{ n1: { warningCodes: ["peer-unreachable"] }, n2: null }, ["n2 is down"]],
+    [{ n1: { warningCodes: ["unreachable"] } }, ["n1 is not reached by its peers"]],
+    [{ n1: { warningCodes: ["transfer-stalled"] } }, ["n1 has transfers that cannot end"]],
+    [{ n1: { warningCodes: ["other-cluster"] } }, ["n1 is in contact with a second cluster"]],
     [{ n1: cutFrom("n4"), n4: "removed" }, []],
   ];
   for (const [changes, reasons] of cases) {

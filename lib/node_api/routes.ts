@@ -35,7 +35,7 @@ export const JSON_ROUTES = {
 
 /** Every query parameter is optional. */
 interface Queries {
-  "GET /ready": { quorum: boolean };
+  "GET /ready": { quorum: boolean; started: boolean };
   "GET /debug/keys": { prefix: string; limit: number; after: string };
   "GET /anti-entropy/trees": { leavesOf: string };
   "GET /backup/records": { from: string; to: string; since: string };

@@ -13,6 +13,8 @@ export const WARNING_CODES = [
   "single-copy",
   "too-few-members",
   "peer-unreachable",
+  "unreachable",
+  "transfer-stalled",
   "settings-differ",
   "other-cluster",
   "claimed",

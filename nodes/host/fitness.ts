@@ -4,19 +4,20 @@ import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { Warning } from "../../lib/node_api/warnings.ts";
 import { plural } from "../../lib/text/format.ts";
+import { joinFlags, moreCopiesAdvice } from "./advice.ts";
 
 /** Warns if a cluster of so many members keeps fewer copies than people would assume. */
 export function copyWarnings({ n, r, w }: ClusterConfig, members: number): Warning[] {
   if (n === 1 && members > 1) {
     const text =
       `N is 1: each key is on only one of the ${members} members, and is lost with that member's ` +
-      "disk. N cannot change; for more copies, found a new cluster with --n 3";
+      `disk. ${moreCopiesAdvice()}`;
     return [{ code: "single-copy", text }];
   }
   if (members >= n) return [];
   const failing = members < Math.max(r, w) ? `, and requests need R=${r} and W=${w} of them` : "";
   const text = `N is ${n}, but the cluster has only ${plural(members, "member")}: ` +
-    `there are fewer than ${n} copies of each key${failing}. Add nodes with --join`;
+    `there are fewer than ${n} copies of each key${failing}. Start more nodes, each with a new --id, its own --url and ${joinFlags()}`;
   return [{ code: "too-few-members", text }];
 }
 

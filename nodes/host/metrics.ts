@@ -82,13 +82,9 @@ const COUNTERS: Readonly<Partial<Record<keyof Counters, readonly [name: string, 
 function addState(registry: Registry, service: NodeService): void {
   const flag = (name: string, help: string, isSet: boolean) =>
     gauge(registry, name, help, isSet ? 1 : 0);
-  const isReady = service.whyUnfit() === null;
-  flag("dynamo_ready", "1 while /ready answers 200", isReady);
-  flag(
-    "dynamo_quorum_ready",
-    "1 while /ready?quorum answers 200",
-    isReady && service.whyNoQuorum() === null,
-  );
+  const { plain, quorum } = service.readiness;
+  flag("dynamo_ready", "1 while /ready answers 200", plain === null);
+  flag("dynamo_quorum_ready", "1 while /ready?quorum answers 200", quorum === null);
   const { status, ranges } = service.replica.recovery;
   flag(
     "dynamo_recovering",

@@ -22,6 +22,7 @@ import {
   validateStarts,
 } from "../rpc/validate_membership.ts";
 import { isNodeId, isObject } from "../codec/validation.ts";
+import { joinFlags } from "./advice.ts";
 
 /** The answer to `initial-config`. */
 interface InitialConfigAnswer {
@@ -160,5 +161,5 @@ export function initialConfigDifference(
   }
   const isOther = isOtherFounding(clusterIdsOf(own, state), clusterIds);
   if (initialConfigId === initialConfigIdOf(own) && !isOther) return null;
-  return "it was founded apart from this one: start it with --join and an empty data directory";
+  return `it was founded apart from this one: start it on an empty directory, with ${joinFlags()}`;
 }

@@ -28,16 +28,21 @@ import { RpcServer } from "../rpc/server.ts";
 import type { RecordStore } from "../storage/storage.ts";
 import { DurableMembership } from "./durable_membership.ts";
 import { EventStream } from "./event_stream.ts";
-import { copyWarnings, siblingWarnings, whyNoQuorum } from "./fitness.ts";
+import { copyWarnings, siblingWarnings } from "./fitness.ts";
 import { Host } from "./host.ts";
 import { KeyLimit } from "./key_limit.ts";
 import { lossWarnings, ownLoss } from "./loss.ts";
 import { clusterIdsOf, openMethodsOf } from "./node_identity.ts";
 import { type ContactListener, PeerContacts } from "./peer_contacts.ts";
+import { callBack, Reachability } from "./reachability.ts";
+import { Readiness } from "./readiness.ts";
 import { RequestMeter } from "./request_meter.ts";
+import { TransferWatch } from "./transfer_watch.ts";
 
 /** A client can set a longer timeout than the default. A peer then waits at most this many times longer. */
 const TIMEOUT_FACTOR_MAX = 2;
+/** The time between two looks at readiness and transfers, in ms. */
+const LOOK_MS = 250;
 
 export interface JoinAttributes {
   readonly weight?: number | undefined;
@@ -68,6 +73,8 @@ interface ServiceOptions {
   /** Warnings for the operator, for example that a file was set aside. */
   readonly warnings?: (namesKeys: boolean) => readonly Warning[];
   readonly contacts?: ContactListener;
+  /** Whether the node's peers may know it at another URL. */
+  readonly hasMoved?: boolean;
   /** Called when the replica throws; the process should end. */
   readonly onDefect: (error: unknown) => void;
 }
@@ -93,10 +100,13 @@ export class NodeService {
   readonly keyLimit: KeyLimit;
   private readonly durable: DurableMembership;
   readonly contacts: PeerContacts;
+  readonly reachability: Reachability;
+  readonly readiness = new Readiness(this);
+  private readonly transfers = new TransferWatch(this);
   private readonly membershipListeners = new Set<() => void>();
   private readonly closers: { close(): void }[] = [];
   private readonly startedAtMs = performance.now();
-  private state: "serving" | "draining" | "stopping" = "serving";
+  state: "serving" | "draining" | "stopping" = "serving";
   /** Whether it has told a client since its start that a write succeeded. */
   hasAcknowledged = false;
   /** When `/ready` was last asked, ms of `performance.now()`. */
@@ -112,6 +122,7 @@ export class NodeService {
     this.boot = { self: this.started.id, ...store.opening, hints, ...known };
     const random = SeededRandom.from(options.seed ?? crypto.randomUUID());
     this.contacts = new PeerContacts(this, options.contacts);
+    this.reachability = new Reachability(this, options.hasMoved === true, options.contacts?.log);
     this.peers = new RpcClient({
       initialConfig,
       boot: this.boot,
@@ -139,7 +150,7 @@ export class NodeService {
       initialConfig,
       envelopeOf(initialConfig, this.boot),
       environment.listener,
-      openMethodsOf(this),
+      { ...openMethodsOf(this), callBack: (params) => callBack(this, params) },
       this.contacts,
     );
     this.tokens = options.tokens;
@@ -158,6 +169,7 @@ export class NodeService {
     const { legs, loss = 0 } = this.options;
     const listener: FaultyListener["handle"] = (from, request, answer) => {
       this.meter.called(request);
+      this.reachability.onCall();
       const error = request.method === "forward" &&
         this.keyLimit.refusalOf(request.request, request.requestId);
       if (error) answer({ status: "error", error });
@@ -280,31 +292,9 @@ export class NodeService {
     return "the node is asking its peers what they remember of it";
   }
 
-  /** The fault of its own for which clients should prefer other nodes; null if it has none. */
-  whyUnfit(): string | null {
-    const { memberStatus, store: { failure } } = this;
-    if (this.state === "draining") return "the node is about to stop";
-    if (memberStatus === "left") return "the node has left the cluster";
-    if (memberStatus === "removed") return "the node was removed from the cluster";
-    return this.whyNotReady() ?? this.replica.diskSuspicion ?? this.contacts.refusal ??
-      (failure === null ? null : `the node's storage fails: ${failure}`);
-  }
-
   /** Why the disk fails, be it by a fault that was set at `/faults`; null if it works. */
   get storageFailure(): string | null {
     return this.store.failure ?? this.faults?.diskFailure ?? null;
-  }
-
-  /** Why the default quorums cannot be met with this node's help; null if they can. */
-  whyNoQuorum(): string | null {
-    const { replica, membership, boot: { self } } = this;
-    const { status, waitingFor } = replica.recovery;
-    if (status !== "settled") {
-      return `the node's disk counts for no read yet: it waits for ${waitingFor.join(", ")}`;
-    }
-    const { peers } = replica.stats();
-    const up = this.members.map(({ id }) => id).filter((id) => id === self || peers[id]?.up);
-    return whyNoQuorum(this.config, membership.ring, new Set(up));
   }
 
   /** Messages that injected latency and faults hold back. */
@@ -327,6 +317,8 @@ export class NodeService {
       ...this.options.warnings?.(namesKeys) ?? [],
       ...copyWarnings(config, this.members.length),
       ...this.contacts.warnings,
+      ...this.reachability.warnings,
+      ...this.transfers.warnings,
       ...siblingWarnings(config, replica.stats().crowdedKeys, namesKeys),
     ];
   }
@@ -351,7 +343,7 @@ export class NodeService {
       incarnation: boot.incarnation,
       dataId: boot.dataId,
       uptimeMs: this.uptimeMs,
-      ready: this.whyUnfit() === null,
+      ready: this.readiness.plain === null,
       config: initialConfig.config,
       ringVersion: this.membership.ring.version,
       memberStatus: this.memberStatus,
@@ -398,6 +390,12 @@ export class NodeService {
       resolve();
     });
     this.host.start();
+    const timer = setInterval(() => {
+      this.transfers.look();
+      this.readiness.look().catch(this.options.onDefect);
+    }, LOOK_MS);
+    Deno.unrefTimer(Number(timer));
+    this.closers.push({ close: () => clearInterval(timer) });
     if (this.replica.isReady) {
       unsubscribe();
       resolve();

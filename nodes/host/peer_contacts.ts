@@ -11,9 +11,10 @@ import { commandLine } from "../../lib/text/command.ts";
 import type { NodeLog } from "../system/log.ts";
 import { type Envelope, type Handshake, type Introduction, shown } from "../rpc/messages.ts";
 import type { PeerCaller } from "../rpc/peer_caller.ts";
-import { ADDRESS_CHANGED } from "../rpc/peer_caller.ts";
+import { ADDRESS_CHANGED, TLS_FAILED } from "../rpc/peer_caller.ts";
 import { isNodeUrl } from "../rpc/validate_membership.ts";
 import { isObject } from "../codec/validation.ts";
+import { joinFlags, mergeAdvice } from "./advice.ts";
 import { isOtherFounding } from "./node_identity.ts";
 
 /** The node whose contacts these are. It is read again for each use. */
@@ -41,6 +42,8 @@ interface Contact {
   wasReached: boolean;
   /** Why the last call failed; null after an answer. */
   failure: string | null;
+  /** The same, if it was a refusal. It stays when the peer is only heard of. */
+  refusal: Refusal | null;
   /** The node's uptime when the first call since the last answer failed; null if none has. */
   failingSinceMs: number | null;
   /** The causes of failure that the log has told of since the peer was last reached. */
@@ -58,8 +61,19 @@ export const CLAIM_MS = 30_000;
 const STARTING_MS = 5_000;
 /** A peer that is heard of counts as up. It is told of when all calls to it have failed so long, in ms. */
 const FAILING_MS = 3_000;
-const WRONG_SECRET = /^HTTP 401\b/;
-const REFUSAL = /^HTTP 40[19]\b/;
+
+/** A call has failed for a reason that lasts, and that is no silence. */
+export interface Refusal {
+  readonly kind: "secret" | "certificate" | "identity";
+  readonly reason: string;
+}
+
+/** Null if the failure of a call is no refusal. */
+export function refusalIn(failure: string): Refusal["kind"] | null {
+  if (/^HTTP 401\b/.test(failure)) return "secret";
+  if (/^HTTP 409\b/.test(failure)) return "identity";
+  return failure.startsWith(TLS_FAILED) ? "certificate" : null;
+}
 
 export class PeerContacts implements Handshake {
   private readonly contacts = new Map<NodeId, Contact>();
@@ -125,7 +139,10 @@ export class PeerContacts implements Handshake {
       }
       this.tellFailure(observation.peer);
     } else if (observation.type === "call-failed" && observation.reason !== ADDRESS_CHANGED) {
-      this.onFailure(observation.to, observation.reason);
+      const { to, reason } = observation;
+      const kind = refusalIn(reason);
+      this.contactOf(to).refusal = kind && { kind, reason };
+      this.onFailure(to, reason);
     } else if (observation.type === "silent") {
       const { peer } = observation;
       this.onFailure(peer, this.contactOf(peer).failure ?? describeDownCause("unanswered", null));
@@ -141,16 +158,27 @@ export class PeerContacts implements Handshake {
 
   /**
    * Why the peers refuse this node, if the fault is its own; null otherwise. A node that was accepted
-   * since its start has not changed, so it is at fault only when it is alone against several.
+   * since its start has not changed, so it is at fault only when several refuse it, and none accepts it.
+   * Their certificates do not count then: all nodes would fail at once when a shared one expires.
    */
-  get refusal(): string | null {
-    const failures = this.node.peerIds.map((id) => this.contacts.get(id)?.failure ?? "");
-    const hasWrongSecret = failures.some((failure) => WRONG_SECRET.test(failure));
-    const isAlone = failures.length > 1 && failures.every((failure) => REFUSAL.test(failure));
-    if (!isAlone && (this.wasAccepted || !hasWrongSecret)) return null;
-    return hasWrongSecret
-      ? "its peers refuse this node: it has another secret than they have"
-      : `its peers refuse this node: ${failures[0]}`;
+  get refusal(): Refusal | null {
+    const { peerIds } = this.node;
+    const refusals = peerIds.flatMap((id) => this.contactOf(id).refusal ?? []);
+    const ofNode = refusals.filter(({ kind }) => kind !== "certificate");
+    const isAlone = peerIds.length > 1 && ofNode.length === peerIds.length;
+    const suspect = isAlone
+      ? ofNode
+      : this.wasAccepted
+      ? []
+      : refusals.filter(({ kind }) => kind !== "identity");
+    const refusal = suspect.find(({ kind }) => kind === "secret") ?? suspect[0];
+    if (refusal === undefined) return null;
+    const { kind, reason } = refusal;
+    if (kind === "certificate") {
+      return { kind, reason: `this node has reached no peer since its start: ${reason}` };
+    }
+    const why = kind === "secret" ? "it has another secret than they have" : reason;
+    return { kind, reason: `its peers refuse this node: ${why}` };
   }
 
   /** The member at this URL has called, and has confirmed that its cluster lists this node. */
@@ -183,8 +211,8 @@ export class PeerContacts implements Handshake {
     if (claimant === null || node.peerIds.length > 0) return null;
     return `the cluster of ${claimant} lists '${node.self.id}' as a member, but this node is a ` +
       "cluster of its own, so it refuses clients. Export still works: save its keys with " +
-      `'${commandLine("admin")} export --url ${node.self.url} --out FILE', start it with ` +
-      `--join ${claimant} and the member's own --kv or an empty one, and run ` +
+      `'${commandLine("admin")} export --url ${node.self.url} --out FILE', start it on the ` +
+      `member's own --kv or an empty one, with ${joinFlags(claimant)}, and run ` +
       `'${commandLine("admin")} import --url ${claimant} --in FILE'. If it is not that member, ` +
       "give it another --port";
   }
@@ -193,12 +221,12 @@ export class PeerContacts implements Handshake {
     const warn = (code: WarningCode, text: string | null): Warning[] =>
       text === null ? [] : [{ code, text }];
     const ofPeers = this.node.peerIds.flatMap((id) => {
-      const { failure, isDown, logged, difference } = this.contactOf(id);
+      const { failure, refusal, isDown, logged, difference } = this.contactOf(id);
       // A peer that is down shows as such. One that is alive and cannot be called would not show.
       const isOneWay = !isDown && logged.size > 0;
-      const isWarned = failure !== null && (isOneWay || REFUSAL.test(failure));
+      const cause = refusal?.reason ?? (isOneWay ? failure : null);
       return [
-        ...warn("peer-unreachable", isWarned ? this.unreachable(id, failure) : null),
+        ...warn("peer-unreachable", cause && this.unreachable(id, cause)),
         ...warn("settings-differ", difference),
       ];
     });
@@ -241,13 +269,11 @@ export class PeerContacts implements Handshake {
 
   /** Both clusters hear it from each other, so it takes no side. */
   private warningOf(stranger: Envelope & Introduction): string {
-    return `'${stranger.sender}' of another cluster takes this node for its member ` +
-      `'${this.node.self.id}', and is refused. Run '${commandLine("admin")} status' on both to ` +
-      "see which cluster has the data to keep. If it is that one, make this node its member: " +
-      "export its keys, and start it on the member's own --kv, or with " +
-      `--join ${originOf(stranger) ?? "URL"} and an empty --kv. If it is this one, leave this ` +
-      `node as it is, and bring '${stranger.sender}' over in that way. To keep both clusters, ` +
-      "give this node another --port";
+    return `'${stranger.sender}' of another cluster, at ${
+      originOf(stranger) ?? "an unknown URL"
+    }, ` +
+      `takes this node for its member '${this.node.self.id}', and is refused. ${mergeAdvice()}. ` +
+      "To keep both clusters, give this node another --port";
   }
 
   private onStranger(stranger: Envelope & Introduction): void {
@@ -282,7 +308,7 @@ export class PeerContacts implements Handshake {
     }
     contact.isDown = false;
     contact.wasReached = true;
-    contact.failure = contact.failingSinceMs = null;
+    contact.failure = contact.refusal = contact.failingSinceMs = null;
     contact.logged.clear();
   }
 
@@ -292,7 +318,7 @@ export class PeerContacts implements Handshake {
     const { failure, failingSinceMs, isDown, logged } = contact;
     const keepsFailing = failingSinceMs !== null &&
       this.node.uptimeMs - failingSinceMs >= FAILING_MS;
-    if (failure === null || !(isDown || keepsFailing || REFUSAL.test(failure))) return;
+    if (failure === null || !(isDown || keepsFailing || refusalIn(failure) !== null)) return;
     const cause = causeOf(failure);
     if (logged.has(cause) || !this.node.peerIds.includes(peer)) return;
     const mayBeStarting = cause === "gone" && !contact.wasReached &&
@@ -303,7 +329,7 @@ export class PeerContacts implements Handshake {
   }
 
   private unreachable(peer: NodeId, failure: string): string {
-    const why = WRONG_SECRET.test(failure) ? "it has another secret (HTTP 401)" : failure;
+    const why = refusalIn(failure) === "secret" ? "it has another secret (HTTP 401)" : failure;
     return `'${peer}' cannot be reached at ${this.node.urlOf(peer)}: ${why}`;
   }
 
@@ -313,6 +339,7 @@ export class PeerContacts implements Handshake {
         isDown: false,
         wasReached: false,
         failure: null,
+        refusal: null,
         failingSinceMs: null,
         logged: new Set<string>(),
         difference: null,

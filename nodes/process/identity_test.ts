@@ -1,133 +1,7 @@
 /** Nodes that are started by hand, as real processes: they know who they are, whatever happens around them. */
 import { deepEqual, doesNotMatch, equal, match, notEqual, ok } from "node:assert/strict";
-import { fileURLToPath } from "node:url";
-import { withDirectory } from "../../tests/live_cluster.ts";
-import { refusal, start, type Started } from "./node_under_test.ts";
-import { freePorts } from "../system/ports.ts";
-
-const KEYS = Array.from({ length: 12 }, (_, i) => `k${i}`);
-const QUICK = ["--gossip-interval-ms", "100", "--partitions", "8"];
-
-class Site {
-  readonly ports = freePorts("127.0.0.1", 4);
-  private readonly running = new Map<string, Started>();
-
-  constructor(readonly directory: string) {
-    Deno.writeTextFileSync(`${directory}/secret`, "the-cluster's-secret");
-    Deno.writeTextFileSync(`${directory}/other`, "quite-another-secret");
-  }
-
-  url = (place: number) => `http://127.0.0.1:${this.ports[place]}`;
-  kv = (disk: string) => `${this.directory}/${disk}.db`;
-  at = (id: string, place: number) => ["--id", id, "--port", `${this.ports[place]}`];
-  args = (disk: string, flags: string[]) => [
-    ...["--kv", this.kv(disk), "--secret-file", `${this.directory}/secret`],
-    ...flags,
-  ];
-
-  async start(disk: string, ...flags: string[]): Promise<void> {
-    this.running.set(disk, await start(this.directory, this.args(disk, flags)));
-  }
-
-  /** Returns the node's log. */
-  async stop(disk: string): Promise<string> {
-    const node = this.running.get(disk) as Started;
-    this.running.delete(disk);
-    equal(await node.end("SIGTERM"), 0);
-    return await node.stderr;
-  }
-
-  /** Members n1, n2, … on the disks a, b, …, which hold all {@link KEYS}. */
-  async found(members: number, n: number): Promise<void> {
-    await this.start("a", ...this.at("n1", 0), "--n", `${n}`, ...QUICK);
-    const joining = ["b", "c"].slice(0, members - 1);
-    await Promise.all(
-      joining.map((disk, i) =>
-        this.start(disk, ...this.at(`n${i + 2}`, i + 1), "--join", this.url(0))
-      ),
-    );
-    const headers = { authorization: "Bearer the-cluster's-secret" };
-    for (let place = 0; place < members; place++) {
-      await until("the joins end", async () => {
-        const view = await (await fetch(`${this.url(place)}/membership/transfers`, { headers }))
-          .json();
-        return view.left === 0 && view.members.length === members;
-      });
-    }
-    deepEqual(await this.each(0, "PUT", `?w=${n}`), [200]);
-  }
-
-  async code(place: number, path: string, method = "GET"): Promise<number> {
-    const response = await fetch(this.url(place) + path, {
-      method,
-      body: method === "PUT" ? "v" : null,
-    });
-    await response.body?.cancel();
-    return response.status;
-  }
-
-  /** The statuses with which the keys are answered. */
-  async each(place: number, method: string, suffix = ""): Promise<number[]> {
-    const codes = await Promise.all(
-      KEYS.map((key) => this.code(place, `/kv/${key}${suffix}`, method)),
-    );
-    return [...new Set(codes)].toSorted();
-  }
-
-  /** Answers 503 at the place until the first request has come. */
-  async untilAsked(place: number): Promise<void> {
-    const asked = Promise.withResolvers<void>();
-    const address = { hostname: "127.0.0.1", port: this.ports[place] as number, onListen() {} };
-    const placeholder = Deno.serve(address, () => {
-      asked.resolve();
-      return new Response(null, { status: 503 });
-    });
-    await asked.promise;
-    await placeholder.shutdown();
-  }
-
-  /** Runs a command of `dynamo admin`. Returns what it wrote on stderr. */
-  async admin(command: string): Promise<string> {
-    const program = fileURLToPath(new URL("../../cli/admin.ts", import.meta.url));
-    const args = [...command.split(" "), "--secret-file", "secret"];
-    const { code, stderr } = await new Deno.Command(Deno.execPath(), {
-      args: ["run", "-A", program, ...args],
-      cwd: this.directory,
-    }).output();
-    const text = new TextDecoder().decode(stderr);
-    equal(code, 0, text);
-    return text;
-  }
-
-  status = async (place: number) => await (await fetch(`${this.url(place)}/status`)).json();
-  warnings = async (place: number): Promise<string> =>
-    (await this.status(place)).warnings.join("\n");
-  whole = (place: number) =>
-    until("it is refilled", async () => {
-      const { keys, recovery } = await this.status(place);
-      return keys >= KEYS.length && recovery.status === "settled";
-    });
-
-  async close(): Promise<void> {
-    await Promise.all([...this.running.values()].map((node) => node.end("SIGKILL")));
-  }
-}
-
-function withSite(use: (site: Site) => Promise<void>): Promise<void> {
-  return withDirectory(async (directory) => {
-    const site = new Site(directory);
-    await use(site).finally(() => site.close());
-  });
-}
-
-/** A node that starts again within its process does not answer for a moment. */
-async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + 60_000;
-  while (!await holds().catch(() => false)) {
-    ok(performance.now() < deadline, `not within a minute: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
-}
+import { refusal } from "./node_under_test.ts";
+import { KEYS, QUICK, until, withSite } from "./site_under_test.ts";
 
 function damage(path: string): void {
   Deno.writeFileSync(path, Deno.readFileSync(path).fill(255, 4_096, 12_288));
@@ -216,7 +90,7 @@ Deno.test("with N=1, a stranger is not taken for a member, and a damaged file is
     await site.start("b");
     deepEqual(await site.each(1, "PUT", "-new?sloppy=false"), [200, 503]);
     match(await site.warnings(1), /'n1' cannot be reached .* belong to different clusters/);
-    ok((await site.warnings(0)).includes(`--join ${site.url(1)} and an empty --kv`));
+    ok((await site.warnings(0)).includes(`of another cluster, at ${site.url(1)},`));
     equal((await site.status(0)).keys, 1);
     await site.stop("stranger");
 
@@ -244,7 +118,7 @@ Deno.test("a lone node with writes refuses clients when members claim it, and it
     const { title, detail } = await (await fetch(`${site.url(0)}/kv/early`)).json();
     equal(title, "The node is not ready");
     const advice =
-      /'deno task admin (export .*?)', start it with --join (\S+) .* 'deno task admin (import .*?)'/;
+      /'deno task admin (export .*?)', start it on .* --join (\S+)\), .*'deno task admin (import .*?)'/;
     match(detail, advice);
     const [, exporting = "", member = "", importing = ""] = advice.exec(detail) ?? [];
     match(await site.warnings(0), advice);

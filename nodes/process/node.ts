@@ -87,6 +87,7 @@ export async function startNode(
     tokens,
     warnings,
     contacts: { log, onStranger },
+    hasMoved: life.setup.formerUrl !== null,
   });
   const onError = (error: unknown, requestId?: string) => {
     const fields = { event: "defect", ...requestId !== undefined && { requestId } } as const;

@@ -29,6 +29,7 @@ import { type DiskMemory, readMemory, remember } from "./disk_memory.ts";
 import { ID_DEFAULT, type NodeFlags } from "../config/flags.ts";
 import { candidateOf } from "./founding.ts";
 import { KnownPeersFile, type NotedClaim } from "./known_peers.ts";
+import { ListedStrangers } from "./listed_strangers.ts";
 import { type NodeLog, type NodeOptions, type RunningNode, startNode } from "./node.ts";
 import { KEEP_OUTDATED, type NodeStore, openNodeStore } from "./node_store.ts";
 import { HOST_DEFAULT, ownAddress } from "../config/own_address.ts";
@@ -131,7 +132,7 @@ export class NodeRunner {
       isUnused: claim !== undefined,
       whyNoRefill: () => this.whyNoRefill(),
     });
-    const { store, warnings } = opened;
+    const { store } = opened;
     try {
       const stored = await readMemory(store);
       const disk = claim === undefined ? stored : { ...stored, holdsWrites: false };
@@ -141,11 +142,12 @@ export class NodeRunner {
       );
       if (setup.self.id !== this.likelyId) this.log = this.options.openLog(setup.self.id);
       const { log } = this;
+      const strangers = new ListedStrangers();
       this.node = await startNode(this.options, {
         store,
         setup,
         log,
-        warnings,
+        warnings: (namesKeys) => [...opened.warnings(namesKeys), ...strangers.warnings],
         onStranger: (url) => void this.checkClaim(url, { ...disk, ...setup.remembered }),
         onService: (service) => this.watch(service, setup),
       }, () => remember(store, disk, setup.remembered));
@@ -155,8 +157,9 @@ export class NodeRunner {
       if (setup.role === "founder" && this.flags.peers !== undefined) {
         log.info(`founded a cluster of ${this.flags.peers.map(({ id }) => id).join(", ")}`);
       }
-      this.findMovedPeers(this.node.service, { ...disk, ...setup.remembered })
-        .catch(this.options.onFailed);
+      const [{ service }, started] = [this.node, { ...disk, ...setup.remembered }];
+      this.findMovedPeers(service, started).catch(this.options.onFailed);
+      strangers.watch(service, this.flags.peers ?? [], started, log).catch(this.options.onFailed);
     } catch (error) {
       await store.close();
       throw error;

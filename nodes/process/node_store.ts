@@ -2,6 +2,7 @@
 import { basename } from "node:path";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import type { Warning } from "../../lib/node_api/warnings.ts";
+import { joinFlags } from "../host/advice.ts";
 import { recordsMaxFor } from "../host/key_limit.ts";
 import { exists, outdatedFiles } from "../storage/disk/kv_file.ts";
 import { CACHE_BYTES_MAX, openStorage } from "../storage/open_storage.ts";
@@ -105,8 +106,8 @@ async function requireRefill(
     if (why.isFinal || performance.now() > deadline) {
       throw new StartError(
         `${kv} is damaged (${oneLine(damage)}), and ${why.reason}. Restore the ` +
-          "file from a backup; or, if other members have its keys, start them and give --join " +
-          "URL; or move the file away to start without its data",
+          "file from a backup; or, if other members have its keys, start them, and this node with " +
+          `${joinFlags()}; ` + "or move the file away to start without its data",
       );
     }
     if (!isTold) {

@@ -22,6 +22,7 @@ import { DiskPast } from "../../lib/dynamo/recovery/disk_past.ts";
 import { ConfigError, fixedPart } from "../../lib/dynamo/types/config.ts";
 import type { Member, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
+import { joinFlags, moreCopiesAdvice } from "../host/advice.ts";
 import { copyWarnings } from "../host/fitness.ts";
 import { initialConfigDifference } from "../host/node_identity.ts";
 import { isLoopback } from "../http/access.ts";
@@ -138,10 +139,20 @@ function setUp(facts: StartFacts, id: NodeId, choice: Choice): NodeSetup {
       ...member === undefined
         ? []
         : copyWarnings(config, membership.peers.length + 1).map(({ text }) => text),
+      ...isAlone && config.n === 1 ? trialWarnings(flags) : [],
       ...addressWarnings(id, address, hasMoved ? formerUrl : null, flags.peers !== undefined),
       ...opensKv(facts) ? ["/kv has demanded a token, and is open to every client"] : [],
     ],
   };
+}
+
+/** For a lone node with N=1. A list of peers would have founded a cluster with more copies. */
+function trialWarnings({ peers = [], config }: NodeFlags): string[] {
+  if (peers.length < 2 || config.n !== undefined) return [];
+  return [
+    "this store holds a cluster with N=1 from an earlier start, so --peers founds none: the " +
+    `listed nodes join that one, and each key has only one copy. ${moreCopiesAdvice()}`,
+  ];
 }
 
 /** Why peers may not find the node at this address. */
@@ -292,7 +303,7 @@ function requireAttributes(flags: NodeFlags, member: Member | undefined): void {
         `${member[name] ?? "unset"}, and the current value is ${
           flags[name]
         }. Leave the flag out, ` +
-        "or let the node leave and start it with --join",
+        `or let the node leave, and start it on an empty directory with ${joinFlags()}`,
     );
   }
 }

@@ -146,9 +146,9 @@ function rpcRoutes(service: NodeService): RouteTable {
       access: "secret",
       summary: "JSON-RPC 2.0 between nodes",
       description:
-        `Methods: ping, initial-config, identify, ${
+        `Methods: ping, initial-config, identify, call-back, ${
           METHOD_NAMES.join(", ")
-        }. All but the first three ` +
+        }. All but the first four ` +
         "need an envelope. A body is one call or a batch; peers send one call on each line, as " +
         'application/jsonl. Try `{"jsonrpc":"2.0","id":1,"method":"ping","params":{}}`.',
       body: {

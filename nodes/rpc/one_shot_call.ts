@@ -28,6 +28,7 @@ interface OneShotCallOptions {
   readonly timeoutMs?: number;
   /** For tests, in place of {@link STEP_MS}. */
   readonly stepMs?: number;
+  readonly params?: object;
 }
 
 /** Why there is no answer. The message is made to follow "Cannot …: ". */
@@ -39,7 +40,12 @@ export class OneShotCallError extends Error {
    * the server is no node. False if nobody has answered, or if the node is starting or stopping.
    * `data` is that of the node's error, unchecked.
    */
-  constructor(message: string, readonly isRefusal: boolean, readonly data?: unknown) {
+  constructor(
+    message: string,
+    readonly isRefusal: boolean,
+    readonly data?: unknown,
+    readonly isUnknownMethod: boolean = false,
+  ) {
     super(message);
   }
 }
@@ -47,10 +53,11 @@ export class OneShotCallError extends Error {
 /** The result of a call of `method`. Throws {@link OneShotCallError}. */
 export async function askNode(
   url: string,
-  method: "initial-config" | "identify",
+  method: "initial-config" | "identify" | "call-back",
   options: OneShotCallOptions,
 ): Promise<Record<string, unknown>> {
-  return resultIn(await answerTo(`{"jsonrpc":"2.0","id":1,"method":"${method}"}`, url, options));
+  const call = JSON.stringify({ jsonrpc: "2.0", id: 1, method, params: options.params });
+  return resultIn(await answerTo(call, url, options));
 }
 
 /** How long the last call to this URL took, without its name lookup; 0 if it had no answer. */
@@ -103,7 +110,13 @@ function resultIn(answer: string): Record<string, unknown> {
   const { result, error } = isObject(json) ? json : {};
   if (isObject(error)) {
     const message = String(error["message"]).slice(0, 500);
-    throw new OneShotCallError(message, error["code"] !== RpcCode.overloaded, error["data"]);
+    const { code, data } = error;
+    throw new OneShotCallError(
+      message,
+      code !== RpcCode.overloaded,
+      data,
+      code === RpcCode.unknownMethod,
+    );
   }
   if (!isObject(result)) throw new OneShotCallError("the answer has no result", true);
   return result;

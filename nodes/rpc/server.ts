@@ -54,6 +54,8 @@ export interface OpenMethods {
   readonly initialConfig: () => object;
   /** The identity of this node. */
   readonly identify: () => object;
+  /** Calls the member that the params name, and tells whether that has worked. */
+  readonly callBack?: (params: object) => Promise<object>;
 }
 
 type OpenMethod = "ping" | "initial-config" | "identify" | typeof DEPRECATED_INITIAL_CONFIG_METHOD;
@@ -226,6 +228,12 @@ export class RpcServer {
     if (isOpenMethod(method)) {
       const envelope = isObject(params) ? params["envelope"] : undefined;
       finish(this.openMethod(method, idText, context, envelope));
+      return;
+    }
+    const { callBack } = this.openMethods;
+    if (method === "call-back" && callBack !== undefined) {
+      callBack(params)
+        .then((result) => finish(context.writer.result(idText, result)));
       return;
     }
     const request = this.peerRequest(method, params, context);

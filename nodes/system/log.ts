@@ -29,6 +29,8 @@ export const LOG_EVENTS = [
   "stranger",
   "peer-down",
   "peer-up",
+  "unreachable-began",
+  "unreachable-ended",
   "settings-differ",
   "settings-agree",
   "request",

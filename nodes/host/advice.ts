@@ -1,0 +1,22 @@
+/** Advice that several messages share. It is what docs/operations.md teaches, and tests follow it. */
+import { commandLine } from "../../lib/text/command.ts";
+
+/** A node takes either flag, and refuses both together. The manual's nodes have `--peers`. */
+export function joinFlags(url: string = "URL"): string {
+  return `the cluster's --peers (or, without that flag, --join ${url})`;
+}
+
+/** How two clusters become one. */
+export function mergeAdvice(): string {
+  return `Run '${commandLine("admin status")}' on both to see which has the data to keep. Export ` +
+    "the other one, and stop all its nodes. Start each on the member's own --kv or an empty " +
+    `one, with ${joinFlags()}. Then import the file`;
+}
+
+/** How a cluster with N=1 gets more copies. */
+export function moreCopiesAdvice(): string {
+  return `N cannot change. For three copies, save the keys with '${
+    commandLine("admin export")
+  }', ` +
+    "stop all nodes, start them with --peers on empty directories, and import the file";
+}

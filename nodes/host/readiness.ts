@@ -1,0 +1,97 @@
+/**
+ * The three answers of `/ready`. The plain one fails only on evidence of the node's own fault, so an
+ * outage of its peers takes no node out of a load balancer. The other two gate a rolling update.
+ */
+import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import { whyNoQuorum } from "./fitness.ts";
+import type { NodeService } from "./node_service.ts";
+import { type Refusal, refusalIn } from "./peer_contacts.ts";
+
+/** The title and the detail of the problem. */
+export interface Unready {
+  readonly title: string;
+  readonly detail: string;
+}
+
+const REFUSALS: Readonly<Record<Refusal["kind"], string>> = {
+  secret: "The node and its peers have different secrets",
+  certificate: "A certificate is refused between the node and its peers",
+  identity: "The node's peers take it for a node of another cluster",
+};
+
+export class Readiness {
+  /** Whether `/ready?quorum` has held since the start. */
+  private hasHadQuorum = false;
+
+  constructor(private readonly node: NodeService) {}
+
+  /** `/ready`: the fault for which clients should prefer other nodes; null if the node has none. */
+  get plain(): Unready | null {
+    const { node } = this;
+    const { state, memberStatus, store: { failure }, replica, contacts } = node;
+    if (state === "draining") return unready("The node is stopping", "the node is about to stop");
+    if (memberStatus === "left") return unready("The node has left the cluster");
+    if (memberStatus === "removed") return unready("The node was removed from the cluster");
+    return because("The node is stopping", node.whyNotServing()) ??
+      because("The node is starting", node.whyNoExport()) ??
+      because("Another cluster claims the node", contacts.claim) ??
+      because("The node's disk may be outdated", replica.diskSuspicion) ?? this.refusal ??
+      because("The node's storage fails", failure && `the node's storage fails: ${failure}`);
+  }
+
+  /** `/ready?quorum`: also null only if the default quorums can be met with this node's help. */
+  get quorum(): Unready | null {
+    const { config, membership, replica, reachability, boot: { self } } = this.node;
+    const { status, waitingFor } = replica.recovery;
+    const waits = `the node's disk counts for no read yet: it waits for ${waitingFor.join(", ")}`;
+    const peers = this.peersToCall;
+    const up = new Set([...this.peersUp, ...membership.isActive(self) ? [self] : []]);
+    const why = this.plain ??
+      because(
+        "The node's disk is not confirmed or complete",
+        status === "settled" ? null : waits,
+      ) ??
+      because("Too few members are within reach", whyNoQuorum(config, membership.ring, up)) ??
+      because("No peer reaches the node", peers.length === 0 ? null : reachability.whyUnreached);
+    if (why === null) this.hasHadQuorum = true;
+    return why;
+  }
+
+  /** `/ready?started`: as `quorum` until that has held once, and then as `plain`. */
+  get started(): Unready | null {
+    return this.hasHadQuorum ? this.plain : this.quorum;
+  }
+
+  /** To be called often, so that a quorum counts although nobody has asked for it. */
+  look(): Promise<void> {
+    void this.started;
+    return this.node.reachability.look(this.peersToCall);
+  }
+
+  private get peersUp(): NodeId[] {
+    const { peers } = this.node.replica.stats();
+    return this.node.members.map(({ id }) => id).filter((id) => peers[id]?.up);
+  }
+
+  /** The peers that should be calling this node. Nobody calls a node that is no member. */
+  private get peersToCall(): NodeId[] {
+    return this.node.membership.isActive(this.node.boot.self) ? this.peersUp : [];
+  }
+
+  /** A refusal of this node's calls, or of all calls to it since its start. */
+  private get refusal(): Unready | null {
+    const { contacts: { refusal }, reachability: { wasReached, failures, whyUnreached } } =
+      this.node;
+    if (refusal !== null) return unready(REFUSALS[refusal.kind], refusal.reason);
+    const [kind] = wasReached ? [] : failures.flatMap(({ reason }) => refusalIn(reason) ?? []);
+    return kind === undefined ? null : because(REFUSALS[kind], whyUnreached);
+  }
+}
+
+function unready(title: string, detail: string = title.toLowerCase()): Unready {
+  return { title, detail };
+}
+
+function because(title: string, detail: string | null): Unready | null {
+  return detail === null ? null : { title, detail };
+}

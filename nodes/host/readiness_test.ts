@@ -1,0 +1,116 @@
+/** The three answers of `/ready`, from real processes. */
+import { deepEqual, equal, match } from "node:assert/strict";
+import { once } from "node:events";
+import http from "node:http";
+import https from "node:https";
+import { json } from "node:stream/consumers";
+import { until, withSite } from "../process/site_under_test.ts";
+import { askNode } from "../rpc/one_shot_call.ts";
+import { CERT, KEY, NEW_CERT, NEW_KEY } from "../rpc/testing/certificates.ts";
+
+const PROBES = ["/ready", "/ready?quorum", "/ready?started"];
+
+/** The status of each probe, and the title and detail of the first that fails. */
+async function probe(url) {
+  const { get } = url.startsWith("https") ? https : http;
+  const answers = await Promise.all(PROBES.map(async (path) => {
+    const [answer] = await once(
+      get(url + path, { ca: [CERT, NEW_CERT], agent: false }),
+      "response",
+    );
+    return { code: answer.statusCode, ...await json(answer) };
+  }));
+  return {
+    ...answers.find(({ title }) => title),
+    codes: answers.map(({ code }) => code).join(" "),
+  };
+}
+
+Deno.test("an outage of its peers takes no running node out, and holds a starting one back", () =>
+  withSite(async (site) => {
+    await site.found(3, 3);
+    const answers = (codes) => until(codes, async () => (await probe(site.url(0))).codes === codes);
+    await answers("200 200 200");
+    await Promise.all([site.stop("b"), site.stop("c")]);
+    await answers("200 503 200");
+    equal((await probe(site.url(0))).title, "Too few members are within reach");
+
+    await site.stop("a");
+    await site.start("a");
+    equal((await probe(site.url(0))).codes, "200 503 503");
+    await Promise.all([site.start("b"), site.start("c")]);
+    await answers("200 200 200");
+  }));
+
+Deno.test("a node that no peer can reach passes no gate of a rollout, and says why", () =>
+  withSite(async (site) => {
+    await site.found(3, 3);
+    await site.stop("b");
+    await site.start("b", ...site.at("n2", 1), "--url", site.url(3));
+    await until("it is told", async () => /peers cannot reach/.test(await site.warnings(1)));
+    const { codes, title, detail } = await probe(site.url(1));
+    deepEqual([codes, title], ["200 503 503", "No peer reaches the node"]);
+    match(detail, /'n1': connection refused.* Correct its URL/);
+    const { code, stdout } = await site.run(`status --url ${site.url(1)}`);
+    equal(code, 1);
+    match(stdout, /Not healthy: .*n2 is not reached by its peers/);
+
+    await site.stop("b");
+    await site.start("b", ...site.at("n2", 1), "--url", site.url(1));
+    await until("it is reached", async () => (await probe(site.url(1))).codes === "200 200 200");
+  }));
+
+Deno.test("without gossip, an idle node is reached because it asks to be called back", () =>
+  withSite(async (site) => {
+    await site.found(3, 3);
+    for (const disk of ["a", "b", "c"]) {
+      await site.stop(disk);
+      await site.start(disk, "--gossip-interval-ms", "0", "--anti-entropy-interval-ms", "0");
+    }
+    await until("it is reached", async () => (await probe(site.url(2))).codes === "200 200 200");
+    const ask = (place) =>
+      askNode(site.url(0), "call-back", {
+        secret: "the-cluster's-secret",
+        params: { id: "n2", url: site.url(place) },
+      });
+    deepEqual([(await ask(1)).failure, (await ask(3)).isUnknown], [null, true]);
+  }));
+
+Deno.test("a refused certificate makes the node unready that has brought it, and no other", (t) =>
+  withSite(async (site) => {
+    const files = { CERT, KEY, NEW_CERT, NEW_KEY, BOTH: CERT + NEW_CERT };
+    for (const [name, text] of Object.entries(files)) {
+      Deno.writeTextFileSync(`${site.directory}/${name}`, text);
+    }
+    site.url = (place) => `https://127.0.0.1:${site.ports[place]}`;
+    const start = (place, ...names) =>
+      site.start(
+        `${place}`,
+        ...site.listed(place),
+        ...["--cert", "--key", "--ca"].flatMap((flag, i) => [
+          flag,
+          `${site.directory}/${names[i]}`,
+        ]),
+      );
+    const codes = async (place) => (await probe(site.url(place))).codes;
+    await Promise.all([0, 1, 2].map((place) => start(place, "CERT", "KEY", "CERT")));
+    for (const place of [0, 1, 2]) {
+      await until("ready", async () => await codes(place) === "200 200 200");
+    }
+
+    for (
+      const [name, ...names] of [
+        ["neither side trusts the other", "NEW_CERT", "NEW_KEY", "NEW_CERT"],
+        ["its peers do not trust it", "NEW_CERT", "NEW_KEY", "BOTH"],
+        ["it does not trust its peers", "CERT", "KEY", "NEW_CERT"],
+      ]
+    ) {
+      await t.step(name, async () => {
+        await site.stop("2");
+        await start(2, ...names);
+        await until("n3 is unready", async () => await codes(2) === "503 503 503");
+        match((await probe(site.url(2))).title, /A certificate is refused/);
+        deepEqual([await codes(0), await codes(1)], ["200 200 200", "200 200 200"]);
+      });
+    }
+  }));

@@ -1,0 +1,68 @@
+/**
+ * Notices transfers that make no progress. Only the node that carries a step out can tell: to all
+ * others, the copying of a large range looks the same as a stall.
+ */
+import type { Replica } from "../../lib/dynamo/replica.ts";
+import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import type { Warning } from "../../lib/node_api/warnings.ts";
+import { commandLine } from "../../lib/text/command.ts";
+import { formatSeconds, plural } from "../../lib/text/format.ts";
+
+interface OwnNode {
+  readonly replica: Replica;
+  readonly boot: { readonly self: NodeId };
+  readonly config: { readonly timeoutMs: number };
+  readonly uptimeMs: number;
+}
+
+/** Transfers have stalled after so many of the cluster's timeouts without progress, and at least so long. */
+const STALL_TIMEOUTS = 5;
+const STALL_MS_MIN = 5_000;
+
+export class TransferWatch {
+  private last: { progress: string | null; atMs: number } = { progress: null, atMs: 0 };
+
+  constructor(private readonly node: OwnNode) {}
+
+  /** To be called often. */
+  look(): void {
+    const { replica, uptimeMs } = this.node;
+    const { length } = this.ownSteps;
+    const progress = length === 0 ? null : `${length} ${keysAndRanges(replica)}`;
+    if (progress === null || progress !== this.last.progress) {
+      this.last = { progress, atMs: uptimeMs };
+    }
+  }
+
+  private get ownSteps(): Replica["ring"]["steps"] {
+    const { replica, boot: { self } } = this.node;
+    return replica.ring.steps.filter(({ receiver, sender }) => (receiver ?? sender) === self);
+  }
+
+  get warnings(): Warning[] {
+    this.look();
+    const { replica, config, uptimeMs, boot: { self } } = this.node;
+    const stalledMs = uptimeMs - this.last.atMs;
+    if (stalledMs < Math.max(STALL_MS_MIN, STALL_TIMEOUTS * config.timeoutMs)) return [];
+    const steps = this.ownSteps;
+    const { peers } = replica.stats();
+    const owners = [...new Set(steps.flatMap(({ range }) => replica.ring.primaries(range)))]
+      .filter((id) => id !== self && replica.membership.isActive(id)).toSorted();
+    const down = owners.filter((id) => peers[id]?.up === false);
+    const advice = down.length > 0
+      ? `It cannot reach ${
+        down.join(", ")
+      }: start each, or remove one that is gone for good with ` +
+        `'${commandLine("admin")} remove ID'`
+      : `The warnings and logs of ${[self, ...owners].join(", ")} may say why, such as a full ` +
+        "disk or a damaged record";
+    const text = `${plural(steps.length, "transfer")} of this node cannot end: nothing has moved ` +
+      `for ${formatSeconds(stalledMs)}. ${advice}`;
+    return [{ code: "transfer-stalled", text }];
+  }
+}
+
+function keysAndRanges(replica: Replica): number {
+  const { keysTaken, rangesTaken } = replica.stats().counters;
+  return keysTaken + rangesTaken;
+}

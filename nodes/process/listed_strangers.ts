@@ -1,0 +1,45 @@
+/**
+ * Looks for nodes of `--peers` that have a cluster of their own, as after a trial start on two machines.
+ * Neither cluster lists the other's node, so neither calls the other, and each would look healthy.
+ */
+import type { Warning } from "../../lib/node_api/warnings.ts";
+import type { ListedPeer } from "../config/peer_list.ts";
+import type { NodeService } from "../host/node_service.ts";
+import { mergeAdvice } from "../host/advice.ts";
+import type { NodeLog } from "../system/log.ts";
+import { askCluster } from "./ask_peers.ts";
+import { belongsTo } from "./cluster_choice.ts";
+import type { DiskMemory } from "./disk_memory.ts";
+
+const LOOK_AGAIN_MS = 2_000;
+
+export class ListedStrangers {
+  warnings: readonly Warning[] = [];
+
+  /** Ends when the membership knows every listed node, or when this node stops. */
+  async watch(
+    service: NodeService,
+    listed: readonly ListedPeer[],
+    disk: DiskMemory,
+    log: NodeLog,
+  ): Promise<void> {
+    while (service.whyNotServing() === null) {
+      const unknown = listed.filter(({ id }) =>
+        id !== service.self.id && service.memberOf(id) === null
+      );
+      const { secret, ca } = service;
+      const answers = await Promise.all(unknown.map(({ url }) => askCluster(url, { secret, ca })));
+      const told = this.warnings.map(({ text }) => text);
+      this.warnings = answers.filter((each) => each.kind === "cluster" && !belongsTo(disk, each))
+        .map(({ url }) => ({
+          code: "other-cluster",
+          text: `${url} of --peers is a node of another cluster. ${mergeAdvice()}`,
+        }));
+      for (const { text } of this.warnings) {
+        if (!told.includes(text)) log.warn(text, { event: "stranger" });
+      }
+      if (unknown.length === 0) return;
+      await new Promise((resolve) => setTimeout(resolve, LOOK_AGAIN_MS));
+    }
+  }
+}
