@@ -21,7 +21,7 @@ export interface AdminWarning {
 }
 
 /** A member that answers, and the part of all keys that it owns. */
-export interface Holder extends Pick<NodeStatus, "keys" | "hints"> {
+interface Holder extends Pick<NodeStatus, "keys" | "hints"> {
   readonly id: NodeId;
   readonly share: number;
 }

@@ -2,7 +2,6 @@
  * A running node: the replica with its host loop, store, peers and RPC server. The server that listens
  * on the network (`node.ts`) and the REST interface (`rest.ts`) use it.
  */
-import { withDeprecatedFields } from "../../lib/deprecated_names.ts";
 import type { Membership } from "../../lib/dynamo/membership/membership.ts";
 import type { MembershipDocument } from "../../lib/dynamo/membership/membership_state.ts";
 import { Replica } from "../../lib/dynamo/replica.ts";
@@ -11,14 +10,12 @@ import type { ClientReply, ClientRequest } from "../../lib/dynamo/types/client_m
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { Member, MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
-import type { CurrentStatus } from "../../lib/node_api/status.ts";
 import type { Warning } from "../../lib/node_api/warnings.ts";
 import type { Legs } from "../../lib/random/latency.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { Faults } from "../faults/faults.ts";
 import { FaultyCaller, FaultyListener } from "../faults/faulty_calls.ts";
 import { FaultyStore } from "../faults/faulty_store.ts";
-import { VERSION } from "../system/version.ts";
 import type { ContextTokens } from "../codec/context_token.ts";
 import { RpcClient } from "../rpc/client.ts";
 import { KnownValueCaller } from "../rpc/known_values.ts";
@@ -112,7 +109,7 @@ export class NodeService {
   /** When `/ready` was last asked, ms of `performance.now()`. */
   polledAtMs = -Infinity;
 
-  constructor(private options: ServiceOptions) {
+  constructor(public options: ServiceOptions) {
     const { initialConfig, store, secret, ca, membership } = options;
     this.initialConfig = initialConfig;
     this.store = store;
@@ -321,61 +318,6 @@ export class NodeService {
       ...this.transfers.warnings,
       ...siblingWarnings(config, replica.stats().crowdedKeys, namesKeys),
     ];
-  }
-
-  /** The answer to `GET /status`. Without `namesKeys`, its warnings name no key. */
-  status(
-    { namesKeys }: { readonly namesKeys: boolean } = { namesKeys: true },
-  ): CurrentStatus {
-    const { initialConfig, self, boot, replica, options } = this;
-    const { keys, bytesOnDisk } = this.store.stats();
-    const { requestsInFlight, counters, hints, peers, antiEntropy } = replica.stats();
-    const { offered, readsOfOthers, passedOn } = this.meter;
-    const { rss, heapUsed } = Deno.memoryUsage();
-    const warnings = this.warnings(namesKeys);
-    return withDeprecatedFields<CurrentStatus>({
-      id: self.id,
-      cluster: initialConfig.config.cluster,
-      clusterId: this.clusterIds[0],
-      url: self.url,
-      version: VERSION,
-      pid: Deno.pid,
-      incarnation: boot.incarnation,
-      dataId: boot.dataId,
-      uptimeMs: this.uptimeMs,
-      ready: this.readiness.plain === null,
-      config: initialConfig.config,
-      ringVersion: this.membership.ring.version,
-      memberStatus: this.memberStatus,
-      recovery: replica.recovery,
-      lostRanges: replica.lostRanges.length,
-      refusesCopies: this.store.refusesNewKeys || this.faults?.settings.disk.full === true,
-      claimed: this.contacts.isClaimed,
-      members: this.membership.entries().map(({ member, memberStatus }) =>
-        withDeprecatedFields({ ...member, memberStatus })
-      ),
-      latency: options.legs?.spec ?? null,
-      loss: options.loss ?? 0,
-      keys,
-      keysMax: options.keysMax ?? null,
-      bytesOnDisk,
-      requests: {
-        inFlight: requestsInFlight,
-        served: counters.requestsServed,
-        failed: counters.requestsFailed,
-        offered,
-        asReplica: offered - counters.forwards - readsOfOthers + passedOn,
-      },
-      hints,
-      peers,
-      antiEntropy,
-      traffic: this.peers.traffic.methods,
-      faults: this.faults?.settings ?? null,
-      counters: withDeprecatedFields(counters),
-      memory: { rssBytes: rss, heapUsedBytes: heapUsed },
-      warnings: warnings.map(({ text }) => text),
-      warningCodes: warnings.map(({ code }) => code),
-    });
   }
 
   /**

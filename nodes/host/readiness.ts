@@ -2,13 +2,32 @@
  * The three answers of `/ready`. The plain one fails only on evidence of the node's own fault, so an
  * outage of its peers takes no node out of a load balancer. The other two gate a rolling update.
  */
-import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import type { Membership } from "../../lib/dynamo/membership/membership.ts";
+import type { Replica } from "../../lib/dynamo/replica.ts";
+import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
+import type { Member, MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
 import { whyNoQuorum } from "./fitness.ts";
-import type { NodeService } from "./node_service.ts";
-import { type Refusal, refusalIn } from "./peer_contacts.ts";
+import { type PeerContacts, type Refusal, refusalIn } from "./peer_contacts.ts";
+import type { Reachability } from "./reachability.ts";
+
+/** The node that is judged. It is read again for each answer. */
+interface OwnNode {
+  readonly state: "serving" | "draining" | "stopping";
+  readonly config: ClusterConfig;
+  readonly boot: { readonly self: NodeId };
+  readonly replica: Replica;
+  readonly membership: Membership;
+  readonly members: readonly Member[];
+  readonly memberStatus: MemberStatus | null;
+  readonly store: { readonly failure: string | null };
+  readonly contacts: PeerContacts;
+  readonly reachability: Reachability;
+  whyNotServing(): string | null;
+  whyNoExport(): string | null;
+}
 
 /** The title and the detail of the problem. */
-export interface Unready {
+interface Unready {
   readonly title: string;
   readonly detail: string;
 }
@@ -23,7 +42,7 @@ export class Readiness {
   /** Whether `/ready?quorum` has held since the start. */
   private hasHadQuorum = false;
 
-  constructor(private readonly node: NodeService) {}
+  constructor(private readonly node: OwnNode) {}
 
   /** `/ready`: the fault for which clients should prefer other nodes; null if the node has none. */
   get plain(): Unready | null {

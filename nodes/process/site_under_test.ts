@@ -8,7 +8,7 @@ import { start, type Started } from "./node_under_test.ts";
 export const KEYS = Array.from({ length: 12 }, (_, i) => `k${i}`);
 export const QUICK = ["--gossip-interval-ms", "100", "--partitions", "8"];
 
-export class Site {
+class Site {
   readonly ports = freePorts("127.0.0.1", 4);
   private readonly running = new Map<string, Started>();
 

@@ -1,5 +1,6 @@
 /** The table of all routes of a node's REST API. */
 import type { NodeService } from "../host/node_service.ts";
+import { nodeStatus } from "../host/node_status.ts";
 import { jsonAnswer } from "../http/json_answer.ts";
 import { onDemand, SHORTAGE } from "../http/on_demand.ts";
 import { problem } from "../http/problems.ts";
@@ -52,7 +53,7 @@ function stateRoutes(service: NodeService, { maySeeKeys }: RouteOptions): JsonRo
         "If the node has a token for `/kv`, the warnings name keys only for a request with that token " +
         "or the cluster's secret.",
       answers: { 200: "The node's current state" },
-      handle: ({ request }) => service.status({ namesKeys: maySeeKeys(request) }),
+      handle: ({ request }) => nodeStatus(service, maySeeKeys(request)),
     },
     "GET /latencies": {
       access: "open",

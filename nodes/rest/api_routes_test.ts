@@ -58,7 +58,7 @@ Deno.test("an internal error is answered with 500, and is reported", async () =>
   const reported: unknown[] = [];
   await withNode(async ({ send, service }) => {
     const mistake = new Error("a defect");
-    service.status = () => {
+    service.warnings = () => {
       throw mistake;
     };
     const failed = await send("/status");

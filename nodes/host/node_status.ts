@@ -1,0 +1,58 @@
+/** The answer to `GET /status`. */
+import { withDeprecatedFields } from "../../lib/deprecated_names.ts";
+import type { CurrentStatus } from "../../lib/node_api/status.ts";
+import { VERSION } from "../system/version.ts";
+import type { NodeService } from "./node_service.ts";
+
+/** Without `namesKeys`, the warnings name no key. */
+export function nodeStatus(node: NodeService, namesKeys: boolean): CurrentStatus {
+  const { initialConfig, self, boot, replica, options } = node;
+  const { keys, bytesOnDisk } = node.store.stats();
+  const { requestsInFlight, counters, hints, peers, antiEntropy } = replica.stats();
+  const { offered, readsOfOthers, passedOn } = node.meter;
+  const { rss, heapUsed } = Deno.memoryUsage();
+  const warnings = node.warnings(namesKeys);
+  return withDeprecatedFields<CurrentStatus>({
+    id: self.id,
+    cluster: initialConfig.config.cluster,
+    clusterId: node.clusterIds[0],
+    url: self.url,
+    version: VERSION,
+    pid: Deno.pid,
+    incarnation: boot.incarnation,
+    dataId: boot.dataId,
+    uptimeMs: node.uptimeMs,
+    ready: node.readiness.plain === null,
+    config: initialConfig.config,
+    ringVersion: node.membership.ring.version,
+    memberStatus: node.memberStatus,
+    recovery: replica.recovery,
+    lostRanges: replica.lostRanges.length,
+    refusesCopies: node.store.refusesNewKeys || node.faults?.settings.disk.full === true,
+    claimed: node.contacts.isClaimed,
+    members: node.membership.entries().map(({ member, memberStatus }) =>
+      withDeprecatedFields({ ...member, memberStatus })
+    ),
+    latency: options.legs?.spec ?? null,
+    loss: options.loss ?? 0,
+    keys,
+    keysMax: options.keysMax ?? null,
+    bytesOnDisk,
+    requests: {
+      inFlight: requestsInFlight,
+      served: counters.requestsServed,
+      failed: counters.requestsFailed,
+      offered,
+      asReplica: offered - counters.forwards - readsOfOthers + passedOn,
+    },
+    hints,
+    peers,
+    antiEntropy,
+    traffic: node.peers.traffic.methods,
+    faults: node.faults?.settings ?? null,
+    counters: withDeprecatedFields(counters),
+    memory: { rssBytes: rss, heapUsedBytes: heapUsed },
+    warnings: warnings.map(({ text }) => text),
+    warningCodes: warnings.map(({ code }) => code),
+  });
+}
