@@ -2,9 +2,15 @@
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import { parseLegs } from "../../lib/random/latency.ts";
 import { commandLine } from "../../lib/text/command.ts";
+import { reportVariables, type VariableReport } from "../../nodes/config/variables.ts";
 import { bypassProxyForLoopback } from "../../nodes/http/loopback_proxy.ts";
 import { parseInitialConfigFile } from "../../nodes/config/cluster_config_file.ts";
-import { environment, readCredentials, readFlagFile } from "../../nodes/process/credentials.ts";
+import {
+  environment,
+  readCredentials,
+  readFlagFile,
+  wholeEnvironment,
+} from "../../nodes/process/credentials.ts";
 import { nodeHelp } from "../../nodes/config/flag_table.ts";
 import { type NodeFlags, parseFlags } from "../../nodes/config/flags.ts";
 import { type GivenFlags, givenFlags, namingSources } from "../../nodes/config/given_flags.ts";
@@ -31,6 +37,8 @@ const EXIT_DEFECT = 70;
 
 /** Errors call a setting by the flag or variable that gave it. */
 let given: GivenFlags = new Map();
+/** A start may fail because of a misspelt variable. */
+let variables: VariableReport = { summary: null, warnings: [] };
 
 export interface NodeControls {
   /** Reads the credentials again. */
@@ -56,6 +64,7 @@ function start(): NodeControls | null {
     console.log(`${nodeHelp()}\n${examplesOf("node")}`);
     return null;
   }
+  variables = reportVariables(given, wholeEnvironment());
   const flags = parseFlags(given);
   configureLog({ level: flags.logLevel ?? "info", format: flags.logFormat ?? "text" });
   // Deno would print these in a form of its own.
@@ -81,6 +90,7 @@ function start(): NodeControls | null {
     ...options,
     flags,
     file,
+    variables,
     openLog,
     onStarted: (node, log) => void onStarted(node, log).catch(fail),
     onFailed: fail,
@@ -158,7 +168,7 @@ function optionsOf(flags: NodeFlags): NodeOptions {
 /** Reads this one flag ahead of the others, as an error in them is a line of the log too. */
 function asksForJson(): boolean {
   const flag = Deno.args.join(" ").match(/.*--log-format[ =](\S*)/s)?.[1];
-  return (flag ?? environment("DYNAMO_LOG_FORMAT")) === "json";
+  return (flag ?? environment("DYNAMO_LOG_FORMAT")?.trim()) === "json";
 }
 
 function failInstead(event: Event, error: unknown): void {
@@ -170,7 +180,8 @@ function failInstead(event: Event, error: unknown): void {
 function fail(error: unknown): void {
   const expected = error instanceof ConfigError || error instanceof StartError ||
     error instanceof JoinError || isSystemError(error);
-  if (expected) logStartError(namingSources(error.message, given));
+  const hints = variables.warnings.map(({ text }) => ` (${text})`).join("");
+  if (expected) logStartError(namingSources(error.message, given) + hints);
   else logDefect("Internal error, the node stops", error);
   exitAfterOutput(expected ? EXIT_USAGE : EXIT_DEFECT);
 }

@@ -23,7 +23,7 @@ interface Credentials {
 }
 
 /** How long a member that can start without an answer waits for one, in ms. */
-export const IDENTIFY_MS = 1_000;
+export const OPTIONAL_ANSWER_MS = 1_000;
 
 export async function askCluster(url: string, credentials: Credentials): Promise<PeerAnswer> {
   try {

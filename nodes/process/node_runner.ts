@@ -5,15 +5,17 @@
  * its peers know it at another address. Then it stops and starts again within the same process.
  */
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
+import type { VariableReport } from "../config/variables.ts";
 import type { NodeService } from "../host/node_service.ts";
 import { CLAIM_MS } from "../host/peer_contacts.ts";
+import { onSlowConnections } from "../rpc/http2/steps.ts";
 import { isFile } from "../storage/disk/kv_file.ts";
 import {
   askCluster,
   askClusterOf,
-  IDENTIFY_MS,
   identityAt,
   type NoRefill,
+  OPTIONAL_ANSWER_MS,
   whyNoRefill,
 } from "./ask_peers.ts";
 import { type ClaimFacts, reactToClaim } from "./claims.ts";
@@ -24,7 +26,7 @@ import {
   type PeerAnswer,
   type StartFacts,
 } from "./cluster_choice.ts";
-import { changesBetween, readCredentials } from "./credentials.ts";
+import { changesBetween, logReading, readCredentials } from "./credentials.ts";
 import { type DiskMemory, readMemory, remember } from "./disk_memory.ts";
 import { ID_DEFAULT, type NodeFlags } from "../config/flags.ts";
 import { candidateOf } from "./founding.ts";
@@ -33,6 +35,7 @@ import { ListedStrangers } from "./listed_strangers.ts";
 import { type NodeLog, type NodeOptions, type RunningNode, startNode } from "./node.ts";
 import { KEEP_OUTDATED, type NodeStore, openNodeStore } from "./node_store.ts";
 import { HOST_DEFAULT, ownAddress } from "../config/own_address.ts";
+import { requireOwnUrl, untilHostResolves } from "./own_url.ts";
 import { decideStart, type NodeSetup } from "./start_decision.ts";
 import { StartError } from "./start_error.ts";
 import { openWaitingServer, type WaitingServer } from "./waiting_server.ts";
@@ -41,6 +44,7 @@ interface RunnerOptions extends NodeOptions {
   readonly flags: NodeFlags;
   /** The content of `--initial-config`. */
   readonly file: InitialClusterConfig | undefined;
+  readonly variables: VariableReport;
   readonly openLog: (id: string) => NodeLog;
   /** Called for each life of the node. */
   readonly onStarted: (node: RunningNode, log: NodeLog) => void;
@@ -88,7 +92,12 @@ export class NodeRunner {
   }
 
   start(): void {
-    this.starting = this.live({}).catch(this.options.onFailed);
+    const { log, options: { variables, onFailed } } = this;
+    if (variables.summary !== null) log.info(variables.summary);
+    for (const { text } of variables.warnings) log.warn(text, { event: "unknown-variable" });
+    logReading(this.options, log);
+    onSlowConnections((message) => this.log.info(message, { event: "slow-connection" }));
+    this.starting = untilHostResolves(this.flags, log).then(() => this.live({})).catch(onFailed);
   }
 
   /** Stops the node. One that is still starting has told nobody anything, and need not be waited for. */
@@ -111,6 +120,7 @@ export class NodeRunner {
       (this.node ?? this.waiting)?.useCredentials(credentials);
       this.options = { ...this.options, ...credentials };
       this.log.info(`the credentials were read again; changed: ${changed}`);
+      logReading(credentials, this.log);
     } catch (error) {
       this.log.error(`the credentials stay as they were: ${(error as Error).message}`);
     }
@@ -147,7 +157,13 @@ export class NodeRunner {
         store,
         setup,
         log,
-        warnings: (namesKeys) => [...opened.warnings(namesKeys), ...strangers.warnings],
+        warnings: (
+          namesKeys,
+        ) => [
+          ...opened.warnings(namesKeys),
+          ...strangers.warnings,
+          ...this.options.variables.warnings,
+        ],
         onStranger: (url) => void this.checkClaim(url, { ...disk, ...setup.remembered }),
         onService: (service) => this.watch(service, setup),
       }, () => remember(store, disk, setup.remembered));
@@ -216,7 +232,10 @@ export class NodeRunner {
         decision = { kind: "wait", reason: veto };
       }
       if (decision.kind === "start") {
-        if (waiting === null || waiting.candidate === null) return decision;
+        if (waiting === null || waiting.candidate === null) {
+          await requireOwnUrl(decision, { flags: this.flags, disk, log: this.log }, this.options);
+          return decision;
+        }
         // The founder may have lost its disk since it answered, and found again on this node's word
         // that it has no cluster. So the node stops saying that, and acts only on later answers.
         waiting.candidate = null;
@@ -237,7 +256,7 @@ export class NodeRunner {
   /** A node that needs an answer also asks the peers that it had before its store was lost. */
   private askListed(needsAnswer: boolean): Promise<PeerAnswer[]> {
     const urls = new Set([...this.listedUrls, ...needsAnswer ? this.knownPeers.read().urls : []]);
-    const options = { ...this.options, ...!needsAnswer && { timeoutMs: IDENTIFY_MS } };
+    const options = { ...this.options, ...!needsAnswer && { timeoutMs: OPTIONAL_ANSWER_MS } };
     return Promise.all([...urls].map((url) => askCluster(url, options)));
   }
 
@@ -378,9 +397,8 @@ export class NodeRunner {
   }
 
   private askPeers(service: NodeService): Promise<PeerAnswer[]> {
-    const options = { ...this.options, timeoutMs: IDENTIFY_MS };
     const peers = service.members.filter(({ id }) => id !== service.boot.self);
-    return Promise.all(peers.map(({ url }) => askCluster(url, options)));
+    return Promise.all(peers.map(({ url }) => askCluster(url, this.options)));
   }
 
   /** The claim is noted beside the store while it lasts, so that a restart does not end it. */

@@ -94,7 +94,9 @@ export async function openWaitingServer(
     // A member's stream has an envelope, and a starting node's single call has none.
     const isAsked = path === RPC_PATH && !headers.has(ENVELOPE_HEADER) &&
       headers.get("content-type")?.startsWith(JSON_LINES) === true;
-    if (!isAsked || server.candidate === null) return problem("not-ready", NO_CLUSTER);
+    if (!isAsked || server.candidate === null) {
+      return problem("not-ready", NO_CLUSTER, { title: "The node waits for its cluster" });
+    }
     if (!hasSecret) {
       const detail = `${RPC_PATH} needs 'Authorization: Bearer' with the cluster's secret`;
       return problem("unauthorized", detail, {}, { "www-authenticate": 'Bearer realm="dynamo"' });

@@ -29,6 +29,8 @@ export const LOG_EVENTS = [
   "stranger",
   "peer-down",
   "peer-up",
+  "slow-connection",
+  "unknown-variable",
   "unreachable-began",
   "unreachable-ended",
   "settings-differ",
