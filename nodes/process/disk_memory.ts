@@ -78,6 +78,15 @@ export async function readMemory(store: RecordStore): Promise<DiskMemory> {
   return { ...remembered, dataId, condition, wasWhole, holdsWrites: store.count() > 0 };
 }
 
+/** The node and the settings of a store, whatever else in it is damaged; null if it never had a cluster. */
+export async function readOrigin(store: RecordStore): Promise<Remembered["fixed"]> {
+  const fixed = await store.readMeta(DOCUMENTS.fixed) as Remembered["fixed"] | undefined;
+  if (!fixed) return null;
+  const initial = await store.readMeta(DOCUMENTS.initialConfig).catch(() => null);
+  const { config } = initial as Remembered["initialConfig"] ?? {};
+  return { id: fixed.id, config: { ...config, ...fixed.config } };
+}
+
 /** Stores the documents that have changed. An unchanged start needs no room on the disk. */
 export async function remember(
   store: RecordStore,

@@ -93,6 +93,13 @@ export function pagesOf(
   return pages;
 }
 
+/** A page without changes, to stand in for one that is lost. */
+export function emptyPage(number: number): Uint8Array {
+  const page = { number, bytes: write([], 0, 0, NO_HEADS), changes: [] };
+  seal(page);
+  return page.bytes;
+}
+
 /** Where a page ends that begins with the change `first`. It has at least one. */
 function endOfPage(changes: readonly RecordChange[], first: number): number {
   let bytes = HEADS_AT;

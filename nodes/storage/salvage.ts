@@ -1,0 +1,70 @@
+/**
+ * Copies what can still be read of a damaged store into a new file that opens. That file may lack records
+ * without knowing it, so it is good for an export, and never for a node.
+ */
+import { DatabaseSync, type SQLOutputValue } from "node:sqlite";
+import { GroupReader } from "./deno_kv/group_reader.ts";
+import { BYTES_ENCODING, createDatabase } from "./disk/kv_layout.ts";
+import { MARK_KEY, readMark } from "./log/commit_mark.ts";
+import { earlierHeads, emptyPage, hasHeads, pageKey } from "./log/record_pages.ts";
+import { extentOnDisk, storedPage } from "./log/stored_pages.ts";
+
+/** After damage, so many row ids are tried before the rest of the file is given up. */
+const SKIPPED_ROWS_MAX = 100_000;
+
+/** Returns the number of pages of the log whose keys are not known. Throws if nothing can be read. */
+export async function salvage(damaged: string, target: string): Promise<number> {
+  await createDatabase(target);
+  {
+    using from = new DatabaseSync(damaged);
+    using to = new DatabaseSync(target);
+    const insert = to.prepare(
+      `INSERT OR IGNORE INTO kv (k, v, v_encoding, version) VALUES (?, ?, ${BYTES_ENCODING}, ?)`,
+    );
+    to.exec("BEGIN");
+    for (const { k, v, version } of readableRows(from)) {
+      if (k instanceof Uint8Array && v instanceof Uint8Array) {
+        insert.run(k, v, Number(version) || 0);
+      }
+    }
+    to.exec("COMMIT");
+  }
+  using kv = await Deno.openKv(target);
+  return await fillLostPages(kv);
+}
+
+function* readableRows(database: DatabaseSync): Generator<Record<string, SQLOutputValue>> {
+  // Otherwise SQLite reads nothing of a file that was cut.
+  database.exec("PRAGMA writable_schema = ON");
+  const next = database.prepare("SELECT rowid, * FROM kv WHERE rowid > ? ORDER BY rowid LIMIT 1");
+  for (let [last, skipped] = [0, 0]; skipped < SKIPPED_ROWS_MAX;) {
+    try {
+      const [row] = next.all(last + skipped);
+      if (row === undefined) return;
+      [last, skipped] = [Math.max(Number(row["rowid"]), last + skipped + 1), 0];
+      yield row;
+    } catch {
+      skipped++;
+    }
+  }
+}
+
+/** A log opens only if the heads of each page are known, from the page or from the next one. */
+async function fillLostPages(kv: Deno.Kv): Promise<number> {
+  const reader = new GroupReader(kv);
+  const { first, end, lastHeads } = await extentOnDisk(
+    kv,
+    readMark((await kv.get(MARK_KEY)).value),
+  );
+  let lost = 0;
+  let copy: Uint8Array | null = lastHeads;
+  for (let number = end - 1; number >= first; number--) {
+    const page = await storedPage(reader, number);
+    const isKnown: boolean = hasHeads(number, page) || hasHeads(number, copy);
+    copy = isKnown ? earlierHeads(page) : null;
+    if (isKnown) continue;
+    await kv.set(pageKey(number), emptyPage(number));
+    lost++;
+  }
+  return lost;
+}
