@@ -1,11 +1,11 @@
 /** The operator's command. It works on any running cluster, through the REST API of its nodes. */
-import type { Command } from "commander";
+import { type Command, InvalidArgumentError, Option } from "commander";
 import { asFailure } from "../cluster/client/cluster_error.ts";
 import type { ActName, PlanFields } from "../lib/client/node_requests.ts";
 import { WEIGHT_MAX } from "../lib/node_api/limits.ts";
 import { acceptLoss } from "./admin/accept_loss.ts";
 import { Access, addCommonFlags, type CommonFlags, exitCodeOf, nodeUrl } from "./admin/access.ts";
-import { exportCluster } from "./admin/backup/export.ts";
+import { exportCluster, type ExportFlags } from "./admin/backup/export.ts";
 import { importCluster } from "./admin/backup/import.ts";
 import { change, type ChangeFlags } from "./admin/changes.ts";
 import { showKey } from "./admin/key.ts";
@@ -65,6 +65,12 @@ function withNewNode(declared: Command): void {
     .option("--zone <name>", "its zone");
 }
 
+/** An unset shell variable must not choose every key. */
+function choices(text: string, earlier: readonly string[] = []): string[] {
+  if (text === "") throw new InvalidArgumentError("It must not be empty.");
+  return [...earlier, text];
+}
+
 verb("status", "show all members; exit with 1 unless the cluster is healthy", status)
   .option("--strict", "also exit with 1 if there is any warning");
 withNewNode(changeVerb("join", "let a waiting node join", (url) => ({ url })));
@@ -91,10 +97,27 @@ verb(
   "exit with 0 if every key keeps its quorums without this member",
   (access, _, id) => safeToStop(access, id),
 );
-verb("export", "write all keys with their versions to a file", exportCluster)
-  .requiredOption("--out <file>", "the file; - is standard output");
+command.command("export").description("write all keys with their versions to a file")
+  .requiredOption("--out <file>", "the file; - is standard output")
+  .option("--partial", "save what survives if ranges are unreachable or lost, or records damaged")
+  .addOption(
+    new Option("--complete", "fail unless every member was read").conflicts(["partial", "store"]),
+  )
+  .option("--store <file>", "read the file of a stopped node, and no cluster; needs no --url")
+  .action((_, declared: Command) => {
+    const flags = declared.optsWithGlobals() as ExportFlags & CommonFlags & { store?: string };
+    const { store } = flags;
+    act = async () =>
+      store === undefined
+        ? await exportCluster(new Access(flags), flags)
+        : await (await import("./admin/backup/export_store.ts")).exportStore(store, flags);
+  });
 verb("import", "merge an export into the cluster", importCluster)
-  .requiredOption("--in <file>", "the file; - is standard input");
+  .requiredOption("--in <file>", "the file; - is standard input")
+  .option("--key <key>", "only this key; may be repeated", choices)
+  .option("--prefix <text>", "only keys that begin with this; may be repeated", choices)
+  .option("--overwrite", "write the file's values as new versions, which replace the cluster's")
+  .option("--dry-run", "check the file and count, but write nothing");
 
 readArguments(command);
 try {

@@ -2,7 +2,7 @@
 import { deepEqual, equal, match, ok, rejects } from "node:assert/strict";
 import { join } from "node:path";
 import { Access } from "../cli/admin/access.ts";
-import { OwnerWriter } from "../cli/admin/backup/owner_writer.ts";
+import { OwnerClient } from "../cli/admin/backup/owner_client.ts";
 import { RingReader } from "../cli/admin/backup/ring_reader.ts";
 import { ClusterError } from "../cluster/client/cluster_error.ts";
 import { NodeError, type Question } from "../lib/client/node_requests.ts";
@@ -65,7 +65,7 @@ async function readAll(cluster: RunningCluster, between: Between = (_, ask) => a
 async function writeAll(cluster: RunningCluster, records: readonly KeyVersions[]) {
   const access = accessTo(cluster);
   const asker = { ask: access.ask.bind(access), timeoutMs: 3_000 };
-  const writer = new OwnerWriter(asker, await access.members(), "dvv");
+  const writer = new OwnerClient(asker, await access.members(), "dvv");
   await writer.write(records);
   return writer.behind;
 }
@@ -114,7 +114,11 @@ Deno.test("backup: a cluster moves to another N, size and partitioning", async (
           });
 
           await t.step("siblings, content types and deletes arrive, and only once", async () => {
-            equal((await admin(to, ["import", "--in", file])).out, "Imported 203 keys.\n");
+            const { out } = await admin(to, ["import", "--in", file]);
+            match(
+              out,
+              /^Imported 203 keys\.\n203 added, 0 unchanged, 0 superseded\.\n.* 1 key that/,
+            );
             equal((await admin(to, ["import", "--in", "-"], text)).code, 0);
             const lines = (all: string) => all.split("\n").slice(1, -2);
             deepEqual(lines((await admin(to, ["export", "--out", "-"])).out), lines(text));
@@ -168,7 +172,7 @@ Deno.test("backup: replicas that differ or fail", async (t) => {
     const [first, second] = await ownersOf(cluster, "key-0") as [string, string];
 
     await t.step("a tombstone wins over a stale replica", async () => {
-      const siblings = [{ ...VERSION, value: null, dot: ["a", 2], clock: [["a", 1]] }];
+      const siblings: Version[] = [{ ...VERSION, value: null, dot: ["a", 2], clock: [["a", 1]] }];
       const body = { mode: "dvv", records: [{ key: "key-0", siblings }] } as const;
       const { url } = cluster.node(second);
       await accessTo(cluster).ask(url, "POST /backup/records", { body });
@@ -213,7 +217,7 @@ Deno.test("backup: replicas that differ or fail", async (t) => {
         await Deno.writeTextFile(file, "earlier");
         const { code, err } = await admin(cluster, ["export", "--out", file, "--timeout", "3000"]);
         equal(code, 1);
-        match(err, /no reachable owner with complete data/);
+        match(err, /no reachable owner with complete data .*--partial/);
         match(err, new RegExp(`${first}: its disk is not known to be complete`));
         equal(await Deno.readTextFile(file), "earlier");
         equal([...Deno.readDirSync(directory)].length, 1);

@@ -64,6 +64,19 @@ export const RecordBatch = request({
     .max(BATCH_RECORDS_MAX).describe("At most 1,000"),
 });
 
+export const KeyBatch = request({
+  keys: z.array(z.string("a key"), `a list of at most ${BATCH_RECORDS_MAX}`)
+    .max(BATCH_RECORDS_MAX).describe("At most 1,000"),
+});
+
+export const HeldVersions = z.object({
+  node: nodeId,
+  versions: z.array(z.array(ExportedVersion).nullable()).describe(
+    "The siblings of each key, in the order of `keys`; null for a damaged record. In place of a " +
+      "value stands the SHA-256 of its base64 text",
+  ),
+});
+
 export const MergeOutcome = z.object({
   node: nodeId,
   refused: z.array(z.object({

@@ -28,6 +28,7 @@ export const JSON_ROUTES = {
   "POST /membership/accept-loss": { body: "AcceptLossRequest", answer: "AcceptedLoss" },
   "GET /backup/records": { answer: "RecordPage" },
   "POST /backup/records": { body: "RecordBatch", answer: "MergeOutcome" },
+  "POST /backup/lookup": { body: "KeyBatch", answer: "HeldVersions" },
   "GET /faults": { answer: "Faults" },
   "PUT /faults": { body: "FaultRequest", answer: "Faults" },
   "DELETE /faults": { answer: "Faults" },

@@ -1,4 +1,5 @@
 /** What `admin export` and `admin import` exchange with a node. */
+import { createHash } from "node:crypto";
 import { validateKey, validateValue } from "../../lib/dynamo/requests/request_options.ts";
 import type { Siblings } from "../../lib/dynamo/versions/versions.ts";
 import type { Shape } from "../../lib/node_api/routes.ts";
@@ -14,6 +15,18 @@ export type KnownMember = RecordPage["members"][number];
 
 /** The outcome of a batch. Every record that is not listed is on the node's disk. */
 export type MergeOutcome = Shape<"MergeOutcome">;
+
+/** A node's versions of the keys that it was asked for, {@link withDigests}. */
+export type HeldVersions = Shape<"HeldVersions">;
+
+/** Replaces each value by its SHA-256, so that values can be compared without sending them. */
+export function withDigests(siblings: Siblings): Siblings {
+  return siblings.map((version) =>
+    version.value === null
+      ? version
+      : { ...version, value: createHash("sha256").update(version.value).digest("base64") }
+  );
+}
 
 /** What is wrong with a record from a file or a request; null if it is valid. */
 export function validateKeyVersions(given: unknown): Invalid {

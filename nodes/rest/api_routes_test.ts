@@ -151,8 +151,10 @@ async function askForState(ask: Ask, { put, service }: TestNode): Promise<void> 
   for (const path of ["", "?x=1", "/k", "/%zz", "/none"]) await ask(`GET /debug/keys${path}`);
   for (const query of ["", "?from=1"]) await ask(`GET /backup/records${query}`);
   for (const body of ['{"mode":"dvv","records":[]}', "{}"]) await ask("POST /backup/records", body);
+  for (const body of ['{"keys":["k"]}', "{}"]) await ask("POST /backup/lookup", body);
   await service.store.close();
   for (const path of ["", "/k"]) await ask(`GET /debug/keys${path}`);
+  await ask("POST /backup/lookup", '{"keys":["k"]}');
 }
 
 async function askPeers(ask: Ask): Promise<void> {

@@ -1,10 +1,13 @@
 /** `/backup`: one node's part in `admin export` and `admin import`. See docs/backup.md. */
+import { validateKey } from "../../lib/dynamo/requests/request_options.ts";
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import { POSITION } from "../../lib/node_api/limits.ts";
 import type { Shape } from "../../lib/node_api/routes.ts";
+import { lookUp } from "../backup/look_up.ts";
 import { mergeRecords } from "../backup/merge_records.ts";
 import { type KeyVersions, validateKeyVersions } from "../backup/messages.ts";
 import { readPage } from "../backup/read_page.ts";
+import { isKey } from "../codec/validation.ts";
 import type { NodeService } from "../host/node_service.ts";
 import { isPosition } from "../rpc/validate_membership.ts";
 import { RECORD_BYTES_MAX } from "../storage/storage.ts";
@@ -60,7 +63,30 @@ export function backupRoutes(service: NodeService): JsonRoutes {
       needsReady: true,
       handle: ({ body }) => mergeRecords(service, recordsIn(body, service)),
     },
+    "POST /backup/lookup": {
+      access: "secret",
+      summary: "This node's versions of some keys, for the counts of an import",
+      description: "With tombstones, and the records that it keeps for other nodes. Nothing is " +
+        "written or repaired.",
+      body: { required: true, bytesMax: RECORD_BYTES_MAX },
+      answers: {
+        200: "The versions, with digests in place of their values",
+        400: "A malformed body",
+        408: "The body did not arrive in time",
+        503: "The node is starting or stopping, its disk fails, or too many bodies are arriving",
+      },
+      needsReady: true,
+      handle: ({ body }) => lookUp(service, keysIn(body)),
+    },
   };
+}
+
+function keysIn({ keys }: Shape<"KeyBatch">): readonly string[] {
+  for (const [index, key] of keys.entries()) {
+    const invalid = isKey(key) ? validateKey(key) : "it is too long, or is not valid Unicode";
+    if (invalid !== null) throw new ConfigError(`key ${index}: ${invalid}`);
+  }
+  return keys;
 }
 
 function recordsIn(

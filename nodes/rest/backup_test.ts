@@ -1,7 +1,13 @@
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import type { Version } from "../../lib/dynamo/versions/versions.ts";
-import type { KeyVersions, MergeOutcome, RecordPage } from "../backup/messages.ts";
+import {
+  type KeyVersions,
+  type MergeOutcome,
+  type RecordPage,
+  withDigests,
+} from "../backup/messages.ts";
+import { StorageError } from "../storage/storage.ts";
 import { problemOf, routeOf, SECRET, type TestNode, withNode } from "./rest_under_test.ts";
 
 const headers = { authorization: `Bearer ${SECRET}` };
@@ -62,6 +68,18 @@ test("a page tells of a damaged record, and of a removal in its part of the ring
   const unreadable = [{ position, key: null, reason: "a bad sector" }];
   store.scan = () => Promise.resolve({ records: [], unreadable, next: null });
   deepEqual((await page(node)).damaged, [{ position, key: null }]);
+});
+
+test("a lookup tells absent from damaged, and sends no value", async (node) => {
+  const lookUp = (...keys: string[]) =>
+    node.send("/backup/lookup", { method: "POST", headers, body: JSON.stringify({ keys }) });
+  await post(node, [{ key: "k", siblings: [VERSION] }]);
+  const { versions } = await (await lookUp("none", "k")).json();
+  deepEqual(versions, [[], withDigests([VERSION])]);
+  equal(versions[1]?.[0]?.value?.length, 44);
+  for (const key of ["", "\ud800"]) match((await problemOf(await lookUp(key))).detail, /^key 0: /);
+  node.service.store.load = () => Promise.reject(new StorageError("unreadable", "a bad sector"));
+  deepEqual((await (await lookUp("k")).json()).versions, [null]);
 });
 
 test("a malformed batch or another mode writes nothing", async (node) => {

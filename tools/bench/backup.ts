@@ -38,7 +38,7 @@ async function writeKeys(path: string, keys: number): Promise<void> {
       }],
     }))));
   }
-  await append(text.end([]));
+  await append(text.end());
 }
 
 async function cpuMsOf({ nodes }: RunningCluster): Promise<number> {

@@ -1,45 +1,95 @@
 /** `admin export`: writes every key of a cluster, with all its versions, to a file. */
+import { ClusterError } from "../../../cluster/client/cluster_error.ts";
+import { type Interval, isWithin } from "../../../lib/dynamo/ring/ownership.ts";
 import { versioning } from "../../../lib/dynamo/versions/versions.ts";
+import type { Shape } from "../../../lib/node_api/routes.ts";
 import { formatShare, plural } from "../../../lib/text/format.ts";
+import type { KeyVersions } from "../../../nodes/backup/messages.ts";
 import { showProgress } from "../../progress.ts";
 import type { Access } from "../access.ts";
-import { log, report } from "../output.ts";
-import { ExportText, SETTINGS } from "./file_format.ts";
-import { writeOutput } from "./files.ts";
+import { log, print } from "../output.ts";
+import { ExportText, type Gaps, type Head, SETTINGS } from "./file_format.ts";
+import { streamsInto, writeOutput } from "./files.ts";
+import { gapWarnings } from "./gaps.ts";
 import { RingReader } from "./ring_reader.ts";
 
-export async function exportCluster(access: Access, { out }: { out: string }): Promise<number> {
+export interface ExportFlags {
+  readonly out: string;
+  readonly json?: boolean;
+  readonly partial?: boolean;
+  readonly complete?: boolean;
+}
+
+/** A cluster or a store. */
+interface Source {
+  readonly head: Head;
+  /** The keys in ring order, with the share that is done. */
+  readonly windows: AsyncIterable<{ records: readonly KeyVersions[]; done: number }>;
+  /** Is called after the last window. If it throws, the export is left without its last line. */
+  finish(): { gaps: Gaps; warnings: readonly string[] };
+}
+
+export async function exportCluster(access: Access, flags: ExportFlags): Promise<number> {
   const startedAt = new Date().toISOString();
-  const { members, reached: [{ status }] } = await access.members();
+  const { members, reached: [{ url, status }] } = await access.members();
   const { cluster, config } = status;
   // A node that another cluster claims is exported alone, which must not pass for that cluster's backup.
-  if (members.length === 1 && !status.ready) {
-    log(...status.warnings.map((each) => `warning: ${each}`));
-  }
+  const doubts = members.length === 1 && !status.ready ? status.warnings : [];
+  if (flags.complete && members.length === 1 && status.claimed) throw incomplete(doubts);
   const settings = SETTINGS.parse(config);
-  const reader = new RingReader(access, members, versioning(settings.mode));
+  const ring = flags.partial ? await access.ask(url, "GET /ring") : null;
+  const reader = new RingReader(access, members, versioning(settings.mode), flags.partial);
+  const finish = () => {
+    const unreachable = [...reader.missed.keys()].sort();
+    const missed = unreachable.map((id) =>
+      `${id} was not read completely: ${reader.missed.get(id)}`
+    );
+    if (flags.complete && missed.length > 0) throw incomplete(missed);
+    const certain = `only writes with W of ${missed.length + 1} or more are certain to be in the ` +
+      `export (the cluster's W is ${config.w})`;
+    const lacking = ring &&
+      { missingRanges: rangesAt(ring, reader.gaps), damagedRecords: reader.damaged };
+    return {
+      gaps: { unreachable, ...lacking },
+      warnings: [...doubts, ...missed, ...missed.length > 0 ? [certain] : []],
+    };
+  };
+  const head = { cluster, startedAt, ...settings };
+  return await writeExport({ head, windows: reader.windows(), finish }, flags);
+}
+
+function incomplete(causes: readonly string[]): ClusterError {
+  return new ClusterError("failed", `the export would not be complete: ${causes.join("; ")}`);
+}
+
+/** The ranges of the ring that overlap a gap. */
+function rangesAt({ ranges }: Shape<"Ring">, gaps: readonly Interval[]): Gaps["missingRanges"] {
+  return ranges.filter(({ start, end }) =>
+    gaps.some((gap) => isWithin(gap.start, start, end) || isWithin(start, gap.start, gap.end))
+  ).map(({ start, end, share, primaries }) => ({ start, end, share, owners: primaries }));
+}
+
+/** Writes the file and reports it. Returns the exit code. */
+export async function writeExport(source: Source, { out, json }: ExportFlags): Promise<number> {
+  const taken = streamsInto(out);
   const text = new ExportText();
-  const unreachable = () => [...reader.missed.keys()].sort();
-  await writeOutput(out, async (write) => {
-    await write(text.head({ cluster, startedAt, ...settings }));
-    for await (const { records, done } of reader.windows()) {
+  const { gaps, warnings } = await writeOutput(out, async (write) => {
+    await write(text.head(source.head));
+    for await (const { records, done } of source.windows) {
       await write(text.records(records));
+      if (taken.stderr) continue;
       showProgress(`exporting: ${formatShare(done)}, ${plural(text.keys, "key")}`);
     }
-    await write(text.end(unreachable()));
+    const finished = source.finish();
+    await write(text.end(finished.gaps));
+    return finished;
   });
-  const missed = unreachable();
-  log(...missed.map((id) => `warning: ${id} was not read completely: ${reader.missed.get(id)}`));
-  if (missed.length > 0) {
-    log(
-      `warning: only writes with W of ${missed.length + 1} or more are certain to be in the ` +
-        `export (the cluster's W is ${config.w})`,
-    );
-  }
-  const result = { keys: text.keys, unreachable: missed };
-  const line = `Exported ${plural(text.keys, "key")}${out === "-" ? "" : ` to ${out}`}.`;
-  // Standard output may be taken by the data.
-  if (out === "-") log(access.isJson ? JSON.stringify(result) : line);
-  else report(access.isJson, result, [line]);
+  const result = json
+    ? JSON.stringify({ keys: text.keys, ...gaps })
+    : `Exported ${plural(text.keys, "key")}${out === "-" ? "" : ` to ${out}`}.`;
+  // No message shares a stream with the data. The last line has the gaps, and an import repeats them.
+  if (!taken.stderr) log(...[...warnings, ...gapWarnings(gaps)].map((each) => `warning: ${each}`));
+  if (!taken.stdout) print(result);
+  else if (!taken.stderr) log(result);
   return 0;
 }

@@ -1,9 +1,10 @@
 /** What `admin export` writes and says, and how its file comes to be. */
 import { deepEqual, equal, match, notEqual, rejects } from "node:assert/strict";
+import fs from "node:fs";
 import { findMembers } from "../../../cluster/client/members.ts";
 import { withDirectory } from "../../../tests/live_cluster.ts";
 import type { Access } from "../access.ts";
-import { exportCluster } from "./export.ts";
+import { exportCluster, type ExportFlags } from "./export.ts";
 import { openInput, writeOutput } from "./files.ts";
 import { DOWN, known, record, replacing, ScriptedMembers } from "./members_under_test.ts";
 
@@ -25,6 +26,9 @@ function capturing() {
     stack.use(replacing(Deno[name], "writeSync", writeSync));
     stack.use(replacing(Deno[name], "write", (bytes) => Promise.resolve(writeSync(bytes))));
   }
+  // The test runner's own outputs may be one stream.
+  const inode = (fd: number) => ({ dev: -1, ino: fd }) as fs.Stats;
+  stack.use(replacing(fs, "fstatSync", inode as typeof fs.fstatSync));
   stack.use(replacing(Deno, "addSignalListener", (_, listener) => seen.interrupt = listener));
   stack.use(replacing(Deno, "exit", seen.exit.resolve as typeof Deno.exit));
   return Object.assign(seen, { [Symbol.dispose]: () => stack.dispose() });
@@ -33,13 +37,14 @@ function capturing() {
 interface Case {
   readonly ids?: readonly string[];
   readonly ready?: boolean;
-  readonly isJson?: boolean;
+  readonly claimed?: boolean;
+  readonly flags?: Omit<ExportFlags, "out">;
   readonly hasSecret?: boolean;
 }
 
 /** Exports a cluster of which only n1 answers. */
 async function exported(out: string, given: Case = {}) {
-  const { ids = ["n1"], ready = true, isJson = false, hasSecret = true } = given;
+  const { ids = ["n1"], ready = true, claimed = false, hasSecret = true } = given;
   using members = new ScriptedMembers(({ id }) =>
     id === "n1" ? { records: [record("1")] } : { failure: DOWN }
   );
@@ -48,6 +53,7 @@ async function exported(out: string, given: Case = {}) {
     id: "n1",
     cluster: "c",
     ready,
+    claimed,
     config: { n: 3, r: 2, w: 2, pr: 0, pw: 0, ...settings },
     ringVersion: "",
     recovery: { status: "settled", waitingFor: [] },
@@ -60,7 +66,6 @@ async function exported(out: string, given: Case = {}) {
     warnings: ["it is claimed"],
   };
   const access = {
-    isJson,
     timeoutMs: members.timeoutMs,
     members() {
       equal(hasSecret, true, "this needs the secret");
@@ -72,7 +77,7 @@ async function exported(out: string, given: Case = {}) {
         : members.ask(url, route, question),
   };
   using seen = capturing();
-  equal(await exportCluster(access as unknown as Access, { out }), 0);
+  equal(await exportCluster(access as unknown as Access, { out, ...given.flags }), 0);
   return { stdout: seen.stdout, stderr: seen.stderr.replace(/^.*\r.\[K/s, "") };
 }
 
@@ -94,7 +99,7 @@ Deno.test("export: standard output has only the data, and a file leaves it to th
   deepEqual(line, { key: "1", siblings: record("1").siblings });
   deepEqual([end.end, end.keys, end.unreachable, rest], [true, 1, [], []]);
   equal(stderr, "Exported 1 key.\n");
-  equal((await exported("-", { isJson: true })).stderr, '{"keys":1,"unreachable":[]}\n');
+  equal((await exported("-", { flags: { json: true } })).stderr, '{"keys":1,"unreachable":[]}\n');
   await withDirectory(async (directory) => {
     const out = `${directory}/file`;
     deepEqual(await exported(out), { stdout: `Exported 1 key to ${out}.\n`, stderr: "" });
@@ -111,6 +116,19 @@ Deno.test("export: it warns of members that it missed, and of a lone node that i
   );
   match((await exported("-", { ready: false })).stderr, /^warning: it is claimed\n/);
 });
+
+Deno.test("export: --complete fails without a member, or for a node that another cluster claims", () =>
+  withDirectory(async (directory) => {
+    const [out, flags] = [`${directory}/file`, { complete: true }];
+    await exported(out, { flags });
+    const earlier = await Deno.readTextFile(out);
+    await rejects(exported(out, { flags, ids: ["n1", "n2"] }), {
+      kind: "failed",
+      message: "the export would not be complete: n2 was not read completely: it is down",
+    });
+    await rejects(exported(out, { flags, ready: false, claimed: true }), /complete: it is claimed/);
+    deepEqual([namesIn(directory), await Deno.readTextFile(out)], [["file"], earlier]);
+  }));
 
 Deno.test("export: a file is private, and is synced before and after it gets its name", () =>
   withDirectory(async (directory) => {
@@ -180,12 +198,14 @@ Deno.test("export: it writes into a pipe, and says which output cannot be writte
     });
   }));
 
-Deno.test("import: a file is read in place, and standard input from a copy without a name", () =>
+Deno.test("import: a file is read in place, and standard input from a nameless copy, also without TMPDIR", () =>
   withDirectory(async (directory) => {
     const copies: string[] = [];
     const { makeTempFile } = Deno;
-    using _temporary = replacing(Deno, "makeTempFile", async () => {
-      copies.push(await makeTempFile({ dir: directory }));
+    using _directory = replacing(Deno, "cwd", () => directory);
+    using _temporary = replacing(Deno, "makeTempFile", async (options) => {
+      if (options?.dir !== directory) throw new Error("Read-only file system");
+      copies.push(await makeTempFile(options));
       return copies.at(-1) as string;
     });
     const readTwice = async (path: string) => {

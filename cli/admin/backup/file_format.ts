@@ -21,13 +21,29 @@ export const SETTINGS = z.object({
   siblingBytesMax: z.number(),
 });
 const HEAD = SETTINGS.extend({ cluster: z.string(), startedAt: z.string() });
-const END = z.object({
-  keys: z.number(),
+/** What an export lacks. */
+const GAPS = z.object({
   unreachable: z.array(z.string()),
-  sha256: z.string(),
+  /** The ranges for which no owner with complete data was read. */
+  missingRanges: z.array(z.object({
+    start: z.string(),
+    end: z.string(),
+    share: z.number(),
+    owners: z.array(z.string()).readonly(),
+  })).optional(),
+  damagedRecords: z.array(z.object({ position: z.string(), key: z.string().nullable() }))
+    .optional(),
+  /** Pages of a store's log that are so damaged that their keys are not known. */
+  lostPages: z.number().optional(),
+  /** The export is of this node's store alone, which may have stopped long before. */
+  store: z.object({ node: z.string(), lastWriteAt: z.string() }).optional(),
 });
+const END = GAPS.extend({ keys: z.number(), sha256: z.string() });
+/** What an export prints when it is done. A remote shell may have put that into the same file. */
+const OWN_MESSAGE = /^(Exported [\d,]+ keys?\b|warning: |\{"keys":\d+,"unreachable":)/;
 
 export type Head = z.infer<typeof HEAD>;
+export type Gaps = z.infer<typeof GAPS>;
 export type End = z.infer<typeof END>;
 
 /** Makes the text of a file, part by part. */
@@ -44,9 +60,9 @@ export class ExportText {
     return this.lines(records.map(({ key, siblings }) => ({ key, siblings })));
   }
 
-  end(unreachable: readonly string[]): string {
+  end(gaps: Gaps = { unreachable: [] }): string {
     const sha256 = this.hash.digest("hex");
-    return `${JSON.stringify({ end: true, keys: this.keys, unreachable, sha256 })}\n`;
+    return `${JSON.stringify({ end: true, keys: this.keys, ...gaps, sha256 })}\n`;
   }
 
   private lines(objects: readonly object[]): string {
@@ -104,7 +120,7 @@ export class ExportReader {
   private read(text: string): { record: KeyVersions; length: number } | null {
     this.lineNumber++;
     const line = text.trim();
-    if (line === "") return null;
+    if (line === "" || (this.end !== null && OWN_MESSAGE.test(line))) return null;
     const json = parsed(line);
     if (this.end !== null) throw this.damage("it follows the line with the checksum");
     if (this.head !== null && isObject(json) && json["end"] === true) return this.readEnd(json);

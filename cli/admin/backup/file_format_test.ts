@@ -13,7 +13,7 @@ function fileOf(records: readonly KeyVersions[]): string {
   const text = new ExportText();
   const settings = { mode: "dvv", siblingsMax: 100, siblingBytesMax: 100 } as const;
   return text.head({ cluster: "c", startedAt: "", ...settings }) + text.records(records) +
-    text.end([]);
+    text.end();
 }
 
 const FILE = fileOf(RECORDS);
@@ -33,6 +33,16 @@ Deno.test("export file: it is read back, also as an editor on Windows saves it",
     for (const chunkBytes of [1, 1_000]) deepEqual(await read(form, chunkBytes), RECORDS);
   }
   deepEqual(await read(fileOf([])), []);
+});
+
+Deno.test("export file: the export's own messages may follow it, and nothing else", async () => {
+  const messages =
+    'warning: n3 is down\nExported 2 keys to /dev/stdout.\n{"keys":2,"unreachable":[]}';
+  deepEqual(await read(FILE + messages), RECORDS);
+  await rejects(
+    read(`${FILE}${messages}\n${FILE}`),
+    /line 8: it follows the line with the checksum/,
+  );
 });
 
 Deno.test("export file: the checksum is that of all lines before the last", () => {

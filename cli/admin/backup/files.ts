@@ -1,4 +1,5 @@
 /** Where an export goes and where an import comes from: a file, a pipe, or `-`. */
+import fs from "node:fs";
 import { dirname } from "node:path";
 import { ClusterError } from "../../../cluster/client/cluster_error.ts";
 import { onInterrupt } from "../../interrupts.ts";
@@ -9,20 +10,43 @@ const EXIT_INTERRUPTED = 130;
 type Sink = Pick<Deno.FsFile, "write">;
 type Source = Pick<Deno.FsFile, "read">;
 
+/** Which of the command's own streams lead to the output at `path`, and so must take no message. */
+export function streamsInto(path: string): { stdout: boolean; stderr: boolean } {
+  const output = identityOf(() => {
+    if (path === "-") return fs.fstatSync(1);
+    // A plain file is replaced by a new one, which no stream leads to.
+    return fs.lstatSync(path).isFile() ? null : fs.statSync(path);
+  });
+  const leadsThere = (fd: number) =>
+    output !== null && output === identityOf(() => fs.fstatSync(fd));
+  return { stdout: path === "-" || leadsThere(1), stderr: leadsThere(2) };
+}
+
+/** Null if the file is missing, or the system does not number it. */
+function identityOf(stat: () => fs.Stats | null): string | null {
+  try {
+    const found = stat();
+    return found?.ino ? `${found.dev}:${found.ino}` : null;
+  } catch {
+    return null;
+  }
+}
+
 /**
  * Lets `produce` write the output. A file is written under another name and renamed when it is whole, so
  * a failure leaves an earlier file as it was.
  */
-export async function writeOutput(
+export async function writeOutput<T>(
   path: string,
-  produce: (write: (text: string) => Promise<void>) => Promise<void>,
-): Promise<void> {
+  produce: (write: (text: string) => Promise<void>) => Promise<T>,
+): Promise<T> {
   const cannotOpen = failing(`cannot write ${path}`, "refused");
   const cannotWrite = failing(`cannot write ${path === "-" ? "the output" : path}`, "failed");
   const encoder = new TextEncoder();
   const into = (sink: Sink) =>
     produce((text) => writeBytes(sink, encoder.encode(text)).catch(cannotWrite));
-  if (path === "-") return await into(Deno.stdout);
+  const { stdout, stderr } = streamsInto(path);
+  if (stdout || stderr) return await into(stdout ? Deno.stdout : Deno.stderr);
   if (await Deno.stat(path).then(({ isFile }) => !isFile, () => false)) {
     using pipe = await Deno.open(path, { write: true }).catch(cannotOpen);
     return await into(pipe);
@@ -31,18 +55,45 @@ export async function writeOutput(
   const partial = `${target}.${crypto.randomUUID().slice(0, 8)}.partial`;
   const file = await Deno.open(partial, { write: true, createNew: true, mode: 0o600 })
     .catch(cannotOpen);
-  const discard = () => Deno.remove(partial).catch(() => {});
-  onInterrupt(() => discard().then(() => Deno.exit(EXIT_INTERRUPTED)));
+  using _draft = temporary(partial);
+  let result: T;
   try {
-    await into(file).then(() => file.sync().catch(cannotWrite)).finally(() => file.close());
-    await Deno.rename(partial, target).catch(cannotWrite);
-  } catch (error) {
-    await discard();
-    throw error;
+    result = await into(file);
+    await file.sync().catch(cannotWrite);
+  } finally {
+    file.close();
   }
+  await Deno.rename(partial, target).catch(cannotWrite);
   // This makes the new name durable. Some systems cannot sync a directory.
   await Deno.open(dirname(target))
     .then((directory) => directory.sync().finally(() => directory.close())).catch(() => {});
+  return result;
+}
+
+const temporaries = new Set<string>();
+
+/** Removes the file or directory at the end of the scope, or at Ctrl-C. */
+export function temporary(path: string): Disposable {
+  const remove = (each: string) => {
+    temporaries.delete(each);
+    try {
+      fs.rmSync(each, { recursive: true, force: true, maxRetries: 5 });
+    } catch {
+      // That must not hide the result of the command.
+    }
+  };
+  temporaries.add(path);
+  onInterrupt(() => {
+    temporaries.forEach(remove);
+    Deno.exit(EXIT_INTERRUPTED);
+  });
+  return { [Symbol.dispose]: () => remove(path) };
+}
+
+/** In a container with a read-only root, the working directory may be the only writable place. */
+export function makeTemporary(make: typeof Deno.makeTempFile): Promise<string> {
+  const prefix = "dynamo-admin-";
+  return make({ prefix }).catch(() => make({ prefix, dir: Deno.cwd() }));
 }
 
 /** An input that can be read several times. */
@@ -71,7 +122,7 @@ export async function openInput(path: string): Promise<Input> {
 }
 
 async function spooled(chunks: AsyncIterable<Uint8Array>): Promise<Deno.FsFile> {
-  const path = await Deno.makeTempFile({ prefix: "dynamo-import-" });
+  const path = await makeTemporary(Deno.makeTempFile);
   const file = await Deno.open(path, { read: true, write: true });
   // An open file needs no name, and without one no copy of the data outlives the process.
   await Deno.remove(path);
@@ -96,7 +147,8 @@ async function writeBytes(sink: Sink, bytes: Uint8Array): Promise<void> {
   for (let at = 0; at < bytes.length;) at += await sink.write(bytes.subarray(at));
 }
 
-function failing(what: string, kind: ClusterError["kind"]): (error: Error) => never {
+/** For `catch`: throws a {@link ClusterError} that says what failed, and the system's reason. */
+export function failing(what: string, kind: ClusterError["kind"]): (error: Error) => never {
   return (error) => {
     if (error instanceof ClusterError) throw error;
     throw new ClusterError(kind, `${what}: ${error.message.split(/ \(os error|:/)[0]}`);

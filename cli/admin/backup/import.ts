@@ -1,14 +1,19 @@
 /** `admin import`: checks a whole export, and then merges its keys into a cluster. */
 import { asFailure, ClusterError } from "../../../cluster/client/cluster_error.ts";
+import type { Members } from "../../../cluster/client/members.ts";
 import { valueBytes } from "../../../lib/dynamo/versions/value_bytes.ts";
-import { formatShare, plural } from "../../../lib/text/format.ts";
+import { commandLine } from "../../../lib/text/command.ts";
+import { formatCount, formatDuration, formatShare, plural } from "../../../lib/text/format.ts";
 import type { KeyVersions } from "../../../nodes/backup/messages.ts";
 import { showProgress } from "../../progress.ts";
 import type { Access } from "../access.ts";
 import { log, report } from "../output.ts";
 import { type End, ExportReader, type Head, SETTINGS } from "./file_format.ts";
 import { type Input, openInput } from "./files.ts";
-import { OwnerWriter } from "./owner_writer.ts";
+import { gapWarnings } from "./gaps.ts";
+import { Importer, type ImportOptions } from "./importer.ts";
+import { KeyChoice } from "./key_choice.ts";
+import { OwnerClient } from "./owner_client.ts";
 
 const BATCH_RECORDS = 500;
 const BATCH_CHARACTERS = 1_048_576;
@@ -17,21 +22,102 @@ const BATCHES_AT_ONCE = 3;
 
 type Settings = ReturnType<typeof SETTINGS.parse>;
 
-export async function importCluster(access: Access, flags: { in: string }): Promise<number> {
+interface ImportFlags extends ImportOptions {
+  readonly in: string;
+  readonly key?: readonly string[];
+  readonly prefix?: readonly string[];
+}
+
+interface CheckedFile {
+  readonly head: Head;
+  readonly end: End;
+  /** The number of chosen keys. */
+  readonly keys: number;
+}
+
+export async function importCluster(access: Access, flags: ImportFlags): Promise<number> {
   const settings = SETTINGS.parse((await access.members()).reached[0].status.config);
   using input = await openInput(flags.in);
-  const { keys, unreachable } = await check(input, settings).catch(adding("Nothing was written"));
-  if (unreachable.length > 0) log(`warning: the export was made without ${unreachable.join(", ")}`);
+  const choice = new KeyChoice(flags.key, flags.prefix);
+  const file = await check(input, settings, choice).catch(adding("Nothing was written"));
+  const { keys, end: { unreachable } } = file;
   // The members are asked again, as a large input takes long to arrive and to check.
-  const writer = new OwnerWriter(access, await access.members(), settings.mode);
-  await send(input, writer, keys)
-    .catch(adding("The import is incomplete: remove the cause and run it again"));
-  for (const [id, { keys, reason }] of writer.behind) {
-    log(`warning: ${id} lacks ${plural(keys, "key")} until it is repaired: ${reason}`);
-  }
-  const result = { keys, behind: [...writer.behind.keys()].sort() };
-  report(access.isJson, result, [`Imported ${plural(keys, "key")}.`]);
+  const cluster = await access.members();
+  warn(
+    ...unreachable.length > 0 ? [`the export was made without ${unreachable.join(", ")}`] : [],
+    ...gapWarnings(file.end),
+    ...choice.unmatched.map((flag) => `no key in ${input.name} matches ${flag}`),
+    ...flags.overwrite ? [] : ageWarnings(file, cluster),
+  );
+  const owners = new OwnerClient(access, cluster, settings.mode);
+  const importer = new Importer(owners, settings.mode, flags);
+  await send(batchesOf(input, choice), importer, keys).catch(adding(wayOn(cluster, flags)));
+  warn(
+    ...[...owners.unread].map(([id, reason]) =>
+      `${id} was not read (${reason}): a version that only it has is not counted` +
+      (flags.overwrite ? " or overwritten" : "")
+    ),
+    ...[...owners.behind].map(([id, { keys, reason }]) =>
+      `${id} lacks ${plural(keys, "key")} until it is repaired: ${reason}`
+    ),
+  );
+  const result = { keys, behind: [...owners.behind.keys()].sort(), ...importer.counts };
+  const notes = notesOn(importer);
+  if (access.isJson) log(...notes);
+  report(access.isJson, result, [...summaryOf(importer, keys, flags), ...notes]);
   return 0;
+}
+
+function warn(...warnings: readonly string[]): void {
+  log(...warnings.map((warning) => `warning: ${warning}`));
+}
+
+/** A delete after the export leaves a tombstone that stays for at least the grace time. */
+function ageWarnings({ head, end }: CheckedFile, { reached }: Members): string[] {
+  const reaping = reached.map(({ status }) => status.config)
+    .filter(({ reapIntervalMs }) => reapIntervalMs !== 0);
+  const graceMs = Math.min(...reaping.map(({ tombstoneGraceMs }) => tombstoneGraceMs));
+  const ageMs = Date.now() - Date.parse(end.store?.lastWriteAt ?? head.startedAt);
+  if (!(ageMs >= graceMs)) return [];
+  return [
+    `the file's data is ${formatDuration(ageMs)} old, and the cluster may forget a delete after ` +
+    `${formatDuration(graceMs)} (tombstoneGraceMs): keys that were deleted since can come back. ` +
+    "--dry-run counts them as added, and --key and --prefix limit the import",
+  ];
+}
+
+function wayOn({ unreached }: Members, { dryRun }: ImportFlags): string {
+  const state = dryRun ? "Nothing was written" : "The import is incomplete";
+  if (unreached.length === 0) return `${state}: remove the cause and run it again`;
+  const ids = unreached.map(({ id }) => id).join(", ");
+  return `${state}. Start each member that is down (${ids}), on an empty disk if its own is gone, ` +
+    `or remove it with \`${commandLine("admin remove ID")}\`. Then run the import again`;
+}
+
+function summaryOf({ counts }: Importer, keys: number, flags: ImportFlags): string[] {
+  const { added, unchanged, superseded, overwritten } = counts;
+  const part = superseded === 0 ? "" : `${formatCount(keys - superseded)} of `;
+  const taken = `${part}${plural(keys, "key")}`;
+  return [
+    flags.dryRun ? `Dry run: would import ${taken}. Nothing was written.` : `Imported ${taken}.`,
+    `${formatCount(added)} added` +
+    (flags.overwrite ? ` (${formatCount(overwritten)} over other versions)` : "") +
+    `, ${formatCount(unchanged)} unchanged, ${formatCount(superseded)} superseded.`,
+  ];
+}
+
+/** What the counts do not tell, and the way on. */
+function notesOn({ counts, deletes, recreated, example }: Importer): string[] {
+  return [
+    deletes > 0 && `The added keys include ${plural(deletes, "key")} that the file has as deleted.`,
+    recreated > 0 &&
+    `The cluster has a newer value for ${plural(recreated, "key")} that the file has as deleted. ` +
+      "Such a value stays, even with --overwrite.",
+    example !== null &&
+    `Not restored: ${plural(counts.superseded - recreated, "key")} that the cluster has deleted ` +
+      `or changed since, such as '${example}'. To bring the file's values back, add --overwrite; ` +
+      "--key and --prefix choose keys.",
+  ].filter((note) => note !== false);
 }
 
 function adding(sentence: string): (error: unknown) => never {
@@ -41,15 +127,16 @@ function adding(sentence: string): (error: unknown) => never {
   };
 }
 
-async function check(input: Input, target: Settings): Promise<End> {
+async function check(input: Input, target: Settings, choice: KeyChoice): Promise<CheckedFile> {
   const reader = new ExportReader(input.name);
   let mismatch: string | null = null;
   let keys = 0;
   for await (const lines of reader.records(input.chunks())) {
     for (const { record } of lines) {
+      if (!choice.takes(record.key)) continue;
+      keys++;
       mismatch ??= siblingMismatch(record, reader.head as Head, target);
     }
-    keys += lines.length;
     showProgress(`checking: ${plural(keys, "key")}`);
   }
   const { mode } = reader.head as Head;
@@ -57,8 +144,11 @@ async function check(input: Input, target: Settings): Promise<End> {
     mismatch = `${input.name} has the version mode ${mode}, and the cluster has ${target.mode}: ` +
       `import it into a cluster that was created with --mode ${mode}`;
   }
+  if (keys === 0 && choice.unmatched.length > 0) {
+    mismatch ??= `no key in ${input.name} matches ${choice.unmatched.join(" or ")}`;
+  }
   if (mismatch !== null) throw new ClusterError("refused", mismatch);
-  return reader.end as End;
+  return { head: reader.head as Head, end: reader.end as End, keys };
 }
 
 /**
@@ -83,13 +173,16 @@ function siblingMismatch(
   return null;
 }
 
-async function send(input: Input, writer: OwnerWriter, total: number): Promise<void> {
-  const batches = batchesOf(input);
+async function send(
+  batches: AsyncGenerator<KeyVersions[]>,
+  importer: Importer,
+  total: number,
+): Promise<void> {
   let written = 0;
   // The first failure ends the generator, and with it the other loops.
   const loop = async () => {
     for await (const batch of batches) {
-      await writer.write(batch);
+      await importer.take(batch);
       written += batch.length;
       showProgress(`importing: ${formatShare(written / total)}, ${plural(written, "key")}`);
     }
@@ -97,11 +190,12 @@ async function send(input: Input, writer: OwnerWriter, total: number): Promise<v
   await Promise.all(Array.from({ length: BATCHES_AT_ONCE }, loop));
 }
 
-async function* batchesOf(input: Input): AsyncGenerator<KeyVersions[]> {
+async function* batchesOf(input: Input, choice: KeyChoice): AsyncGenerator<KeyVersions[]> {
   let batch: KeyVersions[] = [];
   let characters = 0;
   for await (const lines of new ExportReader(input.name).records(input.chunks())) {
     for (const { record, length } of lines) {
+      if (!choice.takes(record.key)) continue;
       const isFull = batch.length === BATCH_RECORDS || characters + length > BATCH_CHARACTERS;
       if (isFull && batch.length > 0) {
         yield batch;

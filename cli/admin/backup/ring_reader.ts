@@ -10,7 +10,7 @@
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { ClusterError } from "../../../cluster/client/cluster_error.ts";
-import { isWithin } from "../../../lib/dynamo/ring/ownership.ts";
+import { type Interval, isWithin } from "../../../lib/dynamo/ring/ownership.ts";
 import { type Position, toPosition } from "../../../lib/dynamo/ring/position.ts";
 import type { NodeId } from "../../../lib/dynamo/types/ids.ts";
 import { compareText } from "../../../lib/dynamo/util/compare.ts";
@@ -22,6 +22,7 @@ const RING = 1n << 128n;
 /** The export fails if no window can be read for so long. */
 const STALL_MS = 120_000;
 const PAUSE_MS = 250;
+export const PARTIAL_ADVICE = "--partial saves the rest";
 
 /** A member at the start. `failure` is set if it did not answer. */
 type FirstMember = Pick<KnownMember, "id" | "url"> & { readonly failure?: ClusterError };
@@ -35,6 +36,10 @@ interface Failure {
 export class RingReader {
   /** The members that could not be read completely in some window, and why. */
   readonly missed = new Map<NodeId, string>();
+  /** In a partial read: the parts of the ring for which no complete owner was read. */
+  readonly gaps: Interval[] = [];
+  /** In a partial read: the damaged records for which no owner could stand in. */
+  readonly damaged: RecordPage["damaged"][number][] = [];
   private readonly members = new Map<NodeId, KnownMember>();
   private readonly marks = new Map<NodeId, string>();
   private readonly failures = new Map<NodeId, Failure>();
@@ -43,6 +48,7 @@ export class RingReader {
     private readonly access: Asker,
     private readonly first: readonly FirstMember[],
     private readonly versioning: Versioning,
+    private readonly isPartial = false,
   ) {
     for (const { id, url, failure } of first) {
       this.members.set(id, { id, url, memberStatus: "member", version: 0 });
@@ -66,19 +72,24 @@ export class RingReader {
       const pages = await this.round(from, to, gapSinceMs !== null);
       if (pages === null) continue;
       const end = pages.map(({ end }) => end === null ? RING : pointOf(end)).reduce(min, to);
-      const gap = gapIn(pages, from, end);
-      if (gap !== null) {
+      const gaps = gapsIn(pages, from, end);
+      const [gap] = gaps;
+      // A partial read waits only at its first gap, or a large cluster would take hours.
+      if (gap !== undefined && (this.gaps.length === 0 || pages.length === 0)) {
         // A range has no complete owner for a moment while it moves or a member restarts.
         gapSinceMs ??= performance.now();
-        if (performance.now() - gapSinceMs > this.access.timeoutMs) throw this.noOwner(gap, pages);
-        await delay(PAUSE_MS);
-        continue;
-      }
-      gapSinceMs = null;
+        if (performance.now() - gapSinceMs <= this.access.timeoutMs) {
+          await delay(PAUSE_MS);
+          continue;
+        }
+        if (!this.isPartial || pages.length === 0) throw this.noOwner(gap.start, pages);
+      } else gapSinceMs = null;
       if (pages.some(({ moved }) => moved)) {
         if (hadMarks) width = (end - from) / 2n + 1n;
         continue;
       }
+      gapSinceMs = null;
+      this.gaps.push(...gaps);
       yield { records: this.merged(pages, end), done: Number(end) / Number(RING) };
       progressAtMs = performance.now();
       // What one member sends beyond the end of another's page is wasted, so pages are kept just short of full.
@@ -153,7 +164,10 @@ export class RingReader {
         this.missed.set(node, `it has ${what}`);
         if (hasOtherCopy(pages, position, key)) continue;
         const message = `${node} has ${what}, and no other owner has a copy that can be read`;
-        throw new ClusterError("failed", message);
+        if (!this.isPartial) throw new ClusterError("failed", `${message}. ${PARTIAL_ADVICE}`);
+        if (this.damaged.every((each) => each.position !== position)) {
+          this.damaged.push({ position, key });
+        }
       }
       for (const record of records) {
         if (!isInside(record.position)) break;
@@ -179,7 +193,9 @@ export class RingReader {
     return new ClusterError(
       "failed",
       `the range at ${position} has no reachable owner with complete data ` +
-        `(${causes || "it is being moved, or is lost: see `status`"})`,
+        `(${causes || "it is being moved, or is lost: see `status`"}). ${
+          pages.length > 0 ? PARTIAL_ADVICE : "--store FILE exports the file of a stopped node"
+        }`,
     );
   }
 }
@@ -187,16 +203,19 @@ export class RingReader {
 const pointOf = (position: Position) => BigInt(`0x${position}`);
 const min = (a: bigint, b: bigint) => a < b ? a : b;
 
-/** The first position of the window that no member owns completely; null if there is none. */
-function gapIn(pages: readonly RecordPage[], from: bigint, end: bigint): Position | null {
+/** The parts of the window that no member owns completely. */
+function gapsIn(pages: readonly RecordPage[], from: bigint, end: bigint): Interval[] {
   const ranges = pages.flatMap(({ complete }) => complete);
+  const gaps: Interval[] = [];
   for (let point = from; point < end;) {
     const position = toPosition(point);
     const range = ranges.find(({ start, end }) => isWithin(position, start, end));
-    if (range === undefined) return position;
-    point = range.end > position ? pointOf(range.end) : RING;
+    if (range === undefined) {
+      point = ranges.map(({ start }) => start > position ? pointOf(start) : RING).reduce(min, end);
+      gaps.push({ start: position, end: toPosition(point % RING) });
+    } else point = range.end > position ? pointOf(range.end) : RING;
   }
-  return null;
+  return gaps;
 }
 
 /** Whether a member has the record, and a complete owner can tell whether that copy is stale. */

@@ -9,14 +9,14 @@ import { RingReader } from "./ring_reader.ts";
 
 type First = ConstructorParameters<typeof RingReader>[1];
 
-async function read(script: Script, first: First = [known("n1"), known("n2")]) {
+async function read(script: Script, first: First = [known("n1"), known("n2")], isPartial = false) {
   using members = new ScriptedMembers(script);
-  const reader = new RingReader(members, first, versioning("dvv"));
+  const reader = new RingReader(members, first, versioning("dvv"), isPartial);
   const windows = await Array.fromAsync(reader.windows());
   const keys = windows.flatMap(({ records }) => records)
     .map(({ key, siblings }) => `${key}:${siblings.map(({ dot }) => dot[1])}`);
   const done = windows.map((window) => window.done);
-  return { keys, done, missed: Object.fromEntries(reader.missed), members };
+  return { keys, done, missed: Object.fromEntries(reader.missed), members, reader };
 }
 
 /** Ends the page after a sixteenth of the ring. */
@@ -214,4 +214,25 @@ Deno.test("ring reader: it pauses before it asks for an owner again", async () =
     equal(hasPaused, nth > 0);
     return nth === 0 ? { complete: [] } : {};
   }, [known("n1")]);
+});
+
+Deno.test("ring reader: a partial read names its gaps and damaged records, and has the rest", async () => {
+  const complete = [{ start: at("2"), end: at("4") }, { start: at("6"), end: at("e") }];
+  const damaged = [{ position: at("7"), key: "7" }];
+  const script: Script = ({ from }) => ({
+    complete,
+    damaged,
+    records: [record("1"), record("3"), record("f")],
+    ms: 300,
+    ...from === at("0") && { end: at("5") },
+  });
+  await rejects(read(script), /no reachable owner .*--partial saves the rest/);
+  const { keys, reader } = await read(script, undefined, true);
+  deepEqual([keys, reader.damaged], [["1:1", "3:1", "f:1"], damaged]);
+  const gaps = reader.gaps.map(({ start, end }) => `${start[0]}-${end[0]}`);
+  deepEqual([gaps.slice(0, 3), gaps[3]?.[0], gaps.at(-1)?.[2]], [["0-2", "4-5", "5-6"], "e", "0"]);
+});
+
+Deno.test("ring reader: a partial read fails if no member can be read", async () => {
+  await rejects(read(() => ({ failure: DOWN, ms: 300 }), undefined, true), /it is down.*--store/);
 });

@@ -1,0 +1,80 @@
+/** `admin export --store`: exports the file of a stopped node. */
+import { ClusterError } from "../../../cluster/client/cluster_error.ts";
+import { clusterConfig } from "../../../lib/dynamo/types/config.ts";
+import type { KeyPlace } from "../../../lib/dynamo/types/records.ts";
+import { plural } from "../../../lib/text/format.ts";
+import type { KeyVersions } from "../../../nodes/backup/messages.ts";
+import { readOrigin } from "../../../nodes/process/disk_memory.ts";
+import { openCopy } from "../../../nodes/storage/store_copy.ts";
+import { type RecordStore, StorageError } from "../../../nodes/storage/storage.ts";
+import { type ExportFlags, writeExport } from "./export.ts";
+import { type Gaps, SETTINGS } from "./file_format.ts";
+import { failing, makeTemporary, temporary } from "./files.ts";
+import { PARTIAL_ADVICE } from "./ring_reader.ts";
+
+const PAGE_RECORDS = 2_000;
+
+export async function exportStore(path: string, flags: ExportFlags): Promise<number> {
+  await refuseOwnFile(path, flags.out);
+  const directory = await makeTemporary(Deno.makeTempDir)
+    .catch(failing(`cannot make a directory for a copy of ${path} (see TMPDIR)`, "failed"));
+  using _copy = temporary(directory);
+  try {
+    const { store, lostPages } = await openCopy(path, directory, flags.partial === true);
+    return await exportRecords(path, store, lostPages, flags).finally(() => store.close());
+  } catch (error) {
+    if (!(error instanceof StorageError)) throw error;
+    const isBadInput = error.code === "in-use" || error.code === "cannot-open";
+    throw new ClusterError(isBadInput ? "refused" : "failed", error.message);
+  }
+}
+
+async function refuseOwnFile(path: string, out: string): Promise<void> {
+  const [source, target] = await Promise.all(
+    [path, out].map((each) => Deno.realPath(each).catch(() => each)),
+  );
+  if (target !== source && target !== `${source}-wal`) return;
+  throw new ClusterError("refused", `--out would replace the store ${path}: name another file`);
+}
+
+async function exportRecords(
+  path: string,
+  store: RecordStore,
+  lostPages: number,
+  flags: ExportFlags,
+): Promise<number> {
+  const origin = await readOrigin(store);
+  if (origin === null) {
+    throw new ClusterError("refused", `${path} names no cluster: it was never used, or is damaged`);
+  }
+  const config = { ...clusterConfig({}), ...origin.config };
+  const startedAt = new Date().toISOString();
+  const damagedRecords: NonNullable<Gaps["damagedRecords"]> = [];
+  let lastWriteUs = 0;
+  async function* windows(): AsyncGenerator<{ records: KeyVersions[]; done: number }> {
+    let [after, read]: [KeyPlace | null, number] = [null, 0];
+    do {
+      const page = await store.scan({ limit: PAGE_RECORDS, ...after && { after } });
+      damagedRecords.push(...page.unreadable.map(({ position, key }) => ({ position, key })));
+      const records = page.records.map(({ record }) => record)
+        .filter(({ siblings }) => siblings.length > 0);
+      for (const { stampUs } of records.flatMap(({ siblings }) => siblings)) {
+        lastWriteUs = Math.max(lastWriteUs, stampUs);
+      }
+      read += page.records.length;
+      yield { records, done: read / Math.max(1, store.count()) };
+      after = page.next;
+    } while (after !== null);
+  }
+  const finish = () => {
+    if (damagedRecords.length > 0 && !flags.partial) {
+      const damage = plural(damagedRecords.length, "damaged record");
+      throw new ClusterError("failed", `${path} has ${damage}. ${PARTIAL_ADVICE}`);
+    }
+    const lastWriteAt = lastWriteUs === 0 ? startedAt : new Date(lastWriteUs / 1_000).toISOString();
+    const gaps = { unreachable: [], ...flags.partial && { damagedRecords, lostPages } };
+    return { gaps: { ...gaps, store: { node: origin.id, lastWriteAt } }, warnings: [] };
+  };
+  const head = { cluster: config.cluster, startedAt, ...SETTINGS.parse(config) };
+  return await writeExport({ head, windows: windows(), finish }, flags);
+}

@@ -1,0 +1,161 @@
+/** `admin export --store` on the files of each release, and on files that it must refuse. */
+import { deepEqual, ok, rejects } from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { createHash } from "node:crypto";
+import { dirname, join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import { positionOf } from "../../../lib/dynamo/ring/position.ts";
+import type { Version } from "../../../lib/dynamo/versions/versions.ts";
+import { exists, outdatedFiles } from "../../../nodes/storage/disk/kv_file.ts";
+import { openStorage } from "../../../nodes/storage/open_storage.ts";
+import { until, withCluster, withDirectory } from "../../../tests/live_cluster.ts";
+import { withReleasedData } from "../../../tests/released_data.ts";
+import { put } from "../../../tests/rest_calls.ts";
+import { exportStore } from "./export_store.ts";
+import { ExportReader } from "./file_format.ts";
+import { replacing } from "./members_under_test.ts";
+
+const VERSION: Version = {
+  value: "YQ==",
+  contentType: "a/b",
+  dot: ["a", 1],
+  clock: [],
+  stampUs: 1e15,
+};
+
+function filesIn(directory: string): string[] {
+  return [...Deno.readDirSync(directory)].filter(({ isFile }) => isFile).map(({ name }) =>
+    `${name} ${createHash("sha256").update(Deno.readFileSync(join(directory, name))).digest("hex")}`
+  ).sort();
+}
+
+/** Exports the store, and checks that its directory is unchanged and that no copy is left. */
+async function exported(path: string, partial = false) {
+  const values = new Map<string, (string | null)[]>();
+  const reader = new ExportReader("the export");
+  await withDirectory(async (directory) => {
+    const { makeTempDir } = Deno;
+    using _temporary = replacing(Deno, "makeTempDir", () => makeTempDir({ dir: directory }));
+    using _signals = replacing(Deno, "addSignalListener", () => {});
+    using _stdout = replacing(Deno.stdout, "writeSync", ({ length }) => length);
+    using _stderr = replacing(Deno.stderr, "writeSync", ({ length }) => length);
+    const [out, before] = [join(directory, "out"), filesIn(dirname(path))];
+    await exportStore(path, { out, partial }).finally(() => {
+      deepEqual(filesIn(dirname(path)), before);
+      ok([...Deno.readDirSync(directory)].every(({ name }) => name === "out"));
+    });
+    for await (const lines of reader.records((await Deno.open(out)).readable)) {
+      for (const { record } of lines) {
+        values.set(
+          record.key,
+          record.siblings.map(({ value }) => value),
+        );
+      }
+    }
+  });
+  return { values, head: reader.head, end: reader.end };
+}
+
+/** Makes a closed store whose records are hints. Each value begins with its key. */
+async function makeStore(location: string, count: number): Promise<string[]> {
+  const store = await openStorage({ location });
+  await store.writeMeta("fixed-config", { id: "n7", config: { cluster: "c", mode: "lww" } });
+  const keys = Array.from({ length: count }, (_, i) => `key-${i}`);
+  for (const key of keys) {
+    const siblings = [{ ...VERSION, value: btoa(key.padEnd(600)) }];
+    const hintFor = [{ node: "n2", since: 1 }];
+    await store.store({ key, siblings, hintFor }, positionOf(key), { add: ["n2"] });
+  }
+  await store.close();
+  await until("the file is closed", () => !exists(`${location}-wal`));
+  return keys;
+}
+
+for (const commit of ["036b341", "04a3087"] as const) {
+  Deno.test(`export --store: a file of release ${commit} gives all its keys`, () =>
+    withReleasedData(commit, "lone", async (directory, written) => {
+      const { values, head } = await exported(join(directory, "node.sqlite3"));
+      const expected = Object.entries(written)
+        .map(([key, { values }]) => [key, values.length === 0 ? [null] : values] as const);
+      deepEqual([values, head?.mode], [new Map(expected), "dvv"]);
+    }));
+}
+
+Deno.test("export --store: a running node's file is refused, and a killed one's has its log", () =>
+  withCluster({ nodes: 1, config: { n: 1, r: 1, w: 1 } }, async (cluster) => {
+    const path = join(cluster.dataDir, "n1", "node.sqlite3");
+    await put(cluster.node("n1").url, "k", "v");
+    await withDirectory(async (directory) => {
+      using _signals = replacing(Deno, "addSignalListener", () => {});
+      const out = join(directory, "out");
+      await rejects(exportStore(path, { out }), {
+        kind: "refused",
+        message: /is in use: stop its/,
+      });
+    });
+    await cluster.kill("n1");
+    ok(Deno.statSync(`${path}-wal`).size > 0);
+    await Deno.chmod(path, 0o400);
+    deepEqual((await exported(path)).values, new Map([["k", [btoa("v")]]]));
+  }));
+
+Deno.test("export --store: a file that was set aside gives its hints, its node and its age", () =>
+  withDirectory(async (directory) => {
+    const location = join(directory, "db");
+    const keys = await makeStore(location, 3);
+    await (await openStorage({ location, setAside: "it is old" })).close();
+    await until("the file is closed", () => !exists(`${location}-wal`));
+    const { values, head, end } = await exported(outdatedFiles(location)[0] as string);
+    deepEqual([[...values.keys()].sort(), head?.mode], [keys, "lww"]);
+    deepEqual(end?.store, { node: "n7", lastWriteAt: "2001-09-09T01:46:40.000Z" });
+  }));
+
+Deno.test("export --store: damage fails, and --partial saves the rest and tells what it lacks", () =>
+  withDirectory(async (directory) => {
+    const path = join(directory, "db");
+    const keys = await makeStore(path, 60);
+    const sound = await Deno.readFile(path);
+    const at = Buffer.from(sound).lastIndexOf(btoa("key-30".padEnd(30)));
+    const pageBytes = new DataView(sound.buffer).getUint16(16);
+    const damages = [
+      [at, 4, /has 1 damaged record\. --partial/],
+      [at - at % pageBytes, 12, /db is damaged \(.*\)\. --partial/],
+    ] as const;
+    for (const [start, length, message] of damages) {
+      await Deno.writeFile(path, sound.slice().fill(0xff, start, start + length));
+      await rejects(exported(path), { kind: "failed", message });
+      const { values, end } = await exported(path, true);
+      const lacking = keys.filter((key) => !values.has(key));
+      ok(lacking.includes("key-30") && lacking.length < 30, lacking.join());
+      const { damagedRecords = [], lostPages = 0 } = end ?? {};
+      ok(damagedRecords.every(({ position }) => lacking.map(positionOf).includes(position)));
+      // Each page of this log has one record.
+      deepEqual(damagedRecords.length + lostPages, lacking.length);
+    }
+  }));
+
+Deno.test("export --store: what is no store is refused with the cause", () =>
+  withDirectory(async (directory) => {
+    const path = (name: string) => join(directory, name);
+    await Deno.writeTextFile(path("empty"), "");
+    await Deno.writeTextFile(path("text"), '{"format":"dynamo-export"}');
+    await Deno.mkdir(path("folder"));
+    {
+      using other = new DatabaseSync(path("other"));
+      other.exec("CREATE TABLE people (name)");
+    }
+    await (await openStorage({ location: path("unused") })).close();
+    await until("the file is closed", () => !exists(path("unused-wal")));
+    const causes = {
+      missing: /^cannot read .*missing: No such file/,
+      empty: /is not a node's store: it is empty/,
+      text: /is not a node's store: it is no SQLite file/,
+      folder: /is not a node's store: it is a directory/,
+      other: /other must be a database of this program/,
+      unused: /names no cluster/,
+    };
+    for (const [name, message] of Object.entries(causes)) {
+      await rejects(exported(path(name)), { kind: "refused", message });
+    }
+    await rejects(exportStore(path("unused"), { out: path("unused") }), /would replace the store/);
+  }));

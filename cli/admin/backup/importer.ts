@@ -1,0 +1,107 @@
+/**
+ * Compares the records of a file with what the cluster has, and writes them.
+ *
+ * A plain import sends the file's own versions, so a later delete or put wins over them. An overwrite
+ * does what a client does that reads a key and then puts: it makes new versions that have seen all
+ * present ones. A write that it has not seen stays, as a sibling.
+ */
+import { withEntry } from "../../../lib/dynamo/versions/clock.ts";
+import {
+  contextOf,
+  sameDot,
+  type Siblings,
+  valuesOf,
+  type Version,
+  versioning,
+  type VersionMode,
+} from "../../../lib/dynamo/versions/versions.ts";
+import { type KeyVersions, withDigests } from "../../../nodes/backup/messages.ts";
+import type { Copies, OwnerClient } from "./owner_client.ts";
+
+export interface ImportOptions {
+  readonly overwrite?: boolean;
+  readonly dryRun?: boolean;
+}
+
+export class Importer {
+  /** Each key counts as one of the first three. `overwritten` is a part of `added`. */
+  readonly counts = { added: 0, unchanged: 0, superseded: 0, overwritten: 0 };
+  /** Of the added keys: those that are deleted in the file. */
+  deletes = 0;
+  /** Of the superseded keys: those that are deleted in the file, and have a newer value. */
+  recreated = 0;
+  /** A key whose value in the file is superseded. */
+  example: string | null = null;
+  /** Each overwritten key gets an actor of its own, so that no dot is issued twice. */
+  private readonly run = crypto.getRandomValues(new Uint8Array(8)).toHex();
+  private actors = 0;
+
+  constructor(
+    private readonly owners: Pick<OwnerClient, "read" | "write">,
+    private readonly mode: VersionMode,
+    private readonly options: ImportOptions,
+  ) {}
+
+  async take(records: readonly KeyVersions[]): Promise<void> {
+    const copies = await this.owners.read(records);
+    const due = records.flatMap((record, i) => this.plan(record, copies[i] as Copies) ?? []);
+    if (!this.options.dryRun) await this.owners.write(due);
+  }
+
+  /** Counts the key, and returns what to write; null if nothing. */
+  private plan({ key, siblings }: KeyVersions, copies: Copies): KeyVersions | null {
+    const all = [...copies.ofOwners, ...copies.ofStandIns];
+    const held = all.reduce(versioning(this.mode).merge, []);
+    const values = valuesOf(siblings);
+    if (!this.options.overwrite || values.length === 0) {
+      this.countMerge({ key, siblings }, held);
+      return { key, siblings };
+    }
+    const wanted = contentOf(withDigests(values));
+    const isSame = contentOf(held) === wanted;
+    this.counts[isSame ? "unchanged" : "added"]++;
+    if (!isSame && held.length > 0) this.counts.overwritten++;
+    // An earlier run may have ended before it had written to all owners.
+    if (isSame && copies.ofOwners.every((copy) => contentOf(copy) === wanted)) return null;
+    return { key, siblings: this.successors(values, [...all.flat(), ...siblings]) };
+  }
+
+  private countMerge({ key, siblings }: KeyVersions, held: Siblings): void {
+    // Clocks are not compared, as a cluster shortens and advances those of versions that it keeps.
+    const isHeld = ({ dot, stampUs }: Version) =>
+      held.some((other) => sameDot(other.dot, dot) && other.stampUs === stampUs);
+    const isDeleted = valuesOf(siblings).length === 0;
+    if (!versioning(this.mode).merge(held, siblings).every(isHeld)) {
+      this.counts.added++;
+      if (isDeleted) this.deletes++;
+    } else if (siblings.every(isHeld) || contentOf(held) === contentOf(withDigests(siblings))) {
+      this.counts.unchanged++;
+    } else {
+      this.counts.superseded++;
+      if (isDeleted) this.recreated++;
+      else this.example ??= key;
+    }
+  }
+
+  /** New versions of the values, which supersede all that was `seen`, but not each other. */
+  private successors(values: Siblings, seen: Siblings): Siblings {
+    const actor = `import/${this.run}/${++this.actors}`;
+    const context = contextOf(seen);
+    const stampUs = Math.max(Date.now() * 1_000, context.stampUs + 1);
+    const past = {
+      "dvv": context,
+      // A truncated clock would not supersede what it had forgotten, so this one stays whole.
+      "vector-clock": { clock: withEntry(context.clock, [actor, values.length, stampUs]) },
+      "lww": { clock: [] },
+    }[this.mode];
+    return values.map(({ value, contentType }, i) => (
+      { value, contentType, dot: [actor, i + 1], ...past, stampUs }
+    ));
+  }
+}
+
+/** What a get would return, as a text that can be compared. */
+function contentOf(siblings: Siblings): string {
+  return valuesOf(siblings).map(({ value, contentType }) => `${value} ${contentType}`).sort()
+    .join("\n");
+}

@@ -1,0 +1,29 @@
+/** The keys that `--key` and `--prefix` choose: those that match any of them, or all if none is given. */
+export class KeyChoice {
+  private readonly keys: ReadonlySet<string>;
+  private readonly unusedKeys: Set<string>;
+  private readonly unusedPrefixes: Set<string>;
+
+  constructor(keys: readonly string[] = [], private readonly prefixes: readonly string[] = []) {
+    this.keys = new Set(keys);
+    this.unusedKeys = new Set(keys);
+    this.unusedPrefixes = new Set(prefixes);
+  }
+
+  /** Whether the key is chosen. Notes the flags that have chosen it. */
+  takes(key: string): boolean {
+    if (this.keys.size + this.prefixes.length === 0) return true;
+    const matching = this.prefixes.filter((prefix) => key.startsWith(prefix));
+    for (const prefix of matching) this.unusedPrefixes.delete(prefix);
+    this.unusedKeys.delete(key);
+    return matching.length > 0 || this.keys.has(key);
+  }
+
+  /** The flags that have chosen no key so far. */
+  get unmatched(): string[] {
+    return [
+      ...[...this.unusedKeys].map((key) => `--key '${key}'`),
+      ...[...this.unusedPrefixes].map((prefix) => `--prefix '${prefix}'`),
+    ];
+  }
+}

@@ -1,0 +1,199 @@
+/**
+ * Reads and writes records at all their owners. A record is done when W of them have answered for it.
+ *
+ * Each attempt counts the owners of one view of the ring, so that a former owner and its successor are
+ * never counted as two copies. A merge can be repeated, so whatever has failed is simply sent again.
+ */
+import { setTimeout as delay } from "node:timers/promises";
+import { asFailure, ClusterError } from "../../../cluster/client/cluster_error.ts";
+import { positionOf } from "../../../lib/dynamo/ring/position.ts";
+import type { NodeId } from "../../../lib/dynamo/types/ids.ts";
+import { lastIndexWhere } from "../../../lib/dynamo/util/search.ts";
+import type { Siblings, VersionMode } from "../../../lib/dynamo/versions/versions.ts";
+import type { Shape } from "../../../lib/node_api/routes.ts";
+import type { KeyVersions } from "../../../nodes/backup/messages.ts";
+import type { Members } from "../../../cluster/client/members.ts";
+import type { NodeAddress } from "../../../cluster/client/cluster_client.ts";
+import { type Asker, askMember, askVersions } from "./requests.ts";
+
+const PAUSE_MS = 250;
+/** A batch waits for a commit, which may take much longer than an answer from memory. */
+const TIMEOUTS_PER_BATCH = 3;
+
+type Ring = Shape<"Ring">;
+
+interface Attempt {
+  readonly record: KeyVersions;
+  readonly owners: readonly NodeId[];
+  readonly refusals: Map<NodeId, string>;
+  /** In a read: what each owner has answered. */
+  readonly copies: Siblings[];
+}
+
+/** Asks an owner about its records, and notes the answers in them. Returns why it did not answer. */
+type Call = (owner: NodeAddress, own: readonly Attempt[]) => Promise<ClusterError | null>;
+
+/** What a cluster has of a key, with digests in place of values. */
+export interface Copies {
+  readonly ofOwners: readonly Siblings[];
+  readonly ofStandIns: readonly Siblings[];
+}
+
+export class OwnerClient {
+  /** The members that could not be read for some key, and the last cause. */
+  readonly unread = new Map<NodeId, string>();
+  /** The owners that lack records which a quorum has: how many, and the last cause. */
+  readonly behind = new Map<NodeId, { readonly keys: number; readonly reason: string }>();
+  /** Members that have not answered. They are left out for a while, unless a quorum needs them. */
+  private readonly silent = new Map<NodeId, { reason: string; retryAtMs: number }>();
+  private turn = 0;
+  private ring: Promise<Ring>;
+
+  constructor(
+    private readonly access: Asker,
+    private readonly cluster: Members,
+    private readonly mode: VersionMode,
+  ) {
+    for (const { id, failure } of cluster.unreached) {
+      this.leaveOut(id, failure, access.timeoutMs);
+      this.unread.set(id, failure.message);
+    }
+    this.ring = this.readRing();
+  }
+
+  /** The copies of each record's key. Throws {@link ClusterError} if too few owners answer in time. */
+  async read(records: readonly KeyVersions[]): Promise<Copies[]> {
+    const ask = (member: NodeAddress, some: readonly KeyVersions[]) =>
+      askVersions(this.access, member, some.map(({ key }) => key), this.batchTimeoutMs);
+    // Stand-ins come first, so that a hint that is delivered meanwhile is found on its owner.
+    const standIns = this.cluster.reached.filter(({ id, status }) =>
+      Object.values(status.hints).some((count) => count > 0) && !this.unread.has(id)
+    );
+    const hinted = await Promise.all(standIns.map(async (member) => {
+      const versions = await ask(member, records);
+      if (!(versions instanceof ClusterError)) return versions;
+      this.unread.set(member.id, versions.message);
+      return [];
+    }));
+    const done = await this.untilQuorum(records, "was read from", async (owner, own) => {
+      const versions = await ask(owner, own.map(({ record }) => record));
+      if (versions instanceof ClusterError) return versions;
+      own.forEach(({ copies, refusals }, i) => {
+        const held = versions[i];
+        if (held) copies.push(held);
+        else refusals.set(owner.id, "it cannot read its record");
+      });
+      return null;
+    });
+    for (const { refusals } of done) refusals.forEach((why, id) => this.unread.set(id, why));
+    const copiesOf = new Map(done.map(({ record, copies }) => [record, copies]));
+    return records.map((record, i) => ({
+      ofOwners: copiesOf.get(record) ?? [],
+      ofStandIns: hinted.map((versions) => versions[i] ?? []),
+    }));
+  }
+
+  /** Throws {@link ClusterError} if a record does not reach its quorum in time. */
+  async write(records: readonly KeyVersions[]): Promise<void> {
+    const done = await this.untilQuorum(records, "is on", async (owner, own) => {
+      const answer = await askMember(this.access, owner, "POST /backup/records", {
+        body: { mode: this.mode, records: own.map(({ record }) => record) },
+        timeoutMs: this.batchTimeoutMs,
+      });
+      if (answer instanceof ClusterError) return answer;
+      for (const { index, message } of answer.refused) own[index]?.refusals.set(owner.id, message);
+      if (answer.refused.some(({ code }) => code === "wrong-owner")) this.ring = this.readRing();
+      return null;
+    });
+    for (const [id, reason] of done.flatMap(({ refusals }) => [...refusals])) {
+      this.behind.set(id, { keys: (this.behind.get(id)?.keys ?? 0) + 1, reason });
+    }
+  }
+
+  private get batchTimeoutMs(): number {
+    return TIMEOUTS_PER_BATCH * this.access.timeoutMs;
+  }
+
+  /** Returns the attempts that succeeded. `verb` is for the error, such as "is on". */
+  private async untilQuorum(
+    records: readonly KeyVersions[],
+    verb: string,
+    call: Call,
+  ): Promise<Attempt[]> {
+    const { w } = this.cluster.reached[0].status.config;
+    const succeeded: Attempt[] = [];
+    let deadlineMs: number | undefined;
+    for (let left = records;;) {
+      const attempts = await this.send(left, deadlineMs !== undefined, call);
+      const needed = ({ owners }: Attempt) => Math.min(w, owners.length);
+      const reached = ({ owners, refusals }: Attempt) => owners.length - refusals.size;
+      const { done = [], failed = [] } = Object.groupBy(
+        attempts,
+        (attempt) => reached(attempt) >= needed(attempt) ? "done" : "failed",
+      );
+      succeeded.push(...done);
+      const [first] = failed;
+      if (first === undefined) return succeeded;
+      deadlineMs ??= performance.now() + this.access.timeoutMs;
+      if (performance.now() > deadlineMs) {
+        const causes = [...first.refusals].map(([id, reason]) => `${id}: ${reason}`).join("; ");
+        const message = `'${first.record.key}' ${verb} ${reached(first)} of the ` +
+          `${needed(first)} owners needed (${causes})`;
+        throw new ClusterError("failed", message);
+      }
+      await delay(PAUSE_MS);
+      this.ring = this.readRing();
+      left = failed.map(({ record }) => record);
+    }
+  }
+
+  private async send(
+    records: readonly KeyVersions[],
+    asksAll: boolean,
+    call: Call,
+  ): Promise<Attempt[]> {
+    const { members, ranges } = await this.ring;
+    const attempts = records.map((record): Attempt => {
+      const position = positionOf(record.key);
+      // What lies before the first start belongs to the last range.
+      const range = lastIndexWhere(ranges.length, (i) => (ranges[i]?.start ?? "") <= position);
+      return { record, owners: ranges.at(range)?.primaries ?? [], refusals: new Map(), copies: [] };
+    });
+    await Promise.all([...new Set(attempts.flatMap(({ owners }) => owners))].map(async (id) => {
+      const own = attempts.filter(({ owners }) => owners.includes(id));
+      const member = [...this.cluster.reached, ...members].find((each) => each.id === id);
+      const silent = this.silent.get(id);
+      const refuseAll = (reason: string) => own.forEach(({ refusals }) => refusals.set(id, reason));
+      if (member === undefined) return refuseAll("it was removed from the cluster");
+      if (!asksAll && silent !== undefined && silent.retryAtMs > performance.now()) {
+        return refuseAll(silent.reason);
+      }
+      const startedAtMs = performance.now();
+      const failure = await call(member, own);
+      if (failure === null) return void this.silent.delete(id);
+      this.leaveOut(id, failure, performance.now() - startedAtMs);
+      refuseAll(failure.message);
+    }));
+    return attempts;
+  }
+
+  /** A silent member must not take most of the time. */
+  private leaveOut(id: NodeId, { message }: ClusterError, tookMs: number): void {
+    this.silent.set(id, { reason: message, retryAtMs: performance.now() + 10 * tookMs });
+  }
+
+  /** Members take turns, as one of them may have an old ring. If none answers, the last ring stays. */
+  private async readRing(): Promise<Ring> {
+    const last = this.ring as Promise<Ring> | undefined;
+    const { reached } = this.cluster;
+    const first = this.turn++ % reached.length;
+    let failure: ClusterError | undefined;
+    for (const { id, url } of [...reached.slice(first), ...reached.slice(0, first)]) {
+      if (this.silent.has(id)) continue;
+      const ring = await this.access.ask(url, "GET /ring").catch(asFailure);
+      if (!(ring instanceof ClusterError)) return ring;
+      failure = ring;
+    }
+    return last ?? Promise.reject(failure);
+  }
+}

@@ -1,0 +1,26 @@
+/** Tells an import which versions this node has of some keys. */
+import { positionOf } from "../../lib/dynamo/ring/position.ts";
+import type { Siblings } from "../../lib/dynamo/versions/versions.ts";
+import type { NodeService } from "../host/node_service.ts";
+import { StorageError } from "../storage/storage.ts";
+import { type HeldVersions, withDigests } from "./messages.ts";
+
+/** Throws {@link StorageError} if the disk fails. */
+export async function lookUp(
+  { host, store, boot }: NodeService,
+  keys: readonly string[],
+): Promise<HeldVersions> {
+  // Under `buffered` durability a write is acknowledged before it is on the disk.
+  await host.diskWritten();
+  const versions: (Siblings | null)[] = [];
+  // Records may be large, so only one is in memory at a time.
+  for (const key of keys) {
+    try {
+      versions.push(withDigests((await store.load(key, positionOf(key)))?.siblings ?? []));
+    } catch (error) {
+      if (!(error instanceof StorageError) || error.code !== "unreadable") throw error;
+      versions.push(null);
+    }
+  }
+  return { node: boot.self, versions };
+}
