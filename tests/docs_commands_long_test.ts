@@ -8,26 +8,17 @@
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { commandsIn, DocsShell, DYNAMO, type Outcome } from "./docs_shell.ts";
+import { assertAsCommented, commandsIn, DocsShell, DYNAMO } from "./docs_shell.ts";
 import { withDirectory } from "./live_cluster.ts";
 import { isRun, type Page, pageOf, pages } from "./markdown.ts";
 import { PROJECT } from "./sources.ts";
 
 const PAGES = await pages();
+/** Its commands need the accidents that `recovery_long_test.ts` causes. */
+const RUNBOOK = "docs/recovery.md";
 /** These would fetch packages, or need the clone. */
 const NEEDS_MORE = /(?:^|[\s(])(?:npx|npm|git|sudo|deno task) /;
 const FOREIGN_URL = /\/\/(?!(?:127\.0\.0\.1|localhost):\d{4}\b)\w/;
-
-function assertAsCommented(command: string, { exitCode, output, status }: Outcome): void {
-  const comment = /\s# (.*)$/.exec(command)?.[1] ?? "";
-  const report = `${command}\nexit code ${exitCode}, status ${status}:\n${output.slice(-2_000)}`;
-  assert.equal(exitCode, Number(/^exit code (\d+)/.exec(comment)?.[1] ?? 0), report);
-  const expected = /^[2-5]\d\d\b/.exec(comment)?.[0];
-  if (status !== null && expected !== undefined) assert.equal(status, Number(expected), report);
-  // A nested curl that only fetches a context may meet siblings.
-  else if (status !== null && command.startsWith("curl")) assert.ok(status < 300, report);
-  assert.ok(output.includes(/^prints (.*)/.exec(comment)?.[1] ?? ""), report);
-}
 
 async function runPage({ blocks }: Page): Promise<void> {
   await withDirectory(async (root) => {
@@ -45,7 +36,7 @@ async function runPage({ blocks }: Page): Promise<void> {
   });
 }
 
-for (const page of PAGES.filter(({ blocks }) => blocks.some(isRun))) {
+for (const page of PAGES.filter(({ path, blocks }) => path !== RUNBOOK && blocks.some(isRun))) {
   Deno.test(`docs: the commands of ${page.path} do what it says`, () => runPage(page));
 }
 

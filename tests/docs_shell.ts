@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { freePorts } from "../nodes/system/ports.ts";
 import { PROJECT } from "./sources.ts";
 
-export interface Outcome {
+interface Outcome {
   readonly exitCode: number;
   /** Standard output and standard error. */
   readonly output: string;
@@ -52,6 +52,18 @@ export async function commandsIn(code: string): Promise<string[]> {
   }
   assert.equal(open, "", "a command is incomplete");
   return commands;
+}
+
+/** A command must succeed, unless its comment expects `# 503` or `# exit code 1`. `# prints TEXT` is checked. */
+export function assertAsCommented(command: string, { exitCode, output, status }: Outcome): void {
+  const comment = /\s# (.*)$/.exec(command)?.[1] ?? "";
+  const report = `${command}\nexit code ${exitCode}, status ${status}:\n${output.slice(-2_000)}`;
+  assert.equal(exitCode, Number(/^exit code (\d+)/.exec(comment)?.[1] ?? 0), report);
+  const expected = /^[2-5]\d\d\b/.exec(comment)?.[0];
+  if (status !== null && expected !== undefined) assert.equal(status, Number(expected), report);
+  // A nested curl that only fetches a context may meet siblings.
+  else if (status !== null && command.startsWith("curl")) assert.ok(status < 300, report);
+  assert.ok(output.includes(/^prints (.*)/.exec(comment)?.[1] ?? ""), report);
 }
 
 export class DocsShell implements AsyncDisposable {
@@ -115,7 +127,7 @@ export class DocsShell implements AsyncDisposable {
       until ${isReady} || ! kill -0 $!; do sleep 0.05; done; ${isReady}`;
   }
 
-  private withFreePorts(command: string): string {
+  withFreePorts(command: string): string {
     return command.replaceAll(FIXED_PORT, (text) => {
       while (!this.ports.has(+text)) {
         const [port = 0] = freePorts("127.0.0.1", 1);
