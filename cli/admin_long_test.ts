@@ -37,6 +37,7 @@ Deno.test("admin: inspects, repairs and changes a cluster", async (t) => {
         url: urlOf("n1"),
         state: "up",
         version: VERSION,
+        warningCodes: [],
         ...counts,
       });
     });

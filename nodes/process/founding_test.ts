@@ -110,10 +110,10 @@ class Nodes {
     return (await (await directFetch(CERT)(`${this.urls[id]}/status`, {})).json()).claimed;
   }
 
-  /** What `dynamo admin status` prints. */
-  async adminStatus(id: string): Promise<string> {
+  /** What `dynamo admin` prints. */
+  async admin(id: string, ...verb: string[]): Promise<string> {
     const { stdout } = await new Deno.Command(Deno.execPath(), {
-      args: ["run", "-A", `--config=${CONFIG}`, ADMIN, "status", "--url", this.urls[id]!],
+      args: ["run", "-A", `--config=${CONFIG}`, ADMIN, ...verb, "--url", this.urls[id]!],
       env: { DYNAMO_SECRET: SECRET },
     }).output();
     return new TextDecoder().decode(stdout);
@@ -337,14 +337,25 @@ test("founders on empty disks go back to the members that call them", async (nod
   equal(await nodes.status("n1", "/kv/theirs?w=3", PUT), 200);
   nodes.startN4();
   for (const id of FOUNDERS) {
-    await nodes.running.get(id)!.says(/'n4' of another cluster takes this node .* export its keys/);
+    await nodes.running.get(id)!.says(
+      /'n4' of another cluster, .* takes this node .* Export the other/,
+    );
   }
   equal(await nodes.status("n1", "/kv/theirs?r=3"), 200);
   for (const id of FOUNDERS) {
     await until(`${id} to say that it is claimed`, () => nodes.isClaimed(id));
     equal(await nodes.status(id, "/ready"), 200);
   }
-  match(await nodes.adminStatus("n1"), /^Not healthy: n1 is claimed by another cluster, n2 /m);
+  match(await nodes.admin("n1", "status"), /^Not healthy: n1 is claimed by another cluster, n2 /m);
+
+  // The warning's advice makes them one cluster again, with that write.
+  const saved = `${nodes.directory}/saved.jsonl`;
+  await nodes.admin("n1", "export", "--out", saved);
+  await wipeFounders();
+  await nodes.startAll();
+  await nodes.untilFoundersAreBack(initialConfig);
+  await nodes.admin("n4", "import", "--in", saved);
+  equal(await nodes.status("n4", "/kv/theirs"), 200);
 });
 
 test("a second cluster without keys goes back to one of the same size that has some", async (nodes) => {
