@@ -20,6 +20,10 @@ export const WARNING_CODES = [
   "claimed",
   "many-siblings",
   "unknown-variable",
+  "certificate-expiring",
+  "certificate-expired",
+  "certificate-not-yet-valid",
+  "reload-failed",
 ] as const;
 
 export type WarningCode = typeof WARNING_CODES[number];

@@ -22,8 +22,16 @@ import type { NodeService } from "./node_service.ts";
 import { openFiles, openFilesMax } from "./open_files.ts";
 import { metricBuckets } from "./request_meter.ts";
 
+export interface CertificateEnd {
+  /** The flag whose file has the certificate. */
+  readonly file: string;
+  /** In ms since 1970. */
+  readonly endsAtMs: number;
+}
+
 export async function renderMetrics(
   service: NodeService,
+  certificates: readonly CertificateEnd[],
 ): Promise<{ contentType: string; text: string }> {
   const registry = new Registry();
   registry.setDefaultLabels({ cluster: service.config.cluster, node: service.self.id });
@@ -34,6 +42,7 @@ export async function renderMetrics(
   addRequests(registry, service);
   addStorage(registry, service);
   addTraffic(registry, service);
+  addCertificates(registry, certificates);
   addProcess(registry);
   return {
     contentType: registry.contentType,
@@ -155,7 +164,7 @@ function addMembership(registry: Registry, { membership }: NodeService): void {
 }
 
 /** The health of each peer as this node sees it, and the hints that this node keeps for it. */
-function addPeers(registry: Registry, { replica, members, self }: NodeService): void {
+function addPeers(registry: Registry, { replica, members, membership, self }: NodeService): void {
   const { peers, hints, antiEntropy } = replica.stats();
   const byPeer = (name: string, help: string) =>
     new Gauge({ name, help, labelNames: ["peer"], registers: [registry] });
@@ -178,11 +187,31 @@ function addPeers(registry: Registry, { replica, members, self }: NodeService): 
     const last = antiEntropy.last[peer];
     if (last?.completed === true) exchanged.set({ peer }, last.startedAt / 1_000_000);
   }
+  const { ring } = membership;
+  const isDown = (id: string) => id !== self.id && peers[id]?.up === false;
+  gauge(
+    registry,
+    "dynamo_unreachable_ranges",
+    "Ranges of which this node believes all owners to be down",
+    [...ring.ranges].filter((range) => ring.primaries(range).every(isDown)).length,
+  );
   const paused = antiEntropy.paused ? 1 : 0;
   gauge(registry, "dynamo_anti_entropy_paused", "1 while scheduled anti-entropy is paused", paused);
 }
 
 function addRequests(registry: Registry, { meter }: NodeService): void {
+  const requests = new Counter({
+    name: "dynamo_kv_requests_total",
+    help:
+      "HTTP requests for keys, by method and by outcome: served, failed, unauthorized or rejected",
+    labelNames: ["method", "outcome"],
+    registers: [registry],
+  });
+  for (const [method, outcomes] of Object.entries(meter.kv)) {
+    for (const [outcome, count] of Object.entries(outcomes)) {
+      requests.inc({ method, outcome }, count);
+    }
+  }
   const events = new Counter({
     name: "dynamo_observations_total",
     help: "Protocol events, by type",
@@ -268,6 +297,18 @@ function addTraffic(registry: Registry, { peers, events, messagesDelayed }: Node
     messagesDelayed,
   );
   gauge(registry, "dynamo_event_watchers", "Open streams of /events", events.size);
+}
+
+function addCertificates(registry: Registry, certificates: readonly CertificateEnd[]): void {
+  const ends = new Gauge({
+    name: "dynamo_certificate_expiry_timestamp_seconds",
+    help: "The earliest end among the node's certificate and its issuers, by file, since 1970",
+    labelNames: ["file"],
+    registers: [registry],
+  });
+  for (const [file, ofFile] of Map.groupBy(certificates, ({ file }) => file)) {
+    ends.set({ file }, Math.min(...ofFile.map(({ endsAtMs }) => endsAtMs)) / 1_000);
+  }
 }
 
 function addProcess(registry: Registry): void {

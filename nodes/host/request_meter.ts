@@ -26,7 +26,23 @@ interface RequestSeries extends Durations {
   readonly outcome: string;
 }
 
+/** What came of the HTTP requests for keys with one method. */
+interface KvOutcomes {
+  /** Also if the key has no value. */
+  served: number;
+  /** The node or the cluster could not do it: 421, and 500 or above. */
+  failed: number;
+  /** The token is missing or wrong. */
+  unauthorized: number;
+  /** The client's other mistakes. */
+  rejected: number;
+}
+
+const noOutcomes = (): KvOutcomes => ({ served: 0, failed: 0, unauthorized: 0, rejected: 0 });
+
 export class RequestMeter {
+  /** Each count exists from the start, because Prometheus sees no increase in a series' first value. */
+  readonly kv = { get: noOutcomes(), put: noOutcomes(), delete: noOutcomes() };
   /** There are few, so a search takes less time than to make a name for a map. */
   private readonly all: RequestSeries[] = [];
   /** The number of observations of each type. */
@@ -52,6 +68,15 @@ export class RequestMeter {
   /** A client's request was answered after this time. */
   answered(method: ClientRequest["method"], reply: ClientReply, tookMs: number): void {
     addDuration(this.seriesOf(method, outcomeOf(reply)), tookMs);
+  }
+
+  /** A request for a key was answered with this status, whether or not it has reached the replica. */
+  responded(method: string, status: number): void {
+    const outcomes = this.kv[method === "PUT" ? "put" : method === "DELETE" ? "delete" : "get"];
+    if (status < 400 || status === 404) outcomes.served++;
+    else if (status >= 500 || status === 421) outcomes.failed++;
+    else if (status === 401) outcomes.unauthorized++;
+    else outcomes.rejected++;
   }
 
   get series(): Iterable<RequestSeries> {

@@ -37,10 +37,21 @@ export function readCredentials(files: Files, old?: Credentials): Credentials {
     files.kvTokenFile,
     "DYNAMO_KV_TOKEN",
   );
+  if (old !== undefined) {
+    refuseCut("--secret-file", [secret, secondSecret], [old.secret, old.secondSecret]);
+    refuseCut("--kv-token-file", [kvToken, secondKvToken], [old.kvToken, old.secondKvToken]);
+  }
   const ca = files.ca === undefined ? undefined : readFlagFile("--ca", files.ca);
   // A node may start with an empty file, but one that becomes empty is half written.
   if (ca !== undefined && ca !== (old?.ca ?? "")) certificatesIn(ca, `--ca ${files.ca}`);
   return { secret, secondSecret, kvToken, secondKvToken, tls: readTls(files), ca };
+}
+
+/** A file that is being written may end in the middle of a value that is in use. */
+function refuseCut(flag: string, read: (string | null)[], inUse: (string | null)[]): void {
+  const last = read.findLast((value) => value !== null);
+  if (!last || inUse.includes(last) || !inUse.some((value) => value?.startsWith(last))) return;
+  throw new ConfigError(`${flag} seems half written: it ends within a value that is in use`);
 }
 
 /** Names what differs, for the log. */
@@ -113,7 +124,8 @@ function readTls(files: Files): TlsOptions | undefined {
   throw new ConfigError(`--key ${files.key} is not the key of --cert ${files.cert}`);
 }
 
-function certificatesIn(pem: string, source: string): X509Certificate[] {
+/** Throws {@link ConfigError}, which names the `source`. */
+export function certificatesIn(pem: string, source: string): X509Certificate[] {
   const blocks = pem.split(/(?=-----BEGIN )/).filter((block) => /^-----BEGIN CERT/.test(block));
   try {
     if (blocks.length > 0) return blocks.map((block) => new X509Certificate(block));

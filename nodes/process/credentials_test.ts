@@ -10,29 +10,11 @@ import { RpcSession } from "../rpc/session.ts";
 import { CERT, KEY, NEW_CERT, NEW_KEY } from "../rpc/testing/certificates.ts";
 import { readCredentials } from "./credentials.ts";
 import { readFlags } from "../config/flags.ts";
-import { inDirectory, start, type Started } from "./node_under_test.ts";
+import { filesIn, inDirectory, reload, start, type Started } from "./node_under_test.ts";
 import { freePorts } from "../system/ports.ts";
 
 const [OLD, NEW] = ["the-old-secret", "the-new-secret"];
 const CONTEXT = "x-dynamo-context";
-
-/** Writes each text to a file with the name of its flag, and returns the flags. */
-function filesIn(directory: string, texts: Record<string, string>): string[] {
-  Deno.mkdirSync(directory, { recursive: true });
-  return Object.entries(texts).flatMap(([flag, text]) => {
-    Deno.writeTextFileSync(`${directory}/${flag}`, text);
-    return [`--${flag}`, `${directory}/${flag}`];
-  });
-}
-
-/** Resolves with the line that the node logs about its files. */
-async function reload(node: Started): Promise<string> {
-  const lines = () => node.logged().match(/the credentials .*/g) ?? [];
-  const { length } = lines();
-  node.child.kill("SIGHUP");
-  await until("the node has read its files", () => lines().length > length);
-  return lines().at(-1) as string;
-}
 
 function bearer(secret: string) {
   return { headers: { authorization: `Bearer ${secret}` } };
@@ -52,8 +34,8 @@ inDirectory.test("files that cannot be used are refused, and the error names the
     readCredentials(readFlags(filesIn(directory, texts)));
   const { secret, secondSecret } = read({ "secret-file": `${NEW}\r\n\r\n${OLD}\r\n` });
   deepEqual([secret, secondSecret], [NEW, OLD]);
-  throws(() => read({ "secret-file": `${OLD}\n${NEW}\n${NEW}` }), /secret-file .* it has 3$/);
-  throws(() => read({ "kv-token-file": `${OLD}\nshort` }), /kv-token-file .* it has 5$/);
+  throws(() => read({ "secret-file": `${OLD}\n${NEW}\n${NEW}` }), /secret-file .* it has 3\./);
+  throws(() => read({ "kv-token-file": `${OLD}\nshort` }), /kv-token-file .* it has 5\./);
   throws(() => read({ cert: NEW_CERT, key: KEY }), /--key .* is not the key of --cert/);
   throws(() => read({ cert: CERT, key: CERT }), /--key .* must be a private key/);
   throws(() => read({ cert: "", key: KEY }), /--cert .* it has none/);

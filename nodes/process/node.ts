@@ -5,6 +5,7 @@ import { ChangeLog } from "../host/change_log.ts";
 import { type JoinAttributes, NodeService } from "../host/node_service.ts";
 import { createRest } from "../rest/rest.ts";
 import type { RecordStore } from "../storage/storage.ts";
+import type { CertificateInUse } from "./certificates.ts";
 import type { Credentials } from "./credentials.ts";
 import { listen } from "./listen.ts";
 import type { NodeLog } from "../system/log.ts";
@@ -36,6 +37,7 @@ interface Life {
   readonly setup: NodeSetup;
   readonly log: NodeLog;
   readonly warnings: (namesKeys: boolean) => readonly Warning[];
+  readonly certificates: () => readonly CertificateInUse[];
   readonly onStranger: (url: string) => void;
   /** Called before the replica takes its first step. */
   readonly onService: (service: NodeService) => void;
@@ -75,7 +77,7 @@ export async function startNode(
   life: Life,
   beforeServing: () => Promise<void>,
 ): Promise<RunningNode> {
-  const { store, setup: { self, remembered }, log, warnings, onStranger } = life;
+  const { store, setup: { self, remembered }, log, warnings, certificates, onStranger } = life;
   const { host, port } = remembered.lastStart.address;
   const tokens = await loadTokens(store, options.secret);
   const service = new NodeService({
@@ -93,7 +95,7 @@ export async function startNode(
     const fields = { event: "defect", ...requestId !== undefined && { requestId } } as const;
     log.error(`a request failed because of a defect: ${stackOf(error)}`, fields);
   };
-  const rest = createRest(service, { ...options, host, onError, log });
+  const rest = createRest(service, { ...options, host, onError, log, certificates });
   // Requests wait for the few milliseconds between the opening of the port and the start.
   const started = Promise.withResolvers<void>();
   let answer = (request: Request) => started.promise.then(() => rest.fetch(request));

@@ -26,7 +26,8 @@ import {
   type PeerAnswer,
   type StartFacts,
 } from "./cluster_choice.ts";
-import { changesBetween, logReading, readCredentials } from "./credentials.ts";
+import { logReading } from "./credentials.ts";
+import { CredentialsWatch } from "./credentials_watch.ts";
 import { type DiskMemory, readMemory, remember } from "./disk_memory.ts";
 import { ID_DEFAULT, type NodeFlags } from "../config/flags.ts";
 import { candidateOf } from "./founding.ts";
@@ -72,6 +73,7 @@ export class NodeRunner {
   private flags: NodeFlags;
   private log: NodeLog;
   private readonly knownPeers: KnownPeersFile;
+  private readonly credentials: CredentialsWatch;
   /** Null while the node starts. */
   private node: RunningNode | null = null;
   private waiting: WaitingServer | null = null;
@@ -89,6 +91,14 @@ export class NodeRunner {
     this.flags = options.flags;
     this.knownPeers = new KnownPeersFile(options.kv);
     this.log = options.openLog(this.likelyId);
+    this.credentials = new CredentialsWatch(options.flags, options, {
+      log: () => this.log,
+      url: () => this.node?.service.self.url ?? this.flags.url,
+      use: (credentials) => {
+        (this.node ?? this.waiting)?.useCredentials(credentials);
+        this.options = { ...this.options, ...credentials };
+      },
+    });
   }
 
   start(): void {
@@ -114,16 +124,7 @@ export class NodeRunner {
 
   /** Reads the files of secret, token and certificates again. One bad file keeps all old values. */
   reload(): void {
-    try {
-      const credentials = readCredentials(this.flags, this.options);
-      const changed = changesBetween(this.options, credentials).join(", ") || "nothing";
-      (this.node ?? this.waiting)?.useCredentials(credentials);
-      this.options = { ...this.options, ...credentials };
-      this.log.info(`the credentials were read again; changed: ${changed}`);
-      logReading(credentials, this.log);
-    } catch (error) {
-      this.log.error(`the credentials stay as they were: ${(error as Error).message}`);
-    }
+    this.credentials.reload();
   }
 
   /** The node's id as far as it is known without the store. */
@@ -157,13 +158,13 @@ export class NodeRunner {
         store,
         setup,
         log,
-        warnings: (
-          namesKeys,
-        ) => [
+        warnings: (namesKeys) => [
           ...opened.warnings(namesKeys),
           ...strangers.warnings,
           ...this.options.variables.warnings,
+          ...this.credentials.warnings,
         ],
+        certificates: () => this.credentials.certificates,
         onStranger: (url) => void this.checkClaim(url, { ...disk, ...setup.remembered }),
         onService: (service) => this.watch(service, setup),
       }, () => remember(store, disk, setup.remembered));

@@ -1,6 +1,6 @@
 /** For tests: a node as a process, started from the command line. */
 import { fileURLToPath } from "node:url";
-import { withDirectory } from "../../tests/live_cluster.ts";
+import { until, withDirectory } from "../../tests/live_cluster.ts";
 import { nodeProgram } from "../../cluster/launcher/node_program.ts";
 
 /** The bundle starts faster than the source. */
@@ -100,6 +100,24 @@ export async function refusal(
   clearTimeout(timer);
   await child.stdin.close().catch(() => {});
   return { code, stderr: new TextDecoder().decode(stderr) };
+}
+
+/** Writes each text to a file with the name of its flag, and returns the flags. */
+export function filesIn(directory: string, texts: Record<string, string>): string[] {
+  Deno.mkdirSync(directory, { recursive: true });
+  return Object.entries(texts).flatMap(([flag, text]) => {
+    Deno.writeTextFileSync(`${directory}/${flag}`, text);
+    return [`--${flag}`, `${directory}/${flag}`];
+  });
+}
+
+/** Resolves with the line that the node logs about its files. */
+export async function reload(node: Started): Promise<string> {
+  const lines = () => node.logged().match(/the credentials .*/g) ?? [];
+  const { length } = lines();
+  node.child.kill("SIGHUP");
+  await until("the node has read its files", () => lines().length > length);
+  return lines().at(-1) as string;
 }
 
 /** Tests that have a new directory. */

@@ -1,4 +1,5 @@
 /** The table of all routes of a node's REST API. */
+import type { CertificateEnd } from "../host/metrics.ts";
 import type { NodeService } from "../host/node_service.ts";
 import { nodeStatus } from "../host/node_status.ts";
 import { jsonAnswer } from "../http/json_answer.ts";
@@ -17,11 +18,13 @@ import { kvRoutes } from "./kv.ts";
 import { membershipRoutes } from "./membership.ts";
 import { ringRoutes } from "./ring.ts";
 
-interface RouteOptions {
+export interface RouteOptions {
   /** The address that the server listens on. */
   readonly host: string;
   /** Whether the answer to this request may name keys. */
   readonly maySeeKeys: (request: Request) => boolean;
+  /** The certificates in use, for `/metrics`. */
+  readonly certificates?: () => readonly CertificateEnd[];
 }
 
 export function apiRoutes(service: NodeService, options: RouteOptions): readonly ApiRoute[] {
@@ -96,7 +99,7 @@ function eventRoutes(service: NodeService): RouteTable {
 /** These routes are rarely used, so their libraries are loaded on demand instead of at every start. */
 function descriptionRoutes(
   service: NodeService,
-  { host }: RouteOptions,
+  { host, certificates }: RouteOptions,
   routes: () => readonly ApiRoute[],
 ): RouteTable {
   const metrics = onDemand(host, () => import("../host/metrics.ts"));
@@ -116,7 +119,7 @@ function descriptionRoutes(
       },
       handle: async () => {
         const { renderMetrics } = await metrics();
-        const { contentType, text } = await renderMetrics(service);
+        const { contentType, text } = await renderMetrics(service, certificates?.() ?? []);
         return new Response(text, { headers: { "content-type": contentType } });
       },
     },

@@ -15,7 +15,7 @@ import { BearerCheck } from "../system/secret.ts";
 import { RPC_PATH } from "../rpc/messages.ts";
 import { StorageError } from "../storage/storage.ts";
 import type { ApiRoute, Handler } from "./api_route.ts";
-import { apiRoutes } from "./api_routes.ts";
+import { apiRoutes, type RouteOptions } from "./api_routes.ts";
 import { TokenError } from "../codec/context_token.ts";
 import { keyOf, KV_PREFIX } from "./kv.ts";
 import { answerLogger, REQUEST_ID_HEADER, requestIdOf } from "./request_id.ts";
@@ -29,7 +29,7 @@ interface Accepted {
   readonly secondKvToken?: string | null;
 }
 
-export interface RestOptions extends Accepted {
+export interface RestOptions extends Accepted, Pick<RouteOptions, "certificates"> {
   /** The address that the server listens on. */
   readonly host: string;
   readonly allowOrigins?: readonly string[];
@@ -50,7 +50,7 @@ export interface Rest {
 export function createRest(service: NodeService, options: RestOptions): Rest {
   const credentials = credentialsOf(options, service);
   const { accept } = credentials;
-  const routes = apiRoutes(service, { host: options.host, maySeeKeys: credentials.maySeeKeys });
+  const routes = apiRoutes(service, { ...options, maySeeKeys: credentials.maySeeKeys });
   const hosts = new HostCheck(options.host, () => service.self.url);
   const cors = new Cors(options.allowOrigins ?? []);
   const handle = dispatcher(routes, service, credentials);
@@ -68,12 +68,16 @@ export function createRest(service: NodeService, options: RestOptions): Rest {
     const logAnswer = log && answerLogger(log, request, id);
     let response = cors.isOff ? null : cors.preflight(request);
     if (response === null) {
+      let isCounted = false;
       try {
         const target = targetOf(request.url);
+        // The refusals of a node that starts or stops are no outage: clients turn to the others.
+        isCounted = target.path.startsWith(KV_PREFIX) && service.whyNoExport() === null;
         response = hosts.refuse(target.authority) ?? await handle(request, target);
       } catch (error) {
         response = failureOf(error, request, id);
       }
+      if (isCounted) service.meter.responded(request.method, response.status);
       if (isPretty(request.url)) response = await indented(response);
       if (!cors.isOff) cors.mark(request, response);
     }

@@ -1,0 +1,171 @@
+/** Which certificates count for a node, which changes of them are refused, and what a node says of them. */
+import { deepEqual, equal, match } from "node:assert/strict";
+import { until } from "../../tests/live_cluster.ts";
+import { directFetch } from "../client/direct_fetch.ts";
+import { DAY_MS, makeCertificate, type TestCertificate } from "../rpc/testing/make_certificate.ts";
+import { certificatesInUse, whyUnusable } from "./certificates.ts";
+import { filesIn, inDirectory, refusal, reload, start, type Started } from "./node_under_test.ts";
+
+const URL = "https://127.0.0.1:9101";
+const SECRET = "the-secret-of-the-nodes";
+const ca = makeCertificate({ name: "ca", endsInMs: 300 * DAY_MS });
+const middle = makeCertificate({ name: "middle", issuer: ca, isCa: true, endsInMs: 200 * DAY_MS });
+/** It has the name of the first, as a CA has that is made by the same command. */
+const newCa = makeCertificate({ name: "ca" });
+const [own, ofMiddle] = [makeCertificate({ issuer: ca }), makeCertificate({ issuer: middle })];
+const expired = makeCertificate({ issuer: ca, endsInMs: -DAY_MS });
+
+function files(chain: readonly TestCertificate[], ...trusted: TestCertificate[]) {
+  const pem = (all: readonly TestCertificate[]) => all.map(({ cert }) => cert).join("");
+  const tls = chain[0] && { cert: pem(chain), key: chain[0].key };
+  return { tls, ca: pem(trusted) || undefined };
+}
+
+Deno.test("the own chain counts, and of --ca only its issuer", () => {
+  const ends = (...given: Parameters<typeof files>) =>
+    certificatesInUse(files(...given)).map(({ file, endsAtMs }) => [file, endsAtMs]);
+  const stale = makeCertificate({ name: "stale", endsInMs: -DAY_MS });
+  deepEqual(ends([ofMiddle, middle], stale, newCa, ca), [
+    ["cert", ofMiddle.endsAtMs],
+    ["cert", middle.endsAtMs],
+    ["ca", ca.endsAtMs],
+  ]);
+  deepEqual(ends([], stale, ca), [["ca", ca.endsAtMs]]);
+  deepEqual(ends([]), []);
+});
+
+Deno.test("new certificates that cannot work are refused", async () => {
+  const oldCa = makeCertificate({ name: "old", endsInMs: -DAY_MS });
+  const unsigned = /^no certificate of --ca has signed/;
+  const cases = [
+    [files([expired], ca), /'CN=node' of --cert has expired/],
+    [files([makeCertificate({ issuer: ca, startsInMs: DAY_MS })], ca), /is not yet valid/],
+    [files([makeCertificate({ issuer: oldCa })], oldCa), /'CN=old' of --ca has expired/],
+    [
+      files([makeCertificate({ issuer: ca, ip: "127.0.0.2" })], ca),
+      /127.0.0.2, and not for 127.0.0.1/,
+    ],
+    [files([makeCertificate({ issuer: newCa })], ca), unsigned],
+    [files([makeCertificate()], ca), unsigned],
+    [files([ofMiddle], ca), unsigned],
+    [files([own], newCa), unsigned],
+  ] as const;
+  for (const [next, reason] of cases) {
+    match(await whyUnusable(files([own], ca), next, URL) ?? "", reason);
+    if (next.tls?.cert === expired.cert) continue;
+    match(await whyUnusable(files([expired], ca), next, URL) ?? "", reason);
+  }
+  const noCa = makeCertificate({ name: "no CA", issuer: ca });
+  const next = files([makeCertificate({ issuer: noCa }), noCa], ca);
+  match(await whyUnusable(files([own], ca), next, URL) ?? "", /^peers would refuse/);
+});
+
+Deno.test("changes of certificates that work are taken", async () => {
+  const [first, second, ofNewCa] = [
+    makeCertificate(),
+    makeCertificate(),
+    makeCertificate({ issuer: newCa }),
+  ];
+  const behindProxy = () => files([makeCertificate({ issuer: ca, ip: "127.0.0.2" })], ca);
+  const stories = {
+    "a new CA": [
+      files([own], ca),
+      files([own], ca, newCa),
+      files([ofNewCa], ca, newCa),
+      files([ofNewCa], newCa),
+    ],
+    "self-signed": [
+      files([first], first),
+      files([first], first, second),
+      files([second], first, second),
+      files([second], second),
+    ],
+    "both at once": [files([first], first), files([second], second)],
+    "an intermediate": [files([own], ca), files([ofMiddle, middle], ca)],
+    "too late": [files([expired], ca), files([expired], ca, newCa), files([ofNewCa], ca, newCa)],
+    "for clients alone": [files([first]), files([second])],
+    "behind a proxy": [behindProxy(), behindProxy()],
+  };
+  for (const [name, steps] of Object.entries(stories)) {
+    for (const [at, next] of steps.slice(1).entries()) {
+      equal(
+        await whyUnusable(steps[at] as typeof next, next, URL),
+        null,
+        `${name}, step ${at + 1}`,
+      );
+    }
+  }
+});
+
+const send = directFetch(ca.cert);
+const textsOf = ({ cert, key }: TestCertificate) => ({
+  cert,
+  key,
+  ca: ca.cert,
+  "secret-file": SECRET,
+});
+const statusOf = async ({ ready }: Started) => await (await send(`${ready.url}/status`, {})).json();
+
+inDirectory.test("a node warns of a certificate's end and of a failed reload until it has good files", async (parent) => {
+  // Too long for a unix socket, for which the node has no permission here.
+  const directory = `${parent}/${"d".repeat(100)}`;
+  const soon = makeCertificate({ issuer: ca, endsInMs: 29 * DAY_MS });
+  const node = await start(directory, ["--port", "0", ...filesIn(directory, textsOf(soon))]);
+  const codes = async () => (await statusOf(node)).warningCodes;
+  const ends = async () => {
+    const metrics = await (await send(`${node.ready.url}/metrics`, {})).text();
+    const series = metrics.matchAll(/^dynamo_certificate_expiry.*file="(\w+)".* (\d+)$/gm);
+    return Object.fromEntries(
+      [...series].map(([, file, seconds]) => [file, Number(seconds) * 1_000]),
+    );
+  };
+  try {
+    match(node.logged(), /WRN.* the certificate 'CN=node' of --cert expires on /);
+    deepEqual(await codes(), ["certificate-expiring"]);
+    filesIn(directory, textsOf(expired));
+    match(await reload(node), /stay as they were: .* has expired/);
+    deepEqual(await codes(), ["certificate-expiring", "reload-failed"]);
+    deepEqual(await ends(), { cert: soon.endsAtMs, ca: ca.endsAtMs });
+    filesIn(directory, textsOf(makeCertificate({ issuer: ca, ip: "127.0.0.2" })));
+    match(await reload(node), /stay as they were: .* not for 127.0.0.1/);
+    filesIn(directory, { ...textsOf(own), "secret-file": SECRET.slice(0, 12) });
+    match(await reload(node), /stay as they were: --secret-file seems half written/);
+
+    filesIn(directory, textsOf(own));
+    match(await reload(node), /changed: certificate$/);
+    deepEqual([await codes(), await ends()], [[], { cert: own.endsAtMs, ca: ca.endsAtMs }]);
+
+    const later = makeCertificate({ issuer: ca, endsInMs: 30 * DAY_MS + 2_000 });
+    filesIn(directory, textsOf(later));
+    await reload(node);
+    await until("it warns again", () => node.logged().match(/expires on/g)?.length === 2);
+    deepEqual(await codes(), ["certificate-expiring"]);
+  } finally {
+    await node.end("SIGKILL");
+  }
+});
+
+inDirectory.test("a node with an expired certificate, and its peers, say so", async (parent) => {
+  const home = (id: string) => `${parent}/${id.repeat(100)}`;
+  const flags = (id: string, certificate: TestCertificate, ...more: string[]) => [
+    ...["--id", id, ...filesIn(home(id), textsOf(certificate)), ...more],
+  ];
+  const nodes: Started[] = [];
+  try {
+    const a = nodes[0] = await start(home("a"), flags("a", own, "--port", "0", "--n", "2"));
+    nodes[1] = await start(home("b"), flags("b", own, "--port", "0", "--join", a.ready.url));
+    await nodes[1].end("SIGTERM");
+    const b = nodes[1] = await start(home("b"), flags("b", expired));
+    match(b.logged(), /ERR.* of --cert has expired/);
+    const isTold = (text: string) => /'b' cannot be reached .* has expired/.test(text);
+    await until("a logs it", () => isTold(a.logged()));
+    await until("a warns of it", async () => (await statusOf(a)).warnings.some(isTold));
+    const { stderr } = await refusal(
+      home("c"),
+      flags("c", own, "--port", "0", "--join", b.ready.url),
+    );
+    match(stderr, /certificate has expired/);
+  } finally {
+    await Promise.all(nodes.map((node) => node.end("SIGKILL")));
+  }
+});
