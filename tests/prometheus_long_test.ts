@@ -1,25 +1,14 @@
 /** Prometheus' own tool judges the metrics of a node and the alert rules. It needs `promtool`. */
 import { deepEqual, equal, match, ok } from "node:assert/strict";
-import { fileURLToPath } from "node:url";
 import { withNode } from "../nodes/rest/rest_under_test.ts";
 import { withCluster } from "./live_cluster.ts";
+import { hasProgram, RULES, RULES_DIRECTORY, RULES_TEXT } from "./prometheus_rules.ts";
 
-const DIRECTORY = fileURLToPath(new URL("../deploy/prometheus/", import.meta.url));
-const RULES = Deno.readTextFileSync(`${DIRECTORY}alerts.yml`);
-
-function hasPromtool(): boolean {
-  try {
-    return new Deno.Command("promtool", { args: ["--version"] }).outputSync().success;
-  } catch {
-    console.warn("NOT TESTED: promtool is missing. Debian has it in the package prometheus.");
-    return false;
-  }
-}
-const ignore = !hasPromtool();
+const ignore = !hasProgram("promtool");
 
 async function promtool(args: string[], input = ""): Promise<{ code: number; output: string }> {
   const piped = { stdin: "piped", stdout: "piped", stderr: "piped" } as const;
-  const child = new Deno.Command("promtool", { args, cwd: DIRECTORY, ...piped }).spawn();
+  const child = new Deno.Command("promtool", { args, cwd: RULES_DIRECTORY, ...piped }).spawn();
   await new Blob([input]).stream().pipeTo(child.stdin);
   const { code, stdout, stderr } = await child.output();
   return { code, output: await new Blob([stdout, stderr]).text() };
@@ -50,15 +39,18 @@ Deno.test(
 Deno.test("each alert fires, and stays silent, as its cases say", { ignore }, async () => {
   const { code, output } = await promtool(["test", "rules", "alerts_test.yml"]);
   equal(code, 0, output);
-  const cases = Deno.readTextFileSync(`${DIRECTORY}alerts_test.yml`);
-  for (const [, name] of RULES.matchAll(/alert: (\w+)/g)) {
-    equal(cases.split(new RegExp(`alertname: ${name}\\b`)).length - 1, 2, name);
+  const cases = Deno.readTextFileSync(`${RULES_DIRECTORY}alerts_test.yml`);
+  for (const { name } of RULES) {
+    const ofRule = cases.split(/alertname: /).filter((each) =>
+      new RegExp(`^${name}\\b`).test(each)
+    );
+    deepEqual(new Set(ofRule.map((each) => each.includes("exp_alerts: []"))).size, 2, name);
   }
 });
 
 Deno.test("a node has each metric that the alerts and the manual name", async () => {
   const manual = Deno.readTextFileSync(new URL("../docs/monitoring.md", import.meta.url));
-  const names = `${RULES}${manual}`.match(/\b(dynamo|process)_\w+/g) ?? [];
+  const names = `${RULES_TEXT}${manual}`.match(/\b(dynamo|process)_\w+/g) ?? [];
   ok(names.length > 20);
   await withNode(async ({ send }) => {
     const text = await (await send("/metrics")).text();

@@ -1,7 +1,24 @@
 # Alert rules for Prometheus; see docs/monitoring.md. The nodes' scrape job must be named "dynamo".
+# A critical alert means that clients feel it. A warning means that they will, if nothing is done.
 groups:
   - name: dynamo
     rules:
+      - alert: DynamoTargetsMissing
+        expr: absent(up{job="dynamo"})
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: "Prometheus knows no node. Check its service discovery." }
+      # A node that is down has no metrics, so its cluster is taken from its last day. The second half
+      # is for nodes that have not answered in that time.
+      - alert: DynamoClusterDown
+        expr: >-
+          group by (job, cluster) (
+            dynamo_quorum_ready or last_over_time(dynamo_quorum_ready[1d]) and on (job, instance) up == 0
+          ) unless on (job, cluster) dynamo_quorum_ready == 1
+          or on (job) group by (job) (up{job="dynamo"}) unless on (job) dynamo_quorum_ready == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: "No node answers and has a quorum. GET /ready?quorum says why." }
       - alert: DynamoNodeDown
         expr: up{job="dynamo"} == 0
         for: 2m
@@ -17,6 +34,12 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations: { summary: "The node reaches too few peers for R and W." }
+      # Stand-ins may meet the quorums, and then no request fails, but reads find no keys.
+      - alert: DynamoRangesUnreachable
+        expr: dynamo_unreachable_ranges > 0 and dynamo_ready == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: "The node reaches no owner of some ranges." }
       - alert: DynamoRangesLost
         expr: dynamo_lost_ranges > 0
         for: 1m
@@ -27,13 +50,27 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "The node cannot reach a peer. Its log says why." }
+      # By method, so that many reads do not hide failing writes. The second part is for a node that has
+      # just started, as rate() misses what came before the first scrape. The third is for rare requests.
       - alert: DynamoRequestsFailing
         expr: >-
-          rate(dynamo_requests_failed_total[5m]) > 0.05
-          * (rate(dynamo_requests_failed_total[5m]) + rate(dynamo_requests_served_total[5m]))
+          sum without (outcome) (rate(dynamo_kv_requests_total{outcome="failed"}[5m]))
+            / sum without (outcome) (rate(dynamo_kv_requests_total{outcome=~"served|failed"}[5m])) > 0.05
+          or sum without (outcome) (dynamo_kv_requests_total{outcome="failed"})
+            / sum without (outcome) (dynamo_kv_requests_total{outcome=~"served|failed"}) > 0.05
+            and on (job, instance) time() - process_start_time_seconds < 240
+          or sum without (outcome) (increase(dynamo_kv_requests_total{outcome="failed"}[1h])) > 2.5
+            unless sum without (outcome) (increase(dynamo_kv_requests_total{outcome="served"}[1h])) > 0
         for: 5m
         labels: { severity: critical }
         annotations: { summary: "More than 5% of the requests fail." }
+      - alert: DynamoTokenRefused
+        expr: >-
+          sum without (method, outcome) (rate(dynamo_kv_requests_total{outcome="unauthorized"}[5m]))
+            / sum without (method, outcome) (rate(dynamo_kv_requests_total[5m])) > 0.5
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "Most requests lack the node's token." }
       - alert: DynamoStorageFailing
         expr: dynamo_storage_failing == 1
         for: 1m
@@ -55,6 +92,11 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "The node will soon refuse new keys. Add nodes or memory." }
+      - alert: DynamoKeysAtLimit
+        expr: dynamo_keys >= dynamo_keys_max
+        for: 1m
+        labels: { severity: critical }
+        annotations: { summary: "The node refuses new keys. Add nodes or memory." }
       - alert: DynamoRecoveryStuck
         expr: dynamo_recovering == 1 and changes(dynamo_recovery_ranges_left[15m]) == 0
         for: 15m
@@ -77,3 +119,21 @@ groups:
         annotations: {
           summary: "The node will soon refuse connections. Raise its limit of open files.",
         }
+      - alert: DynamoCertificateExpiring
+        expr: dynamo_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "A certificate ends within 30 days. Replace it, and send SIGHUP." }
+      # The last value counts, because Prometheus itself refuses a node whose certificate has expired.
+      - alert: DynamoCertificateExpired
+        expr: last_over_time(dynamo_certificate_expiry_timestamp_seconds[1h]) < time()
+        labels: { severity: critical }
+        annotations: { summary: "A certificate has expired. Replace it, and send SIGHUP." }
+      # The codes that are left out have rules of their own.
+      - alert: DynamoWarning
+        expr: >-
+          dynamo_warnings{code!~"storage-failing|record-unreadable|ranges-lost|keys-.*-limit|certificate-expir.*"}
+          > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations: { summary: "The node has a warning. GET /status has its text." }

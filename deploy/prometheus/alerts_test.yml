@@ -83,20 +83,72 @@ tests:
 
   - interval: 1m
     input_series:
-      - { series: dynamo_requests_failed_total, values: 0+10x60 }
-      - { series: dynamo_requests_served_total, values: 0+90x60 }
+      - { series: 'dynamo_kv_requests_total{method="put",outcome="failed"}', values: 0+10x60 }
+      - { series: 'dynamo_kv_requests_total{method="put",outcome="served"}', values: 0+90x60 }
+      - { series: 'dynamo_kv_requests_total{method="get",outcome="served"}', values: 0+9000x60 }
     alert_rule_test:
       - alertname: DynamoRequestsFailing
         eval_time: 1h
         exp_alerts:
-          - exp_labels: { severity: critical }
+          - exp_labels: { method: put, severity: critical }
+            exp_annotations: { summary: "More than 5% of the requests fail." }
+  # A request in each quarter of an hour, and all fail.
+  - interval: 1m
+    input_series:
+      - {
+          series: 'dynamo_kv_requests_total{method="put",outcome="failed"}',
+          values: 0x20 1x15 2x15 3x15,
+        }
+      - { series: 'dynamo_kv_requests_total{method="put",outcome="served"}', values: 7x70 }
+    alert_rule_test:
+      - alertname: DynamoRequestsFailing
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: { method: put, severity: critical }
+            exp_annotations: { summary: "More than 5% of the requests fail." }
+  # The time counts from the first scrape of a new node.
+  - interval: 1m
+    input_series:
+      - { series: 'dynamo_kv_requests_total{method="put",outcome="failed"}', values: _x54 9+9x5 }
+      - { series: 'dynamo_kv_requests_total{method="put",outcome="served"}', values: _x54 0x5 }
+      - { series: process_start_time_seconds, values: _x54 3230x5 }
+    alert_rule_test:
+      - alertname: DynamoRequestsFailing
+        eval_time: 59m
+        exp_alerts:
+          - exp_labels: { method: put, severity: critical }
             exp_annotations: { summary: "More than 5% of the requests fail." }
   - interval: 1m
     input_series:
-      - { series: dynamo_requests_failed_total, values: 0+1x60 }
-      - { series: dynamo_requests_served_total, values: 0+99x60 }
+      - { series: 'dynamo_kv_requests_total{method="put",outcome="failed"}', values: 0+1x60 }
+      - { series: 'dynamo_kv_requests_total{method="put",outcome="served"}', values: 0+99x60 }
+      - { series: 'dynamo_kv_requests_total{method="put",outcome="rejected"}', values: 0+99x60 }
     alert_rule_test:
       - { alertname: DynamoRequestsFailing, eval_time: 1h, exp_alerts: [] }
+  # A single failure.
+  - interval: 1m
+    input_series:
+      - { series: 'dynamo_kv_requests_total{method="put",outcome="failed"}', values: 0x54 1x5 }
+      - { series: 'dynamo_kv_requests_total{method="put",outcome="served"}', values: 7x60 }
+    alert_rule_test:
+      - { alertname: DynamoRequestsFailing, eval_time: 1h, exp_alerts: [] }
+
+  - interval: 1m
+    input_series:
+      - { series: 'dynamo_kv_requests_total{method="get",outcome="unauthorized"}', values: 0+9x60 }
+      - { series: 'dynamo_kv_requests_total{method="get",outcome="served"}', values: 0+1x60 }
+    alert_rule_test:
+      - alertname: DynamoTokenRefused
+        eval_time: 1h
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations: { summary: "Most requests lack the node's token." }
+  - interval: 1m
+    input_series:
+      - { series: 'dynamo_kv_requests_total{method="get",outcome="unauthorized"}', values: 0+1x60 }
+      - { series: 'dynamo_kv_requests_total{method="get",outcome="served"}', values: 0+9x60 }
+    alert_rule_test:
+      - { alertname: DynamoTokenRefused, eval_time: 1h, exp_alerts: [] }
 
   - interval: 1m
     input_series:
@@ -232,3 +284,160 @@ tests:
       - { series: 'process_max_fds{job="dynamo"}', values: 1024x60 }
     alert_rule_test:
       - { alertname: DynamoFilesNearLimit, eval_time: 1h, exp_alerts: [] }
+
+  - interval: 1m
+    input_series:
+      - { series: 'up{job="dynamo",instance="a"}', values: 1x50 stale }
+    alert_rule_test:
+      - alertname: DynamoTargetsMissing
+        eval_time: 1h
+        exp_alerts:
+          - exp_labels: { job: dynamo, severity: critical }
+            exp_annotations: { summary: "Prometheus knows no node. Check its service discovery." }
+  - interval: 1m
+    input_series:
+      - { series: 'up{job="dynamo",instance="a"}', values: 0x60 }
+    alert_rule_test:
+      - { alertname: DynamoTargetsMissing, eval_time: 1h, exp_alerts: [] }
+
+  # No node has ever answered.
+  - interval: 1m
+    input_series:
+      - { series: 'up{job="dynamo",instance="a"}', values: 0x60 }
+    alert_rule_test:
+      - alertname: DynamoClusterDown
+        eval_time: 1h
+        exp_alerts:
+          - exp_labels: { job: dynamo, severity: critical }
+            exp_annotations: {
+              summary: "No node answers and has a quorum. GET /ready?quorum says why.",
+            }
+  - interval: 1m
+    input_series:
+      - { series: 'up{job="dynamo",instance="a"}', values: 1x9 0x50 }
+      - { series: 'dynamo_quorum_ready{job="dynamo",instance="a",cluster="x"}', values: 1x9 stale }
+    alert_rule_test:
+      - alertname: DynamoClusterDown
+        eval_time: 1h
+        exp_alerts:
+          - exp_labels: { job: dynamo, cluster: x, severity: critical }
+            exp_annotations: {
+              summary: "No node answers and has a quorum. GET /ready?quorum says why.",
+            }
+  # Another cluster in the same job is well.
+  - interval: 1m
+    input_series:
+      - { series: 'up{job="dynamo",instance="a"}', values: 1x9 0x50 }
+      - { series: 'dynamo_quorum_ready{job="dynamo",instance="a",cluster="x"}', values: 1x9 stale }
+      - { series: 'up{job="dynamo",instance="b"}', values: 1x60 }
+      - { series: 'dynamo_quorum_ready{job="dynamo",instance="b",cluster="y"}', values: 1x60 }
+    alert_rule_test:
+      - alertname: DynamoClusterDown
+        eval_time: 1h
+        exp_alerts:
+          - exp_labels: { job: dynamo, cluster: x, severity: critical }
+            exp_annotations: {
+              summary: "No node answers and has a quorum. GET /ready?quorum says why.",
+            }
+  - interval: 1m
+    input_series:
+      - { series: 'up{job="dynamo",instance="a"}', values: 1x9 0x50 }
+      - { series: 'dynamo_quorum_ready{job="dynamo",instance="a",cluster="x"}', values: 1x9 stale }
+      - { series: 'up{job="dynamo",instance="b"}', values: 1x60 }
+      - { series: 'dynamo_quorum_ready{job="dynamo",instance="b",cluster="x"}', values: 1x60 }
+    alert_rule_test:
+      - { alertname: DynamoClusterDown, eval_time: 1h, exp_alerts: [] }
+  # A cluster was taken out of the targets.
+  - interval: 1m
+    input_series:
+      - { series: 'up{job="dynamo",instance="a"}', values: 1x9 stale }
+      - { series: 'dynamo_quorum_ready{job="dynamo",instance="a",cluster="x"}', values: 1x9 stale }
+      - { series: 'up{job="dynamo",instance="b"}', values: 1x60 }
+      - { series: 'dynamo_quorum_ready{job="dynamo",instance="b",cluster="y"}', values: 1x60 }
+    alert_rule_test:
+      - { alertname: DynamoClusterDown, eval_time: 1h, exp_alerts: [] }
+
+  - interval: 1m
+    input_series:
+      - { series: dynamo_unreachable_ranges, values: 3x60 }
+      - { series: dynamo_ready, values: 1x60 }
+    alert_rule_test:
+      - alertname: DynamoRangesUnreachable
+        eval_time: 1h
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations: { summary: "The node reaches no owner of some ranges." }
+  - interval: 1m
+    input_series:
+      - { series: dynamo_unreachable_ranges, values: 3x60 }
+      - { series: dynamo_ready, values: 0x60 }
+    alert_rule_test:
+      - { alertname: DynamoRangesUnreachable, eval_time: 1h, exp_alerts: [] }
+
+  - interval: 1m
+    input_series:
+      - { series: dynamo_keys, values: 100x60 }
+      - { series: dynamo_keys_max, values: 100x60 }
+    alert_rule_test:
+      - alertname: DynamoKeysAtLimit
+        eval_time: 1h
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations: { summary: "The node refuses new keys. Add nodes or memory." }
+  - interval: 1m
+    input_series:
+      - { series: dynamo_keys, values: 99x60 }
+      - { series: dynamo_keys_max, values: 100x60 }
+    alert_rule_test:
+      - { alertname: DynamoKeysAtLimit, eval_time: 1h, exp_alerts: [] }
+
+  # The tests begin in 1970. These certificates end after 29 and 31 days.
+  - interval: 1m
+    input_series:
+      - { series: dynamo_certificate_expiry_timestamp_seconds, values: 2505600x60 }
+    alert_rule_test:
+      - alertname: DynamoCertificateExpiring
+        eval_time: 1h
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations: {
+              summary: "A certificate ends within 30 days. Replace it, and send SIGHUP.",
+            }
+  - interval: 1m
+    input_series:
+      - { series: dynamo_certificate_expiry_timestamp_seconds, values: 2678400x60 }
+    alert_rule_test:
+      - { alertname: DynamoCertificateExpiring, eval_time: 1h, exp_alerts: [] }
+
+  # The node cannot be scraped any more.
+  - interval: 1m
+    input_series:
+      - { series: dynamo_certificate_expiry_timestamp_seconds, values: 1800x20 stale }
+    alert_rule_test:
+      - alertname: DynamoCertificateExpired
+        eval_time: 1h
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations: { summary: "A certificate has expired. Replace it, and send SIGHUP." }
+  # It was renewed.
+  - interval: 1m
+    input_series:
+      - { series: dynamo_certificate_expiry_timestamp_seconds, values: 1800x40 9000000x20 }
+    alert_rule_test:
+      - { alertname: DynamoCertificateExpired, eval_time: 1h, exp_alerts: [] }
+
+  - interval: 1m
+    input_series:
+      - { series: 'dynamo_warnings{code="single-copy"}', values: 1x60 }
+    alert_rule_test:
+      - alertname: DynamoWarning
+        eval_time: 1h
+        exp_alerts:
+          - exp_labels: { code: single-copy, severity: warning }
+            exp_annotations: { summary: "The node has a warning. GET /status has its text." }
+  - interval: 1m
+    input_series:
+      - { series: 'dynamo_warnings{code="single-copy"}', values: 0x60 }
+      - { series: 'dynamo_warnings{code="keys-at-limit"}', values: 1x60 }
+    alert_rule_test:
+      - { alertname: DynamoWarning, eval_time: 1h, exp_alerts: [] }
