@@ -11,12 +11,14 @@ import { extentOnDisk, storedPage } from "./log/stored_pages.ts";
 
 /** After damage, so many row ids are tried before the rest of the file is given up. */
 const SKIPPED_ROWS_MAX = 100_000;
+/** A defensive connection ignores `writable_schema`. The option is missing from Deno's types. */
+const LENIENT = { open: true, defensive: false };
 
 /** Returns the number of pages of the log whose keys are not known. Throws if nothing can be read. */
 export async function salvage(damaged: string, target: string): Promise<number> {
   await createDatabase(target);
   {
-    using from = new DatabaseSync(damaged);
+    using from = new DatabaseSync(damaged, LENIENT);
     using to = new DatabaseSync(target);
     const insert = to.prepare(
       `INSERT OR IGNORE INTO kv (k, v, v_encoding, version) VALUES (?, ?, ${BYTES_ENCODING}, ?)`,

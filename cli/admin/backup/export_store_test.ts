@@ -132,6 +132,9 @@ Deno.test("export --store: damage fails, and --partial saves the rest and tells 
       // Each page of this log has one record.
       deepEqual(damagedRecords.length + lostPages, lacking.length);
     }
+    await Deno.writeFile(path, sound.subarray(0, at - at % pageBytes));
+    const { values, end } = await exported(path, true);
+    ok(values.has("key-1") && !values.has("key-30") && Number(end?.lostPages) > 0, "a cut file");
   }));
 
 Deno.test("export --store: what is no store is refused with the cause", () =>
