@@ -77,6 +77,12 @@ function slurmShard(env: Variables, shards: number | undefined): Shard {
     throw new ShardError(`--shards must be the size of the Slurm array, ${n}: it is ${shards}`);
   }
   const first = variable(env, "SLURM_ARRAY_TASK_MIN", 0);
+  if (n === 1 && first > 1 && shards === undefined) {
+    throw new ShardError(
+      `--shard auto would run the whole sweep in task ${first}, the only one of its array. To ` +
+        "repeat one shard, use --shard i/n; to run the whole sweep, add --shards 1",
+    );
+  }
   const step = env.SLURM_ARRAY_TASK_STEP ? variable(env, "SLURM_ARRAY_TASK_STEP", 1) : 1;
   const evenLast = first + (n - 1) * step;
   const last = env.SLURM_ARRAY_TASK_MAX ? variable(env, "SLURM_ARRAY_TASK_MAX", first) : evenLast;
@@ -100,6 +106,22 @@ function variable(env: Variables, name: string, least: number, most = 2 ** 32): 
       text === undefined ? "not set" : `'${text}'`
     }`,
   );
+}
+
+/**
+ * Says which of the paths belong to another split of the sweep than most do; null if all have the same
+ * number of shards.
+ */
+export function describeStrays(parts: readonly { path: string; n: number }[]): string | null {
+  const [main, ...others] = [...Map.groupBy(parts, ({ n }) => n)]
+    .toSorted(([a, ofA], [b, ofB]) => ofB.length - ofA.length || b - a);
+  const strays = others.flatMap(([, group]) => group);
+  if (main === undefined || strays.length === 0) return null;
+  const [n, [example]] = main;
+  const named = strays.slice(0, NAMED_MAX).map((stray) => `${stray.path} (of ${stray.n})`);
+  const more = strays.length > NAMED_MAX ? ` and ${strays.length - NAMED_MAX} more` : "";
+  return `The shards are of different splits. ${example?.path} is one of ${n}. Remove or leave ` +
+    `out those of other splits: ${named.join(", ")}${more}`;
 }
 
 /** Names shards of `n` by their numbers: "shard 2/4", or "shards 2/4, 3/4". */

@@ -17,6 +17,9 @@ Deno.test("--shard auto numbers the tasks of an array from 1, wherever it starts
     }
   }
   assert.deepEqual(shardOf(AUTO, slurm({ ID: 8, MIN: 7, COUNT: 2 })), { i: 2, n: 2 });
+  assert.deepEqual(shardOf(AUTO, slurm({ ID: 1, MIN: 1, COUNT: 1 })), { i: 1, n: 1 });
+  const alone = slurm({ ID: 2, MIN: 2, COUNT: 1 });
+  assert.deepEqual(shardOf({ ...AUTO, shards: 1 }, alone), { i: 1, n: 1 });
   assert.deepEqual(shardOf({ ...AUTO, shards: 4 }, { JOB_COMPLETION_INDEX: "0" }), { i: 1, n: 4 });
 });
 
@@ -36,6 +39,7 @@ Deno.test("--shard auto says why it cannot tell the shard", () => {
     [undefined, slurm({ ID: 4, MIN: 1, COUNT: 3 }), /from 1 to 3: it is '4'/],
     [undefined, slurm({ ID: 1, MIN: 1, MAX: 5, COUNT: 3 }), /3 tasks from 1 to 5, with gaps/],
     [undefined, slurm({ ID: 2, MIN: 1, MAX: 5, STEP: 2, COUNT: 3 }), /with gaps/],
+    [undefined, slurm({ ID: 2, MIN: 2, COUNT: 1 }), /the whole sweep in task 2.*--shard i\/n/],
     [4, slurm({ ID: 1, MIN: 1, COUNT: 3 }), /the size of the Slurm array, 3: it is 4/],
   ];
   for (const [shards, env, message] of wrong) {

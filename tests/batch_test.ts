@@ -1,6 +1,8 @@
-/** Sweeps as the pods of an indexed Job run them. `slurm_outside_test.ts` does the same for Slurm. */
+/** Sweeps as an indexed Job and a Slurm array run them. `slurm_outside_test.ts` has a real Slurm. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { shardOf } from "../cli/shards.ts";
+import { verdictOf } from "./deploy_files.ts";
 import { withDirectory } from "./live_cluster.ts";
 import { PROJECT } from "./sources.ts";
 
@@ -59,4 +61,61 @@ Deno.test("the arguments of deploy/batch/job.yaml run the last of its shards", (
     const result = JSON.parse(await Deno.readTextFile(join(dir, `shards/${index}/result.json`)));
     assert.equal(result.environment.shard, `${completions}/${completions}`);
     assert.ok(result.rows.length > 0);
+  }));
+
+/** Runs the tasks of an array with Slurm's variables. Gives each task's shard, or its error. */
+async function submit(dir: string, ids: readonly number[], step = 1): Promise<string[]> {
+  const stub = '#!/bin/sh\nfor out; do :; done\necho "$out"; env | grep ^SLURM_ARRAY_TASK_\n';
+  await Deno.writeTextFile(join(dir, "dynamo"), stub, { mode: 0o755 });
+  const args = [join(PROJECT, "deploy/batch/sweep.sbatch"), join(dir, "out"), "fuzz"];
+  return await Promise.all(ids.map(async (ID) => {
+    const array = { ID, MIN: ids[0], MAX: ids.at(-1), STEP: step, COUNT: ids.length };
+    const { success, output } = await verdictOf("sh", args, {
+      PATH: `${dir}:${Deno.env.get("PATH")}`,
+      ...Object.fromEntries(
+        Object.entries(array).map(([k, v]) => [`SLURM_ARRAY_TASK_${k}`, `${v}`]),
+      ),
+    });
+    if (!success) return output;
+    const [out, ...variables] = output.trim().split("\n");
+    assert.equal(out, join(dir, "out", `${ID}`));
+    try {
+      const shard = shardOf(
+        { shard: "auto" },
+        Object.fromEntries(variables.map((v) => v.split("="))),
+      );
+      return `${shard?.i}/${shard?.n}`;
+    } catch (error) {
+      return (error as Error).message;
+    }
+  }));
+}
+
+async function assertRefused(tasks: Promise<string[]>, why: RegExp): Promise<void> {
+  for (const said of await tasks) assert.match(said, why);
+}
+
+Deno.test("sweep.sbatch: a later array repeats tasks of the first one", async () => {
+  for (const [first, step] of [[1, 1], [0, 1], [5, 3]] as const) {
+    await withDirectory(async (dir) => {
+      const tasks = (...shards: number[]) => shards.map((i) => first + (i - 1) * step);
+      const all = ["1/5", "2/5", "3/5", "4/5", "5/5"];
+      assert.deepEqual(await submit(dir, tasks(1, 2, 3, 4, 5), step), all);
+      for (const again of [[1], [2], [2, 5], [1, 2], [1, 2, 5]]) {
+        assert.deepEqual(await submit(dir, tasks(...again)), again.map((i) => `${i}/5`));
+      }
+      await assertRefused(submit(dir, tasks(1, 2, 3, 4, 5, 6), step), /\.array .* has no task/);
+      if (step > 1) await assertRefused(submit(dir, [first + 1]), /has no task 6/);
+    });
+  }
+});
+
+Deno.test("sweep.sbatch: a part of an unknown array is refused, and spoils nothing", () =>
+  withDirectory(async (dir) => {
+    await assertRefused(submit(dir, [2]), /would run the whole sweep/);
+    await assertRefused(submit(dir, [1, 2, 5]), /with gaps/);
+    // As a sweep leaves it that was submitted with a script that notes no array.
+    await Deno.mkdir(join(dir, "out/3"), { recursive: true });
+    await assertRefused(submit(dir, [1]), /out\/3 is of another array/);
+    assert.deepEqual(await submit(dir, [1, 2, 3]), ["1/3", "2/3", "3/3"]);
   }));

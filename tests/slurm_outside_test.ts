@@ -19,10 +19,15 @@ experiment="experiment run sibling-explosion --seed 5"
 fuzz="fuzz --from 40 --seeds 7"
 
 sbatch --wait --array=0-1 "$script" experiment $experiment
+rm -r experiment/1
+sbatch --wait --array=1 "$script" experiment $experiment
 dynamo experiment merge experiment/* --out merged
 dynamo $experiment --out whole
 
 sbatch --wait --array=5-11:3 "$script" fuzz $fuzz
+rm -r fuzz/5 fuzz/11
+sbatch --wait --array=5,11 "$script" fuzz $fuzz
+sbatch --wait --array=8 "$script" fuzz $fuzz
 dynamo fuzz merge fuzz/* --json >merged.json
 dynamo $fuzz --json >whole.json
 
@@ -30,7 +35,7 @@ sbatch --wait --array=1,2,5 --output=gaps.out --open-mode=append "$script" gaps 
   echo $? >gaps.code
 `;
 
-Deno.test("Slurm: sharded sweeps equal unsharded ones, and an array with gaps is refused", () =>
+Deno.test("Slurm: sweeps with repeated tasks equal unsharded ones, and gaps are refused", () =>
   withDirectory(async (dir) => {
     await Deno.writeTextFile(join(dir, "dynamo"), DYNAMO, { mode: 0o755 });
     const slurm = join(PROJECT, "tests/one_machine_slurm.sh");

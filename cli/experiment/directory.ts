@@ -11,7 +11,7 @@ import { reportFiles } from "../../lib/experiments/report/report_files.ts";
 import { preparePlan } from "../../lib/experiments/prepare.ts";
 import { type PointResult, readPoint, type Result } from "../../lib/experiments/report/result.ts";
 import { pointsOf } from "../../lib/experiments/runner.ts";
-import { namedShards, parseShard } from "../shards.ts";
+import { describeStrays, namedShards, parseShard } from "../shards.ts";
 
 /** Identifies a run. A directory contains one run, and only the same run may continue in it. */
 const runHeader = z.object({
@@ -197,7 +197,11 @@ function requireDisjoint(runs: readonly (StoredRun & { readonly dir: string })[]
     for (const part of shard === null ? parts : [`shard ${shard}`, ...parts]) {
       const other = places.get(part);
       if (other !== undefined) {
-        throw new DirectoryError(`${part} is repeated: in ${other} and in ${dir}`);
+        const strays = describeStrays(
+          runs.map(({ dir, header }) => ({ path: dir, n: parseShard(header.shard ?? "")?.n ?? 1 })),
+        );
+        const why = strays === null ? "" : `. ${strays}`;
+        throw new DirectoryError(`${part} is repeated: in ${other} and in ${dir}${why}`);
       }
       places.set(part, dir);
     }

@@ -96,6 +96,7 @@ Deno.test("merge: a missing, cut, repeated or foreign shard is noticed", async (
     assert.match((await mergeWith(text.slice(0, -9))).missing ?? "", /: shard 2\/2$/);
     await assert.rejects(mergeRuns([one, two, one]), /shard 1\/2 is repeated/);
     await assert.rejects(mergeRuns([one, whole]), /point 0 is repeated/);
+    await assert.rejects(mergeRuns([whole, one, two]), /other splits: \S+whole \(of 1\)$/);
     const foreign: [RegExp, string, RegExp][] = [
       [/"seed":"3"/, '"seed":"4"', /seed is 4 there and 3 here/],
       [/"writes":"4"/, '"writes":"5"', /the parameters differ/],

@@ -15,7 +15,7 @@ import {
   type FuzzSummary,
 } from "../../lib/simulation/scenario/fuzz.ts";
 import { VERSION } from "../../nodes/system/version.ts";
-import { ShardError } from "../shards.ts";
+import { describeStrays, ShardError } from "../shards.ts";
 
 const count = z.int().min(0);
 
@@ -93,6 +93,8 @@ export function mergeShards(
   const all = paths.flatMap(filesIn).map(readShard);
   const [first] = all;
   if (first === undefined) throw new ShardError("at least one directory is needed");
+  const strays = describeStrays(all.map(({ path, shard }) => ({ path, n: shard.n })));
+  if (strays !== null) throw new ShardError(strays);
   const byNumber = new Map<number, StoredShard>();
   for (const each of all) {
     requireSameRun(first, each);
@@ -118,13 +120,12 @@ export function mergeShards(
 }
 
 function requireSameRun(first: StoredShard, other: StoredShard): void {
-  const factsOf = ({ sweep, shard }: StoredShard): Record<string, string | number | boolean> => ({
+  const factsOf = ({ sweep }: StoredShard): Record<string, string | number | boolean> => ({
     "--from": sweep.from,
     "--seeds": sweep.seeds,
     "--faults": sweep.faults ?? "not given",
     "--churn": sweep.churn === true ? "given" : "not given",
     "--read-fanout": sweep.readFanout ?? "not given",
-    "the number of shards": shard.n,
   });
   const expected = factsOf(first);
   for (const [name, value] of Object.entries(factsOf(other))) {

@@ -38,6 +38,15 @@ Deno.test("fuzz merge keeps all failures, and names missing and stopped shards",
     return Promise.resolve();
   }));
 
+Deno.test("fuzz merge names the files of another split, wherever they stand", () =>
+  withDirectory((dir) => {
+    const [first, last] = [write(dir, 1, { n: 1 }), write(dir, 3, { n: 3 })];
+    for (const i of [1, 2]) write(dir, i);
+    const end = `other splits: ${last} (of 3), ${first} (of 1)`;
+    assert.throws(() => mergeShards([dir]), ({ message }: Error) => message.endsWith(end));
+    return Promise.resolve();
+  }));
+
 Deno.test("fuzz merge refuses repeated, foreign and damaged shards", () =>
   withDirectory(async (dir) => {
     assert.throws(() => mergeShards([dir]), /contains no finished shard/);
@@ -46,7 +55,7 @@ Deno.test("fuzz merge refuses repeated, foreign and damaged shards", () =>
       assert.throws(() => mergeShards([first, other]), why);
     refuses(dir, /shard 1\/2 is repeated/);
     refuses(join(dir, "absent"), /Cannot read .*absent/);
-    refuses(write(dir, 2, { n: 3 }), /the number of shards is 3 there, and 2 in/);
+    refuses(write(dir, 2, { n: 3 }), /different splits.*shard-1-of-2\.json \(of 2\)$/);
     const foreign: [Partial<Sweep>, RegExp][] = [
       [{ from: 11 }, /--from is 11 there, and 10 in/],
       [{ seeds: 5 }, /--seeds is 5/],

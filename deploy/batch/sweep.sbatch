@@ -5,7 +5,8 @@
 #   dynamo experiment merge out/shards/* --out out/load-balance
 #
 # Every machine needs `dynamo` on its PATH, and must see the directory. Options of sbatch, such as
-# --array=1-32, override the ones below. Submitting the same array again continues an experiment.
+# --array=1-32, override the ones below. The first array decides how the sweep is split. A later one
+# on the same directory, such as --array=2 or --array=2,5, repeats those of its tasks.
 #SBATCH --job-name=dynamo-sweep
 #SBATCH --array=1-8
 #SBATCH --cpus-per-task=1
@@ -18,5 +19,37 @@ if [ $# -lt 2 ]; then
 fi
 out=$1
 shift
-exec dynamo "$@" --shard auto --workers "${SLURM_CPUS_PER_TASK:-1}" \
-  --out "$out/${SLURM_ARRAY_TASK_ID:?is not set: submit this script with sbatch}"
+task=${SLURM_ARRAY_TASK_ID:?is not set: submit this script with sbatch}
+first=$SLURM_ARRAY_TASK_MIN last=$SLURM_ARRAY_TASK_MAX step=${SLURM_ARRAY_TASK_STEP:-1}
+count=$SLURM_ARRAY_TASK_COUNT
+
+refuse() {
+  echo "error: $1" >&2
+  exit 2
+}
+
+# Slurm tells a task only of its own array, so the directory remembers the first one.
+if [ -e "$out/.array" ]; then
+  read -r first last step count <"$out/.array"
+  for each in "$SLURM_ARRAY_TASK_MIN" "$task" "$SLURM_ARRAY_TASK_MAX"; do
+    [ "$each" -ge "$first" ] && [ "$each" -le "$last" ] && [ $(((each - first) % step)) = 0 ] ||
+      refuse "$out/.array says that this sweep is --array=$first-$last:$step, which has no task $each. Use another directory"
+  done
+else
+  for path in "$out"/*; do
+    each=${path##*/}
+    case $each in *[!0-9]*) continue ;; esac
+    [ "$each" -ge "$first" ] && [ "$each" -le "$last" ] ||
+      refuse "$path is of another array. Submit that whole array again, or use another directory"
+  done
+  # dynamo refuses an array with gaps, and a single task that is not the first.
+  if [ "$last" = $((first + (count - 1) * step)) ] && { [ "$count" -gt 1 ] || [ "$first" -le 1 ]; }; then
+    mkdir -p "$out"
+    echo "$first $last $step $count" >"$out/.array.$task"
+    mv "$out/.array.$task" "$out/.array"
+  fi
+fi
+
+export SLURM_ARRAY_TASK_MIN="$first" SLURM_ARRAY_TASK_MAX="$last"
+export SLURM_ARRAY_TASK_STEP="$step" SLURM_ARRAY_TASK_COUNT="$count"
+exec dynamo "$@" --shard auto --workers "${SLURM_CPUS_PER_TASK:-1}" --out "$out/$task"
