@@ -8,6 +8,7 @@
  */
 import { dirname, join, relative, resolve } from "node:path";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import { memoryFlagsOfChild } from "../../nodes/system/memory_budget.ts";
 import { operatingSystem } from "../../nodes/system/operating_system.ts";
 import { ORDERS, PAUSED_LINE } from "../../nodes/system/parent_pipe.ts";
 import { LaunchError } from "./launch_error.ts";
@@ -253,6 +254,7 @@ function argumentsOf(start: LaunchedStart, permitted: (path: string) => string):
     start.initialConfigFile,
     "--secret-file",
     start.secretFile,
+    ...memoryFlagsOfChild(),
     ...(start.latency === undefined ? [] : ["--latency", start.latency]),
     ...(start.loss === undefined ? [] : ["--loss", `${start.loss}`]),
     ...(start.allowFaults ? ["--allow-faults"] : []),

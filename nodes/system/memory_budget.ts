@@ -1,6 +1,7 @@
 /** Divides the memory of a node's process between its keys and its cache. */
 import process from "node:process";
 import { getHeapStatistics } from "node:v8";
+import { cgroupMemoryLimit } from "./cgroup.ts";
 
 const MIB = 1_048_576;
 /**
@@ -35,5 +36,17 @@ export function memoryBudget(
 function memoryOfProcess(): number {
   const { state } = Deno.permissions.querySync({ name: "sys", kind: "systemMemoryInfo" });
   if (state !== "granted") return Infinity;
+  return Math.min(memoryWithoutFiles(), cgroupMemoryLimit());
+}
+
+/** What a process learns that may not read the cgroups' files. It misses the limits of parent groups. */
+function memoryWithoutFiles(): number {
   return Math.min(Deno.systemMemoryInfo().total, process.constrainedMemory() || Infinity);
+}
+
+/** The flags for a child with few permissions, if its memory has a limit that it cannot see. */
+export function memoryFlagsOfChild(): string[] {
+  const limit = cgroupMemoryLimit();
+  const isHidden = limit < Infinity && limit < memoryWithoutFiles();
+  return isHidden ? ["--keys-max", `${memoryBudget().keysMax}`] : [];
 }
