@@ -19,7 +19,7 @@ x-node: &node
       - CMD
       - node
       - --eval
-      - 'fetch("http://127.0.0.1:9101/ready").then(({ ok }) => process.exit(ok ? 0 : 1))'
+      - 'fetch("http://127.0.0.1:9101/ready?started").then(({ ok }) => process.exit(ok ? 0 : 1))'
     interval: 10s
     start_period: 5m
 

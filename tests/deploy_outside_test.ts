@@ -5,14 +5,10 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { freePorts } from "../nodes/system/ports.ts";
 import { broken, deployFile, statefulSet, verdictOf } from "./deploy_files.ts";
-import { outputOf } from "./installed_package.ts";
-import { until, withDirectory } from "./live_cluster.ts";
-import { runTask } from "./new_machine.ts";
+import { withApiServer } from "./kubernetes.ts";
+import { withDirectory } from "./live_cluster.ts";
 import { PROJECT } from "./sources.ts";
-
-type Kubectl = (...args: string[]) => ReturnType<typeof verdictOf>;
 
 Deno.test("deploy: docker-compose accepts its file, and no broken copy", () =>
   withDirectory(async (directory) => {
@@ -28,50 +24,6 @@ Deno.test("deploy: docker-compose accepts its file, and no broken copy", () =>
     assert.match((await config(broken(file, "read_only", "readonly"))).output, /readonly/);
     assert.match((await config(broken(file, "n3:/data", "n4:/data"))).output, /undefined volume/);
   }));
-
-/** Runs etcd and an API server on loopback, with a key and a token of their own. */
-async function withApiServer(cwd: string, work: (kubectl: Kubectl) => Promise<void>) {
-  const [port, client, peer] = freePorts("127.0.0.1", 3);
-  const token = crypto.randomUUID();
-  await Deno.writeTextFile(join(cwd, "tokens.csv"), `${token},test,1,system:masters\n`);
-  await Deno.writeTextFile(join(cwd, "kubeconfig"), "");
-  await outputOf(cwd, "openssl", "genrsa", "-out", "accounts.key", "2048");
-  const kubectl: Kubectl = (...args) =>
-    verdictOf("kubectl", [
-      `--kubeconfig=${cwd}/kubeconfig`,
-      `--cache-dir=${cwd}/cache`,
-      `--server=https://127.0.0.1:${port}`,
-      `--certificate-authority=${cwd}/certs/apiserver.crt`,
-      `--token=${token}`,
-      ...args,
-    ]);
-  const start = (program: string, args: string[]) => runTask(program, { args, cwd, env: {} });
-  const etcd = start("etcd", [
-    `--listen-client-urls=http://127.0.0.1:${client}`,
-    `--advertise-client-urls=http://127.0.0.1:${client}`,
-    `--listen-peer-urls=http://127.0.0.1:${peer}`,
-  ]);
-  await using running = new AsyncDisposableStack();
-  running.defer(etcd.end);
-  const server = start("kube-apiserver", [
-    `--etcd-servers=http://127.0.0.1:${client}`,
-    `--secure-port=${port}`,
-    "--bind-address=127.0.0.1",
-    "--advertise-address=127.0.0.1",
-    "--endpoint-reconciler-type=none",
-    "--cert-dir=certs",
-    "--token-auth-file=tokens.csv",
-    "--service-cluster-ip-range=10.0.0.0/24",
-    "--service-account-issuer=test",
-    "--service-account-key-file=accounts.key",
-    "--service-account-signing-key-file=accounts.key",
-  ]);
-  running.defer(server.end);
-  await until("the API server is ready", async () => {
-    return (await kubectl("get", "--raw=/readyz")).success;
-  }).catch((error) => assert.fail(`${error.message}\n${server.stderr().slice(-2_000)}`));
-  await work(kubectl);
-}
 
 Deno.test("deploy: a kube-apiserver accepts the manifests, and no broken copy", (t) =>
   withDirectory((directory) =>

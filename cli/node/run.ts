@@ -39,6 +39,8 @@ const EXIT_DEFECT = 70;
 let given: GivenFlags = new Map();
 /** A start may fail because of a misspelt variable. */
 let variables: VariableReport = { summary: null, warnings: [] };
+/** For a failed start that is worth repeating. */
+let retryExitCode = EXIT_USAGE;
 
 export interface NodeControls {
   /** Reads the credentials again. */
@@ -66,6 +68,7 @@ function start(): NodeControls | null {
   }
   variables = reportVariables(given, wholeEnvironment());
   const flags = parseFlags(given);
+  retryExitCode = flags.retryExitCode ?? EXIT_USAGE;
   configureLog({ level: flags.logLevel ?? "info", format: flags.logFormat ?? "text" });
   // Deno would print these in a form of its own.
   addEventListener("error", (event) => failInstead(event, event.error));
@@ -183,5 +186,6 @@ function fail(error: unknown): void {
   const hints = variables.warnings.map(({ text }) => ` (${text})`).join("");
   if (expected) logStartError(namingSources(error.message, given) + hints);
   else logDefect("Internal error, the node stops", error);
-  exitAfterOutput(expected ? EXIT_USAGE : EXIT_DEFECT);
+  const mayPass = error instanceof StartError ? error.mayPass : isSystemError(error);
+  exitAfterOutput(mayPass ? retryExitCode : expected ? EXIT_USAGE : EXIT_DEFECT);
 }

@@ -1,5 +1,6 @@
 # Runs an experiment as an indexed Job, one shard in each pod. For a fuzz run, replace the first
-# three arguments with `fuzz`. When the Job is complete, merge in a pod that mounts the same claim:
+# three arguments with `fuzz`. When the Job has ended, merge in a pod that mounts the same claim,
+# also if the Job has failed: the merge reports what the shards have found.
 #
 #   dynamo experiment merge /results/shards/* --out /results/load-balance
 apiVersion: v1
@@ -22,6 +23,16 @@ spec:
   parallelism: 4
   # A pod that is evicted leaves its finished points to the next one, which must not overlap it.
   podReplacementPolicy: Failed
+  # A shard that is killed runs again, and one that fails does not stop the others. Needs Kubernetes 1.29.
+  backoffLimitPerIndex: 3
+  podFailurePolicy:
+    rules:
+      # An eviction does not count as an attempt.
+      - action: Ignore
+        onPodConditions: [{ type: DisruptionTarget, status: "True" }]
+      # A fault that was found (1) and a wrong argument (2) would only come again.
+      - action: FailIndex
+        onExitCodes: { containerName: sweep, operator: In, values: [1, 2] }
   template:
     spec:
       restartPolicy: Never

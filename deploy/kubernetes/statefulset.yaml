@@ -31,6 +31,8 @@ spec:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: DoNotSchedule
+          # Otherwise a tainted control plane counts as an empty machine, and no other gets two pods.
+          nodeTaintsPolicy: Honor
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: dynamo
@@ -63,8 +65,9 @@ spec:
             httpGet: { path: /health, port: http }
             timeoutSeconds: 5
             failureThreshold: 6
+          # A rollout waits until the new pod has reached a quorum. Later outages of peers leave it ready.
           readinessProbe:
-            httpGet: { path: /ready, port: http }
+            httpGet: { path: "/ready?started", port: http }
             periodSeconds: 5
             timeoutSeconds: 3
           resources:

@@ -115,6 +115,11 @@ export const FLAGS = {
       usual("5000 if /ready was asked in the last minute, otherwise 0"),
     timed(integer(0, 600_000)),
   ),
+  retryExitCode: flag(
+    "--retry-exit-code <code>",
+    `exit code of a start that may work later, as when the port is taken ${usual(2)}`,
+    integer(1, 125),
+  ),
   allowOrigin: flag("--allow-origin <url>", LAUNCH_ABOUT.allowOrigin, origin),
   latency: flag("--latency <spec>", LAUNCH_ABOUT.latency, latencySpec),
   loss: flag("--loss <share>", LAUNCH_ABOUT.loss, decimal(0, LOSS_MAX)),

@@ -93,9 +93,12 @@ async function explainListen(error: unknown, host: string, port: number): Promis
       `Cannot listen on ${host}:${port}: the port is taken${
         holder === null ? "" : ` by ${holder}`
       }. Use another --port`,
+      true,
     );
   }
-  return new StartError(`Cannot listen on ${host}:${port}: ${message}`);
+  // An address or a name may be missing only until the network is up.
+  const mayPass = !(error instanceof Deno.errors.PermissionDenied || code === "EACCES");
+  return new StartError(`Cannot listen on ${host}:${port}: ${message}`, mayPass);
 }
 
 /** The process on the port, if this one may read /proc without a permission prompt. */
