@@ -2,6 +2,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { readLines } from "../cluster/launcher/text_lines.ts";
+import { askCluster } from "../nodes/process/ask_peers.ts";
+import { start } from "../nodes/process/node_under_test.ts";
 import { freePorts } from "../nodes/system/ports.ts";
 import { isAlive, statusOf, until, withDirectory } from "../tests/live_cluster.ts";
 import { PROJECT } from "../tests/sources.ts";
@@ -33,27 +35,83 @@ function catchesHangup(pid: number): boolean {
   return (BigInt(`0x${mask}`) & SIGHUP_BIT) !== 0n;
 }
 
+/** Starts a node in which one module is wrapped. `code` has that module as `real`, and may override it. */
+function spawnWrapped(
+  directory: string,
+  module: string,
+  code: string,
+  flags: string[],
+): Deno.ChildProcess {
+  const url = import.meta.resolve(`../${module}`);
+  const wrapper = `import * as real from "${url}?real"; export * from "${url}?real"; ${code}`;
+  const { imports } = JSON.parse(Deno.readTextFileSync(join(PROJECT, "deno.json")));
+  const map = join(directory, "imports.json");
+  Deno.writeTextFileSync(join(directory, "wrapper.js"), wrapper);
+  Deno.writeTextFileSync(map, JSON.stringify({ imports: { ...imports, [url]: "./wrapper.js" } }));
+  return spawn(`--import-map=${map}`, "cli/node.ts", "--kv=:memory:", ...flags);
+}
+
 Deno.test("cli/node.ts listens for SIGHUP before it loads the node's modules", () =>
   withDirectory(async (directory) => {
-    // One of those modules is replaced by a wrapper that signals its own process while it is loaded.
-    const real = import.meta.resolve("../nodes/system/parent_pipe.ts");
-    const wrapper = `export * from "${real}?real"; Deno.kill(Deno.pid, "SIGHUP");`;
-    const { imports } = JSON.parse(await Deno.readTextFile(join(PROJECT, "deno.json")));
-    const map = join(directory, "imports.json");
-    await Deno.writeTextFile(join(directory, "wrapper.js"), wrapper);
-    await Deno.writeTextFile(
-      map,
-      JSON.stringify({ imports: { ...imports, [real]: "./wrapper.js" } }),
-    );
     const [port] = freePorts("127.0.0.1", 1);
-    await using node = spawn(
-      `--import-map=${map}`,
-      "cli/node.ts",
+    const code = 'Deno.kill(Deno.pid, "SIGHUP");';
+    await using node = spawnWrapped(directory, "nodes/system/parent_pipe.ts", code, [
       `--port=${port}`,
-      "--kv=:memory:",
-    );
+    ]);
     await untilAnswers(node, `http://127.0.0.1:${port}/health`);
     await assertStops(node);
+  }));
+
+const [OLD, NEW] = ["the-old-secret-of-tests", "the-new-secret-of-tests"];
+
+/** Code that changes the secret and reloads its own process, just before the function `name` runs. */
+function reloadingBefore(name: string, file: string, andThen = ""): string {
+  return `export async function ${name}(...args) {
+    Deno.writeTextFileSync(${JSON.stringify(file)}, "${NEW}");
+    await new Promise((resolve) => {
+      Deno.addSignalListener("SIGHUP", () => setTimeout(resolve));
+      Deno.kill(Deno.pid, "SIGHUP");
+      // A listener alone does not keep the process running.
+      setTimeout(() => {}, 30_000);
+    });
+    ${andThen}
+    return real.${name}(...args);
+  }`;
+}
+
+Deno.test("a reload counts that comes while a founder opens its port", () =>
+  withDirectory(async (directory) => {
+    const [own = "", other] = freePorts("127.0.0.1", 2).map((port) => `http://127.0.0.1:${port}`);
+    const file = join(directory, "secret");
+    await Deno.writeTextFile(file, OLD, { mode: 0o600 });
+    const flags = ["--id=n1", `--peers=n1=${own},n2=${other}`, `--secret-file=${file}`];
+    const code = reloadingBefore("listen", file);
+    await using node = spawnWrapped(directory, "nodes/process/listen.ts", code, flags);
+    await untilAnswers(node, `${own}/health`);
+    await until("the node refuses the old secret", async () => {
+      return (await askCluster(own, { secret: OLD })).kind === "refused";
+    });
+    assert.notEqual((await askCluster(own, { secret: NEW })).kind, "refused");
+  }));
+
+Deno.test("a reload counts that comes before a node is admitted", () =>
+  withDirectory(async (directory) => {
+    const file = join(directory, "secret");
+    await Deno.writeTextFile(file, OLD, { mode: 0o600 });
+    const common = ["--port=0", `--secret-file=${file}`];
+    const member = await start(directory, ["--id=n1", ...common]);
+    await using running = new AsyncDisposableStack();
+    running.defer(async () => void await member.end("SIGINT"));
+    const { url, pid } = member.ready;
+    const reloadMember = `Deno.kill(${pid}, "SIGHUP");
+      const headers = { authorization: "Bearer ${OLD}" };
+      while ((await fetch("${url}/membership/transfers", { headers })).status !== 401);`;
+    const code = reloadingBefore("admit", file, reloadMember);
+    const flags = ["--id=n2", `--join=${url}`, ...common];
+    await using node = spawnWrapped(directory, "nodes/process/join.ts", code, flags);
+    const line = new Promise<string>((resolve) => void readLines(node.stdout, resolve));
+    const ended = node.status.then(() => new Response(node.stderr).text());
+    assert.match(await Promise.race([line, ended]), /"ready":true/);
   }));
 
 Deno.test({

@@ -83,7 +83,7 @@ function start(): NodeControls | null {
   const onStarted = async (node: RunningNode, log: NodeLog) => {
     // A launcher starts many nodes, and most of them never get a request that needs a schema.
     await Promise.all([node.settled, flags.child || preloadSchemas()]);
-    await findPart(node, flags, { secret: node.service.secret, ca: node.service.ca, log });
+    await findPart(node, flags, log);
     const { url, service: { boot: { self: id }, self: { url: advertisedUrl } } } = node;
     const line = { ready: true, id, url, pid: Deno.pid, advertisedUrl };
     if (!isAnnounced) printLine(JSON.stringify(line));
@@ -108,28 +108,22 @@ function start(): NodeControls | null {
   return { reload: () => runner.reload(), stop };
 }
 
-interface Means {
-  readonly log: NodeLog;
-  readonly secret: string | null;
-  readonly ca: string | undefined;
-}
-
 /** Joins the cluster if the node was started for that. A member stays one. */
-async function findPart(node: RunningNode, flags: NodeFlags, means: Means): Promise<void> {
+async function findPart(node: RunningNode, flags: NodeFlags, log: NodeLog): Promise<void> {
   const { service } = node;
   const id = service.boot.self;
   const tellOfEnd = () => {
     if (service.memberStatus === "left") {
-      means.log.info(`'${id}' has left the cluster and can be stopped`);
+      log.info(`'${id}' has left the cluster and can be stopped`);
     }
     if (service.memberStatus === "removed") {
-      means.log.error(`'${id}' was removed from the cluster and serves no requests: stop it`);
+      log.error(`'${id}' was removed from the cluster and serves no requests: stop it`);
     }
   };
   service.onMemberStatus(tellOfEnd);
   if (service.memberStatus === "member" || service.memberStatus === "leaving") return;
   const { join, peers, weight, zone } = flags;
-  const options = { ...means, joinAttributes: { weight, zone } };
+  const options = { log, joinAttributes: { weight, zone } };
   try {
     if (flags.admit && join !== undefined) return void await admit(node, { ...options, join });
     if (flags.admit && peers !== undefined && await admitThroughAny(node, options)) return;
@@ -142,7 +136,7 @@ async function findPart(node: RunningNode, flags: NodeFlags, means: Means): Prom
   const what = memberStatus === null
     ? "is not a member yet"
     : `${memberStatus === "left" ? "has left" : "was removed from"} the cluster`;
-  means.log.info(
+  log.info(
     `'${id}' ${what} and stores nothing: POST /membership/join adds it, as does ` +
       `'${commandLine(`admin join ${url}`)}'`,
   );

@@ -27,8 +27,6 @@ interface JoinOptions {
   readonly join: string;
   /** What messages call that member. Default: `--join` and its URL. */
   readonly via?: string;
-  readonly secret: string | null;
-  readonly ca?: string | undefined;
   readonly joinAttributes: JoinAttributes;
   readonly log: NodeLog;
 }
@@ -53,11 +51,10 @@ export async function admitThroughAny(
 ): Promise<boolean> {
   const { service } = node;
   const { self } = service.boot;
-  const credentials = { secret: options.secret, ca: options.ca };
   const said = new Set<string>();
   while (service.memberStatus === null) {
     const views = await Promise.all(service.members.map(async ({ id, url }) => {
-      const answer = await askCluster(url, credentials);
+      const answer = await askCluster(url, { secret: service.secret, ca: service.ca });
       return { id, url, view: answer.kind === "cluster" ? membershipIn(answer, self) : null };
     }));
     // The peer that gave this node its membership may not have heard of its earlier life.
@@ -115,9 +112,11 @@ function pause(): Promise<void> {
 /** Whether the member has committed the join. Throws if it refuses for a reason that lasts. */
 async function planAndCommit(
   { service }: RunningNode,
-  { join, via = `--join ${join}`, secret, ca, joinAttributes, log }: JoinOptions,
+  { join, via = `--join ${join}`, joinAttributes, log }: JoinOptions,
   said: Set<string>,
 ): Promise<boolean> {
+  // A reload may have changed them since the last attempt.
+  const { secret, ca } = service;
   const id = service.boot.self;
   const fields = { url: service.self.url, ...joinAttributes };
   const isNew = (topic: string) => !said.has(topic) && said.add(topic).has(topic);

@@ -36,6 +36,8 @@ async function joinWith(
   const service = {
     boot: { self: "n2" },
     self: { url: OWN_URL },
+    secret: "secret",
+    ca,
     memberStatus: null as MemberStatus | null,
     onMemberStatus: (listener: () => void) => (onStatus = listener, () => {}),
   };
@@ -54,8 +56,6 @@ async function joinWith(
   const warnings: string[] = [];
   await admit({ service, url: OWN_URL } as unknown as RunningNode, {
     join: `https://127.0.0.1:${member.addr.port}`,
-    secret: "secret",
-    ca,
     joinAttributes: {},
     log: { info: () => {}, warn: (text: string) => warnings.push(text) } as unknown as NodeLog,
   });

@@ -34,7 +34,7 @@ import { candidateOf } from "./founding.ts";
 import { KnownPeersFile, type NotedClaim } from "./known_peers.ts";
 import { ListedStrangers } from "./listed_strangers.ts";
 import { type NodeLog, type NodeOptions, type RunningNode, startNode } from "./node.ts";
-import { KEEP_OUTDATED, type NodeStore, openNodeStore } from "./node_store.ts";
+import { type NodeStore, openNodeStore, outdatedError } from "./node_store.ts";
 import { HOST_DEFAULT, ownAddress } from "../config/own_address.ts";
 import { requireOwnUrl, untilHostResolves } from "./own_url.ts";
 import { decideStart, type NodeSetup } from "./start_decision.ts";
@@ -148,6 +148,8 @@ export class NodeRunner {
       const stored = await readMemory(store);
       const disk = claim === undefined ? stored : { ...stored, holdsWrites: false };
       const waiting = this.waiting = await this.openWhileWaiting(disk);
+      // The files may have been read again while the port was opened.
+      waiting?.useCredentials(this.options);
       const setup = await this.decide(opened, disk, { claim, moved }, waiting).finally(() =>
         waiting?.close()
       );
@@ -429,14 +431,6 @@ export class NodeRunner {
       await this.live(found);
     }).catch(this.options.onFailed);
   }
-}
-
-function outdatedError(kv: string, reason: string): StartError {
-  return new StartError(
-    `${kv} is outdated (${reason}): it would bring deleted keys back, and no other node has all of ` +
-      "its keys. Restore a newer backup; or restore all nodes from backups of one time; or move " +
-      `the file away to start without its data. ${KEEP_OUTDATED}`,
-  );
 }
 
 function pause(ms: number): Promise<void> {

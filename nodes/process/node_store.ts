@@ -10,7 +10,7 @@ import { type RecordStore, StorageError, type StorageReport } from "../storage/s
 import type { NoRefill } from "./ask_peers.ts";
 import { memoryBudget } from "../system/memory_budget.ts";
 import type { NodeLog } from "./node.ts";
-import { StartError } from "./start_error.ts";
+import { StartError, storeStartError } from "./start_error.ts";
 
 interface StoreOptions {
   readonly kv: string;
@@ -36,7 +36,7 @@ export interface NodeStore {
 }
 
 /** A key that only an outdated file has was either deleted and reaped, or is the last copy. */
-export const KEEP_OUTDATED = "That file may hold the only copy of some writes: keep it, here or " +
+const KEEP_OUTDATED = "That file may hold the only copy of some writes: keep it, here or " +
   "elsewhere, unless you are sure that no key is missing";
 
 const WARNINGS_MAX = 20;
@@ -91,7 +91,7 @@ export async function openNodeStore(options: StoreOptions): Promise<NodeStore> {
       ],
     };
   } catch (error) {
-    if (error instanceof StorageError) throw new StartError(error.message);
+    if (error instanceof StorageError) throw storeStartError(error);
     throw error;
   }
 }
@@ -108,6 +108,7 @@ async function requireRefill(
         `${kv} is damaged (${oneLine(damage)}), and ${why.reason}. Restore the ` +
           "file from a backup; or, if other members have its keys, start them, and this node with " +
           `${joinFlags()}; ` + "or move the file away to start without its data",
+        !why.isFinal,
       );
     }
     if (!isTold) {
@@ -116,6 +117,14 @@ async function requireRefill(
     isTold = true;
     await new Promise((resolve) => setTimeout(resolve, ASK_AGAIN_MS));
   }
+}
+
+export function outdatedError(kv: string, reason: string): StartError {
+  return new StartError(
+    `${kv} is outdated (${reason}): it would bring deleted keys back, and no other node has all of ` +
+      "its keys. Restore a newer backup; or restore all nodes from backups of one time; or move " +
+      `the file away to start without its data. ${KEEP_OUTDATED}`,
+  );
 }
 
 function oneLine(text: string): string {
