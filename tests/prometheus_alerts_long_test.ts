@@ -47,6 +47,13 @@ const STORIES: readonly (ClusterShape & { name: string; outages: readonly Outage
       traffic: (cluster) => Promise.all(KEYS.map((key) => cluster.ask("n1", "DELETE", key))),
       repair: (cluster) => setDisk(cluster, {}),
     }, {
+      what: "its reads time out",
+      alert: "DynamoRequestsFailing",
+      labels: 'method="get"',
+      cause: (cluster) => setDisk(cluster, { slowMs: 200 }),
+      traffic: (cluster) => cluster.ask("n1", "GET", "/kv/k?timeoutMs=50"),
+      repair: (cluster) => setDisk(cluster, {}),
+    }, {
       what: "its disk is full",
       alert: "DynamoStorageFailing",
       cause: (cluster) => setDisk(cluster, { full: true }),
@@ -55,8 +62,9 @@ const STORIES: readonly (ClusterShape & { name: string; outages: readonly Outage
       what: "it reaches its limit of keys",
       alert: "DynamoKeysAtLimit",
       cause: async (cluster) => {
-        for (let i = 0; i < 30; i++) await cluster.ask("n1", "PUT", `/kv/k${i}`, "v");
-        await cluster.untilSeries('dynamo_kv_requests_total{method="put",outcome="served"} >= 30');
+        for (let i = 0; i < 30; i++) {
+          equal(await cluster.ask("n1", "PUT", `/kv/k${i}`, "v"), 200);
+        }
       },
     }, {
       what: "it refuses puts, which are few among the reads",
@@ -70,10 +78,11 @@ const STORIES: readonly (ClusterShape & { name: string; outages: readonly Outage
       what: "its certificate expires",
       alert: "DynamoCertificateExpired",
       labels: 'alertstate="firing",file="cert"',
-      cause: (cluster) => {
+      cause: async (cluster) => {
         const { cert, key } = makeCertificate({ issuer: cluster.ca, endsInMs: 4_000 });
         cluster.write({ cert, key });
         cluster.reload("n1");
+        await cluster.untilSeries('ALERTS{alertname="DynamoCertificateExpiring",file="cert"}');
       },
     }, {
       what: "it is down",
@@ -96,7 +105,10 @@ const STORIES: readonly (ClusterShape & { name: string; outages: readonly Outage
     outages: [{
       what: "one is down",
       alert: "DynamoRangesUnreachable",
-      cause: (cluster) => cluster.end(["n2"]),
+      cause: async (cluster) => {
+        await cluster.untilSeries('ALERTS{alertname="DynamoWarning",code="single-copy"}', 2);
+        await cluster.end(["n2"]);
+      },
     }, {
       what: "it returns with an empty disk",
       alert: "DynamoRangesLost",

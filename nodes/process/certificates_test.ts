@@ -1,5 +1,6 @@
 /** Which certificates count for a node, which changes of them are refused, and what a node says of them. */
-import { deepEqual, equal, match } from "node:assert/strict";
+import { deepEqual, equal, match, rejects } from "node:assert/strict";
+import { Access } from "../../cli/admin/access.ts";
 import { until } from "../../tests/live_cluster.ts";
 import { directFetch } from "../client/direct_fetch.ts";
 import { DAY_MS, makeCertificate, type TestCertificate } from "../rpc/testing/make_certificate.ts";
@@ -165,6 +166,8 @@ inDirectory.test("a node with an expired certificate, and its peers, say so", as
       flags("c", own, "--port", "0", "--join", b.ready.url),
     );
     match(stderr, /certificate has expired/);
+    const admin = new Access({ url: [b.ready.url], ca: `${home("b")}/ca` });
+    await rejects(admin.ask(b.ready.url, "GET /status"), /certificate has expired .* Renew it/);
   } finally {
     await Promise.all(nodes.map((node) => node.end("SIGKILL")));
   }

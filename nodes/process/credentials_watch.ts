@@ -86,7 +86,7 @@ function dateWarnings(certificates: readonly CertificateInUse[]): Warning[] {
   return distinct.flatMap((certificate): Warning[] => {
     const { name, endsAtMs } = certificate;
     const [fault, leftMs] = [whyOutOfDate(certificate), endsAtMs - Date.now()];
-    const advice = "Replace it, and send SIGHUP";
+    const advice = "Replace it and send SIGHUP";
     if (fault === null) {
       const text = `${name} expires on ${dateText(endsAtMs)}. ${advice}`;
       return leftMs < NOTICE_MS ? [{ code: "certificate-expiring", text }] : [];

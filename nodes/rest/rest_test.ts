@@ -1,5 +1,6 @@
 /** The REST API of one node with a real store, without sockets. */
 import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { NO_FAULTS } from "../faults/fault_settings.ts";
 import { BASE, contextOf, onNode, problemOf, SECRET, withNode } from "./rest_under_test.ts";
 
 onNode.test("a value comes back byte for byte, with its type", async ({ put, send }) => {
@@ -256,6 +257,32 @@ onNode.test("status, probes and metrics show the node's state", async ({ put, se
   equal(refused.headers.get("retry-after"), "1");
   equal((await refused.json()).definite, true);
 });
+
+Deno.test("metrics count requests for keys by the answer that the client got", () =>
+  withNode(async ({ put, send, service }) => {
+    const counts = async () => {
+      const text = await (await send("/metrics")).text();
+      const series = /^dynamo_kv_requests_total\{method="(\w+)",outcome="(\w+)".* (\d+)$/gm;
+      return [...text.matchAll(series)].map((found) => found.slice(1).join(" "));
+    };
+    equal((await counts()).filter((count) => count.endsWith(" 0")).length, 12);
+    const headers = { authorization: "Bearer the-token" };
+    equal((await put("/kv/k", "x", headers)).status, 200);
+    equal((await send("/kv/none", { headers })).status, 404);
+    equal((await send("/kv/k?r=9", { headers })).status, 400);
+    equal((await send("/kv/k", { method: "DELETE" })).status, 401);
+    service.faults?.set({ ...NO_FAULTS, disk: { ...NO_FAULTS.disk, full: true } });
+    equal((await put("/kv/k", "y", headers)).status, 503);
+    service.stopAccepting();
+    equal((await put("/kv/k", "y", headers)).status, 503);
+    deepEqual((await counts()).filter((count) => !count.endsWith(" 0")), [
+      "get served 1",
+      "get rejected 1",
+      "put served 1",
+      "put failed 1",
+      "delete unauthorized 1",
+    ]);
+  }, { allowFaults: true, rest: { kvToken: "the-token" } }));
 
 onNode.test("metrics follow Prometheus' naming conventions and have help texts", async ({ put, send }) => {
   await put("/kv/k", "x");
