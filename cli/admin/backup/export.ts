@@ -31,11 +31,15 @@ interface Source {
 
 export async function exportCluster(access: Access, flags: ExportFlags): Promise<number> {
   const startedAt = new Date().toISOString();
-  const { members, reached: [{ url, status }] } = await access.members();
+  const { members, reached } = await access.members();
+  const [{ url, status }] = reached;
   const { cluster, config } = status;
   // A node that another cluster claims is exported alone, which must not pass for that cluster's backup.
   const doubts = members.length === 1 && !status.ready ? status.warnings : [];
-  if (flags.complete && members.length === 1 && status.claimed) throw incomplete(doubts);
+  const claimed = reached.filter((member) => member.status.claimed);
+  if (flags.complete && claimed.length > 0) {
+    throw incomplete(claimed.map(({ id }) => `${id} is claimed by another cluster`));
+  }
   const settings = SETTINGS.parse(config);
   const ring = flags.partial ? await access.ask(url, "GET /ring") : null;
   const reader = new RingReader(access, members, versioning(settings.mode), flags.partial);

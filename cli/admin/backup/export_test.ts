@@ -126,7 +126,7 @@ Deno.test("export: --complete fails without a member, or for a node that another
       kind: "failed",
       message: "the export would not be complete: n2 was not read completely: it is down",
     });
-    await rejects(exported(out, { flags, ready: false, claimed: true }), /complete: it is claimed/);
+    await rejects(exported(out, { flags, ready: false, claimed: true }), /complete: n1 is claimed/);
     deepEqual([namesIn(directory), await Deno.readTextFile(out)], [["file"], earlier]);
   }));
 

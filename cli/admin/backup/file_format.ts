@@ -111,6 +111,10 @@ export class ExportReader {
     if (first === 0x1f && second === 0x8b) {
       throw this.refusal("is compressed: pipe it through gunzip into --in -");
     }
+    // An SQLite file begins with "SQ".
+    if (first === 0x53 && second === 0x51) {
+      throw this.refusal("seems to be a node's store: make an export of it with --store");
+    }
     if ((first === 0xff && second === 0xfe) || (first === 0xfe && second === 0xff)) {
       throw this.refusal("is UTF-16: convert it to UTF-8");
     }

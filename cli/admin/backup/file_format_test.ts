@@ -67,6 +67,7 @@ Deno.test("export file: a refusal names the cause", async () => {
     [new Uint8Array([0x1f, 0x8b, 8]), /compressed/],
     [new Uint8Array([0xff, 0xfe, 0x7b, 0]), /UTF-16/],
     [new Uint8Array([0xfe, 0xff, 0, 0x7b]), /UTF-16/],
+    ["SQLite format 3\0", /a node's store: .* --store/],
     ["key,value", /not an export/],
     [new Uint8Array([...Array(7).fill(0x61), 0x1f, 0x8b]), /not an export/],
     [FILE.replace('"dvv"', "1"), /line 1: 'mode' is missing or wrong/],
