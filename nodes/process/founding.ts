@@ -51,15 +51,19 @@ export interface Wait {
 
 const LISTEN_MS_MIN = 1_000;
 const LISTEN_MS_MAX = 10_000;
+const CONNECTING_MS_MAX = 60_000;
 
 /**
  * How long a node listens before it becomes a candidate, in ms. Each member calls a peer that it
  * believes down once in every gossip interval, which can be four times as long if it is adaptive.
+ *
+ * If this node needs `connectingMs` to connect, so may they, and an attempt that fails may be under way.
  */
-export function listeningMs(flags: NodeFlags): number {
+export function listeningMs(flags: NodeFlags, connectingMs: number = 0): number {
   const { gossipIntervalMs, adaptiveGossip } = clusterConfig(flags.config);
   const intervalMs = gossipIntervalMs * (adaptiveGossip ? 4 : 1);
-  return Math.min(LISTEN_MS_MAX, Math.max(LISTEN_MS_MIN, 3 * intervalMs));
+  return Math.min(LISTEN_MS_MAX, Math.max(LISTEN_MS_MIN, 3 * intervalMs)) +
+    2 * Math.min(connectingMs, CONNECTING_MS_MAX);
 }
 
 /** Throws {@link ConfigError}. */

@@ -8,6 +8,7 @@ import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { jsonAnswer } from "../http/json_answer.ts";
 import { problem } from "../http/problems.ts";
 import { plainMessage } from "../rpc/attachments.ts";
+import { slowestConnectionMs } from "../rpc/http2/steps.ts";
 import {
   type Envelope,
   ENVELOPE_HEADER,
@@ -59,14 +60,15 @@ export async function openWaitingServer(
 ): Promise<WaitingServer> {
   const stored = knownPeers.read();
   const known = stored.id === id ? stored : { urls: [] };
-  const listensUntilMs = performance.now() + listeningMs(flags);
+  const openedAtMs = performance.now();
   const peers = new BearerCheck(options.secret, options.secondSecret);
   const server: WaitingServer = {
     candidate: null,
     callers: known.callers ?? [],
     whyNoFounding: () => {
       if (server.callers.length > 0) return waitingForCallers(server.callers, id, knownPeers.path);
-      const isListening = performance.now() < listensUntilMs;
+      const isListening =
+        performance.now() - openedAtMs < listeningMs(flags, slowestConnectionMs());
       return isListening
         ? "listening for members of an existing cluster before one is founded"
         : null;

@@ -10,6 +10,12 @@ const SLOW_MS = 1_000;
 let report: (message: string) => void = () => {};
 /** The origins whose last connection was slow. */
 const reported = new Set<string>();
+let slowestMs = 0;
+
+/** The longest that a connection of this process has taken to open, if that was slow; otherwise 0. */
+export function slowestConnectionMs(): number {
+  return slowestMs;
+}
 
 /** `listener` hears of each server's first slow connection, and again after a fast one. */
 export function onSlowConnections(listener: (message: string) => void): void {
@@ -42,6 +48,7 @@ export class Steps {
     const steps = [...this.tookMs];
     const totalMs = steps.reduce((sum, [, ms]) => sum + ms, 0);
     if (totalMs < SLOW_MS) return void reported.delete(origin);
+    slowestMs = Math.max(slowestMs, totalMs);
     if (reported.has(origin)) return;
     reported.add(origin);
     const slow = steps.filter(([, ms]) => ms >= totalMs / 10)
