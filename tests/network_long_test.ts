@@ -31,3 +31,18 @@ Deno.test({
         assert.equal(code, 0, "the output above names the step that failed");
       })),
 });
+
+Deno.test({
+  name: "nodes found, join and restart while the first name server is silent and names are new",
+  ignore: obstacle !== null,
+  fn: () =>
+    withDirectory(async (directory) => {
+      const story = join(PROJECT, "tests", "network", "slow_names.ts");
+      const { code } = await new Deno.Command("unshare", {
+        args: ["-rnm", Deno.execPath(), "run", "-A", "--cached-only", story, await nodeProgram()],
+        cwd: directory,
+        env: { NO_PROXY: "*", no_proxy: "*", NO_COLOR: "1" },
+      }).spawn().status;
+      assert.equal(code, 0, "the output above names the step that failed");
+    }),
+});

@@ -25,7 +25,10 @@ export async function requireOwnUrl(
   const state = remembered.membership?.state;
   const membership = membershipIn({ initialConfig, state }, id);
   const holder = membership.peers.find((peer) => membership.entry(peer)?.member.url === url);
-  const isNew = flags.url !== undefined && url !== disk.lastStart?.address.url;
+  const isListed = flags.peers?.some((peer) => peer.id === id && peer.url === url);
+  const isKnown = url === disk.lastStart?.address.url ||
+    (isListed && role === "member" && (formerUrl ?? url) === url);
+  const isNew = flags.url !== undefined && !isKnown;
   if (role === "founder" || (holder === undefined && !isNew)) return;
   const other = await identityAt(url, credentials);
   if (other !== null && other.id !== id && !initialConfigDifference(initialConfig, state, other)) {

@@ -1,7 +1,11 @@
 /** What a node's process makes of the variables and the URL that it is given. */
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { nodeProgram } from "../../cluster/launcher/node_program.ts";
+import { readFlags } from "../config/flags.ts";
+import { fakeNameServer } from "../rpc/testing/slow_surroundings.ts";
+import type { NodeLog } from "../system/log.ts";
 import { refusal } from "./node_under_test.ts";
+import { untilHostResolves } from "./own_url.ts";
 import { until, withSite } from "./site_under_test.ts";
 
 Deno.test("a node is refused at another member's URL, stores nothing of it, and may swap", () =>
@@ -29,6 +33,19 @@ Deno.test("a node is refused at another member's URL, stores nothing of it, and 
     await until("all take writes", async () => `${await site.each(0, "PUT", "?pw=3")}` === "200");
     match(await site.stop("c"), /where the cluster also knows 'n2', which does not answer/);
   }));
+
+Deno.test("a node that joins waits for the name in --host, and a lone one does not", async () => {
+  using names = fakeNameServer();
+  const lines: string[] = [];
+  const log = { warn: (line: string) => void lines.push(line) } as NodeLog;
+  await untilHostResolves(readFlags(["--host", "new.test"]), log);
+  deepEqual(names.asked, []);
+  const waiting = untilHostResolves(readFlags(["--host", "new.test", "--join", "http://a"]), log);
+  await names.answer("ENOTFOUND");
+  await names.answer(["127.0.0.1"]);
+  await waiting;
+  deepEqual(lines, ["waiting for the name new.test to resolve, to listen on its address"]);
+});
 
 Deno.test("a node tells of its variables in the log, in /status, and when its start fails", () =>
   withSite(async (site) => {

@@ -26,7 +26,7 @@ interface OneShotCallOptions {
   readonly ca?: string | undefined;
   /** A limit for the whole call, for a caller that can do without the answer. */
   readonly timeoutMs?: number;
-  /** For tests, in place of {@link STEP_MS}. */
+  /** In place of {@link STEP_MS}. */
   readonly stepMs?: number;
   readonly params?: object;
 }

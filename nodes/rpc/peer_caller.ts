@@ -8,6 +8,9 @@ export const ADDRESS_CHANGED = "the address is no longer used";
 /** Begins the reason if the peer's certificate is refused, or if the peer does not speak TLS. */
 export const TLS_FAILED = "TLS failed: ";
 
+/** Begins the reason if a call's time ran out before a connection opened. The slow step follows. */
+export const STILL_CONNECTING = "the peer could not be reached in time: waiting for the ";
+
 /** How a call ended. */
 export type CallAnswer =
   | { readonly kind: "reply"; readonly reply: PeerReply }

@@ -13,7 +13,7 @@
 import { IdTable } from "../../lib/dynamo/util/id_table.ts";
 import { bytesOf, charactersOf, type Message } from "./attachments.ts";
 import { Attempts } from "./attempts.ts";
-import { type CallAnswer, refuseCall } from "./peer_caller.ts";
+import { type CallAnswer, refuseCall, STILL_CONNECTING } from "./peer_caller.ts";
 import { RpcSession, type SessionOptions } from "./session.ts";
 import type { MethodTraffic } from "./traffic.ts";
 
@@ -228,11 +228,10 @@ export class PeerLink {
   private sweep(): void {
     const now = performance.now();
     const { slowStep } = this.attempts;
-    const cause = slowStep === null ? "" : `: waiting for the ${slowStep}`;
-    this.failQueued(
-      `the peer could not be reached in time${cause}`,
-      (call) => call.deadline <= now,
-    );
+    const reason = slowStep === null
+      ? "the peer could not be reached in time"
+      : STILL_CONNECTING + slowStep;
+    this.failQueued(reason, (call) => call.deadline <= now);
     this.sweepPending(now);
     this.flush();
     const isIdle = this.isClosed || this.queue.length + this.pending.size === 0;

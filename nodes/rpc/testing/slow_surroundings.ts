@@ -65,7 +65,8 @@ export function slowLink(server: string, roundTripMs: number): SlowLink {
     for await (const outer of listener) {
       sockets.push(outer);
       if (link.isCut) continue;
-      const inner = await Deno.connect({ hostname: "127.0.0.1", port });
+      const inner = await Deno.connect({ hostname: "127.0.0.1", port }).catch(() => outer.close());
+      if (inner === undefined) continue;
       sockets.push(inner);
       carry(outer, inner);
       carry(inner, outer);

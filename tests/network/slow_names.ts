@@ -1,0 +1,104 @@
+/**
+ * What `network_long_test.ts` runs in network and mount namespaces of its own, with the node program as
+ * its argument. The first of two name servers is silent, so each lookup of the real resolver is slow.
+ */
+import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { createSocket } from "node:dgram";
+import { join } from "node:path";
+import { readLines } from "../../cluster/launcher/text_lines.ts";
+import { runByHand } from "../../cluster/soak/hand_started_node.ts";
+import { until } from "../live_cluster.ts";
+import { PROJECT } from "../sources.ts";
+import { makeBridge, run } from "./hosts.ts";
+
+const [PROGRAM] = Deno.args as [string];
+const [SILENT, ANSWERING] = ["127.0.0.53", "127.0.0.54"];
+/** How long the resolver waits for a name server. Its default of 5 s would make the test long. */
+const LOOKUP_MS = 2_000;
+const zone = new Set(["n1", "n2"]);
+const logs = new Map<number, string>();
+const running = new Map<number, Deno.ChildProcess>();
+
+const urlOf = (node: number) => `http://n${node}.dynamo.test:${9100 + node}`;
+
+/** Gives 127.0.0.1 for a name whose first label is in the zone (RFC 1035, section 4.1). */
+function answerTo(query: Buffer): Buffer {
+  const nameEnd = query.indexOf(0, 12);
+  const isKnown = zone.has(query.toString("ascii", 13, 13 + query[12]));
+  const hasRecord = isKnown && query.readUInt16BE(nameEnd + 1) === 1;
+  const header = [query[0], query[1], 0x81, isKnown ? 0x80 : 0x83, 0, 1, 0, +hasRecord, 0, 0, 0, 0];
+  const record = hasRecord ? [0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4, 127, 0, 0, 1] : [];
+  return Buffer.from([...header, ...query.subarray(12, nameEnd + 5), ...record]);
+}
+
+async function startNameServers(): Promise<void> {
+  createSocket("udp4").bind(53, SILENT);
+  const server = createSocket("udp4").bind(53, ANSWERING);
+  server.on("message", (query, from) => server.send(answerTo(query), from.port, from.address));
+  const options = `options timeout:${LOOKUP_MS / 1_000}`;
+  Deno.writeTextFileSync(
+    "resolv.conf",
+    `nameserver ${SILENT}\nnameserver ${ANSWERING}\n${options}\n`,
+  );
+  await run("mount", "--bind", "resolv.conf", "/etc/resolv.conf");
+}
+
+/** With `--child` the node ends when this process does. */
+function start(node: number): void {
+  const own = ["--id", `n${node}`, "--kv", `n${node}/db`, "--url", urlOf(node), "--child"];
+  const common = ["--peers", `n1=${urlOf(1)},n2=${urlOf(2)}`, "--n", "2", "--partitions", "8"];
+  const child = new Deno.Command(Deno.execPath(), {
+    args: [...runByHand(PROGRAM), ...own, ...common, "--secret-file", "secret"],
+    stdin: "piped",
+    stdout: "null",
+    stderr: "piped",
+  }).spawn();
+  running.set(node, child);
+  logs.set(node, "");
+  readLines(child.stderr, (line) => logs.set(node, `${logs.get(node)}${line}\n`));
+}
+
+function untilLogged(node: number, pattern: RegExp): Promise<void> {
+  return until(`n${node} logs ${pattern}`, () => pattern.test(logs.get(node) ?? ""));
+}
+
+function untilWritable(node: number): Promise<void> {
+  return until(
+    `a put through n${node} reaches both replicas`,
+    () =>
+      fetch(`http://127.0.0.1:${9100 + node}/kv/k?pw=2`, { method: "PUT", body: "v" })
+        .then(({ ok }) => ok, () => false),
+  );
+}
+
+async function restart(node: number): Promise<void> {
+  await untilWritable(node);
+  running.get(node)?.kill("SIGKILL");
+  await running.get(node)?.status;
+  start(node);
+  await untilLogged(node, /connecting to \S+ is slow: the name lookup took/);
+  await untilWritable(node);
+}
+
+await makeBridge();
+await startNameServers();
+Deno.writeTextFileSync("secret", "the-secret-of-this-test");
+try {
+  const startedAtMs = performance.now();
+  for (const node of [1, 2, 3]) start(node);
+  await untilLogged(1, /founded a cluster/);
+  // The members of an existing cluster would need as long as a lookup to call the founders.
+  assert.ok(performance.now() - startedAtMs > 3_000 + 2 * LOOKUP_MS, "the founders did not listen");
+  await untilLogged(3, /cannot resolve this node's name yet/);
+  zone.add("n3");
+  const admin = ["run", "-A", "--cached-only", join(PROJECT, "cli", "admin.ts"), "transfers"];
+  const asked = run(Deno.execPath(), ...admin, "--url", urlOf(1), "--secret-file", "secret");
+  await Promise.all([untilLogged(3, /is admitted;/), asked]);
+  await restart(2);
+  assert.doesNotMatch([...logs.values()].join(), /Internal error/);
+} catch (error) {
+  console.error(`Output of the nodes:\n${[...logs.values()].join("\n")}`, error);
+  Deno.exitCode = 1;
+}
+Deno.exit();
