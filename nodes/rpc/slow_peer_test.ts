@@ -49,9 +49,14 @@ Deno.test("a lookup that outlasts the calls is shared, named, and not waited for
   const url = named(server.url, "slow.test");
   using link = clientOf(url);
   const single = askNode(url, "identify", { secret: SECRET, stepMs: 2_000 });
-  for (const _ of [1, 2]) equal(await link.ask(1_200), `${WAITING} name lookup`);
-  deepEqual([names.asked, link.client.counters.sessions], [["slow.test"], 1]);
+  const reasons = [await link.ask(1_200), await link.ask(1_200)];
+  const [asked, { sessions }] = [[...names.asked], link.client.counters];
   await names.answer(["127.0.0.1"]);
+  deepEqual([reasons, asked, sessions], [
+    Array(2).fill(`${WAITING} name lookup`),
+    ["slow.test"],
+    1,
+  ]);
   equal((await single)["id"], "n2");
   equal(await link.ask(PATIENT_MS), "reply");
   equal(logged.length, 1);
@@ -114,11 +119,11 @@ Deno.test("at most four attempts are under way, and some of them last long", () 
 
 Deno.test("a single call that was given up names the step, and makes the next one wait longer", async () => {
   await using server = tlsPeer();
-  using slow = slowLink(server.url, 600);
-  const ask = () => askNode(slow.url, "identify", { secret: null, ca: CERT, stepMs: 400 });
+  using slow = slowLink(server.url, 1_000);
+  const ask = () => askNode(slow.url, "identify", { secret: null, ca: CERT, stepMs: 800 });
   await rejects(ask(), {
     isRefusal: false,
-    message: "waiting for the TLS handshake: no answer within 400 ms",
+    message: "waiting for the TLS handshake: no answer within 800 ms",
   });
   await until("the late answer has come", () => lastCallMs(slow.url) > 0);
   equal((await ask())["id"], "n2");
