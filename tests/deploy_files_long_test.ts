@@ -27,6 +27,8 @@ Deno.test("deploy: systemd-analyze accepts the unit, and no broken copy", () =>
     assert.deepEqual(await verify(unit), { success: true, output: "" });
     assert.match((await verify(broken(unit, "KillMode", "KilMode"))).output, /KilMode/);
     assert.match((await verify(broken(unit, "=on-failure", "=often"))).output, /often/);
+    const forced = "RestartForceExitStatus=SIGHUP";
+    assert.match((await verify(broken(unit, forced, `${forced}P`))).output, /SIGHUPP/);
   }));
 
 Deno.test("deploy: the files name this version's package and image", () => {

@@ -59,7 +59,7 @@ class Machines implements AsyncDisposable {
 
   start(node: number): void {
     const { command, env } = this.launches[node] ?? assert.fail();
-    const variables = Object.entries({ ...env, HOME: UNWRITABLE, TMPDIR: UNWRITABLE })
+    const variables = Object.entries({ ...env, DYNAMO_DRAIN_MS: "0", HOME: UNWRITABLE, TMPDIR: UNWRITABLE })
       .map(([name, value]) => `${name}=${this.mapped(node, value)}`);
     const args = ["-i", ...variables, ...command.map((word) => this.mapped(node, word))];
     this.tasks.set(node, runTask("env", { args, cwd: "/", env: {} }));
@@ -163,6 +163,26 @@ async function runPods(root: string): Promise<void> {
     return JSON.parse((await machines.call(3, "/status"))[1]).memberStatus === "member";
   });
   assert.deepEqual(await machines.call(3, "/kv/greeting"), [200, "hello"]);
+
+  // A rollout: the probe of each new pod passes, and the pod then serves.
+  const probe = container.readinessProbe.httpGet.path;
+  for (const pod of [3, 2, 1, 0]) {
+    await machines.stop(pod);
+    machines.start(pod);
+    await machines.untilOk(pod, probe);
+    assert.deepEqual(await machines.call(pod, "/kv/greeting"), [200, "hello"]);
+  }
+
+  // A pod that starts without peers holds a rollout up, and one that has served stays in the Service.
+  await Promise.all([0, 1, 2].map((pod) => machines.stop(pod)));
+  await until("no quorum is left", async () => (await machines.call(3, "/ready?quorum"))[0] === 503);
+  assert.equal((await machines.call(3, probe))[0], 200);
+  await machines.stop(3);
+  machines.start(0);
+  await machines.untilOk(0, container.livenessProbe.httpGet.path);
+  assert.equal((await machines.call(0, probe))[0], 503);
+  for (const pod of [1, 2, 3]) machines.start(pod);
+  for (const pod of [0, 1, 2, 3]) await machines.untilOk(pod, probe);
 }
 
 Deno.test("deploy: the files' command lines and variables make clusters", (t) =>
@@ -171,6 +191,6 @@ Deno.test("deploy: the files' command lines and variables make clusters", (t) =>
     const installed = fingerprintOf(join(root, "prefix"));
     await t.step("Compose", () => runCompose(root));
     await t.step("systemd, with TLS and a reload", () => runUnit(root));
-    await t.step("Kubernetes, with a fourth pod", () => runPods(root));
+    await t.step("Kubernetes, with a fourth pod, a rollout and an outage", () => runPods(root));
     assert.equal(fingerprintOf(join(root, "prefix")), installed);
   }));
