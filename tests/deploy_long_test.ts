@@ -59,7 +59,12 @@ class Machines implements AsyncDisposable {
 
   start(node: number): void {
     const { command, env } = this.launches[node] ?? assert.fail();
-    const variables = Object.entries({ ...env, DYNAMO_DRAIN_MS: "0", HOME: UNWRITABLE, TMPDIR: UNWRITABLE })
+    const variables = Object.entries({
+      ...env,
+      DYNAMO_DRAIN_MS: "0",
+      HOME: UNWRITABLE,
+      TMPDIR: UNWRITABLE,
+    })
       .map(([name, value]) => `${name}=${this.mapped(node, value)}`);
     const args = ["-i", ...variables, ...command.map((word) => this.mapped(node, word))];
     this.tasks.set(node, runTask("env", { args, cwd: "/", env: {} }));
@@ -175,7 +180,10 @@ async function runPods(root: string): Promise<void> {
 
   // A pod that starts without peers holds a rollout up, and one that has served stays in the Service.
   await Promise.all([0, 1, 2].map((pod) => machines.stop(pod)));
-  await until("no quorum is left", async () => (await machines.call(3, "/ready?quorum"))[0] === 503);
+  await until(
+    "no quorum is left",
+    async () => (await machines.call(3, "/ready?quorum"))[0] === 503,
+  );
   assert.equal((await machines.call(3, probe))[0], 200);
   await machines.stop(3);
   machines.start(0);
