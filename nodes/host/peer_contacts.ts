@@ -11,7 +11,7 @@ import { commandLine } from "../../lib/text/command.ts";
 import type { NodeLog } from "../system/log.ts";
 import { type Envelope, type Handshake, type Introduction, shown } from "../rpc/messages.ts";
 import type { PeerCaller } from "../rpc/peer_caller.ts";
-import { ADDRESS_CHANGED, TLS_FAILED } from "../rpc/peer_caller.ts";
+import { ADDRESS_CHANGED, STILL_CONNECTING, TLS_FAILED } from "../rpc/peer_caller.ts";
 import { isNodeUrl } from "../rpc/validate_membership.ts";
 import { isObject } from "../codec/validation.ts";
 import { joinFlags, mergeAdvice } from "./advice.ts";
@@ -122,6 +122,8 @@ export class PeerContacts implements Handshake {
         }
         inner.call(to, request, timeoutMs, (answer) => {
           if (answer.kind === "reply") this.onReached(to);
+          // The replica has given up by then, and does not report which step was slow.
+          else if (answer.reason.startsWith(STILL_CONNECTING)) this.onFailure(to, answer.reason);
           done(answer);
         });
       },

@@ -2,6 +2,7 @@ import { deepEqual, equal, match } from "node:assert/strict";
 import { clusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { Observation } from "../../lib/dynamo/types/observations.ts";
 import type { Envelope } from "../rpc/messages.ts";
+import { STILL_CONNECTING } from "../rpc/peer_caller.ts";
 import { PeerContacts } from "./peer_contacts.ts";
 
 function contactsOfN1(uptimeMs = 60_000) {
@@ -53,6 +54,17 @@ Deno.test("a peer whose heartbeats cease is told of, and causes that take turns 
     contacts.observe({ type: "call-failed", to: "n2", reason } as Observation);
   }
   deepEqual(lines.map((line) => line.split(": ")[1]), ["no heartbeat", "no route"]);
+});
+
+Deno.test("the slow step of a connection is told of, although the replica has given up", () => {
+  const { contacts, lines } = contactsOfN1();
+  contacts.observe({ type: "node-down", peer: "n2", cause: "silent", phi: 9 });
+  const reason = `${STILL_CONNECTING}name lookup`;
+  const caller = contacts.watching({
+    call: (_to, _request, _ms, done) => done({ kind: "failed", reason, undelivered: true }),
+  });
+  for (const _ of [1, 2]) caller.call("n2", {} as never, 1, () => {});
+  deepEqual(lines.slice(1), [`'n2' cannot be reached at http://b: ${reason}`]);
 });
 
 Deno.test("a peer that counts as up is told of once all calls to it keep failing", () => {

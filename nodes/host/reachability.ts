@@ -86,7 +86,7 @@ export class Reachability {
 
   private async ask(peer: NodeId): Promise<Failure[]> {
     const { secret, ca, self: { id, url }, config } = this.node;
-    const options = { secret, ca, timeoutMs: ANSWER_MS, params: { id, url } };
+    const options = { secret, ca, stepMs: ANSWER_MS, params: { id, url } };
     try {
       const { failure } = await askNode(this.node.urlOf(peer) ?? "", "call-back", options);
       if (typeof failure === "string") return [{ peer, reason: failure }];
