@@ -99,7 +99,7 @@ inDirectory.test("wrong flags are refused with what is allowed", async (director
       [["--latency", "slow"], /--latency 'slow' .*unknown name 'slow'/],
       [["--nodes", "3"], /unknown option '--nodes'/],
       [["--join", "n1"], /--join 'n1' .* must be a URL/],
-      [["--weight", "2"], /--weight is for a node that joins: .* with --join/],
+      [["--weight", "2"], /--weight is for a node that joins: .* --peers .* --join/],
       [
         ["--join", "http://127.0.0.1:9", "--weight", "0"],
         /--weight '0' .* must be a number above 0/,
