@@ -118,4 +118,6 @@ Deno.test("sweep.sbatch: a part of an unknown array is refused, and spoils nothi
     await Deno.mkdir(join(dir, "out/3"), { recursive: true });
     await assertRefused(submit(dir, [1]), /out\/3 is of another array/);
     assert.deepEqual(await submit(dir, [1, 2, 3]), ["1/3", "2/3", "3/3"]);
+    await Deno.writeTextFile(join(dir, "out/.array"), "");
+    await assertRefused(submit(dir, [2]), /\.array is damaged/);
   }));

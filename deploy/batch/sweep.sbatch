@@ -30,6 +30,8 @@ refuse() {
 
 # Slurm tells a task only of its own array, so the directory remembers the first one.
 if [ -e "$out/.array" ]; then
+  grep -Eqx '([0-9]+ ){3}[0-9]+' "$out/.array" ||
+    refuse "$out/.array is damaged. Delete it, and submit the whole array again"
   read -r first last step count <"$out/.array"
   for each in "$SLURM_ARRAY_TASK_MIN" "$task" "$SLURM_ARRAY_TASK_MAX"; do
     [ "$each" -ge "$first" ] && [ "$each" -le "$last" ] && [ $(((each - first) % step)) = 0 ] ||
