@@ -1,7 +1,7 @@
 /** Nodes that are started by hand, as real processes: they know who they are, whatever happens around them. */
 import { deepEqual, doesNotMatch, equal, match, notEqual, ok } from "node:assert/strict";
 import { refusal } from "./node_under_test.ts";
-import { KEYS, QUICK, until, withSite } from "./site_under_test.ts";
+import { QUICK, until, withSite } from "./site_under_test.ts";
 
 function damage(path: string): void {
   Deno.writeFileSync(path, Deno.readFileSync(path).fill(255, 4_096, 12_288));
