@@ -87,7 +87,9 @@ Deno.test("lost ranges: three of five nodes lose their disks", (t) =>
         deepEqual((await read())["range-lost"], lostKeys, "a restart proves nothing");
         equal((await put(url, key, "new", { query: "w=3" })).status, 200);
         equal((await get(url, key)).text, "new");
-        equal((await call(`${cluster.node(first).url}/ready?quorum`)).status, 200);
+        for (const probe of ["", "?quorum", "?started"]) {
+          equal((await call(`${cluster.node(first).url}/ready${probe}`)).status, 200, probe);
+        }
         match(await whyNoRefillOfFirst(), /none answers with complete data/);
       });
 

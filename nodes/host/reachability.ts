@@ -63,14 +63,15 @@ export class Reachability {
     this.log?.info("peers reach this node again", { event: "unreachable-ended" });
   }
 
-  /** Asks some of the peers that are `up` to call back, if that is due. */
-  async look(up: readonly NodeId[]): Promise<void> {
+  /** Asks some of the peers that are up to call back, if that is due. */
+  async look(peersUp: () => readonly NodeId[]): Promise<void> {
     const { calls, node } = this;
     if (this.askAtMs === Infinity) return;
     if (calls > this.callsAtLastLook) this.askAtMs = node.uptimeMs + SILENCE_MS;
     this.callsAtLastLook = calls;
     if (node.uptimeMs < this.askAtMs) return;
     this.askAtMs = Infinity;
+    const up = peersUp();
     const first = this.rounds++ % up.length;
     const failures: Failure[] = [];
     for (const peer of [...up.slice(first), ...up.slice(0, first)].slice(0, PEERS_ASKED_MAX)) {

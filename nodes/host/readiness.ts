@@ -83,8 +83,8 @@ export class Readiness {
 
   /** To be called often, so that a quorum counts although nobody has asked for it. */
   look(): Promise<void> {
-    void this.started;
-    return this.node.reachability.look(this.peersToCall);
+    this.hasHadQuorum ||= this.quorum === null;
+    return this.node.reachability.look(() => this.peersToCall);
   }
 
   private get peersUp(): NodeId[] {

@@ -107,7 +107,7 @@ async function requireRefill(
       throw new StartError(
         `${kv} is damaged (${oneLine(damage)}), and ${why.reason}. Restore the ` +
           "file from a backup; or, if other members have its keys, start them, and this node with " +
-          `${joinFlags()}; ` + "or move the file away to start without its data",
+          `${joinFlags()}; or move the file away to start without its data`,
         !why.isFinal,
       );
     }
