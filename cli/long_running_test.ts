@@ -13,8 +13,14 @@ const SIGHUP_BIT = 1n;
 
 function spawn(...args: string[]): Deno.ChildProcess {
   const streams = { stdin: "null", stdout: "piped", stderr: "piped" } as const;
-  return new Deno.Command(Deno.execPath(), { args: [...RUN, ...args], cwd: PROJECT, ...streams })
-    .spawn();
+  const options = { args: [...RUN, ...args], cwd: PROJECT, ...streams };
+  const child = new Deno.Command(Deno.execPath(), options).spawn();
+  const end = child[Symbol.asyncDispose].bind(child);
+  child[Symbol.asyncDispose] = async () => {
+    await end();
+    for (const stream of [child.stdout, child.stderr]) if (!stream.locked) await stream.cancel();
+  };
+  return child;
 }
 
 /** Throws if the process ends first. */

@@ -8,7 +8,10 @@ Deno.test("a name's last addresses serve only while no name server answers", asy
   using names = fakeNameServer();
   const findWith = async (result: Parameters<typeof names.answer>[0]) =>
     (await Promise.all([find(), names.answer(result)]))[0];
-  await rejects(findWith("EAI_AGAIN"), /the host peer.test was not found/);
+  await Promise.all([
+    rejects(find(), /the host peer.test was not found/),
+    names.answer("EAI_AGAIN"),
+  ]);
   deepEqual(await findWith(["127.0.0.1"]), ["127.0.0.1"]);
 
   const { length } = names.asked;
@@ -20,7 +23,7 @@ Deno.test("a name's last addresses serve only while no name server answers", asy
   const gone = find().catch(() => {});
   await names.answer("ENOTFOUND");
   await gone;
-  await rejects(findWith("EAI_AGAIN"), /not found/);
+  await Promise.all([rejects(find(), /not found/), names.answer("EAI_AGAIN")]);
 });
 
 Deno.test("an address needs no lookup", () => {

@@ -66,8 +66,8 @@ async function openFirst(
   closeOn(signal, () => [one, others].forEach((each) => each.abort()));
   const opening = open(first, one.signal);
   const later = new Promise((resolve) => {
-    setTimeout(resolve, HEAD_START_MS);
-    opening.catch(resolve);
+    const timer = setTimeout(resolve, HEAD_START_MS);
+    opening.catch(resolve).finally(() => clearTimeout(timer));
   });
   const { socket, loser } = await Promise.any([
     opening.then((socket) => ({ socket, loser: others })),

@@ -45,15 +45,18 @@ export function slowLink(server: string, roundTripMs: number): SlowLink {
   const port = Number(url.port);
   url.port = `${listener.addr.port}`;
   const sockets: Deno.Conn[] = [];
-  const link = {
-    url: url.origin,
-    isCut: false,
-    [Symbol.dispose]: () => [listener, ...sockets].forEach((each) => each[Symbol.dispose]()),
+  const timers: ReturnType<typeof setTimeout>[] = [];
+  let isClosed = false;
+  const close = () => {
+    isClosed = true;
+    timers.forEach(clearTimeout);
+    for (const each of [listener, ...sockets]) each[Symbol.dispose]();
   };
+  const link = { url: url.origin, isCut: false, [Symbol.dispose]: close };
   const carry = async (from: Deno.Conn, to: Deno.Conn) => {
     const writer = to.writable.getWriter();
     const later = (act: () => Promise<void>) =>
-      setTimeout(() => act().catch(() => {}), roundTripMs / 2);
+      isClosed || timers.push(setTimeout(() => act().catch(() => {}), roundTripMs / 2));
     try {
       for await (const bytes of from.readable) later(() => writer.write(bytes));
     } catch {
