@@ -8,7 +8,7 @@ import type { KeyVersions } from "../../../nodes/backup/messages.ts";
 import { showProgress } from "../../progress.ts";
 import type { Access } from "../access.ts";
 import { log, print } from "../output.ts";
-import { ExportText, type Gaps, type Head, SETTINGS } from "./file_format.ts";
+import { clusterIdAt, ExportText, type Gaps, type Head, SETTINGS } from "./file_format.ts";
 import { streamsInto, writeOutput } from "./files.ts";
 import { gapWarnings } from "./gaps.ts";
 import { RingReader } from "./ring_reader.ts";
@@ -33,13 +33,14 @@ export async function exportCluster(access: Access, flags: ExportFlags): Promise
   const startedAt = new Date().toISOString();
   const { members, reached } = await access.members();
   const [{ url, status }] = reached;
-  const { cluster, config } = status;
+  const { cluster, clusterId, config } = status;
   // A node that another cluster claims is exported alone, which must not pass for that cluster's backup.
   const doubts = members.length === 1 && !status.ready ? status.warnings : [];
   const claimed = reached.filter((member) => member.status.claimed);
   if (flags.complete && claimed.length > 0) {
     throw incomplete(claimed.map(({ id }) => `${id} is claimed by another cluster`));
   }
+  const replaced = await replacementWarnings(clusterId, flags);
   const settings = SETTINGS.parse(config);
   const ring = flags.partial ? await access.ask(url, "GET /ring") : null;
   const reader = new RingReader(access, members, versioning(settings.mode), flags.partial);
@@ -55,11 +56,27 @@ export async function exportCluster(access: Access, flags: ExportFlags): Promise
       { missingRanges: rangesAt(ring, reader.gaps), damagedRecords: reader.damaged };
     return {
       gaps: { unreachable, ...lacking },
-      warnings: [...doubts, ...missed, ...missed.length > 0 ? [certain] : []],
+      warnings: [...replaced, ...doubts, ...missed, ...missed.length > 0 ? [certain] : []],
     };
   };
-  const head = { cluster, startedAt, ...settings };
+  const head = { cluster, clusterId, startedAt, ...settings };
   return await writeExport({ head, windows: reader.windows(), finish }, flags);
+}
+
+/** Nodes that all start without their volumes found an empty cluster, whose export is complete too. */
+async function replacementWarnings(
+  clusterId: string | undefined,
+  { out, complete }: ExportFlags,
+): Promise<string[]> {
+  const earlier = out === "-" ? undefined : await clusterIdAt(out);
+  if (earlier === undefined || clusterId === undefined || earlier === clusterId) return [];
+  const whose = `an export of the cluster with the id ${earlier}, and this one has ${clusterId}`;
+  if (!complete) return [`${out} was ${whose}`];
+  throw new ClusterError(
+    "failed",
+    `${out} is ${whose}. Have the nodes started without their volumes? If the new cluster is ` +
+      "the right one, move the file away",
+  );
 }
 
 function incomplete(causes: readonly string[]): ClusterError {

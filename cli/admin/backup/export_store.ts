@@ -5,6 +5,7 @@ import type { KeyPlace } from "../../../lib/dynamo/types/records.ts";
 import { plural } from "../../../lib/text/format.ts";
 import type { KeyVersions } from "../../../nodes/backup/messages.ts";
 import { readOrigin } from "../../../nodes/process/disk_memory.ts";
+import { exists } from "../../../nodes/storage/disk/kv_file.ts";
 import { openCopy } from "../../../nodes/storage/store_copy.ts";
 import { type RecordStore, StorageError } from "../../../nodes/storage/storage.ts";
 import { type ExportFlags, writeExport } from "./export.ts";
@@ -73,7 +74,11 @@ async function exportRecords(
     }
     const lastWriteAt = lastWriteUs === 0 ? startedAt : new Date(lastWriteUs / 1_000).toISOString();
     const gaps = { unreachable: [], ...flags.partial && { damagedRecords, lostPages } };
-    return { gaps: { ...gaps, store: { node: origin.id, lastWriteAt } }, warnings: [] };
+    // SQLite removes its log at a clean stop, and the file does not show how its node has stopped.
+    const warnings = exists(`${Deno.realPathSync(path)}-wal`) ? [] : [
+      `there is no ${path}-wal: if the node was killed, its latest writes are in that file`,
+    ];
+    return { gaps: { ...gaps, store: { node: origin.id, lastWriteAt } }, warnings };
   };
   const head = { cluster: config.cluster, startedAt, ...SETTINGS.parse(config) };
   return await writeExport({ head, windows: windows(), finish }, flags);

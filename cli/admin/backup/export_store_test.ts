@@ -33,12 +33,16 @@ function filesIn(directory: string): string[] {
 async function exported(path: string, partial = false) {
   const values = new Map<string, (string | null)[]>();
   const reader = new ExportReader("the export");
+  let stderr = "";
   await withDirectory(async (directory) => {
     const { makeTempDir } = Deno;
     using _temporary = replacing(Deno, "makeTempDir", () => makeTempDir({ dir: directory }));
     using _signals = replacing(Deno, "addSignalListener", () => {});
     using _stdout = replacing(Deno.stdout, "writeSync", ({ length }) => length);
-    using _stderr = replacing(Deno.stderr, "writeSync", ({ length }) => length);
+    using _stderr = replacing(Deno.stderr, "writeSync", (bytes) => {
+      stderr += new TextDecoder().decode(bytes);
+      return bytes.length;
+    });
     const [out, before] = [join(directory, "out"), filesIn(dirname(path))];
     await exportStore(path, { out, partial }).finally(() => {
       deepEqual(filesIn(dirname(path)), before);
@@ -53,7 +57,7 @@ async function exported(path: string, partial = false) {
       }
     }
   });
-  return { values, head: reader.head, end: reader.end };
+  return { values, head: reader.head, end: reader.end, stderr };
 }
 
 /** Makes a closed store whose records are hints. Each value begins with its key. */
@@ -96,7 +100,11 @@ Deno.test("export --store: a running node's file is refused, and a killed one's 
     await cluster.kill("n1");
     ok(Deno.statSync(`${path}-wal`).size > 0);
     await Deno.chmod(path, 0o400);
-    deepEqual((await exported(path)).values, new Map([["k", [btoa("v")]]]));
+    const whole = await exported(path);
+    deepEqual([whole.values, whole.stderr.includes("-wal")], [
+      new Map([["k", [btoa("v")]]]),
+      false,
+    ]);
   }));
 
 Deno.test("export --store: a file that was set aside gives its hints, its node and its age", () =>
@@ -105,7 +113,8 @@ Deno.test("export --store: a file that was set aside gives its hints, its node a
     const keys = await makeStore(location, 3);
     await (await openStorage({ location, setAside: "it is old" })).close();
     await until("the file is closed", () => !exists(`${location}-wal`));
-    const { values, head, end } = await exported(outdatedFiles(location)[0] as string);
+    const { values, head, end, stderr } = await exported(outdatedFiles(location)[0] as string);
+    ok(stderr.includes("-wal: if the node was killed"), stderr);
     deepEqual([[...values.keys()].sort(), head?.mode], [keys, "lww"]);
     deepEqual(end?.store, { node: "n7", lastWriteAt: "2001-09-09T01:46:40.000Z" });
   }));

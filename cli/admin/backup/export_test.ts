@@ -36,6 +36,7 @@ function capturing() {
 
 interface Case {
   readonly ids?: readonly string[];
+  readonly clusterId?: string;
   readonly ready?: boolean;
   readonly claimed?: boolean;
   readonly flags?: Omit<ExportFlags, "out">;
@@ -52,6 +53,7 @@ async function exported(out: string, given: Case = {}) {
   const status = {
     id: "n1",
     cluster: "c",
+    clusterId: given.clusterId,
     ready,
     claimed,
     config: { n: 3, r: 2, w: 2, pr: 0, pw: 0, ...settings },
@@ -116,6 +118,16 @@ Deno.test("export: it warns of members that it missed, and of a lone node that i
   );
   match((await exported("-", { ready: false })).stderr, /^warning: it is claimed\n/);
 });
+
+Deno.test("export: --complete keeps the export of another cluster, and a plain one warns", () =>
+  withDirectory(async (directory) => {
+    const [out, flags] = [`${directory}/file`, { complete: true }];
+    for (const _ of [1, 2]) equal((await exported(out, { flags, clusterId: "old" })).stderr, "");
+    const earlier = await Deno.readTextFile(out);
+    await rejects(exported(out, { flags, clusterId: "new" }), /id old, and this one has new/);
+    equal(await Deno.readTextFile(out), earlier);
+    match((await exported(out, { clusterId: "new" })).stderr, /^warning: .* was an export of/);
+  }));
 
 Deno.test("export: --complete fails without a member, or for a node that another cluster claims", () =>
   withDirectory(async (directory) => {

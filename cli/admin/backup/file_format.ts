@@ -13,6 +13,7 @@ import { RECORD_BYTES_MAX } from "../../../nodes/storage/storage.ts";
 
 const FORMAT = "dynamo-export";
 const VERSION = 1;
+const HEAD_BYTES_MAX = 4_096;
 
 /** The settings of a cluster that an import compares. */
 export const SETTINGS = z.object({
@@ -20,7 +21,11 @@ export const SETTINGS = z.object({
   siblingsMax: z.number(),
   siblingBytesMax: z.number(),
 });
-const HEAD = SETTINGS.extend({ cluster: z.string(), startedAt: z.string() });
+const HEAD = SETTINGS.extend({
+  cluster: z.string(),
+  clusterId: z.string().optional(),
+  startedAt: z.string(),
+});
 /** What an export lacks. */
 const GAPS = z.object({
   unreachable: z.array(z.string()),
@@ -69,6 +74,21 @@ export class ExportText {
     const text = objects.map((each) => `${JSON.stringify(each)}\n`).join("");
     this.hash.update(text);
     return text;
+  }
+}
+
+/** The id of the cluster whose export is at `path`; undefined if there is no such file, or it has none. */
+export async function clusterIdAt(path: string): Promise<string | undefined> {
+  try {
+    // Reading a pipe or a device would take data away, or never end.
+    if (!(await Deno.stat(path)).isFile) return undefined;
+    using file = await Deno.open(path);
+    const start = new Uint8Array(HEAD_BYTES_MAX);
+    await file.read(start);
+    const [line = ""] = new TextDecoder("utf-8", { ignoreBOM: true }).decode(start).split("\n");
+    return HEAD.parse(JSON.parse(line.trim())).clusterId;
+  } catch {
+    return undefined;
   }
 }
 

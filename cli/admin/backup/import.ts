@@ -115,8 +115,8 @@ function notesOn({ counts, deletes, recreated, example }: Importer): string[] {
       "Such a value stays, even with --overwrite.",
     example !== null &&
     `Not restored: ${plural(counts.superseded - recreated, "key")} that the cluster has deleted ` +
-      `or changed since, such as '${example}'. To bring the file's values back, add --overwrite; ` +
-      "--key and --prefix choose keys.",
+      `or changed since, such as '${example}'. To discard those changes and bring the file's values back, ` +
+      "add --overwrite; --key and --prefix choose keys.",
   ].filter((note) => note !== false);
 }
 
