@@ -29,8 +29,11 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "The node is not ready. GET /ready says why." }
+      # A node that only cannot be called still serves its clients. DynamoWarning tells of it.
       - alert: DynamoNoQuorum
-        expr: dynamo_quorum_ready == 0 and dynamo_ready == 1 and dynamo_recovering == 0
+        expr: >-
+          dynamo_quorum_ready == 0 and dynamo_ready == 1 and dynamo_recovering == 0
+          unless ignoring (code) dynamo_warnings{code="unreachable"} > 0
         for: 1m
         labels: { severity: critical }
         annotations: { summary: "The node reaches too few peers for R and W." }
@@ -51,7 +54,8 @@ groups:
         labels: { severity: warning }
         annotations: { summary: "The node cannot reach a peer. Its log says why." }
       # By method, so that many reads do not hide failing writes. The second part is for a node that has
-      # just started, as rate() misses what came before the first scrape. The third is for rare requests.
+      # just started, as rate() misses what came before the first scrape. The third is for rare requests:
+      # it wants failures in three different five minutes, so that one short outage does not count.
       - alert: DynamoRequestsFailing
         expr: >-
           sum without (outcome) (rate(dynamo_kv_requests_total{outcome="failed"}[5m]))
@@ -59,7 +63,9 @@ groups:
           or sum without (outcome) (dynamo_kv_requests_total{outcome="failed"})
             / sum without (outcome) (dynamo_kv_requests_total{outcome=~"served|failed"}) > 0.05
             and on (job, instance) time() - process_start_time_seconds < 240
-          or sum without (outcome) (increase(dynamo_kv_requests_total{outcome="failed"}[1h])) > 2.5
+          or sum without (outcome) (count_over_time(
+              (increase(dynamo_kv_requests_total{outcome="failed"}[5m]) > 0)[1h:5m]
+            )) >= 3
             unless sum without (outcome) (increase(dynamo_kv_requests_total{outcome="served"}[1h])) > 0
         for: 5m
         labels: { severity: critical }
@@ -123,12 +129,12 @@ groups:
         expr: dynamo_certificate_expiry_timestamp_seconds - time() < 30 * 86400
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: "A certificate ends within 30 days. Replace it, and send SIGHUP." }
+        annotations: { summary: "A certificate ends within 30 days. GET /status has the steps." }
       # The last value counts, because Prometheus itself refuses a node whose certificate has expired.
       - alert: DynamoCertificateExpired
         expr: last_over_time(dynamo_certificate_expiry_timestamp_seconds[1h]) < time()
         labels: { severity: critical }
-        annotations: { summary: "A certificate has expired. Replace it, and send SIGHUP." }
+        annotations: { summary: "A certificate has expired. GET /status has the steps." }
       # The codes that are left out have rules of their own.
       - alert: DynamoWarning
         expr: >-

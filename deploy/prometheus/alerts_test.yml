@@ -50,6 +50,14 @@ tests:
       - { series: dynamo_recovering, values: 1x60 }
     alert_rule_test:
       - { alertname: DynamoNoQuorum, eval_time: 1h, exp_alerts: [] }
+  - interval: 1m
+    input_series:
+      - { series: dynamo_quorum_ready, values: 0x60 }
+      - { series: dynamo_ready, values: 1x60 }
+      - { series: dynamo_recovering, values: 0x60 }
+      - { series: 'dynamo_warnings{code="unreachable"}', values: 1x60 }
+    alert_rule_test:
+      - { alertname: DynamoNoQuorum, eval_time: 1h, exp_alerts: [] }
 
   - interval: 1m
     input_series:
@@ -123,6 +131,16 @@ tests:
       - { series: 'dynamo_kv_requests_total{method="put",outcome="failed"}', values: 0+1x60 }
       - { series: 'dynamo_kv_requests_total{method="put",outcome="served"}', values: 0+99x60 }
       - { series: 'dynamo_kv_requests_total{method="put",outcome="rejected"}', values: 0+99x60 }
+    alert_rule_test:
+      - { alertname: DynamoRequestsFailing, eval_time: 1h, exp_alerts: [] }
+  # A short outage, and no put since.
+  - interval: 1m
+    input_series:
+      - {
+          series: 'dynamo_kv_requests_total{method="put",outcome="failed"}',
+          values: 0x39 2 4 9x19,
+        }
+      - { series: 'dynamo_kv_requests_total{method="put",outcome="served"}', values: 7x60 }
     alert_rule_test:
       - { alertname: DynamoRequestsFailing, eval_time: 1h, exp_alerts: [] }
   # A single failure.
@@ -401,7 +419,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations: {
-              summary: "A certificate ends within 30 days. Replace it, and send SIGHUP.",
+              summary: "A certificate ends within 30 days. GET /status has the steps.",
             }
   - interval: 1m
     input_series:
@@ -418,7 +436,7 @@ tests:
         eval_time: 1h
         exp_alerts:
           - exp_labels: { severity: critical }
-            exp_annotations: { summary: "A certificate has expired. Replace it, and send SIGHUP." }
+            exp_annotations: { summary: "A certificate has expired. GET /status has the steps." }
   # It was renewed.
   - interval: 1m
     input_series:
