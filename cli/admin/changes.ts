@@ -5,6 +5,7 @@ import type { ActName, PlanFields } from "../../lib/client/node_requests.ts";
 import type { Loss } from "../../lib/dynamo/health.ts";
 import { isPlanOutdated } from "../../lib/dynamo/membership/act_refusals.ts";
 import type { Shape } from "../../lib/node_api/routes.ts";
+import { commandLine } from "../../lib/text/command.ts";
 import { formatBytes, formatShare, plural } from "../../lib/text/format.ts";
 import { extentOf } from "../../nodes/host/loss.ts";
 import type { Access } from "./access.ts";
@@ -97,7 +98,8 @@ function describe(act: ActName, { node, url }: PlanFields, plan: Plan): string[]
     `(${formatBytes(plan.bytes)}).`,
     ...plan.lost === undefined ? [] : [
       `To be lost: ${extentOf(plan.lost.ranges, plan.lost.share)}, of which ${node} is the last ` +
-      "owner. Once it is removed, its disk cannot bring them back.",
+      "owner. Once it is removed, it cannot start on its disk again. You can still import what " +
+      `'${commandLine("admin export --store")}' saves of that disk.`,
     ],
     ...(plan.warnings ?? []).map((warning) => `Warning: ${warning}`),
   ];

@@ -24,6 +24,7 @@ export interface AdminWarning {
 interface Holder extends Pick<NodeStatus, "keys" | "hints"> {
   readonly id: NodeId;
   readonly share: number;
+  readonly config: { readonly antiEntropyIntervalMs: number };
 }
 
 /** A member lags far behind if it lacks this share of its keys, and at least so many. */
@@ -53,8 +54,12 @@ export function lagWarnings(member: Holder, all: readonly Holder[]): AdminWarnin
     ...hints >= far ? [`others keep ${plural(hints, "hint")} for it`] : [],
   ];
   if (facts.length === 0) return [];
-  const text = `it lags far behind: ${facts.join(", and ")}. '${commandLine("admin repair")}' ` +
-    "brings it up to date; if it falls behind again, look at its disk and its network";
+  // Without anti-entropy the nodes keep no trees, which a repair needs.
+  const cure = all.some(({ config }) => config.antiEntropyIntervalMs === 0)
+    ? `'${commandLine("admin export")}' and an import of that file bring`
+    : `'${commandLine("admin repair")}' brings`;
+  const text = `it lags far behind: ${facts.join(", and ")}. ${cure} it up to date; if it falls ` +
+    "behind again, look at its disk and its network";
   return [{ code: "lagging", text }];
 }
 

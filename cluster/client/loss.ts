@@ -19,10 +19,14 @@ export interface Survey {
 export async function survey(client: ClusterClient, found: Members): Promise<Survey> {
   const ring = await client.ask(found.reached[0].url, "GET /ring");
   const isStill = found.reached.every(({ status }) => status.ringVersion === ring.ringVersion);
-  const cluster = isStill ? found : await findAgain(client, found);
-  const reports = cluster.members.map((each) =>
-    [each.id, "status" in each ? each.status : null] as const
+  const asked = isStill ? found : await findAgain(client, found);
+  // A node is the first to know that it has left, while the others still list it as leaving.
+  const members = asked.members.filter((member) =>
+    !("status" in member) || member.status.memberStatus !== "left" ||
+    ring.ranges.some(({ primaries }) => primaries.includes(member.id))
   );
+  const cluster = { ...asked, members };
+  const reports = members.map((each) => [each.id, "status" in each ? each.status : null] as const);
   const view = { ranges: ring.ranges, members: new Map(reports) };
   return { cluster, view, loss: lossOf(view) };
 }

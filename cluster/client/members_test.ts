@@ -63,6 +63,15 @@ Deno.test("members: states from before a transfer do not hide a lost range", asy
   assert.deepEqual(loss, { starts: ["n1"], share: 0.25, waitingFor: ["n2", "n3", "n4"] });
 });
 
+Deno.test("members: a node that says that it has left counts only while it owns ranges", async () => {
+  const { members } = statusOf("n1");
+  const all = { members: [...members, { id: "n5", url: urlOf("n5"), memberStatus: "leaving" }] };
+  const left = { ...all, memberStatus: "left" };
+  const changes = { n1: all, n2: all, n3: all, n4: left, n5: left };
+  const { view } = await survey(accessTo(changes), await find(changes));
+  assert.deepEqual([...view.members.keys()], IDS);
+});
+
 Deno.test("members: a node that does not know of its removal is outvoted", async () => {
   const { members } = statusOf("n2", { n1: "removed" });
   const { reached } = await find({ n2: { members }, n3: { members }, n4: { members } });

@@ -75,6 +75,7 @@ export function lossOf({ ranges, members }: ClusterView): Loss {
 
 /** The warnings with which a member serves, but its cluster is not healthy. */
 const GRAVE_WARNINGS: ReadonlyMap<string, string> = new Map([
+  ["keys-at-limit", "has reached its limit of keys"],
   ["other-cluster", "is in contact with a second cluster"],
   ["transfer-stalled", "has transfers that cannot end"],
 ]);

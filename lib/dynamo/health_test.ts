@@ -90,6 +90,7 @@ Deno.test("health: each fault alone makes a cluster unhealthy", () => {
     [{ n1: { warningCodes: ["single-copy", "toString"] } }, []],
     [{ n1: { warningCodes: ["peer-unreachable"] } }, ["some members do not reach each other"]],
     [{ n1: { warningCodes: ["peer-unreachable"] }, n2: null }, ["n2 is down"]],
+    [{ n1: { warningCodes: ["keys-at-limit"] } }, ["n1 has reached its limit of keys"]],
     [{ n1: { warningCodes: ["unreachable"] } }, ["n1 is not reached by its peers"]],
     [{ n1: { warningCodes: ["transfer-stalled"] } }, ["n1 has transfers that cannot end"]],
     [{ n1: { warningCodes: ["other-cluster"] } }, ["n1 is in contact with a second cluster"]],

@@ -194,6 +194,11 @@ export class Replica {
     return this.parts.recoveryDriver.state;
   }
 
+  /** Whether gossip says that the peer's disk is being refilled, and so counts for no read. */
+  isRefilling(peer: NodeId): boolean {
+    return this.parts.gossipDriver.statusOf(peer) === "recovering";
+  }
+
   /** Whether no range is being moved and no copy of a former range is left. */
   get isAtRest(): boolean {
     return this.parts.acts.isAtRest && this.parts.recoveryDriver.isAtRest;

@@ -35,14 +35,30 @@ export function siblingWarnings(
   return [{ code: "many-siblings", text }];
 }
 
-/** Why the default quorums cannot be met for some key by the members that are `up`; null if they can. */
+/**
+ * Why the default quorums cannot be met for some key by the members that are `up`; null if they can.
+ * Those that are `refilling` take writes, but count for no read.
+ */
 export function whyNoQuorum(
   { r, w, pr, pw, sloppy }: ClusterConfig,
   ring: Ring,
   up: ReadonlySet<NodeId>,
+  refilling: readonly NodeId[] = [],
 ): string | null {
-  const needed = Math.max(r, w);
-  const ownersNeeded = Math.max(pr, pw, sloppy ? 0 : needed);
+  const whyNotUp = whyTooFew(Math.max(r, w), Math.max(pr, pw), sloppy, ring, up);
+  if (whyNotUp !== null || refilling.length === 0) return whyNotUp;
+  const whyNoRead = whyTooFew(r, pr, sloppy, ring, up.difference(new Set(refilling)));
+  return whyNoRead && `${whyNoRead}, as the disks of ${refilling.join(", ")} are being refilled`;
+}
+
+function whyTooFew(
+  needed: number,
+  primaries: number,
+  sloppy: boolean,
+  ring: Ring,
+  up: ReadonlySet<NodeId>,
+): string | null {
+  const ownersNeeded = Math.max(primaries, sloppy ? 0 : needed);
   for (const range of ring.ranges) {
     const owners = ring.primaries(range);
     const ownersUp = owners.filter((id) => up.has(id)).length;

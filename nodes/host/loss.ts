@@ -2,6 +2,7 @@
 import type { Loss } from "../../lib/dynamo/health.ts";
 import type { Replica } from "../../lib/dynamo/replica.ts";
 import type { Warning } from "../../lib/node_api/warnings.ts";
+import { commandLine } from "../../lib/text/command.ts";
 import { wordFor } from "../../lib/text/format.ts";
 
 /** The lost ranges among those that the node owns. It knows nothing of the others. */
@@ -22,13 +23,20 @@ export function extentOf(ranges: number, share: number): string {
   return `${ranges} ${wordFor(ranges, "range")} (${percent}% of the ring)`;
 }
 
-/** The two ways to end a loss, without the last full stop. */
+/**
+ * The ways to end a loss, without the last full stop. After a removal the owners are the survivors, which
+ * have no earlier disk.
+ */
 export function waysOut({ waitingFor }: Loss): string {
-  const accept = "give the missing keys up with `admin accept-loss`";
-  if (waitingFor.length === 0) return `All its owners were removed: ${accept}`;
-  return `The cluster waits for the disks of ${waitingFor.join(", ")}: start each of them, and ` +
-    "any former owner, on its earlier disk, one at a time. Move its present directory aside " +
-    `first, which has the writes since the loss. If the disks are gone, ${accept}`;
+  const rest =
+    `If a removed node's disk is left, import what '${commandLine("admin export --store")}' ` +
+    `saves of it. Give up what stays missing with '${commandLine("admin accept-loss")}'`;
+  if (waitingFor.length === 0) return `All its owners were removed. ${rest}`;
+  return `The cluster waits for any earlier disks of ${
+    waitingFor.join(", ")
+  }: start each owner or ` +
+    "former owner that has one on that disk, one at a time. Move its present directory aside " +
+    `first, which has the writes since the loss. ${rest}`;
 }
 
 /** Empty if none of the node's ranges is lost. */

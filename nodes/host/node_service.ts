@@ -207,6 +207,7 @@ export class NodeService {
 
   /** Calls other nodes with these from now on. */
   useCredentials(secret: string | null, ca: string | undefined): void {
+    if (secret !== this.secret || ca !== this.ca) this.contacts.onNewCredentials();
     this.options = { ...this.options, secret, ca };
     this.peers.useCredentials(secret, ca);
   }

@@ -79,7 +79,7 @@ export class PeerContacts implements Handshake {
   private readonly contacts = new Map<NodeId, Contact>();
   /** When each stranger called last, by the warning about it. */
   private readonly strangers = new Map<string, number>();
-  /** Whether a peer has accepted this node since its start. */
+  /** Whether a peer has accepted this node since its start, or since it took new credentials. */
   private wasAccepted = false;
   /** The node's uptime at each member's last claim, by that member's URL. The latest comes last. */
   private readonly claims = new Map<string, number>();
@@ -108,6 +108,12 @@ export class PeerContacts implements Handshake {
     this.wasAccepted = true;
     this.onReached(envelope.sender);
     return null;
+  }
+
+  /** What peers made of the old secret and certificates says nothing of the new ones. */
+  onNewCredentials(): void {
+    this.wasAccepted = false;
+    for (const contact of this.contacts.values()) contact.refusal = null;
   }
 
   /** Returns the caller, which also notes when a peer that has failed answers again. */
@@ -176,11 +182,9 @@ export class PeerContacts implements Handshake {
     const refusal = suspect.find(({ kind }) => kind === "secret") ?? suspect[0];
     if (refusal === undefined) return null;
     const { kind, reason } = refusal;
-    if (kind === "certificate") {
-      return { kind, reason: `this node has reached no peer since its start: ${reason}` };
-    }
-    const why = kind === "secret" ? "it has another secret than they have" : reason;
-    return { kind, reason: `its peers refuse this node: ${why}` };
+    const why = kind === "secret" ? "one side has another secret" : reason;
+    const ids = peerIds.filter((id) => this.contactOf(id).refusal?.kind === kind).join(", ");
+    return { kind, reason: `no peer accepts this node, and calls to ${ids} are refused: ${why}` };
   }
 
   /** The member at this URL has called, and has confirmed that its cluster lists this node. */

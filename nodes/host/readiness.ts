@@ -65,12 +65,16 @@ export class Readiness {
     const waits = `the node's disk counts for no read yet: it waits for ${waitingFor.join(", ")}`;
     const peers = this.peersToCall;
     const up = new Set([...this.peersUp, ...membership.isActive(self) ? [self] : []]);
+    const refilling = this.peersUp.filter((id) => replica.isRefilling(id));
     const why = this.plain ??
       because(
         "The node's disk is not confirmed or complete",
         status === "settled" ? null : waits,
       ) ??
-      because("Too few members are within reach", whyNoQuorum(config, membership.ring, up)) ??
+      because(
+        "Too few members are within reach",
+        whyNoQuorum(config, membership.ring, up, refilling),
+      ) ??
       because("No peer reaches the node", peers.length === 0 ? null : reachability.whyUnreached);
     if (why === null) this.hasHadQuorum = true;
     return why;

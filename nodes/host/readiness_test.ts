@@ -42,6 +42,19 @@ Deno.test("an outage of its peers takes no running node out, and holds a startin
     await answers("200 200 200");
   }));
 
+Deno.test("a peer whose disk is being refilled makes no quorum", () =>
+  withSite(async (site) => {
+    await site.found(3, 3);
+    await Promise.all([site.stop("b"), site.stop("c")]);
+    await site.start("empty", ...site.at("n3", 2), "--join", site.url(0));
+    await until("n1 tells", async () =>
+      /n3 are being refilled/.test((await probe(site.url(0))).detail));
+    equal(await site.code(0, "/kv/k0"), 503);
+    await site.start("b");
+    await until("n1 has a quorum", async () =>
+      (await probe(site.url(0))).codes === "200 200 200");
+  }));
+
 Deno.test("a node that no peer can reach passes no gate of a rollout, and says why", () =>
   withSite(async (site) => {
     await site.found(3, 3);
@@ -97,6 +110,20 @@ Deno.test("a refused certificate makes the node unready that has brought it, and
     for (const place of [0, 1, 2]) {
       await until("ready", async () => await codes(place) === "200 200 200");
     }
+
+    await t.step("a reload has brought it", async () => {
+      for (const name of ["CERT", "KEY"]) {
+        Deno.writeTextFileSync(`${site.directory}/OWN_${name}`, files[name]);
+      }
+      await site.stop("2");
+      await start(2, "OWN_CERT", "OWN_KEY", "OWN_CERT");
+      await until("ready", async () => await codes(2) === "200 200 200");
+      Deno.writeTextFileSync(`${site.directory}/OWN_CERT`, NEW_CERT);
+      Deno.writeTextFileSync(`${site.directory}/OWN_KEY`, NEW_KEY);
+      site.reload("2");
+      await until("n3 is unready", async () => await codes(2) === "503 503 503");
+      deepEqual([await codes(0), await codes(1)], ["200 200 200", "200 200 200"]);
+    });
 
     for (
       const [name, ...names] of [

@@ -112,7 +112,9 @@ export function wholeEnvironment(): Record<string, string> {
 /** `node:tls` takes a key of another certificate without an error, and then fails every handshake. */
 function readTls(files: Files): TlsOptions | undefined {
   if (files.cert === undefined || files.key === undefined) return undefined;
-  const [cert, key] = [readFlagFile("--cert", files.cert), readFlagFile("--key", files.key)];
+  const [cert, keyFile] = [readFlagFile("--cert", files.cert), readFlagFile("--key", files.key)];
+  // One file may have both the certificate and the key.
+  const key = /-----BEGIN [A-Z ]*PRIVATE KEY-----[^]*?-----END .*\s*/.exec(keyFile)?.[0] ?? keyFile;
   const [own] = certificatesIn(cert, `--cert ${files.cert}`);
   const format = { type: "spki", format: "pem" } as const;
   try {

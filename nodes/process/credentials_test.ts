@@ -37,6 +37,7 @@ inDirectory.test("files that cannot be used are refused, and the error names the
   throws(() => read({ "secret-file": `${OLD}\n${NEW}\n${NEW}` }), /secret-file .* it has 3\./);
   throws(() => read({ "kv-token-file": `${OLD}\nshort` }), /kv-token-file .* it has 5\./);
   throws(() => read({ cert: NEW_CERT, key: KEY }), /--key .* is not the key of --cert/);
+  equal(read({ cert: CERT + KEY, key: CERT + KEY }).tls?.key, KEY);
   throws(() => read({ cert: CERT, key: CERT }), /--key .* must be a private key/);
   throws(() => read({ cert: "", key: KEY }), /--cert .* it has none/);
   throws(() => read({ ca: CERT + NEW_CERT.slice(0, 200) }), /--ca .* cut or damaged/);

@@ -14,6 +14,8 @@ import { changesBetween, type Credentials, logReading, readCredentials } from ".
 /** The warning begins so long before a certificate ends, in ms. */
 const NOTICE_MS = 30 * 86_400_000;
 const LOOK_AGAIN_MS = 1_000;
+const RENEWAL = "Replace it and send SIGHUP. If the new one is self-signed or has a new issuer, " +
+  "first add that to --ca on all nodes, and send them SIGHUP";
 
 interface WatchedNode {
   readonly log: () => NodeLog;
@@ -86,12 +88,11 @@ function dateWarnings(certificates: readonly CertificateInUse[]): Warning[] {
   return distinct.flatMap((certificate): Warning[] => {
     const { name, endsAtMs } = certificate;
     const [fault, leftMs] = [whyOutOfDate(certificate), endsAtMs - Date.now()];
-    const advice = "Replace it and send SIGHUP";
     if (fault === null) {
-      const text = `${name} expires on ${dateText(endsAtMs)}. ${advice}`;
+      const text = `${name} expires on ${dateText(endsAtMs)}. ${RENEWAL}`;
       return leftMs < NOTICE_MS ? [{ code: "certificate-expiring", text }] : [];
     }
-    const text = `${fault}, so new connections fail. ${advice}, or correct the machine's clock`;
+    const text = `${fault}, so new connections fail. Check the machine's clock. ${RENEWAL}`;
     return [{ code: leftMs < 0 ? "certificate-expired" : "certificate-not-yet-valid", text }];
   });
 }

@@ -5,7 +5,7 @@ import { withDirectory } from "../../tests/live_cluster.ts";
 import { freePorts } from "../system/ports.ts";
 import { start, type Started } from "./node_under_test.ts";
 
-export const KEYS = Array.from({ length: 12 }, (_, i) => `k${i}`);
+const KEYS = Array.from({ length: 12 }, (_, i) => `k${i}`);
 export const QUICK = ["--gossip-interval-ms", "100", "--partitions", "8"];
 
 class Site {
@@ -27,6 +27,10 @@ class Site {
 
   async start(disk: string, ...flags: string[]): Promise<void> {
     this.running.set(disk, await start(this.directory, this.args(disk, flags)));
+  }
+
+  reload(disk: string): void {
+    this.running.get(disk)?.child.kill("SIGHUP");
   }
 
   /** Returns the node's log. */

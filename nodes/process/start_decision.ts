@@ -22,6 +22,7 @@ import { DiskPast } from "../../lib/dynamo/recovery/disk_past.ts";
 import { ConfigError, fixedPart } from "../../lib/dynamo/types/config.ts";
 import type { Member, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
+import { commandLine } from "../../lib/text/command.ts";
 import { joinFlags, moreCopiesAdvice } from "../host/advice.ts";
 import { copyWarnings } from "../host/fitness.ts";
 import { initialConfigDifference } from "../host/node_identity.ts";
@@ -89,7 +90,8 @@ function setUp(facts: StartFacts, id: NodeId, choice: Choice): NodeSetup {
   if (entry !== undefined && isOldDirectory(entry, disk)) {
     throw new ConfigError(
       `Cannot start '${id}' with this data: it was removed from the cluster, so its data may ` +
-        "include keys that were deleted since. Use an empty data directory (--kv), and join again",
+        "include keys that were deleted since. Use an empty data directory (--kv), and join again. " +
+        `If keys are lost, '${commandLine("admin export --store")}' saves those of this store`,
     );
   }
   const member = membership.isActive(id) ? entry?.member : undefined;
