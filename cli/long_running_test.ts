@@ -9,7 +9,7 @@ import { isAlive, statusOf, until, withDirectory } from "../tests/live_cluster.t
 import { PROJECT } from "../tests/sources.ts";
 
 const RUN = ["run", "-A", "--cached-only"];
-const SIGHUP_BIT = 1n;
+const SIGQUIT_BIT = 4n;
 
 function spawn(...args: string[]): Deno.ChildProcess {
   const streams = { stdin: "null", stdout: "piped", stderr: "piped" } as const;
@@ -36,9 +36,13 @@ async function assertStops(child: Deno.ChildProcess): Promise<void> {
   assert.equal((await child.status).code, 0);
 }
 
+/**
+ * Deno catches SIGHUP as soon as a program listens for any signal, and still dies of it. The command
+ * listens for SIGQUIT after SIGHUP, so that is the one to look for.
+ */
 function catchesHangup(pid: number): boolean {
   const [, mask] = /SigCgt:\s*(\w+)/.exec(Deno.readTextFileSync(`/proc/${pid}/status`)) ?? [];
-  return (BigInt(`0x${mask}`) & SIGHUP_BIT) !== 0n;
+  return (BigInt(`0x${mask}`) & SIGQUIT_BIT) !== 0n;
 }
 
 /** Starts a node in which one module is wrapped. `code` has that module as `real`, and may override it. */
