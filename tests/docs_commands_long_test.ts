@@ -30,7 +30,14 @@ async function runPage({ blocks }: Page): Promise<void> {
       for (const command of await commandsIn(block.code)) {
         const code = command.replace(/\s#.*$/, "");
         assert.ok(!NEEDS_MORE.test(code) && !FOREIGN_URL.test(code), `mark as no-run: ${command}`);
-        assertAsCommented(command, await shell.run(command));
+        const outcome = await shell.run(command);
+        try {
+          assertAsCommented(command, outcome);
+        } catch (error) {
+          // A node in the background may have ended, and only its own output says why.
+          error.message += `\nThe output of all commands:\n${shell.transcript}`;
+          throw error;
+        }
       }
     }
   });

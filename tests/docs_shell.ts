@@ -113,6 +113,12 @@ export class DocsShell implements AsyncDisposable {
     return { exitCode, output, status: status === undefined ? null : Number(status) };
   }
 
+  /** The end of each command's output, including what its background processes have written since. */
+  get transcript(): string {
+    const logOf = (i: number) => Deno.readTextFileSync(join(this.root, `${i + 1}.log`));
+    return Array.from({ length: this.count }, (_, i) => logOf(i).slice(-2_000)).join("\n");
+  }
+
   private scriptFor(command: string, log: string): string {
     const server = Object.entries(SERVERS)
       .find(([words]) => new RegExp(`^dynamo ${words}\\b(?!.*--help)`, "s").test(command))?.[1];
