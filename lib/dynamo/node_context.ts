@@ -85,7 +85,7 @@ export class NodeContext {
     const isReaping = this.config.reapIntervalMs !== 0;
     this.diskAge = new DiskAge(boot, this.membership, isReaping, this.past.isBlank);
     this.registry = new Registry(this, this.membership);
-    this.recovery = new RecoveryCore(boot.self, boot);
+    this.recovery = new RecoveryCore(boot.self, boot, this.membership.isActive(boot.self));
     this.writes = boot.writes;
     this.incarnation = boot.incarnation;
     this.actors = new Actors(boot);

@@ -58,6 +58,8 @@ const MENDED = {
     "where writes wait for all owners, a restored node answers no strict read alone",
   backup_of_a_replaced_directory:
     "a directory that no member knew at its node's removal counts as an ordinary backup",
+  backup_of_the_first_moment:
+    "a founder asks its peers about a disk that was copied before its first start had stored anything",
   join_of_a_destroyed_machine: "no node is admitted whose machine is destroyed",
   key_lost_with_its_only_record: "a read ends a damaged record whose key no disk can tell",
   removal_of_a_node_that_runs_again:

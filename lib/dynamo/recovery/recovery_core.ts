@@ -93,9 +93,11 @@ export class RecoveryCore {
   /** Maps the start of each incomplete range to the owners that are still to be copied from. */
   private readonly lacking = new Map<Position, Set<NodeId>>();
 
-  constructor(private readonly self: NodeId, boot: Boot) {
+  /** A member's disk may also have been copied during its first start, before it had a condition. */
+  constructor(private readonly self: NodeId, boot: Boot, isMember = false) {
     this.isRefilled = boot.refilled === true;
-    this.disk = wasUsed(boot) ? "unconfirmed" : "confirmed";
+    const mayBeBackup = wasUsed(boot) || (isMember && boot.previous !== undefined);
+    this.disk = mayBeBackup ? "unconfirmed" : "confirmed";
   }
 
   /** Moves the disk to the status, unless `NEXT_STATUSES` has no such step. */
