@@ -4,8 +4,10 @@ import type { ClusterConfig } from "../lib/dynamo/types/config.ts";
 import type { CausalContext } from "../lib/dynamo/versions/versions.ts";
 import { SimulatedCluster, type Steps } from "../lib/experiments/engines/simulated_cluster.ts";
 import { SeededRandom } from "../lib/random/seeded.ts";
-import { runScenario } from "../lib/simulation/run.ts";
+import { alterReplica } from "../lib/simulation/mutants/patches.ts";
+import { Run, runScenario } from "../lib/simulation/run.ts";
 import { parseScenario } from "../lib/simulation/scenario/scenario.ts";
+import type { FaultHook } from "../lib/simulation/world/fault_hook.ts";
 
 const STEPS_PER_SECOND = 200;
 /** What gossip and timers leave for requests. */
@@ -138,3 +140,48 @@ for (const [name, links] of Object.entries(LINKS)) {
     assert.deepEqual(runScenario(parseScenario({ seed: 1, ...FAR, ...links })).violations, []);
   });
 }
+
+/** The puts at an owner whose two fellow owners are cut off, just after a spike. Each needs a stand-in. */
+function putsThatNeedAStandIn(hook?: FaultHook) {
+  const [cut, rest] = [["n1", "n2"], ["n3", "n4", "n5", "n6"]];
+  const [fromMs, toMs] = [16_000, 26_000];
+  const scenario = parseScenario({
+    seed: 1,
+    nodes: 6,
+    config: { partitions: 24, sloppy: true, hintedHandoff: true, gossipIntervalMs: 1_000 },
+    network: { latency: "1" },
+    capacity: { stepsPerSecond: STEPS_PER_SECOND, queueMax: 100 },
+    workload: {
+      clients: 4,
+      operations: 100_000,
+      keys: 600,
+      openLoop: true,
+      think: "exp(0.075)",
+      curve: "0:3,8:3,8:0.3,26:0.3",
+      curveMs: toMs,
+      acts: { put: 1 },
+      routing: "primaries",
+    },
+    faults: [{ kind: "partition", atMs: fromMs, forMs: 20_000, groups: [cut, rest], how: "drop" }],
+    durationMs: toMs,
+  });
+  const run = Run.start(scenario, { json: false, ...hook && { hook } });
+  while (run.simulation.now < toMs * 1_000) run.step();
+  const { ring, machines } = run.simulation;
+  assert.ok(machines.slice(2).every(({ replica }) => replica["node"].hedges.isOverloaded));
+  return run.driver.history.operations.filter(({ node, key, startedAt, outcome }) =>
+    startedAt > fromMs * 1_000 && outcome !== "pending" && rest.includes(node) &&
+    cut.every((id) => ring.primariesOfKey(key).includes(id))
+  ).map(({ outcome }) => outcome);
+}
+
+Deno.test("nodes that save work after an overload still ask the stand-ins that a put needs", () => {
+  const outcomes = putsThatNeedAStandIn();
+  assert.ok(outcomes.length >= 5, `${outcomes.length} puts`);
+  assert.deepEqual(new Set(outcomes), new Set(["ok"]));
+
+  const savesTooMuch = alterReplica(({ node: { hedges } }) => {
+    hedges.whoCanHelp = () => () => !hedges.isOverloaded;
+  });
+  assert.ok(putsThatNeedAStandIn(savesTooMuch).includes("indeterminate"));
+});
