@@ -136,7 +136,8 @@ function whyNotShrink(situation: Situation, ahead: Load): string | null {
   // A hot key that has moved to a new node shows after a load window.
   if (recent.some(({ joining }) => joining.length > 0)) return " until the new nodes are measured";
   const isNeeded = (load: Load) =>
-    nodesFor(load, situation, load.excess.size > 0 ? ROOM_TO_SHRINK : 1) >= serving;
+    nodesFor({ ...load, excess: new Map() }, situation) >= serving ||
+    load.excess.size > 0 && nodesFor(load, situation, ROOM_TO_SHRINK) >= serving;
   if (isNeeded(ahead)) return " while the load is uneven";
   const sinceMs = sample.atMs - policy.downWindowMs;
   const wasNeeded = (loads[0] as Load).atMs > sinceMs ||

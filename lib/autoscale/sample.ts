@@ -5,6 +5,7 @@
  * forwards it. So each node is charged its share of the work as a replica, and only a hot key, not a
  * client's choice of address, makes a node stand out.
  */
+import type { Counters } from "../dynamo/counters.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
 
 /** The part of a node's `/status` that the autoscaler reads. */
@@ -16,7 +17,7 @@ export interface NodeReport {
   readonly recovery: { readonly status: string };
   readonly peers: Readonly<Record<NodeId, { readonly up: boolean }>>;
   readonly requests: { readonly offered?: number; readonly asReplica?: number };
-  readonly counters: { readonly keysTaken: number; readonly rangesAdvanced: number };
+  readonly counters: Pick<Counters, "keysTaken" | "rangesAdvanced" | "hintsDelivered">;
   readonly hotKey?: string | null | undefined;
 }
 
@@ -82,6 +83,7 @@ function sampleOf(reading: Reading, earlier: Reading["reports"]): Omit<Sample, "
       work: rateOf(({ requests }) => requests.asReplica),
       keys: rateOf(({ counters }) => counters.keysTaken),
       ranges: rateOf(({ counters }) => counters.rangesAdvanced),
+      hints: leaving.includes(id) ? rateOf(({ counters }) => counters.hintsDelivered) : 0,
     }];
   });
   const offered = rates.reduce((sum, rate) => sum + rate.offered, 0);
@@ -93,7 +95,9 @@ function sampleOf(reading: Reading, earlier: Reading["reports"]): Omit<Sample, "
     reports.get(id)?.ready === true && reports.get(id)?.recovery.status === "settled" &&
     members.every((peer) => reports.get(peer)?.peers[id]?.up !== false);
   // A transfer that waits for a dead node starts again and again, and copies the latest writes each time.
-  const hasMoved = rates.some(({ keys, ranges }) => ranges > 0 || keys > 0 && down.length === 0);
+  const hasMoved = rates.some(({ keys, ranges, hints }) =>
+    ranges > 0 || keys + hints > 0 && down.length === 0
+  );
   return {
     atMs,
     members,
