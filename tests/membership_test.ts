@@ -193,3 +193,16 @@ Deno.test("a sixth node joins under load and leaves: no acknowledged write is lo
     assert.ok(refused < 0.01, `share refused: ${refused}: ${JSON.stringify([...refusals])}`);
   });
 });
+
+Deno.test("the plan of a join warns if no partition is left for the node", async () => {
+  await withCluster({ nodes: 1, config: { n: 1, r: 1, w: 1, partitions: 2 } }, async (cluster) => {
+    const { client } = cluster;
+    const [plan, warnings] = [client.plan.bind(client), []];
+    client.plan = (...args) => plan(...args).then((each) => (warnings.push(each.warnings), each));
+    await cluster.addNode();
+    await until("its ranges have moved to it", () => ended(cluster));
+    await cluster.addNode();
+    assert.doesNotMatch(warnings[0].join(), /gets no keys/);
+    assert.match(warnings[1].join(), /'n3' gets no keys/);
+  });
+});

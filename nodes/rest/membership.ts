@@ -177,6 +177,9 @@ function describePlan(plan: MembershipPlan, service: NodeService): Plan {
     warnings: [
       ...copyWarnings(service.config, Object.keys(balance.after).length).map(({ text }) => text),
       ..."member" in act ? loopbackWarnings(act.member, service.members) : [],
+      ..."member" in act && !balance.after[act.member.id]?.share
+        ? [`'${act.member.id}' gets no keys: the cluster has too few partitions for another node`]
+        : [],
     ],
   };
 }
