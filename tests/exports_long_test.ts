@@ -225,7 +225,7 @@ async function checksTypes(project: string): Promise<void> {
 
 /** No run reaches every line, so the compiler looks for what Node.js 20 lacks. */
 Deno.test("exports: the only built-ins newer than Node.js 20 are those that the build adds", () => {
-  const entries = ["client", "simulation"].map((name) => join(PROJECT, "lib", name, "mod.ts"));
+  const entries = ["client", "own_code"].map((name) => join(PROJECT, "lib", name, "mod.ts"));
   const errors = errorsOf(entries, {
     target: ts.ScriptTarget.ES2023,
     module: ts.ModuleKind.Preserve,

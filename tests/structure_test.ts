@@ -34,6 +34,15 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   "lib/simulation": ["lib/simulation", "lib/text", "lib/random", "lib/dynamo"],
   "lib/node_api": ["lib/node_api", "lib/simulation/faults", "lib/random", "lib/dynamo"],
   "lib/client": ["lib/client", "lib/text", "lib/node_api", "lib/random", "lib/dynamo"],
+  "lib/own_code": [
+    "lib/own_code",
+    "lib/simulation",
+    "lib/client",
+    "lib/node_api",
+    "lib/random",
+    "lib/text",
+    "lib/dynamo",
+  ],
   "lib/experiments": ["lib"],
   // A new folder may import nothing until it has its place in the order.
   "nodes": [],
@@ -102,8 +111,9 @@ Deno.test("structure: every file that an import or a URL names exists", async ()
 const PUBLIC = new Set([
   "lib/client/client.ts",
   "lib/client/mod.ts",
-  "lib/simulation/mod.ts",
+  "lib/own_code/mod.ts",
   "nodes/client/mod.ts",
+  "nodes/client/simulation.ts",
 ]);
 
 function unusedExports(files: readonly Source[]): string[] {

@@ -13,10 +13,7 @@ export async function installExports(project: string): Promise<string> {
   const installed = join(project, "node_modules", name);
   const built = join(installed, "dist", "lib");
   await buildExports(built);
-  const header = await Deno.readTextFile(join(PROJECT, "tools/build_exports.ts"));
-  const exports = /```json([^`]*)```/.exec(header)?.[1]?.replaceAll(/^ \*/gm, "");
-  const own = `{ "name": "${name}", "version": "1.0.0", ${exports} }`;
-  await Deno.writeTextFile(join(installed, "package.json"), own);
+  await Deno.copyFile(join(PROJECT, "package.json"), join(installed, "package.json"));
   const users = { type: "module", dependencies: { [name]: "*" } };
   await Deno.writeTextFile(join(project, "package.json"), JSON.stringify(users));
   return built;

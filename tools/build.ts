@@ -77,7 +77,6 @@ await build(programs([NODE], join(DIST, dirname(NODE))));
 await build({ ...ISLAND_BUNDLING, outputDir: join(DIST, SCRIPTS_FOLDER) });
 await buildExports(EXPORTS);
 for (const { name } of [...Deno.readDirSync(EXPORTS)]) {
-  const header = name.endsWith(".mjs") ? PACKAGE_HEADER : "";
-  await write(join(EXPORTS, name), header + await Deno.readTextFile(join(EXPORTS, name)));
+  await write(join(EXPORTS, name), await Deno.readTextFile(join(EXPORTS, name)));
 }
 await Deno.writeTextFile(join(DIST, "THIRD_PARTY_LICENSES.txt"), await licencesOf(sources));

@@ -1,29 +1,17 @@
 /**
- * Builds the package's exports: for each, one JavaScript module that needs no other package, and its
- * types. With the folder `dist/lib`, package.json names them so:
- *
- * ```json
- * "exports": {
- *   "./client": {
- *     "types": "./dist/lib/client.d.mts",
- *     "deno": "./dist/lib/client.node.mjs",
- *     "node": "./dist/lib/client.node.mjs",
- *     "default": "./dist/lib/client.mjs"
- *   },
- *   "./simulation": {
- *     "types": "./dist/lib/simulation.d.mts",
- *     "default": "./dist/lib/simulation.mjs"
- *   }
- * }
- * ```
+ * Builds the package's exports: for each, JavaScript modules that need no other package, and its types.
+ * package.json names the files, in the folder `dist/lib`.
  */
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { PACKAGE_HEADER } from "../lib/text/command.ts";
+import { ownPath } from "../nodes/system/installation.ts";
 import { declarationsOf } from "./declarations.ts";
 
-const CLIENT = new URL("../lib/client/mod.ts", import.meta.url);
-const NODE_CLIENT = new URL("../nodes/client/mod.ts", import.meta.url);
-const SIMULATION = new URL("../lib/simulation/mod.ts", import.meta.url);
+/** The text of each file, by its name. */
+type Files = Record<string, string>;
+
+const CLIENT = ownPath("lib/client/mod.ts");
+const SIMULATION = ownPath("lib/own_code/mod.ts");
 
 /**
  * What the simulator uses and Node.js 20 lacks. These names hide the globals within the module alone,
@@ -51,12 +39,14 @@ const Set = globalThis.Set.prototype.union ? globalThis.Set : class extends glob
 
 /** Writes the files into the folder, which it creates. Throws the errors of bundler and compiler. */
 export async function buildExports(outDir: string): Promise<void> {
+  const clientTypes = { entry: CLIENT, specifier: "./client.cjs" };
   const files = {
-    "client.mjs": await bundle(CLIENT),
-    "client.node.mjs": await bundle(NODE_CLIENT),
-    "client.d.mts": declarationsOf(fileURLToPath(CLIENT)),
-    "simulation.mjs": NEWER_COLLECTIONS + await bundle(SIMULATION),
-    "simulation.d.mts": declarationsOf(fileURLToPath(SIMULATION)),
+    "client.mjs": await bundle(CLIENT, "esm"),
+    ...await forNode("client.node", "nodes/client/mod.ts"),
+    ...typesOf("client", declarationsOf(CLIENT)),
+    "simulation.mjs": await bundle(SIMULATION, "esm", NEWER_COLLECTIONS),
+    ...await forNode("simulation.node", "nodes/client/simulation.ts", NEWER_COLLECTIONS),
+    ...typesOf("simulation", declarationsOf(SIMULATION, clientTypes)),
   };
   await Deno.mkdir(outDir, { recursive: true });
   for (const [name, text] of Object.entries(files)) {
@@ -64,15 +54,30 @@ export async function buildExports(outDir: string): Promise<void> {
   }
 }
 
-async function bundle(entry: URL): Promise<string> {
+/** Neither Jest nor the early releases of Node.js 20 can `require` an ES module. */
+async function forNode(name: string, source: string, prelude = ""): Promise<Files> {
+  return {
+    [`${name}.mjs`]: await bundle(ownPath(source), "esm", prelude),
+    [`${name}.cjs`]: await bundle(ownPath(source), "cjs", prelude),
+  };
+}
+
+/** Each class is declared once, because two declarations with private members are incompatible. */
+function typesOf(name: string, declarations: string): Files {
+  return { [`${name}.d.cts`]: declarations, [`${name}.d.mts`]: `export * from "./${name}.cjs";\n` };
+}
+
+async function bundle(entry: string, format: "esm" | "cjs", prelude = ""): Promise<string> {
   const { errors, outputFiles: [file] = [] } = await Deno.bundle({
-    entrypoints: [fileURLToPath(entry)],
+    entrypoints: [entry],
     // The other platform adds code that only Deno can run.
     platform: "browser",
     external: ["node:*"],
-    format: "esm",
+    format,
     write: false,
   });
-  if (errors.length === 0 && file !== undefined) return file.text();
-  throw new Error(`Cannot bundle ${entry}: ${errors.map(({ text }) => text).join("; ")}`);
+  if (errors.length > 0 || file === undefined) {
+    throw new Error(`Cannot bundle ${entry}: ${errors.map(({ text }) => text).join("; ")}`);
+  }
+  return (format === "cjs" ? '"use strict";\n' : "") + PACKAGE_HEADER + prelude + file.text();
 }

@@ -7,9 +7,18 @@
 import { dirname, resolve } from "node:path";
 import ts from "typescript";
 
-/** Throws if a public type cannot stand in one file: it comes from a package, or its name is taken. */
-export function declarationsOf(entry: string): string {
-  const program = ts.createProgram([entry], {
+/** A module with a declaration file of its own, and how to import that file. */
+interface Neighbour {
+  readonly entry: string;
+  readonly specifier: string;
+}
+
+/**
+ * What `neighbour` exports is imported, and not declared again. Throws if a public type cannot stand in
+ * one file: it comes from a package, or its name is taken.
+ */
+export function declarationsOf(entry: string, neighbour?: Neighbour): string {
+  const program = ts.createProgram([entry, neighbour?.entry ?? entry], {
     target: ts.ScriptTarget.ES2023,
     module: ts.ModuleKind.Preserve,
     allowImportingTsExtensions: true,
@@ -22,20 +31,37 @@ export function declarationsOf(entry: string): string {
     noCheck: true,
   });
   const collector = new Collector(program);
-  const names = collector.statementsOf(entry).flatMap(exportedBy);
-  for (const name of names) collector.add(entry, name);
+  const imports = neighbour === undefined ? [] : [collector.importFrom(neighbour)];
+  const names = collector.addExportsOf(entry);
   const exported = names.map((name) => collector.isValue(name) ? name : `type ${name}`);
-  return `${collector.texts().join("\n")}\nexport { ${exported.join(", ")} };\n`;
+  return `${[...imports, ...collector.texts()].join("\n")}\nexport { ${exported.join(", ")} };\n`;
 }
 
 class Collector {
   private readonly emitted = new Map<string, readonly ts.Statement[]>();
   private readonly found = new Map<string, ts.Statement>();
+  private imported: readonly string[] = [];
 
   constructor(private readonly program: ts.Program) {}
 
+  /** Returns the names that the module exports. */
+  addExportsOf(path: string): string[] {
+    const names = this.statementsOf(path).flatMap(exportedBy);
+    for (const name of names) this.add(path, name);
+    return names;
+  }
+
+  /** Returns the import statement. Call it before anything is added. */
+  importFrom({ entry, specifier }: Neighbour): string {
+    this.imported = this.addExportsOf(entry);
+    for (const name of this.found.keys()) {
+      if (!this.imported.includes(name)) this.found.delete(name);
+    }
+    return `import { ${this.imported.join(", ")} } from "${specifier}";`;
+  }
+
   /** The statements of a module's own declaration file. */
-  statementsOf(path: string): readonly ts.Statement[] {
+  private statementsOf(path: string): readonly ts.Statement[] {
     const known = this.emitted.get(path);
     if (known !== undefined) return known;
     const source = this.program.getSourceFile(path);
@@ -50,7 +76,7 @@ class Collector {
   }
 
   /** Adds what the name means in that module. A global or a type parameter adds nothing. */
-  add(path: string, name: string): void {
+  private add(path: string, name: string): void {
     for (const statement of this.statementsOf(path)) {
       const from = originOf(statement, name);
       if (from !== null) return this.add(resolve(dirname(path), from), name);
@@ -68,7 +94,8 @@ class Collector {
 
   /** Each declaration with its own comment, and without `export`. */
   texts(): string[] {
-    return [...this.found.values()].map((statement) => {
+    return [...this.found].flatMap(([name, statement]) => {
+      if (this.imported.includes(name)) return [];
       const comment = ts.getJSDocCommentsAndTags(statement).find(ts.isJSDoc)?.getText();
       const code = statement.getText().replace(/^export /, "");
       return comment === undefined ? code : `${comment}\n${code}`;

@@ -1,0 +1,6 @@
+/**
+ * `dynamo-simulator/simulation`. Everything that is exported here is a promise to users. Node.js and
+ * Deno get the same names from `nodes/client/simulation.ts`.
+ */
+export { runScenario } from "../simulation/mod.ts";
+export type { Scenario, ScenarioResult } from "../simulation/mod.ts";
