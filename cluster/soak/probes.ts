@@ -2,7 +2,12 @@
  * Single requests through one chosen node, with keys of their own, to check an operator's act. The
  * clients of the load would hide a wrong answer, because they try other nodes.
  */
-import { DynamoClient, type GetResult, type PutResult } from "../../lib/client/client.ts";
+import {
+  clientWithoutRetries,
+  type DynamoClient,
+  type GetResult,
+  type PutResult,
+} from "../../lib/client/client.ts";
 import type { ClusterView } from "../client/cluster_view.ts";
 
 /** A check of an act has failed. The message says what was seen. */
@@ -50,7 +55,7 @@ export class Probes {
 }
 
 export function clientOf({ url }: Reachable): DynamoClient {
-  return new DynamoClient({ nodes: [url], timeoutMs: CLIENT_TIMEOUT_MS });
+  return clientWithoutRetries({ nodes: [url], timeoutMs: CLIENT_TIMEOUT_MS });
 }
 
 /** Null if the request succeeded. */

@@ -5,7 +5,11 @@
  * twice does no harm, so a write is repeated when its coordinator died with it. Unlike a load, the
  * client must know the outcome of each write, which the ledger compares with the disks.
  */
-import { type ContextToken, DynamoClient } from "../../lib/client/client.ts";
+import {
+  clientWithoutRetries,
+  type ContextToken,
+  type DynamoClient,
+} from "../../lib/client/client.ts";
 import type { HistoryWriter } from "../../lib/simulation/workload/history_file.ts";
 import type { SeededRandom } from "../../lib/random/seeded.ts";
 import { forEachConcurrently } from "../client/convergence.ts";
@@ -76,7 +80,7 @@ export class SetClient {
 
   private clientOf(nodes: readonly string[]): DynamoClient {
     const { meter: { fetch }, random } = this.options;
-    return new DynamoClient({ nodes, fetch, timeoutMs: CLIENT_TIMEOUT_MS, random });
+    return clientWithoutRetries({ nodes, fetch, timeoutMs: CLIENT_TIMEOUT_MS, random });
   }
 
   /** Nodes come and go: requests go to the current ones. */
@@ -157,6 +161,6 @@ export class SetClient {
 
 /** Deletes keys that are not needed any more. One that cannot be deleted stays: it does no harm. */
 export async function removeKeys(nodes: readonly string[], keys: readonly string[]): Promise<void> {
-  const client = new DynamoClient({ nodes, timeoutMs: CLIENT_TIMEOUT_MS });
+  const client = clientWithoutRetries({ nodes, timeoutMs: CLIENT_TIMEOUT_MS });
   await forEachConcurrently(keys, (key) => client.delete(key));
 }

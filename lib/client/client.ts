@@ -1,41 +1,32 @@
 /**
  * A client of the store: get, put, delete and update over the nodes' REST API.
  *
- * It never throws because of the store or the network: each operation returns its outcome. If a node
- * does not answer, the client tries another one. It repeats a write only if the first attempt certainly
- * did not arrive, because a write that arrives twice would leave two versions; or if the caller says
- * that this does no harm (`isIdempotent`).
+ * It never throws because of the store or the network: each operation returns its outcome.
  */
 import type { CoordinatorChoice } from "../dynamo/types/config.ts";
 import type { FloatSource } from "../random/seeded.ts";
-import { type Answer, attemptHttp, type NodeRequest, readToken, wrongHeader } from "./http.ts";
+import { Deadline, TIMING, type Timing } from "./deadline.ts";
+import { type Asked, Dispatcher } from "./dispatcher.ts";
+import { type ClientHost, realHost } from "./host.ts";
+import { readToken, wrongHeader } from "./http.ts";
 import { type KeyMethod, pathOf } from "./key_path.ts";
 import {
   baseOfChange,
   type ContextToken,
+  failure,
   type GetResult,
-  isProxyFailure,
   markedLike,
   type PutResult,
   type RangeLost,
   readGetAnswer,
   readPutAnswer,
-  readRefusal,
   type Refusal,
-  type RequestError,
-  type Sibling,
+  refused,
 } from "./results.ts";
-import { RingView } from "./ring_view.ts";
-import { NodeSelection } from "./routing.ts";
+import { encoded, type NewValue, readable, type Sibling, type StoredValue } from "./values.ts";
 
-export type {
-  ContextToken,
-  GetResult,
-  PutResult,
-  RangeLost,
-  RequestError,
-  Sibling,
-} from "./results.ts";
+export type { ContextToken, GetResult, PutResult, RangeLost, RequestError } from "./results.ts";
+export type { NewValue, Sibling, StoredValue, Value } from "./values.ts";
 
 export interface ClientOptions {
   /**
@@ -47,7 +38,7 @@ export interface ClientOptions {
   /** Partition-aware: which replica of a key is asked first. */
   readonly coordinator?: CoordinatorChoice;
   /** Merges siblings into one value. Without it, a get returns all siblings. */
-  readonly resolve?: Resolver;
+  readonly resolve?: Resolver<StoredValue>;
   /** For the whole operation with all its attempts, ms. */
   readonly timeoutMs?: number;
   /**
@@ -70,17 +61,14 @@ export interface ClientOptions {
   readonly ringMaxAgeMs?: number;
 }
 
-export interface Value {
-  readonly value: Uint8Array | string;
-  readonly contentType?: string;
-}
-export type Resolver = (
-  siblings: readonly Sibling[],
-) => Uint8Array | string | Value | Promise<Uint8Array | string | Value>;
+/** A client calls it as a `Resolver<StoredValue>`: the siblings have `text()` and `json()`. */
+export type Resolver<Read extends Sibling = Sibling> = (
+  siblings: readonly Read[],
+) => NewValue | Promise<NewValue>;
 
 interface CommonOptions {
   readonly sloppy?: boolean;
-  /** The node's time limit for this request, ms. The client waits a little longer. */
+  /** The node's time limit, ms. The whole call takes at most half a second longer. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
 }
@@ -88,7 +76,7 @@ export interface GetOptions extends CommonOptions {
   readonly r?: number;
   readonly pr?: number;
   /** In place of the client's resolver; null: none. */
-  readonly resolve?: Resolver | null;
+  readonly resolve?: Resolver<StoredValue> | null;
 }
 export interface DeleteOptions extends CommonOptions {
   readonly w?: number;
@@ -108,18 +96,25 @@ export interface PutOptions extends DeleteOptions {
 
 const TIMEOUT_MS = 5_000;
 const RING_MAX_AGE_MS = 10_000;
-/** How much longer than the node's time limit the client waits. */
-const GRACE_MS = 500;
-const OCTETS = "application/octet-stream";
-const TEXT = "text/plain; charset=utf-8";
+/** The key of options that only this package sets. */
+const INTERNAL = Symbol("internal");
+type AllOptions = ClientOptions & { [INTERNAL]?: { host?: ClientHost; retries?: boolean } };
+
+/** A client with the time and the network of `host`. */
+export function clientOn(host: ClientHost, options: ClientOptions): DynamoClient {
+  return new DynamoClient({ ...options, [INTERNAL]: { host } } as AllOptions);
+}
+
+/** A client that asks no node twice in one call, for measurements: a retry would hide a refusal. */
+export function clientWithoutRetries(options: ClientOptions): DynamoClient {
+  return new DynamoClient({ ...options, [INTERNAL]: { retries: false } } as AllOptions);
+}
 
 export class DynamoClient {
-  private readonly selection: NodeSelection;
+  private readonly timing: Timing;
+  private readonly dispatcher: Dispatcher;
   private readonly contexts = new Map<string, ContextToken>();
   private readonly token: string | null;
-  private ring: RingView | null = null;
-  private ringAskedMs = -Infinity;
-  private ringFetch: Promise<void> | null = null;
 
   /** Throws {@link RangeError} if no node is given, or if `token` or `ca` cannot be used. */
   constructor(private readonly options: ClientOptions) {
@@ -133,50 +128,37 @@ export class DynamoClient {
       );
     }
     this.token = options.token === undefined ? null : readToken(options.token);
-    const random = options.random ?? { float: Math.random };
-    this.selection = new NodeSelection(options.nodes.map(withoutSlash), random);
+    const { host = realHost(options.fetch), retries = true } = (options as AllOptions)[INTERNAL] ??
+      {};
+    this.timing = { host, timeoutMs: options.timeoutMs ?? TIMEOUT_MS };
+    Object.assign(this, { [TIMING]: this.timing });
+    const hasRing = options.routing === "partition-aware";
+    this.dispatcher = new Dispatcher({
+      ...this.timing,
+      nodes: options.nodes.map(withoutSlash),
+      random: options.random ?? { float: Math.random },
+      coordinator: options.coordinator ?? "first",
+      ringMaxAgeMs: hasRing ? options.ringMaxAgeMs ?? RING_MAX_AGE_MS : null,
+      retries,
+    });
   }
 
   /** Reads a key. If it finds no value in a lost range, it fails with the code `range-lost`. */
-  async get(key: string, options: GetOptions = {}): Promise<GetResult> {
-    const asked = await this.ask("GET", key, options, {}, undefined);
-    if ("refusal" in asked) return failed(asked);
-    const { answer, node } = asked;
-    let read: Awaited<ReturnType<typeof readGetAnswer>>;
-    try {
-      read = await readGetAnswer(answer);
-    } catch (error) {
-      return { outcome: "failed", error: badAnswer(error, asked) };
-    }
-    if (read === null) return failed({ ...asked, refusal: await readRefusal(answer) });
-    const { siblings, context } = read;
-    this.remember(key, context);
-    const [only] = siblings;
-    if (only === undefined) return { outcome: "ok", found: false, context, node };
-    if (context === null) {
-      const error = badAnswer(new TypeError("a value without context"), asked);
-      return { outcome: "failed", error };
-    }
-    const { resolve = this.options.resolve ?? null } = options;
-    if (siblings.length === 1) {
-      return { outcome: "ok", found: true, ...only, context, siblings, node };
-    }
-    if (resolve === null) return { outcome: "ok", found: "siblings", siblings, context, node };
-    const resolved = encoded(await resolve(siblings));
-    return { outcome: "ok", found: true, ...resolved, context, siblings, node };
+  get(key: string, options: GetOptions = {}): Promise<GetResult<StoredValue>> {
+    return this.read(key, options, new Deadline(this.timing, options));
   }
 
-  /** Writes a key. A string is stored as UTF-8 text. */
-  put(key: string, value: Uint8Array | string, options: PutOptions = {}): Promise<PutResult> {
-    const given = options.contentType === undefined
-      ? { value }
-      : { value, contentType: options.contentType };
-    return this.write("PUT", key, encoded(given), options);
+  /** Writes a key. Rejects with a `TypeError` if the value is of no kind that can be stored whole. */
+  async put(key: string, value: NewValue, options: PutOptions = {}): Promise<PutResult> {
+    const deadline = new Deadline(this.timing, options);
+    const body = await encoded(value, "a value");
+    const contentType = options.contentType ?? body.contentType;
+    return await this.write("PUT", key, { ...body, contentType }, options, deadline);
   }
 
   /** Deletes a key. Without a context, the node deletes the versions that it reads with R. */
   delete(key: string, options: DeleteOptions = {}): Promise<PutResult> {
-    return this.write("DELETE", key, null, options);
+    return this.write("DELETE", key, null, options, new Deadline(this.timing, options));
   }
 
   /**
@@ -187,23 +169,59 @@ export class DynamoClient {
    */
   async update(
     key: string,
-    change: (current: Sibling | null) => Uint8Array | string | Value | null,
+    change: (current: StoredValue | null) => NewValue | null | Promise<NewValue | null>,
     options: PutOptions & GetOptions = {},
   ): Promise<(PutResult | { readonly outcome: "ok"; readonly unchanged: true }) & RangeLost> {
-    const read = baseOfChange(await this.get(key, options));
+    const deadline = new Deadline(this.timing, options);
+    const read = baseOfChange(await this.read(key, options, deadline));
     if (read.outcome !== "ok") return read;
     if (read.found === "siblings") {
       const message =
         `Cannot update '${key}': it has ${read.siblings.length} siblings and there is no resolver`;
-      return { outcome: "failed", error: ownError("invalid", message, [read.node]) };
+      return failure(refused("invalid", message, true), [read.node]);
     }
-    const changed = change(read.found ? read : null);
-    if (changed === null) return markedLike(read, { outcome: "ok", unchanged: true } as const);
+    const changed = await deadline.wait("the change", change(read.found ? read : null));
+    if ("error" in changed) return failure(changed, [read.node]);
+    if (changed.value === null) {
+      return markedLike(read, { outcome: "ok", unchanged: true } as const);
+    }
+    const body = await encoded(changed.value, "the result of a change", options.contentType);
     const { context } = read;
-    return markedLike(
-      read,
-      await this.write("PUT", key, encoded(changed), { ...options, context }),
-    );
+    return markedLike(read, await this.write("PUT", key, body, { ...options, context }, deadline));
+  }
+
+  private async read(
+    key: string,
+    options: GetOptions,
+    deadline: Deadline,
+  ): Promise<GetResult<StoredValue>> {
+    const asked = await this.ask("GET", key, options, deadline);
+    if ("refusal" in asked) return failure(asked.refusal, asked.tried);
+    const { reply, node, tried } = asked;
+    let read: ReturnType<typeof readGetAnswer>;
+    try {
+      read = readGetAnswer(reply);
+    } catch (error) {
+      return failure(badAnswer(error), tried);
+    }
+    const { siblings, context } = read;
+    this.remember(key, context);
+    // For writers of sets and counters. It is not enumerable, so it changes no comparison.
+    const mode = { value: reply.headers.get("x-dynamo-mode") };
+    const result = <const T>(fields: T) =>
+      Object.defineProperty({ outcome: "ok" as const, ...fields, node }, "mode", mode);
+    const [only] = siblings;
+    if (only === undefined) return result({ found: false, context });
+    if (context === null) return failure(badAnswer("a value without context"), tried);
+    let value: Sibling = only;
+    if (siblings.length > 1) {
+      const { resolve = this.options.resolve ?? null } = options;
+      if (resolve === null) return result({ found: "siblings", siblings, context });
+      const resolved = await deadline.wait("the resolver", resolve(siblings));
+      if ("error" in resolved) return failure(resolved, tried);
+      value = await encoded(resolved.value, "the result of a resolver");
+    }
+    return readable(result({ found: true, ...value, context, siblings }));
   }
 
   private async write(
@@ -211,150 +229,53 @@ export class DynamoClient {
     key: string,
     body: Sibling | null,
     options: PutOptions,
+    deadline: Deadline,
   ): Promise<PutResult> {
     const headers: Record<string, string> = {};
     const context = options.context === undefined ? this.contexts.get(key) : options.context;
     if (context !== undefined && context !== null) headers["x-dynamo-context"] = context;
     if (body !== null) headers["content-type"] = body.contentType;
-    const asked = await this.ask(method, key, options, headers, body?.value);
-    if ("refusal" in asked) return failedWrite(asked);
-    const { answer, node } = asked;
-    if (answer.status !== 200) {
-      const refusal = await readRefusal(answer);
-      return failedWrite({
-        ...asked,
-        refusal: asked.mayHaveArrived ? uncertain(refusal) : refusal,
-      });
+    const asked = await this.ask(method, key, options, deadline, headers, body?.value);
+    const { tried } = asked;
+    if ("refusal" in asked) {
+      const { error, definite } = asked.refusal;
+      // A cluster that was created anew would refuse this context for ever.
+      const isRefused = error.status === 400 && error.message.includes("context");
+      if (isRefused && this.contexts.get(key) === context) this.contexts.delete(key);
+      return { outcome: definite ? "failed" : "indeterminate", error: { ...error, tried } };
     }
     try {
-      const written = await readPutAnswer(answer);
+      const written = readPutAnswer(asked.reply);
       this.remember(key, written.context);
-      return { outcome: "ok", ...written, node };
+      return { outcome: "ok", ...written, node: asked.node };
     } catch (error) {
-      return { outcome: "indeterminate", error: badAnswer(error, asked) };
+      return { outcome: "indeterminate", error: { ...badAnswer(error).error, tried } };
     }
   }
 
-  /** Asks one node after another, as long as repeating the request is safe. */
   private async ask(
     method: KeyMethod,
     key: string,
     options: GetOptions & PutOptions,
-    headers: Record<string, string>,
-    body: Uint8Array | undefined,
+    deadline: Deadline,
+    headers: Record<string, string> = {},
+    body?: Uint8Array,
   ): Promise<Asked> {
     const path = pathOf(method, key, options);
-    const tried: string[] = [];
     if (path.wrong !== undefined) return neverSent(path.wrong);
     const wrong = wrongHeader(headers);
     if (wrong !== null) return neverSent(wrong);
-    const startedMs = performance.now();
-    const limitMs = this.limitOf(options);
-    await this.freshRing();
-    const { coordinator } = this.options;
-    const nodes = this.selection.order(key, this.ring, coordinator ?? "first", startedMs);
     const mayRepeat = method === "GET" || options.isIdempotent === true;
-    let mayHaveArrived = false;
-    let refusal: Refusal = NOT_ASKED;
-    for (const node of nodes) {
-      const leftMs = limitMs - (performance.now() - startedMs);
-      if (leftMs <= 0) break;
-      // What may be repeated leaves time for another node.
-      const isLast = tried.length === nodes.length - 1;
-      const timeoutMs = mayRepeat && !isLast ? leftMs / 2 : leftMs;
-      tried.push(node);
-      const { signal } = options;
-      const url = `${node}${path.path}`;
-      const answer = await this.attempt({ method, url, headers, body, timeoutMs, signal }, node);
-      if ("response" in answer) {
-        const { response } = answer;
-        if (![421, 503].includes(response.status) && !isProxyFailure(response)) {
-          return { answer: response, node, tried, mayHaveArrived };
-        }
-        refusal = await readRefusal(response);
-        mayHaveArrived ||= !refusal.definite;
-        if (!(mayRepeat || refusal.definite)) break;
-        if (!mayServeElsewhere(mayRepeat, refusal.error.code) && !isProxyFailure(response)) break;
-      } else {
-        mayHaveArrived ||= !answer.definite;
-        // One node's error is more useful than another node's silence.
-        if (!mayRepeat || refusal.error.status === null) refusal = answer;
-        if (answer.error.code === "aborted") break;
-        if (!(mayRepeat || answer.definite)) break;
-      }
-    }
-    return { tried, refusal: mayHaveArrived ? uncertain(refusal) : refusal };
+    const request = { method, key, path: path.path, headers, body, secret: this.token, mayRepeat };
+    return await this.dispatcher.ask(request, deadline);
   }
 
-  private async attempt(request: NodeRequest, node: string): Promise<Answer> {
-    const startedMs = performance.now();
-    this.selection.sent(node);
-    const answer = await attemptHttp(this.options.fetch ?? fetch, {
-      ...request,
-      secret: this.token,
-    });
-    const nowMs = performance.now();
-    if ("response" in answer && !isProxyFailure(answer.response)) {
-      this.selection.answered(node, nowMs - startedMs);
-    } else if ("error" in answer && answer.error.code === "aborted") this.selection.dropped(node);
-    else {
-      this.selection.failed(node, nowMs);
-      // The node may have left the cluster, so the ring is fetched again.
-      this.ringAskedMs = -Infinity;
-    }
-    return answer;
-  }
-
-  private limitOf(options: CommonOptions): number {
-    return options.timeoutMs === undefined
-      ? this.options.timeoutMs ?? TIMEOUT_MS
-      : options.timeoutMs + GRACE_MS;
-  }
-
-  /** Fetches the ring if it is too old. Waits only for the first one, as an old ring still works. */
-  private async freshRing(): Promise<void> {
-    if (this.options.routing !== "partition-aware") return;
-    const maxAgeMs = this.options.ringMaxAgeMs ?? RING_MAX_AGE_MS;
-    const isOld = performance.now() - this.ringAskedMs >= maxAgeMs;
-    if (isOld && this.ringFetch === null) {
-      this.ringFetch = this.fetchRing().finally(() => this.ringFetch = null);
-    }
-    if (this.ring === null && this.ringFetch !== null) await this.ringFetch;
-  }
-
-  /** If no node answers, the client keeps the ring that it has: any node can serve any key. */
-  private async fetchRing(): Promise<void> {
-    this.ringAskedMs = performance.now();
-    const timeoutMs = this.options.timeoutMs ?? TIMEOUT_MS;
-    for (const node of this.selection.order("", null, "random", this.ringAskedMs)) {
-      this.selection.sent(node);
-      const url = `${node}/ring`;
-      const answer = await attemptHttp(this.options.fetch ?? fetch, {
-        method: "GET",
-        url,
-        timeoutMs: timeoutMs / 4,
-      });
-      const nowMs = performance.now();
-      if (!("response" in answer) || isProxyFailure(answer.response)) {
-        this.selection.failed(node, nowMs);
-        continue;
-      }
-      this.selection.answered(node, nowMs - this.ringAskedMs);
-      try {
-        this.ring = RingView.from(await answer.response.json());
-        this.selection.setMembers(this.ring.nodes);
-        return;
-      } catch {
-        // The answer is not a ring: tries the next node.
-      }
-    }
-  }
-
+  /** Null: the store knows nothing of the key, so an earlier context is forgotten. */
   private remember(key: string, context: ContextToken | null): void {
     const most = this.options.rememberContexts ?? 0;
-    if (most === 0 || context === null) return;
     // Inserted again, so that the map is ordered by last use.
     this.contexts.delete(key);
+    if (most === 0 || context === null) return;
     this.contexts.set(key, context);
     if (this.contexts.size > most) {
       const oldest = this.contexts.keys().next().value;
@@ -363,76 +284,13 @@ export class DynamoClient {
   }
 }
 
-/** Errors that concern one node, so that another one may succeed. */
-const ERRORS_OF_ONE_NODE: readonly string[] = [
-  "overloaded",
-  "not-ready",
-  "removed",
-  "storage-failed",
-  "wrong-owner",
-];
-
-/**
- * Whether another node may serve the request. The node may be on the smaller side of a partition, or
- * have forwarded the request to a node that died. Then another one can succeed, if the request may be
- * repeated.
- */
-function mayServeElsewhere(mayRepeat: boolean, code: string): boolean {
-  return ERRORS_OF_ONE_NODE.includes(code) || (mayRepeat && code === "quorum-not-met");
-}
-
-type Asked =
-  | {
-    readonly answer: Response;
-    readonly node: string;
-    readonly tried: readonly string[];
-    /** An earlier attempt of a write may have had its effect. */
-    readonly mayHaveArrived: boolean;
-  }
-  | { readonly refusal: Refusal; readonly tried: readonly string[] };
-
-const NOT_ASKED: Refusal = {
-  definite: true,
-  error: { message: "the time was over before a node was asked", status: null, code: "timed-out" },
-};
-
-function failed(
-  { refusal, tried }: { readonly refusal: Refusal; readonly tried: readonly string[] },
-): { outcome: "failed"; error: RequestError } {
-  return { outcome: "failed", error: { ...refusal.error, tried } };
-}
-
-function failedWrite(
-  { refusal, tried }: { readonly refusal: Refusal; readonly tried: readonly string[] },
-): PutResult {
-  const outcome = refusal.definite ? "failed" : "indeterminate";
-  return { outcome, error: { ...refusal.error, tried } };
-}
-
-function uncertain(refusal: Refusal): Refusal {
-  return { ...refusal, definite: false };
-}
-
-function ownError(code: string, message: string, tried: readonly string[]): RequestError {
-  return { message, status: null, code, tried };
-}
-
 function neverSent(wrong: string): Asked {
-  return { tried: [], refusal: { definite: true, error: ownError("invalid", wrong, []) } };
+  return { tried: [], refusal: refused("invalid", wrong, true) };
 }
 
-function badAnswer(error: unknown, asked: { readonly tried: readonly string[] }): RequestError {
+function badAnswer(error: unknown): Refusal {
   const reason = error instanceof Error ? error.message : String(error);
-  return ownError("bad-answer", `the node's answer cannot be read: ${reason}`, asked.tried);
-}
-
-function encoded(given: Uint8Array | string | Value): Sibling {
-  if (typeof given === "string") {
-    return { value: new TextEncoder().encode(given), contentType: TEXT };
-  }
-  if (given instanceof Uint8Array) return { value: given, contentType: OCTETS };
-  const { value, contentType } = encoded(given.value);
-  return { value, contentType: given.contentType ?? contentType };
+  return refused("bad-answer", `the node's answer cannot be read: ${reason}`, false);
 }
 
 function withoutSlash(url: string): string {

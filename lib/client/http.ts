@@ -1,5 +1,5 @@
 /** One HTTP request to a node with a time limit. A failure is returned, not thrown. */
-import type { Refusal } from "./results.ts";
+import { type Refusal, refused, type Reply } from "./results.ts";
 
 export interface NodeRequest {
   readonly method: "GET" | "PUT" | "POST" | "DELETE";
@@ -27,6 +27,20 @@ export class NotConnected extends Error {
 
 /** Returns the node's answer, whatever its status, or why there is none. Never rejects. */
 export async function attemptHttp(fetch: Fetch, request: NodeRequest): Promise<Answer> {
+  const answer = await exchange(fetch, request);
+  if (!("reply" in answer)) return answer;
+  const { status, headers, bytes } = answer.reply;
+  // Responses with status 204 or 304 must not have a body.
+  return { response: new Response(bytes.length === 0 ? null : bytes, { status, headers }) };
+}
+
+type WholeReply = Reply & { readonly headers: Headers; readonly bytes: Uint8Array<ArrayBuffer> };
+
+/** Like {@link attemptHttp}, with the answer as plain data. */
+export async function exchange(
+  fetch: Fetch,
+  request: NodeRequest,
+): Promise<{ readonly reply: WholeReply } | Refusal> {
   const { url, timeoutMs, signal } = request;
   const isAborted = () => signal?.aborted === true;
   if (isAborted()) {
@@ -35,14 +49,19 @@ export async function attemptHttp(fetch: Fetch, request: NodeRequest): Promise<A
   const wrong = wrongUrl(url) ?? wrongHeader(request.headers);
   if (wrong !== null) return refused("invalid", wrong, true);
   const limit = new AbortController();
-  const timer = setTimeout(() => limit.abort(), timeoutMs);
-  const stop = () => limit.abort();
+  let stop = () => {};
+  // An application's own `fetch` may ignore the signal.
+  const stopped = new Promise<never>((_, reject) => stop = () => (limit.abort(), reject()));
+  const cancel = startTimer(timeoutMs, stop);
   signal?.addEventListener("abort", stop);
-  try {
+  const read = async () => {
     const response = await fetch(url, initOf(request, limit.signal));
     // Read within the time limit, because a node may stop in the middle of its answer.
-    const bytes = await response.arrayBuffer();
-    return { response: detached(response, bytes) };
+    const bytes = new Uint8Array(await response.arrayBuffer());
+    return { reply: { status: response.status, headers: response.headers, bytes } };
+  };
+  try {
+    return await Promise.race([read(), stopped]);
   } catch (error) {
     if (isAborted()) return refused("aborted", "the caller aborted the request", false);
     if (limit.signal.aborted) {
@@ -53,9 +72,15 @@ export async function attemptHttp(fetch: Fetch, request: NodeRequest): Promise<A
     const definite = error instanceof NotConnected || isUndelivered(reason);
     return refused("unreachable", `${origin(url)}: ${reason}`, definite);
   } finally {
-    clearTimeout(timer);
+    cancel();
     signal?.removeEventListener("abort", stop);
   }
+}
+
+/** Returns what cancels the timer. A longer time than a timer can hold would make it fire at once. */
+export function startTimer(ms: number, act: () => void): () => void {
+  const timer = setTimeout(act, Math.min(ms, 2 ** 31 - 1));
+  return () => clearTimeout(timer);
 }
 
 /** Why `fetch` cannot send a request to this URL; null if it can. */
@@ -96,13 +121,18 @@ function initOf(request: NodeRequest, signal: AbortSignal): RequestInit {
 }
 
 const IS_DENO = "Deno" in globalThis;
+const { process } = globalThis as { process?: { versions?: { node?: string } } };
+
+/** A browser sends any request again if a reused connection breaks, and does not say so. */
+export const MAY_RESEND = !IS_DENO &&
+  (process?.versions?.node === undefined || "document" in globalThis);
 
 /**
  * The body of a write, in a form that `fetch` sends only once. If a reused connection breaks during a
  * request, Deno's fetch sends the whole request again on a new connection, and reports only the second
  * attempt (measured, 2.9.6). The write could then be made twice, or be reported as refused although it
- * was made. A stream cannot be sent again. Browsers do not accept streams over HTTP/1.1, and do not need
- * them, because there a failed write always counts as possibly made.
+ * was made. A stream cannot be sent again. Browsers do not accept streams over HTTP/1.1: see
+ * {@link MAY_RESEND}.
  */
 function bodySentOnce(bytes?: Uint8Array): RequestInit & { duplex?: "half" } {
   if (!IS_DENO) return bytes === undefined ? {} : { body: bytes as BodyInit };
@@ -113,13 +143,6 @@ function bodySentOnce(bytes?: Uint8Array): RequestInit & { duplex?: "half" } {
     },
   });
   return { body, duplex: "half" };
-}
-
-/** The same response with a body that has been read. */
-function detached(response: Response, bytes: ArrayBuffer): Response {
-  const { status, headers } = response;
-  // Responses with status 204 or 304 must not have a body.
-  return new Response(bytes.byteLength === 0 ? null : bytes, { status, headers });
 }
 
 /** The message of Deno's error is only "fetch failed". Its cause has the reason. */
@@ -134,10 +157,6 @@ function reasonOf(error: unknown): string {
  */
 function isUndelivered(reason: string): boolean {
   return /\(Connect\)|ECONNREFUSED|connection refused/i.test(reason);
-}
-
-function refused(code: string, message: string, definite: boolean): Refusal {
-  return { definite, error: { code, message, status: null } };
 }
 
 function origin(url: string): string {

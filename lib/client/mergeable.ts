@@ -2,7 +2,7 @@
  * A state whose copies can always be merged (a state-based CRDT), and how it is stored. Merging is
  * commutative, associative and idempotent, so siblings may arrive in any order, and more than once.
  */
-import type { Sibling } from "./results.ts";
+import type { Sibling } from "./values.ts";
 
 export interface Mergeable<State> {
   /** Stored with the state, so that another kind of value is never taken for one. */

@@ -9,12 +9,14 @@ export type {
   DeleteOptions,
   GetOptions,
   GetResult,
+  NewValue,
   PutOptions,
   PutResult,
   RangeLost,
   RequestError,
   Resolver,
   Sibling,
+  StoredValue,
   Value,
 } from "./client.ts";
 export { CounterWriter, resolveCounter, resolveSet, SetWriter } from "./writers.ts";

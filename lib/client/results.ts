@@ -6,25 +6,26 @@
  * failed, because it has no effect.
  */
 import { bytesOfBase64 } from "./base64.ts";
+import { OCTETS, readable, type Sibling, type StoredValue } from "./values.ts";
 
-/** One of several versions, none of which supersedes another. */
-export interface Sibling {
-  readonly value: Uint8Array;
-  readonly contentType: string;
+/** An answer that has been read whole. */
+export interface Reply {
+  readonly status: number;
+  readonly headers: { get(name: string): string | null };
+  readonly bytes: Uint8Array;
 }
 
 /** Opaque: the versions of a key that a client has seen. Send it with the next write of that key. */
 export type ContextToken = string;
 
-export type GetResult =
-  | {
+/** A client returns `GetResult<StoredValue>`, whose values have `text()` and `json()`. */
+export type GetResult<Read extends Sibling = Sibling> =
+  | Read & {
     readonly outcome: "ok";
     readonly found: true;
-    readonly value: Uint8Array;
-    readonly contentType: string;
     readonly context: ContextToken;
     /** One sibling, or several that the resolver merged into `value`. */
-    readonly siblings: readonly Sibling[];
+    readonly siblings: readonly Read[];
     /** The URL of the node that answered. */
     readonly node: string;
   }
@@ -39,7 +40,7 @@ export type GetResult =
   | {
     readonly outcome: "ok";
     readonly found: "siblings";
-    readonly siblings: readonly Sibling[];
+    readonly siblings: readonly Read[];
     readonly context: ContextToken;
     readonly node: string;
   }
@@ -91,10 +92,23 @@ export interface Refusal {
 }
 
 const CONTEXT_HEADER = "x-dynamo-context";
-const OCTETS = "application/octet-stream";
+
+export function refused(code: string, message: string, definite: boolean): Refusal {
+  return { definite, error: { code, message, status: null } };
+}
+
+/** The result of a call that the client ends itself, before it has written anything. */
+export function failure(
+  { error }: Refusal,
+  tried: readonly string[],
+): { readonly outcome: "failed"; readonly error: RequestError } {
+  return { outcome: "failed", error: { ...error, tried } };
+}
 
 /** What a change starts from. A lost range counts as no value, so that the store stays writeable. */
-export function baseOfChange(read: GetResult): GetResult & RangeLost {
+export function baseOfChange<Read extends Sibling>(
+  read: GetResult<Read>,
+): GetResult<Read> & RangeLost {
   if (read.outcome === "ok" || read.error.code !== "range-lost") return read;
   const node = read.error.tried.at(-1) ?? "";
   return { outcome: "ok", found: false, context: null, node, rangeLost: true };
@@ -105,35 +119,28 @@ export function markedLike<Result>(base: RangeLost, result: Result): Result & Ra
   return { ...result, ...(base.rangeLost === true ? { rangeLost: true } : {}) };
 }
 
-/** Reads a 200, 300 or 404 of `GET /kv/{key}`; null for an error. Throws on a malformed body. */
-export async function readGetAnswer(
-  response: Response,
-): Promise<{ siblings: Sibling[]; context: ContextToken | null } | null> {
-  const context = response.headers.get(CONTEXT_HEADER);
-  if (response.status === 404) {
-    // A proxy without a route answers 404 too, and knows nothing of the key.
-    if (context === null && (await readRefusal(response.clone())).error.code !== "absent") {
-      return null;
-    }
-    await response.body?.cancel();
-    return { siblings: [], context };
+/** Reads a 200, 300 or 404 of `GET /kv/{key}`. Throws on a malformed body. */
+export function readGetAnswer(
+  reply: Reply,
+): { siblings: StoredValue[]; context: ContextToken | null } {
+  const context = reply.headers.get(CONTEXT_HEADER);
+  if (reply.status === 404) return { siblings: [], context };
+  if (reply.status === 200) {
+    const contentType = reply.headers.get("content-type") ?? OCTETS;
+    return { siblings: [readable({ value: reply.bytes, contentType })], context };
   }
-  const contentType = response.headers.get("content-type") ?? OCTETS;
-  if (response.status === 200) {
-    return { siblings: [{ value: await bytesOf(response), contentType }], context };
-  }
-  if (response.status !== 300) return null;
-  const body = await jsonOf(response);
+  const body = jsonOf(reply);
   if (!Array.isArray(body["siblings"])) throw new TypeError("a 300 without siblings");
-  return { siblings: body["siblings"].map(siblingOf), context: textOr(body["context"], context) };
+  const siblings = body["siblings"].map(siblingOf).map(readable);
+  return { siblings, context: textOr(body["context"], context) };
 }
 
 /** Reads the 200 of a PUT or DELETE. Throws on a malformed body. */
-export async function readPutAnswer(
-  response: Response,
-): Promise<Omit<Extract<PutResult, { outcome: "ok" }>, "outcome" | "node">> {
-  const body = await jsonOf(response);
-  const context = textOr(body["context"], response.headers.get(CONTEXT_HEADER));
+export function readPutAnswer(
+  reply: Reply,
+): Omit<Extract<PutResult, { outcome: "ok" }>, "outcome" | "node"> {
+  const body = jsonOf(reply);
+  const context = textOr(body["context"], reply.headers.get(CONTEXT_HEADER));
   if (context === null) throw new TypeError("an acknowledged write without a context");
   return {
     context,
@@ -143,14 +150,18 @@ export async function readPutAnswer(
   };
 }
 
-/** Reads an error: problem details (RFC 9457), if there are any. */
+/** {@link refusalOf} for a response whose body has not been read. */
 export async function readRefusal(response: Response): Promise<Refusal> {
-  const { status } = response;
-  const isProblem = response.headers.get("content-type")?.includes("json") === true;
+  const bytes = new Uint8Array(await response.arrayBuffer().catch(() => new ArrayBuffer(0)));
+  return refusalOf({ status: response.status, headers: response.headers, bytes });
+}
+
+/** Reads an error: problem details (RFC 9457), if there are any. */
+export function refusalOf(reply: Reply): Refusal {
+  const { status } = reply;
   let body: Record<string, unknown> = {};
   try {
-    if (isProblem) body = await jsonOf(response);
-    else await response.body?.cancel();
+    if (reply.headers.get("content-type")?.includes("json")) body = jsonOf(reply);
   } catch {
     // The body is malformed: the status is enough.
   }
@@ -181,16 +192,13 @@ export function isPassingStatus(status: number): boolean {
 }
 
 /** Whether a proxy says that it got no answer from the node. A node's own errors are problem documents. */
-export function isProxyFailure({ status, headers }: Response): boolean {
+export function isProxyFailure({ status, headers }: Reply): boolean {
   return status >= 502 && status <= 504 && !headers.get("content-type")?.includes("problem+json");
 }
 
-async function bytesOf(response: Response): Promise<Uint8Array> {
-  return new Uint8Array(await response.arrayBuffer());
-}
-
-async function jsonOf(response: Response): Promise<Record<string, unknown>> {
-  const body: unknown = await response.json();
+/** Throws unless the body is a JSON object. */
+export function jsonOf({ bytes }: Reply): Record<string, unknown> {
+  const body: unknown = JSON.parse(new TextDecoder().decode(bytes));
   if (typeof body !== "object" || body === null) {
     throw new TypeError("a body that is not an object");
   }

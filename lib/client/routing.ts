@@ -3,7 +3,8 @@
  *
  * The paper has two strategies (SOSP 2007, sections 4.5 and 6.4). A client can ask any node, which
  * forwards the request if it is not a replica of the key. Or the client knows the ring and asks a replica
- * directly, which saves a hop. With both, nodes that did not answer are asked last for a while.
+ * directly, which saves a hop. With both, a node that did not answer is asked last until it answers
+ * again. Probes find that out, because a write to a frozen node would be indeterminate.
  *
  * The addresses that the client was given come after those of the ring, and are never forgotten: the
  * members may advertise addresses that this client cannot reach, or may all have moved.
@@ -12,9 +13,9 @@ import type { CoordinatorChoice } from "../dynamo/types/config.ts";
 import type { FloatSource } from "../random/seeded.ts";
 import type { RingView } from "./ring_view.ts";
 
-/** How long a node is asked last after a failure. Doubles with each further failure. */
-const AVOID_MS_MIN = 250;
-const AVOID_MS_MAX = 10_000;
+/** The time from a failure to the next probe. Doubles with each further failure. */
+const PROBE_AFTER_MS_MIN = 250;
+const PROBE_AFTER_MS_MAX = 10_000;
 /** The weight of the newest latency in a node's moving average. */
 const NEWEST_WEIGHT = 0.2;
 /** How often `fastest` tries a random replica, so that a node that was slow once gets another chance. */
@@ -25,8 +26,10 @@ interface Peer {
   /** The moving average of its latency, ms. It is 0 at first, so that every node is tried. */
   averageMs: number;
   failures: number;
-  avoidUntilMs: number;
-  hasAnswered: boolean;
+  /** The last failure was no refused connection, so the node may swallow requests. */
+  isSilent: boolean;
+  /** After a failure: when to probe the node. Otherwise: until when it is not ready. */
+  dueMs: number;
 }
 
 /** Orders the nodes for each request, by what the client remembers of each one. */
@@ -52,14 +55,27 @@ export class NodeSelection {
   ): readonly string[] {
     const ranked = ring === null ? this.rotated() : this.byRing(ring.preferenceOf(key), choice);
     ranked.push(...this.spares);
-    // A write to an address that drops packets is lost. So only requests for the ring try such an
-    // address again, until it has answered once.
-    const isAvoided = (node: string) =>
-      this.peer(node).avoidUntilMs > nowMs || (ring !== null && this.isOutOfReach(node));
-    return [
-      ...ranked.filter((node) => !isAvoided(node)),
-      ...ranked.filter(isAvoided),
-    ];
+    const rankOf = (node: string) => {
+      const { isSilent, failures, dueMs } = this.peer(node);
+      return isSilent ? 2 : failures > 0 || dueMs > nowMs ? 1 : 0;
+    };
+    return ranked.sort((a, b) => rankOf(a) - rankOf(b));
+  }
+
+  isSilent(node: string): boolean {
+    return this.peer(node).isSilent;
+  }
+
+  /** The nodes to probe. None of them is returned again within `probeMs`. */
+  takeDueProbes(nowMs: number, probeMs: number): string[] {
+    const due = [...this.peers].filter(([, peer]) => peer.failures > 0 && peer.dueMs <= nowMs);
+    for (const [, peer] of due) peer.dueMs = nowMs + probeMs;
+    return due.map(([node]) => node).filter((node) => this.isKnown(node));
+  }
+
+  /** The node has said that it is not ready, so others are asked first. */
+  postpone(node: string, untilMs: number): void {
+    this.peer(node).dueMs = untilMs;
   }
 
   /** Adds and removes nodes to match a new ring. */
@@ -67,7 +83,7 @@ export class NodeSelection {
     this.members = members;
     this.spares = [...new Set(this.given)].filter((node) => !members.includes(node));
     for (const known of this.peers.keys()) {
-      if (!members.includes(known) && !this.spares.includes(known)) this.peers.delete(known);
+      if (!this.isKnown(known)) this.peers.delete(known);
     }
   }
 
@@ -77,17 +93,18 @@ export class NodeSelection {
 
   answered(node: string, tookMs: number): void {
     const peer = this.ended(node);
-    peer.hasAnswered = true;
+    peer.isSilent = false;
     peer.failures = 0;
-    peer.avoidUntilMs = 0;
+    peer.dueMs = 0;
     peer.averageMs = peer.averageMs === 0
       ? tookMs
       : peer.averageMs + NEWEST_WEIGHT * (tookMs - peer.averageMs);
   }
 
-  failed(node: string, nowMs: number): void {
+  failed(node: string, nowMs: number, isSilent: boolean): void {
     const peer = this.ended(node);
-    peer.avoidUntilMs = nowMs + Math.min(AVOID_MS_MIN * 2 ** peer.failures, AVOID_MS_MAX);
+    peer.isSilent = isSilent;
+    peer.dueMs = nowMs + Math.min(PROBE_AFTER_MS_MIN * 2 ** peer.failures, PROBE_AFTER_MS_MAX);
     peer.failures = Math.min(peer.failures + 1, 16);
   }
 
@@ -99,7 +116,7 @@ export class NodeSelection {
   private peer(node: string): Peer {
     let peer = this.peers.get(node);
     if (peer === undefined) {
-      peer = { inFlight: 0, averageMs: 0, failures: 0, avoidUntilMs: 0, hasAnswered: false };
+      peer = { inFlight: 0, averageMs: 0, failures: 0, isSilent: false, dueMs: 0 };
       this.peers.set(node, peer);
     }
     return peer;
@@ -112,10 +129,8 @@ export class NodeSelection {
     return peer;
   }
 
-  /** The client has learned this address from a ring, and has tried it only in vain. */
-  private isOutOfReach(node: string): boolean {
-    const { failures, hasAnswered } = this.peer(node);
-    return failures > 0 && !hasAnswered && !this.given.includes(node);
+  private isKnown(node: string): boolean {
+    return this.members.includes(node) || this.spares.includes(node);
   }
 
   private rotated(): string[] {

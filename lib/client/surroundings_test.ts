@@ -72,15 +72,16 @@ Deno.test("the given addresses serve when those of the ring cannot be reached, o
   }
 });
 
-Deno.test("a learned address that has never answered gets only requests for the ring", () => {
+Deno.test("an address that has failed gets only probes, until it answers one", () => {
   const members = ["http://a:1", "http://b:1"];
   const ring = RingView.from(ringAt(members));
   const selection = new NodeSelection([GIVEN], { float: () => 0 });
   selection.setMembers(members);
-  for (const member of members) selection.failed(member, 0);
+  for (const member of members) selection.failed(member, 0, true);
   const laterMs = 3_600_000;
   equal(selection.order("k", ring, "first", laterMs)[0], GIVEN);
-  equal(selection.order("", null, "random", laterMs).at(-1), GIVEN);
+  deepEqual(selection.takeDueProbes(laterMs, 1_000), members);
+  deepEqual(selection.takeDueProbes(laterMs, 1_000), []);
   selection.answered("http://b:1", 1);
   deepEqual(selection.order("k", ring, "first", laterMs), ["http://b:1", GIVEN, "http://a:1"]);
 });

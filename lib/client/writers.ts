@@ -8,8 +8,10 @@
  * Both also make a change safe in a lost range: the writer goes on from its own state, and a state
  * that a disk brings back merges like any other sibling. A read there fails, as a get does.
  */
-import type { DynamoClient, GetOptions, PutOptions, Resolver } from "./client.ts";
+import type { GetOptions, PutOptions, Resolver } from "./client.ts";
 import { COUNTER, type CounterState, totalOf, withAmount } from "./counter.ts";
+import { TIMING, type Timing } from "./deadline.ts";
+import { realHost } from "./host.ts";
 import { encode, type Mergeable, mergeSiblings, StateError } from "./mergeable.ts";
 import {
   elementsOf,
@@ -30,10 +32,13 @@ import {
 export type WriterOptions = Omit<GetOptions, "resolve"> & Pick<PutOptions, "w" | "pw">;
 export type ReadResult<T> = { readonly outcome: "ok"; readonly value: T } | FailedRead;
 type FailedRead = { readonly outcome: "failed"; readonly error: RequestError };
-export type Store = Pick<DynamoClient, "get" | "put">;
+/** What a writer needs of a `DynamoClient`. */
+export interface Store {
+  get(key: string, options?: GetOptions): Promise<GetResult>;
+  put(key: string, value: string, options?: PutOptions): Promise<PutResult>;
+}
 
 const JSON_TYPE = "application/json";
-const ID_BYTES = 12;
 /** How often a change is tried while other writers fill the key between its get and its put. */
 const ATTEMPTS_MAX = 10;
 
@@ -94,9 +99,7 @@ export class CounterWriter {
 }
 
 class Writer<State> {
-  private readonly id = btoa(
-    String.fromCharCode(...crypto.getRandomValues(new Uint8Array(ID_BYTES))),
-  );
+  private readonly id: string;
   private state: State;
   private lastCall: Promise<unknown> = Promise.resolve();
 
@@ -105,6 +108,7 @@ class Writer<State> {
     private readonly client: Store,
     private readonly key: string,
   ) {
+    this.id = ((client as { [TIMING]?: Timing })[TIMING]?.host ?? realHost()).newWriterId();
     this.state = kind.empty;
   }
 

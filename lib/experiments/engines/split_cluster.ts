@@ -3,7 +3,7 @@
  * like the client library to an experiment, so the library's own writers run on either.
  */
 import { bytesOfBase64 } from "../../client/base64.ts";
-import { DynamoClient } from "../../client/client.ts";
+import { clientWithoutRetries } from "../../client/client.ts";
 import type { Store } from "../../client/writers.ts";
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import type { PointContext } from "../experiment.ts";
@@ -39,7 +39,7 @@ export async function splitCluster(
   return {
     clientsOf: async (key) =>
       ownerInEachHalf(nodes.map(({ url }) => url), await primariesOf(cluster, key))
-        .map((url) => new DynamoClient({ nodes: [url], timeoutMs })),
+        .map((url) => clientWithoutRetries({ nodes: [url], timeoutMs })),
     split: () => partition(halvesOf(nodes.map(({ id }) => id))),
     heal: () => partition([]),
     close,

@@ -1,5 +1,5 @@
 /** Sends the operations of a load to this store with the client library, as an application would. */
-import { DynamoClient, type GetResult, type RequestError } from "../../client/client.ts";
+import { clientWithoutRetries, type GetResult, type RequestError } from "../../client/client.ts";
 import type { Fetch } from "../../client/http.ts";
 import { baseOfChange } from "../../client/results.ts";
 import type { RequestOutcome } from "../workload/tally.ts";
@@ -27,7 +27,7 @@ const OK: EndedOperation = { outcome: "ok" };
 
 export function storeSender(options: StoreOptions): SendOperation {
   const { nodes, routing, r, w, timeoutMs, token } = options;
-  const client = new DynamoClient({
+  const client = clientWithoutRetries({
     nodes,
     routing,
     rememberContexts: CONTEXTS_MAX,

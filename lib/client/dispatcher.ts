@@ -1,0 +1,184 @@
+/**
+ * Brings a request to a node that serves it. If one does not, the next is asked. A write is repeated
+ * only if the first attempt certainly did not arrive, because a write that arrives twice would leave two
+ * versions; or if the caller says that this does no harm.
+ */
+import type { CoordinatorChoice } from "../dynamo/types/config.ts";
+import type { FloatSource } from "../random/seeded.ts";
+import type { Deadline, Timing } from "./deadline.ts";
+import type { NodeRequest } from "./http.ts";
+import { isProxyFailure, jsonOf, type Refusal, refusalOf, refused, type Reply } from "./results.ts";
+import { RingView } from "./ring_view.ts";
+import { NodeSelection } from "./routing.ts";
+
+interface DispatcherOptions extends Timing {
+  readonly nodes: readonly string[];
+  readonly random: FloatSource;
+  readonly coordinator: CoordinatorChoice;
+  /** Null: the client does not use the ring. */
+  readonly ringMaxAgeMs: number | null;
+  /** False: each node is asked once, and there are no pauses. */
+  readonly retries: boolean;
+}
+
+interface KeyRequest extends Pick<NodeRequest, "method" | "headers" | "body" | "secret"> {
+  readonly key: string;
+  readonly path: string;
+  readonly mayRepeat: boolean;
+}
+
+export type Asked =
+  & { readonly tried: readonly string[] }
+  & ({ readonly reply: Reply; readonly node: string } | { readonly refusal: Refusal });
+
+/** Further tries after a node has said that it is busy. More would add to an overload. */
+const RETRIES_MAX = 2;
+const BUSY = ["overloaded", "not-ready"];
+/** The first pause is Retry-After plus up to this much, so that clients do not return together. */
+const JITTER_MS = 250;
+/** With less time than this, another try would only turn a clear refusal into a timeout. */
+const TRY_MS_MIN = 100;
+/** A probe runs beside the calls, so it can delay the end of a program by this much. */
+const PROBE_TIMEOUT_MS = 1_000;
+/** Errors that show that the client's ring is out of date. */
+const MOVED = ["wrong-owner", "removed"];
+/** Errors that concern one node, so that another one may succeed. */
+const ERRORS_OF_ONE_NODE = [...BUSY, ...MOVED, "storage-failed"];
+/** Refusals of the request itself, which an earlier copy of it has met too. */
+const ALWAYS_REFUSED = [400, 401, 403, 413, 415];
+const NOT_ASKED = refused("timed-out", "the time was over before a node was asked", true);
+
+export class Dispatcher {
+  private readonly selection: NodeSelection;
+  private ring: RingView | null = null;
+  private ringAskedMs = -Infinity;
+  private ringFetch: Promise<void> | null = null;
+
+  constructor(private readonly options: DispatcherOptions) {
+    this.selection = new NodeSelection(options.nodes, options.random);
+  }
+
+  /** A reply has a status that the request's caller can read: a success, or a get's 404. */
+  async ask({ key, path, mayRepeat, ...request }: KeyRequest, deadline: Deadline): Promise<Asked> {
+    const { host, coordinator, retries, random } = this.options;
+    const { signal } = deadline;
+    if (!signal?.aborted) await this.prepare(deadline);
+    const queue = [...this.selection.order(key, this.ring, coordinator, host.nowMs())];
+    const tried: string[] = [];
+    /** When each node that was busy may be asked again. */
+    const dueMs = new Map<string, number>();
+    let busyAnswers = 0;
+    let mayHaveArrived = false;
+    let refusal = NOT_ASKED;
+    for (let node; (node = queue.shift()) !== undefined;) {
+      // A node that is busy is a better hope than one that may be frozen.
+      if (busyAnswers > 0 && this.selection.isSilent(node)) continue;
+      const pauseMs = (dueMs.get(node) ?? -Infinity) - host.nowMs();
+      if (pauseMs > deadline.leftMs - TRY_MS_MIN) continue;
+      if (pauseMs > 0) await deadline.pause(pauseMs);
+      const { leftMs } = deadline;
+      if (leftMs <= 0) break;
+      // What may be repeated leaves time for another node.
+      const timeoutMs = mayRepeat && queue.length > 0 ? leftMs / 2 : leftMs;
+      tried.push(node);
+      const answer = await this.send(node, { ...request, url: node + path, timeoutMs, signal });
+      if (!("reply" in answer)) {
+        mayHaveArrived ||= !answer.definite;
+        const isAborted = answer.error.code === "aborted";
+        // One node's error is more useful than another node's silence.
+        if (!mayRepeat || isAborted || refusal.error.status === null) refusal = answer;
+        if (isAborted || !(mayRepeat || answer.definite)) break;
+        continue;
+      }
+      const { reply } = answer;
+      if (isServed(request.method, reply)) return { reply, node, tried };
+      refusal = refusalOf(reply);
+      const { code } = refusal.error;
+      mayHaveArrived ||= !refusal.definite ||
+        (host.mayResend === true && !ALWAYS_REFUSED.includes(reply.status));
+      if (MOVED.includes(code)) this.ringAskedMs = -Infinity;
+      if (!(mayRepeat || refusal.definite)) break;
+      if (!mayServeElsewhere(mayRepeat, code) && !isProxyFailure(reply)) break;
+      if (!retries || !BUSY.includes(code)) continue;
+      const untilMs = host.nowMs() + retryAfterMs(reply);
+      if (code === "not-ready") this.selection.postpone(node, untilMs);
+      if (++busyAnswers > RETRIES_MAX) break;
+      dueMs.set(node, untilMs + random.float() * JITTER_MS * busyAnswers);
+      queue.push(node);
+    }
+    return { tried, refusal: { ...refusal, definite: !mayHaveArrived } };
+  }
+
+  /** Sends one request, and tells the selection how it went. */
+  private async send(node: string, request: NodeRequest): Promise<{ reply: Reply } | Refusal> {
+    const { host } = this.options;
+    const startedMs = host.nowMs();
+    this.selection.sent(node);
+    const answer = await host.send(request);
+    const nowMs = host.nowMs();
+    if ("reply" in answer && !isProxyFailure(answer.reply)) {
+      this.selection.answered(node, nowMs - startedMs);
+    } else if ("error" in answer && answer.error.code === "aborted") this.selection.dropped(node);
+    else {
+      this.selection.failed(node, nowMs, !("error" in answer && answer.definite));
+      // The node may have left the cluster, so the ring is fetched again.
+      if (request.url.startsWith(`${node}/kv/`)) this.ringAskedMs = -Infinity;
+    }
+    return answer;
+  }
+
+  /** Probes nodes that have failed, and fetches the ring if it is too old. */
+  private async prepare(deadline: Deadline): Promise<void> {
+    const { host, ringMaxAgeMs } = this.options;
+    for (const node of this.selection.takeDueProbes(host.nowMs(), PROBE_TIMEOUT_MS)) {
+      void this.send(node, { method: "GET", url: `${node}/health`, timeoutMs: PROBE_TIMEOUT_MS });
+    }
+    if (ringMaxAgeMs === null) return;
+    if (host.nowMs() - this.ringAskedMs >= ringMaxAgeMs) {
+      this.ringFetch ??= this.fetchRing().finally(() => this.ringFetch = null);
+    }
+    // An old ring still works, and so does none: any node can serve any key.
+    if (this.ring !== null || this.ringFetch === null) return;
+    await deadline.wait("the ring", this.ringFetch, deadline.leftMs / 2);
+  }
+
+  /** If no node answers, the client keeps the ring that it has. */
+  private async fetchRing(): Promise<void> {
+    const timeoutMs = this.options.timeoutMs / 4;
+    this.ringAskedMs = this.options.host.nowMs();
+    for (const node of this.selection.order("", null, "random", this.ringAskedMs)) {
+      const answer = await this.send(node, { method: "GET", url: `${node}/ring`, timeoutMs });
+      if (!("reply" in answer)) continue;
+      try {
+        this.ring = RingView.from(jsonOf(answer.reply));
+        this.selection.setMembers(this.ring.nodes);
+        return;
+      } catch {
+        // The answer is not a ring: tries the next node.
+      }
+    }
+  }
+}
+
+function isServed(method: string, reply: Reply): boolean {
+  if (reply.status === 200) return true;
+  if (method !== "GET") return false;
+  // A proxy without a route answers 404 too, and knows nothing of the key.
+  return reply.status === 300 || reply.status === 404 &&
+      (reply.headers.get("x-dynamo-context") !== null || refusalOf(reply).error.code === "absent");
+}
+
+/**
+ * Whether another node may serve the request. The node may be on the smaller side of a partition, or
+ * have forwarded the request to a node that died. Then another one can succeed, if the request may be
+ * repeated.
+ */
+function mayServeElsewhere(mayRepeat: boolean, code: string): boolean {
+  return ERRORS_OF_ONE_NODE.includes(code) || (mayRepeat && code === "quorum-not-met");
+}
+
+/** Nodes give seconds, never a date. */
+function retryAfterMs({ headers }: Reply): number {
+  const seconds = Number(headers.get("retry-after"));
+  return seconds > 0 ? seconds * 1_000 : 0;
+}
