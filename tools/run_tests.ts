@@ -28,6 +28,8 @@ const SANITIZERS = ["--sanitize-ops", "--sanitize-resources"];
 /** Lanes of each kind. More than this would gain little: the longest batch decides. */
 const LANES = Math.min(navigator.hardwareConcurrency, 4);
 const EXIT_STOPPED = 130;
+/** How much of a failed batch's errors is repeated at the end. */
+const REASON_LINES = 40;
 
 interface Result {
   readonly batch: Batch;
@@ -84,9 +86,12 @@ async function runLanes(files: readonly string[]): Promise<number> {
   const results = (await Promise.all(lanes.flat())).flat();
   if (isStopped) return EXIT_STOPPED;
   for (const { batch, output } of results.filter(({ failed }) => failed > 0)) {
-    const [, failures = batch.join("\n")] = stripVTControlCharacters(output)
-      .match(/^ FAILURES \n\n([^]*?)\n\n/m) ?? [];
-    console.log(`\nFailed (the reasons are above):\n${failures}`);
+    const lines = stripVTControlCharacters(output).split("\n");
+    const [errors, names] = [lines.indexOf(" ERRORS "), lines.indexOf(" FAILURES ")];
+    const reasons = errors < 0 ? batch : lines.slice(errors + 1, names).slice(0, REASON_LINES);
+    console.log(
+      ["\nFailed:", ...reasons, ...lines.slice(names < 0 ? -REASON_LINES : names)].join("\n"),
+    );
   }
   const total = (count: "passed" | "failed") => results.reduce((sum, each) => sum + each[count], 0);
   console.log(`\n${total("passed")} passed, ${total("failed")} failed`);
