@@ -5,7 +5,6 @@
  * forwards it. So each node is charged its share of the work as a replica, and only a hot key, not a
  * client's choice of address, makes a node stand out.
  */
-import type { Counters } from "../dynamo/counters.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
 
 /** The part of a node's `/status` that the autoscaler reads. */
@@ -17,7 +16,7 @@ export interface NodeReport {
   readonly recovery: { readonly status: string };
   readonly peers: Readonly<Record<NodeId, { readonly up: boolean }>>;
   readonly requests: { readonly offered?: number; readonly asReplica?: number };
-  readonly counters: Pick<Counters, "keysTaken" | "rangesAdvanced" | "hintsDelivered">;
+  readonly counters: Readonly<Record<"keysTaken" | "rangesAdvanced" | "hintsDelivered", number>>;
   readonly hotKey?: string | null | undefined;
 }
 
