@@ -11,7 +11,7 @@ import { CLIENTS } from "../../lib/simulation/faults/faults.ts";
 import type { History, Operation, OperationEnd } from "../../lib/simulation/workload/history.ts";
 import type { NodeProcess } from "../launcher/supervised_node.ts";
 import type { LinkFaults } from "../../nodes/faults/link_faults.ts";
-import { PROBLEM_TYPE_PREFIX } from "../../nodes/http/problems.ts";
+import { PROBLEM_TYPE_PREFIX } from "../../lib/node_api/problem_kinds.ts";
 import { isObject } from "../../nodes/codec/validation.ts";
 
 interface ScenarioRequest {

@@ -3,7 +3,8 @@ import * as z from "zod";
 import { withDeprecatedProperties } from "../../lib/deprecated_names.ts";
 import { SCHEMAS } from "../../lib/node_api/schemas.ts";
 import { isObject } from "../codec/validation.ts";
-import { PROBLEM_CODES, PROBLEM_TYPE_PREFIX } from "../http/problems.ts";
+import { PROBLEM_TYPE_PREFIX } from "../../lib/node_api/problem_kinds.ts";
+import { PROBLEM_CODES } from "../http/problems.ts";
 
 type JsonSchema = z.core.JSONSchema.BaseSchema;
 

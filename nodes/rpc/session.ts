@@ -4,7 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { isPassingStatus } from "../../lib/client/results.ts";
-import { PROBLEM_TYPE_PREFIX } from "../http/problems.ts";
+import { PROBLEM_TYPE_PREFIX } from "../../lib/node_api/problem_kinds.ts";
 import { type Message, MessageReader, piecesOf } from "./attachments.ts";
 import type { HeaderMap } from "./http2/hpack.ts";
 import { Http2Request, isWrongServer } from "./http2/request.ts";
