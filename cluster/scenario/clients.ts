@@ -9,6 +9,7 @@ import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import { Clients, type PlannedOperation } from "../../lib/simulation/workload/clients.ts";
 import { History, type Operation } from "../../lib/simulation/workload/history.ts";
 import { outcomeOf, type RequestSender, type SeenContext } from "./requests.ts";
+import { bytesOf } from "../../lib/simulation/workload/workload_plan.ts";
 
 /** The last context that a client has seen of a key. */
 interface Seen {
@@ -36,6 +37,8 @@ export class ScenarioClients {
   /** Puts that will follow the reads of updates in progress. */
   private putsToCome = 0;
   private over = false;
+  /** What recorded operations have returned, by their `atUs`. */
+  private readonly returned = new Map<number, Seen>();
 
   constructor(private readonly options: ScenarioClientsOptions) {
     const { workload } = options.scenario;
@@ -83,12 +86,12 @@ export class ScenarioClients {
   }
 
   private async carryOut(client: number, planned: PlannedOperation): Promise<void> {
-    const { act, key } = planned;
+    const { act, key, contextOf } = planned;
     this.keys.add(key);
     const isUpdate = act === "update";
     if (!isUpdate && act !== "get") {
       const seen = act === "put-with-context" || act === "delete"
-        ? this.seen[client]?.get(key)
+        ? contextOf === undefined ? this.seen[client]?.get(key) : this.returned.get(contextOf)
         : undefined;
       await this.send(client, planned, act.startsWith("delete") ? "delete" : "put", seen);
       return;
@@ -105,11 +108,12 @@ export class ScenarioClients {
 
   private async send(
     client: number,
-    { act, key, node, options: given }: PlannedOperation,
+    planned: PlannedOperation & { readonly atUs?: number },
     kind: Operation["kind"],
     context: Seen | undefined,
   ): Promise<{ readonly outcome: Operation["outcome"]; readonly seen: SeenContext | null }> {
     const { scenario, sender, nowUs } = this.options;
+    const { act, key, node, options: given, atUs, waitMs } = planned;
     const operation = this.history.begin({
       client,
       act,
@@ -118,6 +122,7 @@ export class ScenarioClients {
       node,
       options: resolveOptions(given, scenario.config),
       startedAt: nowUs(),
+      bytes: bytesOf(planned),
       parents: context?.sources ?? [],
       contextFrom: context?.from ?? 0,
       blind: kind === "delete" && context === undefined,
@@ -130,6 +135,9 @@ export class ScenarioClients {
     const { end, seen } = outcomeOf(operation, answer, this.history);
     this.history.end(operation.id, { endedAt: nowUs(), ...end });
     if (seen !== null) this.seen[client]?.set(key, { ...seen, from: operation.id });
+    if (seen !== null && atUs !== undefined && waitMs !== undefined) {
+      this.returned.set(atUs, { ...seen, from: operation.id });
+    }
     return { outcome: end.outcome, seen };
   }
 

@@ -1,9 +1,6 @@
-/**
- * `dynamo-simulator/simulation`: runs and checks a scenario in one's own tests. Everything that is
- * exported here is a promise to users.
- */
+/** `runScenario` of `dynamo-simulator/simulation`. Its types are a promise to users. */
 import type { Fault } from "./faults/faults.ts";
-import { runScenario as run } from "./run.ts";
+import { type RunResult, runScenario as run } from "./run.ts";
 import { parseScenario, type ScenarioInput } from "./scenario/scenario.ts";
 
 /** The fields of faults that have a default. `operations` is that of `disk-failing`. */
@@ -47,7 +44,10 @@ export interface ScenarioResult {
  * invalid scenario throws an error that names the field, its value and what is allowed.
  */
 export function runScenario(scenario: Scenario): ScenarioResult {
-  const result = run(parseScenario(scenario));
+  return publicResultOf(run(parseScenario(scenario)));
+}
+
+export function publicResultOf(result: RunResult): ScenarioResult {
   const { ok, unproven, excused, virtualMs, traceHash } = result;
   const { byKind: _byKind, ...operations } = result.operations;
   const violations = result.violations.map(({ checker, message }) => ({ checker, message }));

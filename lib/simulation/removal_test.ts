@@ -7,7 +7,7 @@ import notAdmitted from "../../tests/scenarios/removed_node_not_admitted_again.j
 };
 import type { Fault } from "./faults/faults.ts";
 import { Run } from "./run.ts";
-import { hasLostMember } from "./run_driver.ts";
+import { hasLostMember } from "./unfinished.ts";
 import { parseScenario, type Scenario } from "./scenario/scenario.ts";
 
 const BASE = { name: "removal", seed: 5, network: { latency: "1" }, durationMs: 15_000 };

@@ -27,9 +27,10 @@ import {
   wrongTrees,
 } from "./healing.ts";
 import { type SometimesCounts, sometimesOf } from "./report/sometimes.ts";
-import { hasLostMember, RunDriver, unsettled } from "./run_driver.ts";
+import { RunDriver } from "./run_driver.ts";
 import type { Scenario } from "./scenario/scenario.ts";
 import { operationsOf } from "./scenario/script.ts";
+import { hasLostMember, unsettled } from "./unfinished.ts";
 import type { OperationOutcome } from "./workload/history.ts";
 import { worldOf } from "./world/cluster.ts";
 import type { FaultHook } from "./world/fault_hook.ts";

@@ -5,11 +5,8 @@
  * 2. healing: all faults end, and requests in progress may finish;
  * 3. liveness: the owners of every key must become equal within a time limit (see `healing.ts`).
  */
-import type { Replica } from "../dynamo/replica.ts";
 import { resolveOptions } from "../dynamo/requests/request_options.ts";
 import { Ring } from "../dynamo/ring/ring.ts";
-import type { ClusterConfig } from "../dynamo/types/config.ts";
-import type { Life } from "../dynamo/types/life.ts";
 import { isRestless } from "./checkers/checker.ts";
 import { acceptLoss } from "./cluster_view.ts";
 import { US_PER_MS } from "./faults/link_rules.ts";
@@ -27,16 +24,18 @@ import {
 import { RunRecord } from "./run_record.ts";
 import type { Scenario } from "./scenario/scenario.ts";
 import { operationsOf } from "./scenario/script.ts";
+import { hasBacklog, hasLostMember, hasRequests, isBusy, unsettled } from "./unfinished.ts";
 import {
   Clients,
   endOf,
   type Knowledge,
   knowledgeFrom,
+  knowledgeFromRefusal,
   type PlannedOperation,
   sendOperation,
 } from "./workload/clients.ts";
 import { History, type Operation, type OperationStart } from "./workload/history.ts";
-import type { Act } from "./workload/workload_plan.ts";
+import { type Act, bytesOf } from "./workload/workload_plan.ts";
 import type { ClientOutcome } from "./world/tasks.ts";
 import type { World } from "./world/world.ts";
 import type { Driver } from "./world/world.ts";
@@ -57,9 +56,6 @@ const PHASE = 2;
 
 const WAKE_NAMES = ["client", "patience", "phase"];
 
-/** Comparing the lives of all pairs of nodes is skipped in larger clusters. */
-const COMPARED_NODES_MAX = 64;
-
 export class RunDriver implements Driver {
   phase: Phase = "safety";
   history: History;
@@ -78,9 +74,11 @@ export class RunDriver implements Driver {
   private settleUs = 0;
   clients: Clients;
   readonly keys = new Set<string>();
+  /** Is told how each request of a client ends; null: without an answer. A clone has none. */
+  onEnd: ((operation: Operation, outcome: ClientOutcome | null) => void) | null = null;
   private pending = new Map<
     number,
-    { readonly client: number; readonly then: PlannedOperation | null }
+    { readonly planned: PlannedOperation; readonly then: PlannedOperation | null }
   >();
   /** Puts of updates whose reads are in progress. They count towards the workload's operations. */
   private putsToCome = 0;
@@ -139,11 +137,15 @@ export class RunDriver implements Driver {
     const { workload, faults, durationMs, config } = this.scenario;
     this.record.registers.initialRing = Ring.over(world.initialConfig.ring, config.n);
     world.scheduleActs({ faults, operations: operationsOf(this.scenario) });
-    world.wakeAt(durationMs * US_PER_MS, PHASE);
+    this.endSafetyAt(world, Math.round(durationMs * US_PER_MS));
     if (workload.kind === "mix") {
       for (let client = 0; client < workload.clients; client++) this.think(world, client);
     }
     this.endSafetyWhenIdle(world);
+  }
+
+  endSafetyAt(world: World, atUs: number): void {
+    world.wakeAt(atUs, PHASE);
   }
 
   woken(world: World, token: number): void {
@@ -198,7 +200,7 @@ export class RunDriver implements Driver {
     this.keys.add(planned.key);
     const reads = planned.act === "get" || planned.act === "update";
     const known = planned.act === "put-with-context" || planned.act === "delete"
-      ? this.clients.knowledge(client, planned.key)
+      ? this.clients.knowledge(client, planned)
       : undefined;
     const kind = reads ? "get" : planned.act.startsWith("delete") ? "delete" : "put";
     this.send(world, client, planned, kind, known, planned.act === "update" ? planned : null);
@@ -212,7 +214,7 @@ export class RunDriver implements Driver {
     known: Knowledge | undefined,
     then: PlannedOperation | null,
   ): void {
-    const { act, key, node, options, item, removes, merge } = planned;
+    const { act, key, node, options, item, removes, merge, waitMs } = planned;
     const start: OperationStart = {
       client,
       act,
@@ -224,16 +226,17 @@ export class RunDriver implements Driver {
       item,
       removes,
       merge,
+      bytes: bytesOf(planned),
       parents: known?.sources ?? [],
       contextFrom: known?.from ?? 0,
       blind: kind === "delete" && known === undefined,
       healing: client === HEALER,
     };
     const operation = sendOperation(world, this.history, start, options, known);
-    this.pending.set(operation.id, { client, then });
+    this.pending.set(operation.id, { planned, then });
     if (then !== null) this.putsToCome++;
     world.tracer?.started?.(operation, world.now);
-    const patienceMs = operation.options.timeoutMs + this.scenario.workload.graceMs;
+    const patienceMs = waitMs ?? operation.options.timeoutMs + this.scenario.workload.graceMs;
     world.wakeAt(world.now + Math.round(patienceMs * US_PER_MS), operation.id * WAKES + GIVE_UP);
   }
 
@@ -246,16 +249,22 @@ export class RunDriver implements Driver {
     if (pending === undefined) return;
     this.pending.delete(id);
     if (pending.then !== null) this.putsToCome--;
-    const end = endOf(this.history.get(id), outcome, this.history, world.now);
+    const { planned, then } = pending;
+    const end = endOf(this.history.get(id), outcome, this.history, world.now, this.scenario);
     const operation = this.history.end(id, end);
     world.tracer?.ended?.(operation, world.now);
     if (operation.healing) {
       this.readNext(world);
       return;
     }
-    const { client, then } = pending;
-    const knowledge = knowledgeFrom(operation, outcome);
-    if (knowledge !== undefined) this.clients.learn(client, operation.key, knowledge);
+    const { client } = operation;
+    const isRecorded = planned.waitMs !== undefined;
+    const knowledge = knowledgeFrom(operation, outcome) ??
+      (isRecorded
+        ? knowledgeFromRefusal(operation, outcome, this.history, this.record)
+        : undefined);
+    if (knowledge !== undefined) this.clients.learn(operation, knowledge, isRecorded);
+    this.onEnd?.(operation, outcome);
     if (then !== null && operation.outcome === "ok" && this.phase === "safety") {
       this.send(world, client, then, "put", knowledge, null);
       return;
@@ -383,67 +392,4 @@ export class RunDriver implements Driver {
     this.phase = "done";
     this.finishedAt = world.now;
   }
-}
-
-/** Whether a permanently removed machine is still a member. Then its ranges cannot move. */
-export function hasLostMember({ machines }: World): boolean {
-  return machines.some(({ id, isGone }) =>
-    isGone && machines.some(({ replica }) => replica?.membership.isActive(id) === true)
-  );
-}
-
-/** The unfinished membership changes and transfers; empty if everything is complete. */
-export function unsettled(world: World): string[] {
-  const replicas = world.machines.flatMap(({ id, replica }) =>
-    replica?.membership.isActive(id) === true ? [{ id, replica }] : []
-  );
-  const version = replicas[0]?.replica.membership.version;
-  const restless = replicas.flatMap(({ id, replica: { membership, ring, isAtRest, recovery } }) =>
-    recovery.status !== "settled"
-      ? [`${id} is ${recovery.status} and waits for ${recovery.waitingFor.join(", ")}`]
-      : ring.steps.length > 0
-      ? [`${id} has ${ring.steps.length} ranges that must still move`]
-      : membership.version !== version
-      ? [`${id} has another membership than ${replicas[0]?.id}`]
-      : isAtRest
-      ? []
-      : [`${id} has unfinished transfers or orphaned replicas`]
-  );
-  const all = [...restless, ...unknownLives(replicas)];
-  return world.orders.isIdle ? all : ["a membership change is not committed or refused", ...all];
-}
-
-interface RunningNode {
-  readonly id: string;
-  readonly replica: Replica;
-}
-
-/** Nodes whose current life is unknown to others; those could not recognise an older copy of its disk. */
-function unknownLives(replicas: readonly RunningNode[]): string[] {
-  if (replicas.length > COMPARED_NODES_MAX) return [];
-  return replicas.flatMap(({ id, replica: { life } }) =>
-    replicas.filter((other) => other.id !== id)
-      .filter(({ replica }) => !knows(replica.remembers(id), life, replica.config))
-      .map((other) => `${other.id} does not know the current life of ${id}`)
-  );
-}
-
-/** Whether the life is known. Without gossip, nodes do not learn of first starts. */
-function knows(remembered: Life | null, life: Life, { gossipIntervalMs }: ClusterConfig): boolean {
-  if (remembered === null) return gossipIntervalMs === 0;
-  return remembered.bootNumber === life.bootNumber;
-}
-
-/** Whether requests are open. A clock that was set back can delay their timeouts. */
-function hasRequests(world: World): boolean {
-  return world.machines.some(({ replica }) => (replica?.requestsInFlight ?? 0) > 0);
-}
-
-/** Whether a process that was slow has events left to handle, such as the end of a store. */
-function hasBacklog({ waiting }: World): boolean {
-  return waiting.some(({ kind }) => kind === "arrival");
-}
-
-function isBusy(world: World): boolean {
-  return world.machines.some(({ replica }) => (replica?.conversationsOpen ?? 0) > 0);
 }

@@ -122,7 +122,7 @@ export class RunRecord implements Witness {
   /** By write. */
   private readonly commits = new Map<number, Commit>();
   private dots = new DotMap<KnownDot>();
-  private readonly dotOf = new Map<number, Dot>();
+  readonly dotOf = new Map<number, Dot>();
   private readonly holdings = new Map<string, Map<number, Holding>>();
 
   /** `nodes`: their ids, by index. */

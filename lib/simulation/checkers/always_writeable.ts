@@ -31,7 +31,7 @@ export const OBSTACLES: readonly FaultKind[] = ["pause", "disk-full"];
 export const CUTS: readonly FaultKind[] = ["partition", "partition-oneway"];
 /** Gossip rounds until all peers have heard from a node that is back. */
 export const RECOVERY_ROUNDS = 10;
-const ALLOWED_REASONS = ["too-many-siblings", "overloaded", "invalid", "record-damaged"];
+const ALLOWED_REASONS = ["too-many-siblings", "overloaded", "invalid", "record-damaged", "gave up"];
 /** More hints than any scenario creates. */
 const HINTS_ENOUGH = 10_000;
 

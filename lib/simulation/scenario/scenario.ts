@@ -206,7 +206,7 @@ function requireUniqueIds(
 }
 
 /** Background work and fallbacks are off unless a scenario asks for them. */
-const BACKGROUND_OFF = {
+export const BACKGROUND_OFF = {
   sloppy: false,
   hintedHandoff: false,
   gossipIntervalMs: 0,

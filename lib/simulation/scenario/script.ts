@@ -5,6 +5,10 @@ import type { Scenario } from "./scenario.ts";
 
 /** The scenario with the operations of its run as a script. */
 export function withScript(scenario: Scenario, operations: readonly Operation[]): Scenario {
+  // The history does not have all that such operations say.
+  const saysMore = (each: ScriptedOperation) =>
+    (each.waitMs ?? each.value ?? each.valueBase64) !== undefined;
+  if (operationsOf(scenario).some(saysMore)) return scenario;
   const { clients, valueBytes, graceMs } = scenario.workload;
   const script = operations
     // The get of an update makes its put follow.

@@ -4,9 +4,11 @@
  * without the one that it removes.
  */
 import type { Siblings } from "../../dynamo/versions/versions.ts";
+import { textIn } from "../../text/bytes.ts";
+import { plural, shorten } from "../../text/format.ts";
 import { labelOf } from "../checkers/checker.ts";
 import { describeValue } from "../report/describe.ts";
-import type { History, Operation } from "../workload/history.ts";
+import { givenBytes, type History, type Operation } from "../workload/history.ts";
 import type { CartRule } from "../workload/workload_plan.ts";
 
 /** For writes that the scenario gives no item. */
@@ -18,6 +20,7 @@ const GROCERIES: readonly string[] =
 /** A value with more items shows only its latest ones, which tell it from its siblings. */
 const ITEMS_MAX = 5;
 const LATEST_ITEMS = 2;
+const GIVEN_LENGTH_MAX = 80;
 
 interface Item {
   readonly text: string;
@@ -38,8 +41,10 @@ export class Things {
 
   constructor(private readonly history: History) {
     const spare = spareItems(new Set(history.operations.map(({ item }) => item)));
-    for (const { id, kind, item, removes } of history.operations) {
+    for (const operation of history.operations) {
+      const { id, kind, removes } = operation;
       if (kind !== "put") continue;
+      const item = operation.item ?? givenText(operation);
       const onlyRemoves = item === undefined && removes !== undefined;
       const own = onlyRemoves ? [] : [{ text: item ?? spare.next().value, write: id }];
       for (const each of own) this.added.set(id, each);
@@ -109,6 +114,14 @@ export class Things {
     const written = this.writtenBy(operation.id);
     return labelOf(operation) + (written === null ? "" : ` (${quotedValues([written])})`);
   }
+}
+
+/** The value that a script gave the put, for people. */
+function givenText(put: Operation): string | undefined {
+  const bytes = givenBytes(put);
+  if (bytes === null) return undefined;
+  const text = textIn(Uint8Array.from(bytes, (each) => each.charCodeAt(0)));
+  return text === null ? plural(bytes.length, "byte") : shorten(text, GIVEN_LENGTH_MAX);
 }
 
 /** A cart with each of the items once. `sources` are the carts that they come from. */

@@ -4,7 +4,8 @@
  */
 import type { ClientRequest, RequestOptions } from "../../dynamo/types/client_messages.ts";
 import { pick } from "../../dynamo/types/random.ts";
-import type { CausalContext } from "../../dynamo/versions/versions.ts";
+import type { Dot } from "../../dynamo/versions/clock.ts";
+import { type CausalContext, hasSeen } from "../../dynamo/versions/versions.ts";
 import { type Distribution, parseDistribution } from "../../random/latency.ts";
 import { type LoadCurve, parseCurve } from "../../random/load_curve.ts";
 import { SeededRandom } from "../../random/seeded.ts";
@@ -13,7 +14,7 @@ import type { Scenario } from "../scenario/scenario.ts";
 import type { ClientOutcome } from "../world/tasks.ts";
 import type { World } from "../world/world.ts";
 import type { History, Operation, OperationEnd, OperationStart } from "./history.ts";
-import { type Act, ACTS, type CartRule } from "./workload_plan.ts";
+import { type Act, ACTS, type ScriptedOperation } from "./workload_plan.ts";
 
 /** What a client knows about a key from its last operation. */
 export interface Knowledge {
@@ -26,15 +27,7 @@ export interface Knowledge {
 }
 
 /** The next operation of a client. */
-export interface PlannedOperation {
-  readonly act: Act;
-  readonly key: string;
-  readonly node: string;
-  readonly options: RequestOptions;
-  readonly item?: string;
-  readonly removes?: string;
-  readonly merge?: CartRule;
-}
+export type PlannedOperation = Omit<ScriptedOperation, "atUs" | "client">;
 
 interface Client {
   readonly index: number;
@@ -45,6 +38,8 @@ interface Client {
 
 export class Clients {
   private clients: Client[] = [];
+  /** What recorded operations have returned, by their start. Any client may send it on. */
+  private returned = new Map<number, Knowledge & { readonly key: string }>();
   private readonly think: Distribution;
   private readonly varying: { readonly curve: LoadCurve; readonly spanUs: number } | undefined;
 
@@ -69,6 +64,7 @@ export class Clients {
       random: client.random.clone(),
       knows: new Map(client.knows),
     }));
+    copy.returned = new Map(this.returned);
     return copy;
   }
 
@@ -102,16 +98,22 @@ export class Clients {
     return Math.max(0, Math.round(endUs - nowUs));
   }
 
-  knowledge(index: number, key: string): Knowledge | undefined {
-    return this.client(index).knows.get(key);
+  knowledge(
+    index: number,
+    { key, contextOf }: Pick<PlannedOperation, "key" | "contextOf">,
+  ): Knowledge | undefined {
+    if (contextOf === undefined) return this.client(index).knows.get(key);
+    const known = this.returned.get(contextOf);
+    return known?.key === key ? known : undefined;
   }
 
   get allKnowledge(): readonly ReadonlyMap<string, Knowledge>[] {
     return this.clients.map(({ knows }) => knows);
   }
 
-  learn(index: number, key: string, knowledge: Knowledge): void {
-    this.client(index).knows.set(key, knowledge);
+  learn({ client, key, startedAt }: Operation, knowledge: Knowledge, isRecorded: boolean): void {
+    if (isRecorded) this.returned.set(startedAt, { ...knowledge, key });
+    else this.client(client).knows.set(key, knowledge);
   }
 
   private client(index: number): Client {
@@ -163,9 +165,14 @@ export function endOf(
   outcome: ClientOutcome | null,
   history: History,
   now: number,
+  { workload }: Scenario,
 ): OperationEnd {
   const unsure = operation.kind === "get" ? "failed" : "indeterminate";
-  if (outcome === null) return { endedAt: now, outcome: unsure, reason: "no answer" };
+  if (outcome === null) {
+    const dueMs = operation.options.timeoutMs + workload.graceMs;
+    const isEarly = now - operation.startedAt < Math.round(dueMs * US_PER_MS);
+    return { endedAt: now, outcome: unsure, reason: isEarly ? "gave up" : "no answer" };
+  }
   if (outcome.kind === "refused") return { endedAt: now, outcome: "failed", reason: "refused" };
   if (outcome.kind === "reset") return { endedAt: now, outcome: unsure, reason: "reset" };
   const { reply } = outcome;
@@ -208,4 +215,20 @@ export function knowledgeFrom(
   if (reply.status !== "read" || reply.context === null) return undefined;
   const { context, answerers: [fastest] } = reply;
   return { context, sources: operation.returned, from: operation.id, fastest };
+}
+
+/** The context that comes with `too-many-siblings`. Only the dots tell which writes it covers. */
+export function knowledgeFromRefusal(
+  { id, key }: Operation,
+  outcome: ClientOutcome | null,
+  history: History,
+  { dotOf }: { readonly dotOf: ReadonlyMap<number, Dot> },
+): Knowledge | undefined {
+  if (outcome?.kind !== "reply" || outcome.reply.status !== "error") return undefined;
+  const { context } = outcome.reply.error;
+  if (context === undefined) return undefined;
+  const sources = [...dotOf]
+    .filter(([write, dot]) => history.get(write).key === key && hasSeen(context, dot))
+    .map(([write]) => write);
+  return { context, sources, from: id, fastest: undefined };
 }

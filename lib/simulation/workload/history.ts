@@ -9,6 +9,7 @@
  * that the client had read with its context. The clocks of the store are never used for that.
  */
 import type { RequestOptions } from "../../dynamo/types/client_messages.ts";
+import { VALUE_BYTES_MAX } from "../../dynamo/types/config.ts";
 import type { Act, CartRule } from "./workload_plan.ts";
 
 export type OperationOutcome = "pending" | "ok" | "failed" | "indeterminate";
@@ -57,23 +58,28 @@ export interface Operation {
   readonly reason: string | null;
 }
 
-export type OperationStart = Pick<
-  Operation,
-  | "client"
-  | "act"
-  | "kind"
-  | "key"
-  | "node"
-  | "options"
-  | "startedAt"
-  | "item"
-  | "removes"
-  | "merge"
-  | "parents"
-  | "contextFrom"
-  | "blind"
-  | "healing"
->;
+export type OperationStart =
+  & Pick<
+    Operation,
+    | "client"
+    | "act"
+    | "kind"
+    | "key"
+    | "node"
+    | "options"
+    | "startedAt"
+    | "item"
+    | "removes"
+    | "merge"
+    | "parents"
+    | "contextFrom"
+    | "blind"
+    | "healing"
+  >
+  & {
+    /** What a script gives a put to write, with one character for each byte. */
+    readonly bytes?: string | undefined;
+  };
 
 export type OperationEnd =
   & Pick<Operation, "endedAt" | "outcome">
@@ -113,7 +119,7 @@ export class History {
 
   begin(start: OperationStart): Operation {
     const id = this.operations.length + 1;
-    const value = start.kind === "put" ? valueOf(id, this.valueBytes) : null;
+    const value = start.kind === "put" ? valueOf(id, this.valueBytes, start.bytes) : null;
     if (value !== null) this.writers.set(value, id);
     const operation = operationOf(id, start, value, PENDING);
     this.operations.push(operation);
@@ -173,7 +179,14 @@ function operationOf(
   };
 }
 
-/** A unique value of the given number of bytes, in base64. */
-function valueOf(id: number, bytes: number): string {
-  return btoa(`w${id}`.padEnd(bytes, "."));
+/** A unique value in base64: `w53`, and then a space and the given bytes, or dots up to `length`. */
+function valueOf(id: number, length: number, given: string | undefined): string {
+  if (given === undefined) return btoa(`w${id}`.padEnd(length, "."));
+  return btoa(`w${id} ${given}`.slice(0, VALUE_BYTES_MAX));
+}
+
+/** The bytes that a script gave the put, with one character for each; null if it gave none. */
+export function givenBytes({ id, value }: Operation): string | null {
+  const [stored, tag] = [atob(value ?? ""), `w${id} `];
+  return stored.startsWith(tag) ? stored.slice(tag.length) : null;
 }

@@ -3,9 +3,10 @@
  * scenarios).
  */
 import type { RequestOptions } from "../../dynamo/types/client_messages.ts";
-import type { ClusterConfig } from "../../dynamo/types/config.ts";
+import { type ClusterConfig, KEY_BYTES_MAX } from "../../dynamo/types/config.ts";
 import { parseDistribution } from "../../random/latency.ts";
 import { parseCurve } from "../../random/load_curve.ts";
+import { charactersOf } from "../../text/bytes.ts";
 import { DURATION_MS_MAX } from "../faults/faults.ts";
 import type { Fields } from "../scenario/fields.ts";
 
@@ -80,6 +81,21 @@ export interface ScriptedOperation {
   readonly removes?: string;
   /** How the client of a get combines the siblings. It is only shown too. */
   readonly merge?: CartRule;
+  /** What a write stores, as text or else as bytes. Without both it stores `valueBytes` bytes. */
+  readonly value?: string;
+  readonly valueBase64?: string;
+  /** Marks an operation that was recorded from a program: its client gives up after this time. */
+  readonly waitMs?: number;
+  /** The `atUs` of the recorded operation whose context is sent, in place of the client's last. */
+  readonly contextOf?: number;
+}
+
+/** The value that the operation gives, with one character for each byte. */
+export function bytesOf(
+  { value, valueBase64 }: Pick<ScriptedOperation, "value" | "valueBase64">,
+): string | undefined {
+  if (valueBase64 !== undefined) return atob(valueBase64);
+  return value === undefined ? undefined : charactersOf(new TextEncoder().encode(value));
 }
 
 /** Keep the cart that was written last, keep every item, or merge as an observed-remove set. */
@@ -103,6 +119,8 @@ const OPTIONS_MAX = 64;
 
 export const ACTS_WITH_VALUE: readonly Act[] = ["put", "put-with-context", "update"];
 const ITEM = /^(?=.*\S)\P{Cc}{1,40}$/u;
+const KEY = new RegExp(`^.{1,${KEY_BYTES_MAX}}$`, "s");
+const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 const ITEM_DESCRIPTION = "a text of 1 to 40 characters in one line, such as 'milk'";
 
 const DEFAULT_ACTS: Readonly<Record<Act, number>> = {
@@ -195,7 +213,7 @@ function readActs(fields: Fields): Record<Act, number> {
   return weights;
 }
 
-function readScripted(
+export function readScripted(
   fields: Fields,
   nodes: readonly string[],
   config: ClusterConfig,
@@ -205,12 +223,13 @@ function readScripted(
     atUs: fields.integer("atUs", 0, DURATION_MS_MAX * 1_000),
     client: fields.integer("client", 0, clients - 1),
     act: fields.oneOf("act", ACTS),
-    key: fields.text("key", /^.{1,256}$/s, "a text of 1 to 256 characters"),
+    key: fields.text("key", KEY, `a text of 1 to ${KEY_BYTES_MAX} characters`),
     node: fields.oneOf("node", nodes),
     options: readOptions(fields.object("options"), config),
     ...(fields.has("item") ? { item: fields.text("item", ITEM, ITEM_DESCRIPTION) } : {}),
     ...(fields.has("removes") ? { removes: fields.text("removes", ITEM, ITEM_DESCRIPTION) } : {}),
     ...(fields.has("merge") ? { merge: fields.oneOf("merge", CART_RULES) } : {}),
+    ...readRecorded(fields),
   };
   if (operation.removes !== undefined && operation.act !== "update") {
     fields.fail("removes", "left out, as only an update removes an item");
@@ -218,11 +237,28 @@ function readScripted(
   if (operation.merge !== undefined && operation.act !== "get") {
     fields.fail("merge", "left out, as only a get has a rule for its siblings");
   }
-  if (operation.item !== undefined && !ACTS_WITH_VALUE.includes(operation.act)) {
-    fields.fail("item", `left out, as only ${ACTS_WITH_VALUE.join(", ")} write a value`);
+  for (const name of ["item", "value", "valueBase64"] as const) {
+    if (operation[name] !== undefined && !ACTS_WITH_VALUE.includes(operation.act)) {
+      fields.fail(name, `left out, as only ${ACTS_WITH_VALUE.join(", ")} write a value`);
+    }
   }
   fields.refuseOthers();
   return operation;
+}
+
+function readRecorded(
+  fields: Fields,
+): Pick<ScriptedOperation, "value" | "valueBase64" | "waitMs" | "contextOf"> {
+  const has = (name: string) => fields.has(name);
+  const base64 = has("valueBase64") ? fields.text("valueBase64", BASE64, "base64") : undefined;
+  if (base64 !== undefined && base64.length % 4 !== 0) fields.fail("valueBase64", "padded base64");
+  if (base64 !== undefined && has("value")) fields.fail("value", "left out beside valueBase64");
+  return {
+    ...has("value") && { value: fields.text("value", /^/, "a text") },
+    ...base64 !== undefined && { valueBase64: base64 },
+    ...has("waitMs") && { waitMs: fields.number("waitMs", 0, DURATION_MS_MAX) },
+    ...has("contextOf") && { contextOf: fields.integer("contextOf", 0, DURATION_MS_MAX * 1_000) },
+  };
 }
 
 /** The options of a request. The core checks them too, but an error from here names the field. */

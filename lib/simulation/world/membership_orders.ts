@@ -264,7 +264,7 @@ export function isKnownAsRemoved(world: World, id: NodeId): boolean {
 }
 
 /** By the newest entry that any running node has: the others may not know that it has joined again. */
-function latestStatus({ machines }: World, id: NodeId): MemberStatus | null {
+export function latestStatus({ machines }: World, id: NodeId): MemberStatus | null {
   let latest: MemberEntry | null = null;
   let memberStatus: MemberStatus | null = null;
   for (const { replica } of machines) {

@@ -311,19 +311,26 @@ export class Simulation implements World {
    * in the scenario from the beginning or added later.
    */
   scheduleActs({ faults = [], operations = [] }: Acts, after = -1): void {
-    const add = (at: number, order: number, task: Task) => {
+    for (const [i, fault] of faults.entries()) this.scheduleFault(fault, i, after);
+    for (const [index, { atUs }] of operations.entries()) {
+      if (atUs > after) this.scheduleRequest(atUs, index);
+    }
+  }
+
+  /** `index`: its place among the scenario's faults. */
+  scheduleFault(fault: Fault, index: number, after = -1): void {
+    const add = (ms: number, order: number, task: Task) => {
+      const at = Math.round(ms * 1_000);
       if (at > after) this.queue.pushEarly(at, order, task);
     };
-    const us = (ms: number) => Math.round(ms * 1_000);
-    for (const [i, fault] of faults.entries()) {
-      if (fault.kind === "restore") {
-        add(us(fault.atMs - fault.agoMs), 2 * i, { kind: "backup", fault });
-      }
-      add(us(fault.atMs), 2 * i + 1, { kind: "fault", fault });
+    if (fault.kind === "restore") {
+      add(fault.atMs - fault.agoMs, 2 * index, { kind: "backup", fault });
     }
-    for (const [index, { atUs }] of operations.entries()) {
-      add(atUs, 2 * FAULTS_MAX + index, { kind: "request", index });
-    }
+    add(fault.atMs, 2 * index + 1, { kind: "fault", fault });
+  }
+
+  scheduleRequest(atUs: number, index: number): void {
+    this.queue.pushEarly(atUs, 2 * FAULTS_MAX + index, { kind: "request", index });
   }
 
   /** Drops every act that has not begun. */
@@ -333,7 +340,8 @@ export class Simulation implements World {
 
   /** Begins the fault now. A fault with a duration ends by itself. */
   inject(fault: Fault): void {
-    this.hash.fault(this.now, JSON.stringify(fault));
+    // Without the duration: a program decides only later when its fault ends.
+    this.hash.fault(this.now, JSON.stringify({ ...fault, forMs: undefined, downMs: undefined }));
     this.faults.begin(this, fault);
   }
 

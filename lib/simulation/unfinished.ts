@@ -1,0 +1,71 @@
+/** The work that a simulated cluster still has to do. A run ends only when there is none. */
+import type { Replica } from "../dynamo/replica.ts";
+import type { ClusterConfig } from "../dynamo/types/config.ts";
+import type { Life } from "../dynamo/types/life.ts";
+import type { World } from "./world/world.ts";
+
+/** Comparing the lives of all pairs of nodes is skipped in larger clusters. */
+const COMPARED_NODES_MAX = 64;
+
+/** Whether a permanently removed machine is still a member. Then its ranges cannot move. */
+export function hasLostMember({ machines }: World): boolean {
+  return machines.some(({ id, isGone }) =>
+    isGone && machines.some(({ replica }) => replica?.membership.isActive(id) === true)
+  );
+}
+
+/** The unfinished membership changes and transfers; empty if everything is complete. */
+export function unsettled(world: World): string[] {
+  const replicas = world.machines.flatMap(({ id, replica }) =>
+    replica?.membership.isActive(id) === true ? [{ id, replica }] : []
+  );
+  const version = replicas[0]?.replica.membership.version;
+  const restless = replicas.flatMap(({ id, replica: { membership, ring, isAtRest, recovery } }) =>
+    recovery.status !== "settled"
+      ? [`${id} is ${recovery.status} and waits for ${recovery.waitingFor.join(", ")}`]
+      : ring.steps.length > 0
+      ? [`${id} has ${ring.steps.length} ranges that must still move`]
+      : membership.version !== version
+      ? [`${id} has another membership than ${replicas[0]?.id}`]
+      : isAtRest
+      ? []
+      : [`${id} has unfinished transfers or orphaned replicas`]
+  );
+  const all = [...restless, ...unknownLives(replicas)];
+  return world.orders.isIdle ? all : ["a membership change is not committed or refused", ...all];
+}
+
+interface RunningNode {
+  readonly id: string;
+  readonly replica: Replica;
+}
+
+/** Nodes whose current life is unknown to others; those could not recognise an older copy of its disk. */
+function unknownLives(replicas: readonly RunningNode[]): string[] {
+  if (replicas.length > COMPARED_NODES_MAX) return [];
+  return replicas.flatMap(({ id, replica: { life } }) =>
+    replicas.filter((other) => other.id !== id)
+      .filter(({ replica }) => !knows(replica.remembers(id), life, replica.config))
+      .map((other) => `${other.id} does not know the current life of ${id}`)
+  );
+}
+
+/** Whether the life is known. Without gossip, nodes do not learn of first starts. */
+function knows(remembered: Life | null, life: Life, { gossipIntervalMs }: ClusterConfig): boolean {
+  if (remembered === null) return gossipIntervalMs === 0;
+  return remembered.bootNumber === life.bootNumber;
+}
+
+/** Whether requests are open. A clock that was set back can delay their timeouts. */
+export function hasRequests(world: World): boolean {
+  return world.machines.some(({ replica }) => (replica?.requestsInFlight ?? 0) > 0);
+}
+
+/** Whether a process that was slow has events left to handle, such as the end of a store. */
+export function hasBacklog({ waiting }: World): boolean {
+  return waiting.some(({ kind }) => kind === "arrival");
+}
+
+export function isBusy(world: World): boolean {
+  return world.machines.some(({ replica }) => (replica?.conversationsOpen ?? 0) > 0);
+}
