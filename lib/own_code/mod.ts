@@ -4,3 +4,8 @@
  */
 export { runScenario } from "../simulation/mod.ts";
 export type { Scenario, ScenarioResult } from "../simulation/mod.ts";
+export type { Cluster, NodeStatus } from "./cluster.ts";
+export { fuzz } from "./fuzz.ts";
+export type { FuzzError, FuzzOptions, FuzzResult } from "./fuzz.ts";
+export { simulate } from "./simulate.ts";
+export type { HistoryEntry, SimulateOptions, SimulateResult } from "./simulate.ts";

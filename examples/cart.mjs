@@ -1,0 +1,50 @@
+// A cart service under faults: `fuzz` finds what its wrong merge loses, and passes its right one.
+// Run it with `node cart.mjs`, or with `node cart.mjs 1000` for 1,000 seeds.
+import assert from "node:assert/strict";
+import { fuzz } from "dynamo-simulator/simulation";
+
+// The application. It knows only a DynamoClient, so it runs on real nodes too.
+const longest = (carts) => carts.reduce((a, b) => b.length > a.length ? b : a);
+const union = (carts) => [...new Set(carts.flat())];
+
+function cartService(client, merge) {
+  const resolve = (siblings) => ({ json: merge(siblings.map((each) => each.json())) });
+  return {
+    async add(item) {
+      const change = (cart) => ({ json: [...cart?.json() ?? [], item] });
+      const { outcome } = await client.update("cart", change, { resolve });
+      return outcome === "ok";
+    },
+    async items() {
+      const read = await client.get("cart", { resolve });
+      if (read.outcome !== "ok") throw new Error(read.error.message);
+      return read.found ? read.json() : [];
+    },
+  };
+}
+
+// The test: whatever breaks, an item that was added is in the cart.
+const shopWith = (merge) => async (cluster) => {
+  const phone = cartService(cluster.client({ nodes: ["n1"] }), merge);
+  const laptop = cartService(cluster.client({ nodes: ["n4"] }), merge);
+  const added = [];
+  for (
+    const [device, item] of [[phone, "milk"], [laptop, "eggs"], [phone, "tea"], [laptop, "jam"]]
+  ) {
+    if (await device.add(item)) added.push(item);
+  }
+  await cluster.settle();
+  const items = await phone.items();
+  for (const item of added) assert.ok(items.includes(item), `${item} is missing from [${items}]`);
+};
+
+const seeds = Number(process.argv[2] ?? 100);
+
+const failure = await fuzz({ seeds }, shopWith(longest)).then(() => null, (error) => error);
+assert.match(failure?.message ?? "the wrong merge has passed", /is missing/);
+console.log(`Keeping the longest cart: ${failure.message}`);
+
+const { faults, unproven } = await fuzz({ seeds }, shopWith(union));
+console.log(
+  `The union passes ${seeds} seeds with ${faults} faults; ${unproven} had no acknowledged write.`,
+);

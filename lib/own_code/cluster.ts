@@ -1,0 +1,199 @@
+/** The cluster that `simulate` and `fuzz` give to a user's function. */
+import { clientOn, type ClientOptions, type DynamoClient } from "../client/client.ts";
+import { type Counters, newCounters } from "../dynamo/counters.ts";
+import { SeededRandom } from "../random/seeded.ts";
+import { DURATION_MS_MAX, type Fault } from "../simulation/faults/faults.ts";
+import { divergentKeys, hintsHeld } from "../simulation/healing.ts";
+import { hasRequests, unsettled } from "../simulation/unfinished.ts";
+import type { Machine } from "../simulation/world/machine.ts";
+import { latestStatus } from "../simulation/world/membership_orders.ts";
+import { isMoving, type Task } from "../simulation/world/tasks.ts";
+import { formatSpan } from "../text/format.ts";
+import type { LiveRun } from "./live_run.ts";
+import { Exchanged, SimulatedHost } from "./simulated_host.ts";
+
+/** A cluster in virtual time. Its nodes are named by their ids: `n1`, `n2`, … */
+export interface Cluster {
+  /** The members, without those that leave. */
+  readonly nodes: string[];
+  /** The virtual time since the start. */
+  readonly nowMs: number;
+  /** A client whose `nodes` are ids. Default: all present members. */
+  client(options?: Partial<Omit<ClientOptions, "fetch" | "ca">>): DynamoClient;
+  /**
+   * Drops all messages between the groups, in place of an earlier partition. The nodes that are not
+   * named form one more group. Clients reach every group.
+   */
+  partition(...groups: readonly (readonly string[])[]): void;
+  /** Ends all faults but your own crashes. `fuzz` draws no more. */
+  heal(): void;
+  /** Ends the node's process until `restart` or `settle`. Its disk stays. */
+  crash(id: string): void;
+  /** Starts the node again, after a crash or in place of one. */
+  restart(id: string): void;
+  /** Adds a node, and resolves with its id when it is a member. Its data moves in the background. */
+  join(): Promise<string>;
+  /** Resolves when the node has begun to hand its data over. It is switched off after that. */
+  leave(id: string): Promise<void>;
+  /** Ends all faults, and resolves when all nodes are up, no data moves and all replicas are equal. */
+  settle(): Promise<void>;
+  sleep(ms: number): Promise<void>;
+  /** Like `Math.random`, but from the seed. */
+  random(): number;
+  /** The N nodes that own the key, in the order of its preference list. */
+  owners(key: string): string[];
+  status(id: string): NodeStatus;
+}
+
+export interface NodeStatus {
+  readonly up: boolean;
+  readonly ready: boolean;
+  /** The records on its disk, with tombstones and hints. */
+  readonly keys: number;
+  /** The hints that it holds, by their target. */
+  readonly hints: Readonly<Record<string, number>>;
+  readonly requestsInFlight: number;
+  /** As in a real node's `/status`. They begin at 0 with each start. */
+  readonly counters: Readonly<Counters>;
+}
+
+/** The pause between two looks at the cluster grows from the first to the second. */
+const LOOK_MS = [5, 500] as const;
+
+/** `stopDrawing` is called when the program ends all faults. */
+export function clusterOf(live: LiveRun, stopDrawing: () => void): Cluster {
+  const { world, scenario, scenario: { spares, convergeWithinMs } } = live;
+  const root = SeededRandom.from(scenario.seed).child("program");
+  const random = root.child("random");
+  const exchanged = new Exchanged();
+  const [crashes, partitions] = [new Set<Fault>(), new Set<Fault>()];
+  let clients = 0;
+
+  const existing = () => world.machines.filter(({ boot }) => boot > 0);
+  const machineOf = (id: string): Machine => {
+    const machine = existing().find((each) => each.id === id);
+    if (machine !== undefined) return machine;
+    const known = existing().map((each) => each.id).join(", ");
+    throw new RangeError(`There is no node ${JSON.stringify(id)}: the nodes are ${known}`);
+  };
+  const sleep = (ms: number): Promise<void> => {
+    if (typeof ms === "number" && ms >= 0) return new Promise((wake) => live.after(ms, wake));
+    throw new RangeError(`sleep needs a number of milliseconds from 0: it got ${String(ms)}`);
+  };
+  /** Waits until nothing is in the way. */
+  const until = async (what: string, obstacle: () => string | undefined): Promise<void> => {
+    const endMs = cluster.nowMs + convergeWithinMs;
+    for (let pauseMs: number = LOOK_MS[0];; pauseMs = Math.min(LOOK_MS[1], 1.5 * pauseMs)) {
+      const found = obstacle();
+      if (found === undefined) return;
+      if (cluster.nowMs > endMs) {
+        throw new Error(`${what} has not ended after ${formatSpan(convergeWithinMs)}: ${found}`);
+      }
+      await sleep(pauseMs);
+    }
+  };
+
+  const cluster: Cluster = {
+    get nodes() {
+      return membersOf(live);
+    },
+    get nowMs() {
+      return world.now / 1_000;
+    },
+    client({ nodes = cluster.nodes, ...options } = {}) {
+      if (!Array.isArray(nodes)) throw new TypeError('nodes must be a list of ids, such as ["n1"]');
+      nodes.forEach(machineOf);
+      const own = root.child(`client ${clients++}`);
+      const host = new SimulatedHost(live, exchanged, own.child("writers"));
+      return clientOn(host, { random: own, ...options, nodes });
+    },
+    partition(...given) {
+      const named = given.flat();
+      named.forEach(machineOf);
+      const rest = existing().map(({ id }) => id).filter((id) => !named.includes(id));
+      const groups = [...given, rest].filter((group) => group.length > 0);
+      if (!given.every(Array.isArray) || groups.length < 2 || new Set(named).size < named.length) {
+        throw new RangeError(
+          "partition needs lists of ids that split the nodes, with no node in two of them, as in " +
+            `partition(["n1"], ["n2", "n3"]): it got ${JSON.stringify(given)}`,
+        );
+      }
+      live.end((fault) => partitions.has(fault));
+      partitions.add(
+        live.begin({ kind: "partition", groups, how: "drop", forMs: DURATION_MS_MAX }),
+      );
+    },
+    heal() {
+      stopDrawing();
+      live.end((fault) => !crashes.has(fault));
+    },
+    crash(id) {
+      crashes.add(live.begin({ kind: "crash", node: machineOf(id).id, downMs: DURATION_MS_MAX }));
+    },
+    restart(id) {
+      if (machineOf(id).isGone) throw new Error(`Cannot restart ${id}: it has left the cluster`);
+      const ended = live.end((fault) => "downMs" in fault && "node" in fault && fault.node === id);
+      if (ended === 0) live.begin({ kind: "restart", node: id });
+    },
+    async join() {
+      const id = spares.find(({ id }) => world.machine(world.indexOf(id)).boot === 0)?.id;
+      if (id === undefined) {
+        throw new Error(`All ${spares.length} spare nodes have joined: list more in \`spares\``);
+      }
+      live.begin({ kind: "join", node: id });
+      await until("join()", () => world.orders.isJoining(id) ? "no member answers" : undefined);
+      if (!cluster.nodes.includes(id)) throw new Error(`No member has let ${id} join`);
+      return id;
+    },
+    async leave(id) {
+      live.begin({ kind: "leave", node: machineOf(id).id, ends: true });
+      const isOpen = () => cluster.nodes.includes(id) && !world.orders.isIdle;
+      await until("leave()", () => isOpen() ? "no member answers" : undefined);
+      if (cluster.nodes.includes(id)) throw new Error(`No other member has let ${id} leave`);
+    },
+    settle() {
+      stopDrawing();
+      live.end(() => true);
+      const underWay = new Set(world.waiting.filter(isMoving));
+      return until("settle()", () => whyUnsettled(live, underWay));
+    },
+    sleep,
+    random: () => random.float(),
+    owners: (key) => [...world.ring.primariesOfKey(key)],
+    status(id) {
+      const { replica, disk } = machineOf(id);
+      const { hints = {}, requestsInFlight = 0, counters = newCounters() } = replica?.stats() ?? {};
+      const [up, ready] = [replica !== null, replica?.isReady ?? false];
+      return { up, ready, keys: disk.size, hints, requestsInFlight, counters: { ...counters } };
+    },
+  };
+  return cluster;
+}
+
+/** While no node runs, every machine that has run counts. */
+export function membersOf({ world }: LiveRun): string[] {
+  const isAnyUp = world.machines.some(({ isUp }) => isUp);
+  return world.machines.filter(({ id, boot, isGone }) =>
+    boot > 0 && (isAnyUp ? latestStatus(world, id) === "member" : !isGone)
+  ).map(({ id }) => id);
+}
+
+/** `underWay`: what was sent before the faults ended. A late message can still change a replica. */
+function whyUnsettled(live: LiveRun, underWay: ReadonlySet<Task>): string | undefined {
+  const { world, run } = live;
+  if (world.waiting.some((task) => underWay.has(task))) return "delayed messages are under way";
+  const [key] = divergentKeys(world, run.driver.keys);
+  if (key !== undefined) return `the replicas of '${key}' differ`;
+  if (hasRequests(world)) return "requests are in flight";
+  const [held] = hintsHeld(world);
+  if (held !== undefined) return `${held.node} holds hints for ${held.target}`;
+  const members = membersOf(live);
+  for (const id of members) {
+    const { replica } = world.machine(world.indexOf(id));
+    if (replica?.isReady !== true) return `${id} is not ready`;
+    const { peers } = replica.stats();
+    const down = members.find((peer) => peers[peer]?.up === false);
+    if (down !== undefined) return `${id} believes that ${down} is down`;
+  }
+  return unsettled(world)[0];
+}

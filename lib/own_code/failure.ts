@@ -1,0 +1,56 @@
+/** What failed in a run of a user's function, and how the user is told. */
+import type { Trial } from "./trial.ts";
+
+export const NOT_REPEATED =
+  "The failure did not repeat in a second run of the same seed. Your code " +
+  "depends on something else: Math.random, Date.now, a real timer, or state from an earlier run.";
+
+/**
+ * What tells one failure from another; null for a run without any. The values in a message change with
+ * the faults, so an error counts by its name and the place that threw it.
+ */
+export function failureOf({ ending, result }: Trial<unknown>): string | null {
+  if ("value" in ending) return result.violations[0]?.checker ?? null;
+  if (!isError(ending.error)) return typeof ending.error;
+  const { name, message, stack = "" } = ending.error;
+  const frames = stack.replace(message, "").split("\n").filter((line) => /:\d+:\d+\)?$/.test(line));
+  // An assertion library has its own frames first.
+  return `${name} ${frames.find((line) => !/node_modules|\bnode:|\bext:|jsr\.io/.test(line))}`;
+}
+
+export function isRepeatOf(again: Trial<unknown>, first: Trial<unknown>): boolean {
+  return again.result.traceHash === first.result.traceHash && failureOf(again) === failureOf(first);
+}
+
+/** The error with more text and fields. What cannot take them becomes the cause of a new error. */
+export function annotated(thrown: unknown, text: string, fields: object): Error {
+  const error = isError(thrown) && Object.isExtensible(thrown)
+    ? thrown
+    : new Error(isError(thrown) ? thrown.message : `Your function threw ${shown(thrown)}`, {
+      cause: thrown,
+    });
+  const { message, stack = "" } = error;
+  const longer = `${message.trimEnd()}\n\n${text}\n`;
+  // Test runners print the stack, which has a copy of the message.
+  const texts = {
+    message: longer,
+    stack: message === "" ? `${longer}${stack}` : stack.replace(message, () => longer),
+  };
+  for (const [name, value] of Object.entries({ ...texts, ...fields })) {
+    Object.defineProperty(error, name, { value, writable: true, configurable: true });
+  }
+  return error;
+}
+
+function shown(thrown: unknown): string {
+  try {
+    return JSON.stringify(thrown) ?? String(thrown);
+  } catch {
+    return `a value of the type ${typeof thrown}`;
+  }
+}
+
+/** Without `instanceof`: under Jest, the errors of Node.js are of another realm. */
+function isError(thrown: unknown): thrown is Error {
+  return typeof (thrown as Error | null)?.message === "string" && "stack" in (thrown as Error);
+}

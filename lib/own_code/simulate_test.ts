@@ -1,0 +1,188 @@
+import assert from "node:assert/strict";
+import { CounterWriter } from "../client/mod.ts";
+import { runScenario } from "../simulation/run.ts";
+import { formatScenario, parseScenarioText } from "../simulation/scenario/scenario.ts";
+import { DRAWABLE_KINDS, drawing } from "./drawn_faults.ts";
+import { simulate } from "./simulate.ts";
+import { readSetting, runTrial } from "./trial.ts";
+
+const texts = (read) => read.found ? read.siblings.map((each) => each.text()).sort() : [];
+
+async function split(cluster) {
+  const [phone, laptop] = ["n1", "n4"].map((id) => cluster.client({ nodes: [id] }));
+  cluster.partition(["n1", "n2"], ["n3", "n4", "n5"]);
+  await cluster.sleep(20_000);
+  await Promise.all([phone.put("cart", "milk"), laptop.put("cart", "eggs")]);
+  const apart = texts(await phone.get("cart"));
+  cluster.heal();
+  await cluster.settle();
+  return [apart, texts(await phone.get("cart", { r: 1 }))];
+}
+
+Deno.test("simulate: both sides of a partition write, and a settled cluster has both values", async () => {
+  const { ok, value, history, checks } = await simulate({ seed: 7 }, split);
+  assert.deepEqual([ok, value], [true, [["milk"], ["eggs", "milk"]]]);
+  assert.equal(checks.find(({ name }) => name === "no-lost-write").examined, 2 * 3);
+  assert.deepEqual(
+    history.map(({ client, kind, node, outcome }) => `${client} ${kind} ${node} ${outcome}`),
+    ["0 put n1 ok", "1 put n4 ok", "0 get n1 ok", "0 get n1 ok"],
+  );
+  assert.ok(history[0].startMs > 20_000 && history[0].endMs > history[0].startMs);
+});
+
+Deno.test("simulate: a seed decides the run, the random numbers and the writers' ids", async () => {
+  const program = async (cluster) => {
+    const client = cluster.client({ routing: "partition-aware", coordinator: "random" });
+    await new CounterWriter(client, "visits").add(1);
+    return [cluster.random(), (await client.get("visits")).text()];
+  };
+  // At the same time: runs share nothing.
+  const [a, b, c] = await Promise.all([1, 1, 2].map((seed) => simulate({ seed }, program)));
+  assert.deepEqual(a, b);
+  assert.notEqual(a.traceHash, c.traceHash);
+  a.value.forEach((each, i) => assert.notEqual(each, c.value[i]));
+});
+
+/** Uses all that a cluster offers, at random. */
+async function anything(cluster) {
+  const pick = (items) => items[Math.floor(cluster.random() * items.length)];
+  const contexts = { a: [null], b: [null] };
+  const keep = (key, { context, error }) => contexts[key].push(context ?? error?.context ?? null);
+  const acts = [
+    () => cluster.partition([pick(cluster.nodes)]),
+    () => cluster.crash(pick(cluster.nodes)),
+    () => cluster.restart(pick(cluster.nodes)),
+    () => cluster.heal(),
+    () => cluster.join().catch(() => {}),
+    () => cluster.leave(pick(cluster.nodes)).catch(() => {}),
+  ];
+  const user = async (client) => {
+    for (let i = 0; i < 12; i++) {
+      const key = pick(["a", "b"]);
+      const options = { context: pick(contexts[key]), ...pick([{}, {}, { timeoutMs: 50 }]) };
+      const value = pick(["", "ä\n", Uint8Array.of(255, 0)]);
+      const put = () => client.put(key, value, options);
+      keep(key, await pick([put, put, () => client.get(key), () => client.delete(key, options)])());
+      await cluster.sleep(pick([0, 1, 300]));
+      if (cluster.random() < 0.15) await pick(acts)();
+    }
+  };
+  await Promise.all([{}, { routing: "partition-aware" }].map((each) => user(cluster.client(each))));
+  if (cluster.random() < 0.5) await cluster.settle();
+}
+
+Deno.test("simulate: the saved scenario repeats the run without the program", async () => {
+  const seen = new Set();
+  const [from, seeds] = (Deno.env.get("SEEDS") ?? "1,25").split(",").map(Number);
+  for (let seed = from; seed < from + seeds; seed++) {
+    const setting = readSetting({ seed, config: { siblingsMax: 3, partitions: 16 } }, anything);
+    const trial = await runTrial(setting, anything, drawing(seed, DRAWABLE_KINDS));
+    assert.deepEqual(
+      [trial.ending, trial.result.violations],
+      [{ value: undefined }, []],
+      `${seed}`,
+    );
+    const replay = runScenario(parseScenarioText(formatScenario(trial.scenario)));
+    for (const field of ["traceHash", "operations", "violations", "virtualMs"]) {
+      assert.deepEqual(replay[field], trial.result[field], `${field} of seed ${seed}`);
+    }
+    for (const { reason } of trial.operations) seen.add(reason);
+  }
+  for (const reason of ["gave up", "refused", "too-many-siblings"]) {
+    assert.ok(seen.has(reason), reason);
+  }
+});
+
+Deno.test("simulate: the client gets what real nodes answer", async () => {
+  await simulate({}, async (cluster) => {
+    const client = cluster.client();
+    const codeOf = async (call) => `${(await call).error?.status} ${(await call).error?.code}`;
+    assert.equal((await client.get("k")).context, null);
+    const full = new Uint8Array(1_048_576).fill(200);
+    const { context } = await client.put("k/ü ?", full, { contentType: "image/png" });
+    const { value, contentType } = await client.get("k/ü ?");
+    assert.deepEqual([value, contentType], [full, "image/png"]);
+    assert.equal(await codeOf(client.put("k", new Uint8Array(1_048_577))), "413 too-large");
+    assert.equal(await codeOf(client.put("k", "", { context })), "400 invalid");
+    assert.equal(await codeOf(client.get("k", { r: 4 })), "400 invalid");
+    assert.equal(await codeOf(client.get("ü".repeat(513))), "400 invalid");
+    await client.delete("k/ü ?");
+    const deleted = await client.get("k/ü ?");
+    assert.deepEqual([deleted.found, typeof deleted.context], [false, "string"]);
+    cluster.owners("k").slice(1).forEach(cluster.crash);
+    assert.equal(await codeOf(client.get("k", { sloppy: false })), "503 quorum-not-met");
+    const stop = new AbortController();
+    const aborted = cluster.client({ nodes: cluster.owners("k") }).put("k", "", stop);
+    await cluster.sleep(0.1);
+    stop.abort();
+    assert.equal(await codeOf(aborted), "null aborted");
+  });
+});
+
+Deno.test("simulate: the cluster grows and shrinks, and its nodes can be looked at", async () => {
+  const { ok } = await simulate({ nodes: 3 }, async (cluster) => {
+    const client = cluster.client({ nodes: ["n2"] });
+    for (let i = 0; i < 40; i++) await client.put(`k${i}`, `${i}`);
+    assert.equal(cluster.status("n2").counters.requestsServed, 40);
+    assert.equal(await cluster.join(), "n4");
+    await cluster.leave("n1");
+    cluster.crash("n3");
+    cluster.heal();
+    assert.equal(cluster.status("n3").up, false);
+    await cluster.settle();
+    assert.deepEqual(cluster.nodes, ["n2", "n3", "n4"]);
+    assert.deepEqual(cluster.nodes.map((id) => cluster.status(id).keys), [40, 40, 40]);
+    assert.equal(cluster.status("n1").up, false);
+  });
+  assert.ok(ok);
+});
+
+Deno.test("simulate: code that waits for ever is told so", async () => {
+  const never = () => new Promise(() => {});
+  await assert.rejects(simulate({}, never), /waits for ever: at 0.* no request/);
+  await assert.rejects(simulate({}, ({ sleep }) => sleep(1e12)), /wait for ever.*virtual time/);
+  const spins = async ({ sleep }) => {
+    for (;;) await sleep(0);
+  };
+  await assert.rejects(simulate({}, spins), /wait for ever.*100,000 requests and timers/);
+  const polls = async (cluster) => {
+    while (!(await cluster.client().get("k")).found);
+  };
+  await assert.rejects(simulate({ durationMs: 100 }, polls), /within 100 ms of virtual time/);
+  const config = { antiEntropyIntervalMs: 0, sloppy: false };
+  const stale = async (cluster) => {
+    cluster.crash(cluster.owners("k")[2]);
+    await cluster.client().put("k", "v");
+    await cluster.settle();
+  };
+  await assert.rejects(simulate({ config, convergeWithinMs: 5_000 }, stale), /'k' differ/);
+});
+
+Deno.test("simulate: it rejects with the very error, which says if the seed did not repeat", async () => {
+  const error = new Error("mine");
+  await assert.rejects(simulate({}, () => Promise.reject(error)), (thrown) => thrown === error);
+  assert.equal(error.message, "mine");
+  let runs = 0;
+  const once = () => assert.notEqual(++runs, 1);
+  await assert.rejects(simulate({}, once), { name: "AssertionError", message: /did not repeat/ });
+});
+
+Deno.test("simulate: bad input is refused with its cause", async () => {
+  const cases = [
+    [{ workload: {} }, () => {}, /workload must be left out/],
+    [{ node: 3 }, () => {}, /node/],
+    [{ config: { r: 9 } }, () => {}, /config\.r/],
+    [{}, undefined, /must be a function/],
+    [{}, (c) => c.crash("n6"), /no node "n6": the nodes are n1, n2, n3, n4, n5$/],
+    [{}, (c) => c.client({ nodes: ["http://localhost:7001"] }), /no node "http/],
+    [{}, (c) => c.partition("n1", "n2"), /needs lists of ids/],
+    [{}, (c) => c.partition(["n1"], ["n1", "n2"]), /no node in two/],
+    [{}, (c) => c.partition(), /split the nodes/],
+    [{}, (c) => c.sleep(NaN), /it got NaN/],
+    [{ nodes: 1 }, (c) => c.leave("n1"), /No other member has let n1 leave/],
+    [{ spares: [] }, (c) => c.join(), /list more in `spares`/],
+  ];
+  for (const [scenario, run, cause] of cases) await assert.rejects(simulate(scenario, run), cause);
+  const { value: client } = await simulate({}, (cluster) => cluster.client());
+  await assert.rejects(client.get("k"), /simulation is over/);
+});
