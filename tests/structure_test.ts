@@ -109,6 +109,7 @@ Deno.test("structure: every file that an import or a URL names exists", async ()
 
 /** Files whose exports are for users of the project: the package's exports, and the client by its path. */
 const PUBLIC = new Set([
+  "cli/test_cluster/mod.ts",
   "lib/client/client.ts",
   "lib/client/mod.ts",
   "lib/own_code/mod.ts",

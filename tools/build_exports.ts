@@ -12,6 +12,11 @@ type Files = Record<string, string>;
 
 const CLIENT = ownPath("lib/client/mod.ts");
 const SIMULATION = ownPath("lib/own_code/mod.ts");
+const TESTING = "cli/test_cluster/mod.ts";
+
+/** The bundler leaves `import.meta` empty in CommonJS. */
+const EMPTY_META = /(?<=^var import_meta\d* = )\{\}/gm;
+const META = '{ url: require("node:url").pathToFileURL(__filename).href }';
 
 /**
  * What the simulator uses and Node.js 20 lacks. These names hide the globals within the module alone,
@@ -47,6 +52,8 @@ export async function buildExports(outDir: string): Promise<void> {
     "simulation.mjs": await bundle(SIMULATION, "esm", NEWER_COLLECTIONS),
     ...await forNode("simulation.node", "nodes/client/simulation.ts", NEWER_COLLECTIONS),
     ...typesOf("simulation", declarationsOf(SIMULATION, clientTypes)),
+    ...await forNode("testing", TESTING),
+    ...typesOf("testing", declarationsOf(ownPath(TESTING))),
   };
   await Deno.mkdir(outDir, { recursive: true });
   for (const [name, text] of Object.entries(files)) {
@@ -79,5 +86,6 @@ async function bundle(entry: string, format: "esm" | "cjs", prelude = ""): Promi
   if (errors.length > 0 || file === undefined) {
     throw new Error(`Cannot bundle ${entry}: ${errors.map(({ text }) => text).join("; ")}`);
   }
-  return (format === "cjs" ? '"use strict";\n' : "") + PACKAGE_HEADER + prelude + file.text();
+  const text = PACKAGE_HEADER + prelude + file.text();
+  return format === "esm" ? text : `"use strict";\n${text.replaceAll(EMPTY_META, META)}`;
 }

@@ -2,14 +2,15 @@
  * Where the project's own files are. A clone runs the TypeScript sources. The npm package runs bundles
  * below `dist/`, which `tools/build.ts` writes under the paths of their sources.
  *
- * Node.js runs this module too, for `dynamo`. A node does not import it, being a bundle also in a clone.
+ * Node.js runs this module too, for `dynamo` and `startCluster`. A node does not import it, being a
+ * bundle also in a clone.
  */
 import { fileURLToPath } from "node:url";
 
 const HERE = import.meta.url;
 const DIST = "/dist/";
 
-export const IS_PACKAGE: boolean = HERE.endsWith(".js");
+export const IS_PACKAGE: boolean = /\.[cm]?js$/.test(HERE);
 const ROOT = IS_PACKAGE
   ? new URL(HERE.slice(0, HERE.lastIndexOf(DIST) + DIST.length))
   : new URL("../../", HERE);
@@ -19,6 +20,7 @@ export const CHILD_PROGRAMS = [
   "cli/bench/load_worker.ts",
   "cli/bench/simulation_program.ts",
   "cli/fuzz/worker.ts",
+  "cli/test_cluster/launcher_process.ts",
   "cli/wars_worker.ts",
   "server/runs/points_process.ts",
   "cluster/experiments/worker.ts",
