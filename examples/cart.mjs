@@ -28,9 +28,8 @@ const shopWith = (merge) => async (cluster) => {
   const phone = cartService(cluster.client({ nodes: ["n1"] }), merge);
   const laptop = cartService(cluster.client({ nodes: ["n4"] }), merge);
   const added = [];
-  for (
-    const [device, item] of [[phone, "milk"], [laptop, "eggs"], [phone, "tea"], [laptop, "jam"]]
-  ) {
+  for (const [i, item] of ["milk", "eggs", "tea", "jam"].entries()) {
+    const device = i % 2 === 0 ? phone : laptop;
     if (await device.add(item)) added.push(item);
   }
   await cluster.settle();

@@ -21,7 +21,7 @@ export interface Cluster {
   /** A client whose `nodes` are ids. Default: all present members. */
   client(options?: Partial<Omit<ClientOptions, "fetch" | "ca">>): DynamoClient;
   /**
-   * Drops all messages between the groups, in place of an earlier partition. The nodes that are not
+   * Refuses all messages between the groups, in place of an earlier partition. Nodes that are not
    * named form one more group. Clients reach every group.
    */
   partition(...groups: readonly (readonly string[])[]): void;
@@ -120,7 +120,7 @@ export function clusterOf(live: LiveRun, stopDrawing: () => void): Cluster {
       }
       live.end((fault) => partitions.has(fault));
       partitions.add(
-        live.begin({ kind: "partition", groups, how: "drop", forMs: DURATION_MS_MAX }),
+        live.begin({ kind: "partition", groups, how: "refuse", forMs: DURATION_MS_MAX }),
       );
     },
     heal() {

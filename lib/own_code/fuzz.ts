@@ -105,7 +105,7 @@ async function errorOf(
     ...faults.map((fault) => `  ${formatSpan(fault.atMs)}: ${faultSentence(fault)}`),
     ...repeats ? [] : [NOT_REPEATED],
     `To run it again: fuzz({ from: ${seed}, seeds: 1 }, …)`,
-    `To watch it, open this file in the time machine: ${file ?? "the text of error.scenario"}`,
+    `To watch it, open this file in the time machine: ${file ?? "(save error.scenario as one)"}`,
   ];
   const error = "error" in ending ? ending.error : new Error(
     `The store violates ${result.violations[0]?.checker}: ${result.violations[0]?.message}`,

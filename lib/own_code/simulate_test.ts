@@ -11,7 +11,7 @@ const texts = (read) => read.found ? read.siblings.map((each) => each.text()).so
 async function split(cluster) {
   const [phone, laptop] = ["n1", "n4"].map((id) => cluster.client({ nodes: [id] }));
   cluster.partition(["n1", "n2"], ["n3", "n4", "n5"]);
-  await cluster.sleep(20_000);
+  await cluster.sleep(20);
   await Promise.all([phone.put("cart", "milk"), laptop.put("cart", "eggs")]);
   const apart = texts(await phone.get("cart"));
   cluster.heal();
@@ -27,7 +27,11 @@ Deno.test("simulate: both sides of a partition write, and a settled cluster has 
     history.map(({ client, kind, node, outcome }) => `${client} ${kind} ${node} ${outcome}`),
     ["0 put n1 ok", "1 put n4 ok", "0 get n1 ok", "0 get n1 ok"],
   );
-  assert.ok(history[0].startMs > 20_000 && history[0].endMs > history[0].startMs);
+  assert.ok(history[0].startMs > 20 && history[0].endMs > history[0].startMs);
+  // Wherever the key's owners are.
+  for (let seed = 1; seed <= 12; seed++) {
+    assert.deepEqual((await simulate({ seed }, split)).value, value);
+  }
 });
 
 Deno.test("simulate: a seed decides the run, the random numbers and the writers' ids", async () => {
