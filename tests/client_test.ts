@@ -198,3 +198,16 @@ Deno.test("client: changes go on in a lost range, and merge with the disk that r
     ]);
   });
 });
+
+Deno.test("client: writers refuse to change a key under lww, and still read it", async () => {
+  await withCluster({ nodes: 1, config: { n: 1, r: 1, w: 1, mode: "lww" } }, async (cluster) => {
+    const client = new DynamoClient({ nodes: urlsOf(cluster) });
+    await client.put("old", { json: { type: "counter", up: [["a", 3]], down: [] } });
+    for (const [key, value] of [["new", 0], ["old", 3]] as const) {
+      const counter = new CounterWriter(client, key);
+      const added = await counter.add(1);
+      assert.match(added.outcome === "failed" ? added.error.message : "", /mode is lww/);
+      assert.deepEqual(await counter.read(), { outcome: "ok", value });
+    }
+  });
+});

@@ -2,7 +2,14 @@
  * A counter that goes up and down (the PN-counter of Shapiro et al., 2011). Each writer raises only
  * its own two totals, so the larger of two copies of a total is the later one.
  */
-import { type Counts, countsOf, type Mergeable, mergeCounts, pairsOf } from "./mergeable.ts";
+import {
+  type Counts,
+  countsOf,
+  countsOfWriters,
+  type Mergeable,
+  mergeCounts,
+  pairsOf,
+} from "./mergeable.ts";
 
 export interface CounterState {
   readonly up: Counts;
@@ -13,6 +20,11 @@ export const COUNTER: Mergeable<CounterState> = {
   type: "counter",
   empty: { up: new Map(), down: new Map() },
   merge: (a, b) => ({ up: mergeCounts(a.up, b.up), down: mergeCounts(a.down, b.down) }),
+  writersOf: ({ up, down }) => [...new Set([...up.keys(), ...down.keys()])],
+  partOf: ({ up, down }, writers) => ({
+    up: countsOfWriters(up, writers),
+    down: countsOfWriters(down, writers),
+  }),
   fieldsOf: ({ up, down }) => ({ up: pairsOf(up), down: pairsOf(down) }),
   stateOf(fields) {
     const [up, down] = [countsOf(fields["up"]), countsOf(fields["down"])];

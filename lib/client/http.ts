@@ -147,8 +147,9 @@ function bodySentOnce(bytes?: Uint8Array): RequestInit & { duplex?: "half" } {
 
 /** The message of Deno's error is only "fetch failed". Its cause has the reason. */
 function reasonOf(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
-  return error.cause instanceof Error ? error.cause.message : error.message;
+  // Under Jest, the errors of Node.js are no instances of `Error`.
+  const { message, cause } = Object(error) as { message?: string; cause?: { message?: string } };
+  return cause?.message ?? message ?? String(error);
 }
 
 /**

@@ -9,6 +9,10 @@ export interface Mergeable<State> {
   readonly type: string;
   readonly empty: State;
   merge(a: State, b: State): State;
+  /** The ids of the writers that the state knows. */
+  writersOf(state: State): string[];
+  /** What the state says about these writers' changes. The parts of all writers merge to the whole. */
+  partOf(state: State, writers: ReadonlySet<string>): State;
   /** Equal states give equal fields. */
   fieldsOf(state: State): Record<string, unknown>;
   /** Null if the fields are malformed. */
@@ -22,6 +26,25 @@ export class StateError extends TypeError {
 
 export function encode<State>(kind: Mergeable<State>, state: State): string {
   return JSON.stringify({ type: kind.type, ...kind.fieldsOf(state) });
+}
+
+/** The state as values of at most `bytesMax` each, which merge to the state. The largest is last. */
+export function encodeInParts<State>(
+  kind: Mergeable<State>,
+  state: State,
+  bytesMax: number,
+): string[] {
+  const whole = encode(kind, state);
+  const writers = kind.writersOf(state);
+  // One writer's part fits, as that writer has stored all of it in one value.
+  if (bytesOf(whole) <= bytesMax || writers.length < 2) return [whole];
+  return [writers.splice(0, writers.length >> 1), writers]
+    .flatMap((half) => encodeInParts(kind, kind.partOf(state, new Set(half)), bytesMax))
+    .sort((a, b) => a.length - b.length);
+}
+
+export function bytesOf(text: string): number {
+  return new TextEncoder().encode(text).length;
 }
 
 /** Throws {@link StateError} if the text is no state of this kind. */
@@ -52,6 +75,10 @@ export function mergeCounts(a: Counts, b: Counts): Counts {
   const merged = new Map(a);
   for (const [writer, count] of b) merged.set(writer, Math.max(count, a.get(writer) ?? 0));
   return merged;
+}
+
+export function countsOfWriters(counts: Counts, writers: ReadonlySet<string>): Counts {
+  return new Map([...counts].filter(([writer]) => writers.has(writer)));
 }
 
 /** Maps are stored as sorted pairs and not as objects, where `__proto__` is no ordinary name. */

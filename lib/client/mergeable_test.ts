@@ -6,8 +6,8 @@ import {
   elementsOf,
   OBSERVED_REMOVE_SET as SET,
   type SetState,
-  withElement,
-  withoutElement,
+  withElements,
+  withoutElements,
 } from "./observed_remove_set.ts";
 
 const WRITERS = ["a", "__proto__", "constructor"];
@@ -47,7 +47,7 @@ const setsOf = (history: readonly Step[]) =>
     SET,
     history,
     (state, { writer, element, amount }) =>
-      amount > 0 ? withElement(state, writer, element) : withoutElement(state, element),
+      amount > 0 ? withElements(state, writer, [element]) : withoutElements(state, [element]),
   );
 const countersOf = (history: readonly Step[]) =>
   statesOf(COUNTER, history, (state, { writer, amount }) => withAmount(state, writer, amount));
@@ -106,8 +106,8 @@ Deno.test("the stored size follows writers and live elements, not operations", (
   let [set, counter]: [SetState, typeof COUNTER.empty] = [SET.empty, COUNTER.empty];
   for (let i = 0; i < 3_000; i++) {
     const writer = WRITERS[i % WRITERS.length] as string;
-    set = withElement(withElement(set, writer, "milk"), writer, `item ${i}`);
-    set = SET.merge(set, withoutElement(set, `item ${i}`));
+    set = withElements(set, writer, ["milk", `item ${i}`]);
+    set = SET.merge(set, withoutElements(set, [`item ${i}`]));
     counter = withAmount(counter, writer, i % 2 === 0 ? 1 : -1);
   }
   deepEqual(elementsOf(set), ["milk"]);

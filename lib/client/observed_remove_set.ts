@@ -6,7 +6,15 @@
  * removed it if its clock covers the dot, and otherwise has not seen it yet. So a removed element
  * leaves no tombstone.
  */
-import { type Counts, countsOf, mapOf, type Mergeable, mergeCounts, pairsOf } from "./mergeable.ts";
+import {
+  type Counts,
+  countsOf,
+  countsOfWriters,
+  mapOf,
+  type Mergeable,
+  mergeCounts,
+  pairsOf,
+} from "./mergeable.ts";
 
 export interface SetState {
   /** How many additions of each writer this state has seen. */
@@ -26,6 +34,14 @@ export const OBSERVED_REMOVE_SET: Mergeable<SetState> = {
     }
     return { clock: mergeCounts(a.clock, b.clock), elements };
   },
+  writersOf: ({ clock }) => [...clock.keys()],
+  partOf: ({ clock, elements }, writers) => ({
+    clock: countsOfWriters(clock, writers),
+    elements: new Map(
+      [...elements].map(([element, dots]) => [element, countsOfWriters(dots, writers)] as const)
+        .filter(([, dots]) => dots.size > 0),
+    ),
+  }),
   fieldsOf: ({ clock, elements }) => ({
     clock: pairsOf(clock),
     elements: pairsOf(elements).map(([element, dots]) => [element, pairsOf(dots)]),
@@ -43,16 +59,20 @@ export const OBSERVED_REMOVE_SET: Mergeable<SetState> = {
 };
 
 /** `state` must include all that `writer` did earlier, or two additions would share a dot. */
-export function withElement(state: SetState, writer: string, element: string): SetState {
-  const number = (state.clock.get(writer) ?? 0) + 1;
-  return {
-    clock: new Map(state.clock).set(writer, number),
-    elements: new Map(state.elements).set(element, new Map([[writer, number]])),
-  };
+export function withElements(state: SetState, writer: string, added: readonly string[]): SetState {
+  const [clock, elements] = [new Map(state.clock), new Map(state.elements)];
+  for (const element of added) {
+    const number = (clock.get(writer) ?? 0) + 1;
+    clock.set(writer, number);
+    elements.set(element, new Map([[writer, number]]));
+  }
+  return { clock, elements };
 }
 
-export function withoutElement({ clock, elements }: SetState, element: string): SetState {
-  return { clock, elements: new Map([...elements].filter(([other]) => other !== element)) };
+export function withoutElements(state: SetState, removed: readonly string[]): SetState {
+  const elements = new Map(state.elements);
+  for (const element of removed) elements.delete(element);
+  return { clock: state.clock, elements };
 }
 
 /** Sorted. */

@@ -49,7 +49,7 @@ export function directFetch(ca: string | undefined, lookup?: LookupFunction): Fe
       throw new NotConnected(wordsOf(error as Error));
     }
     const explain = (error: Error) =>
-      error instanceof AggregateError || !isSecure
+      "errors" in error || !isSecure
         ? Promise.resolve(wordsOf(error))
         : explainTlsError(error, request.host, +new URL(url).port || 443, signal ?? undefined);
     return responseOf(await send(request, bytes, isSecure ? "secureConnect" : "connect", explain));
@@ -82,7 +82,7 @@ function send(
 
 /** A name with several addresses fails with an error for each, and no message of its own. */
 function wordsOf(error: Error): string {
-  return error instanceof AggregateError ? error.errors.map(wordsOf).join("; ") : error.message;
+  return (error as Partial<AggregateError>).errors?.map(wordsOf).join("; ") ?? error.message;
 }
 
 /** Rejects if the connection ends before the body does. An event stream is not waited for. */

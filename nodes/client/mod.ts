@@ -1,10 +1,16 @@
 /** `dynamo-simulator/client` in Node.js and Deno. Its types are those of `lib/client/mod.ts`. */
+import { TIMING } from "../../lib/client/deadline.ts";
 import { type ClientOptions, DynamoClient as PortableClient } from "../../lib/client/mod.ts";
 import { directFetch } from "./direct_fetch.ts";
 
 export { CounterWriter, resolveCounter, resolveSet, SetWriter } from "../../lib/client/mod.ts";
 
 export class DynamoClient extends PortableClient {
+  /** The package's other bundles have their own copy of this class, such as that of `simulate`. */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    return this === DynamoClient ? TIMING in Object(value) : super[Symbol.hasInstance](value);
+  }
+
   constructor({ ca, ...options }: ClientOptions) {
     if (ca !== undefined && options.fetch !== undefined) {
       throw new RangeError("ca cannot be given with fetch, which makes its own connections");

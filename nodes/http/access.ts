@@ -72,7 +72,8 @@ export class OpenStreams {
 const METHODS = "GET, HEAD, PUT, DELETE, OPTIONS";
 const REQUEST_HEADERS =
   "content-type, x-dynamo-context, accept, if-none-match, authorization, x-request-id";
-const EXPOSED_HEADERS = "x-dynamo-context, x-dynamo-siblings, etag, retry-after, x-request-id";
+const EXPOSED_HEADERS =
+  "x-dynamo-context, x-dynamo-siblings, x-dynamo-mode, etag, retry-after, x-request-id";
 const PREFLIGHT_SECONDS = "600";
 
 /** Cross-origin access for the origins that were listed when the node was started. */

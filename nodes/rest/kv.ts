@@ -80,8 +80,9 @@ const REFUSED_HEADERS = {
 type Submit = (request: ClientRequest, answer: (reply: ClientReply) => void) => void;
 
 const CONTEXT_OUT = { "X-Dynamo-Context": "Send it back with the next write of the key" };
+const ABSENT_OUT = { ...CONTEXT_OUT, "X-Dynamo-Mode": "The cluster's mode, unless it is dvv" };
 const READ_OUT = {
-  ...CONTEXT_OUT,
+  ...ABSENT_OUT,
   "X-Dynamo-Siblings": "The number of concurrent values",
   "ETag": "For If-None-Match",
 };
@@ -140,7 +141,7 @@ export function kvRoutes(service: NodeService): RouteTable {
         304: "The value still has that ETag. Siblings are always answered with 300",
         404: {
           description: "The key has no value. If it was deleted, the answer has a context",
-          headers: CONTEXT_OUT,
+          headers: ABSENT_OUT,
           type: "application/problem+json",
           schema: "Problem",
         },
@@ -257,7 +258,10 @@ class KvHandlers {
   async get(request: Request, key: string, options: RequestOptions): Promise<Response> {
     refuseHeaders(request, REFUSED_HEADERS.get);
     const reply = await this.ask({ ...options, method: "get", key });
-    return this.answer(request, key, reply);
+    const response = this.answer(request, key, reply);
+    // Sets and counters need siblings. The usual mode is left out, to keep the headers short.
+    if (this.config.mode !== "dvv") response.headers.set("x-dynamo-mode", this.config.mode);
+    return response;
   }
 
   async put(request: Request, key: string, options: RequestOptions): Promise<Response> {

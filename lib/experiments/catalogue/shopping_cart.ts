@@ -9,7 +9,9 @@ import { type SplitCluster, splitCluster } from "../engines/split_cluster.ts";
 import { checkAtLeast, checkAtMost, defineExperiment, numberIn, type Row } from "../experiment.ts";
 import { integer } from "../parameters.ts";
 
-type Shopper = Pick<SetWriter, "read" | "add" | "remove">;
+type Shopper =
+  & Pick<SetWriter, "read">
+  & Record<"add" | "remove", (item: string, options?: WriterOptions) => Promise<PutResult>>;
 
 const MERGES = {
   "last write wins": { mode: "lww", shopper: listShopper },
