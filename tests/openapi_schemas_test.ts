@@ -1,6 +1,10 @@
-/** Every schema in the descriptions of both APIs is JSON Schema 2020-12, as OpenAPI 3.1 demands. */
+/**
+ * Every schema in the descriptions of both APIs is JSON Schema 2020-12, as OpenAPI 3.1 demands, and the
+ * descriptions avoid what client generators get wrong.
+ */
 import { deepEqual, ok } from "node:assert/strict";
 import { Ajv2020 } from "ajv/dist/2020.js";
+import { prefers } from "../nodes/http/accept.ts";
 import { withNode } from "../nodes/rest/rest_under_test.ts";
 import { dashboardFixture } from "./dashboard_fixture.ts";
 
@@ -32,4 +36,40 @@ Deno.test("every schema of a node's API is valid", async () => {
 
 Deno.test("every schema of the dashboard's API is valid", async () => {
   requireValid(await (await dashboardFixture().ask("/api/openapi.json")).json());
+});
+
+type Body = { content?: Record<string, unknown> };
+interface Document {
+  paths: Record<string, Record<string, { requestBody?: Body; responses: Record<string, Body> }>>;
+}
+
+function requireFitForGenerators(document: Document, keyPath: string): void {
+  const { get, put } = document.paths[keyPath] ?? {};
+  const typesOf = (body?: Body) => Object.keys(body?.content ?? {});
+  // openapi-python-client skips the wildcard, and both generators take the first type.
+  for (const body of [put?.requestBody, get?.responses[200]]) {
+    deepEqual(typesOf(body).slice(0, 2), ["application/octet-stream", "*/*"]);
+  }
+  // This is how clients from OpenAPI Generator choose their Accept header.
+  const accept = Object.values(get?.responses ?? {}).flatMap(typesOf).find((type) =>
+    /json/.test(type)
+  );
+  ok(!prefers(accept ?? null, "application/json"), "a get would return JSON in place of the value");
+  const onlyNull: string[] = [];
+  JSON.stringify(document, (name, value) => {
+    if (value?.type === "null" && !/^\d+$/.test(name)) onlyNull.push(name);
+    return value;
+  });
+  deepEqual(onlyNull, [], "OpenAPI Generator fails on a property whose only type is null");
+}
+
+Deno.test("generated clients can put and get bytes on a node", async () => {
+  await withNode(async ({ send }) => {
+    requireFitForGenerators(await (await send("/openapi.json")).json(), "/kv/{key}");
+  });
+});
+
+Deno.test("generated clients can put and get bytes through the dashboard", async () => {
+  const document = await (await dashboardFixture().ask("/api/openapi.json")).json();
+  requireFitForGenerators(document, "/api/clusters/{id}/kv/{key}");
 });

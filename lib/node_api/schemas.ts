@@ -50,7 +50,12 @@ export const SCHEMAS = {
     unreachable: nodeIds().optional(),
     context: contextToken().nullable().optional(),
   }),
-  RpcRefusal: z.object({ jsonrpc: oneOf(["2.0"]), id: z.null(), error: z.unknown() }),
+  // OpenAPI Generator fails on a property whose only type is null.
+  RpcRefusal: z.object({
+    jsonrpc: oneOf(["2.0"]),
+    id: z.unknown().describe("Always null"),
+    error: z.unknown(),
+  }),
   Text: z.string(),
   Value: z.string().meta({ format: "binary" }),
 };

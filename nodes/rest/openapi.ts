@@ -33,6 +33,14 @@ const REQUEST_ID_IN = {
 const REQUEST_ID_OUT = { "X-Request-Id": "The id of the request in the node's log" };
 const RETRY_AFTER = { "Retry-After": "Seconds to wait before the next attempt" };
 
+/** A value has any media type. openapi-python-client skips a body that has only the wildcard. */
+const ANY_BODY = ["application/octet-stream", "*/*"];
+/**
+ * Clients from OpenAPI Generator accept only the first JSON type that an operation's answers name. If
+ * that were `application/json`, which siblings have, a get would return JSON in place of the value.
+ */
+const ANY_ANSWER = [...ANY_BODY, "application/problem+json"];
+
 const FOREIGN_HOST = "The Host header names another host";
 const TOO_SLOW = `The body did not arrive within ${BODY_LIMITS.deadlineMs / 1_000} s`;
 const UNAUTHORIZED = {
@@ -102,7 +110,8 @@ function describeRoute(route: ApiRoute) {
     description,
     security: securityOf(route),
     parameters: parametersOf(route),
-    requestBody: body && { required: body.required ?? false, content: describeContent(body) },
+    requestBody: body &&
+      { required: body.required ?? false, content: describeContent(body, ANY_BODY) },
     responses: mapped(
       answersOf(route),
       (answer, status) => describeAnswer(answer, Number(status)),
@@ -152,12 +161,17 @@ function describeAnswer(answer: Answer, status: number) {
       headers,
       (text, name) => ({ description: text, schema: headerSchema(name) }),
     ),
-    content: content && describeContent(content),
+    content: content && describeContent(content, ANY_ANSWER),
   };
 }
 
-function describeContent({ type = "application/json", schema, example }: Content) {
-  return { [type]: { schema: ref(schema), example } };
+/** `anyTypes` take the place of the wildcard. */
+function describeContent(
+  { type = "application/json", schema, example }: Content,
+  anyTypes: readonly string[],
+) {
+  const types = type === "*/*" ? anyTypes : [type];
+  return Object.fromEntries(types.map((each) => [each, { schema: ref(schema), example }]));
 }
 
 function mapped<T, U>(

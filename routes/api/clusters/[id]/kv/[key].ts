@@ -14,24 +14,23 @@ export const handler = define.handlers({
   DELETE: (ctx) => forwardKeyRequest(ctx, "kv"),
 });
 
-const body = {
-  content: { "*/*": { schema: { type: "string", format: "binary" } as const } },
-  required: true,
-};
+const bytes = { schema: { type: "string", format: "binary" } as const };
+/** A value has any media type. openapi-python-client skips a body that has only the wildcard. */
+const content = { "application/octet-stream": bytes, "*/*": bytes };
 
 export const openapi: OperationsOf<typeof handler> = {
   GET: {
     summary: "Get a key; with Accept: application/json also each replica's answer and its time",
     request: KEY_REQUEST,
     responses: {
-      ...response(200, "The value as it was stored"),
+      200: { description: "The value as it was stored", content },
       ...response(300, "Several siblings, as JSON with their clocks and one context for all"),
       ...KEY_REFUSALS,
     },
   },
   PUT: {
     summary: "Put a value; it replaces the versions in X-Dynamo-Context",
-    request: { ...KEY_REQUEST, body },
+    request: { ...KEY_REQUEST, body: { content, required: true } },
     responses: {
       ...response(200, "The nodes that committed the value, and the context of the new version"),
       ...KEY_REFUSALS,
