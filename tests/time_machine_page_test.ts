@@ -1,9 +1,11 @@
 /** The time machine in a real browser: its worker, its link, its file, and changes by hand. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
+import { dirname } from "node:path";
 import type { Page } from "playwright-core";
 import { runScenario } from "../lib/simulation/run.ts";
 import { parseScenarioText } from "../lib/simulation/scenario/scenario.ts";
+import { fuzz, simulate } from "../nodes/client/simulation.ts";
 import { checkPage, hydrated, testInBrowser } from "./dashboard_session.ts";
 
 const hashOf = async (page: Page) =>
@@ -14,6 +16,12 @@ async function show(page: Page, example: string): Promise<void> {
   await hydrated(page);
   await page.click(`text=${example}`);
   await page.waitForSelector(".time-now:not(:has([aria-busy]))");
+}
+
+async function expectsOneCart(cluster) {
+  for (const item of ["<b>crème</b>", "milk"]) await cluster.client().update("cart", () => item);
+  await cluster.settle();
+  assert.notEqual((await cluster.client().get("cart")).found, "siblings");
 }
 
 testInBrowser("the time machine", ["--no-cluster"], {
@@ -130,5 +138,22 @@ testInBrowser("the time machine", ["--no-cluster"], {
     await page.waitForSelector("[role=alert]:has-text('nodes must be')");
     const broken = await open("/simulate#run=abc");
     await broken.waitForSelector("[role=alert]:has-text('This link is incomplete')");
+  },
+
+  "the file of a failed fuzz opens, with the user's values as text": async ({ open }) => {
+    const { file, seed, faults } = await fuzz({}, expectsOneCart).catch((error) => error);
+    const page = await open("/simulate");
+    await hydrated(page);
+    await page.click("#run-tab");
+    await page.setInputFiles("[type=file]", file);
+    await page.waitForSelector(".marks li:has-text('<b>crème</b>')", { state: "attached" });
+    const { traceHash } = await simulate(
+      { seed, faults },
+      (cluster) => expectsOneCart(cluster).catch(() => {}),
+    );
+    await page.click("#run-tab");
+    assert.equal(await hashOf(page), traceHash);
+    await checkPage(page, "time machine, with a user's run");
+    await Deno.remove(dirname(file), { recursive: true });
   },
 });

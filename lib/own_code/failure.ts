@@ -14,8 +14,9 @@ export function failureOf({ ending, result }: Trial<unknown>): string | null {
   if (!isError(ending.error)) return typeof ending.error;
   const { name, message, stack = "" } = ending.error;
   const frames = stack.replace(message, "").split("\n").filter((line) => /:\d+:\d+\)?$/.test(line));
-  // An assertion library has its own frames first.
-  return `${name} ${frames.find((line) => !/node_modules|\bnode:|\bext:|jsr\.io/.test(line))}`;
+  // An assertion library has its own frames first, and a user's helper may have one.
+  const own = frames.filter((line) => !/node_modules|\bnode:|\bext:|jsr\.io/.test(line));
+  return [name, ...own.slice(0, 2)].join();
 }
 
 export function isRepeatOf(again: Trial<unknown>, first: Trial<unknown>): boolean {

@@ -62,14 +62,11 @@ export class LiveRun {
     return this.requests.size > 0 ? this.world.now : this.timers.nextAt ?? Infinity;
   }
 
-  /** Lets time pass until one timer or answer is due, and hands it to the program. */
+  /** Lets time pass until one timer or answer is due, and hands it to the program. Not while idle. */
   wakeNext(): void {
-    const { timers } = this;
-    while (!this.isIdle) {
-      this.runThrough(() => timers.nextAt ?? Infinity);
-      const act = timers.pop() as () => void;
-      if (this.uncancelled.delete(act)) return act();
-    }
+    this.runThrough(() => this.timers.nextAt ?? Infinity);
+    const act = this.timers.pop() as () => void;
+    if (this.uncancelled.delete(act)) act();
   }
 
   /** Returns what cancels the timer. */

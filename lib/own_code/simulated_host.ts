@@ -11,6 +11,7 @@ import {
   RETRY_AFTER_S,
 } from "../node_api/problem_kinds.ts";
 import type { SeededRandom } from "../random/seeded.ts";
+import { DURATION_MS_MAX } from "../simulation/faults/faults.ts";
 import { ScenarioError } from "../simulation/scenario/fields.ts";
 import type { Operation } from "../simulation/workload/history.ts";
 import type { ClientOutcome } from "../simulation/world/tasks.ts";
@@ -91,7 +92,8 @@ export class SimulatedHost implements ClientHost {
     query: string | undefined,
     end: (answer: Answer) => void,
   ): Answer | null {
-    const { method, headers = {}, timeoutMs: waitMs } = request;
+    const { method, headers = {} } = request;
+    const waitMs = Math.min(request.timeoutMs, DURATION_MS_MAX);
     const bytes = Uint8Array.from(request.body ?? []);
     if (bytes.length > VALUE_BYTES_MAX) {
       return problem(

@@ -37,8 +37,8 @@ const SPARES = 64;
 const LIMIT_MS = DURATION_MS_MAX - 3_600_000;
 const LIMIT_WAITS = 100_000;
 /** In real time: how long the program may wait for something outside the simulation. */
-const OUTSIDE_MS = 2_000;
-const OUTSIDE_LOOK_MS = 5;
+const OUTSIDE_MS = 1_500;
+const OUTSIDE_LOOK_MS = 10;
 
 /** Throws `ScenarioError` or `ConfigError`. The defaults are those of a real cluster. */
 export function readSetting(input: unknown, program: unknown): Setting {
