@@ -44,11 +44,12 @@ export class Things {
     for (const operation of history.operations) {
       const { id, kind, removes } = operation;
       if (kind !== "put") continue;
-      const item = operation.item ?? givenText(operation);
+      const given = givenText(operation);
+      const item = operation.item ?? given;
       const onlyRemoves = item === undefined && removes !== undefined;
       const own = onlyRemoves ? [] : [{ text: item ?? spare.next().value, write: id }];
       for (const each of own) this.added.set(id, each);
-      const read = this.cartsOf(this.readBy(id));
+      const read = given === undefined ? this.cartsOf(this.readBy(id)) : [];
       const kept = read.flatMap(({ items }) => items).filter(({ text }) => text !== removes);
       this.carts.set(id, cartOf([...kept, ...own], read));
     }

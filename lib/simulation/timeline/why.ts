@@ -237,6 +237,7 @@ const UNANSWERED: Readonly<Record<string, (node: string) => string>> = {
   "refused": (node) => `never reached ${node}: the connection was refused`,
   "reset": (node) => `got no answer: the connection to ${node} broke`,
   "no answer": (node) => `got no answer from ${node} in time`,
+  "gave up": (node) => `got no answer from ${node} before its client gave up`,
 };
 
 function whyRefused(timeline: Timeline, operation: Operation): Explanation {
