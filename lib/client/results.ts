@@ -23,6 +23,8 @@ export type GetResult<Read extends Sibling = Sibling> =
   | Read & {
     readonly outcome: "ok";
     readonly found: true;
+    readonly value: Uint8Array;
+    readonly contentType: string;
     readonly context: ContextToken;
     /** One sibling, or several that the resolver merged into `value`. */
     readonly siblings: readonly Read[];

@@ -133,7 +133,7 @@ export class StateWriter<State> {
     }
     if (put.error.code !== "too-many-siblings") return markedLike(read, put);
     if (!fits) {
-      const message = `${put.error.message}. ${this.fullness(changed, bytes)}`;
+      const message = `No room for another sibling: ${this.fullness(changed, bytes)}`;
       return { ...put, error: { ...put.error, message } };
     }
     if (attempt === ATTEMPTS_MAX) return markedLike(read, put);

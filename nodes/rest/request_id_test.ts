@@ -32,6 +32,7 @@ onNode.test("operations have distinct ids, and /kv declares its token and header
   equal(components.securitySchemes.token.scheme, "bearer");
   deepEqual(Object.keys(responses[200].headers), [
     "X-Dynamo-Context",
+    "X-Dynamo-Mode",
     "X-Dynamo-Siblings",
     "ETag",
     "X-Request-Id",
