@@ -52,7 +52,9 @@ export async function change(
   if (!yes) await confirm(access.isJson ? lines : []);
   await access.commit(planner.url, act, plan.planId).catch(explainCommit);
   report(access.isJson, { ...plan, committed: true }, [
-    "Committed. The data moves in the background: `transfers --watch` follows it.",
+    plan.ranges === 0
+      ? "Committed. No data moves."
+      : "Committed. The data moves in the background: `transfers --watch` follows it.",
     ...plan.lost === undefined ? [] : ["Then `accept-loss` makes the missing keys absent."],
   ]);
   return 0;

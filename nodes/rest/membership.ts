@@ -177,11 +177,29 @@ function describePlan(plan: MembershipPlan, service: NodeService): Plan {
     warnings: [
       ...copyWarnings(service.config, Object.keys(balance.after).length).map(({ text }) => text),
       ..."member" in act ? loopbackWarnings(act.member, service.members) : [],
-      ..."member" in act && !balance.after[act.member.id]?.share
-        ? [`'${act.member.id}' gets no keys: the cluster has too few partitions for another node`]
-        : [],
+      ..."member" in act ? placementWarnings(act.member, plan, service) : [],
     ],
   };
+}
+
+/** A forgotten or misspelt zone counts as a further one, so two copies could share a real zone. */
+function placementWarnings(
+  { id, zone }: Member,
+  { balance }: MembershipPlan,
+  { members, config }: NodeService,
+): string[] {
+  const zones = [...new Set(members.flatMap((member) => member.zone ?? []))];
+  const isOdd = zone === undefined
+    ? zones.length > 0
+    : zones.length >= config.n && !zones.includes(zone);
+  const where = zone === undefined ? "has no zone" : `is the first in the zone '${zone}'`;
+  return [
+    ...isOdd ? [`'${id}' ${where}, and the members' are ${zones.join(", ")}: check --zone`] : [],
+    ...balance.after[id]?.share ? [] : [
+      `'${id}' gets no keys, as there are too few partitions: export the data, and import it into a ` +
+      "cluster with more",
+    ],
+  ];
 }
 
 /** A node on another machine cannot call a member that is known by a loopback address. */

@@ -35,7 +35,7 @@ export const ELASTICITY = defineExperiment({
   varies:
     "the policy and the seed; then each autoscaler gets a flat load, a hot key, a longer day and more keys",
   reading:
-    "A static cluster has the nodes that keep the peak load, or the mean load, at the target. The autoscalers run for two days and the second is measured, as the predictive one learns from the first and looks two hours ahead. Joins and leaves are the real protocol, and their transfers use the nodes' capacity. Under the varying load, one node is down for a while each morning. Cold keys are written once, before the first day. A machine costs from its start until it has left. The day is compressed but transfers and the 300 ms are not, and the nodes are slow so that the run is short. Failed and refused requests count as over 300 ms. The plot over time shows the first run of each policy.",
+    "A static cluster has the nodes that keep the peak load, or the mean load, at the target. The autoscalers run for two days and the second is measured, as the predictive one learns from the first and looks two hours ahead. Joins and leaves are the real protocol, and their transfers use the nodes' capacity. Under the varying load, one node is down for a while each morning. Cold keys are written once, before the first day. A machine costs, and the plot counts it as running, from its start until it has left, also while it is down. The day is compressed but transfers and the 300 ms are not, and the nodes are slow so that the run is short. Failed and refused requests count as over 300 ms. The plot over time shows the first run of each policy.",
   columns: {
     load: "the load",
     policy: "the policy",

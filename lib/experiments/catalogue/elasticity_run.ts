@@ -71,7 +71,7 @@ export const PARAMETERS = {
   }),
   coldKeysPerPartition: integer({
     default: 1,
-    least: 0,
+    least: 1,
     most: 1_000,
     about: "further keys in each, which are written once and must survive all transfers",
   }),

@@ -208,7 +208,7 @@ export const LOAD_IMBALANCE = defineExperiment({
     };
   },
   summary(rows, values) {
-    const isFitted = Object.entries(FITTED)
+    const isFitted = values.nodes === 30 && Object.entries(FITTED)
       .every(([name, value]) => values[name as keyof typeof FITTED] === value);
     const lead = isFitted ? "This run has the fitted settings" : "An uneven ring can match both:";
     return [{
