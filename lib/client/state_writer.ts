@@ -64,6 +64,8 @@ export class StateWriter<State> {
   private wasStored = false;
   /** The context of the last delete that the writer has seen. */
   private lastDelete: ContextToken | null = null;
+  /** What has become of the changes that were indeterminate since the last acknowledged put. */
+  private unsureChanges: "none" | "kept" | "dropped" = "none";
   private lastCall: Promise<unknown> = Promise.resolve();
   private okCalls = 0;
 
@@ -96,7 +98,11 @@ export class StateWriter<State> {
   }
 
   async retry(options: WriterOptions): Promise<ChangeResult> {
-    return unsure(await this.shrink((state) => state, options));
+    const put = await this.shrink((state) => state, options);
+    if (put.outcome !== "ok" || this.unsureChanges !== "dropped") return unsure(put);
+    this.unsureChanges = "none";
+    const message = `'${this.key}' was found deleted, so the change was dropped and not sent again`;
+    return unsure(failure(refused("deleted", message, false), [put.node]));
   }
 
   private async change(
@@ -126,6 +132,9 @@ export class StateWriter<State> {
     const put = await this.put(parts, read.context, next);
     // A failed change has no effect, so it must not travel with a later one.
     if (put.outcome !== "failed") this.state = changed;
+    if (put.outcome !== "failed" && this.unsureChanges !== "dropped") {
+      this.unsureChanges = put.outcome === "ok" ? "none" : "kept";
+    }
     if (put.outcome === "ok") {
       this.wasStored = true;
       const warning = bytes > WARNING_BYTES ? { warning: this.fullness(changed, bytes) } : {};
@@ -198,6 +207,7 @@ export class StateWriter<State> {
       this.state = this.kind.empty;
       this.id = this.timing.host.newWriterId();
       this.wasStored = false;
+      if (this.unsureChanges === "kept") this.unsureChanges = "dropped";
     }
     this.lastDelete = context;
   }

@@ -121,3 +121,16 @@ Deno.test("a key that fills with writers warns, then refuses, and names the way 
   ok(full.outcome === "failed" && full.error.code === "too-large");
   match(full.error.message, /ids of 45590 writers.* to a new key/);
 });
+
+Deno.test("a retry is not ok if a delete has made the writer drop the change", async () => {
+  const key = new Key();
+  const writer = new CounterWriter(key, "k");
+  await writer.add(1);
+  key.outcomes = ["indeterminate"];
+  await writer.add(2);
+  key.staleReads = ["[-1]"];
+  const { outcome, error } = await writer.retry();
+  deepEqual([outcome, error?.code], ["indeterminate", "deleted"]);
+  // A loop of retries ends.
+  equal((await writer.retry()).outcome, "ok");
+});

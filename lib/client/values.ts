@@ -11,7 +11,8 @@ export interface StoredValue extends Sibling {
   /** The value as UTF-8 text. */
   text(): string;
   /** The value, parsed. Throws a `SyntaxError` if it is not JSON. Nothing checks `T`. */
-  json<T = unknown>(): T;
+  // deno-lint-ignore no-explicit-any -- as `JSON.parse` and `Response.json`
+  json<T = any>(): T;
 }
 
 export interface Value {

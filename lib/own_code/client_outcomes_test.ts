@@ -40,7 +40,10 @@ const KINDS = {
   "additions to a counter": {
     writer(client) {
       const counter = new CounterWriter(client, "k");
-      return (i) => counter.add(4 ** i);
+      return async (i) => {
+        const added = await counter.add(4 ** i);
+        return added.outcome === "indeterminate" && i % 2 === 0 ? counter.retry() : added;
+      };
     },
     async times(client) {
       const { value } = await new CounterWriter(client, "k").read();

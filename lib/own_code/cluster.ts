@@ -58,7 +58,7 @@ export interface NodeStatus {
 }
 
 /** The pause between two looks at the cluster grows from the first to the second. */
-const LOOK_MS = [5, 500] as const;
+const LOOK_MS = [5, 1_000] as const;
 
 /** `stopDrawing` is called when the program ends all faults. */
 export function clusterOf(live: LiveRun, stopDrawing: () => void): Cluster {
@@ -83,7 +83,7 @@ export function clusterOf(live: LiveRun, stopDrawing: () => void): Cluster {
   /** Waits until nothing is in the way. */
   const until = async (what: string, obstacle: () => string | undefined): Promise<void> => {
     const endMs = cluster.nowMs + convergeWithinMs;
-    for (let pauseMs: number = LOOK_MS[0];; pauseMs = Math.min(LOOK_MS[1], 1.5 * pauseMs)) {
+    for (let pauseMs: number = LOOK_MS[0];; pauseMs = Math.min(LOOK_MS[1], 2 * pauseMs)) {
       const found = obstacle();
       if (found === undefined) return;
       if (cluster.nowMs > endMs) {

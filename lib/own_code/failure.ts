@@ -37,6 +37,8 @@ export function annotated(thrown: unknown, text: string, fields: object): Error 
     message: longer,
     stack: message === "" ? `${longer}${stack}` : stack.replace(message, () => longer),
   };
+  // Jest would replace a message that `node:assert` has generated.
+  if ("generatedMessage" in error) error.generatedMessage = false;
   for (const [name, value] of Object.entries({ ...texts, ...fields })) {
     Object.defineProperty(error, name, { value, writable: true, configurable: true });
   }

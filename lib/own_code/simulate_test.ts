@@ -113,6 +113,7 @@ Deno.test("simulate: the client gets what real nodes answer", async () => {
     await client.delete("k/ü ?");
     const deleted = await client.get("k/ü ?");
     assert.deepEqual([deleted.found, typeof deleted.context], [false, "string"]);
+    assert.equal((await client.get("k/ü ?")).context, deleted.context);
     cluster.owners("k").slice(1).forEach(cluster.crash);
     assert.equal(await codeOf(client.get("k", { sloppy: false })), "503 quorum-not-met");
     const stop = new AbortController();

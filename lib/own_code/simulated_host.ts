@@ -4,6 +4,7 @@ import type { NodeRequest } from "../client/http.ts";
 import { type Refusal, refused } from "../client/results.ts";
 import type { ClientReply } from "../dynamo/types/client_messages.ts";
 import { VALUE_BYTES_MAX } from "../dynamo/types/config.ts";
+import type { CausalContext } from "../dynamo/versions/versions.ts";
 import {
   KINDS,
   PROBLEM_TYPE_PREFIX,
@@ -24,7 +25,9 @@ type Answer = { readonly reply: Reply } | Refusal;
 export class Exchanged {
   /** By put. The nodes store its number with the value, for the checkers. */
   readonly values = new Map<number, { readonly bytes: Uint8Array; readonly contentType: string }>();
-  /** By token: the key, and the start of the request that returned it. */
+  /** By key and context. As with real nodes, equal contexts have equal tokens. */
+  readonly tokens = new Map<string, string>();
+  /** By token: the key, and the start of the last request that returned it. */
   readonly contexts = new Map<string, { readonly key: string; readonly atUs: number }>();
 }
 
@@ -35,6 +38,8 @@ const ROUND_TRIP_MS = 1;
 
 export class SimulatedHost implements ClientHost {
   private readonly client: number;
+  /** By token, the start of this client's last request that returned it. */
+  private readonly returnedAt = new Map<string | undefined, number>();
 
   constructor(
     private readonly live: LiveRun,
@@ -113,7 +118,10 @@ export class SimulatedHost implements ClientHost {
     const value = text === null ? { valueBase64: btoa(charactersOf(bytes)) } : { value: text };
     const options = Object.fromEntries([...new URLSearchParams(query)].map(readOption));
     const { client, live } = this;
-    const given = { ...method === "PUT" && value, ...context && { contextOf: context.atUs } };
+    const given = {
+      ...method === "PUT" && value,
+      ...context && { contextOf: this.returnedAt.get(token) ?? context.atUs },
+    };
     try {
       live.request({ client, act, key, node, options, waitMs, ...given }, (operation, outcome) => {
         end(this.answerTo(operation, outcome, waitMs));
@@ -137,10 +145,20 @@ export class SimulatedHost implements ClientHost {
     );
   }
 
-  private replyOf({ id, key, startedAt, returned }: Operation, reply: ClientReply): Answer {
-    const hasContext = Boolean(reply.status === "error" ? reply.error.context : reply.context);
-    const context = hasContext ? `context-${id}` : undefined;
-    if (context !== undefined) this.exchanged.contexts.set(context, { key, atUs: startedAt });
+  private tokenOf({ id, key, startedAt }: Operation, context: CausalContext): string {
+    const { tokens, contexts } = this.exchanged;
+    const content = JSON.stringify([key, context]);
+    const token = tokens.get(content) ?? `context-${id}`;
+    tokens.set(content, token);
+    contexts.set(token, { key, atUs: startedAt });
+    this.returnedAt.set(token, startedAt);
+    return token;
+  }
+
+  private replyOf(operation: Operation, reply: ClientReply): Answer {
+    const { key, returned } = operation;
+    const seen = reply.status === "error" ? reply.error.context : reply.context;
+    const context = seen ? this.tokenOf(operation, seen) : undefined;
     const headers = { [CONTEXT_HEADER]: context, "x-dynamo-mode": this.live.scenario.config.mode };
     if (reply.status === "error") {
       const { code, message, definite, needed, got, unreachable } = reply.error;
