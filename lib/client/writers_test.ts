@@ -14,7 +14,11 @@ function storeWith(fates: Fate[], siblings = new Map<number, string>()): DynamoC
     const fate = fates.shift() ?? "ok";
     if (fate === "refused" || fate === "lost") return problem(fate === "refused");
     if (init.method === "GET") {
-      const seen = fate === "stale" ? [] : [...siblings];
+      // With a context, no value would mean that the key was deleted.
+      if (fate === "stale" || siblings.size === 0) {
+        return Response.json({ type: "urn:dynamo:problem:absent" }, { status: 404 });
+      }
+      const seen = [...siblings];
       const context = JSON.stringify(seen.map(([write]) => write));
       const body = { context, siblings: seen.map(([, value]) => ({ value })) };
       return Response.json(body, { status: 300 });
