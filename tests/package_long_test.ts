@@ -16,6 +16,7 @@ import {
   makeClone,
   outputOf,
 } from "./installed_package.ts";
+import { endsWithTest, keepsContract, runsExamples } from "./installed_testing.ts";
 import { isAlive, until, withDirectory } from "./live_cluster.ts";
 import type { Task } from "./new_machine.ts";
 import { filesBelow } from "./sources.ts";
@@ -160,6 +161,9 @@ Deno.test("package: it installs in both ways, and works with the clone gone", as
     });
     await t.step("a node has the launcher's runtime settings", () => runsNode(project));
     await t.step("the other commands run", () => runsOtherCommands(project));
+    await t.step("startCluster keeps its contract", () => keepsContract(project));
+    await t.step("a test's cluster ends with the test", () => endsWithTest(project));
+    await t.step("the examples run", () => runsExamples(project));
     await t.step("programs, workers and pages all know that they are the package", async () => {
       const scripts = (await Array.fromAsync(filesBelow(join(project.files, "dist"))))
         .filter((path) => /\.m?js$/.test(path));
