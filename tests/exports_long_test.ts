@@ -66,7 +66,9 @@ Deno.test("exports", async (t) => {
       }
     });
     await t.step("all faults give the same result everywhere", () => simulatesAlike(project));
+    await t.step("they load with require, also in another realm", () => loadsWithRequire(project));
     await t.step("the types hold in a strict project", () => checksTypes(project));
+    await t.step("the manual's examples compile", () => compilesExamples(project));
   });
 });
 
@@ -195,32 +197,117 @@ async function simulatesAlike(project: string): Promise<void> {
   }
 }
 
+/** Jest has its own loader, which gives the modules a new realm and a copy of Node.js's globals. */
+async function loadsWithRequire(project: string): Promise<void> {
+  const code = `import { readFileSync } from "node:fs";
+    import { createRequire } from "node:module";
+    import vm from "node:vm";
+    const require = createRequire(import.meta.url);
+    const realm = vm.createContext();
+    for (const name of Object.getOwnPropertyNames(globalThis)) {
+      if (!vm.runInContext(\`"\${name}" in globalThis\`, realm)) realm[name] = globalThis[name];
+    }
+    function inRealm(name) {
+      const [file, module] = [require.resolve(name), {}];
+      const names = ["module", "require", "__filename"];
+      vm.compileFunction(readFileSync(file, "utf8"), names, { parsingContext: realm })(module, require, file);
+      return module.exports;
+    }
+    for (const load of [(name) => import(name), require, inRealm]) {
+      const { DynamoClient, SetWriter } = await load("dynamo-simulator/client");
+      const { simulate } = await load("dynamo-simulator/simulation");
+      const { startCluster } = await load("dynamo-simulator/testing");
+      const { value, traceHash } = await simulate({ seed: 1 }, async (cluster) => {
+        const client = cluster.client();
+        const writer = new SetWriter(client, "set");
+        await writer.add("milk");
+        const { outcome } = await client.put("bytes", new TextEncoder().encode("eggs"));
+        return [client instanceof DynamoClient, outcome, ...(await writer.read()).value];
+      });
+      console.log(typeof startCluster, ...value, traceHash);
+    }`;
+  const [imported = "", ...others] = await runIn(project, "node", code);
+  assert.match(imported, /^function true ok milk \w+$/);
+  assert.deepEqual(others, [imported, imported]);
+}
+
 function errorsOf(files: readonly string[], options: ts.CompilerOptions): string[] {
   const all = { strict: true, noEmit: true, types: [], skipDefaultLibCheck: true, ...options };
   return ts.getPreEmitDiagnostics(ts.createProgram(files, all))
-    .map(({ messageText }) => ts.flattenDiagnosticMessageText(messageText, " "));
+    .map(({ messageText, file }) =>
+      `${ts.flattenDiagnosticMessageText(messageText, " ")} (${file?.fileName})`
+    );
 }
 
-async function checksTypes(project: string): Promise<void> {
-  const file = join(project, "typed.ts");
-  await Deno.writeTextFile(
-    file,
-    `import { DynamoClient, type GetResult } from "dynamo-simulator/client";
-    import { runScenario, type Scenario } from "dynamo-simulator/simulation";
-    const client = new DynamoClient({ nodes: [], token: "t", ca: undefined });
+const TYPED = `import { DynamoClient, type GetResult, SetWriter } from "dynamo-simulator/client";
+  import { runScenario, type Scenario, simulate } from "dynamo-simulator/simulation";
+  import { startCluster } from "dynamo-simulator/testing";
+  export async function use(client: DynamoClient): Promise<void> {
     const read: GetResult = await client.get("k", { r: 1 });
     if (read.outcome === "ok" && read.found === true) await client.put("k", read.value);
     // @ts-expect-error A result has a value only once it is known to be found.
     read.value;
-    const scenario: Scenario = { faults: [{ kind: "kill", atMs: 0, node: "n1", downMs: 1 }] };
-    export const ok: boolean = runScenario(scenario).ok;
-    // @ts-expect-error A pause needs forMs.
-    runScenario({ faults: [{ kind: "pause", atMs: 0, node: "n1" }] });
-    // @ts-expect-error There is no such mode.
-    runScenario({ config: { mode: "other" } });`,
-  );
-  const options = { module: ts.ModuleKind.NodeNext, exactOptionalPropertyTypes: true };
-  assert.deepEqual(errorsOf([file], options), []);
+  }
+  simulate({}, (cluster) => use(cluster.client()).then(() => new SetWriter(cluster.client(), "k")));
+  startCluster({ n: 1 }).then(({ urls }) => new DynamoClient({ nodes: urls, ca: undefined }));
+  // @ts-expect-error The nodes are a count.
+  startCluster({ nodes: ["n1"] });
+  const scenario: Scenario = { faults: [{ kind: "kill", atMs: 0, node: "n1", downMs: 1 }] };
+  export const ok: boolean = runScenario(scenario).ok;
+  // @ts-expect-error A pause needs forMs.
+  runScenario({ faults: [{ kind: "pause", atMs: 0, node: "n1" }] });
+  // @ts-expect-error There is no such mode.
+  runScenario({ config: { mode: "other" } });
+`;
+
+function writeFiles(project: string, texts: Record<string, string>): string[] {
+  return Object.entries(texts).map(([name, text]) => {
+    Deno.writeTextFileSync(join(project, name), text);
+    return join(project, name);
+  });
+}
+
+function checksTypes(project: string): void {
+  const both = writeFiles(project, {
+    "common.cts": TYPED,
+    "typed.ts": `${TYPED} import { use as common } from "./common.cjs";
+      simulate({}, (cluster) => common(cluster.client()));`,
+  });
+  const { ModuleKind: Kind, ModuleResolutionKind: Resolution } = ts;
+  const strict = { target: ts.ScriptTarget.ES2022, exactOptionalPropertyTypes: true };
+  for (
+    const options of [
+      { module: Kind.Node16 },
+      { module: Kind.NodeNext },
+      { module: Kind.Preserve, moduleResolution: Resolution.Bundler },
+      { module: Kind.CommonJS, moduleResolution: Resolution.Node10 },
+    ]
+  ) assert.deepEqual(errorsOf(both, { ...strict, ...options }), [], Kind[options.module]);
+}
+
+/** In place of `@types/node`: the little that the examples use. */
+const NODE_TYPES = `
+  declare module "node:fs" { export function readFileSync(path: string, as: "utf8"): string; }
+  declare module "node:test" {
+    export function test(name: string, run: (t: { after(run: () => unknown): void }) => unknown): void;
+  }
+  declare module "node:assert/strict" {
+    const assert: {
+      ok(value: unknown, message?: string): asserts value;
+      equal<T>(actual: unknown, expected: T): asserts actual is T;
+      deepEqual<T>(actual: unknown, expected: T): asserts actual is T;
+    };
+    export default assert;
+  }`;
+
+async function compilesExamples(project: string): Promise<void> {
+  const texts: Record<string, string> = { "node.d.ts": NODE_TYPES };
+  for (const page of ["client.md", "testing.md"]) {
+    const examples = await examplesOf(page, "js|ts");
+    assert.ok(examples.length >= 3, page);
+    for (const [index, { code }] of examples.entries()) texts[`${page}-${index + 1}.ts`] = code;
+  }
+  assert.deepEqual(errorsOf(writeFiles(project, texts), { module: ts.ModuleKind.NodeNext }), []);
 }
 
 /** No run reaches every line, so the compiler looks for what Node.js 20 lacks. */

@@ -5,6 +5,7 @@ import { type Installed, outputOf } from "./installed_package.ts";
 import { isAlive, until, withDirectory } from "./live_cluster.ts";
 import { runTask, type Task } from "./new_machine.ts";
 import { PROJECT } from "./sources.ts";
+import { examplesOf } from "./user_project.ts";
 
 const IMPORT = 'import { startCluster } from "dynamo-simulator/testing";';
 const NODE = ["node"];
@@ -109,8 +110,9 @@ export async function endsWithTest(user: Installed): Promise<void> {
   for (const result of results) if (result.status === "rejected") throw result.reason;
 }
 
-/** Each example checks its own result. */
-export function runsExamples({ cwd, files }: Installed): Promise<void> {
+/** The files check their own results, and the manual's examples say what they print. */
+export function runsExamples(user: Installed): Promise<void> {
+  const { cwd, files } = user;
   const namesIn = (folder: string) =>
     [...Deno.readDirSync(join(folder, "examples"))].map(({ name }) => name).toSorted();
   assert.deepEqual(namesIn(files), namesIn(PROJECT));
@@ -119,6 +121,11 @@ export function runsExamples({ cwd, files }: Installed): Promise<void> {
     for (const name of namesIn(files)) {
       const task = runTask("node", { args: [join(files, "examples", name)], cwd, env: { TMPDIR } });
       assert.equal((await task.ended).code, 0, `${name}: ${task.stdout()}${task.stderr()}`);
+    }
+    for (const { code, prints } of await examplesOf("testing.md")) {
+      const task = startProgram(user, NODE, code, { TMPDIR });
+      assert.equal((await task.ended).code, 0, task.stderr());
+      assert.equal(task.stdout(), prints.map((line) => `${line}\n`).join(""));
     }
   });
 }

@@ -47,9 +47,11 @@ export interface Example {
   readonly prints: readonly string[];
 }
 
-export async function examplesOf(page: string): Promise<Example[]> {
+/** `languages` is a pattern for the word after the fence. */
+export async function examplesOf(page: string, languages = "js"): Promise<Example[]> {
   const text = await Deno.readTextFile(join(PROJECT, "docs", page));
-  return [...text.matchAll(/^```js\n([^]*?)^```/gm)].map(([, code = ""]) => ({
+  const fenced = new RegExp(`^\`{3}(?:${languages})\n([^]*?)^\`{3}`, "gm");
+  return [...text.matchAll(fenced)].map(([, code = ""]) => ({
     code,
     prints: [...code.matchAll(/^console\.log\(.*; \/\/ (.*)$/gm)].map(([, line = ""]) => line),
   }));
