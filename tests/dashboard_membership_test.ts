@@ -53,8 +53,10 @@ Deno.test("a node is planned, added and shown with its partitions, and another o
     assert.equal(await page.innerText("#plan-title"), "If n6 joins");
     assert.match(await page.innerText(".plan"), /\d+ partitions change owners .* of data/);
     const row = await page.innerText(".balance tr:has-text('n6')");
-    const share = Number(/0\s*→\s*(?:becomes)?\s*(\d+)/.exec(row)?.[1]);
-    assert.ok(share === 21 || share === 22, `128 partitions on 6 nodes: ${row}`);
+    const [share, replicas] = [...row.matchAll(/0\s*→\s*(?:becomes)?\s*(\d+)/g)]
+      .map(([, count]) => Number(count));
+    // A join evens out the replicas. How many tokens that takes depends on the ring, which is random.
+    assert.ok(Math.abs(replicas - 64) <= 6, `3 × 128 replicas on 6 nodes: ${row}`);
     assert.equal(await page.locator(".nodes tbody tr").count(), 5, "a plan changes nothing yet");
     assert.ok(await page.locator(".ring .ghost").count() > 30, "the ring shows what would move");
     await checkPage(page, "the plan");

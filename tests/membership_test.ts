@@ -149,12 +149,13 @@ class Load {
   }
 }
 
+/** A change evens out the replicas, not the tokens: each node is within a tenth of the mean. */
 async function assertBalanced(url: string): Promise<void> {
-  const { tokens } = await (await fetch(`${url}/ring`)).json() as { tokens: { owner: string }[] };
-  const counts = new Map<string, number>();
-  for (const { owner } of tokens) counts.set(owner, (counts.get(owner) ?? 0) + 1);
-  const all = [...counts.values()];
-  assert.ok(Math.max(...all) - Math.min(...all) <= 1, JSON.stringify([...counts]));
+  const { ranges } = await (await fetch(`${url}/ring`)).json();
+  const owners = ranges.flatMap(({ primaries }) => primaries);
+  const counts = [...Map.groupBy(owners, (id) => id).values()].map(({ length }) => length);
+  const mean = owners.length / counts.length;
+  assert.ok(counts.every((count) => Math.abs(count - mean) <= mean / 10), `${counts}`);
 }
 
 async function ended(cluster: RunningCluster): Promise<boolean> {

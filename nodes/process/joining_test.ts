@@ -133,7 +133,7 @@ async function stopped(node: Started): Promise<string> {
 }
 
 Deno.test("a node joins, restarts while the node it joined through is down, and leaves", async () => {
-  await withCluster({ nodes: 3, config: { n: 2, r: 1, w: 2, ...BASE } }, async (test) => {
+  await withCluster({ nodes: 3, seed: 1, config: { n: 2, r: 1, w: 2, ...BASE } }, async (test) => {
     const { cluster, first, joinArgs, order } = test;
     const urls = cluster.nodes.map(({ url }) => url);
     await fill(first, 60);
