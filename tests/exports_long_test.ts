@@ -66,6 +66,7 @@ Deno.test("exports", async (t) => {
       }
     });
     await t.step("all faults give the same result everywhere", () => simulatesAlike(project));
+    await t.step("the README's merge fails alike everywhere", () => failsAlike(project, built));
     await t.step("they load with require, also in another realm", () => loadsWithRequire(project));
     await t.step("the types hold in a strict project", () => checksTypes(project));
     await t.step("the manual's examples compile", () => compilesExamples(project));
@@ -194,6 +195,38 @@ async function simulatesAlike(project: string): Promise<void> {
   assert.ok(expected.ok);
   for (const runtime of RUNTIMES) {
     assert.deepEqual(await runIn(project, runtime, code), [JSON.stringify(expected)]);
+  }
+}
+
+/** In Node.js, Deno and a browser: the same seed, faults, saved run and trace hash. */
+async function failsAlike(project: string, built: string): Promise<void> {
+  const [{ code: readme }] = await examplesOf("../README.md");
+  const code = readme
+    .replace(/^import assert .*/, "const assert = { ok(is, why) { if (!is) throw Error(why); } };")
+    .replace("{ fuzz }", "{ fuzz, runScenario }")
+    .replace("await fuzz(", "const { message, scenario } = await fuzz(")
+    .replace(/\);\n$/, ").catch((error) => error);\n") +
+    `console.log(message.split("To watch")[0] + runScenario(JSON.parse(scenario)).traceHash);`;
+  const library = await Deno.readTextFile(join(built, "simulation.mjs"));
+  const page =
+    `<script type="importmap">{"imports": {"dynamo-simulator/simulation": "/s.mjs"}}</script>
+    <script type="module">${code}</script>`;
+  await using site = Deno.serve(LOOPBACK, ({ url }) => {
+    const [body, type] = url.endsWith(".mjs") ? [library, "javascript"] : [page, "html"];
+    return new Response(body, { headers: { "content-type": `text/${type}; charset=utf-8` } });
+  });
+  const browser = await launchBrowser();
+  try {
+    const tab = await browser.newPage();
+    const printed = tab.waitForEvent("console", (line) => line.type() === "log");
+    await tab.goto(`http://127.0.0.1:${site.addr.port}`);
+    const text = (await printed).text();
+    assert.match(text, /^eggs is lost\n\nSeed \d+ fails with 1 drawn fault:\n.*network is split/);
+    for (const runtime of RUNTIMES) {
+      assert.equal((await runIn(project, runtime, code, { TMPDIR: project })).join("\n"), text);
+    }
+  } finally {
+    await browser.close();
   }
 }
 
