@@ -144,8 +144,8 @@ export class DynamoClient {
   }
 
   /** Reads a key. If it finds no value in a lost range, it fails with the code `range-lost`. */
-  get(key: string, options: GetOptions = {}): Promise<GetResult<StoredValue>> {
-    return this.read(key, options, new Deadline(this.timing, options));
+  async get(key: string, options: GetOptions = {}): Promise<GetResult<StoredValue>> {
+    return await this.read(key, options, new Deadline(this.timing, options));
   }
 
   /** Writes a key. Rejects with a `TypeError` if the value is of no kind that can be stored whole. */
@@ -157,8 +157,8 @@ export class DynamoClient {
   }
 
   /** Deletes a key. Without a context, the node deletes the versions that it reads with R. */
-  delete(key: string, options: DeleteOptions = {}): Promise<PutResult> {
-    return this.write("DELETE", key, null, options, new Deadline(this.timing, options));
+  async delete(key: string, options: DeleteOptions = {}): Promise<PutResult> {
+    return await this.write("DELETE", key, null, options, new Deadline(this.timing, options));
   }
 
   /**

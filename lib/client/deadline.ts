@@ -30,6 +30,9 @@ export class Deadline {
     options: { timeoutMs?: number; signal?: AbortSignal; [LEFT_MS]?: number },
   ) {
     const limitMs = options.timeoutMs === undefined ? timeoutMs : options.timeoutMs + GRACE_MS;
+    if (options.signal && typeof options.signal.addEventListener !== "function") {
+      throw new TypeError("signal must be an AbortSignal, such as controller.signal");
+    }
     this.host = host;
     this.signal = options.signal;
     this.endMs = host.nowMs() + Math.min(limitMs, options[LEFT_MS] ?? Infinity);
@@ -44,6 +47,7 @@ export class Deadline {
     what: string,
     work: T | PromiseLike<T>,
     mostMs = this.leftMs,
+    isPause = false,
   ): Promise<{ readonly value: T } | Refusal> {
     const { host, signal } = this;
     let cancel = () => {};
@@ -56,7 +60,7 @@ export class Deadline {
       if (mostMs === Infinity) return;
       const late = () =>
         resolve(refused("timed-out", `the time ran out waiting for ${what}`, true));
-      cancel = host.after(Math.max(0, mostMs), late);
+      cancel = host.after(Math.max(0, mostMs), late, !isPause);
     }).finally(() => {
       cancel();
       signal?.removeEventListener("abort", abort);
@@ -65,6 +69,6 @@ export class Deadline {
 
   /** Sleeps, unless the signal ends the sleep. */
   async pause(ms: number): Promise<void> {
-    await this.wait("another try", new Promise(() => {}), ms);
+    await this.wait("another try", new Promise(() => {}), ms, true);
   }
 }

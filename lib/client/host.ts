@@ -9,8 +9,8 @@ export type { Reply } from "./results.ts";
 
 export interface ClientHost {
   nowMs(): number;
-  /** Calls `act` later, and returns what cancels that. */
-  after(ms: number, act: () => void): () => void;
+  /** Calls `act` later, and returns what cancels that. `isLimit`: it only bounds another wait. */
+  after(ms: number, act: () => void, isLimit?: boolean): () => void;
   /** Never rejects; obeys `request.timeoutMs` and `request.signal`. */
   send(request: NodeRequest): Promise<{ readonly reply: Reply } | Refusal>;
   /** An id that no other writer of a set or counter has. */

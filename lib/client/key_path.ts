@@ -10,6 +10,7 @@ export function pathOf(
   key: string,
   options: Readonly<Partial<Record<QueryName, number | boolean>>>,
 ): { readonly path: string; readonly wrong?: undefined } | { readonly wrong: string } {
+  if (typeof key !== "string") throw new TypeError(`a key must be a string: it is ${typeof key}`);
   if (key === "") return { wrong: "a key must have at least one character: it is empty" };
   // URLs resolve these segments, encoded or not, so the request would go to another path.
   if (key === "." || key === "..") {

@@ -36,7 +36,7 @@ export const OCTETS = "application/octet-stream";
 export const JSON_TYPE = "application/json";
 const TEXT = "text/plain; charset=utf-8";
 /** `JSON.stringify` turns these into `{}`. */
-const NOT_JSON = ["Map", "Set", "Promise"];
+const NOT_JSON = ["Map", "Set", "Promise", "Error", "RegExp", "ArrayBuffer", "Blob"];
 
 /** Adds `text` and `json`. They are not enumerable, so the value still compares and clones as data. */
 export function readable<T extends Sibling>(given: T): T & StoredValue {
@@ -86,6 +86,9 @@ function kindOf(given: unknown): string {
 }
 
 function refuseEmptied(_name: string, value: unknown): unknown {
+  if (typeof value === "number" && !Number.isFinite(value)) {
+    throw new TypeError(`Cannot store ${value} as JSON: it would become null`);
+  }
   if (!NOT_JSON.includes(kindOf(value))) return value;
-  throw new TypeError(`Cannot store a ${kindOf(value)} as JSON: its content would be lost`);
+  throw new TypeError(`Cannot store this ${kindOf(value)} as JSON: its content would be lost`);
 }

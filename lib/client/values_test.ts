@@ -64,7 +64,7 @@ Deno.test("values: what would not be stored whole is refused, wherever it comes 
   const { client, puts } = clientOf("a", "b");
   const price = { value: "19.99", currency: "EUR" };
   const wrong = [price, { value: price }, { value: 1 }, { json: 1, more: 2 }, { json: undefined }];
-  const error = { name: "TypeError", message: /must be text, bytes|Cannot store a Set/ };
+  const error = { name: "TypeError", message: /must be text, bytes|Cannot store this Set/ };
   for (const value of [...wrong, { json: [new Set()] }, {}, [1], 7, undefined] as never[]) {
     await rejects(client.put("k", value), error);
     await rejects(client.update("k", () => value, { resolve: () => "a" }), error);

@@ -57,6 +57,18 @@ export interface NodeStatus {
   readonly counters: Readonly<Counters>;
 }
 
+const CLIENT_OPTIONS: readonly string[] = [
+  "nodes",
+  "routing",
+  "coordinator",
+  "resolve",
+  "timeoutMs",
+  "rememberContexts",
+  "token",
+  "random",
+  "ringMaxAgeMs",
+] satisfies (keyof ClientOptions)[];
+
 /** The pause between two looks at the cluster grows from the first to the second. */
 const LOOK_MS = [5, 1_000] as const;
 
@@ -100,7 +112,15 @@ export function clusterOf(live: LiveRun, stopDrawing: () => void): Cluster {
     get nowMs() {
       return world.now / 1_000;
     },
-    client({ nodes = cluster.nodes, ...options } = {}) {
+    client(given = {}) {
+      // With a misspelt `nodes`, a client would silently reach both sides of a partition.
+      const odd = Object.keys(given).find((name) => !CLIENT_OPTIONS.includes(name));
+      if (odd !== undefined) {
+        throw new TypeError(
+          `client takes an object with ${CLIENT_OPTIONS.join(", ")}: it got a field '${odd}'`,
+        );
+      }
+      const { nodes = cluster.nodes, ...options } = given;
       if (!Array.isArray(nodes)) throw new TypeError('nodes must be a list of ids, such as ["n1"]');
       nodes.forEach(machineOf);
       const own = root.child(`client ${clients++}`);
@@ -155,11 +175,20 @@ export function clusterOf(live: LiveRun, stopDrawing: () => void): Cluster {
       stopDrawing();
       live.end(() => true);
       const underWay = new Set(world.waiting.filter(isMoving));
-      return until("settle()", () => whyUnsettled(live, underWay));
+      return until("settle()", () => {
+        // The scenario may list faults that begin meanwhile.
+        if ([...world.faults.active.values()].some(({ kind }) => kind !== "leave")) {
+          live.end(() => true);
+        }
+        return whyUnsettled(live, underWay);
+      });
     },
     sleep,
     random: () => random.float(),
-    owners: (key) => [...world.ring.primariesOfKey(key)],
+    owners(key) {
+      if (typeof key === "string") return [...world.ring.primariesOfKey(key)];
+      throw new TypeError(`a key must be a string: it is ${typeof key}`);
+    },
     status(id) {
       const { replica, disk } = machineOf(id);
       const { hints = {}, requestsInFlight = 0, counters = newCounters() } = replica?.stats() ?? {};
@@ -183,10 +212,13 @@ function whyUnsettled(live: LiveRun, underWay: ReadonlySet<Task>): string | unde
   const { world, run } = live;
   if (world.waiting.some((task) => underWay.has(task))) return "delayed messages are under way";
   const [key] = divergentKeys(world, run.driver.keys);
-  if (key !== undefined) return `the replicas of '${key}' differ`;
+  const { antiEntropyIntervalMs, hintedHandoff } = live.scenario.config;
+  const noRepair = antiEntropyIntervalMs === 0 ? ", and antiEntropyIntervalMs is 0" : "";
+  if (key !== undefined) return `the replicas of '${key}' differ${noRepair}`;
   if (hasRequests(world)) return "requests are in flight";
   const [held] = hintsHeld(world);
-  if (held !== undefined) return `${held.node} holds hints for ${held.target}`;
+  const noHandoff = hintedHandoff ? "" : ", and hintedHandoff is off";
+  if (held !== undefined) return `${held.node} holds hints for ${held.target}${noHandoff}`;
   const members = membersOf(live);
   for (const id of members) {
     const { replica } = world.machine(world.indexOf(id));

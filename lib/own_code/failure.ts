@@ -27,9 +27,7 @@ export function isRepeatOf(again: Trial<unknown>, first: Trial<unknown>): boolea
 export function annotated(thrown: unknown, text: string, fields: object): Error {
   const error = isError(thrown) && Object.isExtensible(thrown)
     ? thrown
-    : new Error(isError(thrown) ? thrown.message : `Your function threw ${shown(thrown)}`, {
-      cause: thrown,
-    });
+    : new Error(messageOf(thrown), { cause: thrown });
   const { message, stack = "" } = error;
   const longer = `${message.trimEnd()}\n\n${text}\n`;
   // Test runners print the stack, which has a copy of the message.
@@ -43,6 +41,10 @@ export function annotated(thrown: unknown, text: string, fields: object): Error 
     Object.defineProperty(error, name, { value, writable: true, configurable: true });
   }
   return error;
+}
+
+export function messageOf(thrown: unknown): string {
+  return isError(thrown) ? thrown.message : `Your function threw ${shown(thrown)}`;
 }
 
 function shown(thrown: unknown): string {

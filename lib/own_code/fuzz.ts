@@ -1,14 +1,20 @@
 /** `fuzz`: a user's function under drawn faults, for many seeds. */
 import type { Fault, FaultKind } from "../simulation/faults/faults.ts";
-import { Fields } from "../simulation/scenario/fields.ts";
 import { formatScenario } from "../simulation/scenario/scenario.ts";
 import { faultSentence } from "../simulation/timeline/fault_sentence.ts";
-import { formatSpan, plural } from "../text/format.ts";
+import { formatSpan, plural, shorten } from "../text/format.ts";
 import type { Cluster } from "./cluster.ts";
 import { DRAWABLE_KINDS, drawing, HARMLESS_KINDS, type Hung } from "./drawn_faults.ts";
-import { annotated, failureOf, isRepeatOf, NOT_REPEATED } from "./failure.ts";
+import { annotated, failureOf, isRepeatOf, messageOf, NOT_REPEATED } from "./failure.ts";
 import type { SimulateOptions } from "./simulate.ts";
-import { type Program, readSetting, runTrial, type Setting, type Trial } from "./trial.ts";
+import {
+  fieldsOf,
+  type Program,
+  readSetting,
+  runTrial,
+  type Setting,
+  type Trial,
+} from "./trial.ts";
 
 export interface FuzzOptions extends Omit<SimulateOptions, "seed"> {
   /** How many seeds to run. Default: 100. */
@@ -39,6 +45,8 @@ export interface FuzzError extends Error {
   readonly file?: string;
 }
 
+const NAME_LENGTH_MAX = 100;
+
 /** Saves a scenario, and returns the path of the file. */
 type Save = (text: string, seed: number) => string | undefined;
 
@@ -58,7 +66,7 @@ export async function fuzzAndSave(
   run: Program<unknown>,
   save: Save,
 ): Promise<FuzzResult> {
-  const fields = new Fields("", options);
+  const fields = fieldsOf(options, run);
   const seeds = fields.integer("seeds", 1, 2 ** 32, 100);
   const from = fields.integer("from", 0, Number.MAX_SAFE_INTEGER - seeds, 1);
   if (fields.has("seed")) fields.fail("seed", "left out: fuzz takes `from` and `seeds`");
@@ -93,37 +101,55 @@ async function errorOf(
   const runWith = (faults: readonly Hung[]) =>
     runTrial(setting, run, (index) => faults.filter(({ request }) => request === index));
   const repeats = isRepeatOf(await runWith([...first.drawn.values()]), first);
-  const { ending, result, drawn, scenario } = repeats ? await shrunk(first, runWith) : first;
+  const trial = repeats ? await shrunk(first, runWith) : first;
+  const { ending, result: { violations: [violation] }, drawn, shortened, scenario } = trial;
+  const error = "error" in ending
+    ? ending.error
+    : new Error(`The store violates ${violation?.checker}: ${violation?.message}`);
   const { seed } = scenario;
-  const text = formatScenario(scenario);
+  const name = shorten(
+    `Your test fails at its end: ${messageOf(error).split("\n")[0]}`,
+    NAME_LENGTH_MAX,
+  );
+  const text = formatScenario({ ...scenario, name });
   const file = save(text, seed);
   const faults = [...drawn.keys()].sort((a, b) => a.atMs - b.atMs);
   const lines = [
     `Seed ${seed} fails with ${
       faults.length === 0 ? "no drawn fault." : `${plural(faults.length, "drawn fault")}:`
     }`,
-    ...faults.map((fault) => `  ${formatSpan(fault.atMs)}: ${faultSentence(fault)}`),
+    ...faults.map((fault) =>
+      `  ${formatSpan(fault.atMs)}: ${faultSentence(shortened.get(fault) ?? fault)}`
+    ),
     ...repeats ? [] : [NOT_REPEATED],
     `To run it again: fuzz({ from: ${seed}, seeds: 1 }, …)`,
     `To watch it, open this file in the time machine: ${file ?? "(save error.scenario as one)"}`,
   ];
-  const error = "error" in ending ? ending.error : new Error(
-    `The store violates ${result.violations[0]?.checker}: ${result.violations[0]?.message}`,
-  );
   return annotated(error, lines.join("\n"), { seed, faults, scenario: text, file });
 }
 
-/** Tries no fault, and each one alone. Then it drops one after another, until all that are left are needed. */
+/**
+ * Drops smaller and smaller groups of faults, until each one that is left is needed. A single fault
+ * among those that went may still do alone.
+ */
 async function shrunk(
   first: Trial<unknown>,
   runWith: (faults: readonly Hung[]) => Promise<Trial<unknown>>,
 ): Promise<Trial<unknown>> {
-  const all = [...first.drawn.values()];
-  const alone = all.length > 2 ? all.map((hung) => [hung]) : [];
-  const fewer = all.length > 1 ? all.map((_, i) => all.toSpliced(i, 1)) : [];
-  for (const faults of all.length === 0 ? [] : [[], ...alone, ...fewer]) {
+  let best = first;
+  const left = () => [...best.drawn.values()];
+  const stillFails = async (faults: readonly Hung[]): Promise<boolean> => {
     const trial = await runWith(faults);
-    if (failureOf(trial) === failureOf(first)) return shrunk(trial, runWith);
+    if (failureOf(trial) === failureOf(first)) best = trial;
+    return best === trial;
+  };
+  for (let size = first.drawn.size; size > 0;) {
+    const before = best;
+    for (let from = 0; from < best.drawn.size;) {
+      if (!await stillFails(left().toSpliced(from, size))) from += size;
+    }
+    if (size > 1 || best === before) size >>= 1;
   }
-  return first;
+  for (const hung of first.drawn.values()) if (best.drawn.size > 1) await stillFails([hung]);
+  return best;
 }

@@ -4,6 +4,7 @@ import { parseScenarioText } from "../simulation/scenario/scenario.ts";
 import { Things } from "../simulation/timeline/things.ts";
 import { fuzz } from "./fuzz.ts";
 import { simulate } from "./simulate.ts";
+import { faultSentence } from "../simulation/timeline/fault_sentence.ts";
 
 /** Takes the store for one that never has siblings. Only a fault shows that. */
 async function trusting(cluster) {
@@ -31,6 +32,8 @@ Deno.test("fuzz: the user's error has the seed, the needed faults in words, and 
   assert.equal((await failureOf({ from: seed, seeds: 1 }, trusting)).scenario, scenario);
 
   const run = Run.start(parseScenarioText(scenario));
+  for (const fault of run.scenario.faults) assert.ok(message.includes(faultSentence(fault)));
+  assert.match(run.scenario.name, /two carts/);
   run.advance(Infinity);
   const { history } = run.driver;
   const shown = history.operations.at(-1).returned.map((put) => new Things(history).writtenBy(put));

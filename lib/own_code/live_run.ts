@@ -25,6 +25,8 @@ export class LiveRun {
   beforeRequest: (index: number, atUs: number) => void = () => {};
   /** The requests and timers so far. */
   waits = 0;
+  /** For each fault that was ended early, the one that the scenario has in its place. */
+  readonly shortened = new Map<Fault, Fault>();
   private readonly ids: readonly string[];
   private readonly faults: Fault[];
   private readonly operations: ScriptedOperation[] = [];
@@ -33,6 +35,8 @@ export class LiveRun {
   /** The program's timers stay out of the simulation, where a replay would lack them. */
   private readonly timers = new EventQueue<() => void>();
   private readonly uncancelled = new Set<() => void>();
+  /** Those of them that only limit a client's wait for the program's own promise. */
+  private readonly limits = new Set<() => void>();
   private clients = 0;
   private isOver = false;
 
@@ -52,9 +56,13 @@ export class LiveRun {
     };
   }
 
-  /** Nothing in the simulation will ever wake the program. */
+  /** The program waits for nothing in the simulation, though a client's limit may end its wait. */
   get isIdle(): boolean {
-    return this.requests.size + this.uncancelled.size === 0;
+    return this.requests.size + this.uncancelled.size === this.limits.size;
+  }
+
+  get hasLimits(): boolean {
+    return this.limits.size > 0;
   }
 
   /** The earliest time at which the program can be woken, µs. */
@@ -62,18 +70,21 @@ export class LiveRun {
     return this.requests.size > 0 ? this.world.now : this.timers.nextAt ?? Infinity;
   }
 
-  /** Lets time pass until one timer or answer is due, and hands it to the program. Not while idle. */
-  wakeNext(): void {
+  /** Lets time pass until one timer or answer is due, and hands it over. False if it was cancelled. */
+  wakeNext(): boolean {
     this.runThrough(() => this.timers.nextAt ?? Infinity);
     const act = this.timers.pop() as () => void;
-    if (this.uncancelled.delete(act)) act();
+    this.limits.delete(act);
+    const isOpen = this.uncancelled.delete(act);
+    if (isOpen) act();
+    return isOpen;
   }
 
   /** Returns what cancels the timer. */
-  after(ms: number, act: () => void): () => void {
+  after(ms: number, act: () => void, isLimit = false): () => void {
     this.requireRunning();
     this.waits++;
-    return this.at(this.world.now + Math.max(0, Math.round(ms * US_PER_MS)), act);
+    return this.at(this.world.now + Math.max(0, Math.round(ms * US_PER_MS)), act, isLimit);
   }
 
   newClient(): number {
@@ -134,7 +145,8 @@ export class LiveRun {
     for (const [act, fault] of ending) {
       const lastedMs = (atUs - Math.round(fault.atMs * US_PER_MS)) / US_PER_MS;
       const field = "forMs" in fault ? "forMs" : "downMs";
-      this.faults[this.faults.indexOf(fault)] = { ...fault, [field]: lastedMs };
+      const shorter = this.faults[this.faults.indexOf(fault)] = { ...fault, [field]: lastedMs };
+      this.shortened.set(fault, shorter);
       world.faults.lift(world, act);
     }
     this.runThrough(() => atUs);
@@ -163,11 +175,15 @@ export class LiveRun {
     return run.result();
   }
 
-  private at(atUs: number, act: () => void): () => void {
+  private at(atUs: number, act: () => void, isLimit = false): () => void {
     const timer = () => act();
     this.uncancelled.add(timer);
+    if (isLimit) this.limits.add(timer);
     this.timers.push(atUs, timer);
-    return () => void this.uncancelled.delete(timer);
+    return () => {
+      this.uncancelled.delete(timer);
+      this.limits.delete(timer);
+    };
   }
 
   /** A replay ends a fault among the other tasks of its moment. Without any, the order is the same. */

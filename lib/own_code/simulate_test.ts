@@ -110,6 +110,7 @@ Deno.test("simulate: the client gets what real nodes answer", async () => {
     assert.equal(await codeOf(client.put("k", "", { context })), "400 invalid");
     assert.equal(await codeOf(client.get("k", { r: 4 })), "400 invalid");
     assert.equal(await codeOf(client.get("ü".repeat(513))), "400 invalid");
+    assert.equal(await codeOf(client.put("k", "", { contentType: "" })), "400 invalid");
     await client.delete("k/ü ?");
     const deleted = await client.get("k/ü ?");
     assert.deepEqual([deleted.found, typeof deleted.context], [false, "string"]);
@@ -142,9 +143,30 @@ Deno.test("simulate: the cluster grows and shrinks, and its nodes can be looked 
   assert.ok(ok);
 });
 
+Deno.test("simulate: a change may wait outside, and one that never returns meets its limit", async () => {
+  const { value } = await simulate({ nodes: 1 }, async (cluster) => {
+    const digest = () => crypto.subtle.digest("SHA-256", new Uint8Array(1));
+    const hashed = await cluster.client().update("k", digest);
+    const stuck = await cluster.client().update("k", () => new Promise(() => {}));
+    return [hashed.outcome, stuck.error.code, Math.floor(cluster.nowMs / 1_000)];
+  });
+  assert.deepEqual(value, ["ok", "timed-out", 5]);
+});
+
+Deno.test("simulate: settle() ends a listed fault that begins while it waits", async () => {
+  const faults = [{ kind: "crash", node: "n3", atMs: 100, downMs: 3_600_000 }];
+  const { value } = await simulate({ nodes: 3, faults }, async (cluster) => {
+    cluster.crash("n3");
+    await cluster.client().put("k", "v");
+    await cluster.settle();
+    return cluster.status("n3").keys;
+  });
+  assert.equal(value, 1);
+});
+
 Deno.test("simulate: code that waits for ever is told so", async () => {
   const never = () => new Promise(() => {});
-  await assert.rejects(simulate({}, never), /waits for ever: at 0.* no request/);
+  await assert.rejects(simulate({}, never), /waits for ever: at 0.* no request.*real timer$/);
   await assert.rejects(simulate({}, ({ sleep }) => sleep(1e12)), /wait for ever.*virtual time/);
   const spins = async ({ sleep }) => {
     for (;;) await sleep(0);
@@ -160,7 +182,10 @@ Deno.test("simulate: code that waits for ever is told so", async () => {
     await cluster.client().put("k", "v");
     await cluster.settle();
   };
-  await assert.rejects(simulate({ config, convergeWithinMs: 5_000 }, stale), /'k' differ/);
+  await assert.rejects(
+    simulate({ config, convergeWithinMs: 5_000 }, stale),
+    /'k' differ.*IntervalMs is 0/,
+  );
 });
 
 Deno.test("simulate: it rejects with the very error, which says if the seed did not repeat", async () => {
@@ -177,7 +202,13 @@ Deno.test("simulate: bad input is refused with its cause", async () => {
     [{ workload: {} }, () => {}, /workload must be left out/],
     [{ node: 3 }, () => {}, /node/],
     [{ config: { r: 9 } }, () => {}, /config\.r/],
-    [{}, undefined, /must be a function/],
+    [() => {}, undefined, /options and then a function/],
+    [{}, (c) => c.client({ node: ["n1"] }), /nodes, routing.*a field 'node'/],
+    [{}, (c) => c.client(["n1"]), /takes an object/],
+    [{}, (c) => c.owners(5), /must be a string/],
+    [{}, (c) => c.client().put(5, ""), /must be a string/],
+    [{}, (c) => c.client().get("k", { signal: new AbortController() }), /must be an AbortSignal/],
+    [{}, (c) => c.client().put("k", { json: [NaN] }), /Cannot store NaN/],
     [{}, (c) => c.crash("n6"), /no node "n6": the nodes are n1, n2, n3, n4, n5$/],
     [{}, (c) => c.client({ nodes: ["http://localhost:7001"] }), /no node "http/],
     [{}, (c) => c.partition("n1", "n2"), /needs lists of ids/],

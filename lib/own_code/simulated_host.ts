@@ -2,6 +2,7 @@
 import type { ClientHost, Reply } from "../client/host.ts";
 import type { NodeRequest } from "../client/http.ts";
 import { type Refusal, refused } from "../client/results.ts";
+import { OCTETS } from "../client/values.ts";
 import type { ClientReply } from "../dynamo/types/client_messages.ts";
 import { VALUE_BYTES_MAX } from "../dynamo/types/config.ts";
 import type { CausalContext } from "../dynamo/versions/versions.ts";
@@ -53,8 +54,8 @@ export class SimulatedHost implements ClientHost {
     return this.live.world.now / 1_000;
   }
 
-  after(ms: number, act: () => void): () => void {
-    return this.live.after(ms, act);
+  after(ms: number, act: () => void, isLimit = false): () => void {
+    return this.live.after(ms, act, isLimit);
   }
 
   newWriterId(): string {
@@ -106,6 +107,10 @@ export class SimulatedHost implements ClientHost {
         `value must have at most ${VALUE_BYTES_MAX} bytes: it has ${bytes.length}`,
       );
     }
+    const contentType = headers["content-type"] ?? OCTETS;
+    if (!/^[ -~]{1,255}$/.test(contentType)) {
+      return problem("invalid", "Content-Type must be 1 to 255 printable characters");
+    }
     const token = headers[CONTEXT_HEADER];
     const context = token === undefined ? null : this.exchanged.contexts.get(token);
     if (context !== null && context?.key !== key) {
@@ -130,7 +135,6 @@ export class SimulatedHost implements ClientHost {
       if (error instanceof ScenarioError) return problem("invalid", error.message);
       throw error;
     }
-    const contentType = headers["content-type"] ?? "application/octet-stream";
     this.exchanged.values.set(live.run.driver.history.size, { bytes, contentType });
     return null;
   }

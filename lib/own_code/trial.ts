@@ -28,6 +28,8 @@ export interface Trial<T> {
   readonly scenario: Scenario;
   /** The drawn faults that have begun. */
   readonly drawn: ReadonlyMap<Fault, Hung>;
+  /** For those that were ended early, how long they lasted. */
+  readonly shortened: ReadonlyMap<Fault, Fault>;
 }
 
 /** They differ from message to message, so that each seed has its own order of events. */
@@ -40,12 +42,15 @@ const LIMIT_WAITS = 100_000;
 const OUTSIDE_MS = 1_500;
 const OUTSIDE_LOOK_MS = 10;
 
+/** The first argument of `simulate` or `fuzz`. Throws unless it is an object and a function follows. */
+export function fieldsOf(input: unknown, program: unknown): Fields {
+  if (typeof program === "function") return new Fields("", input);
+  throw new TypeError("Give options and then a function, as in ({}, async (cluster) => {})");
+}
+
 /** Throws `ScenarioError` or `ConfigError`. The defaults are those of a real cluster. */
 export function readSetting(input: unknown, program: unknown): Setting {
-  const fields = new Fields("", input);
-  if (typeof program !== "function") {
-    throw new TypeError("The second argument must be a function, such as async (cluster) => {}");
-  }
+  const fields = fieldsOf(input, program);
   for (const name of ["workload", "order", "endWhenIdle"]) {
     if (fields.has(name)) fields.fail(name, "left out, as your function makes the requests");
   }
@@ -53,9 +58,11 @@ export function readSetting(input: unknown, program: unknown): Setting {
   const background = Object.fromEntries(
     Object.keys(BACKGROUND_OFF).map((name) => [name, real[name]]),
   );
+  const { length } = parseScenario({ nodes: fields.raw("nodes") }).nodes;
+  const n = Math.min(clusterConfig().n, length);
   const given = parseScenario({
     ...input as object,
-    config: withDefaults(fields.object("config"), background),
+    config: withDefaults(fields.object("config"), { ...background, n }),
     network: withDefaults(fields.object("network"), NETWORK),
   });
   const spares = fields.has("spares") ? given.spares : sparesFor(given);
@@ -98,11 +105,8 @@ export async function runTrial<T>(
     .then((value) => ending ??= { value }, (error) => ending ??= { error });
   try {
     for (await nextTurn(); ending === undefined; await nextTurn()) {
-      if (live.isIdle) await awaitOutside(() => ending !== undefined || !live.isIdle, cluster);
-      else {
-        requireWithin(limit, live);
-        live.wakeNext();
-      }
+      if (live.isIdle && await returns(() => ending !== undefined || !live.isIdle)) continue;
+      do requireWithin(limit, live); while (!live.wakeNext());
     }
   } catch (error) {
     ending = { error };
@@ -110,10 +114,21 @@ export async function runTrial<T>(
   drawn.stop();
   const result = live.finish();
   const operations = live.run.driver.history.operations.filter(({ healing }) => !healing);
-  return { ending, result, operations, scenario: live.scenario, drawn: drawn.timed };
+  const { shortened } = live;
+  return { ending, result, operations, scenario: live.scenario, drawn: drawn.timed, shortened };
 }
 
+/** Throws if the program seems to wait for ever. */
 function requireWithin({ ms, waits }: Setting["limit"], live: LiveRun): void {
+  if (live.isIdle && !live.hasLimits) {
+    throw new Error(
+      `Your function waits for ever: at ${
+        formatSpan(live.world.now / US_PER_MS)
+      } it has not ended, ` +
+        "but no request and no cluster.sleep is open. Look for a promise that nothing resolves, or " +
+        "for a real timer",
+    );
+  }
   const past = live.waits > waits
     ? `${formatCount(waits)} requests and timers`
     : live.nextWakeUs > ms * US_PER_MS
@@ -142,16 +157,10 @@ function nextTurn(): Promise<void> {
   });
 }
 
-/** Virtual time stands still meanwhile. */
-async function awaitOutside(hasReturned: () => boolean, { nowMs }: Cluster): Promise<void> {
-  for (let waitedMs = 0; waitedMs < OUTSIDE_MS; waitedMs += OUTSIDE_LOOK_MS) {
+/** Whether the program returns from a wait outside the simulation. Virtual time stands still. */
+async function returns(hasReturned: () => boolean): Promise<boolean> {
+  for (let waitedMs = 0; waitedMs < OUTSIDE_MS && !hasReturned(); waitedMs += OUTSIDE_LOOK_MS) {
     await new Promise((resolve) => setTimeout(resolve, OUTSIDE_LOOK_MS));
-    if (hasReturned()) return;
   }
-  throw new Error(
-    `Your function waits for ever: at ${
-      formatSpan(nowMs)
-    } it has not ended, but no request and no ` +
-      "cluster.sleep is open. Look for a promise that nothing resolves, or for a real timer",
-  );
+  return hasReturned();
 }
