@@ -262,9 +262,9 @@ export class DynamoClient {
     body?: Uint8Array,
   ): Promise<Asked> {
     const path = pathOf(method, key, options);
-    if (path.wrong !== undefined) return neverSent(path.wrong);
+    if (path.wrong !== undefined) return await neverSent(path.wrong, deadline);
     const wrong = wrongHeader(headers);
-    if (wrong !== null) return neverSent(wrong);
+    if (wrong !== null) return await neverSent(wrong, deadline);
     const mayRepeat = method === "GET" || options.isIdempotent === true;
     const request = { method, key, path: path.path, headers, body, secret: this.token, mayRepeat };
     return await this.dispatcher.ask(request, deadline);
@@ -284,7 +284,9 @@ export class DynamoClient {
   }
 }
 
-function neverSent(wrong: string): Asked {
+async function neverSent(wrong: string, deadline: Deadline): Promise<Asked> {
+  // A loop that tries until it succeeds must not block the rest of the program.
+  await deadline.pause(0);
   return { tried: [], refusal: refused("invalid", wrong, true) };
 }
 

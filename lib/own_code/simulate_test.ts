@@ -172,6 +172,15 @@ Deno.test("simulate: code that waits for ever is told so", async () => {
     for (;;) await sleep(0);
   };
   await assert.rejects(simulate({}, spins), /wait for ever.*100,000 requests and timers/);
+  const insists = async (cluster) => {
+    const client = cluster.client();
+    while ((await client.put("", "v")).outcome !== "ok");
+  };
+  await assert.rejects(simulate({}, insists), /100,000 requests and timers/);
+  const wiped = { nodes: 2, config: { n: 1 }, convergeWithinMs: 5_000 };
+  const faults = [{ kind: "wipe", node: "n1", atMs: 3_000, downMs: 1 }];
+  const late = (cluster) => cluster.sleep(4_000).then(cluster.settle);
+  await assert.rejects(simulate({ ...wiped, faults }, late), /ranges of n1 are lost/);
   const polls = async (cluster) => {
     while (!(await cluster.client().get("k")).found);
   };

@@ -67,7 +67,7 @@ export class SimulatedHost implements ClientHost {
     return new Promise((resolve) => {
       const abort = (isUnsent = false) =>
         resolve(refused("aborted", "the caller aborted the request", isUnsent));
-      if (signal?.aborted) return abort(true);
+      if (signal?.aborted) return void this.after(0, () => abort(true));
       const onAbort = () => abort();
       signal?.addEventListener("abort", onAbort);
       const end = (answer: Answer) => {
