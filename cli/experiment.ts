@@ -6,7 +6,7 @@ import { type Command, InvalidArgumentError, Option } from "commander";
 import { ConfigError } from "../lib/dynamo/types/config.ts";
 import { CATALOGUE, experimentNamed, prepare } from "../lib/experiments/catalogue/catalogue.ts";
 import { describeExperiment } from "../lib/experiments/catalogue/description.ts";
-import { type Engine, ENGINES } from "../lib/experiments/experiment.ts";
+import { type Engine, ENGINES, type Prepared } from "../lib/experiments/experiment.ts";
 import { customExperiment } from "../lib/experiments/custom/custom_experiment.ts";
 import { definitionWarnings } from "../lib/experiments/custom/definition.ts";
 import { fileText } from "../lib/file_text.ts";
@@ -14,7 +14,8 @@ import { experimentOf, preparePlan } from "../lib/experiments/prepare.ts";
 import { parseJsonText } from "../lib/simulation/scenario/json_text.ts";
 import { ScenarioError } from "../lib/simulation/scenario/fields.ts";
 import { formatValue, ParameterError } from "../lib/experiments/parameters.ts";
-import { type Result, resultOf } from "../lib/experiments/report/result.ts";
+import { answerOf, type Result, resultOf } from "../lib/experiments/report/result.ts";
+import { checkLines, verdictOf } from "../lib/experiments/report/verdict.ts";
 import { SpecError } from "../lib/random/latency.ts";
 import { CURVE_FORMAT } from "../lib/random/load_curve.ts";
 import { environmentOf } from "../cluster/experiments/environment.ts";
@@ -194,7 +195,7 @@ async function runOne(name: string, flags: Flags, signal: AbortSignal): Promise<
   const prepared = preparePlan({ ...source, engine: flags.engine, given });
   const out = directoryFor(prepared.experiment.name, flags);
   const ended = await runInto(out, prepared, { ...flags, set: given }, signal);
-  tell(out, ended.result, ended.files, flags.json === true);
+  tell(out, prepared, ended.result, ended.files, flags.json === true);
   tellWhatIsLeft(ended, out);
   return ended;
 }
@@ -241,34 +242,39 @@ async function merge(dirs: readonly string[], out: string): Promise<void> {
     startedAt: header.startedAt,
     environment: environmentOf(header, header.shard),
   });
-  tell(out, result, await writeReports(out, prepared, result), false);
+  tell(out, prepared, result, await writeReports(out, prepared, result), false);
   if (missing !== null) fail(missing, EXIT_CHECKS);
   if (result.checks.some((check) => !check.passed)) Deno.exit(EXIT_CHECKS);
 }
 
 // Telling -----------------------------------------------------------------------------------------
 
-function tell(out: string, result: Result, files: readonly string[], json: boolean): void {
+function tell(
+  out: string,
+  { experiment }: Prepared,
+  result: Result,
+  files: readonly string[],
+  json: boolean,
+): void {
   if (json) {
     print(JSON.stringify(result));
     return;
   }
-  for (const { name, passed, measured, accepted } of result.checks) {
-    print(`${passed ? "✓" : "✗"} ${name}: ${measured} (${accepted})`);
-  }
+  const answer = answerOf(experiment, result);
+  if (answer !== "") print(`${answer}\n`);
+  print([...checkLines(result), verdictOf(result).text].join("\n"));
   print(`${result.rows.length} rows in ${out}: ${files.join(" ")}`);
   print(`Open ${out}/report.html`);
 }
 
 function tellListed({ prepared, ended }: Listed, { json }: Flags, out: string): void {
   const { result } = ended;
-  const bad = result.checks.filter(({ passed }) => !passed);
-  const said = `${prepared.experiment.name} (${prepared.engine}): ${
-    result.checks.length - bad.length
-  } of ${result.checks.length} checks passed, ${formatSeconds(result.durationMs)} of work`;
   if (json !== true) {
-    print(`${bad.length === 0 && ended.failure === null ? "✓" : "✗"} ${said}`);
-    for (const { name, measured, accepted } of bad) print(`    ${name}: ${measured} (${accepted})`);
+    const { text } = verdictOf(result);
+    const sign = ended.failure === null ? text[0] : "✗";
+    const work = `${formatSeconds(result.durationMs)} of work`;
+    print(`${sign} ${prepared.experiment.name} (${prepared.engine}):${text.slice(1)}, ${work}`);
+    for (const line of checkLines(result)) if (!line.startsWith("✓")) print(`    ${line}`);
   }
   tellWhatIsLeft(ended, out);
 }

@@ -8,7 +8,7 @@ import { columnsOf } from "../lib/experiments/report/csv.ts";
 import { differencesOf, parameterDifferences } from "../lib/experiments/report/differences.ts";
 import { plotSvg } from "../lib/experiments/report/plot_svg.ts";
 import { publishedRows } from "../lib/experiments/report/published.ts";
-import { type Result, summaryOfResult } from "../lib/experiments/report/result.ts";
+import { answerOf, type Result, summaryOfResult } from "../lib/experiments/report/result.ts";
 
 /** The files have all rows. */
 const ROWS_SHOWN_MAX = 200;
@@ -19,6 +19,7 @@ export function reportView(
   const { environment, reference } = result;
   return {
     points: environment.points,
+    answer: answerOf(experiment, result),
     summary: summaryOfResult(experiment, result)
       .map(({ title, text, rows }) => ({ text, table: tableOf(title, rows, (head) => head) })),
     plots: experiment.plots.flatMap((spec): PlotView[] => {
@@ -34,6 +35,7 @@ export function reportView(
     columns: experiment.columns,
     reading: experiment.reading,
     checks: result.checks,
+    notChecked: result.notChecked ?? [],
     published: reference === null ? null : {
       source: reference.source,
       note: reference.note,

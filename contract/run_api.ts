@@ -1,6 +1,6 @@
 /** The JSON of the API's experiments and runs, as the pages read it. */
 import type { ExperimentDescription } from "../lib/experiments/catalogue/description.ts";
-import type { Cell, Check, Engine } from "../lib/experiments/experiment.ts";
+import type { Cell, Check, Engine, NotChecked } from "../lib/experiments/experiment.ts";
 import type { Picture } from "../lib/experiments/report/picture.ts";
 
 export type RunState = "queued" | "running" | "stopped" | "done" | "failed";
@@ -17,6 +17,7 @@ export interface RunView {
   readonly progress: RunShare;
   /** Empty until every point is done. */
   readonly checks: readonly Check[];
+  readonly notChecked: readonly NotChecked[];
   readonly createdAt: string;
   /** Null until it has begun. */
   readonly startedAt: string | null;
@@ -81,7 +82,9 @@ export interface PlotView {
 /** The report of a run, or of its points so far. */
 export interface ReportView {
   readonly points: { readonly done: number; readonly total: number };
-  /** The tables that the report leads with, each named by its title. */
+  /** The sentences that the report opens with; may be empty. */
+  readonly answer: string;
+  /** The tables after the first plot, each named by its title. */
   readonly summary: readonly { readonly text: string; readonly table: TableView }[];
   readonly plots: readonly PlotView[];
   readonly tables: readonly TableView[];
@@ -89,6 +92,7 @@ export interface ReportView {
   readonly columns: Readonly<Record<string, string>>;
   readonly reading: string;
   readonly checks: readonly Check[];
+  readonly notChecked: readonly NotChecked[];
   /** Published figures beside the measured ones; null if there are none. */
   readonly published: {
     readonly source: string;

@@ -40,8 +40,7 @@ export default function RunPage(
           </h1>
           <p class="question">{question}</p>
           <p class="run-line">
-            <RunStateMark state={run.state} /> <Verdict checks={run.checks} />{" "}
-            <RunSettings run={run} />
+            <RunStateMark state={run.state} /> <Verdict of={run} /> <RunSettings run={run} />
             {run.state === "done" && <span>took {formatAbout(run.durationMs)}</span>}
           </p>
         </div>

@@ -88,7 +88,7 @@ function RunCard({ run, line }: { readonly run: RunView; readonly line: "solid" 
         <span class="small">{line} lines</span>
       </h2>
       <p>
-        <RunStateMark state={run.state} /> <Verdict checks={run.checks} />
+        <RunStateMark state={run.state} /> <Verdict of={run} />
       </p>
       <p>
         <RunSettings run={run} />, took {formatAbout(run.durationMs)}

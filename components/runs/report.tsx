@@ -1,8 +1,8 @@
 /** The report of a run: what it found first, then the data, then how it was made. */
 import type { PlotView, ReportView, TableView } from "../../contract/run_api.ts";
+import { CHECK_HEADS, checkRows, verdictOf } from "../../lib/experiments/report/verdict.ts";
 import { formatCount, plural } from "../../lib/text/format.ts";
 import { DataTable } from "../data_table.tsx";
-import { Verdict } from "./run_parts.tsx";
 import { Tabs } from "../tabs.tsx";
 
 interface ReportProps {
@@ -17,7 +17,16 @@ interface ReportProps {
 }
 
 export function Report({ report, files, command, isOwn, tab, onTab }: ReportProps) {
-  const { plots, tables, published, checks, points } = report;
+  const { plots, tables, published, answer, points } = report;
+  const checks = checkRows(report);
+  const [firstPlot, ...otherPlots] = plots.map((plot) => (
+    <PlotFigure
+      key={plot.name}
+      plot={plot}
+      table={tables.find(({ name }) => name === plot.from)}
+      files={files}
+    />
+  ));
   const isPart = points.done < points.total;
   const tabs = [
     {
@@ -25,11 +34,13 @@ export function Report({ report, files, command, isOwn, tab, onTab }: ReportProp
       title: "Results",
       content: (
         <>
+          {answer !== "" && <p class="report-answer">{answer}</p>}
           {isPart && (
             <p class="notice-line">
               Drawn from {points.done} of {plural(points.total, "point")}. Checks need all of them.
             </p>
           )}
+          <div class="plots">{firstPlot}</div>
           {report.summary.map(({ text, table }) => (
             <section key={table.name} class="report-summary">
               <h2 class="sub">{table.name}</h2>
@@ -37,16 +48,7 @@ export function Report({ report, files, command, isOwn, tab, onTab }: ReportProp
               <DataTable label={table.name} columns={table.heads} rows={table.rows} />
             </section>
           ))}
-          <div class="plots">
-            {plots.map((plot) => (
-              <PlotFigure
-                key={plot.name}
-                plot={plot}
-                table={tables.find(({ name }) => name === plot.from)}
-                files={files}
-              />
-            ))}
-          </div>
+          <div class="plots">{otherPlots}</div>
           <h2 class="sub">How to read it</h2>
           <p class="prose">{report.reading}</p>
         </>
@@ -55,25 +57,14 @@ export function Report({ report, files, command, isOwn, tab, onTab }: ReportProp
     {
       id: "checks",
       title: "Checks",
-      content: checks.length === 0
-        ? <p class="empty">{isPart ? "Checks need every point." : "This engine has no checks."}</p>
-        : (
-          <>
-            <p>
-              <Verdict checks={checks} />. A check says what must hold if the experiment went right.
-            </p>
-            <DataTable
-              label="Checks"
-              columns={["outcome", "check", "measured", "accepted"]}
-              rows={checks.map(({ name, passed, measured, accepted }) => [
-                passed ? "✓ passed" : "✗ failed",
-                name,
-                measured,
-                accepted,
-              ])}
-            />
-          </>
-        ),
+      content: (
+        <>
+          <p>
+            {verdictOf(report).text}. A check says what must hold if the experiment went right.
+          </p>
+          {checks.length > 0 && <DataTable label="Checks" columns={CHECK_HEADS} rows={checks} />}
+        </>
+      ),
     },
     ...(published === null ? [] : [{
       id: "published",

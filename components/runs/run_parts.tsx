@@ -1,5 +1,5 @@
 /** How a run is shown wherever it appears: its state, its progress, its checks. */
-import type { Check } from "../../lib/experiments/experiment.ts";
+import { type Checked, verdictOf } from "../../lib/experiments/report/verdict.ts";
 import type { RunState, RunView } from "../../contract/run_api.ts";
 import { formatAbout, plural } from "../../lib/text/format.ts";
 import { ProgressState } from "../states.tsx";
@@ -36,13 +36,11 @@ export function RunProgress(
   );
 }
 
-/** "✓ 7 checks passed", "✗ 2 of 7 checks failed"; nothing without checks. */
-export function Verdict({ checks }: { readonly checks: readonly Check[] }) {
-  if (checks.length === 0) return null;
-  const failed = checks.filter(({ passed }) => !passed).length;
-  return failed === 0
-    ? <span class="verdict-good">✓ {plural(checks.length, "check")} passed</span>
-    : <span class="verdict-bad">✗ {failed} of {plural(checks.length, "check")} failed</span>;
+/** "✓ 7 checks passed", "✗ 2 of 7 checks failed"; nothing until the run is done. */
+export function Verdict({ of }: { readonly of: Checked & { readonly state: RunState } }) {
+  if (of.state !== "done") return null;
+  const { kind, text } = verdictOf(of);
+  return <span class={`verdict-${kind}`}>{text}</span>;
 }
 
 /** The parameters that were given, as on the command line. */

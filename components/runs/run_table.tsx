@@ -51,7 +51,7 @@ export function RunTable({ runs, isMixed = false }: RunTableProps) {
                     ` ${Math.floor(100 * run.progress.done / run.progress.total)}%`}
                 </td>
                 <td>
-                  <Verdict checks={run.checks} />
+                  <Verdict of={run} />
                 </td>
                 <td class="how">
                   <RunSettings run={run} />

@@ -85,7 +85,14 @@ export interface Check {
   readonly accepted: string;
 }
 
-/** A table that a report leads with. Its columns are named for a reader, with their units. */
+/** A check that does not apply to a run. It is neither passed nor failed. */
+export interface NotChecked {
+  readonly name: string;
+  /** What the check needs and the run lacks. */
+  readonly reason: string;
+}
+
+/** A table after a report's first plot. Its columns are named for a reader, with their units. */
 export interface SummaryPart {
   readonly title: string;
   /** Computed from the result; may be empty. */
@@ -144,8 +151,12 @@ interface Definition<P extends Parameters, Point> {
   run(point: Point, values: Values<P>, context: PointContext): Findings | Promise<Findings>;
   /** Completes rows once all of them are known. Rows keep their order. */
   finish?(rows: readonly Row[]): readonly Row[];
-  checks(evidence: Evidence<Values<P>>): readonly Check[];
-  /** What the report leads with. A stopped run has only some of the rows. */
+  checks(evidence: Evidence<Values<P>>): readonly (Check | NotChecked)[];
+  /**
+   * The two or three sentences that the report opens with. The first plot follows, then the
+   * summary. A stopped run has only some of the rows, but at least one.
+   */
+  answer?(rows: readonly Row[], values: Values<P>): string;
   summary?(rows: readonly Row[], values: Values<P>): readonly SummaryPart[];
 }
 
@@ -167,6 +178,7 @@ export interface Prepared {
   run(index: number, context: PointContext): Promise<Findings>;
   finish(rows: readonly Row[]): readonly Row[];
   checks(rows: readonly Row[], series: Series): readonly Check[];
+  notChecked(rows: readonly Row[], series: Series): readonly NotChecked[];
 }
 
 export function defineExperiment<P extends Parameters, Point>(
@@ -178,6 +190,8 @@ export function defineExperiment<P extends Parameters, Point>(
       const values = readParameters(definition.parameters, given);
       definition.validate?.(values, engine);
       const points = definition.points(values, engine);
+      const checks = (rows: readonly Row[], series: Series) =>
+        definition.checks({ engine, values, rows, series });
       return {
         experiment,
         engine,
@@ -199,10 +213,9 @@ export function defineExperiment<P extends Parameters, Point>(
         },
         finish: (rows) => definition.finish?.(rows) ?? rows,
         checks: (rows, series) =>
-          definition.checks({ engine, values, rows, series }).map((check) => ({
-            ...check,
-            measured: finiteOrNull(check.measured),
-          })),
+          checks(rows, series).filter((check) => "passed" in check)
+            .map((check) => ({ ...check, measured: finiteOrNull(check.measured) })),
+        notChecked: (rows, series) => checks(rows, series).filter((check) => "reason" in check),
       };
     },
   };

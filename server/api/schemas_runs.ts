@@ -86,6 +86,8 @@ export const Run = z.object({
     measured: z.union([z.string(), z.number(), z.boolean(), z.null()]),
     accepted: z.string(),
   })).openapi({ description: "Empty until every point is done" }),
+  notChecked: z.array(z.object({ name: z.string(), reason: z.string() }))
+    .openapi({ description: "The checks that do not apply to the parameters of a finished run" }),
   createdAt: z.string(),
   startedAt: z.string().nullable(),
   durationMs: z.number(),

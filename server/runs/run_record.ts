@@ -1,6 +1,6 @@
 /** A run as the dashboard keeps it, and as its API shows it. */
 import type { RunShare, RunState, RunView } from "../../contract/run_api.ts";
-import type { Check } from "../../lib/experiments/experiment.ts";
+import type { Check, NotChecked } from "../../lib/experiments/experiment.ts";
 import type { RunPlan } from "../../lib/experiments/run_plan.ts";
 
 export interface RunRecord {
@@ -11,6 +11,7 @@ export interface RunRecord {
   readonly state: RunState;
   readonly points: { readonly done: number; readonly total: number };
   readonly checks: readonly Check[];
+  readonly notChecked?: readonly NotChecked[];
   /** Estimated when it was made, without regard to this machine. */
   readonly expectedMs: number;
   readonly createdAt: string;
@@ -37,6 +38,7 @@ export function viewOf(record: RunRecord, share?: RunShare, elapsedMs = 0): RunV
     state: record.state,
     progress: share ?? { ...points, leftMs: record.state === "done" ? 0 : null },
     checks: record.checks,
+    notChecked: record.notChecked ?? [],
     createdAt: record.createdAt,
     startedAt: record.startedAt,
     durationMs: Math.round(record.durationMs + elapsedMs),

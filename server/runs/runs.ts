@@ -266,6 +266,7 @@ export class Runs {
       failure,
       points: { done: points.length, total: prepared.pointCount },
       checks: result?.checks ?? [],
+      notChecked: isComplete ? result?.notChecked ?? [] : [],
       durationMs: record.durationMs + elapsedMs,
       bytes: active.bytes,
     };

@@ -60,7 +60,7 @@ export function PageRunView({ runs }: { readonly runs: PageRuns | null }) {
       <h2 id="page-run-title" ref={title}>
         Result <RunStateMark state={run.state} />
       </h2>
-      <Verdict checks={report?.checks ?? []} />
+      {report !== null && <Verdict of={{ ...report, state: run.state }} />}
       {isRunning && (
         <>
           <RunProgress run={run} label="Progress of the run" />

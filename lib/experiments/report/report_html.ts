@@ -1,6 +1,6 @@
 /**
  * The report of a run: one self-contained HTML file, for light and dark, that loads nothing. The
- * question comes first, then the results, then how they were made.
+ * question and its answer come first, then one plot, then the tables and how they were made.
  */
 import { formatSeconds } from "../../text/format.ts";
 import type { Cell, Experiment, Row } from "../experiment.ts";
@@ -9,7 +9,8 @@ import { columnHead } from "./column_heads.ts";
 import { columnsOf } from "./csv.ts";
 import { escaped, plotSvg } from "./plot_svg.ts";
 import { publishedRows } from "./published.ts";
-import { type Result, summaryOfResult } from "./result.ts";
+import { answerOf, type Result, summaryOfResult } from "./result.ts";
+import { CHECK_HEADS, checkRows, verdictOf } from "./verdict.ts";
 
 /** Longer tables are cut; the CSV has all rows. */
 const ROWS_SHOWN_MAX = 200;
@@ -18,21 +19,32 @@ const STYLE =
   `:root{color-scheme:light dark;--fg:#1b2430;--dim:#55606e;--bg:#fff;--line:#d6dbe1;--soft:#f3f5f7;--ok:#136c3f;--bad:#b3261e}
 @media(prefers-color-scheme:dark){:root{--fg:#e6eaf0;--dim:#a3adba;--bg:#12161c;--line:#333c47;--soft:#1b2129;--ok:#63d297;--bad:#ff8a80}}
 *{box-sizing:border-box}body{margin:0 auto;padding:2rem 1.2rem 4rem;max-width:68rem;font:16px/1.55 system-ui,sans-serif;color:var(--fg);background:var(--bg)}
-h1{margin:0;font-size:1.7rem}h2{margin:2.2rem 0 .6rem;font-size:1.2rem}.question{font-size:1.15rem;margin:.3rem 0 1rem}p,figure{max-width:58rem}p,td.value{overflow-wrap:anywhere}td.value{min-width:9rem}.dim{color:var(--dim)}
+h1{margin:0;font-size:1.7rem}h2{margin:2.2rem 0 .6rem;font-size:1.2rem}.question{color:var(--dim);margin:.3rem 0 1rem}.answer{font-size:1.15rem}p,figure{max-width:58rem}p,td.value{overflow-wrap:anywhere}td.value{min-width:9rem}.dim{color:var(--dim)}
 figure{margin:1rem 0;overflow-x:auto}figure svg{width:100%;min-width:38rem;height:auto;color:var(--fg)}.scroll{overflow-x:auto}
 table{border-collapse:collapse;font-size:.88rem;font-variant-numeric:tabular-nums}th,td{padding:.28rem .7rem;border-bottom:1px solid var(--line);text-align:left;vertical-align:top}
 td.n,th.n{text-align:right}thead th{border-bottom:2px solid var(--line);vertical-align:bottom}tbody td:first-child{white-space:nowrap}code,pre{font-family:ui-monospace,monospace;font-size:.86rem}
-pre{padding:.8rem 1rem;background:var(--soft);border:1px solid var(--line);border-radius:6px;overflow-x:auto}@media(max-width:40rem){.scroll table{min-width:34rem}}.ok{color:var(--ok)}.bad{color:var(--bad)}td.ok,td.bad{white-space:nowrap}.notice{padding:.6rem 1rem;border:1px solid var(--line);border-left:4px solid var(--bad);background:var(--soft)}`;
+pre{padding:.8rem 1rem;background:var(--soft);border:1px solid var(--line);border-radius:6px;overflow-x:auto}@media(max-width:40rem){.scroll table{min-width:34rem}}.ok,.good{color:var(--ok)}.bad{color:var(--bad)}td.ok,td.good,td.open,td.bad{white-space:nowrap}.notice{padding:.6rem 1rem;border:1px solid var(--line);border-left:4px solid var(--bad);background:var(--soft)}`;
 
 /** The report as one HTML file. */
 export function reportHtml(experiment: Experiment, result: Result): string {
+  const answer = answerOf(experiment, result);
+  const verdict = verdictOf(result);
+  const [firstPlot = "", ...otherPlots] = plots(experiment, result);
   const sections = [
+    answer === "" ? "" : `<p class="answer">${escaped(answer)}</p>`,
+    `<p class="${verdict.kind}">${verdict.text}</p>`,
     notice(result),
+    firstPlot,
     ...summaryOfResult(experiment, result).map(({ title, text, rows }) =>
       section(title, (text === "" ? "" : `<p>${escaped(text)}</p>`) + table(rows, {}))
     ),
-    plots(experiment, result),
-    section("How to read it", `<p>${escaped(experiment.reading)}</p>`),
+    ...otherPlots,
+    section(
+      "How to read it",
+      `<p>${escaped(experiment.reading)}</p><p class="dim">Reproduces ${
+        escaped(experiment.reproduces)
+      }. Varied: ${escaped(experiment.varies)}.</p>`,
+    ),
     checks(result),
     published(experiment, result),
     section("Measured", table(result.rows, experiment.columns)),
@@ -45,9 +57,6 @@ export function reportHtml(experiment: Experiment, result: Result): string {
   }</code> · engine ${result.engine}</p>
 <h1>${escaped(experiment.title)}</h1>
 <p class="question">${escaped(experiment.question)}</p>
-<p class="dim">Reproduces ${escaped(experiment.reproduces)}. Varied: ${
-    escaped(experiment.varies)
-  }.</p>
 ${sections.filter((part) => part !== "").join("\n")}`;
   return reportPage(experiment.title, body);
 }
@@ -73,23 +82,25 @@ function notice({ environment: { points, shard } }: Result): string {
     `${part} Run the command again to continue.</p>`;
 }
 
-function plots(experiment: Experiment, result: Result): string {
-  return experiment.plots.map((spec) => {
+function plots(experiment: Experiment, result: Result): string[] {
+  return experiment.plots.flatMap((spec) => {
     const svg = plotSvg(spec, result);
-    return svg === null ? "" : `<figure tabindex="0">${svg}</figure>`;
-  }).join("\n");
+    return svg === null ? [] : [`<figure tabindex="0">${svg}</figure>`];
+  });
 }
 
-function checks({ checks }: Result): string {
-  if (checks.length === 0) return "";
-  const rows = checks.map(({ name, passed, measured, accepted }) =>
-    `<tr><td class="${passed ? "ok" : "bad"}">${passed ? "✓ passed" : "✗ failed"}</td>` +
-    `<td>${escaped(name)}</td><td class="n">${shown(measured)}</td><td>${
-      escaped(accepted)
-    }</td></tr>`
-  );
-  const head =
-    `<thead><tr><th>outcome</th><th>check</th><th class="n">measured</th><th>accepted</th></tr></thead>`;
+function checks(result: Result): string {
+  const rows = checkRows(result).map(([outcome, name, measured, accepted], i) => {
+    const passed = result.checks[i]?.passed;
+    return `<tr><td class="${
+      passed === undefined ? "open" : passed ? "ok" : "bad"
+    }">${outcome}</td>` +
+      `<td>${escaped(name)}</td><td class="n">${shown(measured)}</td><td>${
+        escaped(accepted)
+      }</td></tr>`;
+  });
+  if (rows.length === 0) return "";
+  const head = `<thead><tr><th>${CHECK_HEADS.join("</th><th>")}</th></tr></thead>`;
   return section("Checks", wrapped(`<table>${head}<tbody>${rows.join("")}</tbody></table>`));
 }
 

@@ -7,6 +7,7 @@ import type { Experiment } from "../experiment.ts";
 import { escaped } from "./plot_svg.ts";
 import { reportPage } from "./report_html.ts";
 import type { Result } from "./result.ts";
+import { verdictOf } from "./verdict.ts";
 
 interface ListedReport {
   readonly experiment: Experiment;
@@ -18,18 +19,12 @@ interface ListedReport {
 /** One HTML file, to be stored next to the reports. */
 export function listHtml(reports: readonly ListedReport[]): string {
   const rows = reports.map(({ experiment, result, path }) => {
-    const { checks, engine, durationMs, environment: { points } } = result;
-    const failed = checks.filter(({ passed }) => !passed).length;
-    const isBad = failed > 0 || points.done < points.total;
-    const said = points.done < points.total
-      ? `${points.done} of ${points.total} points`
-      : failed > 0
-      ? `✗ ${failed} of ${checks.length} failed`
-      : checks.length === 0
-      ? "none"
-      : `✓ ${checks.length} passed`;
+    const { engine, durationMs, environment: { points } } = result;
+    const { kind, text } = points.done < points.total
+      ? { kind: "bad", text: `${points.done} of ${points.total} points` }
+      : verdictOf(result);
     return `<tr><td><a href="${escaped(path)}">${escaped(experiment.name)}</a></td>` +
-      `<td>${engine}</td><td class="${isBad ? "bad" : "ok"}">${said}</td>` +
+      `<td>${engine}</td><td class="${kind}">${text}</td>` +
       `<td class="n">${formatSeconds(durationMs)}</td><td>${
         escaped(experiment.question)
       }</td></tr>`;

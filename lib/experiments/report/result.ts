@@ -68,6 +68,8 @@ const resultSchema = z.strictObject({
     measured: cell,
     accepted: z.string(),
   })),
+  /** The checks that do not apply to these parameters; absent if there are none. */
+  notChecked: z.array(z.strictObject({ name: z.string(), reason: z.string() })).optional(),
   environment,
   /** ISO 8601. */
   startedAt: z.string(),
@@ -128,7 +130,12 @@ export function resultOf(
       (series[name] ??= []).push(...more);
     }
   }
+  // Checks need the whole grid.
   const isComplete = inOrder.length === prepared.pointCount;
+  const notChecked = isComplete ? prepared.notChecked(rows, series) : [{
+    name: "all checks",
+    reason: `only ${inOrder.length} of ${prepared.pointCount} points are done`,
+  }];
   return resultSchema.parse({
     experiment: experiment.name,
     engine,
@@ -139,8 +146,8 @@ export function resultOf(
     reference: experiment.reference === undefined
       ? null
       : { ...referenceOf(experiment.reference), comparisons: compare(experiment.reference, rows) },
-    // Checks need the whole grid.
     checks: isComplete ? prepared.checks(rows, series) : [],
+    ...(notChecked.length === 0 ? {} : { notChecked }),
     environment: {
       ...environment,
       points: { done: inOrder.length, total: prepared.pointCount },
@@ -170,13 +177,23 @@ export function compare(reference: Reference, rows: readonly Row[]): Comparison[
   });
 }
 
-/** What the report leads with. A parameter that an older result lacks has its default. */
-export function summaryOfResult(
-  { summary, parameters }: Experiment,
-  result: Result,
-): readonly SummaryPart[] {
+/** A parameter that an older result lacks has its default. */
+function valuesOf({ parameters }: Experiment, result: Result) {
   const defaults = Object.entries(parameters).map(([name, each]) => [name, each.default]);
-  return summary?.(result.rows, { ...Object.fromEntries(defaults), ...result.parameters }) ?? [];
+  return { ...Object.fromEntries(defaults), ...result.parameters };
+}
+
+/** The sentences that the report opens with; empty if there are none. */
+export function answerOf(experiment: Experiment, result: Result): string {
+  if (experiment.answer === undefined || result.rows.length === 0) return "";
+  const { done, total } = result.environment.points;
+  const part = done < total ? `From ${done} of ${total} points: ` : "";
+  return part + experiment.answer(result.rows, valuesOf(experiment, result));
+}
+
+/** The tables that follow the first plot. */
+export function summaryOfResult(experiment: Experiment, result: Result): readonly SummaryPart[] {
+  return experiment.summary?.(result.rows, valuesOf(experiment, result)) ?? [];
 }
 
 /** Parses a result. Throws an `Error` that names the invalid field. */

@@ -1,0 +1,43 @@
+/** What the checks of a run amount to, in the same words wherever a run is shown. */
+import { plural } from "../../text/format.ts";
+import type { Cell, Check, NotChecked } from "../experiment.ts";
+
+export interface Checked {
+  readonly checks: readonly Check[];
+  /** Stored runs may lack it. */
+  readonly notChecked?: readonly NotChecked[] | undefined;
+}
+
+/** A run is good only if it has checks, and all of them were made and passed. */
+export function verdictOf(
+  { checks, notChecked = [] }: Checked,
+): { readonly kind: "good" | "bad" | "open"; readonly text: string } {
+  const failed = checks.filter(({ passed }) => !passed).length;
+  const all = plural(checks.length, "check");
+  const rest = notChecked.length === 0 ? "" : `, ${notChecked.length} not checked`;
+  if (failed > 0) return { kind: "bad", text: `✗ ${failed} of ${all} failed${rest}` };
+  if (checks.length === 0) return { kind: "open", text: "○ nothing was checked" };
+  if (rest !== "") return { kind: "open", text: `○ ${all} passed${rest}` };
+  return { kind: "good", text: `✓ ${all} passed` };
+}
+
+export const CHECK_HEADS = ["outcome", "check", "measured", "accepted, or why not checked"];
+
+/** One row for each check, under {@link CHECK_HEADS}. */
+export function checkRows({ checks, notChecked = [] }: Checked): [string, string, Cell, string][] {
+  return [...checks, ...notChecked].map((each) =>
+    "reason" in each
+      ? ["○ not checked", each.name, null, each.reason]
+      : [each.passed ? "✓ passed" : "✗ failed", each.name, each.measured, each.accepted]
+  );
+}
+
+/** One line for each check, for a terminal. */
+export function checkLines({ checks, notChecked = [] }: Checked): string[] {
+  return [
+    ...checks.map(({ name, passed, measured, accepted }) =>
+      `${passed ? "✓" : "✗"} ${name}: ${measured} (${accepted})`
+    ),
+    ...notChecked.map(({ name, reason }) => `○ ${name}: not checked (${reason})`),
+  ];
+}
