@@ -12,6 +12,7 @@ import { type ClusterConfig, READ_FANOUTS } from "../lib/dynamo/types/config.ts"
 import { LaunchError } from "../cluster/launcher/launch_error.ts";
 import { formatCount } from "../lib/text/format.ts";
 import { NODES_MAX } from "../nodes/config/cluster_config_file.ts";
+import { readUserFile } from "../nodes/system/user_file.ts";
 import { compareRows, compareWithEtcd, parseEarlierRun } from "./bench/comparison.ts";
 import type { BenchOperation } from "./bench/load.ts";
 import { benchWars } from "./bench/models.ts";
@@ -179,9 +180,9 @@ async function benchStore(flags: Flags, etcd: string | null): Promise<BenchRow[]
   }
 }
 
-async function readEarlierRun(file: string): Promise<readonly BenchRow[]> {
+function readEarlierRun(file: string): readonly BenchRow[] {
   try {
-    return parseEarlierRun(await Deno.readTextFile(file));
+    return parseEarlierRun(readUserFile(file, "JSON file"));
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
     return fail(`Cannot compare with ${file}: ${reason}`, EXIT_REFUSED);
@@ -235,7 +236,7 @@ if (flags.scale === true) {
   Deno.exit();
 }
 const wants = (part: Flags["only"]) => flags.only === undefined || flags.only === part;
-const earlier = flags.compare === undefined ? [] : await readEarlierRun(flags.compare);
+const earlier = flags.compare === undefined ? [] : readEarlierRun(flags.compare);
 const etcd = flags.etcd && wants("store") ? await etcdVersion() : null;
 const store = wants("store") ? await benchStore(flags, etcd).catch(tell) : [];
 const simulator = wants("simulator") ? await runSimulationBench(flags.simulatedOps) : [];

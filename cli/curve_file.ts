@@ -1,8 +1,8 @@
 /** Load curves in CSV files. A command reads the file once, and passes on its points. */
 import { dirname, isAbsolute, join } from "node:path";
 import { readCurveCsv } from "../lib/experiments/workload/curve_csv.ts";
-import { fileText } from "../lib/file_text.ts";
 import { CURVE_FILE } from "../lib/random/load_curve.ts";
+import { readUserFile } from "../nodes/system/user_file.ts";
 import { EXIT_REFUSED, fail, writeAll } from "./options.ts";
 
 /** The points of the file that the text names, or else the text. Exits with 2 for a bad file. */
@@ -10,7 +10,7 @@ export function curveText(text: string, directory = "."): string {
   if (!CURVE_FILE.test(text)) return text;
   const path = isAbsolute(text) ? text : join(directory, text);
   try {
-    const { curve, about } = readCurveCsv(fileText(Deno.readFileSync(path)), path);
+    const { curve, about } = readCurveCsv(readUserFile(path, "table"), path);
     writeAll(Deno.stderr, `${about}\n`);
     return curve;
   } catch (error) {

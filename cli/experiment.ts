@@ -9,7 +9,6 @@ import { describeExperiment } from "../lib/experiments/catalogue/description.ts"
 import { type Engine, ENGINES, type Prepared } from "../lib/experiments/experiment.ts";
 import { customExperiment } from "../lib/experiments/custom/custom_experiment.ts";
 import { definitionWarnings } from "../lib/experiments/custom/definition.ts";
-import { fileText } from "../lib/file_text.ts";
 import { experimentOf, preparePlan } from "../lib/experiments/prepare.ts";
 import { parseJsonText } from "../lib/simulation/scenario/json_text.ts";
 import { ScenarioError } from "../lib/simulation/scenario/fields.ts";
@@ -21,6 +20,7 @@ import { CURVE_FORMAT } from "../lib/random/load_curve.ts";
 import { environmentOf } from "../cluster/experiments/environment.ts";
 import { formatSeconds } from "../lib/text/format.ts";
 import { tableLines } from "../lib/text/table.ts";
+import { readUserFile } from "../nodes/system/user_file.ts";
 import { curveText, withCurvePoints } from "./curve_file.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import {
@@ -205,7 +205,7 @@ async function sourceOf(
   name: string,
 ): Promise<{ readonly experiment: string; readonly definition?: string }> {
   if (!/\.json$/i.test(name)) return { experiment: name };
-  const text = await Deno.readFile(name).then(fileText).catch((error) => {
+  const text = await Promise.try(readUserFile, name, "JSON file" as const).catch((error) => {
     throw new ParameterError(`Cannot read ${name}: ${error.message}`);
   });
   const input = withCurvePoints(parseJsonText(text, name), name);

@@ -28,11 +28,11 @@ import {
   type WarsModel,
   type WarsTally,
 } from "../lib/experiments/wars/wars.ts";
-import { fileText } from "../lib/file_text.ts";
 import { TIME_UNITS, type TimeUnit, timeUnitNamed } from "../lib/random/duration.ts";
 import { type Legs, parseLegs, PROFILES, SpecError } from "../lib/random/latency.ts";
 import { tableLines } from "../lib/text/table.ts";
 import { childUrl } from "../nodes/system/installation.ts";
+import { readUserFile } from "../nodes/system/user_file.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import {
   decimal,
@@ -158,7 +158,7 @@ function readLegs(
     if (samples !== undefined) {
       return {
         name: samples,
-        ...readSamples(fileText(Deno.readFileSync(samples)), samples, flags),
+        ...readSamples(readUserFile(samples, "table"), samples, flags),
       };
     }
     const name = profile ?? latency ?? "";

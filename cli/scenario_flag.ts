@@ -1,11 +1,11 @@
 /** A flag that names a scenario file. Such a file determines a whole run. */
 import type { Command, Option } from "commander";
 import { ConfigError } from "../lib/dynamo/types/config.ts";
-import { fileText } from "../lib/file_text.ts";
 import { ScenarioError } from "../lib/simulation/scenario/fields.ts";
 import { parseJsonText } from "../lib/simulation/scenario/json_text.ts";
 import { parseScenario, type Scenario } from "../lib/simulation/scenario/scenario.ts";
 import { describeUnused, unusedSettings } from "../lib/simulation/scenario/unused_settings.ts";
+import { readUserFile } from "../nodes/system/user_file.ts";
 import { withCurvePoints } from "./curve_file.ts";
 import { EXIT_REFUSED, fail, writeAll } from "./options.ts";
 
@@ -16,7 +16,7 @@ import { EXIT_REFUSED, fail, writeAll } from "./options.ts";
 export function readScenarioFile(flag: string, path: string): Scenario {
   let text: string;
   try {
-    text = fileText(Deno.readFileSync(path));
+    text = readUserFile(path, "JSON file");
   } catch (error) {
     const why = error instanceof Error ? error.message : `${error}`;
     fail(`Cannot read --${flag} '${path}': ${why}`, EXIT_REFUSED);

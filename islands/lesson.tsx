@@ -4,7 +4,7 @@ import { useEffect } from "preact/hooks";
 import { ScenarioError } from "../lib/simulation/scenario/fields.ts";
 import { parseScenario } from "../lib/simulation/scenario/scenario.ts";
 import { describeUnused, unusedSettings } from "../lib/simulation/scenario/unused_settings.ts";
-import { fileText } from "../lib/file_text.ts";
+import { readChosenFile } from "../lib/file_text.ts";
 import { UnusedSettingsNote } from "../components/unused_settings_note.tsx";
 import { LessonView, type LessonViewProps } from "./lesson/lesson_view.tsx";
 import { type Lesson, readLesson } from "./lesson/lesson.ts";
@@ -61,9 +61,11 @@ export default function LessonPage({ lesson, list, next, script }: LessonPagePro
           type="file"
           accept=".json,application/json"
           onChange={async (event) => {
-            const bytes = await event.currentTarget.files?.[0]?.arrayBuffer();
-            if (bytes === undefined) return;
-            open(() => JSON.parse(fileText(new Uint8Array(bytes))));
+            const file = event.currentTarget.files?.[0];
+            if (file === undefined) return;
+            const chosen = await readChosenFile(file, "JSON file");
+            if ("error" in chosen) problem.value = chosen.error;
+            else open(() => JSON.parse(chosen.text));
           }}
         />
       </label>

@@ -1,3 +1,26 @@
+/** The largest file of each kind, in MiB. Reading a file takes several times its size in memory. */
+const MIB_MAX = { "table": 128, "JSON file": 128, "file of credentials": 16 };
+export type FileKind = keyof typeof MIB_MAX;
+
+/** Throws an error that states the limit. */
+export function requireSize(bytes: number, kind: FileKind): void {
+  if (bytes <= MIB_MAX[kind] * 2 ** 20) return;
+  throw new Error(`it is larger than ${MIB_MAX[kind]} MiB, the limit for a ${kind}`);
+}
+
+/** The text of a file that was chosen on a page, or why it cannot be read. */
+export async function readChosenFile(
+  file: Pick<File, "name" | "size" | "arrayBuffer">,
+  kind: FileKind,
+): Promise<{ readonly text: string } | { readonly error: string }> {
+  try {
+    requireSize(file.size, kind);
+    return { text: fileText(new Uint8Array(await file.arrayBuffer())) };
+  } catch (error) {
+    return { error: `Cannot read '${file.name}': ${(error as Error).message}` };
+  }
+}
+
 /**
  * The text of a file that a person saved. Spreadsheets and Windows also write UTF-16 and
  * Windows-1252. A byte-order mark is dropped.

@@ -1,6 +1,6 @@
 /** Reads the secret, the token and the CA that a command was given. No message shows their content. */
-import { fileText } from "../../lib/file_text.ts";
 import { doubtAbout, secretsIn, validateSecrets } from "../../nodes/system/secret.ts";
+import { readUserFile } from "../../nodes/system/user_file.ts";
 import { ClusterError } from "./cluster_error.ts";
 
 /** Each credential comes from the flag's file, the variable `VARIABLE_FILE`'s file, or the variable. */
@@ -53,7 +53,7 @@ export function readCa(file: string | undefined): string | undefined {
 
 function readFile(source: string, path: string): string {
   try {
-    return fileText(Deno.readFileSync(path));
+    return readUserFile(path, "file of credentials");
   } catch (error) {
     // The path is left out, because it may be the credential itself, given by mistake.
     const [reason] = (error as Error).message.split(":");

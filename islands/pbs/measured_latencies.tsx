@@ -4,7 +4,7 @@
  */
 import { useSignal } from "@preact/signals";
 import { DECIMAL_MARKS } from "../../lib/experiments/wars/samples/measurements.ts";
-import { fileText } from "../../lib/file_text.ts";
+import { readChosenFile } from "../../lib/file_text.ts";
 import type { FieldValues } from "../../contract/forms/fields.ts";
 import { latencyFromSamples } from "./measured_samples.ts";
 
@@ -31,7 +31,12 @@ export function MeasuredLatencies({ error, summary, onSpec }: MeasuredLatenciesP
   };
   const take = async (file: File | undefined) => {
     if (file === undefined) return;
-    text.value = fileText(new Uint8Array(await file.arrayBuffer()));
+    const chosen = await readChosenFile(file, "table");
+    if ("error" in chosen) {
+      [told.value, problem.value] = [null, chosen.error];
+      return;
+    }
+    text.value = chosen.text;
     read();
   };
   const control = (name: string) => ({

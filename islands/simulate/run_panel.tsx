@@ -3,7 +3,7 @@ import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { saveText } from "../../components/save_file.ts";
 import { describeUnused, unusedSettings } from "../../lib/simulation/scenario/unused_settings.ts";
-import { fileText } from "../../lib/file_text.ts";
+import { readChosenFile } from "../../lib/file_text.ts";
 import { UnusedSettingsNote } from "../../components/unused_settings_note.tsx";
 import { formatScenario } from "../../lib/simulation/scenario/scenario.ts";
 import { commandLine } from "../../lib/text/command.ts";
@@ -46,7 +46,10 @@ export function RunPanel({ machine, run, lesson }: RunPanelProps) {
     shared.value = "The address of this page now holds the run and this instant. Copy it.";
   };
   const openFile = async (file: File | undefined) => {
-    if (file !== undefined) machine.open(fileText(new Uint8Array(await file.arrayBuffer())));
+    if (file === undefined) return;
+    const chosen = await readChosenFile(file, "JSON file");
+    if ("error" in chosen) shared.value = chosen.error;
+    else machine.open(chosen.text);
   };
   return (
     <div class="run-panel">

@@ -4,10 +4,10 @@
  */
 import { createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
-import { fileText } from "../../lib/file_text.ts";
 import type { NodeFlags } from "../config/flags.ts";
 import type { NodeLog } from "../system/log.ts";
 import { doubtAbout, secretsIn, validateSecrets } from "../system/secret.ts";
+import { readUserFile } from "../system/user_file.ts";
 import type { TlsOptions } from "./tls_front.ts";
 
 export interface Credentials {
@@ -70,7 +70,7 @@ export function changesBetween(old: Credentials, next: Credentials): string[] {
 /** Throws {@link ConfigError}. */
 export function readFlagFile(flag: string, path: string): string {
   try {
-    return fileText(Deno.readFileSync(path));
+    return readUserFile(path, flag === "--initial-config" ? "JSON file" : "file of credentials");
   } catch (error) {
     throw new ConfigError(`Cannot read ${flag} ${path}: ${(error as Error).message}`);
   }
