@@ -29,11 +29,12 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations: { summary: "The node is not ready. GET /ready says why." }
-      # A node that only cannot be called still serves its clients. DynamoWarning tells of it.
+      # A node that no peer has called yet, or can call, still serves its clients. DynamoWarning tells
+      # of the latter. "unless" keeps the rule working for nodes of 0.2.0, which lack that metric.
       - alert: DynamoNoQuorum
         expr: >-
           dynamo_quorum_ready == 0 and dynamo_ready == 1 and dynamo_recovering == 0
-          unless ignoring (code) dynamo_warnings{code="unreachable"} > 0
+          unless dynamo_quorum_in_reach == 1
         for: 1m
         labels: { severity: critical }
         annotations: { summary: "The node reaches too few peers for R and W." }

@@ -95,9 +95,14 @@ const COUNTERS: Readonly<Partial<Record<keyof Counters, readonly [name: string, 
 function addState(registry: Registry, service: NodeService): void {
   const flag = (name: string, help: string, isSet: boolean) =>
     gauge(registry, name, help, isSet ? 1 : 0);
-  const { plain, quorum } = service.readiness;
+  const { plain, quorum, whyTooFewInReach } = service.readiness;
   flag("dynamo_ready", "1 while /ready answers 200", plain === null);
   flag("dynamo_quorum_ready", "1 while /ready?quorum answers 200", quorum === null);
+  flag(
+    "dynamo_quorum_in_reach",
+    "1 while the node reaches enough members for the default quorums",
+    whyTooFewInReach === null,
+  );
   const { status, ranges } = service.replica.recovery;
   flag(
     "dynamo_recovering",

@@ -60,24 +60,27 @@ export class Readiness {
 
   /** `/ready?quorum`: also null only if the default quorums can be met with this node's help. */
   get quorum(): Unready | null {
-    const { config, membership, replica, reachability, boot: { self } } = this.node;
+    const { replica, reachability } = this.node;
     const { status, waitingFor } = replica.recovery;
     const waits = `the node's disk counts for no read yet: it waits for ${waitingFor.join(", ")}`;
     const peers = this.peersToCall;
-    const up = new Set([...this.peersUp, ...membership.isActive(self) ? [self] : []]);
-    const refilling = this.peersUp.filter((id) => replica.isRefilling(id));
     const why = this.plain ??
       because(
         "The node's disk is not confirmed or complete",
         status === "settled" ? null : waits,
       ) ??
-      because(
-        "Too few members are within reach",
-        whyNoQuorum(config, membership.ring, up, refilling),
-      ) ??
+      because("Too few members are within reach", this.whyTooFewInReach) ??
       because("No peer reaches the node", peers.length === 0 ? null : reachability.whyUnreached);
     if (why === null) this.hasHadQuorum = true;
     return why;
+  }
+
+  /** Why the members that this node reaches cannot meet the default quorums; null if they can. */
+  get whyTooFewInReach(): string | null {
+    const { config, membership, replica, boot: { self } } = this.node;
+    const up = new Set([...this.peersUp, ...membership.isActive(self) ? [self] : []]);
+    const refilling = this.peersUp.filter((id) => replica.isRefilling(id));
+    return whyNoQuorum(config, membership.ring, up, refilling);
   }
 
   /** `/ready?started`: as `quorum` until that has held once, and then as `plain`. */

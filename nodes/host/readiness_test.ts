@@ -3,7 +3,7 @@ import { deepEqual, equal, match } from "node:assert/strict";
 import { once } from "node:events";
 import http from "node:http";
 import https from "node:https";
-import { json } from "node:stream/consumers";
+import { json, text } from "node:stream/consumers";
 import { until, withSite } from "../process/site_under_test.ts";
 import { askNode } from "../rpc/one_shot_call.ts";
 import { CERT, KEY, NEW_CERT, NEW_KEY } from "../rpc/testing/certificates.ts";
@@ -26,6 +26,11 @@ async function probe(url) {
   };
 }
 
+async function hasQuorumInReach(url) {
+  const [answer] = await once(http.get(`${url}/metrics`, { agent: false }), "response");
+  return { 0: false, 1: true }[/^dynamo_quorum_in_reach\S* (\d)/m.exec(await text(answer))?.[1]];
+}
+
 Deno.test("an outage of its peers takes no running node out, and holds a starting one back", () =>
   withSite(async (site) => {
     await site.found(3, 3);
@@ -34,6 +39,7 @@ Deno.test("an outage of its peers takes no running node out, and holds a startin
     await Promise.all([site.stop("b"), site.stop("c")]);
     await answers("200 503 200");
     equal((await probe(site.url(0))).title, "Too few members are within reach");
+    equal(await hasQuorumInReach(site.url(0)), false);
 
     await site.stop("a");
     await site.start("a");
@@ -64,6 +70,7 @@ Deno.test("a node that no peer can reach passes no gate of a rollout, and says w
     const { codes, title, detail } = await probe(site.url(1));
     deepEqual([codes, title], ["200 503 503", "No peer reaches the node"]);
     match(detail, /'n1': connection refused.* Correct its URL/);
+    equal(await hasQuorumInReach(site.url(1)), true);
     const { code, stdout } = await site.run(`status --url ${site.url(1)}`);
     equal(code, 1);
     match(stdout, /Not healthy: .*n2 is not reached by its peers/);
