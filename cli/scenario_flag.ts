@@ -23,15 +23,20 @@ export function readScenarioFile(flag: string, path: string): Scenario {
   }
   try {
     const scenario = parseScenario(withCurvePoints(parseJsonText(text, "the scenario file"), path));
-    for (const unused of unusedSettings(scenario)) {
-      writeAll(Deno.stderr, `warning: ${describeUnused(unused)}\n`);
-    }
+    warnOfUnused(scenario);
     return scenario;
   } catch (error) {
     if (error instanceof ConfigError || error instanceof ScenarioError) {
       fail(error.message, EXIT_REFUSED);
     }
     throw error;
+  }
+}
+
+export function warnOfUnused(scenario: Scenario, only?: string): void {
+  for (const unused of unusedSettings(scenario)) {
+    if (only !== undefined && unused.field !== only) continue;
+    writeAll(Deno.stderr, `warning: ${describeUnused(unused)}\n`);
   }
 }
 

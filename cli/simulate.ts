@@ -38,7 +38,7 @@ import {
 } from "./options.ts";
 import { cannotWrite, openLines } from "./lines_file.ts";
 import { showProgress } from "./progress.ts";
-import { readScenarioFile, requireAlone } from "./scenario_flag.ts";
+import { readScenarioFile, requireAlone, warnOfUnused } from "./scenario_flag.ts";
 import { describeRun } from "./simulation_report.ts";
 
 interface Flags {
@@ -74,7 +74,7 @@ function readFlags(): { readonly flags: Flags; readonly scenario: Scenario } {
     .addOption(
       new Option(
         "--latency <spec>",
-        "latency of messages: 10, 'exp(1)', 'W=…;A=…;R=…;S=…', LNKD-DISK",
+        "latency of messages: all=10, 'all=exp(1)', all=LNKD-DISK, 'W=…;A=…;R=…;S=…'",
       )
         .argParser(latencySpec),
     )
@@ -156,6 +156,7 @@ function fromFlags(flags: Flags, all: Parameters<typeof initialConfigOptions>[0]
     ...(flags.latency === undefined ? {} : { network: { latency: flags.latency } }),
     workload: { operations: flags.ops, clients: flags.clients, keys: flags.keys },
   });
+  warnOfUnused(scenario, "network.latency");
   const faults = faultsFor(scenario, kindsOf(flags.faults ?? "none"));
   return faults.length === 0 ? scenario : parseScenario({ ...scenario, faults });
 }

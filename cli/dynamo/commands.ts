@@ -24,7 +24,7 @@ export const COMMANDS = {
     summary: "Run a cluster of node processes until Ctrl-C",
     examples: [
       ["Run three nodes that keep their data", "--nodes 3 --data data/three"],
-      ["Make stale reads likely", "--r 1 --w 1 --latency 'exp(0.1)'"],
+      ["Make stale reads likely", "--r 1 --w 1 --latency 'all=exp(0.1)'"],
     ],
   },
   node: {

@@ -82,7 +82,7 @@ export class ScenarioClients {
   private hasRoomFor(operations: number): boolean {
     const { workload } = this.options.scenario;
     return workload.kind === "mix" &&
-      this.history.size + this.putsToCome + operations <= workload.operations;
+      this.history.firstAttempts + this.putsToCome + operations <= workload.operations;
   }
 
   private async carryOut(client: number, planned: PlannedOperation): Promise<void> {
@@ -102,7 +102,8 @@ export class ScenarioClients {
     this.putsToCome--;
     if (read.outcome === "ok" && !this.over) {
       const hasSeen = read.seen !== null;
-      await this.send(client, planned, "put", hasSeen ? this.seen[client]?.get(key) : undefined);
+      const context = hasSeen ? this.seen[client]?.get(key) : undefined;
+      await this.send(client, { ...planned, node: read.node }, "put", context);
     }
   }
 
@@ -111,9 +112,9 @@ export class ScenarioClients {
     planned: PlannedOperation & { readonly atUs?: number },
     kind: Operation["kind"],
     context: Seen | undefined,
-  ): Promise<{ readonly outcome: Operation["outcome"]; readonly seen: SeenContext | null }> {
+  ): Promise<Pick<Operation, "outcome" | "node"> & { readonly seen: SeenContext | null }> {
     const { scenario, sender, nowUs } = this.options;
-    const { act, key, node, options: given, atUs, waitMs } = planned;
+    const { act, key, node, options: given, atUs, waitMs, repeats } = planned;
     const operation = this.history.begin({
       client,
       act,
@@ -123,6 +124,7 @@ export class ScenarioClients {
       options: resolveOptions(given, scenario.config),
       startedAt: nowUs(),
       bytes: bytesOf(planned),
+      repeats,
       parents: context?.sources ?? [],
       contextFrom: context?.from ?? 0,
       blind: kind === "delete" && context === undefined,
@@ -133,12 +135,14 @@ export class ScenarioClients {
     const request = { kind, key, node, options: given, value, token: context?.token };
     const answer = await sender.send(request, patienceMs);
     const { end, seen } = outcomeOf(operation, answer, this.history);
-    this.history.end(operation.id, { endedAt: nowUs(), ...end });
+    const ended = this.history.end(operation.id, { endedAt: nowUs(), ...end });
+    const again = this.drawing.failOver(ended, planned, this.history);
+    if (again !== null && !this.over) return await this.send(client, again, kind, context);
     if (seen !== null) this.seen[client]?.set(key, { ...seen, from: operation.id });
     if (seen !== null && atUs !== undefined && waitMs !== undefined) {
       this.returned.set(atUs, { ...seen, from: operation.id });
     }
-    return { outcome: end.outcome, seen };
+    return { outcome: end.outcome, node, seen };
   }
 
   /** Resolves at that time, or when `signal` aborts. */

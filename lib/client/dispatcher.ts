@@ -10,6 +10,7 @@ import type { NodeRequest } from "./http.ts";
 import { isProxyFailure, jsonOf, type Refusal, refusalOf, refused, type Reply } from "./results.ts";
 import { RingView } from "./ring_view.ts";
 import { NodeSelection } from "./routing.ts";
+import { mayServeElsewhere } from "../dynamo/types/errors.ts";
 
 interface DispatcherOptions extends Timing {
   readonly nodes: readonly string[];
@@ -42,8 +43,6 @@ const TRY_MS_MIN = 100;
 const PROBE_TIMEOUT_MS = 1_000;
 /** Errors that show that the client's ring is out of date. */
 const MOVED = ["wrong-owner", "removed"];
-/** Errors that concern one node, so that another one may succeed. */
-const ERRORS_OF_ONE_NODE = [...BUSY, ...MOVED, "storage-failed"];
 /** Refusals of the request itself, which an earlier copy of it has met too. */
 const ALWAYS_REFUSED = [400, 401, 403, 413, 415];
 const NOT_ASKED = refused("timed-out", "the time was over before a node was asked", true);
@@ -166,15 +165,6 @@ function isServed(method: string, reply: Reply): boolean {
   // A proxy without a route answers 404 too, and knows nothing of the key.
   return reply.status === 300 || reply.status === 404 &&
       (reply.headers.get("x-dynamo-context") !== null || refusalOf(reply).error.code === "absent");
-}
-
-/**
- * Whether another node may serve the request. The node may be on the smaller side of a partition, or
- * have forwarded the request to a node that died. Then another one can succeed, if the request may be
- * repeated.
- */
-function mayServeElsewhere(mayRepeat: boolean, code: string): boolean {
-  return ERRORS_OF_ONE_NODE.includes(code) || (mayRepeat && code === "quorum-not-met");
 }
 
 /** Nodes give seconds, never a date. */

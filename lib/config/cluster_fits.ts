@@ -3,7 +3,14 @@
  * all of them: with fewer nodes than a quorum, or with a timeout that no message can keep.
  */
 import { type ClusterConfig, ConfigError } from "../dynamo/types/config.ts";
-import { type Leg, legDelayMs, type Legs, parseLegs } from "../random/latency.ts";
+import {
+  forgetsForwards,
+  FORWARDS_FORGOTTEN,
+  type Leg,
+  legDelayMs,
+  type Legs,
+  parseLegs,
+} from "../random/latency.ts";
 import { SeededRandom } from "../random/seeded.ts";
 import { formatBytes } from "../text/format.ts";
 
@@ -55,11 +62,16 @@ export function whyImpossible(cluster: PlannedCluster): string | null {
 
 /** What will surprise somebody who starts this cluster, as sentences. */
 export function warningsOf(cluster: PlannedCluster, freeBytes = Infinity): string[] {
-  const { config, nodes } = cluster;
+  const { config, nodes, latency } = cluster;
   const { n, timeoutMs, patienceMs, hintsMax, hintTtlMs, handoffIntervalMs, sloppy } = config;
   const warnings: string[] = [];
   if (n > nodes) {
     warnings.push(`N is ${n}, but a key has only ${nodes} replicas until more nodes join.`);
+  }
+  if (nodes > n && latency !== undefined && forgetsForwards(latency)) {
+    warnings.push(
+      `The latency has no effect on forwarded requests, because ${FORWARDS_FORGOTTEN}.`,
+    );
   }
   for (const { name, shareWithin } of requestsOf(cluster)) {
     const late = 1 - shareWithin(timeoutMs);

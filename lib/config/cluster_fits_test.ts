@@ -32,7 +32,7 @@ Deno.test("what can work is not refused: quorums of one need no message", () => 
   requireFits(planned(5, { r: 1, w: 1 }, "5000"));
   requireFits(planned(5, {}, "900"));
   assert.deepEqual(warningsOf(planned(5)), []);
-  assert.deepEqual(warningsOf(planned(5, {}, "10")), []);
+  assert.deepEqual(warningsOf(planned(5, {}, "all=10")), []);
 });
 
 Deno.test("what works badly is said: replicas, time, hints, memory", () => {
@@ -40,7 +40,8 @@ Deno.test("what works badly is said: replicas, time, hints, memory", () => {
     warningsOf(planned(...cluster)).join(" ");
   assert.match(warned(2), /^N is 3, but a key has only 2 replicas until more nodes join\.$/);
   assert.match(warned(5, {}, "exp(0.001)"), /About \d\d% of gets fail.*About \d\d% of puts fail/);
-  assert.match(warned(5, {}, "400"), /^Most gets wait longer than 500 ms.*Most puts/);
+  assert.match(warned(5, {}, "all=400"), /^Most gets wait longer than 500 ms.*Most puts/);
+  assert.match(warned(5, {}, "10"), /no effect on forwarded requests.* all=/);
   assert.match(warned(5, { hintsMax: 0 }), /^hintsMax is 0/);
   assert.match(warned(5, { hintTtlMs: 10 }), /^Hints expire after 10 ms/);
   assert.match(

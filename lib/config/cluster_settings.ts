@@ -273,8 +273,8 @@ const CONFIG: { readonly [field in ConfigField]: Description } = {
 export const LAUNCH_ABOUT = {
   nodes: "number of node processes",
   latency:
-    "delay of each message between nodes, ms: 10, uniform(0,20), exp(0.183), LNKD-DISK, or " +
-    "for each kind of message: W=10;A,R,S=1",
+    "delay of the messages between nodes, ms: all=10, all=uniform(0,20), all=LNKD-DISK, or " +
+    "for single kinds of message: all=1;W=10",
   loss: `share of the messages between nodes that are lost, 0 to ${LOSS_MAX}`,
   weights: "relative capacities, one for each node: 1,1,2",
   zones: "one for each node; the replicas of a key are placed in different zones: a,a,b",

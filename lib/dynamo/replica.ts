@@ -149,6 +149,11 @@ export class Replica {
     return this.node.diskAge.suspicion;
   }
 
+  /** Whether the peer gets nothing from this disk yet, as it has not told its era since the start. */
+  withholdsFrom(peer: NodeId): boolean {
+    return this.node.diskAge.withholdsFrom(peer, this.isReady);
+  }
+
   /** Why nobody may read this disk, which may hold keys that were deleted since; otherwise null. */
   get whyDiskWithheld(): string | null {
     const { removal, diskAge, self } = this.node;

@@ -129,7 +129,7 @@ export function choices<const T extends string>(
 
 /** A latency spec for all legs (`lib/random/latency.ts`). */
 export function latency(given: Described<string>): Parameter<string> {
-  const allowed = "a latency spec such as 10, exp(1), W=…;A=…;R=…;S=… or a profile's name";
+  const allowed = "a latency spec such as all=10, exp(1), W=…;A=…;R=…;S=… or a profile's name";
   return { ...described(given), allowed, input: TEXT, parse: readLatency };
 }
 
@@ -290,8 +290,8 @@ function wholeWithin(text: string, bounds: Bounds, allowed: string): number {
 
 function readLatency(text: string): string {
   try {
-    parseLegs(text);
-    return text;
+    if (parseLegs(text).far === undefined) return text;
+    throw new ParameterError("must be without far=, which not every engine has: use remote=");
   } catch (error) {
     if (error instanceof SpecError) {
       throw new ParameterError(`must be a latency spec: ${error.message}`);

@@ -225,6 +225,8 @@ function whyUnsettled(live: LiveRun, underWay: ReadonlySet<Task>): string | unde
   for (const id of members) {
     const { replica } = world.machine(world.indexOf(id));
     if (replica?.isReady !== true) return `${id} is not ready`;
+    const unheard = members.find((peer) => replica.withholdsFrom(peer));
+    if (unheard !== undefined) return `${id} has not heard from ${unheard} since its start`;
     const { peers } = replica.stats();
     const down = members.find((peer) => peers[peer]?.up === false);
     if (down !== undefined) return `${id} believes that ${down} is down`;

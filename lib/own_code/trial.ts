@@ -33,7 +33,7 @@ export interface Trial<T> {
 }
 
 /** They differ from message to message, so that each seed has its own order of events. */
-const NETWORK = { latency: "uniform(0.2,2)", clients: "uniform(0.1,0.5)" };
+const NETWORK = { latency: "all=uniform(0.2,2)", clients: "uniform(0.1,0.5)" };
 const SPARES = 64;
 /** Leaves an hour of the longest scenario to the healing. */
 const LIMIT_MS = DURATION_MS_MAX - 3_600_000;

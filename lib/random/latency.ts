@@ -16,6 +16,10 @@
  * of a read, between the coordinator and a replica (WARS: PBS, VLDB 2012, section 4.1). `other`
  * delays all other messages (default 0). `remote` is a constant added to W, A, R and S when the two
  * ends are far apart; {@link legDelayMs} defines "far".
+ *
+ * `all=` before a spec makes it hold for every message, with `remote` on each: `all=10`, `all=WAN`.
+ * Other messages then take as long as R. The rest after `far=` is the spec for ends that are far
+ * apart, in place of the first: `all=1;far=exp(0.05)`.
  */
 import { type Distribution, distributionOf, type MixTerm, type Shape } from "./distribution.ts";
 import { type Profile, profileNamed, PROFILES } from "./profiles.ts";
@@ -45,6 +49,10 @@ export interface Legs {
   readonly other: Distribution;
   /** Added to W, A, R and S between distant ends, ms. */
   readonly remoteMs: number;
+  /** The spec began with `all=`, so `remoteMs` is added to other messages too. */
+  readonly isForAll?: true;
+  /** The delays between distant ends, in place of these. */
+  readonly far?: Legs;
 }
 
 /** The longest time in a spec, ms: one day. */
@@ -67,30 +75,24 @@ export function parseDistribution(spec: string): Distribution {
  */
 export function parseLegs(spec: string): Legs {
   const reader = new SpecReader(spec);
-  const shapes = new Map<LegKey, Shape>();
-  let remoteMs = 0;
-  if (!startsAssignment(reader)) {
-    remoteMs = readAllLegs(reader, shapes);
-    if (!reader.atEnd) reader.expect(";", "or the end after the spec for all legs");
-  }
-  const given = new Set<string>();
-  while (!reader.atEnd) {
-    for (const key of readKeys(reader, given)) {
-      if (key === "remote") remoteMs = readMs(reader, "remote");
-      else shapes.set(key, readShape(reader, key, 0));
-    }
-    if (!reader.atEnd) reader.expect(";", "or the end after a leg");
-  }
-  const missing = LEGS.filter((leg) => !shapes.has(leg));
-  if (missing.length > 0) {
-    const names = missing.join(", ");
-    reader.fail(
-      spec.length,
-      `W, A, R and S are all needed, or a spec for all legs first: ${names} missing`,
-    );
-  }
-  return legsOf(shapes, remoteMs);
+  return readLegs(reader, reader.match(ALL) !== null, true);
 }
+
+/** The spec as one for every message. Throws {@link SpecError}. */
+export function forAllMessages(spec: string): string {
+  return parseLegs(spec).isForAll ? spec : `all=${spec.trim()}`;
+}
+
+/** Whether the spec delays reads or writes, and says nothing of forwards, which then take no time. */
+export function forgetsForwards(spec: string): boolean {
+  const legs = parseLegs(spec);
+  const isFree = LEGS.every((leg) => legs[leg].mean() === 0) && legs.remoteMs === 0 && !legs.far;
+  return !isFree && !legs.isForAll && !/\bother\b/.test(spec);
+}
+
+/** Why {@link forgetsForwards} holds, and the way out. */
+export const FORWARDS_FORGOTTEN =
+  "it delays only the messages to and from replicas. Put all= before it to delay every message";
 
 /** Legs from given distributions, such as measured ones. */
 export function legsFrom(
@@ -115,8 +117,10 @@ export function legDelayMs(
   random: FloatSource,
   near: boolean,
 ): number {
-  const delayMs = legs[leg].sample(random);
-  return near || leg === "other" ? delayMs : delayMs + legs.remoteMs;
+  const delayMs = near || legs.far === undefined
+    ? legs[leg].sample(random)
+    : legDelayMs(legs.far, leg, random, false);
+  return near || (leg === "other" && !legs.isForAll) ? delayMs : delayMs + legs.remoteMs;
 }
 
 type LegKey = Leg | "other";
@@ -131,9 +135,42 @@ function legsOf(shapes: ReadonlyMap<LegKey, Shape>, remoteMs: number): Legs {
 // Reading -----------------------------------------------------------------------------------------
 
 const LEG_KEYS: readonly string[] = [...LEGS, "other", "remote"];
+const ALL = /all\s*=/;
+const FAR = /far\s*=/;
 
-function startsAssignment(reader: SpecReader): boolean {
-  return /^\s*[A-Za-z]+\s*[=,]/.test(reader.spec);
+function readLegs(reader: SpecReader, isForAll: boolean, mayHaveFar: boolean): Legs {
+  const shapes = new Map<LegKey, Shape>();
+  let remoteMs = 0;
+  let far: Legs | undefined;
+  if (!/^[A-Za-z]+\s*[=,]/.test(reader.spec.slice(reader.place))) {
+    remoteMs = readAllLegs(reader, shapes);
+    if (!reader.atEnd) reader.expect(";", "or the end after the spec for all legs");
+  }
+  const usual = shapes.get("R");
+  const given = new Set<string>();
+  while (!reader.atEnd) {
+    if (mayHaveFar && reader.match(FAR) !== null) {
+      far = readLegs(reader, reader.match(ALL) !== null || isForAll, false);
+      break;
+    }
+    for (const key of readKeys(reader, given)) {
+      if (key === "remote") remoteMs = readMs(reader, "remote");
+      else shapes.set(key, readShape(reader, key, 0));
+    }
+    if (!reader.atEnd) reader.expect(";", "or the end after a leg");
+  }
+  const missing = LEGS.filter((leg) => !shapes.has(leg));
+  if (missing.length > 0) {
+    const names = missing.join(", ");
+    reader.fail(
+      reader.spec.length,
+      `W, A, R and S are all needed, or a spec for all legs first: ${names} missing`,
+    );
+  }
+  if (isForAll && !shapes.has("other")) shapes.set("other", usual ?? shapes.get("R") as Shape);
+  const legs = legsOf(shapes, remoteMs);
+  const spec = (isForAll ? "all=" : "") + legs.spec + (far ? `;far=${far.spec}` : "");
+  return { ...legs, spec, ...isForAll && { isForAll }, ...far && { far } };
 }
 
 /** Reads a spec for all four legs, and returns its remote part, ms. */
@@ -165,7 +202,8 @@ function* readKeys(
     const key = reader.match(NAME);
     if (key === null || !LEG_KEYS.includes(key)) {
       const found = key === null ? reader.found() : `'${key}'`;
-      reader.fail(place, `expected one of ${LEG_KEYS.join(", ")}, found ${found}`);
+      const hint = key === "all" ? ", which is only allowed at the beginning" : "";
+      reader.fail(place, `expected one of ${LEG_KEYS.join(", ")}, found ${found}${hint}`);
     }
     if (given.has(key)) reader.fail(place, `'${key}' may be given only once`);
     given.add(key);

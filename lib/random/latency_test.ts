@@ -254,3 +254,24 @@ Deno.test("no text makes the parser fail in any other way", () => {
     }
   }));
 });
+
+Deno.test("all= delays every message, with remote on each; far= holds between distant ends", () => {
+  const delays = (spec, near) =>
+    ["W", "R", "other"].map((leg) => legDelayMs(parseLegs(spec), leg, SeededRandom.from(1), near));
+  const cases = [
+    ["10;remote=5", [10, 10, 0], [15, 15, 0]],
+    ["all=10;remote=5", [10, 10, 10], [15, 15, 15]],
+    [" all = 10;R=1", [10, 1, 10], [10, 1, 10]],
+    ["all=W=9;A,R,S=2", [9, 2, 2], [9, 2, 2]],
+    ["all=1;far=20;W=30", [1, 1, 1], [30, 20, 20]],
+    ["1;far=20", [1, 1, 0], [20, 20, 0]],
+  ];
+  for (const [spec, near, far] of cases) {
+    for (const each of [spec, parseLegs(spec).spec]) {
+      assert.deepEqual([delays(each, true), delays(each, false)], [near, far], each);
+    }
+  }
+  assert.ok(delays("all=WAN", false)[2] > 75);
+  assert.match(reasonOf(() => parseLegs("1;all=2")).reason, /only allowed at the beginning/);
+  assert.match(reasonOf(() => parseLegs("all=1;far=2;far=3")).reason, /found 'far'/);
+});

@@ -56,6 +56,13 @@ const PHASE = 2;
 
 const WAKE_NAMES = ["client", "patience", "phase"];
 
+/** An operation in progress, with the context that it has sent, and the put that follows it. */
+interface Pending {
+  readonly planned: PlannedOperation;
+  readonly known: Knowledge | undefined;
+  readonly then: PlannedOperation | null;
+}
+
 export class RunDriver implements Driver {
   phase: Phase = "safety";
   history: History;
@@ -76,10 +83,7 @@ export class RunDriver implements Driver {
   readonly keys = new Set<string>();
   /** Is told how each request of a client ends; null: without an answer. A clone has none. */
   onEnd: ((operation: Operation, outcome: ClientOutcome | null) => void) | null = null;
-  private pending = new Map<
-    number,
-    { readonly planned: PlannedOperation; readonly then: PlannedOperation | null }
-  >();
+  private pending = new Map<number, Pending>();
   /** Puts of updates whose reads are in progress. They count towards the workload's operations. */
   private putsToCome = 0;
   private scriptLeft: number;
@@ -186,7 +190,7 @@ export class RunDriver implements Driver {
   private hasRoomFor(operations: number): boolean {
     const { workload } = this.scenario;
     return workload.kind === "script" ||
-      this.history.size + this.putsToCome + operations <= workload.operations;
+      this.history.firstAttempts + this.putsToCome + operations <= workload.operations;
   }
 
   requested(world: World, index: number): void {
@@ -214,7 +218,7 @@ export class RunDriver implements Driver {
     known: Knowledge | undefined,
     then: PlannedOperation | null,
   ): void {
-    const { act, key, node, options, item, removes, merge, waitMs } = planned;
+    const { act, key, node, options, item, removes, merge, waitMs, repeats } = planned;
     const start: OperationStart = {
       client,
       act,
@@ -227,13 +231,14 @@ export class RunDriver implements Driver {
       removes,
       merge,
       bytes: bytesOf(planned),
+      repeats,
       parents: known?.sources ?? [],
       contextFrom: known?.from ?? 0,
       blind: kind === "delete" && known === undefined,
       healing: client === HEALER,
     };
     const operation = sendOperation(world, this.history, start, options, known);
-    this.pending.set(operation.id, { planned, then });
+    this.pending.set(operation.id, { planned, known, then });
     if (then !== null) this.putsToCome++;
     world.tracer?.started?.(operation, world.now);
     const patienceMs = waitMs ?? operation.options.timeoutMs + this.scenario.workload.graceMs;
@@ -249,7 +254,7 @@ export class RunDriver implements Driver {
     if (pending === undefined) return;
     this.pending.delete(id);
     if (pending.then !== null) this.putsToCome--;
-    const { planned, then } = pending;
+    const { planned, known, then } = pending;
     const end = endOf(this.history.get(id), outcome, this.history, world.now, this.scenario);
     const operation = this.history.end(id, end);
     world.tracer?.ended?.(operation, world.now);
@@ -265,8 +270,13 @@ export class RunDriver implements Driver {
         : undefined);
     if (knowledge !== undefined) this.clients.learn(operation, knowledge, isRecorded);
     this.onEnd?.(operation, outcome);
+    const again = this.clients.failOver(operation, planned, this.history);
+    if (again !== null && this.phase === "safety") {
+      this.send(world, client, again, operation.kind, known, then);
+      return;
+    }
     if (then !== null && operation.outcome === "ok" && this.phase === "safety") {
-      this.send(world, client, then, "put", knowledge, null);
+      this.send(world, client, { ...then, node: operation.node }, "put", knowledge, null);
       return;
     }
     const hasWaited = this.scenario.workload.kind === "mix" && !this.clients.isOpenLoop;

@@ -27,7 +27,7 @@ const AWAKE = {
 
 const BASE: ScenarioInput = {
   nodes: 5,
-  network: { latency: "uniform(1,4)", clients: "0.5" },
+  network: { latency: "all=uniform(1,4)", clients: "0.5" },
   disk: { load: "0.1", store: "0.5" },
   endWhenIdle: false,
 };
@@ -82,7 +82,7 @@ export const EXAMPLES: readonly Example[] = [
       name: "a stale read",
       seed: 4,
       durationMs: 120,
-      network: { latency: "uniform(1,12)", clients: "0.2" },
+      network: { latency: "all=uniform(1,12)", clients: "0.2" },
       config: { r: 1, w: 1, coordinator: "random" },
       workload: {
         kind: "mix",

@@ -70,3 +70,15 @@ export interface DynamoError {
 export function refusal(code: ErrorCode, message: string): DynamoError {
   return { code, message, definite: true };
 }
+
+/** Errors that concern one node, so that another one may succeed. */
+const ERRORS_OF_ONE_NODE = ["overloaded", "not-ready", "wrong-owner", "removed", "storage-failed"];
+
+/**
+ * Whether a client should ask another node after this error. The node may be on the smaller side of a
+ * partition, or have forwarded the request to a node that died. Then another one can succeed, if the
+ * request may be repeated.
+ */
+export function mayServeElsewhere(mayRepeat: boolean, code: string): boolean {
+  return ERRORS_OF_ONE_NODE.includes(code) || (mayRepeat && code === "quorum-not-met");
+}

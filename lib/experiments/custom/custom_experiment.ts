@@ -9,7 +9,7 @@ import {
   type PointContext,
   type Row,
 } from "../experiment.ts";
-import { type Bound, readDefinition } from "./definition.ts";
+import { type Bound, definitionWarnings, readDefinition } from "./definition.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
 import { FIGURE_ABOUTS, Figures } from "./figures.ts";
 
@@ -26,6 +26,7 @@ export function customExperiment(input: unknown): Experiment {
   const columns = Object.fromEntries(
     varied.map(({ path, column }) => [column, path === "quorums" ? "N/R/W" : path]),
   );
+  const notes = definitionWarnings(input).map((warning) => `Note: ${warning}.`);
   // The rows of one kind of operation, for the plots that show only these.
   const kinds = new Set(plots.map(({ from }) => from).filter((from) => from !== "rows"));
   return defineExperiment({
@@ -36,7 +37,7 @@ export function customExperiment(input: unknown): Experiment {
     engines: engine === "simulated" ? ["simulated", "live"] : ["live", "simulated"],
     parameters: {},
     varies: varied.length === 0 ? "nothing" : varied.map(({ path }) => path).join(", "),
-    reading: definition.reading ?? READING,
+    reading: [definition.reading ?? READING, ...notes].join(" "),
     columns: { ...columns, operation: "get, put or delete", ...FIGURE_ABOUTS },
     plots,
     points: () => points,

@@ -92,3 +92,21 @@ Deno.test("own experiment: an error names the field, its value and what is allow
     );
   }
 });
+
+Deno.test("own experiment: clients that fail over are served with one of four nodes down", async () => {
+  const prepared = customExperiment({
+    question: "What does a dead node cost?",
+    cluster: { nodes: 4, network: { latency: "all=1", clients: "10" } },
+    workload: { operations: 400, clients: 4, acts: { get: 1, update: 1 }, think: "1" },
+    faults: [{ kind: "crash", node: "n1", atMs: 0, downMs: 600_000 }],
+    vary: { "workload.failover": [false, true] },
+  }).prepare("simulated", {});
+  const { signal } = new AbortController();
+  const [[get], [getAgain, putAgain]] = await Promise.all(
+    [0, 1].map(async (i) => (await runPoint(prepared, i, "1", signal)).rows),
+  );
+  assert.ok(get.served > 65 && get.served < 85 && get.p99 < 40, JSON.stringify(get));
+  assert.deepEqual([getAgain.served, putAgain.served], [100, 100]);
+  assert.equal(getAgain.operations + putAgain.operations, 400);
+  assert.ok(getAgain.p99 > 40, "the attempt at the dead node counts");
+});

@@ -84,7 +84,7 @@ export function definitionWarnings(input: unknown): string[] {
   const ignored = scenarios.map((each) => new Set(ignoredSettings(each).map(({ field }) => field)));
   const warnings = scenarios.flatMap(unusedSettings)
     .filter(({ field }) => ignored.every((fields) => fields.has(field)))
-    .map((unused) => describeUnused(unused).replace(/^config\./, "cluster.config."));
+    .map((unused) => describeUnused(unused).replace(/^(config|network)\./, "cluster.$1."));
   return [...new Set(warnings)];
 }
 

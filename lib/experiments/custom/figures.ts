@@ -43,8 +43,12 @@ export class Figures {
   private copiesLost = 0;
 
   add({ history, checks }: ScenarioOutcome): void {
-    for (const { kind, outcome, healing, startedAt, endedAt } of history.operations) {
-      if (healing) continue;
+    // An operation that failed over counts once, from its first attempt to the end of its last.
+    const repeated = new Set(history.operations.map(({ repeats }) => repeats));
+    for (const operation of history.operations) {
+      const { id, kind, outcome, healing, endedAt } = operation;
+      if (healing || repeated.has(id)) continue;
+      const { startedAt } = history.attemptsOf(operation).at(-1) ?? operation;
       const ended = outcome === "pending" ? "indeterminate" : outcome;
       this.tallies.get(kind)?.count(ended, (endedAt - startedAt) / US_PER_MS);
     }

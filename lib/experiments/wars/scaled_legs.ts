@@ -2,7 +2,7 @@
  * Latencies multiplied by a factor, so that the delays of the real machine are small in comparison.
  */
 import { type Distribution, distributionOf, type Shape } from "../../random/distribution.ts";
-import { type Legs, legsFrom } from "../../random/latency.ts";
+import { type Legs, legsFrom, parseLegs } from "../../random/latency.ts";
 
 /** All legs times `factor`, including the remote part. */
 export function scaledLegs(legs: Legs, factor: number): Legs {
@@ -10,7 +10,8 @@ export function scaledLegs(legs: Legs, factor: number): Legs {
   const scaled = ({ shape }: Distribution) => distributionOf(scale(shape, factor));
   const { W, A, R, S, other } = legs;
   const made = { W: scaled(W), A: scaled(A), R: scaled(R), S: scaled(S), other: scaled(other) };
-  return legsFrom(made, legs.remoteMs * factor);
+  const plain = legsFrom(made, legs.remoteMs * factor);
+  return legs.isForAll ? parseLegs(`all=${plain.spec}`) : plain;
 }
 
 function scale(shape: Shape, factor: number): Shape {

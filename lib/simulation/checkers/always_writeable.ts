@@ -75,10 +75,11 @@ function hasOnly({ faults }: Scenario, kinds: readonly FaultKind[]): boolean {
 function isFast({ config, network, disk, capacity }: Scenario): boolean {
   if (capacity !== undefined) return false;
   const legs = parseLegs(network.latency);
+  const { far = legs } = legs;
   const slowestMs = Math.max(
-    ...[legs.W, legs.A, legs.other].map(({ shape }) => longest(shape)),
+    ...[legs, far].flatMap(({ W, A, other }) => [W, A, other]).map(({ shape }) => longest(shape)),
     longest(parseDistribution(network.clients).shape),
-  ) + legs.remoteMs;
+  ) + legs.remoteMs + (legs.far?.remoteMs ?? 0);
   const diskMs = longest(parseDistribution(disk.load).shape) +
     longest(parseDistribution(disk.store).shape);
   return config.hintsMax >= HINTS_ENOUGH && 4 * slowestMs + 2 * diskMs < config.patienceMs / 2;

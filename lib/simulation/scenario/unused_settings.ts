@@ -4,20 +4,26 @@
  */
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import { parseScenario, type Scenario } from "./scenario.ts";
+import { forgetsForwards, FORWARDS_FORGOTTEN } from "../../random/latency.ts";
 
 interface UnusedSetting {
   /** Its path in the scenario, such as `config.phiThreshold`. */
   readonly field: string;
+  /** What it has no effect on, if it has one on the rest. */
+  readonly on?: string;
   readonly reason: string;
 }
 
 type Rule = readonly [isUnused: boolean, reason: string, names: readonly (keyof ClusterConfig)[]];
 
+const LATENCY = "network.latency";
+
 /** The ignored settings that differ from their defaults. A saved scenario has all the others too. */
 export function unusedSettings(scenario: Scenario): UnusedSetting[] {
-  const usual = parseScenario({ nodes: scenario.nodes.length }).config;
+  const { config: usual, network } = parseScenario({ nodes: scenario.nodes.length });
   const unchanged = (Object.keys(usual) as (keyof ClusterConfig)[])
     .filter((name) => scenario.config[name] === usual[name]).map((name) => `config.${name}`);
+  if (scenario.network.latency === network.latency) unchanged.push(LATENCY);
   return ignoredSettings(scenario).filter(({ field }) => !unchanged.includes(field));
 }
 
@@ -32,11 +38,19 @@ export function ignoredSettings(scenario: Scenario): UnusedSetting[] {
       ? [{ field: `faults[${i}]`, reason: `it begins after durationMs, ${durationMs}` }]
       : []
   );
-  return [...settings, ...lateFaults];
+  const forwards = mayForward(scenario) && forgetsForwards(scenario.network.latency)
+    ? [{ field: LATENCY, on: "forwarded requests", reason: FORWARDS_FORGOTTEN }]
+    : [];
+  return [...settings, ...lateFaults, ...forwards];
 }
 
-export function describeUnused({ field, reason }: UnusedSetting): string {
-  return `${field} has no effect, because ${reason}`;
+export function describeUnused({ field, on, reason }: UnusedSetting): string {
+  return `${field} has no effect${on === undefined ? "" : ` on ${on}`}, because ${reason}`;
+}
+
+function mayForward({ nodes, config, workload, order }: Scenario): boolean {
+  const asksOwners = workload.kind === "mix" && workload.routing === "primaries";
+  return nodes.length > config.n && !asksOwners && order === undefined;
 }
 
 function rulesFor({ config, workload }: Scenario): Rule[] {

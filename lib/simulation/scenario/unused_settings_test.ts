@@ -32,3 +32,13 @@ Deno.test("an experiment is warned of a setting that has no effect at any point"
   ]);
   assert.deepEqual(varying({ ...thresholds, "cluster.config.gossipIntervalMs": [0, 100] }), []);
 });
+
+Deno.test("a latency that forwards do not have is named, with all=, where requests are forwarded", () => {
+  const network = { latency: "250" };
+  assert.match(warnings({ network }).join(), /^network.latency .* on forwarded requests.* all=/);
+  for (const latency of ["all=250", "250;other=0", "0"]) {
+    assert.deepEqual(warnings({ network: { latency } }), [], latency);
+  }
+  assert.deepEqual(warnings({ network, nodes: 3 }), []);
+  assert.deepEqual(warnings({ network, workload: { routing: "primaries" } }), []);
+});

@@ -30,7 +30,7 @@ function roomMs({ network, disk, config }: Scenario): number {
   const slowest = (draw: () => number) => Math.max(...Array.from({ length: DRAWS }, draw));
   const legs = parseLegs(network.latency);
   const hops = (["W", "A", "R", "S"] as const)
-    .map((leg) => slowest(() => legDelayMs(legs, leg, random, true)));
+    .map((leg) => slowest(() => legDelayMs(legs.far ?? legs, leg, random, true)));
   const others = [network.clients, disk.load, disk.store].map(parseDistribution)
     .reduce((sum, latency) => sum + slowest(() => latency.sample(random)), 0);
   const updateMs = ROUND_TRIPS * (2 * Math.max(...hops) + others);

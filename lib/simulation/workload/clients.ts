@@ -15,6 +15,7 @@ import type { ClientOutcome } from "../world/tasks.ts";
 import type { World } from "../world/world.ts";
 import type { History, Operation, OperationEnd, OperationStart } from "./history.ts";
 import { type Act, ACTS, type ScriptedOperation } from "./workload_plan.ts";
+import { mayServeElsewhere } from "../../dynamo/types/errors.ts";
 
 /** What a client knows about a key from its last operation. */
 export interface Knowledge {
@@ -27,7 +28,12 @@ export interface Knowledge {
 }
 
 /** The next operation of a client. */
-export type PlannedOperation = Omit<ScriptedOperation, "atUs" | "client">;
+export type PlannedOperation = Omit<ScriptedOperation, "atUs" | "client"> & {
+  readonly repeats?: number;
+};
+
+/** The reasons of operations that got no answer from their node. */
+const UNANSWERED = ["refused", "reset", "no answer"];
 
 interface Client {
   readonly index: number;
@@ -87,6 +93,25 @@ export class Clients {
       ? pick(random, this.scenario.nodes).id
       : pick(random, world.ring.primariesOfKey(key));
     return { act, key, node, options };
+  }
+
+  /** The request for another node, if the client fails over after this end; otherwise null. */
+  failOver(ended: Operation, planned: PlannedOperation, history: History): PlannedOperation | null {
+    const { workload, nodes } = this.scenario;
+    // A write that may have arrived is indeterminate, and would leave two versions if it were repeated.
+    if (workload.kind !== "mix" || !workload.failover || ended.outcome !== "failed") return null;
+    const reason = ended.reason ?? "";
+    if (!UNANSWERED.includes(reason) && !mayServeElsewhere(ended.kind === "get", reason)) {
+      return null;
+    }
+    const tried = history.attemptsOf(ended).map(({ node }) => node);
+    const others = nodes.filter(({ id }) => !tried.includes(id));
+    if (others.length === 0) return null;
+    return {
+      ...planned,
+      node: pick(this.client(ended.client).random, others).id,
+      repeats: ended.id,
+    };
   }
 
   /** A pause passes as fast as the curve is high, so a rise also reaches clients that wait. */

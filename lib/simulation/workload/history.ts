@@ -44,6 +44,8 @@ export interface Operation {
   readonly contextFrom: number;
   /** A delete without a context; only its coordinator knows what it covers. */
   readonly blind: boolean;
+  /** The failed operation that this one sends again, to another node; 0 for a first attempt. */
+  readonly repeats: number;
   /** A read of the healing phase, not of a client. */
   readonly healing: boolean;
   /** For reads that ended ok: the writes that were returned. */
@@ -79,6 +81,7 @@ export type OperationStart =
   & {
     /** What a script gives a put to write, with one character for each byte. */
     readonly bytes?: string | undefined;
+    readonly repeats?: number | undefined;
   };
 
 export type OperationEnd =
@@ -96,6 +99,8 @@ export class History {
   listener: HistoryListener | null = null;
   /** Indexed by id - 1. Operations are replaced, never modified, so clones can share them. */
   readonly operations: Operation[] = [];
+  /** The number of operations that repeat no other. */
+  firstAttempts = 0;
   private readonly writers = new Map<string, number>();
 
   constructor(private readonly valueBytes: number) {}
@@ -104,6 +109,7 @@ export class History {
     const copy = new History(this.valueBytes);
     for (const operation of this.operations) copy.operations.push(operation);
     for (const [value, id] of this.writers) copy.writers.set(value, id);
+    copy.firstAttempts = this.firstAttempts;
     return copy;
   }
 
@@ -123,6 +129,7 @@ export class History {
     if (value !== null) this.writers.set(value, id);
     const operation = operationOf(id, start, value, PENDING);
     this.operations.push(operation);
+    if (operation.repeats === 0) this.firstAttempts++;
     this.listener?.began(operation);
     return operation;
   }
@@ -133,6 +140,12 @@ export class History {
     const ended = this.operations[id - 1] = operationOf(id, operation, operation.value, end);
     this.listener?.ended(ended, this);
     return ended;
+  }
+
+  /** The operation and the earlier attempts that it repeats, the first one last. */
+  attemptsOf(operation: Operation): Operation[] {
+    const earlier = operation.repeats === 0 ? [] : this.attemptsOf(this.get(operation.repeats));
+    return [operation, ...earlier];
   }
 
   /** The put that wrote the value; undefined if no put of this run did. */
@@ -166,6 +179,7 @@ function operationOf(
     parents: start.parents,
     contextFrom: start.contextFrom,
     blind: start.blind,
+    repeats: start.repeats ?? 0,
     healing: start.healing,
     value,
     endedAt: end.endedAt,

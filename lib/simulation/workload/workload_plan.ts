@@ -61,6 +61,8 @@ interface MixedWorkload {
   /** Relative weights. */
   readonly acts: Readonly<Record<Act, number>>;
   readonly routing: Routing;
+  /** A request that a node has not served goes to another one, if the client library would send it. */
+  readonly failover?: true;
   /** Each operation takes a random one of these. */
   readonly options: readonly RequestOptions[];
   /** A client gives up this long after its request's timeout. */
@@ -169,6 +171,7 @@ function readMix(fields: Fields, config: ClusterConfig) {
     ...readCurve(fields),
     acts: readActs(fields),
     routing: fields.oneOf("routing", ROUTINGS, "any"),
+    ...fields.boolean("failover", false) && { failover: true as const },
     options: options.length === 0 ? [{}] : options,
   };
 }
