@@ -10,6 +10,7 @@ import { type Engine, ENGINES, type Prepared } from "../lib/experiments/experime
 import { customExperiment } from "../lib/experiments/custom/custom_experiment.ts";
 import { definitionWarnings } from "../lib/experiments/custom/definition.ts";
 import { experimentOf, preparePlan } from "../lib/experiments/prepare.ts";
+import type { CurveOptions } from "../lib/experiments/workload/curve_csv.ts";
 import { parseJsonText } from "../lib/simulation/scenario/json_text.ts";
 import { ScenarioError } from "../lib/simulation/scenario/fields.ts";
 import { formatValue, ParameterError } from "../lib/experiments/parameters.ts";
@@ -21,7 +22,7 @@ import { environmentOf } from "../cluster/experiments/environment.ts";
 import { formatSeconds } from "../lib/text/format.ts";
 import { tableLines } from "../lib/text/table.ts";
 import { readUserFile } from "../nodes/system/user_file.ts";
-import { curveText, withCurvePoints } from "./curve_file.ts";
+import { addCurveFlags, curveText, withCurvePoints } from "./curve_file.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import {
   DirectoryError,
@@ -45,7 +46,7 @@ import { addShardFlags, ShardError, type ShardFlags, shardOf } from "./shards.ts
 const EXIT_CHECKS = 1;
 const EXIT_STOPPED = 130;
 
-interface Flags extends RunFlags {
+interface Flags extends RunFlags, CurveOptions {
   readonly all?: boolean;
   readonly engine?: Engine;
   readonly out?: string;
@@ -70,7 +71,7 @@ function readCommandLine(): void {
       act = () => list(name, flags);
     });
   const runCommand = command.command("run").description("run an experiment and write its report");
-  addShardFlags(addRunFlags(runCommand))
+  addCurveFlags(addShardFlags(addRunFlags(runCommand)))
     .action((name: string | undefined, flags: Omit<Flags, "shard"> & ShardFlags) => {
       act = () => run(name, { ...flags, shard: shardOf(flags, Deno.env.toObject()) });
     });
@@ -185,12 +186,12 @@ function directoryFor(name: string, { out, resume, shard }: Flags): string {
 }
 
 async function runOne(name: string, flags: Flags, signal: AbortSignal): Promise<Ended> {
-  const source = await sourceOf(name);
+  const source = await sourceOf(name, flags);
   const { parameters } = experimentOf(source);
   const given = Object.fromEntries(
     Object.entries(flags.set).map((
       [name, text],
-    ) => [name, parameters[name]?.allowed === CURVE_FORMAT ? curveText(text) : text]),
+    ) => [name, parameters[name]?.allowed === CURVE_FORMAT ? curveText(text, flags) : text]),
   );
   const prepared = preparePlan({ ...source, engine: flags.engine, given });
   const out = directoryFor(prepared.experiment.name, flags);
@@ -203,12 +204,13 @@ async function runOne(name: string, flags: Flags, signal: AbortSignal): Promise<
 /** A name of the catalogue, or the path of a file that describes an experiment. */
 async function sourceOf(
   name: string,
+  curve: CurveOptions,
 ): Promise<{ readonly experiment: string; readonly definition?: string }> {
   if (!/\.json$/i.test(name)) return { experiment: name };
   const text = await Promise.try(readUserFile, name, "JSON file" as const).catch((error) => {
     throw new ParameterError(`Cannot read ${name}: ${error.message}`);
   });
-  const input = withCurvePoints(parseJsonText(text, name), name);
+  const input = withCurvePoints(parseJsonText(text, name), name, curve);
   for (const warning of definitionWarnings(input)) writeAll(Deno.stderr, `warning: ${warning}\n`);
   return { experiment: customExperiment(input).name, definition: JSON.stringify(input) };
 }

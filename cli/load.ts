@@ -19,10 +19,11 @@ import {
 } from "../lib/experiments/load/thresholds.ts";
 import { quoted } from "../lib/experiments/report/shell_text.ts";
 import { KEY_PATTERNS, type KeyPattern } from "../lib/experiments/workload/keys.ts";
-import { CURVE_FORMAT, parseCurve } from "../lib/random/load_curve.ts";
+import type { CurveOptions } from "../lib/experiments/workload/curve_csv.ts";
+import { CURVE_FILE, CURVE_FORMAT, parseCurve } from "../lib/random/load_curve.ts";
 import { commandLine } from "../lib/text/command.ts";
 import { directFetch } from "../nodes/client/direct_fetch.ts";
-import { curveText } from "./curve_file.ts";
+import { addCurveFlags, curveText } from "./curve_file.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { onInterrupt } from "./interrupts.ts";
 import { readCa, readCredential, TOKEN_VARIABLE } from "../cluster/client/credentials.ts";
@@ -39,7 +40,7 @@ const CLIENTS_DEFAULT = 10;
 const IN_FLIGHT_DEFAULT = 500;
 const BUSY_SHARE = 0.9;
 
-interface Flags {
+interface Flags extends CurveOptions {
   readonly workload: string;
   readonly clients?: number;
   readonly rate?: number;
@@ -110,7 +111,7 @@ function readCommandLine(): { readonly urls: readonly string[]; readonly flags: 
       new Option(
         "--curve <curve>",
         `vary the rate over the run, with --rate at the peak: ${CURVE_FORMAT}; or a .csv file`,
-      ).argParser(readCurve),
+      ).argParser(checkedCurve),
     )
     .addOption(
       number(
@@ -154,13 +155,15 @@ function readCommandLine(): { readonly urls: readonly string[]; readonly flags: 
     )
     .option("--json", "print the report as JSON");
   command.addHelpText("after", ABOUT_URLS);
-  readArguments(command);
-  return { urls: command.args, flags: command.opts<Flags>() };
+  readArguments(addCurveFlags(command));
+  const flags = command.opts<Flags>();
+  if (flags.curve === undefined) return { urls: command.args, flags };
+  // --column may follow --curve, so the file is read after all flags.
+  return { urls: command.args, flags: { ...flags, curve: curveText(flags.curve, flags) } };
 }
 
-function readCurve(given: string): string {
-  const text = curveText(given);
-  allowed(() => parseCurve(text));
+function checkedCurve(text: string): string {
+  if (!CURVE_FILE.test(text)) allowed(() => parseCurve(text));
   return text;
 }
 

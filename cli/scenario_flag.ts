@@ -1,19 +1,20 @@
 /** A flag that names a scenario file. Such a file determines a whole run. */
 import type { Command, Option } from "commander";
 import { ConfigError } from "../lib/dynamo/types/config.ts";
+import type { CurveOptions } from "../lib/experiments/workload/curve_csv.ts";
 import { ScenarioError } from "../lib/simulation/scenario/fields.ts";
 import { parseJsonText } from "../lib/simulation/scenario/json_text.ts";
 import { parseScenario, type Scenario } from "../lib/simulation/scenario/scenario.ts";
 import { describeUnused, unusedSettings } from "../lib/simulation/scenario/unused_settings.ts";
 import { readUserFile } from "../nodes/system/user_file.ts";
-import { withCurvePoints } from "./curve_file.ts";
+import { CURVE_FLAGS, withCurvePoints } from "./curve_file.ts";
 import { EXIT_REFUSED, fail, writeAll } from "./options.ts";
 
 /**
  * Reads the file of a flag such as `replay`. Exits with 2, naming the file or field, if it is
  * invalid, and warns of settings without effect.
  */
-export function readScenarioFile(flag: string, path: string): Scenario {
+export function readScenarioFile(flag: string, path: string, curve: CurveOptions = {}): Scenario {
   let text: string;
   try {
     text = readUserFile(path, "JSON file");
@@ -22,7 +23,9 @@ export function readScenarioFile(flag: string, path: string): Scenario {
     fail(`Cannot read --${flag} '${path}': ${why}`, EXIT_REFUSED);
   }
   try {
-    const scenario = parseScenario(withCurvePoints(parseJsonText(text, "the scenario file"), path));
+    const scenario = parseScenario(
+      withCurvePoints(parseJsonText(text, "the scenario file"), path, curve),
+    );
     warnOfUnused(scenario);
     return scenario;
   } catch (error) {
@@ -44,7 +47,7 @@ export function warnOfUnused(scenario: Scenario, only?: string): void {
 export function requireAlone(command: Command, flag: string, beside: readonly string[]): void {
   const isAllowed = (option: Option) => beside.includes(option.attributeName());
   const given = command.options.filter((option) =>
-    !isAllowed(option) && option.attributeName() !== flag &&
+    !isAllowed(option) && ![flag, ...Object.keys(CURVE_FLAGS)].includes(option.attributeName()) &&
     command.getOptionValueSource(option.attributeName()) === "cli"
   );
   if (given.length === 0) return;

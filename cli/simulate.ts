@@ -5,6 +5,7 @@
 import { Option } from "commander";
 import { withDeprecatedFields } from "../lib/deprecated_names.ts";
 import { type ClusterConfig, clusterConfig, ConfigError } from "../lib/dynamo/types/config.ts";
+import type { CurveOptions } from "../lib/experiments/workload/curve_csv.ts";
 import { FAULT_KINDS } from "../lib/simulation/faults/faults.ts";
 import { TraceMemory, TraceWriter } from "../lib/simulation/report/trace.ts";
 import {
@@ -23,6 +24,7 @@ import { faultsFor } from "../lib/simulation/scenario/swarm.ts";
 import { HistoryExport } from "../lib/simulation/workload/history_file.ts";
 import { CLIENTS_MAX, OPERATIONS_MAX } from "../lib/simulation/workload/workload_plan.ts";
 import { wholeNumberIn } from "../lib/whole_numbers.ts";
+import { addCurveFlags } from "./curve_file.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { kindsOf } from "./faults_flag.ts";
 import {
@@ -41,7 +43,7 @@ import { showProgress } from "./progress.ts";
 import { readScenarioFile, requireAlone, warnOfUnused } from "./scenario_flag.ts";
 import { describeRun } from "./simulation_report.ts";
 
-interface Flags {
+interface Flags extends CurveOptions {
   readonly ops: number;
   readonly seed?: string;
   readonly clients: number;
@@ -98,7 +100,7 @@ function readFlags(): { readonly flags: Flags; readonly scenario: Scenario } {
     .option("--history <file>", "write the clients' operations to this file (docs/history.md)")
     .option("--direct", "pass messages without copying them as JSON would: faster, same trace hash")
     .option("--json", "one JSON object on stdout");
-  readArguments(command);
+  readArguments(addCurveFlags(command));
   const flags = command.opts<Flags>();
   if (flags.replay !== undefined) requireAlone(command, "replay", BESIDE_REPLAY);
   return { flags, scenario: readScenario(flags, command.opts()) };
@@ -116,7 +118,7 @@ const BESIDE_REPLAY: readonly string[] = [
 
 /** The scenario from the flags. Exits with 2 for an invalid one. */
 function readScenario(flags: Flags, all: Parameters<typeof initialConfigOptions>[0]): Scenario {
-  if (flags.replay !== undefined) return readScenarioFile("replay", flags.replay);
+  if (flags.replay !== undefined) return readScenarioFile("replay", flags.replay, flags);
   try {
     return fromFlags(flags, all);
   } catch (error) {

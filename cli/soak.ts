@@ -22,6 +22,7 @@ import { commandLine } from "../lib/text/command.ts";
 import { formatSeconds } from "../lib/text/format.ts";
 import { suggestion } from "../lib/text/suggestion.ts";
 import { operatingSystem } from "../nodes/system/operating_system.ts";
+import { addCurveFlags } from "./curve_file.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { onInterrupt } from "./interrupts.ts";
 import {
@@ -101,7 +102,7 @@ function readOptions(): Options {
       "Acts on clusters that are started by hand, in later parts of the run. Each happens at\n" +
       `least once, even if the load then lasts longer:\n${listed(ACTS.filter(isOperatorAct))}`,
   );
-  readArguments(command);
+  readArguments(addCurveFlags(command));
   const flags = command.opts();
   const path: string | undefined = flags.scenario;
   if (path !== undefined) requireAlone(command, "scenario", BESIDE_SCENARIO);
@@ -112,7 +113,7 @@ function readOptions(): Options {
   const { clients, keys, seconds, roundSeconds, acts, actMs, settleSeconds } = flags;
   return {
     json: flags.json === true,
-    scenario: path === undefined ? null : readScenarioFile("scenario", path),
+    scenario: path === undefined ? null : readScenarioFile("scenario", path, flags),
     skipUnsupported: flags.skipUnsupported === true,
     history: flags.history,
     soak: {

@@ -4,143 +4,179 @@
  */
 import { inMs } from "../../random/duration.ts";
 import { CURVE_POINTS_MAX, parseCurve } from "../../random/load_curve.ts";
-import { type CsvLine, readCsv } from "../report/csv.ts";
-import { headOf, markShownBy, numberOf, quantityOf } from "../wars/samples/cells.ts";
-import { type Column, columnsOf, nameOf } from "../wars/samples/columns.ts";
-import { type DecimalMark, LineError } from "../wars/samples/measurements.ts";
-import { requireHeads } from "../wars/samples/table_samples.ts";
+import { readCsv } from "../report/csv.ts";
+import { headOf, isMissing, isQuantity, numberOf, quantityOf } from "../wars/samples/cells.ts";
+import { type Column, nameOf } from "../wars/samples/columns.ts";
+import { LineError, type SampleOptions } from "../wars/samples/measurements.ts";
+import { markOf, requireHeads } from "../wars/samples/table_samples.ts";
 import { plainText, readTable, type Table } from "../wars/samples/table.ts";
+import { asTableText } from "../wars/samples/tool_tables.ts";
+import { columnsIn, metricOf, timeText } from "./curve_columns.ts";
+import { type DateOrder, type TimeCell, timesOf } from "./curve_times.ts";
 
-const NAMES_LOAD = /\b(load|rate|requests?|reqs?|[rqt]ps|ops|operations|traffic|value|count)\b/;
-const NAMES_TIME =
-  /^(t|at|ts|)$|\b((date ?)?time( ?stamp)?|date|elapsed|seconds?|minutes?|hours?|days?)\b/;
-const CLOCK = /^(\d+):([0-5]\d)(?::([0-5]\d(?:\.\d+)?))?$/;
-const ISO_DATE =
-  /^(\d{4}[-/]\d\d[-/]\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|UTC|[+-]\d\d:?\d\d)?)?$/;
+/** What the user says where a file is ambiguous. */
+export interface CurveOptions extends Omit<SampleOptions, "unit"> {
+  readonly dates?: DateOrder | undefined;
+}
+
+type Point = TimeCell & { readonly load: number };
+
 /** Lines of two numbers and no heads, which the reader of latencies takes for decimal commas. */
 const PAIR = /^([\d.]+, *[\d.]+)?$/;
+/** What dashboards write after a number, as in `1.24K req/s`. */
+const SUFFIX =
+  /(?<=(?:^|[,;\t|" ])[\d.]{0,20}\d) ?([kKMG]|Mil|Bil)? ?(?:%|\p{L}{0,10}\/(?:s|sec|m|min|h)|[rq]p[sm]|ops|reqs?)?(?= ?(?:[,;\t|"]|$))/gmu;
+const EXPONENTS: Readonly<Record<string, string>> = { k: "e3", m: "e6", g: "e9", b: "e9" };
 
-/** `about` says what was read. Throws {@link RangeError} with the file, the line and the cause. */
+/**
+ * `about` says what was read. Throws {@link RangeError} with the file, the line and the cause; its
+ * `cause` is the {@link LineError}, if there is one.
+ */
 export function readCurveCsv(
-  given: string,
+  text: string,
   name: string,
+  options: CurveOptions = {},
 ): { readonly curve: string; readonly about: string } {
   try {
-    const table = tableOf(plainText(given));
-    const { time, load } = columnsIn(table);
-    const loads = loadsOf(table, load);
-    const curve = (time === undefined ? loads : timed(table, time, loads)).join();
+    const all = tableOf(asTableText(plainText(text)));
+    const metric = metricOf(all, options.column);
+    const table = metric?.table ?? all;
+    const { times, load } = columnsIn(table, metric?.name ?? options.column);
+    const given = pointsOf(table, times, load, options);
+    const gaps = table.rows.length - given.length;
+    const points = metric === null ? given : addedUp(given);
+    requireRows(points.length, all);
+    const loads = points.map(({ load }) => load);
+    const curve = (times.length === 0 && gaps === 0 ? loads : timed(points, times, all, options))
+      .join();
     parseCurve(curve);
-    const times = time === undefined ? "evenly spaced" : `times from column ${nameOf(time)}`;
-    const about = `Read ${loads.length} loads from column ${nameOf(load)} of ${name}, ` +
-      `${Math.min(...loads)} to ${Math.max(...loads)}; ${times}.`;
+    const about = [
+      `Read ${loads.length} loads from column ${nameOf(load)} of ${name},`,
+      `${Math.min(...loads)} to ${Math.max(...loads)};`,
+      times.length === 0
+        ? "evenly spaced."
+        : `times from column ${times.map(nameOf).join(" and ")}.`,
+      ...gaps === 0 ? [] : [`Rows without a load are left out (${gaps} of them).`],
+      ...points.length === given.length ? [] : ["Rows with the same time are added up."],
+    ].join(" ");
     return { curve, about };
   } catch (error) {
     if (!(error instanceof LineError || error instanceof RangeError)) throw error;
     const place = error instanceof LineError ? ` at line ${error.line}` : "";
-    throw new RangeError(`Cannot read curve '${name}'${place}: ${error.message}`);
+    throw new RangeError(`Cannot read curve '${name}'${place}: ${error.message}`, { cause: error });
   }
 }
 
-function tableOf(text: string): Table {
+function tableOf(given: string): Table {
+  const text = given.replace(SUFFIX, (_, prefix = " ") => EXPONENTS[prefix[0].toLowerCase()] ?? "");
   const table: Table = text.split("\n").every((line) => PAIR.test(line.trim()))
     ? { separator: ",", titles: [], head: null, rows: readCsv(text, ","), rowsLeftOut: 0 }
     : readTable(text);
-  const { head } = table;
-  // A first row without a number looks like heads, and a row of units like data.
-  if (head?.cells.some((cell) => CLOCK.test(cell) || ISO_DATE.test(cell))) {
-    throw new LineError(head.line, "the row has a time, but no number for its load");
-  }
+  // A row of units looks like data.
   const rows = table.rows.filter(({ cells }, i) =>
-    i > 0 || head === null || /\p{N}/u.test(cells.join())
+    i > 0 || table.head === null || /\p{N}/u.test(cells.join())
   );
-  if (rows.length < 2 || rows.length > CURVE_POINTS_MAX) {
-    throw new LineError(
-      (rows.at(-1) ?? head)?.line ?? 1,
-      `a curve needs 2 to ${CURVE_POINTS_MAX} rows of numbers: the file has ${rows.length}`,
-    );
-  }
+  if (rows.length < 2) requireRows(rows.length, table);
   requireHeads(table);
   return { ...table, rows };
 }
 
-function columnsIn(table: Table): { readonly time?: Column; readonly load: Column } {
-  const columns = columnsOf(table).filter(({ first }) => first.length > 0);
-  const [first, second] = columns;
-  const named = columns.filter(({ head }) => NAMES_LOAD.test(headOf(head).words));
-  const others = columns.filter((column) => !named.includes(column));
-  const times = others.filter(({ head }) => head !== "" && NAMES_TIME.test(headOf(head).words));
-  if (first !== undefined && second === undefined && times.length === 0) return { load: first };
-  const only = (list: readonly Column[]) => list.length === 1 ? list[0] : undefined;
-  const time = only(times) ?? (columns.length === 2 ? only(others) ?? first : undefined);
-  const load = only(named) ?? only(columns.filter((column) => column !== time));
-  if (time !== undefined && load !== undefined) return { time, load };
+function requireRows(count: number, { head, rows }: Table): void {
+  if (count >= 2 && count <= CURVE_POINTS_MAX) return;
   throw new LineError(
-    (table.head ?? table.rows[0])?.line ?? 1,
-    `one column must be named time and one load: they are ${columns.map(nameOf).join(", ")}`,
+    (rows.at(-1) ?? head)?.line ?? 1,
+    `a curve needs 2 to ${CURVE_POINTS_MAX} rows of numbers: the file has ${count}`,
   );
 }
 
-function loadsOf(table: Table, column: Column): number[] {
-  const mark = markOf(table, column);
-  return table.rows.map(({ line, cells }) => {
-    const cell = cells[column.index] ?? "";
-    const quantity = loadIn(cell);
-    const load = quantity?.unit === null ? numberOf(quantity.digits, mark) : NaN;
-    if (load >= 0 && load < Infinity) return load;
-    throw new LineError(line, `'${cell}' is not a load: it must be a number, 0 or more`);
+/** The rows that have a load. Without times, a row's place is its time. */
+function pointsOf(
+  table: Table,
+  times: readonly Column[],
+  load: Column,
+  { decimal }: CurveOptions,
+): Point[] {
+  const cells = table.rows.flatMap(({ line, cells }, i) => {
+    const text = cells[load.index] ?? "";
+    const quantity = quantityOf(text);
+    const time = times.length === 0 ? `${i}` : timeText(cells, times);
+    return isMissing(text)
+      ? []
+      : [{ line, text, time, digits: quantity?.unit === null ? quantity.digits : "NaN" }];
+  });
+  const mark = decimal ?? groupingOf(table, cells) ?? markOf(table, cells, [load]);
+  return cells.map(({ line, text, time, digits }) => {
+    const load = numberOf(digits, mark);
+    if (load >= 0 && load < Infinity) return { line, text: time, load };
+    throw new LineError(line, `'${text}' is not a load: it must be a number, 0 or more`);
   });
 }
 
-const loadIn = (cell: string) => quantityOf(cell.replace(/\s*(%|(req|ops)?\/s)$/, ""));
+/** One point for each second: k6 writes a row for each request, and a metric may have one for each host. */
+function addedUp(points: readonly Point[]): Point[] {
+  const sums = new Map<string, Point>();
+  for (const { line, text: time, load } of points) {
+    const text = time.replace(/(?<=:\d\d)\.\d+/, "");
+    sums.set(text, { line, text, load: load + (sums.get(text)?.load ?? 0) });
+  }
+  return [...sums.values()];
+}
 
-/** The points as `time:load`, oldest first. */
-function timed(table: Table, column: Column, loads: readonly number[]): string[] {
-  const mark = markOf(table, column);
-  const { rows } = table;
-  const cellOf = (i: number) => rows[i]?.cells[column.index] ?? "";
-  const times = rows.map((row, i) => timeOf(row, cellOf(i), column, mark));
+/**
+ * Beside 950, the mark in 1,240 separates thousands. If all numbers are like 1,240, either reading gives
+ * the same curve. A point is a decimal point, unless semicolons separate the columns.
+ */
+function groupingOf({ separator }: Table, cells: readonly (TimeCell & { digits: string })[]) {
+  const numbers = cells.map(({ digits }) => digits);
+  const marks = new Set(
+    numbers.flatMap((digits) => /^[1-9]\d{0,2}([.,])\d{3}$/.exec(digits)?.[1] ?? []),
+  );
+  const rest = numbers.filter((digits) => !/^[1-9]\d{0,2}[.,]\d{3}$/.test(digits));
+  const isGrouped = marks.size === 1 && rest.every((digits) => /^\d{1,3}$/.test(digits)) &&
+    (rest.length === 0 || rest.some((digits) => digits.length === 3));
+  const hasPoints = marks.has(".") && separator === ";";
+  if (isGrouped) return hasPoints && rest.length > 0 ? "comma" : "point";
+  const doubtful = cells.find(({ digits }) => digits.includes("."));
+  if (!hasPoints || doubtful === undefined || rest.some((digits) => /[.,]/.test(digits))) {
+    return null;
+  }
+  const why = `the point in '${doubtful.text}' may be a decimal mark or a thousands separator`;
+  throw new LineError(doubtful.line, why, "decimal");
+}
+
+/** The points as `time:load`, oldest first. A plain number counts as seconds: only ratios matter. */
+function timed(
+  points: readonly Point[],
+  [column]: readonly Column[],
+  table: Table,
+  options: CurveOptions,
+): string[] {
+  const isNumber = ({ text }: TimeCell) => isQuantity(text) && !/^20\d\d[01]\d[0-3]\d$/.test(text);
+  const cells = points.map((point) => ({
+    ...point,
+    digits: "NaN",
+    unit: null,
+    ...quantityOf(point.text),
+  }));
+  const mark = options.decimal ?? markOf(table, cells, column ? [column] : []);
+  const usual = headOf(column?.head ?? "").unit ?? "s";
+  const dates = points.every(isNumber) ? [] : timesOf(points, options.dates);
+  const times = cells.map(({ line, text, digits, unit }, i) => {
+    const time = isNumber({ line, text })
+      ? inMs(numberOf(digits, mark), unit ?? usual) / 1_000
+      : dates[i];
+    if (Number.isFinite(time)) return time as number;
+    throw new LineError(line, `'${text}' is not a time: write 90, 90 s, 13:30 or 2024-03-01 13:30`);
+  });
   const isNewestFirst = times.every((time, i) => i === 0 || time < (times[i - 1] as number));
   const back = times.findIndex((time, i) => time < (times[i - 1] ?? time));
   if (back !== -1 && !isNewestFirst) {
-    throw new LineError(
-      (rows[back] as CsvLine).line,
-      `the times must be in order: '${cellOf(back)}' follows '${cellOf(back - 1)}'`,
-    );
+    const [before, { line, text }] = [points[back - 1] as TimeCell, points[back] as TimeCell];
+    throw new LineError(line, `the times must be in order: '${text}' follows '${before.text}'`);
   }
   const start = Math.min(...times);
-  const points = times.map((time, i) => `${Number((time - start).toPrecision(12))}:${loads[i]}`);
-  return isNewestFirst ? points.toReversed() : points;
-}
-
-/** In seconds. A number without a unit counts as seconds, as only the ratios of times matter. */
-function timeOf({ line }: CsvLine, cell: string, { head }: Column, mark: DecimalMark): number {
-  const [, hours, minutes, seconds = 0] = CLOCK.exec(cell) ?? [];
-  if (hours !== undefined) return 3_600 * Number(hours) + 60 * Number(minutes) + Number(seconds);
-  const [, date, clock = "00:00", zone = "Z"] = ISO_DATE.exec(cell) ?? [];
-  const quantity = quantityOf(cell);
-  const ms = date !== undefined
-    ? Date.parse(`${date.replaceAll("/", "-")}T${clock}${zone.replace("UTC", "Z")}`)
-    : quantity === null
-    ? NaN
-    : inMs(numberOf(quantity.digits, mark), quantity.unit ?? headOf(head).unit ?? "s");
-  if (Number.isFinite(ms)) return ms / 1_000;
-  throw new LineError(line, `'${cell}' is not a time: write 90, 90 s, 13:30 or 2024-03-01 13:30`);
-}
-
-/** The decimal mark that the table's numbers show. It decides what `1,250` and `1.250` mean. */
-function markOf({ rows, separator }: Table, { index }: Column): DecimalMark {
-  const shownBy = (cell: string) => markShownBy(loadIn(cell)?.digits ?? "") ?? [];
-  const shown = new Set(rows.flatMap(({ cells }) => cells.flatMap(shownBy)));
-  if (shown.size === 1) return shown.has("comma") ? "comma" : "point";
-  // Where semicolons separate, a point may separate thousands.
-  const doubtful = separator === ";" ? /[.,]/ : /,/;
-  for (const { line, cells: { [index]: cell = "" } } of rows) {
-    if (!doubtful.test(loadIn(cell)?.digits ?? "") || shownBy(cell).length > 0) continue;
-    throw new LineError(
-      line,
-      `'${cell}' may have a decimal mark or a thousands separator: write it as in 1250 or 1.25`,
-    );
-  }
-  return "point";
+  const texts = times.map((time, i) =>
+    `${Number((time - start).toPrecision(12))}:${points[i]?.load}`
+  );
+  return isNewestFirst ? texts.toReversed() : texts;
 }

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readCurveCsv } from "./curve_csv.ts";
+import { type CurveOptions, readCurveCsv } from "./curve_csv.ts";
 
 Deno.test("curve files: tables as people and spreadsheets save them", () => {
   const cases: [string, string][] = [
@@ -22,15 +22,94 @@ Deno.test("curve files: an error names the line and the cause", () => {
   const cases: [string, RegExp][] = [
     ["", /line 1: a curve needs 2 to 5000 rows of numbers: the file has 0/],
     ["time,load\n0,1\n1,-2\n", /'c' at line 3: '-2' is not a load/],
-    ["time,load\n0,1\n1,\n2,3\n", /line 3: '' is not a load/],
+    ["time,load\n0,1\n1,many\n2,3\n", /line 3: 'many' is not a load/],
     ["time,load\n0,1\n5,2\n3,1\n", /line 4: the times must be in order: '3' follows '5'/],
-    ["time,load\n01/02/2024,1\n02/02/2024,2\n", /line 2: '01\/02\/2024' is not a time/],
-    ["time;load\n0;950\n1;1.250\n", /line 3: '1.250' may have a decimal mark or a thousands/],
-    ["time,gets,puts\n0,1,2\n1,2,3\n", /line 1: one column must be named time and one load/],
+    ["time,load\n01/02/2024,1\n02/02/2024,2\n", /line 3: '02\/02\/2024' may begin with the day/],
+    ['time,load\n0,2\n1,"1,250"\n', /line 3: the comma in '1,250' may be a decimal mark/],
+    ["time;load\n0;2\n1;1.250\n", /line 3: the point in '1.250' may be a decimal mark/],
+    ["time,load\n2026-02-28,1\n2026-02-30,2\n", /line 3: '2026-02-30' is not a time/],
+    ["time,load\n13/01/2026,1\n01/14/2026,2\n", /'13\/01\/2026' is not a time/],
+    ["time,load\n08:00,1\n10:00,2\n09:00,1\n", /line 4: the times must be in order/],
+    ["time,shop,cart count\n0,1,2\n1,2,3\n", /several columns may hold the loads/],
+    ["host,time,rps\na,0,1\nb,0,5\na,1,2\nb,1,6\n", /several metrics: a, b/],
+    [
+      "time,gets,puts\n0,1,2\n1,2,3\n",
+      /line 1: several columns may hold the loads: they are gets, puts/,
+    ],
     ["time,load\n0,1\n1,2,5\n2,1\n", /line 3: it has 3 cells/],
-    ["time,load\n0,\n30,\n60,\n", /line 1: one column must be named time and one load/],
-    ["time,load\n08:00,\n09:00,1\n10:00,2\n", /line 2: the row has a time, but no number/],
+    ["time,load\n0,\n30,\n60,\n", /line 1: none of the columns holds loads/],
+    [
+      "date,load\n2026-03-08,about 4\n2026-03-09,5\n2026-03-10,6",
+      /line 2: 'about 4' is not a load/,
+    ],
     ["time,load\n0,0\n1,0\n", /a curve needs a load above 0/],
   ];
   for (const [text, message] of cases) assert.throws(() => readCurveCsv(text, "c"), message, text);
+});
+
+Deno.test("curve files: the usual spellings of dates, over midnight", () => {
+  for (
+    const times of [
+      "23:00|00:00|01:00",
+      "23:00|24:00|01:00",
+      "11:00 PM|12:00 AM|1:00 AM",
+      "11 pm|12 am|1 am",
+      "3/14/2026 23:00|3/15/2026|3/15/2026 1:00",
+      "3/31/26 11:00:00\u202fPM|4/1/26 12:00:00\u202fAM|4/1/26 1:00:00\u202fAM",
+      "31/03/2026, 23:00|01/04/2026, 00:00|01/04/2026, 01:00",
+      "01.02.2026 23:00|02.02.2026 00:00|02.02.2026 01:00",
+      "14-03-2026 23:00|14-03-2026 24:00|15-03-2026 01:00",
+      "03/14 23:00|03/15 00:00|03/15 01:00",
+      "01/02/2026 01:00|01/02/2026 02:00|01/02/2026 03:00",
+      "2026-03-08T01:00:00-05:00|2026-03-08T03:00:00-04:00|2026-03-08T08:00:00.000000000Z",
+      "2026-03-29 01:00 CET|2026-03-29 03:00 CEST|2026-03-29 02:00:00 +0000 UTC",
+      "Mar 14, 2026 @ 23:00:00.000|Mar 15, 2026 @ 00:00:00.000|Mar 15, 2026 @ 01:00:00.000",
+      "Sat Mar 14 2026 23:00:00 GMT+0100 (CET)|Sat, 14 Mar 2026 23:00:00 GMT|15/Mar/2026:00:00:00 +0000",
+      "14. März 2026 23:00|15 mars 2026 00:00|2026年3月15日 1:00",
+      "1773529200|1773532800|1773536400",
+    ]
+  ) {
+    const text = ["Time,Requests", ...times.split("|").map((time, i) => `"${time}",${i + 1}`)];
+    assert.equal(readCurveCsv(text.join("\n"), "c").curve, "0:1,3600:2,7200:3", times);
+  }
+});
+
+Deno.test("curve files: exports of dashboards and load generators", () => {
+  const cases: [string, string, CurveOptions?][] = [
+    ["Time,Throughput,Error count\n0,10,1\n60,80,0", "0:10,60:80"],
+    ["Time,Throughput,Error count\n0,10,1\n60,80,0", "0:1,60:0", { column: "error count" }],
+    ["gets,puts\n5,1\n3,2\n4,7", "1,2,7", { column: "2" }],
+    ["time,load\n08:00,\n09:00,1\n10:00,null\n11:00,2\n12:00,", "0:1,7200:2"],
+    ["load\n1\nN/A\n3", "0:1,2:3"],
+    [
+      "sep=,\nTime,api\n10:00,1.24K req/s\n10:01,980 req/s\n10:02,1.5 Mil",
+      "0:1240,60:980,120:1500000",
+    ],
+    ["Zeit;Anfragen\n10:00;950\n10:01;1.240", "0:950,60:1240"],
+    ["Zeit;Anfragen\n10:00;1,5k\n10:01;2 400", "0:1500,60:2400"],
+    ["Datum;Uhrzeit;Wert\n14.03.2026;23:00;1\n15.03.2026;00:00;2", "0:1,3600:2"],
+    ["Date,Hour,Sessions\n2026-03-14,23,1\n2026-03-15,0,2", "0:1,3600:2"],
+    ["Date,Sessions\n20260228,1\n20260301,2", "0:1,86400:2"],
+    ["time,load\n01:00,3\n00:00,2\n23:00,1", "0:1,3600:2,7200:3"],
+    ["time,load\n01/02/2026,1\n01/03/2026,2", "0:1,86400:2", { dates: "month-first" }],
+    ["time,load\n01/02/2026,1\n01/03/2026,2", "0:1,2419200:2", { dates: "day-first" }],
+    [
+      "Id,m1,m2\nStatusCode,Complete,Complete\nMessages,,\nFull label,ELB RequestCount,ELB Latency\n" +
+      "Label,RequestCount,Latency\n2026/03/14 10:00:00,,\n2026/03/14 10:05:00,4,0.2\n2026/03/14 10:10:00,9,0.1",
+      "0:4,300:9",
+    ],
+    [
+      "Series;Time;Value\nerrors;10:00;1\nerrors;10:01;0\nrequests;10:00;5\nrequests;10:01;7",
+      "0:5,60:7",
+    ],
+    ["host,time,rps\na,0,1\nb,0,5\na,1,2\nb,1,6", "0:5,1:6", { column: "b" }],
+    [
+      "metric_name,timestamp,metric_value,status\nhttp_reqs,100,1,200\nhttp_req_sending,100,3,200\n" +
+      "http_reqs,101,1,200\nhttp_reqs,101,1,200\nvus,101,9,",
+      "0:1,1:2",
+    ],
+  ];
+  for (const [text, curve, options] of cases) {
+    assert.equal(readCurveCsv(text, "c", options).curve, curve, text);
+  }
 });

@@ -9,6 +9,8 @@ interface Quantity {
   readonly unit: TimeUnit | null;
 }
 
+/** A longer cell is no number, and only its start is a head. Some patterns take quadratic time. */
+const CELL_MAX = 500;
 const PLAIN = /^[+-]?(\d+[.,]?\d*|[.,]\d+)(e[+-]?\d+)?$/i;
 const GROUPED = /^[+-]?[1-9]\d{0,2}([.,'’\s])\d{3}(\1\d{3})*((?!\1)[.,]\d+)?$/;
 /** One mark before three digits: a decimal mark, or a thousands separator. */
@@ -16,6 +18,7 @@ const EITHER = /^[+-]?[1-9]\d{0,2}[.,]\d{3}$/;
 
 /** Null if the cell is not a number. Spreadsheets write `'1.5` and `="1.5"` for numbers as text. */
 export function quantityOf(cell: string): Quantity | null {
+  if (cell.length > CELL_MAX) return null;
   if (PLAIN.test(cell)) return { digits: cell, unit: null };
   const bare = cell.replace(/^=?["']|["']$/g, "").replace("−", "-");
   const [, digits = "", name = ""] = /^(.*\d)\s*(\p{L}*)$/u.exec(bare) ?? [];
@@ -42,7 +45,9 @@ export function numberOf(digits: string, usual: DecimalMark): number {
 
 /** True for a cell that says that there is no value. */
 export function isMissing(cell: string): boolean {
-  return /^(|[-–—]+|#?n\/?a|#(div\/0|value|ref|num)!|nan|null|none|\\N)$/i.test(cell);
+  return /^(|[-–—]+|#?n\/?a|#(div\/0|value|ref|num)!|nan|null|none|undefined|no data|\\N)$/i.test(
+    cell,
+  );
 }
 
 interface Head {
@@ -53,7 +58,8 @@ interface Head {
 }
 
 /** Reads heads such as `latency_us`, `W (ms)`, `rttMicros` and `Time in seconds`. */
-export function headOf(cell: string): Head {
+export function headOf(given: string): Head {
+  const cell = given.slice(0, CELL_MAX);
   const words: readonly string[] = cell
     // A wrong encoding turns µ into one of these, which would leave an s for seconds.
     .replace(/(Âµ|Î¼|æ|\uFFFD|\?)s\b/g, "µs")

@@ -21,6 +21,8 @@ export interface Column {
 }
 
 const PROBED = 200;
+const LISTED = 30;
+const COLUMNS_MAX = 2_000;
 const NOT_LATENCY =
   /\b(time ?stamp|ts|date|epoch|start|end|id|index|n|no|nr|seq|row|bytes|size|status|code|port|count|req|requests|ops|per|percentile|quantile)\b/;
 /** Numbers this large are points in time. */
@@ -30,6 +32,9 @@ const EPOCH_MIN = 1e9;
 export function columnsOf({ head, rows }: Table): Column[] {
   const probed = rows.slice(0, PROBED);
   const width = head?.cells.length ?? Math.max(0, ...probed.map(({ cells }) => cells.length));
+  if (width > COLUMNS_MAX) {
+    throw new LineError((head ?? rows[0])?.line ?? 1, `at most ${COLUMNS_MAX} columns are allowed`);
+  }
   return Array.from({ length: width }, (_, index) => ({
     index,
     head: head?.cells[index] ?? "",
@@ -39,24 +44,34 @@ export function columnsOf({ head, rows }: Table): Column[] {
 
 export const nameOf = ({ head, index }: Column): string => head === "" ? `${index + 1}` : head;
 
+/** Names for a message, which a table of any width must not flood. */
+export function listOf(names: readonly string[]): string {
+  const more = names.length > LISTED ? ` and ${names.length - LISTED} more` : "";
+  return names.slice(0, LISTED).join(", ") + more;
+}
+
+export function refuseColumns(line: number, reason: string, among: readonly Column[]): never {
+  throw new LineError(line, `${reason}: they are ${listOf(among.map(nameOf))}`, "column");
+}
+
+/** The column with this head, or with this number from 1. */
+export function askedColumn(columns: readonly Column[], asked: string): Column | undefined {
+  const name = asked.trim().toLowerCase();
+  return columns.find(({ head }) => head.toLowerCase() === name) ??
+    columns.find(({ index }) => `${index + 1}` === name) ??
+    columns.find(({ head }) => headOf(head).words === name);
+}
+
 /** `line` is that of the heads, for errors. Throws {@link LineError}. */
 export function chooseColumns(
   columns: readonly Column[],
   asked: string | undefined,
   line: number,
 ): Map<Leg | "all", Column> {
-  const refuse = (reason: string, among = columns): never => {
-    throw new LineError(line, `${reason}: they are ${among.map(nameOf).join(", ")}`, "column");
-  };
+  const refuse = (reason: string, among = columns) => refuseColumns(line, reason, among);
   const only = (column: Column) => new Map([["all" as const, column]]);
   if (asked !== undefined) {
-    const name = asked.trim().toLowerCase();
-    return only(
-      columns.find(({ head }) => head.toLowerCase() === name) ??
-        columns.find(({ index }) => `${index + 1}` === name) ??
-        columns.find(({ head }) => headOf(head).words === name) ??
-        refuse(`none of the columns is '${asked}'`),
-    );
+    return only(askedColumn(columns, asked) ?? refuse(`none of the columns is '${asked}'`));
   }
   if (columns.length === 1) return only(columns[0] as Column);
   const legs = columns.filter(({ head }) => headOf(head).leg !== null);

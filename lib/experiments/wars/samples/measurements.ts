@@ -35,7 +35,12 @@ export class LineError extends Error {
   override name = "LineError";
 
   /** `option` is the one that lets the user resolve the ambiguity. */
-  constructor(readonly line: number, reason: string, readonly option?: keyof SampleOptions) {
-    super(reason);
+  constructor(
+    readonly line: number,
+    reason: string,
+    readonly option?: keyof SampleOptions | "dates",
+  ) {
+    // The reason may quote a cell of any length.
+    super(reason.replace(/^(.{600}).+(.{200})$/s, "$1…$2"));
   }
 }

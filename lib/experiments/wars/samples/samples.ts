@@ -6,12 +6,13 @@
 import type { TimeUnit } from "../../../random/duration.ts";
 import { empiricalDistribution, type Leg, type Legs, legsFrom } from "../../../random/latency.ts";
 import { wordFor } from "../../../text/format.ts";
+import { namesLatency } from "./cells.ts";
 import { LineError, type Measurements, type SampleOptions } from "./measurements.ts";
+import { oneMetric } from "./metrics.ts";
 import { plainText, readTable } from "./table.ts";
 import { tableSamples } from "./table_samples.ts";
 import { toolSamples } from "./tool_output.ts";
-
-const SAMPLES_MAX = 1_000_000;
+import { asTableText, toolOf } from "./tool_tables.ts";
 
 /** A file that cannot be used. The message names the line, counted from 1, and what is allowed. */
 export class SamplesError extends Error {
@@ -21,7 +22,7 @@ export class SamplesError extends Error {
 
   constructor(name: string, { line, message, option }: LineError) {
     super(`Cannot read samples '${name}' at line ${line}: ${message}`);
-    this.option = option;
+    this.option = option === "dates" ? undefined : option;
   }
 }
 
@@ -48,6 +49,7 @@ export function readSamples(
   const sorted = Float64Array.from([...ms.values()].flat()).sort();
   const at = (index: number) => sorted[index] as number;
   const medianMs = (at((sorted.length - 1) >> 1) + at(sorted.length >> 1)) / 2;
+  const notes = [...about.notes, ...about.units.length === 0 ? unitWarnings(text, medianMs) : []];
   return {
     legs: legsFrom({
       W: distribution("W"),
@@ -55,7 +57,7 @@ export function readSamples(
       R: distribution("R"),
       S: distribution("S"),
     }),
-    summary: { ...about, medianMs, largestMs: at(sorted.length - 1) },
+    summary: { ...about, notes, medianMs, largestMs: at(sorted.length - 1) },
   };
 }
 
@@ -65,14 +67,39 @@ function measurementsOf(given: string, name: string, options: SampleOptions): Me
     if (/^[\s,;]*$/.test(text)) {
       throw new LineError(1, "the file is empty; at least one latency is needed");
     }
-    const lines = text.split("\n");
-    if (lines.filter((line) => line.trim() !== "").length > SAMPLES_MAX + 1) {
-      throw new LineError(SAMPLES_MAX + 2, `at most ${SAMPLES_MAX} lines are allowed`);
-    }
-    return toolSamples(lines, options) ?? tableSamples(readTable(text), options);
+    return toolSamples(text.split("\n"), options) ?? fromTable(asTableText(text), name, options);
   } catch (error) {
     throw error instanceof LineError ? new SamplesError(name, error) : error;
   }
+}
+
+function fromTable(text: string, name: string, options: SampleOptions): Measurements {
+  const table = readTable(text);
+  const tool = toolOf(table, text.trimStart().split("\n", 1)[0] ?? "", name);
+  const metric = oneMetric(table, options.column, namesRequestTime);
+  const measured = tableSamples(metric?.table ?? table, {
+    ...options,
+    column: metric?.name ?? options.column ?? tool?.column,
+  }, tool?.unit);
+  // A column may state another unit than the tool's.
+  if (tool === null || !measured.units.includes(tool.unit)) return measured;
+  const note = `The file looks like the output of ${tool.name}, which writes ${tool.unit}. ` +
+    "Each of its times counts as one message.";
+  return { ...measured, notes: [...measured.notes, note] };
+}
+
+/** An iteration of k6 may hold many requests, and pauses. */
+const namesRequestTime = (metric: string) =>
+  metric === "time_total" ||
+  namesLatency(metric) && !/^(iteration|group)_duration$|ping/.test(metric);
+
+/** Numbers without a unit are read as ms. Returns a warning if another unit is more likely. */
+function unitWarnings(text: string, medianMs: number): string[] {
+  // curl writes seconds with six decimals.
+  const isSmall = medianMs < 0.1 || medianMs < 1 && /\b0[.,]\d{6}\b/.test(text);
+  if (!isSmall && medianMs <= 1_000) return [];
+  const doubt = isSmall ? "short. If the numbers are seconds" : "long. If the numbers are µs or ns";
+  return [`Warning: in ms, these times are unusually ${doubt}, give the unit.`];
 }
 
 /** The summary in sentences: count, unit, median, largest, rows left out, and the assumptions. */

@@ -157,3 +157,54 @@ Deno.test("samples: an error names the line, what is wrong and what is allowed",
     );
   }
 });
+
+Deno.test("samples: the tool that wrote a file gives its unit and its column", () => {
+  const k6 = (metric: string, value: number) =>
+    JSON.stringify({ metric, type: "Point", data: { time: "2026-03-14T10:00:00.5Z", value } });
+  for (
+    const text of [
+      "response-time,DNS+dialup,DNS,Request-write,Response-delay,Response-read,status-code,offset\n" +
+      "0.0200,0.001,0,0,0.018,0,200,0.1\n0.0035,0,0,0,0.003,0,200,0.2",
+      "time_connect,time_total\n0.001000,0.020000\n0.001000,0.003500",
+      "time_total\n0,020000\n0,003500",
+      " time_connect:  0.001000s\n   time_total:  0.020000s\n-----\n time_connect:  0.001000s\n   time_total:  0.003500s",
+      '{"http_code":200,"time_total":0.020000}\n{"http_code":200,"time_total":0.003500}',
+      "0, 20000000, 0, 4096, 0\n20, 3500000, 1, 4096, 0",
+      "1773529200000000000,200,20000000,0,12,,,,0\n1773529200100000000,200,3500000,0,12,,,,1",
+      "timeStamp,elapsed,label,Latency\n1773529200000,20,home,18\n1773529200100,3.5,cart,3",
+      "metric_name,timestamp,metric_value\nhttp_req_duration,7,20\niteration_duration,7,1020\nvus,7,1\nhttp_req_duration,8,3.5",
+      [
+        '{"type":"Metric","data":{}}',
+        k6("vus", 1),
+        k6("http_req_duration", 20),
+        k6("http_req_duration", 3.5),
+      ].join("\n"),
+      "name,value\nlatency_us,20000\nbytes,512\nlatency_us,3500\nbytes,512",
+      "host,value\na,20\nb,3.5",
+      "metric,latency\nget,20\nput,3.5",
+    ]
+  ) assert.deepEqual(values(text), [20, 3.5], text);
+  assert.throws(() => readSamples("0, 900, 0, 4096, 0", "job_bw.1.log"), /rates, not latencies/);
+});
+
+Deno.test("samples: of several metrics, one must be chosen", () => {
+  const text = "metric,value\nread_latency,1\nwrite_latency,7\nread_latency,2";
+  assert.throws(() => values(text), /several metrics: read_latency, write_latency/);
+  assert.deepEqual(values(text, { column: "write_latency" }), [7]);
+});
+
+Deno.test("samples: an assumed unit that gives unlikely times gets a warning", () => {
+  assert.match(told("0.0231\n0.0198"), /Warning: .* If the numbers are seconds/);
+  assert.match(told("0.231045\n0.198311"), /Warning: .* If the numbers are seconds/);
+  assert.match(told("85123\n91002"), /Warning: .* µs or ns/);
+  for (const text of ["0.23\n0.19", "ms\n0.0231\n0.0198"]) {
+    assert.doesNotMatch(told(text), /Warning/);
+  }
+});
+
+Deno.test("samples: the limits of lines and columns", () => {
+  assert.equal(values("1,2,".repeat(50_000)).length, 100_000);
+  assert.throws(() => values("1\n".repeat(1_000_002)), /at most 1000000 lines/);
+  assert.throws(() => values("1,".repeat(2_000_001)), /at most 4000000 characters/);
+  assert.throws(() => values(`${"1;".repeat(2_001)}\n`.repeat(2)), /at most 2000 columns/);
+});

@@ -13,6 +13,8 @@ export interface Table {
   readonly rowsLeftOut: number;
 }
 
+const LINES_MAX = 1_000_000;
+const LINE_MAX = 4_000_000;
 /** Stands for the separator of a single column; no text contains it. */
 const NONE = "\x1f";
 /** The number of rows that decide the separator and the heads. */
@@ -40,7 +42,25 @@ export function plainText(given: string): string {
   if (text.includes("\0")) {
     throw new LineError(1, "the file is not text: save a workbook as CSV, or unpack an archive");
   }
+  requireFewLines(text);
   return text;
+}
+
+/** Each line and each cell takes far more memory than its text, so they are counted first. */
+function requireFewLines(text: string): void {
+  let [line, filled] = [0, 0];
+  for (let from = 0, end; from < text.length; from = end + 1) {
+    end = text.indexOf("\n", from) >>> 0;
+    const content = text.slice(from, end);
+    line++;
+    if (content.trim() !== "") filled++;
+    if (filled > LINES_MAX + 1 || line > 3 * LINES_MAX) {
+      throw new LineError(line, `at most ${LINES_MAX} lines are allowed`);
+    }
+    if (content.length > LINE_MAX) {
+      throw new LineError(line, `at most ${LINE_MAX} characters are allowed in a line`);
+    }
+  }
 }
 
 /** Reads a text whose lines end in `\n`. Throws {@link LineError}. */
@@ -151,7 +171,11 @@ function bodyStart(rows: readonly CsvLine[]): number {
   let start = rows.findIndex((row, i) =>
     i > named && isData(row) && (i === end || shapeOf(row) === shapeOf(typical))
   );
+  // A time with a missing or damaged value is part of a series, not a title.
+  const isTimed = ({ cells }: CsvLine) => cells.length > 1 && /\d[-/:.]\d/.test(cells[0] ?? "");
   const belongs = (row: CsvLine) =>
+    isTimed(row) && isTimed(typical) &&
+      row.cells.slice(1).every((cell) => isMissing(cell) || /\p{N}/u.test(cell)) ||
     isData(row) && (named !== -1 || row.cells.length === typical.cells.length) ||
     filled(row).some((cell) => isMissing(cell) || FAILED.test(cell));
   while (start > named + 1 && belongs(rows[start - 1] as CsvLine)) start--;

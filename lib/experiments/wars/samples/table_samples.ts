@@ -8,15 +8,19 @@ import { LineError, type Measurements, type SampleOptions } from "./measurements
 import { fromPercentiles } from "./percentiles.ts";
 import type { Table } from "./table.ts";
 
-/** Throws {@link LineError}. */
-export function tableSamples(table: Table, options: SampleOptions): Measurements {
+/** `toolUnit` is that of the tool that wrote the table. Throws {@link LineError}. */
+export function tableSamples(
+  table: Table,
+  options: SampleOptions,
+  toolUnit?: TimeUnit,
+): Measurements {
   const line = (table.head ?? table.rows[0])?.line ?? 1;
   if (table.rows.length === 0) throw new LineError(line, "the file has no latency below this line");
   requireHeads(table);
   const columns = columnsOf(table);
   const chosen = chooseColumns(columns, options.column, line);
   const read = [...chosen].map(([leg, column]) => {
-    const found = readColumn(table, column, [...chosen.values()], options);
+    const found = readColumn(table, column, [...chosen.values()], options, toolUnit);
     if (found.ms.length > 0) return { leg, ...found };
     throw new LineError(line, `column ${nameOf(column)} must have at least one latency`);
   });
@@ -81,6 +85,7 @@ function readColumn(
   column: Column,
   chosen: readonly Column[],
   options: SampleOptions,
+  toolUnit: TimeUnit | undefined,
 ) {
   const rows = table.rows.filter(({ cells }) => !isMissing(cells[column.index] ?? ""));
   const hasUnitColumn = rows.every(({ cells }) => timeUnitNamed(cells[column.index + 1] ?? ""));
@@ -89,7 +94,7 @@ function readColumn(
     return { line, text, ...quantityOf(text) ?? refuseCell(line, text) };
   });
   const mark = options.decimal ?? markOf(table, cells, chosen);
-  const stated = statedUnit(table, column, chosen);
+  const stated = statedUnit(table, column, chosen) ?? toolUnit ?? null;
   const own = [...new Set(cells.flatMap(({ unit }) => unit ?? []))];
   const usual = options.unit ?? stated;
   const units = new Set(own);
@@ -137,7 +142,7 @@ function statedUnit({ titles }: Table, column: Column, chosen: readonly Column[]
 }
 
 /** The decimal mark for numbers such as 1,250, as the other numbers show it. */
-function markOf(
+export function markOf(
   { rows, separator }: Table,
   cells: readonly { line: number; text: string; digits: string }[],
   chosen: readonly Column[],

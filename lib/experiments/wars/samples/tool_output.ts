@@ -5,7 +5,9 @@ import { LineError, type Measurements, type SampleOptions } from "./measurements
 import { fromPercentiles, type Percentile } from "./percentiles.ts";
 
 /** Null if the lines are not from one of these tools. Throws {@link LineError}. */
-export function toolSamples(lines: readonly string[], options: SampleOptions): Measurements | null {
+export function toolSamples(all: readonly string[], options: SampleOptions): Measurements | null {
+  // These tools write no long lines, on which the patterns would take quadratic time.
+  const lines = all.map((line) => line.length > 500 ? "…" : line);
   return pingSamples(lines) ?? spectrumSamples(lines, options) ?? listedSamples(lines, options);
 }
 
@@ -17,7 +19,7 @@ const REPLY = /(?:\btime ?|(?=.*\bttl=))([=<]) ?(\d+(?:[.,]\d+)?) ?ms\b/i;
 
 function pingSamples(lines: readonly string[]): Measurements | null {
   const replies = lines.flatMap((line) => {
-    const found = line.length > 500 || line.includes("DUP!") ? null : REPLY.exec(line);
+    const found = line.includes("DUP!") ? null : REPLY.exec(line);
     return found === null ? [] : [{ isBound: found[1] === "<", ms: decimal(found[2]) }];
   });
   if (replies.length === 0) {
