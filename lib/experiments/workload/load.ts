@@ -93,7 +93,7 @@ export class Load {
     this.warmUp = options.warmUp ?? 0;
     this.rampUpMs = options.rampUpMs ?? 0;
     this.tallies = new Map(options.mix.map(({ operation }) => [operation, new Tally()]));
-    this.firstMs = this.lastMs = begunMs;
+    this.firstMs = this.lastMs = begunMs + this.rampUpMs;
   }
 
   /** Nothing more is to be sent. */
@@ -115,15 +115,21 @@ export class Load {
 
   /** The next operation, or null when the load is over. `startMs` is its intended arrival. */
   next(random: FloatSource, nowMs: number, startMs = nowMs): LoadRequest | null {
-    if (this.isOver(nowMs)) return null;
-    const { keys, mix, valueBytes } = this.options;
+    const { keys, mix, valueBytes, arrivals, durationMs = Infinity } = this.options;
+    const isOpen = arrivals.kind === "open";
+    if (this.isOver(nowMs)) {
+      const endMs = Math.min(nowMs, this.begunMs + this.rampUpMs + durationMs);
+      if (isOpen && !this.isComplete) this.lastMs = Math.max(this.lastMs, endMs);
+      return null;
+    }
     const operation = drawOperation(mix, random);
     const key = operation === "insert" && keys.insert !== undefined
       ? keys.insert()
       : keys.next(random);
     const value = operation === "get" ? NOTHING : valueOf(this.sent, valueBytes);
     const isMeasured = this.sent >= this.warmUp && startMs - this.begunMs >= this.rampUpMs;
-    if (isMeasured && this.measured === 0) this.firstMs = this.lastMs = nowMs;
+    const beginsNow = !isOpen || this.warmUp > 0;
+    if (isMeasured && this.measured === 0 && beginsNow) this.firstMs = this.lastMs = nowMs;
     if (isMeasured) this.measured++;
     this.sent++;
     return { operation, key, value, startMs, isMeasured };
@@ -135,7 +141,7 @@ export class Load {
     if (operation === "insert" && outcome === "ok") this.options.keys.acknowledge?.(key);
     if (!isMeasured) return;
     this.tally(operation).count(outcome, nowMs - startMs);
-    this.lastMs = nowMs;
+    this.lastMs = Math.max(this.lastMs, nowMs);
   }
 
   /** Ends the load, because an operation could not be sent at all. */
@@ -157,7 +163,10 @@ export class Load {
     return (Math.min(this.sent, warmUp) + measured) / (warmUp + count);
   }
 
-  /** From the first measured operation to the end of the last. */
+  /**
+   * From the first measured operation to the end of the last. In an open loop, the quiet time before and
+   * after them counts too.
+   */
   get elapsedMs(): number {
     return this.lastMs - this.firstMs;
   }

@@ -59,7 +59,7 @@ interface LoadRun {
   /** One for each kind of operation, in the order of the mix. */
   readonly operations: readonly LoadResult[];
   readonly tallies: ReadonlyMap<Operation, Tally>;
-  /** From the first measured operation to the end of the last. */
+  /** The time that was measured: see {@link Load.elapsedMs}. */
   readonly elapsedMs: number;
   /** True when it ended before `count` operations. */
   readonly isStopped: boolean;

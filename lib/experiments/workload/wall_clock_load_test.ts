@@ -332,3 +332,17 @@ Deno.test("options out of range are rejected with what is allowed", async () => 
   );
   assert.throws(() => ycsb("E"), /YCSB mix must be one of A, B, C, D, F: it is 'E'/);
 });
+
+Deno.test("open loop: the rate is taken over the whole duration, also where it is quiet", async () => {
+  for (const curve of ["0:0,6:0,6:1,8:1", "0:1,2:1,2:0,8:0"]) {
+    const clock = new FakeClock();
+    const { elapsedMs } = await clock.run(runLoad(options({
+      clock,
+      count: 100_000,
+      durationMs: 8_000,
+      rampUpMs: 500,
+      arrivals: { kind: "open", ratePerSecond: 10, curve: parseCurve(curve) },
+    })));
+    assert.equal(elapsedMs, 8_000, curve);
+  }
+});
