@@ -4,7 +4,12 @@
  */
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { ConfigError } from "../lib/dynamo/types/config.ts";
-import { CATALOGUE, experimentNamed, prepare } from "../lib/experiments/catalogue/catalogue.ts";
+import {
+  CATALOGUE,
+  experimentNamed,
+  LEADING,
+  prepare,
+} from "../lib/experiments/catalogue/catalogue.ts";
 import { describeExperiment } from "../lib/experiments/catalogue/description.ts";
 import { type Engine, ENGINES, type Prepared } from "../lib/experiments/experiment.ts";
 import { customExperiment } from "../lib/experiments/custom/custom_experiment.ts";
@@ -53,6 +58,8 @@ interface Flags extends RunFlags, CurveOptions {
   readonly json?: boolean;
 }
 
+type ListFlags = Pick<Flags, "all" | "json">;
+
 const print = (text: string) => writeAll(Deno.stdout, `${text}\n`);
 const say = (text: string) => writeAll(Deno.stderr, text);
 
@@ -64,10 +71,11 @@ function readCommandLine(): void {
     "experiment",
     "Reproduces published figures, and runs other experiments.",
   );
-  command.command("list").description("list all experiments with their engines")
+  command.command("list").description("list the experiments")
     .argument("[name]", "show this experiment with its parameters")
+    .option("--all", "show the question and the engines of every experiment")
     .option("--json", "print one JSON array")
-    .action((name: string | undefined, flags: { json?: boolean }) => {
+    .action((name: string | undefined, flags: ListFlags) => {
       act = () => list(name, flags);
     });
   const runCommand = command.command("run").description("run an experiment and write its report");
@@ -133,14 +141,23 @@ function addSetting(text: string, before: Record<string, string>): Record<string
 
 // Commands ----------------------------------------------------------------------------------------
 
-function list(name: string | undefined, flags: { readonly json?: boolean }): void {
+function list(name: string | undefined, flags: ListFlags): void {
   const shown = name === undefined ? CATALOGUE : [experimentNamed(name)];
   if (flags.json === true) {
     print(JSON.stringify(shown.map(describeExperiment)));
     return;
   }
-  const rows = shown.map(({ name, engines, question }) => [name, engines.join(", "), question]);
+  const rest = name === undefined && flags.all !== true
+    ? CATALOGUE.filter((each) => !LEADING.includes(each))
+    : [];
+  const rows = (rest.length > 0 ? LEADING : shown).map((
+    { name, engines, question },
+  ) => [name, engines.join(", "), question]);
   print(tableLines(rows).join("\n"));
+  if (rest.length > 0) {
+    print(`\n${rest.length} more; --all shows their questions:`);
+    print(tableLines(rest.map(({ name, engines }) => [name, engines.join(", ")])).join("\n"));
+  }
   if (name === undefined) return;
   for (const experiment of shown) {
     print(`\nReproduces ${experiment.reproduces}.\nVaries ${experiment.varies}.\n`);

@@ -6,7 +6,7 @@ import { formatValue } from "../lib/experiments/parameters.ts";
 import { headsOf } from "../lib/experiments/report/column_heads.ts";
 import { columnsOf } from "../lib/experiments/report/csv.ts";
 import { differencesOf, parameterDifferences } from "../lib/experiments/report/differences.ts";
-import { plotSvg } from "../lib/experiments/report/plot_svg.ts";
+import { NARROW, type Overlay, plotSvg } from "../lib/experiments/report/plot_svg.ts";
 import { publishedRows } from "../lib/experiments/report/published.ts";
 import { answerOf, type Result, summaryOfResult } from "../lib/experiments/report/result.ts";
 
@@ -22,10 +22,7 @@ export function reportView(
     answer: answerOf(experiment, result),
     summary: summaryOfResult(experiment, result)
       .map(({ title, text, rows }) => ({ text, table: tableOf(title, rows, (head) => head) })),
-    plots: experiment.plots.flatMap((spec): PlotView[] => {
-      const svg = plotSvg(spec, result);
-      return svg === null ? [] : [{ name: spec.name, title: spec.title, svg, from: spec.from }];
-    }),
+    plots: plotViews(experiment, result),
     tables: [
       tableOf("rows", result.rows, headsOf(experiment)),
       ...Object.entries(result.series).map(([name, rows]) =>
@@ -71,10 +68,7 @@ export function comparisonView(experiment: Experiment, a: Numbered, b: Numbered)
   const parameters = parameterDifferences(a[1], b[1]);
   const headOf = headsOf(experiment);
   return {
-    plots: experiment.plots.flatMap((spec): PlotView[] => {
-      const svg = plotSvg(spec, a[1], { result: b[1], note });
-      return svg === null ? [] : [{ name: spec.name, title: spec.title, svg, from: spec.from }];
-    }),
+    plots: plotViews(experiment, a[1], { result: b[1], note }),
     parameters,
     shared: Object.entries(a[1].parameters)
       .filter(([name]) => !parameters.some((each) => each.name === name))
@@ -94,6 +88,15 @@ export function comparisonView(experiment: Experiment, a: Numbered, b: Numbered)
     onlyA,
     onlyB,
   };
+}
+
+function plotViews({ plots }: Experiment, result: Result, overlay?: Overlay): PlotView[] {
+  return plots.flatMap((spec) => {
+    const svg = plotSvg(spec, result, overlay);
+    if (svg === null) return [];
+    const narrowSvg = plotSvg(spec, result, overlay, NARROW) ?? svg;
+    return [{ name: spec.name, title: spec.title, svg, narrowSvg, from: spec.from }];
+  });
 }
 
 function tableOf(

@@ -75,6 +75,8 @@ export interface PlotView {
   readonly name: string;
   readonly title: string;
   readonly svg: string;
+  /** The same plot, laid out for a phone. */
+  readonly narrowSvg: string;
   /** The table behind the plot. */
   readonly from: string;
 }
@@ -136,7 +138,7 @@ export interface ExperimentCard {
   readonly picture: Picture | null;
 }
 
-/** A chapter of the catalogue. */
+/** A chapter of the catalogue. The first one leads, and the others are folded. */
 export interface ChapterView {
   readonly title: string;
   readonly experiments: readonly ExperimentCard[];

@@ -30,6 +30,14 @@ export default function ExperimentsPage(
     }, REFRESH_MS);
     return () => clearInterval(timer);
   }, [open.length === 0]);
+  const sections = chapters.map(({ title, experiments }, i) => (
+    <section key={title} class="chapter" aria-labelledby={`chapter-${i}`}>
+      <h2 id={`chapter-${i}`}>{title}</h2>
+      <ul class="cards">
+        {experiments.map((each) => <Card key={each.name} experiment={each} />)}
+      </ul>
+    </section>
+  ));
   return (
     <>
       <header class="lede">
@@ -48,14 +56,14 @@ export default function ExperimentsPage(
         </p>
       </header>
       {open.length > 0 && <OpenRuns runs={open} />}
-      {chapters.map(({ title, experiments }, i) => (
-        <section key={title} class="chapter" aria-labelledby={`chapter-${i}`}>
-          <h2 id={`chapter-${i}`}>{title}</h2>
-          <ul class="cards">
-            {experiments.map((each) => <Card key={each.name} experiment={each} />)}
-          </ul>
-        </section>
-      ))}
+      {sections[0]}
+      <details class="chapter">
+        <summary>
+          {plural(chapters.slice(1).flatMap((each) => each.experiments).length, "more experiment")}:
+          published figures, and the mechanisms one by one
+        </summary>
+        {sections.slice(1)}
+      </details>
     </>
   );
 }

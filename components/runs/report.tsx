@@ -152,17 +152,13 @@ interface PlotFigureProps {
   readonly files?: string | undefined;
 }
 
-export function PlotFigure({ plot: { name, title, svg, from }, table, files }: PlotFigureProps) {
+export function PlotFigure({ plot, table, files }: PlotFigureProps) {
+  const { name, title, svg, narrowSvg, from } = plot;
   return (
     <figure class="plot-frame report-plot">
-      <div
-        class="plot-scroll"
-        tabIndex={0}
-        role="region"
-        aria-label={title}
-        // The server draws the plot and escapes its text.
-        dangerouslySetInnerHTML={{ __html: svg }}
-      />
+      {/* The server draws the plot and escapes its text. */}
+      <div class="plot-wide" dangerouslySetInnerHTML={{ __html: svg }} />
+      <div class="plot-narrow" dangerouslySetInnerHTML={{ __html: narrowSvg }} />
       {files !== undefined && (
         <div class="plot-tools">
           {table === undefined ? <span /> : (

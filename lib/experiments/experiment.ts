@@ -45,6 +45,8 @@ export interface PlotSpec {
   readonly yDomain?: readonly [number, number];
   /** Also draw the published figures, as hollow marks. They have the same columns. */
   readonly published?: boolean;
+  /** The words above the highest mark at each x. */
+  readonly label?: (row: Row) => string;
   /** Vertical lines: what happened at that x. */
   readonly moments?: readonly { readonly at: number; readonly label: string }[];
 }
@@ -151,6 +153,12 @@ interface Definition<P extends Parameters, Point> {
   run(point: Point, values: Values<P>, context: PointContext): Findings | Promise<Findings>;
   /** Completes rows once all of them are known. Rows keep their order. */
   finish?(rows: readonly Row[]): readonly Row[];
+  /**
+   * What the checks claim, each with what it needs of a run; null if it applies to every run. A
+   * claim is a part of its checks' names, in which "…" stands for any text. A claim for which a run
+   * has no check is listed as not checked, so that no check can vanish.
+   */
+  readonly claims?: { readonly [claim: string]: string | null };
   checks(evidence: Evidence<Values<P>>): readonly (Check | NotChecked)[];
   /**
    * The two or three sentences that the report opens with. The first plot follows, then the
@@ -215,11 +223,21 @@ export function defineExperiment<P extends Parameters, Point>(
         checks: (rows, series) =>
           checks(rows, series).filter((check) => "passed" in check)
             .map((check) => ({ ...check, measured: finiteOrNull(check.measured) })),
-        notChecked: (rows, series) => checks(rows, series).filter((check) => "reason" in check),
+        notChecked: (rows, series) => {
+          const all = checks(rows, series);
+          const unmet = Object.entries(definition.claims ?? {})
+            .filter(([claim]) => !all.some(({ name }) => isCheckOf(claim, name)))
+            .map(([name, needs]) => ({ name, reason: `needs ${needs ?? "other parameters"}` }));
+          return [...all.filter((check) => "reason" in check), ...unmet];
+        },
       };
     },
   };
   return experiment;
+}
+
+export function isCheckOf(claim: string, name: string): boolean {
+  return claim.split("…").every((part) => name.includes(part));
 }
 
 /** JSON has no NaN and no Infinity. A figure that does not exist, such as 0 of 0, becomes null. */

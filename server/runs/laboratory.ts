@@ -16,7 +16,7 @@ import { fieldErrorsOf, planOf } from "../../contract/run_request.ts";
 import { type Picture, readPictures } from "../../lib/experiments/report/picture.ts";
 import example from "../../lib/experiments/data/partition.json" with { type: "json" };
 import pictures from "../../lib/experiments/data/pictures.json" with { type: "json" };
-import { CATALOGUE, CHAPTERS } from "../../lib/experiments/catalogue/catalogue.ts";
+import { CATALOGUE, CHAPTERS, LEADING } from "../../lib/experiments/catalogue/catalogue.ts";
 import { describeExperiment } from "../../lib/experiments/catalogue/description.ts";
 import { type Engine, ENGINES } from "../../lib/experiments/experiment.ts";
 import { ParameterError } from "../../lib/experiments/parameters.ts";
@@ -82,7 +82,13 @@ export class Laboratory {
   /** The catalogue as its page shows it. */
   chapters(): ChapterView[] {
     const views = new Map(this.experiments().map((view) => [view.name, view]));
-    return CHAPTERS.map(({ title, experiments }) => ({
+    const others = CHAPTERS.map(({ title, experiments }) => ({
+      title,
+      experiments: experiments.filter((each) => !LEADING.includes(each)),
+    }));
+    return [{ title: "Start with a question", experiments: LEADING }, ...others].map((
+      { title, experiments },
+    ) => ({
       title,
       experiments: experiments.map(({ name, question }) => {
         const { engines = [], estimateMs = {} } = views.get(name) ?? {};

@@ -150,6 +150,11 @@ export const ANTI_ENTROPY_COST = defineExperiment({
     const line: Row = { held: `${keys} keys held`, differing: missed, bytes: cost.bytes };
     return { rows: [row], series: { lines: [line] } };
   },
+  claims: {
+    "bytes at … keys held over those at …":
+      "two values of held, and one of differing from 1 to an eighth of the least held",
+    "more differing keys cost more": "1 and a larger number in differing",
+  },
   checks({ rows, values }) {
     const bytes = (held: number, differing: number) => {
       const row = rows.find((row) => row.held === held && row.differing === differing);

@@ -2,6 +2,7 @@
  * The share of requests served as nodes fail. With a strict quorum the share has a closed form: the
  * number of failed owners is hypergeometric. A sloppy quorum uses the remaining nodes.
  */
+import { listed } from "../../text/format.ts";
 import { runSimulatedLoad } from "../engines/simulated_load.ts";
 import { failNodes, liveNode, NOTICED_MS, resilientCluster } from "../engines/simulated_outage.ts";
 import {
@@ -24,6 +25,7 @@ import {
 } from "../parameters.ts";
 import { uniform } from "../workload/keys.ts";
 import { getsAndPuts } from "../workload/mixes.ts";
+import { percentRange, rankedBy } from "./sentences.ts";
 
 export const AVAILABILITY = defineExperiment({
   name: "availability",
@@ -153,6 +155,34 @@ export const AVAILABILITY = defineExperiment({
       served,
     }));
     return { rows, series: { lines } };
+  },
+  answer(rows, { nodes }) {
+    const byFailed = rankedBy(rows, "failed");
+    const puts = byFailed.filter(({ operation }) => operation === "put");
+    const limits = [...Map.groupBy(puts, ({ quorum }) => quorum)].map(([kind, own]) => {
+      const most = [...Map.groupBy(own, ({ quorums }) => quorums)].map(([quorums, line]) => {
+        const end = line.findIndex(({ served }) => served !== 1);
+        const last = end < 0 ? line.at(-1) : line[end - 1];
+        return `${last?.failed ?? "no number tried"} at ${quorums}`;
+      });
+      return `${listed(most)} with ${kind} quorums`;
+    });
+    const failed = byFailed.at(-1)?.failed;
+    const gets = rows.filter((row) =>
+      row.operation === "get" && row.failed === failed && row.served !== null
+    );
+    const shares = [...Map.groupBy(gets, ({ quorum }) => quorum)].map(([kind, own]) =>
+      `${percentRange(...own.map((row) => 100 * numberIn(row, "served")))} with ${kind} quorums`
+    );
+    return `Of ${nodes} nodes, the most that were down while every put was served are ${
+      limits.join("; ")
+    }. ` +
+      `With ${failed} down, the share of gets served is ${listed(shares)}.`;
+  },
+  claims: {
+    "strict: largest difference from the closed form": "an engine other than model",
+    "puts served while W nodes are left":
+      "the simulated engine, and a value of failed that leaves W nodes",
   },
   checks({ rows, values, engine }) {
     if (engine === "model") return [];

@@ -37,6 +37,16 @@ interface Chapter {
   readonly experiments: readonly Experiment[];
 }
 
+/** What a newcomer asks first. The catalogue leads with these, and folds the others. */
+export const LEADING: readonly Experiment[] = [
+  TABLE_1,
+  SESSION_ANOMALIES,
+  AVAILABILITY,
+  ZONE_LOSS,
+  SHOPPING_CART,
+  ELASTICITY,
+];
+
 export const CHAPTERS: readonly Chapter[] = [
   {
     title: "The original Dynamo Simulator’s figures",

@@ -3,7 +3,7 @@
  * plots. Where a small size is enough, it must also pass its own checks.
  */
 import assert from "node:assert/strict";
-import type { Engine } from "../experiment.ts";
+import { type Engine, isCheckOf } from "../experiment.ts";
 import { ParameterError } from "../parameters.ts";
 import { columnsOf } from "../report/csv.ts";
 import { plotSvg } from "../report/plot_svg.ts";
@@ -156,7 +156,7 @@ Deno.test("catalogue: R and W above N are rejected in every experiment that has 
   }
 });
 
-for (const { name, engines, columns, plots } of CATALOGUE) {
+for (const { name, engines, columns, plots, claims = {} } of CATALOGUE) {
   for (const engine of engines.filter((engine) => engine !== "live")) {
     Deno.test(`catalogue: ${name} (${engine}) runs, explains its columns, and draws`, async () => {
       const result = await run(name, engine);
@@ -167,6 +167,13 @@ for (const { name, engines, columns, plots } of CATALOGUE) {
       for (const plot of plots) {
         if (engine === "model" && plot.name === "latency") continue;
         assert.ok(plotSvg(plot, result) !== null, `plot '${plot.name}' has something to draw`);
+      }
+      // A claim is listed as not checked whenever its checks are missing, so none of these can vanish.
+      for (const check of result.checks) {
+        assert.ok(Object.keys(claims).some((claim) => isCheckOf(claim, check.name)), check.name);
+      }
+      for (const { name: claim } of result.notChecked ?? []) {
+        assert.notEqual(claims[claim], null, `'${claim}' applies to every run`);
       }
       if (SMALL[name]?.passes !== true) return;
       assert.deepEqual(result.checks.filter(({ passed }) => !passed), []);
@@ -185,7 +192,12 @@ Deno.test("catalogue: unusual parameters give a result, with null for missing fi
       assert.deepEqual(checks.filter(({ passed }) => !passed), []);
     }],
     // Fewer than W nodes are left: no put is guaranteed, and nothing is checked.
-    ["failing-nodes", { failed: "6" }, ({ checks }) => assert.deepEqual(checks, [])],
+    ["failing-nodes", { failed: "6" }, ({ checks, notChecked }) => {
+      assert.deepEqual([checks, notChecked?.map(({ name }) => name)], [[], [
+        "share of puts served",
+        "share of gets served",
+      ]]);
+    }],
     ["availability", { failed: "7" }, ({ checks }) => assert.equal(checks.length, 1)],
     ["response-times", { latency: "5" }, ({ checks }) => {
       assert.deepEqual(checks.filter(({ passed }) => !passed), []);

@@ -143,6 +143,7 @@ export const COORDINATION = defineExperiment({
     }));
     return { rows: [row], series: { figures } };
   },
+  claims: { "client-driven is faster": null },
   checks({ rows }) {
     const [server, client] = KINDS.map((kind) => rows.find((row) => row.coordination === kind));
     return FIGURES.map((figure): Check => {

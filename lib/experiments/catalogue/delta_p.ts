@@ -182,6 +182,13 @@ export const DELTA_P = defineExperiment({
     }));
     return { rows, series: { versions: within } };
   },
+  claims: {
+    "R+W>N reads the last put at every t": "quorums with R + W > N",
+    "rises with t": "two times, and quorums with R + W ≤ N",
+    "the published order at t = 0":
+      "the default quorums without repair, a default latency, and the time 0",
+    "reads within k versions minus the closed form": null,
+  },
   checks({ rows, series, values }) {
     const lines = [...new Set(rows.map(({ line }) => `${line}`))];
     const lineChecks = values.latencies.flatMap((latency): Check[] => {

@@ -126,6 +126,7 @@ export const DIVERGENCE = defineExperiment({
     });
     return { rows };
   },
+  claims: { "reads that see … version": null },
   checks({ rows }) {
     const shares = rows.map((row) => numberIn(row, "percent"));
     const falls = shares.every((share, i) => i === 0 || share <= (shares[i - 1] as number));

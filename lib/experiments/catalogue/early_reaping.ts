@@ -144,6 +144,12 @@ export const EARLY_REAPING = defineExperiment({
     const row: Row = { rule, downFor: times, deleted, cameBack, tombstonesLeft };
     return { rows: [row] };
   },
+  claims: {
+    "agreement of all members": null,
+    "keys deleted in each run": null,
+    "by the clock, back … before the grace time ends": "a downFor that ends 20 s before graceMs",
+    "by the clock, down for longer than the grace time": "a downFor above 1",
+  },
   checks({ rows, values }) {
     const cameBack = (rule: string, isLong: boolean) =>
       rows.filter((row) => row.rule === rule && (numberIn(row, "downFor") > 1) === isLong)

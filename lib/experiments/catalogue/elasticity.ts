@@ -1,6 +1,7 @@
 /** Four ways to size a cluster for a load that varies through the day. */
+import { listed } from "../../text/format.ts";
 import { mean, sum } from "../../autoscale/signal.ts";
-import { HOT_KEY, SLOW_MS } from "../engines/simulated_days.ts";
+import { HOT_KEY, PARTITIONS, SLOW_MS } from "../engines/simulated_days.ts";
 import {
   type Check,
   checkAtMost,
@@ -24,6 +25,12 @@ import {
 
 /** Runs with more keys take longer, so there are fewer of them. */
 const CURVE_REPEATS = 3;
+const NAMES = {
+  predictive: "the predictive autoscaler",
+  reactive: "the reactive autoscaler",
+  "static peak": "a fixed cluster for the peak",
+  "static mean": "a fixed cluster for the mean load",
+};
 
 export const ELASTICITY = defineExperiment({
   name: "elasticity",
@@ -88,6 +95,7 @@ export const ELASTICITY = defineExperiment({
     mark: "line",
     x: "joinShare",
     y: "meanSlow",
+    label: ({ keys, dayMs }) => `${keys} keys\nday of ${Number(dayMs) / 1_000} s`,
     color: "policy",
     xLabel: "time of a join, % of the day",
     yLabel: `requests over ${SLOW_MS} ms, %`,
@@ -117,6 +125,14 @@ export const ELASTICITY = defineExperiment({
       const meanSlow = rounded(mean(figures(rows, policy, "slow", row)));
       return { ...row, joinShare: joinShare(rows, row), meanSlow };
     }),
+  claims: {
+    "acknowledged writes lost": null,
+    "copies of cold keys missing": null,
+    "the autoscalers keep their bounds": null,
+    "changes of size under a flat load": null,
+    "hot key": null,
+    ", predictive": null,
+  },
   checks({ rows, values }) {
     const { nodesMin, nodesMax } = values;
     const scaled = rows.filter(({ policy }) => SCALED.some((name) => name === policy));
@@ -126,6 +142,11 @@ export const ELASTICITY = defineExperiment({
     const hot = scaled.filter(({ load }) => load === "hot key");
     const largest = under("hot key").filter((row) => !hot.includes(row));
     const names = [...new Set(hot.map(({ hotKey }) => hotKey ?? "none"))].join(", ");
+    const unlike = harderSettings(values);
+    const explained = (check: Check) =>
+      check.passed || shortDay(values) === ""
+        ? check
+        : { ...check, accepted: `${check.accepted}. ${shortDay(values)}` };
     return [
       checkAtMost("acknowledged writes lost", sum(column(rows, "lost")), 0),
       checkAtMost("copies of cold keys missing", sum(column(rows, "missingCopies")), 0),
@@ -135,19 +156,29 @@ export const ELASTICITY = defineExperiment({
         `${fewest} to ${most} nodes`,
         `${nodesMin} to ${nodesMax} nodes`,
       ),
-      checkAtMost("changes of size under a flat load", sum(column(under("flat"), "changes")), 0),
-      checkAtMost("steps down that are undone under a hot key", sum(column(hot, "regrowths")), 0),
-      checkAtMost(
-        `requests over ${SLOW_MS} ms under a hot key, above those of ${nodesMax} fixed nodes`,
-        Math.max(...column(hot, "slow")) - mean(column(largest, "slow")),
-        5,
-        "points of %",
+      ...[
+        checkAtMost("changes of size under a flat load", sum(column(under("flat"), "changes")), 0),
+        checkAtMost("steps down that are undone under a hot key", sum(column(hot, "regrowths")), 0),
+        checkAtMost(
+          `requests over ${SLOW_MS} ms under a hot key, above those of ${nodesMax} fixed nodes`,
+          Math.max(...column(hot, "slow")) - mean(column(largest, "slow")),
+          5,
+          "points of %",
+        ),
+        checkThat("each autoscaler names the hot key", names === HOT_KEY, names, HOT_KEY),
+      ].map(explained),
+      ...gains(rows).map((check) =>
+        unlike.length === 0 ? check : {
+          name: check.name,
+          reason:
+            `its bound is for the default load and nodes, with joins and outages no longer than theirs; this run differs in ${
+              listed(unlike)
+            }`,
+        }
       ),
-      checkThat("each autoscaler names the hot key", names === HOT_KEY, names, HOT_KEY),
-      // Under another load, such as a flat one, scaling need not pay.
-      ...isDefault(values) ? gains(rows) : [],
     ];
   },
+  answer,
   summary,
 });
 
@@ -179,10 +210,21 @@ function joinShare(rows: readonly Row[], like: Row): number | null {
   return hours.length === 0 ? null : rounded(100 * mean(hours) / HOURS, 2);
 }
 
-function isDefault(values: Values<typeof PARAMETERS>): boolean {
-  return Object.entries(values).every(([name, value]) =>
-    `${value}` === `${PARAMETERS[name as keyof typeof PARAMETERS].default}`
-  );
+/** The parameters under which scaling need not pay: another load, other nodes, or less time. */
+function harderSettings(values: Values<typeof PARAMETERS>): string[] {
+  const other = (["curve", "peak", "capacity", "target", "nodesMin", "nodesMax"] as const)
+    .filter((name) => values[name] !== PARAMETERS[name].default);
+  const more = (["keysPerPartition", "coldKeysPerPartition", "outageHours"] as const)
+    .filter((name) => values[name] > PARAMETERS[name].default);
+  return [...other, ...more, ...shortDay(values) === "" ? [] : ["dayMs"]];
+}
+
+/** Why the autoscalers may do badly in a day below the default; empty for a longer one. */
+function shortDay({ dayMs }: Values<typeof PARAMETERS>): string {
+  if (dayMs >= PARAMETERS.dayMs.default) return "";
+  return `In a day of only ${
+    dayMs / 1_000
+  } s, the autoscalers see few requests an hour, so chance moves them, and joins take more of the day: try dayMs=${PARAMETERS.dayMs.default}.`;
 }
 
 function gains(rows: readonly Row[]): Check[] {
@@ -207,6 +249,22 @@ function gains(rows: readonly Row[]): Check[] {
       1,
     ),
   ];
+}
+
+function answer(rows: readonly Row[], values: Values<typeof PARAMETERS>): string {
+  const keys = PARTITIONS * (values.keysPerPartition + values.coldKeysPerPartition);
+  const each = (name: string, say: (figure: number, policy: PolicyName) => string) =>
+    listed(
+      POLICIES.toReversed().flatMap((policy) => {
+        const own = figures(rows, policy, name, { keys, dayMs: values.dayMs });
+        return own.length === 0 ? [] : [say(rounded(mean(own), 3), policy)];
+      }),
+    );
+  const costs = each("nodeHours", (hours, policy) => `${hours} with ${NAMES[policy]}`);
+  if (costs === "") return "No run with the given keys and day is done.";
+  return `In node-hours, a day costs ${costs}. In that order, ${
+    each("slow", (slow) => `${slow}%`)
+  } of the requests take over ${SLOW_MS} ms or fail. ${shortDay(values)}`.trim();
 }
 
 function summary(rows: readonly Row[]): SummaryPart[] {

@@ -98,3 +98,20 @@ Deno.test("a simulated cluster names the dead node that stalls its join, and gro
   assert.ok(stalled.every(({ decision, members }) => (decision?.wish ?? 0) >= members));
   assert.deepEqual([moments.at(-1)?.members, lost], [3, 0]);
 });
+
+Deno.test("elasticity: the gains are checked unless a parameter makes scaling harder", () => {
+  const rows = ["static peak", "reactive", "predictive"].map((policy) => ({
+    ...{ load: "varying", policy, keys: 120, dayMs: 1, nodeHours: 1, slow: 1 },
+    ...{ fewest: 3, most: 3, lost: 0, missingCopies: 0 },
+  }));
+  const reasons = (given: Record<string, string>) =>
+    prepare("elasticity", undefined, given).notChecked(rows, {}).map(({ reason }) => reason);
+  assert.deepEqual(reasons({ repeats: "1", dayMs: "480000", outageHours: "0" }), []);
+  assert.equal(
+    reasons({ peak: "50" }).filter((reason) => /differs in peak$/.test(reason)).length,
+    3,
+  );
+  const short = prepare("elasticity", undefined, SMALL).checks(rows, {});
+  const hotKey = short.find(({ name }) => name === "each autoscaler names the hot key");
+  assert.match(hotKey?.accepted ?? "", /In a day of only 60 s/);
+});

@@ -110,6 +110,10 @@ export const FAILING_NODES = defineExperiment({
     }
     return { rows, series: { histogram } };
   },
+  claims: {
+    "share of puts served": "a value of failed that leaves W nodes",
+    "share of gets served": "a value of failed of at most N - R",
+  },
   checks({ rows, values: { nodes, n, r, w } }) {
     const allServed = (operation: string, failedMax: number, condition: string) => {
       const served = rows

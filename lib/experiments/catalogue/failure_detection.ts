@@ -169,6 +169,11 @@ export const FAILURE_DETECTION = defineExperiment({
     };
     return { rows: [row] };
   },
+  claims: {
+    "frozen nodes that no node noticed": null,
+    "time to notice": "two thresholds",
+    "mistakes per pair and hour": "two thresholds",
+  },
   checks({ rows, values }) {
     return values.intervalsMs.flatMap((intervalMs): Check[] => {
       const line = rows.filter((row) => row.intervalMs === intervalMs && row.interval === "fixed")

@@ -17,6 +17,7 @@ import { getsAndPuts } from "../workload/mixes.ts";
 
 /** Percentiles that differ by less count as equal: the histogram rounds them. */
 const ALIKE = 0.01;
+const SPAN = "a rate that delays almost no put, and one that delays over 5% of them";
 
 export const FAILURE_RATE = defineExperiment({
   name: "failure-rate",
@@ -142,6 +143,11 @@ export const FAILURE_RATE = defineExperiment({
       ms: row[figure] ?? null,
     }));
     return { rows: [row], series: { latency: points } };
+  },
+  claims: {
+    "share of puts acknowledged without failures": "the rate 0",
+    "the 99th percentile grows": SPAN,
+    "the share of acknowledged puts falls": SPAN,
   },
   checks({ rows, values }) {
     const byRate = rows.toSorted((a, b) => numberIn(a, "rate") - numberIn(b, "rate"));

@@ -27,6 +27,7 @@ const WARM_UP = 10;
 const CALM_BYTES_PER_MEMBER = 6;
 const CALM_BYTES = 200;
 const ROUNDS_MAX = 200;
+const COUNTED = "the simulated engine, two values of nodes, and a fixed interval";
 
 export const GOSSIP_CONVERGENCE = defineExperiment({
   name: "gossip-convergence",
@@ -100,6 +101,11 @@ export const GOSSIP_CONVERGENCE = defineExperiment({
       { nodes, line: "log3 n + log2 ln n", rounds: bound },
     ];
     return { rows: [row], series: { lines } };
+  },
+  claims: {
+    "rounds beyond log3 n + log2 ln n": null,
+    "bytes a node sends in an interval in calm": COUNTED,
+    "messages per node and interval do not grow": COUNTED,
   },
   checks({ rows, engine, values }) {
     const checks = rows.map((row): Check =>

@@ -165,6 +165,12 @@ export const HINT_STORM = defineExperiment({
     };
     return { rows: [row] };
   },
+  claims: {
+    "hints held": null,
+    "hints not delivered": null,
+    "time to deliver": "two caps",
+    "p99 of gets meanwhile": "two caps, and stepMs above 0",
+  },
   checks({ rows, values }) {
     const byCap = rows.toSorted((a, b) => numberIn(a, "cap") - numberIn(b, "cap"));
     const [small, large] = [byCap[0], byCap.at(-1)];

@@ -24,6 +24,7 @@ import { keyChooser, type KeyPattern } from "../workload/keys.ts";
 import { getsAndPuts } from "../workload/mixes.ts";
 
 const PATTERNS: readonly KeyPattern[] = ["uniform", "zipfian", "hot-set"];
+const HOT = "the patterns uniform and hot-set, a hotShare above the even one, and N below nodes";
 
 export const HOT_KEYS = defineExperiment({
   name: "hot-keys",
@@ -146,6 +147,10 @@ export const HOT_KEYS = defineExperiment({
       share: rounded(count / latency.count),
     }));
     return { rows, series: { histogram } };
+  },
+  claims: {
+    "hot keys load the busiest node more": HOT,
+    "hot keys raise the 99th percentile of gets": `${HOT}; also two clients, and stepMs above 0`,
   },
   checks({ rows, values }) {
     if (!values.patterns.includes("uniform") || !values.patterns.includes("hot-set")) return [];

@@ -87,6 +87,11 @@ export const LATEST_PROPORTION = defineExperiment({
     }));
     return { rows };
   },
+  claims: {
+    "share of latest replies as t grows": "two times",
+    "share of reads that return the latest value": "quorums with R + W > N",
+    "at least (R+W-N)/R of the replies": "quorums with R + W > N",
+  },
   checks({ rows, values }) {
     return values.quorums.flatMap((quorum) => {
       const { n, r, w } = quorumsOf(quorum);

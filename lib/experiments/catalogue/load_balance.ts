@@ -30,6 +30,7 @@ const PUBLISHED: { readonly [strategy: string]: readonly number[] } = {
   "random-tokens": [0.52, 0.61, 0.69, 0.76, 0.82, 0.87, 0.91, 0.93, 0.95, 0.96],
   "equal-partitions": [0.86, 0.87, 0.90, 0.92, 0.94, 0.96, 0.97, 0.98, 0.98, 0.99],
 };
+const FIGURE = "that strategy, 30 nodes, N=3, and a power of two in tokens";
 
 export const LOAD_BALANCE = defineExperiment({
   name: "load-balance",
@@ -118,6 +119,10 @@ export const LOAD_BALANCE = defineExperiment({
       rings,
     };
     return { rows: [row] };
+  },
+  claims: {
+    "random-tokens: largest difference from Figure 8": FIGURE,
+    "equal-partitions: largest difference from Figure 8": FIGURE,
   },
   checks({ rows, values }) {
     if (values.nodes !== 30 || values.n !== 3) return [];

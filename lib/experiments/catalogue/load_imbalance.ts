@@ -17,6 +17,7 @@ import { type KeySource, uniform, zipfian } from "../workload/keys.ts";
 import { COUNT_MAX } from "../workload/load.ts";
 import { getsAndPuts } from "../workload/mixes.ts";
 import { loadsOf } from "./load_balance.ts";
+import { percentRange } from "./sentences.ts";
 
 const PATTERNS = ["uniform", "zipfian", "active"] as const;
 const N = 3;
@@ -25,6 +26,7 @@ const WINDOW_MS = 1_800_000;
 /** The low and the high load are each so many windows. */
 const EXTREMES = 6;
 const KEYS = 1_000_000;
+const RING = { partitions: 4_096, tokens: 32 } as const;
 /** Chosen so that the mean over many rings is near the paper's two figures. */
 const FITTED = { partitioning: "random-tokens", tokens: 40, activeKeys: 12_000 } as const;
 const FITTED_TEXT = Object.entries(FITTED).map((pair) => pair.join("=")).join(", ");
@@ -48,13 +50,13 @@ export const LOAD_IMBALANCE = defineExperiment({
     nodes: integer({ default: 30, least: 4, most: 100, about: "number of nodes in the cluster" }),
     partitioning: choice(PARTITIONINGS, { default: "equal-partitions", about: "the kind of ring" }),
     partitions: integer({
-      default: 4_096,
+      default: RING.partitions,
       least: 1,
       most: 65_536,
       about: "Q, the equal partitions; not used by random-tokens",
     }),
     tokens: integer({
-      default: 32,
+      default: RING.tokens,
       least: 1,
       most: 1_024,
       about: "T, random tokens per node; not used by equal-partitions",
@@ -207,6 +209,27 @@ export const LOAD_IMBALANCE = defineExperiment({
       },
     };
   },
+  answer(rows, values) {
+    const shares = [...Map.groupBy(rows, ({ keys }) => keys)].map(([keys, [low, high]]) =>
+      `${low?.imbalance}% and ${high?.imbalance}% with ${keys} keys`
+    );
+    const { partitioning, nodes, threshold } = values;
+    const unused = partitioning === "equal-partitions"
+      ? "tokens"
+      : partitioning === "random-tokens"
+      ? "partitions"
+      : null;
+    const note = unused === null || values[unused] === RING[unused]
+      ? ""
+      : ` ${unused}=${
+        values[unused]
+      } had no effect, because the ring ${partitioning} does not use it: set partitioning too.`;
+    return `At low and at high load, the share of the ${nodes} nodes that are more than ${threshold}% off the mean load is ${
+      shares.join("; ")
+    }. The Dynamo paper reports 20% and 10%; here, the ring alone puts ${
+      percentRange(...rows.map((row) => numberIn(row, "ring")))
+    } out of balance.${note}`;
+  },
   summary(rows, values) {
     const isFitted = values.nodes === 30 && Object.entries(FITTED)
       .every(([name, value]) => values[name as keyof typeof FITTED] === value);
@@ -226,6 +249,12 @@ export const LOAD_IMBALANCE = defineExperiment({
         "expected with uniform keys, %": row.ringAndChance ?? null,
       })),
     }];
+  },
+  claims: {
+    "each get reaches N nodes": null,
+    "the day's imbalance differs from the binomial closed form": "the pattern uniform",
+    "more nodes are out of balance at low load":
+      "uniform or active keys, a load that more than doubles, and an expected difference above the noise",
   },
   checks({ rows, series, values: { patterns, nodes } }) {
     return patterns.flatMap((keys): Check[] => {

@@ -163,6 +163,9 @@ export const PARTITION_TRIALS = defineExperiment({
     };
     return { rows: [row] };
   },
+  claims: Object.fromEntries(
+    NAMES.map((name) => [`${name}: acknowledged writes lost`, "that trial"]),
+  ),
   checks({ rows }) {
     return rows.map((row): Check => {
       const lost = numberIn(row, "lost");

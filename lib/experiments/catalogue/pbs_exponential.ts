@@ -16,6 +16,7 @@ import { trendChecks } from "./trend.ts";
 import { shareSlack, TRIALS_BOUNDS, warsTrials } from "./wars_trials.ts";
 
 const published = pbs["pbs-exponential"];
+const AS_PUBLISHED = "N=3, R=W=1, rate=1, and a write rate that the paper has";
 
 export const PBS_EXPONENTIAL = defineExperiment({
   name: "pbs-exponential",
@@ -99,6 +100,11 @@ export const PBS_EXPONENTIAL = defineExperiment({
     }));
     const pAtZero = rounded(tally.pConsistent(quorum, 0));
     return { rows: [{ wRate, pAtZero, t999: rounded(t999) }], series: { pConsistent } };
+  },
+  claims: {
+    "as writes slow down": "two writeRates",
+    "error of P(consistent at 0)": AS_PUBLISHED,
+    "relative error of the time to 99.9%": AS_PUBLISHED,
   },
   checks({ rows, values }) {
     const shares = rows.toSorted((a, b) => numberIn(b, "wRate") - numberIn(a, "wRate"))

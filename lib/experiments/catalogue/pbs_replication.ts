@@ -79,6 +79,7 @@ export const PBS_REPLICATION = defineExperiment({
     };
     return { rows: [row] };
   },
+  claims: { "share of reads that are fresh at once, as N grows": "two values of replicas" },
   checks({ rows, values }) {
     return values.profiles.flatMap((profile) => {
       const ofProfile = rows.filter((row) => row.profile === profile)

@@ -37,6 +37,7 @@ const REFERENCE: Reference = {
   keys: ["profile", "R", "W"],
   compared: ["readP999", "writeP999", "tVisibilityFirstCrossing"],
 };
+const AS_PUBLISHED = "N=3, the coordinator proxy, and a profile with a published figure";
 
 export const PBS_TABLE = defineExperiment({
   name: "pbs-table",
@@ -130,6 +131,11 @@ export const PBS_TABLE = defineExperiment({
     }
     return { rows, series: { pConsistent } };
   },
+  claims: {
+    "error of the 99.9th percentiles against Table 4": AS_PUBLISHED,
+    "error of t-visibility": AS_PUBLISHED,
+    "error of P(consistent at 0)": AS_PUBLISHED,
+  },
   checks({ rows, values }) {
     if (values.n !== 3 || values.coordinator !== "proxy") return [];
     const comparisons = compare(REFERENCE, rows);
@@ -155,7 +161,9 @@ export const PBS_TABLE = defineExperiment({
         worst(["tVisibilityFirstCrossing"]),
         0.1,
       ),
-      checkAtMost("largest relative error of P(consistent at 0)", Math.max(0, ...atZero), 0.01),
+      ...atZero.length === 0
+        ? []
+        : [checkAtMost("largest relative error of P(consistent at 0)", Math.max(...atZero), 0.01)],
     ];
   },
 });

@@ -94,6 +94,13 @@ export const RESPONSE_TIMES = defineExperiment({
     }
     return { rows, series: { histogram } };
   },
+  claims: {
+    "operations that did not succeed": null,
+    "gets that wait for more replicas are no faster":
+      "the default workload, and two values of R at one N",
+    "puts that wait for more replicas are no faster":
+      "the default workload, and two values of W at one N",
+  },
   checks({ rows, values }) {
     const lost = rows.reduce(
       (sum, row) => sum + numberIn(row, "failed") + numberIn(row, "indeterminate"),

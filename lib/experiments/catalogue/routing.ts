@@ -139,6 +139,18 @@ export const ROUTING = defineExperiment({
     const figures = [{ situation, coordinator, ...line, getP99, busiest, stale }];
     return { rows: [row], series: { figures } };
   },
+  claims: {
+    "no request fails": null,
+    "a client that always asks the first replica reads its own writes": null,
+    "with R + W > N, no get is stale": "R + W > N",
+    "the fan-out quorum saves work": "R below N",
+    "a client that chooses saves the forward": "more nodes than N",
+    "a forwarded put goes to the replica that answered its get first": "more nodes than N",
+    "random spreads a hot key better than first":
+      "the situation hot-key, and hotShare of 0.25 or more",
+    "fastest avoids a slow node more than random":
+      "the situation slow-node, a slowdown of 2 or more, and a node at work half of the time",
+  },
   checks({ rows, values: { situations, nodes, n, r, w, hotShare, slowdown } }) {
     const most = (column: string, where: Where) => Math.max(...figuresOf(rows, column, where));
     const lower = (claim: string, column: string, where: Where, from: Where, to: Where): Check => {
@@ -149,15 +161,16 @@ export const ROUTING = defineExperiment({
     };
     const checks = [
       checkAtMost("no request fails", most("failed", {}), 0),
-      r + w > n
-        ? checkAtMost("with R + W > N, no get is stale", most("stale", {}), 0, "%")
-        : checkAtMost(
-          "a client that always asks the first replica reads its own writes",
-          most("stale", { chooser: "client", coordinator: "first" }),
-          0,
-          "%",
-        ),
+      checkAtMost(
+        "a client that always asks the first replica reads its own writes",
+        most("stale", { chooser: "client", coordinator: "first" }),
+        0,
+        "%",
+      ),
     ];
+    if (r + w > n) {
+      checks.push(checkAtMost("with R + W > N, no get is stale", most("stale", {}), 0, "%"));
+    }
     if (r < n) {
       const claim = "the fan-out quorum saves work, events for a request";
       checks.push(
@@ -205,6 +218,7 @@ export const ROUTING = defineExperiment({
     }
     return checks;
   },
+  answer,
   summary: (rows) => rows.length === 0 ? [] : [ranking(rows)],
 });
 
@@ -219,9 +233,9 @@ function mean(figures: readonly number[]): number {
   return figures.reduce((sum, figure) => sum + figure, 0) / figures.length;
 }
 
-/** One line for each way to route, by the worst tail that it has in any situation. */
-function ranking(rows: readonly Row[]): SummaryPart {
-  const ways = [...Map.groupBy(rows, nameOf)].map(([name, own]) => {
+/** The ways to route, by the worst tail that each has in any situation. */
+function waysOf(rows: readonly Row[]) {
+  return [...Map.groupBy(rows, nameOf)].map(([name, own]) => {
     const worst = (column: string) => {
       // A short run may have had no put.
       const known = figuresOf(own, column, {}).filter(Number.isFinite);
@@ -229,28 +243,37 @@ function ranking(rows: readonly Row[]): SummaryPart {
     };
     return { name, own, worst, tailMs: worst("getP99") ?? Infinity };
   }).sort((a, b) => a.tailMs - b.tailMs);
+}
+
+function answer(rows: readonly Row[]): string {
+  // In a stopped run, a way that has not met the hardest situation would look best.
+  const all = waysOf(rows);
+  const ways = all.filter(({ own }) => all.every((other) => other.own.length <= own.length));
   const [best] = ways as [typeof ways[number]];
   const near = ways.slice(1).filter(({ tailMs }) =>
     tailMs <= best.tailMs * (1 + NEAR_PERCENT / 100)
   );
   const usual = ways.find(({ name }) => name === "node, first, all");
-  const sentences = [
-    "Each line names who chooses the coordinator, by which rule, and the read fan-out. " +
-    "A client chooses if its routing is partition-aware.",
-    `In its worst situation, “${best.name}” has the shortest tail of gets: ${best.tailMs} ms, ` +
+  if (best.tailMs === Infinity) return "No get succeeded. So no way to route can be ranked.";
+  return [
+    `In its worst situation, “${best.name}” (who chooses, the rule, the read fan-out) has the shortest 99th percentile of gets: ${best.tailMs} ms, ` +
     `and up to ${best.worst("stale") ?? 0}% of its gets miss the put just before them.`,
     near.length === 0 ? "" : `Within ${NEAR_PERCENT}% of it: ` +
       `${near.map(({ name }) => `“${name}”`).join(", ")}.`,
-    usual === undefined
+    usual === undefined || usual.tailMs === Infinity
       ? ""
       : `The default routing, “${usual.name}”, has ${usual.tailMs} ms and ${
         usual.worst("stale") ?? 0
       }%.`,
-  ];
+  ].filter((sentence) => sentence !== "").join(" ");
+}
+
+function ranking(rows: readonly Row[]): SummaryPart {
   return {
     title: "What to choose",
-    text: sentences.filter((sentence) => sentence !== "").join(" "),
-    rows: ways.map(({ name, own, worst }) => ({
+    text: "Each line names who chooses the coordinator, by which rule, and the read fan-out. " +
+      "A client chooses if its routing is partition-aware.",
+    rows: waysOf(rows).map(({ name, own, worst }) => ({
       "chosen by, rule, fan-out": name,
       ...Object.fromEntries(own.map((row) => [
         `99th percentile of gets with ${NAMES[row.situation as Variant["situation"]]}, ms`,

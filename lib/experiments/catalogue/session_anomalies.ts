@@ -4,6 +4,7 @@
  * Each key has one writer, which numbers its versions, so "older" is well defined also among
  * siblings. The writer reads after each put, and other sessions only read. No session keeps to a node.
  */
+import { listed } from "../../text/format.ts";
 import { SeededRandom } from "../../random/seeded.ts";
 import type { ReadDone, SimulatedCluster, Steps } from "../engines/simulated_cluster.ts";
 import { crash, liveNode, NOTICED_MS, resilientCluster } from "../engines/simulated_outage.ts";
@@ -18,6 +19,7 @@ import {
   requireNodes,
 } from "../parameters.ts";
 import { missProbability, monotonicReads } from "../wars/quorum_formulas.ts";
+import { percentRange, rankedBy } from "./sentences.ts";
 
 const FAILURES = ["none", "crashes", "partitions"] as const;
 type Failures = typeof FAILURES[number];
@@ -135,6 +137,35 @@ export const SESSION_ANOMALIES = defineExperiment({
     });
     return { rows };
   },
+  answer(rows) {
+    const nameOf = (row: Row) => `${row.quorum} ${row.quorums}`;
+    const sentences = [...Map.groupBy(rows, ({ failures }) => failures === "none")].map(
+      ([isCalm, own]) => {
+        const worst = (column: string) => {
+          const row = rankedBy(own, column).at(-1);
+          if (row === undefined || row[column] === 0) return "no get";
+          return `up to ${row[column]}% of gets (${isCalm ? row.quorums : nameOf(row)})`;
+        };
+        const kinds = [...new Set(own.map(({ failures }) => failures))].join(" or ");
+        return `${
+          isCalm ? "Without failures" : `With ${kinds}`
+        }, a session misses its own write in ${
+          worst("missedOwn")
+        }, and goes back to an older version in ${worst("backwards")}.`;
+      },
+    );
+    const safe = [...Map.groupBy(rows, nameOf)].filter(([, own]) =>
+      own.every(({ missedOwn }) => missedOwn === 0)
+    );
+    const served = safe.flatMap(([, own]) => own.map((row) => numberIn(row, "served")));
+    return `${sentences.join(" ")} ${
+      safe.length === 0
+        ? "No setting was seen to always read its own writes."
+        : `No own write was missed with ${listed(safe.map(([name]) => name))}, which served ${
+          percentRange(...served)
+        } of the requests.`
+    }`;
+  },
   summary: (rows) =>
     [...Map.groupBy(rows, ({ failures }) => failures)].map(([failures, group]) => ({
       title: failures === "none" ? "Without failures" : `With ${failures}`,
@@ -143,6 +174,13 @@ export const SESSION_ANOMALIES = defineExperiment({
         Object.fromEntries(Object.entries(HEADS).map(([name, head]) => [head, row[name] ?? null]))
       ),
     })),
+  claims: {
+    "strict, R+W>N: % of own writes missed": "quorums with R + W > N",
+    "strict, R+W>N: % of reads backwards": "quorums with R + W > N",
+    "no failures, R+W≤N: own writes missed": "none in failures, and quorums with R + W ≤ N",
+    "no failures, R+W≤N: reads backwards": "none in failures, and quorums with R + W ≤ N",
+    "no failures: percentage points between sloppy and strict": "none in failures",
+  },
   checks({ rows }) {
     const strict = rows.filter(({ quorum }) => quorum === "strict");
     const overlapping = strict.filter(({ pbsMissed }) => pbsMissed === 0);

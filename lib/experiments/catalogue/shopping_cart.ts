@@ -2,6 +2,7 @@
  * Dynamo section 4.4: "an 'add to cart' operation is never lost. However, deleted items can
  * resurface." Two shoppers share each cart and take turns, so only the partition makes conflicts.
  */
+import { listed, plural } from "../../text/format.ts";
 import type { PutResult } from "../../client/results.ts";
 import { SetWriter, type Store, type WriterOptions } from "../../client/writers.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
@@ -105,6 +106,26 @@ export const SHOPPING_CART = defineExperiment({
       { merge: row.merge ?? null, fault: "removed, but back", items: numberIn(row, "itemsBack") },
     ]);
     return { rows, series: { wrong } };
+  },
+  answer(rows, { carts }) {
+    const split = rows.filter(({ network }) => network === "partitioned");
+    const costs = split.map(({ merge, itemsAdded, itemsLost, itemsRemoved, itemsBack }) =>
+      `“${merge}” loses ${itemsLost} of ${itemsAdded} added items and brings back ${itemsBack} of ${itemsRemoved} removed ones`
+    );
+    const right = split.filter(({ wrongCarts }) => wrongCarts === 0).map(({ merge }) =>
+      `“${merge}”`
+    );
+    return `After a partition, ${
+      right.length === 0
+        ? "no way to merge leaves every cart right"
+        : `every cart is right with ${listed(right)}`
+    }. In ${plural(carts, "cart")}, ${costs.join("; ")}.`;
+  },
+  claims: {
+    "added items lost": null,
+    "removed items back": null,
+    "wrong carts without a partition": null,
+    "changes that were not acknowledged": null,
   },
   checks({ rows }) {
     const split = (merge: Merge, column: string) =>

@@ -83,6 +83,10 @@ export const SIBLING_EXPLOSION = defineExperiment({
     const siblings = growth.at(-1)?.siblings ?? 0;
     return { rows: [{ mode, writes, siblings, bytes }], series: { growth } };
   },
+  claims: {
+    "dvv: siblings": "the mode dvv",
+    "vector-clock: siblings, nearly one per write": "the mode vector-clock, and two writers",
+  },
   checks({ rows, values: { writes, writers } }) {
     return rows.map((row): Check => {
       const siblings = numberIn(row, "siblings");

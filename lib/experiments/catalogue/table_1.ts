@@ -15,7 +15,14 @@ import {
 import { decimal, integer, latency, quorums, quorumsOf, requireNodes } from "../parameters.ts";
 import { scaledLegs } from "../wars/scaled_legs.ts";
 import type { WorkloadPlan } from "../workload/workload_plan.ts";
-import { FITTED_PROCESSING_MS, ORIGINAL, originalChecks, summaryOf } from "./table_1_original.ts";
+import { rankedBy } from "./sentences.ts";
+import {
+  FITTED_PROCESSING_MS,
+  ORIGINAL,
+  originalChecks,
+  stepSentence,
+  summaryOf,
+} from "./table_1_original.ts";
 
 const COLUMNS = {
   N: "replicas",
@@ -32,12 +39,13 @@ const COLUMNS = {
   meanWithProcessing: "the mean plus processingMs, ms",
   p999WithProcessing: "the 99.9th percentile plus processingMs, ms",
 };
+const BOTH = "quorums with R=1, W=3 and with R=3, W=1, and a latency above 0";
+const AS_ORIGINAL = "the default quorums, nodes and latency, and 1000 operations or more";
 
 export const TABLE_1 = defineExperiment({
   name: "table-1",
-  title: "R=1, W=3 against R=3, W=1",
-  question:
-    "With four replicas, how long do gets and puts take when reads wait for one, and when writes do?",
+  title: "Latency by R and W",
+  question: "How long do gets and puts take, by the number of replicas that they wait for?",
   reproduces: "the original Dynamo Simulator's table",
   engines: ["simulated", "live", "model"],
   parameters: {
@@ -94,6 +102,22 @@ export const TABLE_1 = defineExperiment({
     yLabel: "mean latency, ms",
   }],
   reference: ORIGINAL,
+  answer(rows, values) {
+    const at = (row: Row) =>
+      `${rounded(numberIn(row, "mean"), 3)} ms at ${row.N}/${row.R}/${row.W}`;
+    const times = ["get", "put"].map((operation) => {
+      const own = rows.filter((row) => row.operation === operation);
+      const [quick, ...others] = rankedBy(own, "mean");
+      if (quick === undefined) return `No ${operation} succeeded.`;
+      const slow = others.at(-1);
+      const time = slow === undefined ? at(quick) : `from ${at(quick)} to ${at(slow)}`;
+      const failed = own.reduce((sum, row) => sum + numberIn(row, "failed"), 0);
+      return `On average, a ${operation} takes ${time}${operation === "get" ? " (N/R/W)" : ""}${
+        failed > 0 ? `, but ${failed} did not succeed` : ""
+      }.`;
+    });
+    return [...times, ...stepSentence(rows, values)].join(" ");
+  },
   summary: summaryOf,
   validate({ quorums, nodes }) {
     requireNodes(quorums, nodes);
@@ -152,6 +176,15 @@ export const TABLE_1 = defineExperiment({
       mean,
     }));
     return { rows, series: { means } };
+  },
+  claims: {
+    "operations that did not succeed": null,
+    "gets are faster when they wait for one replica": BOTH,
+    "puts are faster when they wait for one replica": BOTH,
+    "error of the differences between the configurations' means": AS_ORIGINAL,
+    "error of the two means that the fitted … ms predict": AS_ORIGINAL,
+    "relative error of the mean against WARS":
+      "an engine other than model, and operations that wait for a delayed message",
   },
   checks({ rows, engine, values }) {
     const mean = (R: number, W: number, operation: string) => {

@@ -106,9 +106,25 @@ function withProcessing(pairs: readonly Pair[], processingMs: number): Pair[] {
 
 const isFitted = ({ figure, waitsForOne }: Pair) => figure === "mean" && waitsForOne;
 
+/** The original's finding beside ours, if the run repeats its setup. */
+export function stepSentence(rows: readonly Row[], settings: Settings): string[] {
+  const pairs = pairsOf(rows);
+  if (!isComplete(pairs) || !hasOriginalCluster(settings)) return [];
+  const means = only("mean", stepsOf(pairs));
+  return [
+    `Waiting for three replicas instead of one changes these means by ${
+      both(means, "ours")
+    } ms here, and by ${both(means, "original")} ms in the original Dynamo Simulator.`,
+  ];
+}
+
+const both = (of: readonly Pair[], side: "ours" | "original") =>
+  of.map((pair) => signed(pair[side], 1)).join(" and ");
+
 /** The original's tables with our figures, and what both say about R and W. */
 export function summaryOf(rows: readonly Row[], settings: Settings): SummaryPart[] {
   const pairs = pairsOf(rows);
+  if (pairs.every(({ ours }) => Number.isNaN(ours))) return [];
   const { nodes, latency, operations } = settings;
   const ours = hasOriginalCluster(settings)
     ? `Ours has the same nodes and delays, sends ${operations} of each, and counts only the delays.`
@@ -142,8 +158,6 @@ function stepsPart(pairs: readonly Pair[]): SummaryPart {
   const steps = stepsOf(pairs);
   const means = only("mean", steps);
   const deviations = only("sd", steps);
-  const both = (of: readonly Pair[], side: "ours" | "original") =>
-    of.map((pair) => signed(pair[side], 1)).join(" and ");
   return {
     title: "The differences between the configurations",
     text: "A constant processing time cancels out of a difference. Waiting for three replicas " +

@@ -171,6 +171,12 @@ export const THREE_WAYS = defineExperiment({
     };
     return { rows: [row], series: { pConsistent } };
   },
+  claims: {
+    "operations that did not succeed": "an engine other than model",
+    "RMSE of P(consistent at t)": "an engine other than model",
+    "RMSE of latency percentiles":
+      "an engine other than model, R or W above 1, and enough trials for a percentile",
+  },
   checks({ rows, engine }) {
     if (engine === "model") return [];
     const [consistentMost, latencyMost] = engine === "live" ? [5, 10] : [1, 3];

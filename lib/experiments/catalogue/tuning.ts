@@ -157,6 +157,7 @@ export const TUNING = defineExperiment({
   },
   finish: (rows) =>
     rows.map((row): Row => ({ ...row, front: isOnFront(row, rows) ? "yes" : "no" })),
+  claims: { "mean of stale reads, R+W≤N → R+W>N": "quorums of both kinds, and a stale read" },
   checks({ rows }) {
     const strict = rows.filter((row) => {
       const { n, r, w } = quorumsOf(`${row.configuration}`.split(",")[0] ?? "");
@@ -165,13 +166,13 @@ export const TUNING = defineExperiment({
     const partial = rows.filter((row) => !strict.includes(row));
     const mean = (of: readonly Row[]) =>
       of.reduce((sum, row) => sum + numberIn(row, "stale"), 0) / Math.max(1, of.length);
-    if (strict.length === 0 || partial.length === 0) return [];
+    if (strict.length === 0 || partial.length === 0 || mean(rows) === 0) return [];
     return [
       checkThat(
         "mean of stale reads, R+W≤N → R+W>N",
-        mean(strict) < mean(partial) || mean(partial) === 0,
+        mean(strict) < mean(partial),
         `${rounded(mean(partial))} → ${rounded(mean(strict))}%`,
-        "fewer, unless there are none",
+        "fewer",
       ),
     ];
   },

@@ -95,6 +95,7 @@ export const WRITE_BUFFER = defineExperiment({
     }));
     return { rows: [row], series: { percentiles } };
   },
+  claims: { "99.9th percentile, committed divided by buffered": null },
   checks({ rows, values: { n, w } }) {
     const p999 = (durability: string) =>
       numberIn(rows.find((row) => row.durability === durability), "p999");

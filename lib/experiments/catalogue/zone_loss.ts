@@ -1,4 +1,5 @@
 /** What the loss of one zone of three costs, by quorums and placement. */
+import { plural } from "../../text/format.ts";
 import {
   type Check,
   checkAtLeast,
@@ -10,6 +11,7 @@ import {
   type SummaryPart,
 } from "../experiment.ts";
 import { choices, integer, latency, quorums, quorumsOf, requireNodes } from "../parameters.ts";
+import { percentRange, rankedBy } from "./sentences.ts";
 import {
   PLACEMENTS,
   QUORUM_KINDS,
@@ -99,10 +101,20 @@ export const ZONE_LOSS = defineExperiment({
     }];
     return { rows: [row], series: { figures } };
   },
+  claims: {
+    "strict quorums lose no write":
+      "an acknowledged write with W above the replicas that one zone can have",
+    "sloppy quorums lose no write": "an acknowledged write with W above nodesPerZone",
+    "strict gets return the value":
+      "the situation sudden, and quorums with R + W > N of which R replicas remain",
+    "puts succeed if W replicas remain":
+      "the situation sudden, and a W that the remaining nodes can meet",
+  },
   checks({ rows, values: { nodesPerZone } }) {
     const checks: Check[] = [];
     const check = (claim: string, column: string, applies: (variant: Case) => boolean) => {
       const figures = rows.filter((row) => applies(caseOf(row, nodesPerZone)))
+        .filter((row) => column !== "lost" || row.acknowledged !== 0)
         .map((row) => numberIn(row, column));
       if (figures.length === 0) return;
       checks.push(
@@ -136,7 +148,8 @@ export const ZONE_LOSS = defineExperiment({
     );
     return checks;
   },
-  summary: (rows) => rows.length === 0 ? [] : [losses(rows)],
+  answer,
+  summary: (rows, { writes }) => rows.length === 0 ? [] : [losses(rows, writes)],
 });
 
 type Case = ReturnType<typeof caseOf>;
@@ -149,32 +162,69 @@ function caseOf(row: Row, nodesPerZone: number) {
   return { situation, quorumKind, n, r, w, inZoneMax: Math.min(placed, nodesPerZone) };
 }
 
-function lostPercent(row: Row): number {
-  return rounded(100 * numberIn(row, "lost") / Math.max(1, numberIn(row, "acknowledged")), 3);
+/** Null without an acknowledged write: to lose none of none is no merit. */
+function lostPercent(row: Row): number | null {
+  if (row.acknowledged === 0) return null;
+  return rounded(100 * numberIn(row, "lost") / numberIn(row, "acknowledged"), 3);
 }
 
-/** One line for each configuration, with its losses in each situation. */
-function losses(rows: readonly Row[]): SummaryPart {
-  const groups = [
-    ...Map.groupBy(rows, (row) => `${row.quorums} ${row.quorumKind}, ${row.placement}`),
-  ];
-  const least = (own: readonly Row[], column: string) => {
-    const known = own.map((row) => numberIn(row, column)).filter(Number.isFinite);
-    return known.length === 0 ? null : Math.min(...known);
-  };
-  const safe = groups.filter(([, own]) => own.every(({ lost }) => lost === 0));
+const nameOf = (row: Row) => `${row.quorums} ${row.quorumKind}, ${row.placement}`;
+
+/** Each setting, with its rows and its worst figures in any situation. */
+function settingsOf(rows: readonly Row[], writes: number) {
+  return [...Map.groupBy(rows, nameOf)].map(([name, own]) => {
+    const least = (column: string) => Number(rankedBy(own, column)[0]?.[column] ?? 0);
+    const before = rounded(100 * least("acknowledged") / writes);
+    return { name, own, before, gets: least("getsServed"), puts: least("putsServed") };
+  });
+}
+
+function answer(
+  rows: readonly Row[],
+  { situations, writes }: { readonly situations: readonly string[]; readonly writes: number },
+): string {
+  const settings = settingsOf(rows, writes);
+  const worst = rankedBy(rows.map((row) => ({ ...row, percent: lostPercent(row) })), "percent").at(
+    -1,
+  );
+  if (worst === undefined) {
+    return "No write was acknowledged. So this run cannot tell what is lost.";
+  }
+  const lossless = settings.filter(({ own }) => own.every(({ lost }) => lost === 0));
+  const losing = `${settings.length - lossless.length} of ${
+    plural(settings.length, "setting")
+  } lost acknowledged writes${
+    worst.lost === 0
+      ? ""
+      : `, at worst ${worst.percent}% (“${nameOf(worst)}” in the situation ${worst.situation})`
+  }.`;
+  // A write that was in one zone when it was acknowledged survived only by luck.
+  const [best] = lossless.filter(({ own, before, puts }) =>
+    own.length === situations.length && before > 0 && puts > 0 &&
+    own.every(({ inOneZone }) => inOneZone === 0)
+  ).toSorted((a, b) => Math.min(b.gets, b.puts) - Math.min(a.gets, a.puts));
+  if (best === undefined) {
+    return `${losing} No setting was seen, in every situation, to acknowledge writes, to have each in two zones by then, and to take new ones after the loss.`;
+  }
+  const [before, gets, puts] = [best.before, best.gets, best.puts].map((each) =>
+    percentRange(each)
+  );
+  return `${losing} “${best.name}” lost none, and had each write in two zones when it acknowledged it. ` +
+    `At worst, it acknowledged ${before} of the puts before the loss, and served ${gets} of the gets and ${puts} of the puts after it.`;
+}
+
+function losses(rows: readonly Row[], writes: number): SummaryPart {
   return {
     title: "What the loss costs",
-    text: safe.length === 0
-      ? "Every configuration lost acknowledged writes."
-      : `These lost no acknowledged write in this run: ${safe.map(([name]) => name).join("; ")}.`,
-    rows: groups.map(([name, own]) => ({
+    text: "A dash means that no write was acknowledged, or that the situation was not run.",
+    rows: settingsOf(rows, writes).map(({ name, own, before, gets, puts }) => ({
       "N/R/W, quorum, placement": name,
       ...Object.fromEntries(
         own.map((row) => [`writes lost in ${row.situation}, %`, lostPercent(row)]),
       ),
-      "gets served at worst, %": least(own, "getsServed"),
-      "puts served at worst, %": least(own, "putsServed"),
+      "puts acknowledged before the loss at worst, %": before,
+      "gets served at worst, %": gets,
+      "puts served at worst, %": puts,
     })),
   };
 }

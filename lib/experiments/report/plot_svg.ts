@@ -7,7 +7,7 @@
  */
 import * as Plot from "@observablehq/plot";
 import { parseHTML } from "linkedom";
-import type { PlotSpec, Row } from "../experiment.ts";
+import type { Cell, PlotSpec, Row } from "../experiment.ts";
 import { distinct, type Drawn, drawnRows, isDrawable } from "./plot_data.ts";
 
 /**
@@ -24,26 +24,31 @@ const COLOURS = [
   "#5f7d8c",
 ];
 const WIDTH = 720;
+/** For a phone, where the wide plot would be cut off or too small to read. */
+export const NARROW = 360;
 const HEIGHT = 380;
 const FACET_HEIGHT = 230;
 /** For four or more small plots. */
-const FACET_HEIGHT_MANY = 130;
-/**
- * The share left free, so that the lowest tick of a plot does not touch the highest of the next.
- */
-const FACET_GAP = 0.12;
+const FACET_HEIGHT_MANY = 150;
+/** Between two small plots, with the name of the lower one. */
+const FACET_GAP = 40;
 
 const MOMENT_LINES = 6;
 
 /** A second result in the same plot, drawn with dashes. */
-interface Overlay {
+export interface Overlay {
   readonly result: Drawn;
   /** Says which is which, in the plot's corner. */
   readonly note: string;
 }
 
 /** The plot of a result as a self-contained SVG; null when there is nothing to draw. */
-export function plotSvg(spec: PlotSpec, result: Drawn, overlay?: Overlay): string | null {
+export function plotSvg(
+  spec: PlotSpec,
+  result: Drawn,
+  overlay?: Overlay,
+  width = WIDTH,
+): string | null {
   const rows = drawnRows(spec, result);
   const others = overlay === undefined ? [] : drawnRows(spec, overlay.result);
   const all = [...rows, ...others];
@@ -55,21 +60,29 @@ export function plotSvg(spec: PlotSpec, result: Drawn, overlay?: Overlay): strin
     : [];
   const isCategorical = spec.xScale === "point" || spec.mark === "bar";
   const facets = spec.facet === undefined ? [] : distinct(all, spec.facet);
+  const isFaceted = facets.length > 1;
+  const height = heightFor(facets.length);
+  const marginLeft = width === WIDTH ? 64 : 48;
+  const categories = isCategorical ? distinct([...all, ...published], spec.x) : [];
+  const nameWidth = TICK_CHARACTER * Math.max(0, ...categories.map((name) => `${name}`.length));
+  const isTilted = nameWidth * categories.length > width - marginLeft - 24;
   const figure = Plot.plot({
     document: document as unknown as Document,
-    width: WIDTH,
-    height: heightFor(facets.length),
-    marginLeft: 64,
-    marginRight: facets.length > 1 ? 110 : 24,
-    marginBottom: 44,
+    width,
+    height,
+    marginLeft,
+    marginRight: spec.label === undefined ? 24 : 40,
+    marginTop: isFaceted || spec.label !== undefined ? 48 : 24,
+    marginBottom: 44 + (isTilted ? 0.6 * nameWidth : 0),
     x: {
       label: spec.xLabel,
       ...(isCategorical
         ? {
           type: spec.mark === "bar" ? "band" : "point",
-          domain: distinct([...all, ...published], spec.x),
+          domain: categories,
+          tickRotate: isTilted ? -35 : 0,
         }
-        : { ...numeric(spec.xScale === "log"), ticks: 7 }),
+        : { ...numeric(spec.xScale === "log"), ticks: Math.round(width / 100) }),
     },
     y: {
       label: spec.yLabel,
@@ -79,21 +92,29 @@ export function plotSvg(spec: PlotSpec, result: Drawn, overlay?: Overlay): strin
     },
     color: { range: COLOURS, ...domainOf(spec, all) },
     symbol: { ...domainOf(spec, all) },
-    ...(facets.length > 1
-      ? { fy: { domain: facets, label: null, padding: FACET_GAP, tickFormat: facetLabel(spec) } }
+    ...(isFaceted
+      ? {
+        fy: {
+          domain: facets,
+          axis: null,
+          paddingOuter: 0,
+          paddingInner: FACET_GAP * facets.length / (height - 50),
+        },
+      }
       : {}),
     marks: [
-      ...marksOf(spec, rows, facets.length > 1, false),
-      ...marksOf(spec, others, facets.length > 1, true),
-      ...publishedMarks(spec, published, facets.length > 1),
+      ...marksOf(spec, rows, isFaceted, false),
+      ...marksOf(spec, others, isFaceted, true),
+      ...publishedMarks(spec, published, isFaceted),
       ...momentMarks(spec, all),
+      ...labelMarks(spec, rows, isFaceted ? facets : []),
     ],
   } as Plot.PlotOptions);
   // Without a legend, Plot returns the svg element itself.
   const svg = figure.tagName.toLowerCase() === "svg" ? figure : figure.querySelector("svg");
   if (svg === null) return null;
   const note = overlay?.note ?? (published.length > 0 ? "dashed: published" : "");
-  return standalone(svg.outerHTML, spec, all, note);
+  return standalone(svg.outerHTML, spec, all, note, width);
 }
 
 function marksOf(
@@ -180,9 +201,26 @@ function numeric(isLog: boolean) {
   return isLog ? { type: "log", tickFormat: "~g", nice: true } : { type: "linear" };
 }
 
-/** A number, true or false alone means nothing, so the column's name precedes it. */
-function facetLabel({ facet = "" }: PlotSpec) {
-  return (value: unknown) => typeof value === "string" ? value : `${facet} ${value}`;
+/** The name of each small plot above it, and the words of `label` above the highest marks. */
+function labelMarks(
+  { x, y, label, facet }: PlotSpec,
+  rows: readonly Row[],
+  facets: readonly Cell[],
+): Plot.Markish[] {
+  const names = Plot.text(facets, {
+    fy: (value) => value,
+    // A number, true or false alone means nothing, so the column's name precedes it.
+    text: (value) => typeof value === "string" ? value : `${facet} ${value}`,
+    frameAnchor: "top-left",
+    dy: -20,
+    fontSize: 12,
+    fontWeight: 600,
+  });
+  const words = { x, y, z: x, text: label ?? null, lineAnchor: "bottom", dy: -10 } as const;
+  return [
+    facets.length === 0 ? null : names,
+    label === undefined ? null : Plot.text(rows, Plot.selectMaxY(words)),
+  ];
 }
 
 function symbolOf(color: string | undefined) {
@@ -218,6 +256,7 @@ function standalone(
   spec: PlotSpec,
   rows: readonly Row[],
   noteText: string,
+  width: number,
 ): string {
   const names = spec.color === undefined ? [] : distinct(rows, spec.color);
   const entries = names.map((name, i) => ({
@@ -227,38 +266,52 @@ function standalone(
   }));
   // Values such as "yes" or "4" mean nothing without the column's name.
   const label = spec.color === undefined || spec.color === "line" ? "" : `${spec.color}:`;
-  const lines = layOut(label, entries.map(({ name }) => name.length));
+  const lines = layOut(label, entries.map(({ name }) => name.length), width);
   const legendHeight = names.length === 0
     ? 0
     : 20 * (Math.max(...lines.map(({ line }) => line)) + 1) + 6;
   const height = Number(/height="(\d+)"/.exec(svg)?.[1] ?? HEIGHT);
-  const top = 30 + legendHeight;
+  const titles = linesOf(spec.title, (width - 16) / TITLE_CHARACTER);
+  // In a narrow plot, the note has a line of its own below the title.
+  const noteY = width === WIDTH || noteText === "" ? 18 : 18 * (titles.length + 1);
+  const below = Math.max(noteY, 18 * titles.length) - 18;
+  const top = 30 + below + legendHeight;
   const legend = entries.map(({ name, colour, symbol }, i) => {
     const { line, left } = lines[i] as Placed;
-    const y = 44 + 20 * line;
+    const y = 44 + below + 20 * line;
     return `<g transform="translate(${left + 6},${y - 4})">${symbolPath(symbol, colour)}</g>` +
       `<text x="${left + 18}" y="${y}">${escaped(name)}</text>`;
   }).join("");
   const legendLabel = label === ""
     ? ""
-    : `<text x="8" y="44" fill-opacity="0.75">${escaped(label)}</text>`;
+    : `<text x="8" y="${44 + below}" fill-opacity="0.75">${escaped(label)}</text>`;
   const inner = svg.replace(/<style>[\s\S]*?<\/style>/g, "")
     // Groups may not have labels; the drawing as a whole has one.
     .replace(/ aria-[a-z]+="[^"]*"/g, "")
     .replace(/^<svg/, `<svg y="${top}"`);
   const note = noteText === ""
     ? ""
-    : `<text x="${WIDTH - 8}" y="18" text-anchor="end" font-size="12">${escaped(noteText)}</text>`;
-  return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${height + top}" ` +
-    `width="${WIDTH}" height="${height + top}" role="img" aria-label="${escaped(spec.title)}" ` +
+    : `<text x="${width - 8}" y="${noteY}" text-anchor="end" font-size="12">${
+      escaped(noteText)
+    }</text>`;
+  return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height + top}" ` +
+    `width="${width}" height="${height + top}" role="img" aria-label="${escaped(spec.title)}" ` +
     `font-family="system-ui, sans-serif" font-size="12" fill="currentColor" color="#667">` +
     `<title>${escaped(spec.title)}</title>` +
-    `<text x="8" y="19" font-size="15" font-weight="600">${escaped(spec.title)}</text>${note}` +
-    `${legendLabel}${legend}${inner}</svg>\n`;
+    titles.map((line, i) =>
+      `<text x="8" y="${19 + 18 * i}" font-size="15" font-weight="600">${escaped(line)}</text>`
+    ).join("") +
+    `${note}${legendLabel}${legend}${inner}</svg>\n`;
 }
 
-/** The width of a character in the legend, rounded up. */
+/** The width of a character in the legend, in the title and on an axis, rounded up. */
 const CHARACTER = 7.4;
+const TITLE_CHARACTER = 9;
+const TICK_CHARACTER = 6;
+
+function linesOf(text: string, length: number): string[] {
+  return text.match(new RegExp(`\\S.{0,${Math.floor(length) - 1}}(?= |$)|\\S+`, "g")) ?? [];
+}
 
 interface Placed {
   readonly line: number;
@@ -266,12 +319,12 @@ interface Placed {
 }
 
 /** Places the entries from left to right after the label, on as many lines as needed. */
-function layOut(label: string, lengths: readonly number[]): Placed[] {
+function layOut(label: string, lengths: readonly number[], room: number): Placed[] {
   let line = 0;
   let left = 8 + (label === "" ? 0 : 8 + CHARACTER * label.length);
   return lengths.map((length) => {
     const width = 34 + CHARACTER * length;
-    if (left + width > WIDTH && left > 8) {
+    if (left + width > room && left > 8) {
       line++;
       left = 8;
     }

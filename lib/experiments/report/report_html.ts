@@ -7,7 +7,7 @@ import type { Cell, Experiment, Row } from "../experiment.ts";
 import { formatValue } from "../parameters.ts";
 import { columnHead } from "./column_heads.ts";
 import { columnsOf } from "./csv.ts";
-import { escaped, plotSvg } from "./plot_svg.ts";
+import { escaped, NARROW, plotSvg } from "./plot_svg.ts";
 import { publishedRows } from "./published.ts";
 import { answerOf, type Result, summaryOfResult } from "./result.ts";
 import { CHECK_HEADS, checkRows, verdictOf } from "./verdict.ts";
@@ -21,6 +21,7 @@ const STYLE =
 *{box-sizing:border-box}body{margin:0 auto;padding:2rem 1.2rem 4rem;max-width:68rem;font:16px/1.55 system-ui,sans-serif;color:var(--fg);background:var(--bg)}
 h1{margin:0;font-size:1.7rem}h2{margin:2.2rem 0 .6rem;font-size:1.2rem}.question{color:var(--dim);margin:.3rem 0 1rem}.answer{font-size:1.15rem}p,figure{max-width:58rem}p,td.value{overflow-wrap:anywhere}td.value{min-width:9rem}.dim{color:var(--dim)}
 figure{margin:1rem 0;overflow-x:auto}figure svg{width:100%;min-width:38rem;height:auto;color:var(--fg)}.scroll{overflow-x:auto}
+.narrow{display:none;max-width:28rem}.narrow svg{min-width:0}@media(max-width:42rem){.wide{display:none}.narrow{display:block}}
 table{border-collapse:collapse;font-size:.88rem;font-variant-numeric:tabular-nums}th,td{padding:.28rem .7rem;border-bottom:1px solid var(--line);text-align:left;vertical-align:top}
 td.n,th.n{text-align:right}thead th{border-bottom:2px solid var(--line);vertical-align:bottom}tbody td:first-child{white-space:nowrap}code,pre{font-family:ui-monospace,monospace;font-size:.86rem}
 pre{padding:.8rem 1rem;background:var(--soft);border:1px solid var(--line);border-radius:6px;overflow-x:auto}@media(max-width:40rem){.scroll table{min-width:34rem}}.ok,.good{color:var(--ok)}.bad{color:var(--bad)}td.ok,td.good,td.open,td.bad{white-space:nowrap}.notice{padding:.6rem 1rem;border:1px solid var(--line);border-left:4px solid var(--bad);background:var(--soft)}`;
@@ -85,7 +86,9 @@ function notice({ environment: { points, shard } }: Result): string {
 function plots(experiment: Experiment, result: Result): string[] {
   return experiment.plots.flatMap((spec) => {
     const svg = plotSvg(spec, result);
-    return svg === null ? [] : [`<figure tabindex="0">${svg}</figure>`];
+    if (svg === null) return [];
+    const narrow = plotSvg(spec, result, undefined, NARROW);
+    return [`<figure><div class="wide">${svg}</div><div class="narrow">${narrow}</div></figure>`];
   });
 }
 

@@ -1,0 +1,144 @@
+/** The leading experiments: their checks find a broken store, and their answers follow the run. */
+import assert from "node:assert/strict";
+import { mutantNamed } from "../../simulation/mutants/mutants.ts";
+import { type FaultHook, stateless } from "../../simulation/world/fault_hook.ts";
+import { Processes } from "../../simulation/world/processes.ts";
+import type { Engine } from "../experiment.ts";
+import { reportHtml } from "../report/report_html.ts";
+import { answerOf, type PointResult, readResult, resultOf } from "../report/result.ts";
+import { verdictOf } from "../report/verdict.ts";
+import { runPoint } from "../runner.ts";
+import { LEADING, prepare } from "./catalogue.ts";
+
+type Given = Record<string, string>;
+
+/** Runs the first `count` points, and returns the result and the sentences of its report. */
+async function run(name: string, given: Given, count = Infinity, engine?: Engine) {
+  const prepared = prepare(name, engine, given);
+  const points: PointResult[] = [];
+  for (let index = 0; index < Math.min(count, prepared.pointCount); index++) {
+    points.push(await runPoint(prepared, index, "1", new AbortController().signal));
+  }
+  const result = resultOf(prepared, points, {
+    seed: "1",
+    startedAt: "2024-01-01T00:00:00.000Z",
+    environment: { version: "0", runtime: "", os: "", cores: 1, command: "", shard: null },
+  });
+  const { experiment } = prepared;
+  return { experiment, result, answer: answerOf(experiment, result) };
+}
+
+/** Puts the bug into every node that starts during the action, whichever engine has made it. */
+async function withBug<T>(hook: FaultHook, action: () => Promise<T>): Promise<T> {
+  const { start } = Processes.prototype;
+  Processes.prototype.start = function (this: Processes, machine) {
+    Object.assign(this, { hook, rules: hook.rules?.(this["world"].initialConfig) });
+    start.call(this, machine);
+  };
+  try {
+    return await action();
+  } finally {
+    Processes.prototype.start = start;
+  }
+}
+
+function mutant(name: string): FaultHook {
+  return mutantNamed(name)?.createHook() ?? assert.fail(`there is no mutant '${name}'`);
+}
+
+/** A put is acknowledged with its first copy, whatever W is. */
+const W_IGNORED = stateless({
+  event: (_world, _machine, event) =>
+    event.kind === "client" && event.request.method === "put"
+      ? { ...event, request: { ...event.request, w: 1 } }
+      : event,
+});
+
+const BROKEN: readonly (readonly [string, Given, FaultHook, RegExp])[] = [
+  ["table-1", { warmUp: "0" }, mutant("quorum-ignored"), /4\/3\/1 get: relative error/],
+  [
+    "session-anomalies",
+    { quorums: "3/2/2", failures: "none", operations: "1000" },
+    mutant("quorum-ignored"),
+    /R\+W>N: % of own writes missed/,
+  ],
+  [
+    "availability",
+    { quorums: "3/2/2", failed: "5", rounds: "1", operations: "200" },
+    mutant("fallbacks-unused"),
+    /puts served while W nodes are left/,
+  ],
+  [
+    "zone-loss",
+    { quorums: "3/2/2", situations: "cut-off", writes: "40" },
+    W_IGNORED,
+    /strict quorums lose no write/,
+  ],
+  ["shopping-cart", { carts: "4" }, mutant("newest-only"), /union: added items lost/],
+];
+
+for (const [name, given, bug, check] of BROKEN) {
+  Deno.test(`${name}: a broken store turns a check red`, async () => {
+    const failed = async () =>
+      (await run(name, given)).result.checks.filter(({ passed }) => !passed)
+        .map(({ name }) => name).join("\n");
+    assert.equal(await failed(), "");
+    assert.match(await withBug(bug, failed), check);
+  });
+}
+
+Deno.test("every leading experiment has an answer, and a test with a broken store", () => {
+  // That of elasticity is in elasticity_test.ts.
+  assert.deepEqual(
+    LEADING.filter(({ answer }) => answer !== undefined).map(({ name }) => name),
+    [...BROKEN.map(([name]) => name), "elasticity"],
+  );
+});
+
+Deno.test("table-1: the report opens with the answer and a plot, for the run's own N", async () => {
+  const { experiment, result, answer } = await run("table-1", {
+    quorums: "3/2/2",
+    operations: "100",
+  });
+  const [get, put] = result.rows.map(({ mean }) => Number(Number(mean).toPrecision(3)));
+  assert.match(answer, new RegExp(`get takes ${get} ms at 3/2/2.*put takes ${put} ms at 3/2/2`));
+  const [opening = ""] = reportHtml(experiment, result).split("<table");
+  assert.ok(opening.includes(answer) && opening.indexOf(answer) < opening.indexOf("<figure"));
+  assert.equal(opening.split("<figure").length, 2);
+  assert.doesNotMatch(opening, /four|N=4|R=1|W=3/);
+  assert.match(verdictOf(result).text, /^○ 3 checks passed, 4 not checked$/);
+});
+
+Deno.test("zone-loss: a setting that acknowledged no write is neither praised nor checked", async () => {
+  const given = { quorums: "3/1/3", situations: "cut-off", nodesPerZone: "1", writes: "20" };
+  const { result, answer } = await run("zone-loss", given);
+  assert.deepEqual(result.rows.map(({ acknowledged }) => acknowledged), [0, 0, 0, 0]);
+  assert.match(answer, /^No write was acknowledged/);
+  assert.equal(verdictOf(result).text, "○ nothing was checked");
+  const some = await run("zone-loss", { ...given, nodesPerZone: "3", writes: "200" });
+  assert.equal(some.result.rows[0]?.acknowledged, 0);
+  assert.match(some.answer, /No setting was seen/);
+});
+
+Deno.test("zone-loss: a stopped run praises no setting before it has met every situation", async () => {
+  const { result, answer } = await run("zone-loss", { quorums: "3/2/2", writes: "20" }, 2);
+  assert.match(answer, /^From 2 of 12 points: 0 of 2 settings lost .* No setting was seen/);
+  assert.equal(verdictOf(result).kind, "open");
+});
+
+Deno.test("a check that an engine cannot make is listed, beside the checks and with its reason", async () => {
+  const { experiment, result } = await run("availability", {}, Infinity, "model");
+  assert.deepEqual(readResult(JSON.parse(JSON.stringify(result))).checks, []);
+  assert.equal(result.notChecked?.length, 2);
+  assert.match(
+    reportHtml(experiment, result),
+    /nothing was checked.*○ not checked.*needs an engine/s,
+  );
+});
+
+Deno.test("load-imbalance: the answer says when the ring does not use the tokens", async () => {
+  const given = { patterns: "uniform", nodes: "4", peakRequests: "100", tokens: "40" };
+  assert.match((await run("load-imbalance", given)).answer, /tokens=40 had no effect/);
+  const used = await run("load-imbalance", { ...given, partitioning: "random-tokens" });
+  assert.doesNotMatch(used.answer, /no effect/);
+});
