@@ -21,6 +21,10 @@ Deno.test("an experiment is run from the form, stopped, resumed, compared, and f
     await inBrowser(args, async ({ open }) => {
       const page = await open("/experiments");
       await hydrated(page);
+      assert.deepEqual([
+        await page.locator(".card:visible").count(),
+        await page.locator(".card").count(),
+      ], [6, 30]);
       await page.click("text=What share of gets and puts is served as nodes fail");
       await page.waitForURL("**/experiments/availability");
       await hydrated(page);
@@ -49,6 +53,7 @@ Deno.test("an experiment is run from the form, stopped, resumed, compared, and f
       await page.click("button:text-is('Stop')");
       await reaches(page, "stopped");
       assert.match(await page.innerText(".notice-line"), /Drawn from \d+ of 42 points/);
+      assert.match(await page.innerText(".report-answer"), /^From \d+ of 42 points: With sloppy/);
       await page.click("button:text-is('Resume')");
       await reaches(page, "running");
       await page.click("button:text-is('Stop')");

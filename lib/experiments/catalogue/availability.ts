@@ -163,9 +163,11 @@ export const AVAILABILITY = defineExperiment({
       const most = [...Map.groupBy(own, ({ quorums }) => quorums)].map(([quorums, line]) => {
         const end = line.findIndex(({ served }) => served !== 1);
         const last = end < 0 ? line.at(-1) : line[end - 1];
-        return `${last?.failed ?? "no number tried"} at ${quorums}`;
+        return `${last?.failed ?? `fewer than ${line[0]?.failed}`} at ${quorums}`;
       });
-      return `${listed(most)} with ${kind} quorums`;
+      return `With ${kind} quorums, every put was served with up to this many of ${nodes} nodes down: ${
+        listed(most)
+      }.`;
     });
     const failed = byFailed.at(-1)?.failed;
     const gets = rows.filter((row) =>
@@ -174,9 +176,7 @@ export const AVAILABILITY = defineExperiment({
     const shares = [...Map.groupBy(gets, ({ quorum }) => quorum)].map(([kind, own]) =>
       `${percentRange(...own.map((row) => 100 * numberIn(row, "served")))} with ${kind} quorums`
     );
-    return `Of ${nodes} nodes, the most that were down while every put was served are ${
-      limits.join("; ")
-    }. ` +
+    return `${limits.join(" ")} ` +
       `With ${failed} down, the share of gets served is ${listed(shares)}.`;
   },
   claims: {

@@ -147,7 +147,8 @@ export const EARLY_REAPING = defineExperiment({
   claims: {
     "agreement of all members": null,
     "keys deleted in each run": null,
-    "by the clock, back … before the grace time ends": "a downFor that ends 20 s before graceMs",
+    [`by the clock, back ${CATCH_UP_MS / 1_000} s or more before the grace time ends`]:
+      "a downFor that is so short",
     "by the clock, down for longer than the grace time": "a downFor above 1",
   },
   checks({ rows, values }) {

@@ -130,7 +130,9 @@ export const ELASTICITY = defineExperiment({
     "copies of cold keys missing": null,
     "the autoscalers keep their bounds": null,
     "changes of size under a flat load": null,
-    "hot key": null,
+    "steps down that are undone": null,
+    "under a hot key, above those of": null,
+    "each autoscaler names the hot key": null,
     ", predictive": null,
   },
   checks({ rows, values }) {
@@ -144,9 +146,12 @@ export const ELASTICITY = defineExperiment({
     const names = [...new Set(hot.map(({ hotKey }) => hotKey ?? "none"))].join(", ");
     const unlike = harderSettings(values);
     const explained = (check: Check) =>
-      check.passed || shortDay(values) === ""
-        ? check
-        : { ...check, accepted: `${check.accepted}. ${shortDay(values)}` };
+      check.passed || shortDay(values) === "" ? check : {
+        ...check,
+        accepted: `${check.accepted}; chance can fail it in a day of only ${
+          values.dayMs / 1_000
+        } s`,
+      };
     return [
       checkAtMost("acknowledged writes lost", sum(column(rows, "lost")), 0),
       checkAtMost("copies of cold keys missing", sum(column(rows, "missingCopies")), 0),
@@ -253,18 +258,17 @@ function gains(rows: readonly Row[]): Check[] {
 
 function answer(rows: readonly Row[], values: Values<typeof PARAMETERS>): string {
   const keys = PARTITIONS * (values.keysPerPartition + values.coldKeysPerPartition);
-  const each = (name: string, say: (figure: number, policy: PolicyName) => string) =>
-    listed(
-      POLICIES.toReversed().flatMap((policy) => {
-        const own = figures(rows, policy, name, { keys, dayMs: values.dayMs });
-        return own.length === 0 ? [] : [say(rounded(mean(own), 3), policy)];
-      }),
-    );
-  const costs = each("nodeHours", (hours, policy) => `${hours} with ${NAMES[policy]}`);
-  if (costs === "") return "No run with the given keys and day is done.";
-  return `In node-hours, a day costs ${costs}. In that order, ${
-    each("slow", (slow) => `${slow}%`)
-  } of the requests take over ${SLOW_MS} ms or fail. ${shortDay(values)}`.trim();
+  const costs = POLICIES.toReversed().flatMap((policy) => {
+    const of = (name: string) =>
+      rounded(mean(figures(rows, policy, name, { keys, dayMs: values.dayMs })), 3);
+    return Number.isNaN(of("slow"))
+      ? []
+      : [`${of("nodeHours")} node-hours with ${NAMES[policy]} (${of("slow")}% slow)`];
+  });
+  if (costs.length === 0) return "No run with the given keys and day is done.";
+  return `A day costs ${listed(costs)}. Slow requests take over ${SLOW_MS} ms or fail. ${
+    shortDay(values)
+  }`.trim();
 }
 
 function summary(rows: readonly Row[]): SummaryPart[] {

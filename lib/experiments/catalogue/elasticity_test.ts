@@ -113,5 +113,5 @@ Deno.test("elasticity: the gains are checked unless a parameter makes scaling ha
   );
   const short = prepare("elasticity", undefined, SMALL).checks(rows, {});
   const hotKey = short.find(({ name }) => name === "each autoscaler names the hot key");
-  assert.match(hotKey?.accepted ?? "", /In a day of only 60 s/);
+  assert.match(hotKey?.accepted ?? "", /in a day of only 60 s/);
 });

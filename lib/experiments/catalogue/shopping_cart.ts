@@ -109,17 +109,18 @@ export const SHOPPING_CART = defineExperiment({
   },
   answer(rows, { carts }) {
     const split = rows.filter(({ network }) => network === "partitioned");
-    const costs = split.map(({ merge, itemsAdded, itemsLost, itemsRemoved, itemsBack }) =>
-      `“${merge}” loses ${itemsLost} of ${itemsAdded} added items and brings back ${itemsBack} of ${itemsRemoved} removed ones`
-    );
     const right = split.filter(({ wrongCarts }) => wrongCarts === 0).map(({ merge }) =>
       `“${merge}”`
     );
-    return `After a partition, ${
-      right.length === 0
-        ? "no way to merge leaves every cart right"
-        : `every cart is right with ${listed(right)}`
-    }. In ${plural(carts, "cart")}, ${costs.join("; ")}.`;
+    const costs = split.filter(({ wrongCarts }) => wrongCarts !== 0).map((row) =>
+      `“${row.merge}” loses ${row.itemsLost} of ${row.itemsAdded} added items, ` +
+      `and brings back ${row.itemsBack} of ${row.itemsRemoved} removed ones`
+    );
+    const winners = right.length === 0 ? "no way to merge" : listed(right);
+    const losers = costs.length === 0 ? "no item is lost or comes back" : costs.join("; ");
+    return `After a partition, every cart is right with ${winners}. In ${
+      plural(carts, "cart")
+    }, ${losers}.`;
   },
   claims: {
     "added items lost": null,

@@ -109,7 +109,7 @@ export const TABLE_1 = defineExperiment({
       const own = rows.filter((row) => row.operation === operation);
       const [quick, ...others] = rankedBy(own, "mean");
       if (quick === undefined) return `No ${operation} succeeded.`;
-      const slow = others.at(-1);
+      const slow = others.findLast(({ mean }) => mean !== quick.mean);
       const time = slow === undefined ? at(quick) : `from ${at(quick)} to ${at(slow)}`;
       const failed = own.reduce((sum, row) => sum + numberIn(row, "failed"), 0);
       return `On average, a ${operation} takes ${time}${operation === "get" ? " (N/R/W)" : ""}${
@@ -182,7 +182,7 @@ export const TABLE_1 = defineExperiment({
     "gets are faster when they wait for one replica": BOTH,
     "puts are faster when they wait for one replica": BOTH,
     "error of the differences between the configurations' means": AS_ORIGINAL,
-    "error of the two means that the fitted … ms predict": AS_ORIGINAL,
+    [`error of the two means that the fitted ${FITTED_PROCESSING_MS} ms predict`]: AS_ORIGINAL,
     "relative error of the mean against WARS":
       "an engine other than model, and operations that wait for a delayed message",
   },

@@ -223,7 +223,7 @@ function losses(rows: readonly Row[], writes: number): SummaryPart {
         own.map((row) => [`writes lost in ${row.situation}, %`, lostPercent(row)]),
       ),
       "puts acknowledged before the loss at worst, %": before,
-      "gets served at worst, %": gets,
+      "gets served at worst, %": own.some(({ getsServed }) => getsServed !== null) ? gets : null,
       "puts served at worst, %": puts,
     })),
   };

@@ -29,9 +29,9 @@ export const NARROW = 360;
 const HEIGHT = 380;
 const FACET_HEIGHT = 230;
 /** For four or more small plots. */
-const FACET_HEIGHT_MANY = 150;
+const FACET_HEIGHT_MANY = 160;
 /** Between two small plots, with the name of the lower one. */
-const FACET_GAP = 40;
+const FACET_GAP = 50;
 
 const MOMENT_LINES = 6;
 
@@ -71,11 +71,12 @@ export function plotSvg(
     width,
     height,
     marginLeft,
-    marginRight: spec.label === undefined ? 24 : 40,
+    marginRight: 24,
     marginTop: isFaceted || spec.label !== undefined ? 48 : 24,
     marginBottom: 44 + (isTilted ? 0.6 * nameWidth : 0),
     x: {
       label: spec.xLabel,
+      insetLeft: spec.label === undefined ? 0 : 76,
       ...(isCategorical
         ? {
           type: spec.mark === "bar" ? "band" : "point",
@@ -216,7 +217,16 @@ function labelMarks(
     fontSize: 12,
     fontWeight: 600,
   });
-  const words = { x, y, z: x, text: label ?? null, lineAnchor: "bottom", dy: -10 } as const;
+  const words = {
+    x,
+    y,
+    z: x,
+    text: label ?? null,
+    lineAnchor: "bottom",
+    textAnchor: "end",
+    dx: -4,
+    dy: -6,
+  } as const;
   return [
     facets.length === 0 ? null : names,
     label === undefined ? null : Plot.text(rows, Plot.selectMaxY(words)),
