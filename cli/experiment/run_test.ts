@@ -34,7 +34,7 @@ Deno.test("run --all: each experiment has its own directory, and an index page l
       assert.match(page, new RegExp(`<a href="${name}/report.html">`));
       assert.ok((await Deno.stat(join(dir, name, "report.html"))).isFile);
     }
-    assert.match(page, /✓ 2 passed/);
+    assert.match(page, /✓ 2 checks passed.*○ nothing was checked/s);
     // A second run has nothing left to do.
     const again = await runAllInto(dir, all, FLAGS, signal, () => {});
     const worked = (ended: Ended | undefined) => ended?.result.durationMs;
