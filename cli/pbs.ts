@@ -3,6 +3,7 @@
  * and quorums, by the WARS model of "Probabilistically Bounded Staleness" (VLDB 2012).
  */
 import { InvalidArgumentError, Option } from "commander";
+import { caveats, OWN_COORDINATOR, PATHS } from "../lib/experiments/wars/advice.ts";
 import { runWarsOnWorkers, TRIALS_MAX } from "../lib/experiments/wars/pool.ts";
 import {
   missedLimits,
@@ -55,7 +56,7 @@ interface Flags extends SampleOptions {
   readonly w: number;
   readonly trials: number;
   readonly seed: string;
-  readonly coordinator: WarsCoordinator;
+  readonly coordinator?: WarsCoordinator;
   readonly t?: number[];
   readonly consistent?: number;
   readonly afterMs?: number;
@@ -78,10 +79,13 @@ function readFlags(): Flags {
     .option("--latency <spec>", "any latencies: 'exp(1)', or 'W=…;A=…;R=…;S=…'")
     .option(
       "--samples <file>",
-      "measured latencies: a table with columns W,A,R,S or one for all, or the output of ping, wrk or HdrHistogram",
+      "measured latencies: a table with columns W,A,R,S or one for all, or the output of ping, wrk, k6, hey, curl, fio and others",
     )
     .option("--unit <unit>", "of the samples: ns, us, ms, s (default: the file's, else ms)", unit)
-    .option("--column <name>", "the column of the samples to read: its head, or its number from 1")
+    .option(
+      "--column <name>",
+      "the column of the samples to read: a head, a number from 1, or a metric",
+    )
     .addOption(
       new Option("--decimal <mark>", "the decimal mark in samples such as 1,250").choices(
         DECIMAL_MARKS,
@@ -97,9 +101,9 @@ function readFlags(): Flags {
     .addOption(
       new Option(
         "--coordinator <who>",
-        "proxy: no replica, as published; replica: a replica drawn for each request; " +
-          "same-replica: one replica for all requests",
-      ).choices(WARS_COORDINATORS).default("proxy"),
+        "replica: any replica, as in this store; same-replica: one replica for all requests; " +
+          "proxy: no replica, as published (default: advice for replica, after the figures for proxy)",
+      ).choices(WARS_COORDINATORS),
     )
     .addOption(
       new Option("--t <list>", "when to report P(consistent), ms after the write: 0,1,10")
@@ -217,10 +221,16 @@ async function run(model: WarsModel, flags: Flags): Promise<WarsTally> {
 const ms = (value: number) => `${value === 0 ? "0" : value.toPrecision(4)} ms`;
 const percent = (share: number) => `${(100 * share).toFixed(3)}%`;
 
-function describe(name: string, { coordinator, seed }: Flags, report: WarsReport): string {
+function describe(
+  name: string,
+  coordinator: WarsCoordinator,
+  seed: string,
+  report: WarsReport,
+): string {
   const { n, r, w, trials } = report;
   const sees = report.pConsistent.map(({ t, p }) => [`${t} ms`, percent(p)]);
   const lines = [
+    `== Figures for ${PATHS[coordinator]}`,
     `${name}: N=${n} R=${r} W=${w}, coordinator ${coordinator}, ${trials} trials, seed ${seed}`,
     "",
     ...tableLines([
@@ -242,7 +252,6 @@ function describe(name: string, { coordinator, seed }: Flags, report: WarsReport
 }
 
 function describeRanking(
-  { r, w }: Quorum,
   target: Target,
   ranking: readonly QuorumFigures[],
 ): string {
@@ -256,8 +265,6 @@ function describeRanking(
   return [
     `Target: ${percent(target.consistent)} consistent after ${target.afterMs} ms${limits} (p99.9)`,
     ...tableLines([["meets", "R", "W", "read", "write", "consistent"], ...rows]),
-    "",
-    describeSuggestion({ r, w }, target, ranking),
   ].join("\n");
 }
 
@@ -288,22 +295,46 @@ if (summary !== undefined) {
   // With --json, stdout holds the result alone, which is the same for the same measurements.
   writeAll(flags.json === true ? Deno.stderr : Deno.stdout, `${describeSamples(summary)}\n\n`);
 }
-const { n, r, w, coordinator, seed } = flags;
-const tally = await run({
-  n,
-  legs,
-  coordinator,
-  pairs: target === null ? [{ r, w }] : allQuorums(n),
-}, flags);
-if (tally.trials === 0) fail("stopped before the first trials were done", 130);
-const report = warsReport(tally, { r, w }, seed, flags.t);
-const ranking = target === null ? null : rankQuorums(tally, target);
+const { n, r, w, seed } = flags;
+
+async function predict(coordinator: WarsCoordinator) {
+  const pairs = target === null ? [{ r, w }] : allQuorums(n);
+  const tally = await run({ n, legs, coordinator, pairs }, flags);
+  if (tally.trials === 0) fail("stopped before the first trials were done", 130);
+  const report = warsReport(tally, { r, w }, seed, flags.t);
+  return { coordinator, report, quorums: target === null ? null : rankQuorums(tally, target) };
+}
+
+// Unless the user names a coordinator, the figures of the paper stand beside those of this store.
+const first = await predict(flags.coordinator ?? "proxy");
+const advised = flags.coordinator === undefined && first.report.trials === flags.trials
+  ? await predict(OWN_COORDINATOR)
+  : first;
+const { coordinator, report, quorums } = advised;
+const meets = quorums?.find((each) => each.r === r && each.w === w)?.meets;
+const next = quorums === null || target === null || meets
+  ? { w }
+  : suggestedQuorum(quorums, target);
+const notes = caveats(coordinator, legs, n, Math.min(w, next.w));
 if (flags.json === true) {
-  const chosen = ranking === null ? {} : { target, quorums: ranking };
-  // A numeric seed is printed as a number.
-  const shownSeed = /^\d{1,15}$/.test(seed) ? Number(seed) : seed;
-  print(JSON.stringify({ profile: name, coordinator, seed: shownSeed, ...report, ...chosen }));
+  print(JSON.stringify({
+    profile: name,
+    coordinator: first.coordinator,
+    // A numeric seed is printed as a number.
+    seed: /^\d{1,15}$/.test(seed) ? Number(seed) : seed,
+    ...first.report,
+    ...quorums === null ? {} : { target, quorums },
+    ...quorums === null || first === advised ? {} : { proxyQuorums: first.quorums },
+    advice: { coordinator, ...report, notes },
+  }));
 } else {
-  print(describe(name, flags, report));
-  if (ranking !== null && target !== null) print(`\n${describeRanking({ r, w }, target, ranking)}`);
+  if (first !== advised) print(`${describe(name, first.coordinator, seed, first.report)}\n`);
+  print(describe(name, coordinator, seed, report));
+  if (quorums !== null && target !== null) {
+    print(`\n== Advice for ${PATHS[coordinator]}\n${describeRanking(target, quorums)}`);
+  }
+  if (notes.length > 0) print(`\n${notes.join("\n")}`);
+  if (quorums !== null && target !== null) {
+    print(`\n${describeSuggestion({ r, w }, target, quorums)}`);
+  }
 }

@@ -108,3 +108,29 @@ Deno.test("pbs: invalid input exits with 2 and says what is allowed", async () =
     await Deno.remove(empty);
   }
 });
+
+Deno.test("pbs: the advice is for this store, unless another coordinator is asked for", async () => {
+  const args = [
+    "--latency",
+    "all=uniform(900,1100)",
+    "--consistent",
+    "0.999",
+    "--trials",
+    "20000",
+    "--workers",
+    "1",
+  ];
+  const own = await pbs(...args);
+  assert.match(own.out, /== Advice for this store.*W=2 survives one lost disk.*\nR=1 W=1 misses/s);
+  const proxy = await pbs(...args, "--coordinator", "proxy");
+  assert.match(proxy.out, /== Advice for a coordinator that stores no replica.*\nR=1 W=1 meets/s);
+  const { pConsistent, advice, quorums, proxyQuorums } = JSON.parse(
+    (await pbs(...args, "--json")).out,
+  );
+  assert.equal(pConsistent[0].p, 1);
+  // Only a read at the replica that took the write sees it.
+  assert.ok(Math.abs(advice.pConsistent[0].p - 1 / 3) < 0.02);
+  const meets = (list: { r: number; w: number; meets: boolean }[]) =>
+    list.find(({ r, w }) => r + w === 2)?.meets;
+  assert.deepEqual([meets(quorums), meets(proxyQuorums)], [false, true]);
+});

@@ -7,6 +7,8 @@ import { type Curve, CurveDrawing } from "../components/plots/curve_drawing.tsx"
 import { DeclaredFields } from "../components/declared_field.tsx";
 import { PlotFrame } from "../components/plots/plot_frame.tsx";
 import { ProgressState } from "../components/states.tsx";
+import { caveats, PATHS } from "../lib/experiments/wars/advice.ts";
+import { forAllMessages } from "../lib/random/latency.ts";
 import { formatCount, formatMs } from "../lib/text/format.ts";
 import { MeasuredLatencies } from "./pbs/measured_latencies.tsx";
 import type { FieldValues } from "../contract/forms/fields.ts";
@@ -126,6 +128,14 @@ function Answer({ session, answer, question }: AnswerProps) {
       <section aria-labelledby="choices">
         <h2 id="choices">R and W for N = {question.n}</h2>
         <p class="verdict" role="status">{verdictOf(answer, target)}</p>
+        <p>
+          These figures are for {PATHS[question.coordinator]}. {caveats(
+            question.coordinator,
+            question.legs,
+            question.n,
+            Math.min(answer.suggested.w, detail.w),
+          ).join(" ")}
+        </p>
         <QuorumGrid
           answer={answer}
           target={target}
@@ -163,7 +173,7 @@ function StartForm(
     readonly detail: QuorumDetail;
   },
 ) {
-  const fields = { nodes: nodesFor(n), n, r, w, latency };
+  const fields = { nodes: nodesFor(n), n, r, w, latency: forAllMessages(latency) };
   return (
     <form method="post" action="/clusters">
       {Object.entries(fields).map(([name, value]) => (

@@ -89,8 +89,8 @@ export function MeasuredLatencies({ error, summary, onSpec }: MeasuredLatenciesP
         {told.value !== null && <p class="samples-read" role="status">{told.value}</p>}
         <small id="samples-why">
           One column for all messages, or four: W (write request), A (its acknowledgement), R (read
-          request), S (its response). The output of ping, wrk and HdrHistogram works too. Paste
-          them, drop a file here, or choose one.
+          request), S (its response). The output of ping, wrk, k6, hey, curl and fio works too, up
+          to 128 MiB. Paste them, drop a file here, or choose one.
         </small>
         <div class="measured-acts">
           {choice("unit", "Unit", UNITS)}

@@ -3,6 +3,7 @@
  * page's address holds them, so that a link shows the same answer. The server answers with the
  * first trials, the browser refines them.
  */
+import { OWN_COORDINATOR } from "../../lib/experiments/wars/advice.ts";
 import {
   missedLimits,
   type QuorumFigures,
@@ -94,7 +95,7 @@ export const MODEL_FIELDS: readonly FieldDeclaration[] = [
     label: "Coordinator",
     why: "replica: one of the key’s replicas, as in this store. proxy: another node, as published",
     input: { kind: "choice", options: WARS_COORDINATORS },
-    default: "replica",
+    default: OWN_COORDINATOR,
   },
 ];
 
