@@ -2,7 +2,7 @@
  * `deno task pbs`: the latency of reads and writes and the staleness of reads, for any latencies
  * and quorums, by the WARS model of "Probabilistically Bounded Staleness" (VLDB 2012).
  */
-import { InvalidArgumentError, Option } from "commander";
+import { Option } from "commander";
 import { caveats, OWN_COORDINATOR, PATHS } from "../lib/experiments/wars/advice.ts";
 import { runWarsOnWorkers, TRIALS_MAX } from "../lib/experiments/wars/pool.ts";
 import {
@@ -13,13 +13,8 @@ import {
   type Target,
 } from "../lib/experiments/wars/quorum_choice.ts";
 import { type WarsReport, warsReport } from "../lib/experiments/wars/report.ts";
-import { DECIMAL_MARKS, type SampleOptions } from "../lib/experiments/wars/samples/measurements.ts";
-import {
-  describeSamples,
-  readSamples,
-  SamplesError,
-  type SamplesSummary,
-} from "../lib/experiments/wars/samples/samples.ts";
+import type { SampleOptions } from "../lib/experiments/wars/samples/measurements.ts";
+import { describeSamples, type SamplesSummary } from "../lib/experiments/wars/samples/samples.ts";
 import {
   allQuorums,
   type Quorum,
@@ -29,11 +24,9 @@ import {
   type WarsModel,
   type WarsTally,
 } from "../lib/experiments/wars/wars.ts";
-import { TIME_UNITS, type TimeUnit, timeUnitNamed } from "../lib/random/duration.ts";
 import { type Legs, parseLegs, PROFILES, SpecError } from "../lib/random/latency.ts";
 import { tableLines } from "../lib/text/table.ts";
 import { childUrl } from "../nodes/system/installation.ts";
-import { readUserFile } from "../nodes/system/user_file.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import {
   decimal,
@@ -46,6 +39,7 @@ import {
   writeAll,
 } from "./options.ts";
 import { showProgress } from "./progress.ts";
+import { addSampleFlags, readSamplesFile, refuseSampleFlags } from "./samples_file.ts";
 
 interface Flags extends SampleOptions {
   readonly profile?: string;
@@ -80,17 +74,8 @@ function readFlags(): Flags {
     .option(
       "--samples <file>",
       "measured latencies: a table with columns W,A,R,S or one for all, or the output of ping, wrk, k6, hey, curl, fio and others",
-    )
-    .option("--unit <unit>", "of the samples: ns, us, ms, s (default: the file's, else ms)", unit)
-    .option(
-      "--column <name>",
-      "the column of the samples to read: a head, a number from 1, or a metric",
-    )
-    .addOption(
-      new Option("--decimal <mark>", "the decimal mark in samples such as 1,250").choices(
-        DECIMAL_MARKS,
-      ),
-    )
+    );
+  addSampleFlags(command)
     .addOption(count("--n <count>", "replicas, N", WARS_N_MAX).default(3))
     .addOption(count("--r <count>", "replies a read waits for, R", WARS_N_MAX).default(1))
     .addOption(count("--w <count>", "acknowledgements a write waits for, W", WARS_N_MAX).default(1))
@@ -128,18 +113,6 @@ function count(flags: string, description: string, most: number): Option {
   return new Option(flags, description).argParser(integer(1, most));
 }
 
-function unit(text: string): TimeUnit {
-  const found = timeUnitNamed(text);
-  if (found !== null) return found;
-  throw new InvalidArgumentError(`It must be one of ${TIME_UNITS.join(", ")}; us stands for µs.`);
-}
-
-const WAYS_OUT = {
-  unit: "Give the unit with --unit",
-  column: "Choose one with --column",
-  decimal: "Give --decimal comma or --decimal point",
-};
-
 /** The legs from the flags, with their name. Exits with 2 for invalid flags. */
 function readLegs(
   flags: Flags,
@@ -153,29 +126,15 @@ function readLegs(
       EXIT_REFUSED,
     );
   }
-  for (const option of ["unit", "column", "decimal"] as const) {
-    if (samples === undefined && flags[option] !== undefined) {
-      fail(`--${option} describes a file of samples, so it needs --samples`, EXIT_REFUSED);
-    }
+  if (samples !== undefined) {
+    return { name: samples, ...readSamplesFile("--samples", samples, flags) };
   }
+  refuseSampleFlags(flags, "--samples");
+  const name = profile ?? latency ?? "";
   try {
-    if (samples !== undefined) {
-      return {
-        name: samples,
-        ...readSamples(readUserFile(samples, "table"), samples, flags),
-      };
-    }
-    const name = profile ?? latency ?? "";
     return { name, legs: parseLegs(name) };
   } catch (error) {
-    if (error instanceof SamplesError && error.option !== undefined) {
-      fail(`${error.message}. ${WAYS_OUT[error.option]}.`, EXIT_REFUSED);
-    }
-    const isInput = error instanceof SpecError || error instanceof SamplesError;
-    if (isInput) fail(error.message, EXIT_REFUSED);
-    if (samples !== undefined && error instanceof Error) {
-      fail(`Cannot read --samples '${samples}': ${error.message}`, EXIT_REFUSED);
-    }
+    if (error instanceof SpecError) fail(error.message, EXIT_REFUSED);
     throw error;
   }
 }

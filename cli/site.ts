@@ -37,6 +37,7 @@ const PAGES: readonly string[] = [
   "/learn/bugs",
   ...EXERCISES.map(({ id }) => `/learn/bugs/${id}`),
   "/simulate",
+  "/choose",
   "/pbs",
   "/experiments",
   ...CATALOGUE.map(({ name }) => `/experiments/${name}`),

@@ -60,6 +60,7 @@ import * as lesson from "./learn/[lesson].tsx";
 import * as bugs from "./learn/bugs/index.tsx";
 import * as bug from "./learn/bugs/[lesson].tsx";
 import * as ownLesson from "./learn/own.tsx";
+import * as choose from "./choose.tsx";
 import * as pbs from "./pbs.tsx";
 import * as run from "./runs/[id].tsx";
 import * as runAct from "./runs/[id]/[act].ts";
@@ -126,6 +127,7 @@ export const manifest: RouteFiles = {
   "./learn/bugs/index.tsx": bugs,
   "./learn/index.tsx": learn,
   "./learn/own.tsx": ownLesson,
+  "./choose.tsx": choose,
   "./pbs.tsx": pbs,
   "./runs/[id].tsx": run,
   "./runs/[id]/[act].ts": runAct,

@@ -68,6 +68,7 @@ Deno.test("the files are served at these URLs", () => {
     "GET /api/runs/:id/files/:file",
     "GET /api/runs/:id/report",
     "GET /assets/:hash/:file{.+}",
+    "GET /choose",
     "GET /clusters/:id",
     "GET /experiments",
     "GET /experiments/:name",

@@ -29,6 +29,7 @@ import { HttpError } from "./fresh/fresh.ts";
 
 /** `islands/NAME.tsx`: each file's default export is the component of a page. */
 export const ISLANDS = [
+  "choose",
   "clusters",
   "cluster",
   "experiments",

@@ -19,6 +19,7 @@ const PAGES: Readonly<Record<typeof ISLANDS[number], string>> = {
   own_experiment: "/experiments/own",
   learn: "/learn",
   lesson: "/learn/siblings",
+  choose: "/choose",
   pbs: "/pbs",
   run: "/runs/1",
   simulate: "/simulate",

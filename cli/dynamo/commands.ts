@@ -58,6 +58,17 @@ export const COMMANDS = {
       ],
     ],
   },
+  choose: {
+    program: "cli/choose.ts",
+    summary: "Choose the number of nodes, and N, R and W, for a load and targets",
+    examples: [
+      [
+        "Survive a zone without stale reads",
+        "--zone-latency 2 --rate 5000 --survive zone --fresh 1",
+      ],
+      ["Try the answer on real processes", "--latency 'uniform(20,40)' --p99 150 --verify"],
+    ],
+  },
   pbs: {
     program: "cli/pbs.ts",
     summary: "Predict staleness and latency of reads and writes (WARS model)",

@@ -5,13 +5,14 @@ import { launchCluster } from "../launcher/launcher.ts";
 
 /** Starts clusters that close at the latest when `signal` aborts, so no process outlives the run. */
 export function clusterLauncher(signal: AbortSignal): ClusterLauncher {
-  return async ({ nodes, config, latency, seed, allowFaults = false }) => {
+  return async ({ nodes, zones, config, latency, seed, allowFaults = false }) => {
     const cluster = await launchCluster({
       nodes,
       config,
       allowFaults,
       port: 0,
       signal,
+      ...(zones === undefined ? {} : { zones }),
       ...(latency === undefined ? {} : { latency }),
       ...(seed === undefined ? {} : { seed }),
     });
@@ -22,6 +23,7 @@ export function clusterLauncher(signal: AbortSignal): ClusterLauncher {
     return {
       nodes: cluster.nodes.map(({ id, url }) => ({ id, url })),
       partition: (groups) => faults.set([{ kind: "partition", groups, how: "drop" }]),
+      kill: (id) => cluster.kill(id),
       close: async () => {
         signal.removeEventListener("abort", close);
         await close();

@@ -7,8 +7,10 @@ import { DECIMAL_MARKS } from "../../lib/experiments/wars/samples/measurements.t
 import { readChosenFile } from "../../lib/file_text.ts";
 import type { FieldValues } from "../../contract/forms/fields.ts";
 import { latencyFromSamples } from "./measured_samples.ts";
+import { useId } from "preact/hooks";
 
 interface MeasuredLatenciesProps {
+  readonly title?: string;
   readonly error: string | null;
   /** What the server has read, for a browser without scripts. */
   readonly summary: string | null;
@@ -18,7 +20,10 @@ interface MeasuredLatenciesProps {
 const UNITS: readonly string[] = ["ms", "µs", "ns", "s"];
 const EXAMPLE = "W,A,R,S\n2.1,0.4,0.3,0.4\n9.8,0.5,0.4,0.6";
 
-export function MeasuredLatencies({ error, summary, onSpec }: MeasuredLatenciesProps) {
+export function MeasuredLatencies(
+  { title = "Use your own measurements", error, summary, onSpec }: MeasuredLatenciesProps,
+) {
+  const why = useId();
   const text = useSignal("");
   const fields = useSignal<FieldValues>({});
   const told = useSignal(summary);
@@ -58,7 +63,7 @@ export function MeasuredLatencies({ error, summary, onSpec }: MeasuredLatenciesP
   );
   return (
     <details class="more measured" open={(problem.value ?? told.value) !== null || undefined}>
-      <summary>Use your own measurements</summary>
+      <summary>{title}</summary>
       <form
         method="post"
         action="/pbs"
@@ -80,14 +85,14 @@ export function MeasuredLatencies({ error, summary, onSpec }: MeasuredLatenciesP
             spellcheck={false}
             placeholder={EXAMPLE}
             value={text.value}
-            aria-describedby="samples-why"
+            aria-describedby={why}
             aria-invalid={problem.value === null ? undefined : true}
             onInput={(event) => text.value = event.currentTarget.value}
           />
         </label>
         {problem.value !== null && <p class="field-error" role="alert">{problem.value}</p>}
         {told.value !== null && <p class="samples-read" role="status">{told.value}</p>}
-        <small id="samples-why">
+        <small id={why}>
           One column for all messages, or four: W (write request), A (its acknowledgement), R (read
           request), S (its response). The output of ping, wrk, k6, hey, curl and fio works too, up
           to 128 MiB. Paste them, drop a file here, or choose one.

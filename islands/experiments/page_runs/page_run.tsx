@@ -35,13 +35,19 @@ export function createPageRuns(scripts: RunScripts | null): PageRuns | null {
   );
 }
 
-export function PageRunView({ runs }: { readonly runs: PageRuns | null }) {
+interface PageRunProps {
+  readonly runs: PageRuns | null;
+  /** For a run that starts by itself. The page then does not scroll to it. */
+  readonly title?: string;
+}
+
+export function PageRunView({ runs, title: ownTitle }: PageRunProps) {
   const tab = useSignal("results");
   const title = useRef<HTMLHeadingElement>(null);
   const isRunning = runs?.run.value?.state === "running";
   // The form above may fill the window.
   useEffect(() => {
-    if (isRunning) title.current?.scrollIntoView({ block: "center" });
+    if (isRunning && ownTitle === undefined) title.current?.scrollIntoView({ block: "center" });
   }, [isRunning]);
   if (runs === null) {
     return (
@@ -58,7 +64,7 @@ export function PageRunView({ runs }: { readonly runs: PageRuns | null }) {
   return (
     <section aria-labelledby="page-run-title">
       <h2 id="page-run-title" ref={title}>
-        Result <RunStateMark state={run.state} />
+        {ownTitle ?? "Result"} <RunStateMark state={run.state} />
       </h2>
       {report !== null && <Verdict of={{ ...report, state: run.state }} />}
       {isRunning && (

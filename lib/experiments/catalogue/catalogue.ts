@@ -31,6 +31,7 @@ import { THREE_WAYS } from "./three_ways.ts";
 import { TUNING } from "./tuning.ts";
 import { WRITE_BUFFER } from "./write_buffer.ts";
 import { ZONE_LOSS } from "./zone_loss.ts";
+import { CHOOSE } from "../choose/choose.ts";
 
 interface Chapter {
   readonly title: string;
@@ -99,7 +100,8 @@ export const CATALOGUE: readonly Experiment[] = CHAPTERS.flatMap(({ experiments 
 
 /** The experiment of that name. Throws `ParameterError` with the known names. */
 export function experimentNamed(name: string): Experiment {
-  const found = CATALOGUE.find((experiment) => experiment.name === name);
+  // `choose` has a command and a page of its own, so the catalogue does not list it.
+  const found = [...CATALOGUE, CHOOSE].find((experiment) => experiment.name === name);
   if (found !== undefined) return found;
   const names = CATALOGUE.map((experiment) => experiment.name).join(", ");
   const message = `unknown experiment '${name}': there are ${names}`;

@@ -101,8 +101,16 @@ Deno.test("a simulated cluster names the dead node that stalls its join, and gro
 
 Deno.test("elasticity: the gains are checked unless a parameter makes scaling harder", () => {
   const rows = ["static peak", "reactive", "predictive"].map((policy) => ({
-    ...{ load: "varying", policy, keys: 120, dayMs: 1, nodeHours: 1, slow: 1 },
-    ...{ fewest: 3, most: 3, lost: 0, missingCopies: 0 },
+    load: "varying",
+    policy,
+    keys: 120,
+    dayMs: 1,
+    nodeHours: 1,
+    slow: 1,
+    fewest: 3,
+    most: 3,
+    lost: 0,
+    missingCopies: 0,
   }));
   const reasons = (given: Record<string, string>) =>
     prepare("elasticity", undefined, given).notChecked(rows, {}).map(({ reason }) => reason);

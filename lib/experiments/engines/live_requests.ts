@@ -54,10 +54,11 @@ export async function livePut(
 }
 
 /** An ordinary read. */
-export async function liveGet(url: string, key: string): Promise<LiveDone> {
+export async function liveGet(url: string, key: string): Promise<LiveDone & { isFound: boolean }> {
   const { response, tookMs } = await timed({ method: "GET", url: urlOf(url, key) });
   const context = response?.headers.get("x-dynamo-context") ?? null;
-  return { outcome: isRead(response) ? "ok" : "failed", tookMs, context };
+  const isFound = isRead(response) && response.status !== 404;
+  return { outcome: isRead(response) ? "ok" : "failed", tookMs, context, isFound };
 }
 
 /** A read that also asks which replica answered what. */

@@ -1,0 +1,196 @@
+/** `deno task choose`: the smallest cluster that meets some targets, and a test of that advice. */
+import { existsSync } from "node:fs";
+import { environmentOf } from "../cluster/experiments/environment.ts";
+import { computePoints } from "../cluster/experiments/points.ts";
+import { adviceFor } from "../lib/experiments/choose/advice.ts";
+import { CHOOSE, LIVE_MS_MIN } from "../lib/experiments/choose/choose.ts";
+import { QUESTION, type Question, readQuestion } from "../lib/experiments/choose/question.ts";
+import {
+  answerFor,
+  assumptionsFor,
+  commandFor,
+  partsFor,
+} from "../lib/experiments/choose/words.ts";
+import type { Engine, SummaryPart } from "../lib/experiments/experiment.ts";
+import { ParameterError } from "../lib/experiments/parameters.ts";
+import { columnsOf } from "../lib/experiments/report/csv.ts";
+import {
+  type PointResult,
+  type Result,
+  resultOf,
+  summaryOfResult,
+} from "../lib/experiments/report/result.ts";
+import { checkLines, verdictOf } from "../lib/experiments/report/verdict.ts";
+import { PointFailure } from "../lib/experiments/runner.ts";
+import { measuredSpec } from "../lib/experiments/wars/measured_spec.ts";
+import type { SampleOptions } from "../lib/experiments/wars/samples/measurements.ts";
+import { describeSamples } from "../lib/experiments/wars/samples/samples.ts";
+import { commandLine } from "../lib/text/command.ts";
+import { tableLines } from "../lib/text/table.ts";
+import { userCommand } from "./dynamo/user_command.ts";
+import { onInterrupt } from "./interrupts.ts";
+import { EXIT_REFUSED, fail, readArguments, writeAll } from "./options.ts";
+import { showProgress } from "./progress.ts";
+import { addSampleFlags, readSamplesFile, refuseSampleFlags } from "./samples_file.ts";
+
+type Flags = SampleOptions & Partial<Record<Exclude<keyof Question, "p99Ms"> | "p99", string>> & {
+  readonly seed: string;
+  readonly verify?: boolean;
+  readonly json?: boolean;
+};
+
+/** No cluster fits, or a run contradicts the advice. */
+const EXIT_UNMET = 1;
+const EXIT_STOPPED = 130;
+
+const FLAGS: Readonly<Record<keyof Question, string>> = {
+  latency: "--latency <spec>",
+  zones: "--zones <count>",
+  zoneLatency: "--zone-latency <spec>",
+  rate: "--rate <ops>",
+  nodeRate: "--node-rate <ops>",
+  keys: "--keys <count>",
+  nodeKeys: "--node-keys <count>",
+  p99Ms: "--p99 <ms>",
+  fresh: "--fresh <share>",
+  survive: "--survive <failure>",
+};
+const NAMES = Object.keys(FLAGS) as (keyof Question)[];
+const flagOf = (name: string | null) => FLAGS[name as keyof Question]?.split(" ")[0] ?? "";
+
+const VERIFY_LIMITS =
+  "One machine cannot verify capacity. To measure a node's, start three nodes with 3/2/2 on " +
+  `machines of your kind, load them with \`${commandLine("load URL… --seconds 60")}\` and your ` +
+  `values, and give a third of the rate as --node-rate. Below about ${LIVE_MS_MIN} ms, the times ` +
+  "are those of this machine.";
+
+function readFlags(): Flags {
+  const command = userCommand("choose", "How many nodes, and which N, R and W.");
+  for (const name of NAMES) {
+    const { about, allowed, default: usual } = QUESTION[name];
+    const forms = /atency/.test(name) ? `: ${allowed}, or a file of measurements` : "";
+    const choices = name === "survive" ? `: ${allowed}` : "";
+    const implied = name === "zones" ? ", or 3 with --zone-latency or --survive zone" : "";
+    command.option(
+      FLAGS[name],
+      about + forms + choices + (usual === "" ? "" : ` (default: ${usual}${implied})`),
+    );
+  }
+  addSampleFlags(command)
+    .option("--verify", "repeat the advised cluster on real processes, for about a minute")
+    .option("--seed <seed>", "of the simulation", "1")
+    .option("--json", "one JSON object on stdout");
+  readArguments(command);
+  return command.opts<Flags>();
+}
+
+/** The parameters of the question, with a spec in place of each file. */
+function givenBy(flags: Flags): Record<string, string> {
+  const given: Record<string, string> = {};
+  let hasFile = false;
+  if (flags.survive === "zone" || flags.zoneLatency !== undefined) given["zones"] = "3";
+  for (const name of NAMES) {
+    const text = flags[name === "p99Ms" ? "p99" : name];
+    if (text === undefined) continue;
+    given[name] = text;
+    // A number is a spec even if a file has that name. No spec has a slash or such an ending.
+    const isFile = /\/|\.[a-z]{3,5}$/.test(text) || (/^[a-z]/i.test(text) && existsSync(text));
+    if (!/atency/.test(name) || !isFile) continue;
+    const { legs, summary } = readSamplesFile(flagOf(name), text, flags);
+    writeAll(Deno.stderr, `${describeSamples(summary)}\n`);
+    given[name] = measuredSpec(legs);
+    hasFile = true;
+  }
+  if (!hasFile) refuseSampleFlags(flags, "one as --latency or --zone-latency");
+  return given;
+}
+
+function partText({ title, text, rows }: SummaryPart): string {
+  const heads = columnsOf(rows);
+  const cells = [heads, ...rows.map((row) => heads.map((head) => `${row[head] ?? "–"}`))];
+  const lines = [...tableLines(cells), ...text === "" ? [] : [text]];
+  return `\n${title}:\n  ${lines.join("\n  ")}`;
+}
+
+/** Tries the advice, and prints the outcome. */
+async function tryOn(engine: Engine, signal: AbortSignal): Promise<Result> {
+  const { seed } = flags;
+  const plan = { experiment: CHOOSE.name, engine, seed, given };
+  const prepared = CHOOSE.prepare(engine, given);
+  const points: PointResult[] = [];
+  const startedAt = new Date().toISOString();
+  const doing = engine === "live" ? "running real processes" : "simulating";
+  await computePoints(prepared, plan, {
+    workers: navigator.hardwareConcurrency,
+    signal,
+    onPoint: (point) => points.push(point),
+    onProgress: ({ done, total }) => showProgress(`${doing}: ${Math.floor(100 * done / total)}%`),
+  }).finally(() => showProgress("")).catch((error) => {
+    if (error instanceof PointFailure) fail(error.message, EXIT_UNMET);
+    throw error;
+  });
+  if (signal.aborted) Deno.exit(EXIT_STOPPED);
+  const result = resultOf(prepared, points, {
+    seed,
+    startedAt,
+    environment: environmentOf(plan, null),
+  });
+  for (const part of summaryOfResult(CHOOSE, result)) say(partText(part));
+  if (advice.best !== null) say(`\n${[...checkLines(result), verdictOf(result).text].join("\n")}`);
+  return result;
+}
+
+function questionOf(given: Readonly<Record<string, string>>): Question {
+  try {
+    return readQuestion(given);
+  } catch (error) {
+    if (!(error instanceof ParameterError)) throw error;
+    const errors = error.issues.map(({ parameter, message }) => `${flagOf(parameter)} ${message}`);
+    fail(errors.join("; "), EXIT_REFUSED);
+  }
+}
+
+const flags = readFlags();
+const say = (text: string) => flags.json === true ? undefined : writeAll(Deno.stdout, `${text}\n`);
+const given = givenBy(flags);
+const advice = adviceFor(questionOf(given));
+const { best, alternatives, candidates, question } = advice;
+const [answer, command, assumptions] = [
+  answerFor(advice),
+  commandFor(advice),
+  assumptionsFor(advice),
+];
+say(answer);
+if (command !== null) say(`\n  ${command}`);
+for (const part of partsFor(advice)) say(partText(part));
+say(`\nAssumed:\n${assumptions.map((each) => `  - ${each}`).join("\n")}`);
+
+const stop = new AbortController();
+onInterrupt(() => stop.abort());
+const simulated = await tryOn("simulated", stop.signal);
+const verified = flags.verify === true && best !== null ? await tryOn("live", stop.signal) : null;
+if (flags.verify === true) {
+  say(`\n${best === null ? "No cluster fits, so none is verified." : VERIFY_LIMITS}`);
+}
+if (flags.json === true) {
+  const chosen = best &&
+    { ...best, ...advice.configOf(best), failure: advice.predict(best, question.survive), command };
+  const all = {
+    answer,
+    best: chosen,
+    alternatives,
+    candidates,
+    question,
+    assumptions,
+    simulated,
+    verified,
+  };
+  writeAll(
+    Deno.stdout,
+    `${JSON.stringify({ ...all, ...verified && { limits: VERIFY_LIMITS } })}\n`,
+  );
+}
+const isRefuted = [simulated, verified].some((result) =>
+  result && verdictOf(result).kind === "bad"
+);
+Deno.exit(best === null || isRefuted ? EXIT_UNMET : 0);

@@ -1,0 +1,42 @@
+import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
+
+async function choose(...args) {
+  const program = fileURLToPath(new URL("./choose.ts", import.meta.url));
+  const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
+    args: ["run", "-A", "--cached-only", program, ...args],
+  }).output();
+  const [out, error] = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes));
+  return { code, out, error };
+}
+
+Deno.test("choose: exits with 1 if nothing fits, and with 2 for a bad flag", async () => {
+  const { code, out } = await choose("--survive", "zone", "--zones", "2", "--json");
+  const { best, candidates } = JSON.parse(out);
+  assert.deepEqual([code, best], [1, null]);
+  assert.ok(candidates.length > 0 && candidates.every(({ misses }) => misses.includes("survive")));
+  for (
+    const [flag, value] of [["--p99", "soon"], ["--zone-latency", "exp("], ["--latency", "no.csv"]]
+  ) {
+    const { code, error } = await choose(flag, value);
+    assert.deepEqual([code, error.includes(flag)], [2, true], error);
+  }
+});
+
+// How well the times agree depends on the machine, so that is shown in docs/choosing.md.
+Deno.test("choose: --verify kills a real node, with latencies from a file", async () => {
+  const file = await Deno.makeTempFile({ suffix: ".csv" });
+  try {
+    await Deno.writeTextFile(file, `ms\n${"30\n".repeat(100)}`);
+    const { out, error } = await choose("--latency", file, "--fresh", "1", "--verify", "--json");
+    assert.notEqual(out, "", error);
+    const { best: { nodes, n, r, w, sloppy }, verified: { rows } } = JSON.parse(out);
+    assert.deepEqual([nodes, n, r, w, sloppy], [3, 3, 2, 2, false]);
+    const last = (name) => rows.findLast(({ figure }) => figure === name);
+    assert.equal(last("kept").measured, 1);
+    assert.deepEqual([last("putMeanMs").when, last("putMeanMs").predicted], ["without a node", 60]);
+    assert.ok(last("putMeanMs").measured > 55, "the latency is injected");
+  } finally {
+    await Deno.remove(file);
+  }
+});

@@ -1,0 +1,115 @@
+/** How many nodes, and which N, R and W. The model answers at once; the simulation runs in the page. */
+import { useSignal } from "@preact/signals";
+import { useEffect, useMemo } from "preact/hooks";
+import { DataTable } from "../components/data_table.tsx";
+import { DeclaredFields } from "../components/declared_field.tsx";
+import { changedValues, type FieldValues, valuesOf } from "../contract/forms/fields.ts";
+import { commandLine } from "../lib/text/command.ts";
+import { type ChoiceView, choiceView, FIELDS, GROUPS } from "./choose/choice_view.ts";
+import { createPageRuns, PageRunView, type RunScripts } from "./experiments/page_runs/page_run.tsx";
+import { MeasuredLatencies } from "./pbs/measured_latencies.tsx";
+
+export interface ChoosePageProps {
+  readonly values: FieldValues;
+  readonly view: ChoiceView;
+  /** Null without scripts. */
+  readonly scripts: RunScripts | null;
+}
+
+/** Waits for the end of the typing. */
+const ANSWER_AFTER_MS = 400;
+
+export default function ChoosePage(first: ChoosePageProps) {
+  const runs = useMemo(() => createPageRuns(first.scripts), []);
+  const values = useSignal(first.values);
+  const answered = useSignal({ values: first.values, view: first.view });
+  const change = (name: string, value: string) => values.value = { ...values.value, [name]: value };
+  // A static site has rendered the page without its query.
+  useEffect(() => void (values.value = valuesOf(FIELDS, new URLSearchParams(location.search))), []);
+  useEffect(() => {
+    const timer = setTimeout(() => {
+      const set = changedValues(FIELDS, values.value);
+      const view = choiceView(values.value);
+      answered.value = { values: values.value, view };
+      const query = `${new URLSearchParams(set)}`;
+      history.replaceState(null, "", query === "" ? location.pathname : `?${query}`);
+      if ("errors" in view) runs?.stop();
+      else void runs?.start({ experiment: "choose", set });
+    }, ANSWER_AFTER_MS);
+    return () => clearTimeout(timer);
+  }, [values.value]);
+  const { view } = answered.value;
+  const isOutdated = FIELDS.some(({ name }) => answered.value.values[name] !== values.value[name]);
+  return (
+    <>
+      <header class="lede lede-wide">
+        <h1>How many nodes, and which N, R and W?</h1>
+      </header>
+      <p class="choose-answer" role="status">
+        {isOutdated
+          ? "Working it out…"
+          : "errors" in view
+          ? "Correct the marked fields."
+          : view.answer}
+      </p>
+      <div class="choose">
+        <div class="choose-question">
+          <form action="/choose" noValidate onSubmit={(event) => event.preventDefault()}>
+            {Object.entries(GROUPS).map(([title, fields]) => (
+              <fieldset key={title}>
+                <legend>{title}</legend>
+                <DeclaredFields
+                  fields={fields}
+                  values={values.value}
+                  errors={"errors" in view ? view.errors : {}}
+                  onValue={change}
+                />
+              </fieldset>
+            ))}
+            <button type="submit" class="no-js-only">Answer</button>
+          </form>
+          <div class="js-only">
+            {([["latency", "inside a zone"], ["zoneLatency", "between zones"]] as const).map((
+              [name, where],
+            ) => (
+              <MeasuredLatencies
+                key={name}
+                title={`Use measurements from ${where}`}
+                error={null}
+                summary={null}
+                onSpec={(spec) => change(name, spec)}
+              />
+            ))}
+          </div>
+        </div>
+        {"parts" in view && (
+          <div class="choose-details">
+            {view.command !== null && (
+              <section>
+                <h2 class="sub">Start it on one machine</h2>
+                <pre>{view.command}</pre>
+              </section>
+            )}
+            {view.parts.map(({ title, text, rows }) => (
+              <section key={title}>
+                <h2 class="sub">{title}</h2>
+                {text !== "" && <p class="prose">{text}</p>}
+                <DataTable
+                  label={title}
+                  columns={Object.keys(rows[0] ?? {})}
+                  rows={rows.map(Object.values)}
+                />
+              </section>
+            ))}
+            <h2 class="sub">What is assumed</h2>
+            <ul>{view.assumptions.map((each) => <li key={each}>{each}</li>)}</ul>
+            <p>
+              <code>{commandLine("choose --verify")}</code> also tries its answer on real processes.
+            </p>
+            <PageRunView runs={runs} title="Tried in the simulator" />
+          </div>
+        )}
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,71 @@
+/** The form of `/choose`, and what the page shows for its values. */
+import {
+  changedValues,
+  type FieldDeclaration,
+  type FieldValues,
+} from "../../contract/forms/fields.ts";
+import { adviceFor } from "../../lib/experiments/choose/advice.ts";
+import { QUESTION, type Question, readQuestion } from "../../lib/experiments/choose/question.ts";
+import {
+  answerFor,
+  assumptionsFor,
+  commandFor,
+  partsFor,
+} from "../../lib/experiments/choose/words.ts";
+import type { SummaryPart } from "../../lib/experiments/experiment.ts";
+import { ParameterError } from "../../lib/experiments/parameters.ts";
+
+export type ChoiceView =
+  | { readonly errors: FieldValues }
+  | {
+    readonly answer: string;
+    readonly command: string | null;
+    readonly parts: readonly SummaryPart[];
+    readonly assumptions: readonly string[];
+  };
+
+function field(name: keyof Question, label: string, unit?: string): FieldDeclaration {
+  const { about, allowed, input, default: usual } = QUESTION[name];
+  const why = about.charAt(0).toUpperCase() + about.slice(1);
+  const forms = input.kind === "text" && name !== "p99Ms" ? `. Give ${allowed}` : "";
+  return { name, label, unit, why: why + forms, input, default: `${usual}` };
+}
+
+export const GROUPS: Readonly<Record<string, readonly FieldDeclaration[]>> = {
+  Network: [
+    field("zones", "Zones"),
+    field("zoneLatency", "Latency between zones", "ms"),
+    field("latency", "Latency inside a zone", "ms"),
+  ],
+  Load: [
+    field("rate", "Requests a second"),
+    field("nodeRate", "One node’s requests a second"),
+    field("keys", "Keys"),
+    field("nodeKeys", "One node’s keys"),
+  ],
+  Targets: [
+    field("survive", "Survive"),
+    field("fresh", "Fresh reads"),
+    field("p99Ms", "p99", "ms"),
+  ],
+};
+export const FIELDS: readonly FieldDeclaration[] = Object.values(GROUPS).flat();
+
+export function choiceView(values: FieldValues): ChoiceView {
+  try {
+    const advice = adviceFor(readQuestion(changedValues(FIELDS, values)));
+    return {
+      answer: answerFor(advice),
+      command: commandFor(advice),
+      parts: partsFor(advice),
+      assumptions: assumptionsFor(advice),
+    };
+  } catch (error) {
+    if (!(error instanceof ParameterError)) throw error;
+    return {
+      errors: Object.fromEntries(
+        error.issues.map(({ parameter, message }) => [parameter, message]),
+      ),
+    };
+  }
+}

@@ -1,0 +1,88 @@
+import assert from "node:assert/strict";
+import { parseLegs } from "../../random/latency.ts";
+import { runPoint } from "../runner.ts";
+import { adviceFor } from "./advice.ts";
+import { CHOOSE } from "./choose.ts";
+import { predictor } from "./forwarded_wars.ts";
+import { quantileOf, shareOf } from "./intervals.ts";
+import { readQuestion } from "./question.ts";
+import { answerFor, commandFor, nameOf, partsFor } from "./words.ts";
+
+const advise = (given) => adviceFor(readQuestion({ latency: "10", ...given }));
+const ZONE = { zones: "3", zoneLatency: "50", survive: "zone" };
+
+Deno.test("choose: the model forwards requests, and the coordinator's copy is free", () => {
+  const predict = (nodes) =>
+    predictor(parseLegs("all=100"), { nodes, zones: 1, n: 3, sloppy: false, failure: "none" });
+  const three = predict(3)({ r: 1, w: 1 });
+  assert.deepEqual([three.getP99Ms, three.putP99Ms], [0, 0]);
+  assert.ok(Math.abs(three.fresh - 1 / 3) < 0.02, "only the writer has the write");
+  const six = predict(6)({ r: 1, w: 2 });
+  assert.deepEqual([six.getP99Ms, six.putP99Ms], [200, 400]);
+  assert.ok(Math.abs(six.getMeanMs - 100) < 3, "half of the requests are forwarded");
+});
+
+Deno.test("choose: the smallest cluster has headroom after the failure, and survives it", () => {
+  const cases = [
+    [{}, "3 nodes, 3/2/2 sloppy"],
+    [{ survive: "none" }, "1 node, 1/1/1 sloppy"],
+    [{ fresh: "100%" }, "3 nodes, 3/2/2 strict"],
+    // Five nodes at 70% of 2,000 carry 7,000 requests, and one more may fail.
+    [{ rate: "7000" }, "6 nodes, 3/2/2 sloppy"],
+    [{ rate: "7001" }, "7 nodes, 3/2/2 sloppy"],
+    [{ keys: "7000000" }, "11 nodes, 2/1/2 sloppy"],
+    [ZONE, "3 nodes, 3/2/2 sloppy"],
+    // Two nodes of one zone could be all that have a sloppy write.
+    [{ ...ZONE, rate: "5000" }, "6 nodes, 3/2/2 strict"],
+  ];
+  for (const [given, name] of cases) assert.equal(nameOf(advise(given).best), name);
+  assert.match(commandFor(advise(ZONE)), /--zones a,b,c --latency 'all=10;far=50'$/);
+  assert.match(commandFor(advise({ latency: "900" })), /--timeout-ms 16000 /);
+  assert.match(partsFor(advise({ survive: "none" }))[0].text, /W=1, one lost disk loses/);
+});
+
+Deno.test("choose: if nothing fits, following the answer gives a cluster", () => {
+  const slow = advise({ ...ZONE, p99Ms: "20" });
+  assert.equal(slow.best, null);
+  const [, p99Ms] = /allow a p99 of (\d+) ms/.exec(answerFor(slow));
+  assert.notEqual(advise({ ...ZONE, p99Ms }).best, null);
+  assert.match(
+    answerFor(advise({ ...ZONE, zones: "2" })),
+    /use three zones or survive only a node/,
+  );
+  assert.match(answerFor(advise({ rate: "1e9", nodeRate: "1" })), /use stronger nodes/);
+  assert.throws(() => readQuestion({ fresh: "99" }), /'fresh' must be a number from 0 to 1/);
+});
+
+Deno.test("choose: the simulated cluster passes, and each check fails for a worse run", async () => {
+  const prepared = CHOOSE.prepare("simulated", { ...ZONE, latency: "exp(0.1)", p99Ms: "100" });
+  const { rows } = await runPoint(prepared, 0, "1", new AbortController().signal);
+  const failed = (figure, measured) =>
+    prepared.checks(
+      rows.map((row) =>
+        row.figure === figure ? { ...row, measured, low: measured, high: measured } : row
+      ),
+      {},
+    ).flatMap(({ passed }, i) => passed ? [] : [i]);
+  assert.deepEqual([prepared.checks(rows, {}).length, failed("", 0)], [6, []]);
+  assert.deepEqual(
+    [failed("refused", 0.001), failed("kept", 0.99), failed("fresh", 0.9), failed("putP99Ms", 130)],
+    [[0], [1], [2, 5], [3, 4]],
+  );
+});
+
+Deno.test("choose: an alternative that does not survive shows it in the simulator", async () => {
+  const given = { latency: "10" };
+  assert.equal(nameOf(advise(given).alternatives[0]), "1 node, 1/1/1 sloppy");
+  const { signal } = new AbortController();
+  const { rows } = await runPoint(CHOOSE.prepare("simulated", given), 1, "1", signal);
+  const last = (name) => rows.findLast(({ figure }) => figure === name).measured;
+  assert.deepEqual([last("refused"), last("kept")], [1, 0]);
+});
+
+Deno.test("choose: intervals have their textbook ends", () => {
+  const { low, high } = shareOf(81, 263);
+  assert.deepEqual([low.toFixed(4), high.toFixed(4)], ["0.2553", "0.3662"]);
+  const samples = Array.from({ length: 100 }, (_, i) => 100 - i);
+  assert.deepEqual(quantileOf(samples, 0.5), { measured: 50, low: 41, high: 60 });
+});

@@ -1,0 +1,90 @@
+/** What `choose` is asked: a network, a load and targets. */
+import { forAllMessages, parseLegs, SpecError } from "../../random/latency.ts";
+import {
+  choice,
+  decimal,
+  integer,
+  latency,
+  ParameterError,
+  readParameters,
+  type Values,
+} from "../parameters.ts";
+
+/** From the mildest to the worst. */
+export const FAILURES = ["none", "node", "zone"] as const;
+export type Failure = typeof FAILURES[number];
+
+const SPEC = "ms such as 2, a spec such as exp(0.5), or a profile such as LNKD-DISK";
+const P99 = decimal({ default: 1, least: 0.001, most: 600_000, about: "" });
+const SHARE = decimal({ default: 1, least: 0, most: 1, about: "" });
+
+/** A latency that holds for every message. An empty one is allowed if it is the default. */
+function oneWay(usual: string, about: string) {
+  const spec = latency({ default: usual, about });
+  const parse = (text: string) => text.trim() === "" && usual === "" ? "" : spec.parse(text.trim());
+  return { ...spec, allowed: SPEC, parse };
+}
+
+function count(usual: number, most: number, about: string) {
+  return integer({ default: usual, least: 1, most, about });
+}
+
+export const QUESTION = {
+  latency: oneWay("LNKD-SSD", "one way between two nodes of a zone"),
+  zones: count(1, 9, "zones that the nodes are spread over"),
+  zoneLatency: oneWay("", "one way between two zones; without it, the same as inside a zone"),
+  rate: count(1_000, 1e9, "gets and puts a second, of all clients together"),
+  nodeRate: count(
+    2_000,
+    1e7,
+    "requests a second that one node sustains: the highest rate of a 3/2/2 cluster, divided by its nodes",
+  ),
+  keys: count(100_000, 1e12, "keys to store"),
+  nodeKeys: count(2_000_000, 1e10, "keys that one node holds: about 500,000 for each GiB"),
+  p99Ms: {
+    about: "the time within which 99% of gets and of puts end, in calm; without it, no limit",
+    default: "",
+    allowed: "a time in ms",
+    input: { kind: "text" } as const,
+    parse: (text: string): string => text.trim() === "" ? "" : `${P99.parse(text)}`,
+  },
+  fresh: {
+    about: "the share of reads that see a write just acknowledged, in calm; 1 is no stale read",
+    default: 0.99,
+    allowed: "a share such as 0.999 or 99.9%",
+    input: { kind: "text" } as const,
+    parse: (text: string): number => SHARE.parse(text.trim().replace(/^([\d.]+)\s*%$/, "$1e-2")),
+  },
+  survive: choice(FAILURES, {
+    default: "node",
+    about: "what may be lost with its disks, while no write is lost and no request refused",
+  }),
+};
+
+export type Question = Values<typeof QUESTION>;
+
+/** Throws `ParameterError`. */
+export function readQuestion(given: Readonly<Record<string, string>>): Question {
+  const question = readParameters(QUESTION, given);
+  latencyOf(question);
+  return question;
+}
+
+/** The spec for every message of the cluster. Throws `ParameterError` if the two do not fit into one. */
+export function latencyOf({ latency, zones, zoneLatency }: Question): string {
+  const far = zones === 1 || zoneLatency === "" ? "" : `;far=${zoneLatency}`;
+  try {
+    const spec = forAllMessages(latency.replace(/;$/, "")) + far;
+    parseLegs(spec);
+    return spec;
+  } catch (error) {
+    if (!(error instanceof SpecError)) throw error;
+    const name = far === "" ? "latency" : "zoneLatency";
+    throw ParameterError.of(name, `does not fit into a spec for every message: ${error.reason}`);
+  }
+}
+
+/** Node i is in the zone i mod zones. The failure takes the first node, or the first zone. */
+export function isLost(node: number, failure: Failure, zones: number): boolean {
+  return failure === "zone" ? node % zones === 0 : failure === "node" && node === 0;
+}

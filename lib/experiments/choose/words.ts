@@ -1,0 +1,193 @@
+/** The advice in sentences and tables, the same in a terminal and on the page. */
+import { clusterConfig } from "../../dynamo/types/config.ts";
+import { commandLine } from "../../text/command.ts";
+import {
+  formatCount,
+  formatMs,
+  formatShare,
+  formatSpan,
+  listed,
+  plural,
+} from "../../text/format.ts";
+import type { Row, SummaryPart } from "../experiment.ts";
+import { quoted } from "../report/shell_text.ts";
+import {
+  type Advice,
+  type Candidate,
+  CLUSTER_NODES_MAX,
+  COPIES_MAX,
+  harmOf,
+  LOAD_MAX,
+  loadOf,
+  p99Of,
+  type Shape,
+  surelyFresh,
+  type Target,
+} from "./advice.ts";
+import { type Prediction, TRIALS } from "./forwarded_wars.ts";
+import type { Failure } from "./question.ts";
+
+/** "6 nodes, 3/2/2 strict". */
+export function nameOf({ nodes, n, r, w, sloppy }: Shape): string {
+  return `${plural(nodes, "node")}, ${n}/${r}/${w} ${sloppy ? "sloppy" : "strict"}`;
+}
+
+export function phaseOf(failure: Failure): string {
+  return failure === "none" ? "in calm" : `without a ${failure}`;
+}
+
+export function zonesOf(nodes: number, zones: number): string[] {
+  return Array.from({ length: nodes }, (_, i) => "abcdefghi".charAt(i % zones));
+}
+
+/** The answer: the cluster, or what to relax. */
+export function answerFor(advice: Advice): string {
+  const { best, alternatives, question: { zones } } = advice;
+  if (best !== null) {
+    const { nodes, n, r, w, sloppy } = best;
+    return `Use ${plural(nodes, "node")}${zones > 1 ? ` in ${zones} zones` : ""} with N=${n}, ` +
+      `R=${r}, W=${w} and ${sloppy ? "sloppy" : "strict"} quorums.`;
+  }
+  const fewest = alternatives[0]?.misses.length;
+  const ways = alternatives.filter(({ misses }) => misses.length === fewest)
+    .map((each) => listed(each.misses.map((target) => wayOut(target, each, advice))));
+  const distinct = ways.filter((_, i) =>
+    i === 0 || alternatives[i]?.misses.join() !== alternatives[0]?.misses.join()
+  );
+  return `No cluster meets all targets: ${distinct.join("; or ")}.`;
+}
+
+/** The command that starts the best cluster on one machine; null without one. */
+export function commandFor(
+  { best, configOf, latency, question: { zones } }: Advice,
+): string | null {
+  if (best === null) return null;
+  const { n, r, w, sloppy, timeoutMs, partitions } = configOf(best);
+  const usual = clusterConfig();
+  return commandLine([
+    `cluster --nodes ${best.nodes} --n ${n} --r ${r} --w ${w} --sloppy ${sloppy}`,
+    ...zones > 1 ? [`--zones ${zonesOf(best.nodes, zones).join()}`] : [],
+    ...partitions === usual.partitions ? [] : [`--partitions ${partitions}`],
+    ...timeoutMs === usual.timeoutMs ? [] : [`--timeout-ms ${timeoutMs}`],
+    `--latency ${quoted(latency)}`,
+  ].join(" "));
+}
+
+/** What the best cluster costs, and the alternatives. */
+export function partsFor(advice: Advice): SummaryPart[] {
+  const { best, alternatives } = advice;
+  const rows = alternatives.map((each) => ({
+    "cluster, N/R/W": nameOf(each),
+    "get p99": formatMs(each.calm.getP99Ms),
+    "put p99": formatMs(each.calm.putP99Ms),
+    "fresh reads": formatShare(each.calm.fresh),
+    "what it misses": each.misses.map((target) => missOf(target, each, advice)).join("; ") ||
+      "nothing",
+  }));
+  const nearest = { title: "The nearest alternatives, in calm", text: "", rows };
+  return best === null ? [nearest] : [costs(best, advice), nearest];
+}
+
+function costs(best: Candidate, { predict, question }: Advice): SummaryPart {
+  const { survive, p99Ms } = question;
+  const { n, r, w, sloppy } = best;
+  const row = (failure: Failure): Row => {
+    const predicted = predict(best, failure);
+    const load = loadOf(best, failure, question);
+    return {
+      "when": phaseOf(failure),
+      "get mean": formatMs(predicted.getMeanMs),
+      "get p99": formatMs(predicted.getP99Ms),
+      "put mean": formatMs(predicted.putMeanMs),
+      "put p99": formatMs(predicted.putP99Ms),
+      "fresh reads": formatShare(predicted.fresh),
+      "rate used": formatShare(load.requests),
+      "keys used": formatShare(load.keys),
+    };
+  };
+  const during: Prediction = predict(best, survive);
+  const notes = [
+    r + w <= n
+      ? "Reads and writes need not overlap, so reads can be stale."
+      : sloppy
+      ? "Reads overlap writes unless stand-ins take over, as in a partition."
+      : "Every read sees every acknowledged write; a node that is cut off refuses requests.",
+    ...w === 1 ? ["With W=1, one lost disk loses the writes that only it has stored."] : [],
+    ...p99Ms !== "" && p99Of(during) > Number(p99Ms)
+      ? [`During the failure, p99 is above your ${formatSpan(Number(p99Ms))}.`]
+      : [],
+  ];
+  const rows = [...new Set(["none", survive] as const)].map(row);
+  return { title: "What it costs", text: notes.join(" "), rows };
+}
+
+function missOf(target: Target, candidate: Candidate, { question }: Advice): string {
+  const { survive, zones, fresh, p99Ms } = question;
+  switch (target) {
+    case "size":
+      return `the limit of ${CLUSTER_NODES_MAX} nodes`;
+    case "p99":
+      return `a p99 of ${formatSpan(Number(p99Ms))}`;
+    case "fresh":
+      return candidate.calm.fresh < fresh
+        ? `${percent(fresh)} fresh reads`
+        : `${percent(fresh)} fresh reads: ${
+          fresh < 1 ? "too few trials to be sure" : "no guarantee"
+        }`;
+    case "survive": {
+      const loses = harmOf(candidate, survive, zones) === "loses";
+      return `losing a ${survive}: it ${
+        loses ? "can lose acknowledged writes" : "refuses requests"
+      }`;
+    }
+  }
+}
+
+/** The change of the question with which the candidate meets the target. */
+function wayOut(target: Target, candidate: Candidate, { question }: Advice): string {
+  const { survives, nodes, calm } = candidate;
+  switch (target) {
+    case "size":
+      return `use stronger nodes, as this load takes ${formatCount(nodes)} and a cluster starts ` +
+        `with at most ${CLUSTER_NODES_MAX}`;
+    case "p99":
+      // Rounded up, so that the advice can be followed.
+      return `allow a p99 of ${Number((1.05 * p99Of(calm)).toPrecision(2))} ms`;
+    case "fresh":
+      return `accept ${Math.floor(1_000 * surelyFresh(candidate)) / 10}% fresh reads`;
+    case "survive": {
+      const less = survives === "none" ? "survive no failure" : "survive only a node";
+      return question.survive === "zone" && question.zones < 3
+        ? `use three zones or ${less}`
+        : less;
+    }
+  }
+}
+
+export function assumptionsFor({ question }: Advice): string[] {
+  const { rate, nodeRate, nodeKeys, zones, zoneLatency, survive } = question;
+  const between = zones === 1
+    ? zoneLatency === "" ? "" : " There is one zone, so the latency between zones is not used."
+    : zoneLatency === ""
+    ? " The zones have equally many nodes, and are as near as the nodes of one zone."
+    : " The zones have equally many nodes.";
+  return [
+    `A node sustains ${formatCount(nodeRate)} requests a second and ${
+      plural(nodeKeys, "key")
+    }, and uses at most ${percent(LOAD_MAX)} of either` +
+    `${survive === "none" ? "" : " after the failure"}. The ${
+      plural(rate, "request")
+    } a second are spread over many keys. N above 3 costs N/3 times as much, and N up to ${COPIES_MAX} is tried.`,
+    `Clients ask any running node, which forwards to an owner. Times count from that node, and only messages take time: disks and queues add to them.${between}`,
+    `Latency and freshness are drawn ${
+      formatCount(TRIALS)
+    } times (WARS with forwards). Their targets hold in calm.`,
+    ...survive === "none" ? [] : [
+      "Lost machines refuse connections, and clients fail over. Requests in progress on them can end without a result, and silent machines delay requests until gossip has noticed them.",
+    ],
+  ];
+}
+
+function percent(share: number): string {
+  return `${Number((100 * share).toPrecision(10))}%`;
+}

@@ -1,0 +1,20 @@
+import { valuesOf } from "../contract/forms/fields.ts";
+import ChoosePage, { type ChoosePageProps } from "../islands/choose.tsx";
+import { choiceView, FIELDS } from "../islands/choose/choice_view.ts";
+import { define } from "../server/define.ts";
+import { page } from "../server/fresh/fresh.ts";
+import { pageRunScripts } from "../server/pages/page_runs.ts";
+
+export const handler = define.handlers({
+  async GET({ state, url }) {
+    const values = valuesOf(FIELDS, url.searchParams);
+    const view = choiceView(values);
+    // The simulation is short and is not kept, so it runs in the page with a dashboard too.
+    const scripts = await pageRunScripts({ ...state, isStatic: true });
+    const props: ChoosePageProps = { values, view, scripts };
+    state.document = { title: "Choose a cluster", island: { name: "choose", props } };
+    return page(props, { status: "errors" in view ? 400 : 200 });
+  },
+});
+
+export default define.page<typeof handler>(({ data }) => <ChoosePage {...data} />);

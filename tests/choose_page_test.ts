@@ -1,0 +1,24 @@
+/** The page that chooses a cluster, in a real browser with its workers. */
+import assert from "node:assert/strict";
+import { checkPage, hydrated, testInBrowser } from "./dashboard_session.ts";
+
+testInBrowser("the page that chooses", ["--no-cluster"], {
+  "it opens with an answer, follows the question, and simulates": async ({ open }) => {
+    const page = await open("/choose", { viewport: { width: 390, height: 800 } });
+    const answer = (text) => page.waitForSelector(`.choose-answer:has-text("${text}")`);
+    await answer("Use 3 nodes with N=3, R=2, W=2 and sloppy quorums");
+    await hydrated(page);
+    await page.fill("[name=fresh]", "all");
+    await page.waitForSelector(".field-error:has-text('from 0 to 1')");
+    await page.fill("[name=fresh]", "100%");
+    await page.selectOption("[name=survive]", "zone");
+    await answer("use three zones");
+    await page.fill("[name=zones]", "3");
+    await page.fill("[name=zoneLatency]", "2 ms");
+    await page.fill("[name=rate]", "5000");
+    await answer("Use 6 nodes in 3 zones with N=3, R=2, W=2 and strict quorums");
+    assert.match(page.url(), /zones=3.*survive=zone/);
+    await page.waitForSelector("text=5 checks passed", { timeout: 120_000 });
+    await checkPage(page, "choose, narrow");
+  },
+});
