@@ -60,9 +60,9 @@ const flagOf = (name: string | null) => FLAGS[name as keyof Question]?.split(" "
 
 const VERIFY_LIMITS =
   "One machine cannot verify capacity. To measure a node's, start three nodes with 3/2/2 on " +
-  `machines of your kind, load them with \`${commandLine("load URL… --seconds 60")}\` and your ` +
+  `machines of your kind, load them with \`${commandLine("load URL… --clients 64")}\` and your ` +
   `values, and give a third of the rate as --node-rate. Below about ${LIVE_MS_MIN} ms, the times ` +
-  "are those of this machine.";
+  "are those of this machine, and other work on it adds to them all.";
 
 function readFlags(): Flags {
   const command = userCommand("choose", "How many nodes, and which N, R and W.");

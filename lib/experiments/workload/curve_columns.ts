@@ -82,6 +82,7 @@ export function columnsIn(table: Table, asked: string | undefined) {
   const possible = numeric.filter((column) => !NOT_LOAD.test(wordsOf(column)));
   const found = chosen !== undefined ? [chosen] : [
     ...LOAD_NAMES.map((names) => possible.filter((column) => names.test(wordsOf(column)))),
+    numeric.filter((column) => /\bload$/.test(wordsOf(column))),
     numeric.filter((column) => possible.includes(column) || mayBeLoad(column)),
     numeric,
   ].find((rank) => rank.length > 0) ?? [];

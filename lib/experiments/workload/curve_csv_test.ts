@@ -113,3 +113,8 @@ Deno.test("curve files: exports of dashboards and load generators", () => {
     assert.equal(readCurveCsv(text, "c", options).curve, curve, text);
   }
 });
+
+Deno.test("a column that is called a load is taken before one that says nothing", () => {
+  const { about } = readCurveCsv("t,temperature,cpu load\n0,20,5\n1,21,9\n", "f.csv");
+  assert.match(about, /'cpu load'/);
+});
