@@ -116,5 +116,5 @@ Deno.test("curve files: exports of dashboards and load generators", () => {
 
 Deno.test("a column that is called a load is taken before one that says nothing", () => {
   const { about } = readCurveCsv("t,temperature,cpu load\n0,20,5\n1,21,9\n", "f.csv");
-  assert.match(about, /'cpu load'/);
+  assert.match(about, /from column cpu load/);
 });
