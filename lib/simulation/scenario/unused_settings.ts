@@ -5,6 +5,8 @@
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import { parseScenario, type Scenario } from "./scenario.ts";
 import { forgetsForwards, FORWARDS_FORGOTTEN } from "../../random/latency.ts";
+import { Ring } from "../../dynamo/ring/ring.ts";
+import { initialConfigOf } from "../world/cluster.ts";
 
 interface UnusedSetting {
   /** Its path in the scenario, such as `config.phiThreshold`. */
@@ -38,7 +40,7 @@ export function ignoredSettings(scenario: Scenario): UnusedSetting[] {
       ? [{ field: `faults[${i}]`, reason: `it begins after durationMs, ${durationMs}` }]
       : []
   );
-  const forwards = mayForward(scenario) && forgetsForwards(scenario.network.latency)
+  const forwards = forgetsForwards(scenario.network.latency) && hasForwards(scenario)
     ? [{ field: LATENCY, on: "forwarded requests", reason: FORWARDS_FORGOTTEN }]
     : [];
   return [...settings, ...lateFaults, ...forwards];
@@ -48,9 +50,13 @@ export function describeUnused({ field, on, reason }: UnusedSetting): string {
   return `${field} has no effect${on === undefined ? "" : ` on ${on}`}, because ${reason}`;
 }
 
-function mayForward({ nodes, config, workload, order }: Scenario): boolean {
-  const asksOwners = workload.kind === "mix" && workload.routing === "primaries";
-  return nodes.length > config.n && !asksOwners && order === undefined;
+/** Whether clients ask nodes that do not own the key, in a run whose latencies count. */
+function hasForwards(scenario: Scenario): boolean {
+  const { nodes, config, workload, order } = scenario;
+  if (nodes.length <= config.n || order !== undefined) return false;
+  if (workload.kind === "mix") return workload.routing !== "primaries";
+  const ring = Ring.over(initialConfigOf(scenario).ring, config.n);
+  return workload.operations.some(({ key, node }) => !ring.primariesOfKey(key).includes(node));
 }
 
 function rulesFor({ config, workload }: Scenario): Rule[] {

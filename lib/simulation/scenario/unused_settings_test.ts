@@ -40,5 +40,10 @@ Deno.test("a latency that forwards do not have is named, with all=, where reques
     assert.deepEqual(warnings({ network: { latency } }), [], latency);
   }
   assert.deepEqual(warnings({ network, nodes: 3 }), []);
+  const asking = (node) => {
+    const operations = [{ atUs: 0, client: 0, act: "get", key: "k", node }];
+    return warnings({ network, nodes: 4, workload: { kind: "script", operations } }).length;
+  };
+  assert.deepEqual(["n1", "n2", "n3", "n4"].map(asking).sort(), [0, 0, 0, 1]);
   assert.deepEqual(warnings({ network, workload: { routing: "primaries" } }), []);
 });
