@@ -8,7 +8,12 @@ import { columnsOf } from "../lib/experiments/report/csv.ts";
 import { differencesOf, parameterDifferences } from "../lib/experiments/report/differences.ts";
 import { NARROW, type Overlay, plotSvg } from "../lib/experiments/report/plot_svg.ts";
 import { publishedRows } from "../lib/experiments/report/published.ts";
-import { answerOf, type Result, summaryOfResult } from "../lib/experiments/report/result.ts";
+import {
+  answerOf,
+  readingOf,
+  type Result,
+  summaryOfResult,
+} from "../lib/experiments/report/result.ts";
 
 /** The files have all rows. */
 const ROWS_SHOWN_MAX = 200;
@@ -30,7 +35,7 @@ export function reportView(
       ),
     ],
     columns: experiment.columns,
-    reading: experiment.reading,
+    reading: readingOf(experiment, result),
     checks: result.checks,
     notChecked: result.notChecked ?? [],
     published: reference === null ? null : {

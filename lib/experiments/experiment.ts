@@ -143,6 +143,8 @@ interface Definition<P extends Parameters, Point> {
   readonly varies: string;
   /** How to read the plots and the table. */
   readonly reading: string;
+  /** It delays forwarded requests itself, whatever its parameter `latency` says of them. */
+  readonly delaysForwards?: true;
   /** What each column holds, with its unit. */
   readonly columns: { readonly [column: string]: string };
   readonly plots: readonly PlotSpec[];

@@ -65,6 +65,7 @@ export const COORDINATION = defineExperiment({
     }),
   },
   varies: "who coordinates",
+  delaysForwards: true,
   reading:
     "A request through a load balancer reaches a random node, which forwards it unless it holds the key. That is one or two more hops in each direction, and each may be slow. A client that asks a coordinator directly saves these hops. The delays are not Amazon's, so the checks set each gain, as a factor, beside the published one.",
   columns: {

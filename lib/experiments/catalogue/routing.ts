@@ -95,6 +95,7 @@ export const ROUTING = defineExperiment({
   },
   varies:
     "the situation, who chooses the coordinator, by which rule, and how many replicas a get asks",
+  delaysForwards: true,
   reading:
     "Chosen by the node: the client asks all nodes in turn. A replica of the key coordinates the request itself, and any other node forwards it by the cluster's setting coordinator. Chosen by the client: with the routing partition-aware, the client asks a replica by its own option coordinator. The fan-out is the cluster's setting readFanout. A node handles one event at a time, and operations arrive at a fixed rate. Where a node is at work most of the time, the tail differs much from seed to seed. Where it cannot keep up, its queue grows for as long as the run lasts. A get is stale if it misses the put that its client has just made, which is the hardest case.",
   columns: {

@@ -43,6 +43,7 @@ export const CHOOSE = defineExperiment({
   engines: ["simulated", "live"],
   parameters: QUESTION,
   varies: "the cluster: the best one, and in the simulator two alternatives",
+  delaysForwards: true,
   reading:
     `At up to ${TRIAL_RATE} requests a second, each client puts a new key at a running node, and gets it at one as soon as the put is acknowledged. Then the node or zone is destroyed, and the clients go on. At last the latest writes from before the failure are read. Each interval holds its true figure with 95% confidence. A cluster of more than ${NODES_TRIED_MAX.simulated} nodes, or ${NODES_TRIED_MAX.live} on processes, is tried at that size, and predicted for it. None of this tests capacity.`,
   columns: {

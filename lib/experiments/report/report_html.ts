@@ -9,7 +9,7 @@ import { columnHead } from "./column_heads.ts";
 import { columnsOf } from "./csv.ts";
 import { escaped, NARROW, plotSvg } from "./plot_svg.ts";
 import { publishedRows } from "./published.ts";
-import { answerOf, type Result, summaryOfResult } from "./result.ts";
+import { answerOf, readingOf, type Result, summaryOfResult } from "./result.ts";
 import { CHECK_HEADS, checkRows, verdictOf } from "./verdict.ts";
 
 /** Longer tables are cut; the CSV has all rows. */
@@ -42,7 +42,7 @@ export function reportHtml(experiment: Experiment, result: Result): string {
     ...otherPlots,
     section(
       "How to read it",
-      `<p>${escaped(experiment.reading)}</p><p class="dim">Reproduces ${
+      `<p>${escaped(readingOf(experiment, result))}</p><p class="dim">Reproduces ${
         escaped(experiment.reproduces)
       }. Varied: ${escaped(experiment.varies)}.</p>`,
     ),

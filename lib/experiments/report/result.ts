@@ -16,6 +16,7 @@ import {
 } from "../experiment.ts";
 import type { RunPlan } from "../run_plan.ts";
 import { quoted } from "./shell_text.ts";
+import { forgetsForwards, FORWARDS_FORGOTTEN } from "../../random/latency.ts";
 
 const cell = z.union([z.string(), z.number(), z.boolean(), z.null()]);
 const row = z.record(z.string(), cell);
@@ -189,6 +190,16 @@ export function answerOf(experiment: Experiment, result: Result): string {
   const { done, total } = result.environment.points;
   const part = done < total ? `From ${done} of ${total} points: ` : "";
   return part + experiment.answer(result.rows, valuesOf(experiment, result));
+}
+
+/** How to read the report, and whether forwards took no time. */
+export function readingOf({ reading, delaysForwards }: Experiment, result: Result): string {
+  const { engine, parameters: { latency } } = result;
+  const isFree = engine !== "model" && !delaysForwards && typeof latency === "string" &&
+    forgetsForwards(latency);
+  const note =
+    ` Any forwarded request took no time with this latency, because ${FORWARDS_FORGOTTEN}.`;
+  return reading + (isFree ? note : "");
 }
 
 /** The tables that follow the first plot. */

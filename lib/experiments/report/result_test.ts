@@ -5,7 +5,14 @@ import { pointsOf, runPoint, runPoints } from "../runner.ts";
 import { publishedRows } from "./published.ts";
 import { reportHtml } from "./report_html.ts";
 import published from "./result.schema.json" with { type: "json" };
-import { compare, type PointResult, readResult, resultJsonSchema, resultOf } from "./result.ts";
+import {
+  compare,
+  type PointResult,
+  readingOf,
+  readResult,
+  resultJsonSchema,
+  resultOf,
+} from "./result.ts";
 
 /** Draws from its point's generator, so that the tests would notice an error in sharding. */
 const DICE = defineExperiment({
@@ -193,4 +200,11 @@ Deno.test("report: is self-contained, escapes text, draws, and compares publishe
   // Namespaces are names: nothing is loaded from them.
   const links = html.replaceAll(/xmlns(:\w+)?="[^"]*"/g, "");
   assert.doesNotMatch(links, /https?:|<script|<link|<img|@import|url\(/);
+});
+
+Deno.test("a report says if forwards took no time, and names all=", () => {
+  const note = (latency, engine = "simulated") =>
+    readingOf(DICE, { engine, parameters: { latency } });
+  assert.match(note("250"), /forwarded request took no time.* all=/);
+  assert.deepEqual([note("all=250"), note("250", "model")], [DICE.reading, DICE.reading]);
 });
