@@ -33,17 +33,20 @@ function sampledMeanMs(): number {
 Deno.test("the mean latency of puts with W=3 and N=4 agrees with sampling", async () => {
   const config = { n: 4, r: 1, w: 3, timeoutMs: TIMEOUT_MS };
   await withCluster({ nodes: 4, config, latency: LATENCY }, async (cluster) => {
-    const timePuts = (query: string) =>
-      Promise.all(Array.from({ length: PUTS }, async (_, i) => {
-        const askedMs = performance.now();
-        const answer = await put(cluster.nodes[i % 4]?.url ?? "", `key-${i}`, "x", { query });
-        assert.equal(answer.status, 200, answer.text);
-        return performance.now() - askedMs;
-      }));
+    const timePut = async (i: number, w: number) => {
+      const [url, query] = [cluster.nodes[i % 4]?.url ?? "", `w=${w}`];
+      const askedMs = performance.now();
+      const answer = await put(url, `key-${w}-${i}`, "x", { query });
+      assert.equal(answer.status, 200, answer.text);
+      return performance.now() - askedMs;
+    };
+    const all = <T>(each: (i: number) => Promise<T>) =>
+      Promise.all(Array.from({ length: PUTS }, (_, i) => each(i)));
     // These wait for no leg. They open the connections, and the nodes compile their code.
-    await timePuts("w=1");
-    const tookMs = await timePuts("w=3");
-    const meanMs = tookMs.reduce((sum, ms) => sum + ms, 0) / PUTS;
+    await all((i) => Promise.all([timePut(i, 1), timePut(PUTS + i, 1)]));
+    // A put that waits for no leg, sent at the same moment, shows what the machine adds.
+    const pairs = await all((i) => Promise.all([timePut(i, 3), timePut(i, 1)]));
+    const meanMs = pairs.reduce((sum, [ms, ownMs]) => sum + ms - ownMs, 0) / PUTS;
     const ratio = meanMs / sampledMeanMs();
     assert.ok(ratio > 0.85 && ratio < 1.15, `mean ${meanMs.toFixed(1)} ms, ratio ${ratio}`);
   });
