@@ -12,8 +12,10 @@ import { commandFor, type Exercise, failureOf, firstFailure } from "./exercise/f
 import { describeLadder, LADDER, loadSolution, writeStarters } from "./exercise/ladder.ts";
 import { EXIT_REFUSED, fail, integer, readArguments, writeAll } from "./options.ts";
 import { readScenarioFile } from "./scenario_flag.ts";
+import type { CurveOptions } from "../lib/experiments/workload/curve_csv.ts";
+import { addCurveFlags } from "./curve_file.ts";
 
-interface Flags {
+interface Flags extends CurveOptions {
   readonly seeds: number;
   readonly out: string;
   readonly replay?: string;
@@ -51,7 +53,7 @@ async function main(): Promise<void> {
         .conflicts(["seeds", "out"]),
     )
     .addHelpText("after", `\nSteps:\n${describeLadder().trimEnd()}`);
-  readArguments(command);
+  readArguments(addCurveFlags(command));
   const flags = command.opts<Flags>();
   const [file] = command.args;
   if (flags.start !== undefined) {
@@ -70,7 +72,7 @@ async function main(): Promise<void> {
   const exercise = { file, ...await loadSolution(file) };
   const failure = flags.replay === undefined
     ? firstFailure(exercise, flags.seeds, flags.out)
-    : failureOf(readScenarioFile("replay", flags.replay), exercise)?.text ?? null;
+    : failureOf(readScenarioFile("replay", flags.replay, flags), exercise)?.text ?? null;
   writeAll(Deno.stdout, failure ?? success(exercise, flags));
   if (failure !== null) Deno.exit(1);
 }
