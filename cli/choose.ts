@@ -4,7 +4,12 @@ import { environmentOf } from "../cluster/experiments/environment.ts";
 import { computePoints } from "../cluster/experiments/points.ts";
 import { adviceFor } from "../lib/experiments/choose/advice.ts";
 import { CHOOSE, LIVE_MS_MIN } from "../lib/experiments/choose/choose.ts";
-import { QUESTION, type Question, readQuestion } from "../lib/experiments/choose/question.ts";
+import {
+  QUESTION,
+  type Question,
+  readQuestion,
+  withZones,
+} from "../lib/experiments/choose/question.ts";
 import {
   answerFor,
   assumptionsFor,
@@ -88,7 +93,6 @@ function readFlags(): Flags {
 function givenBy(flags: Flags): Record<string, string> {
   const given: Record<string, string> = {};
   let hasFile = false;
-  if (flags.survive === "zone" || flags.zoneLatency !== undefined) given["zones"] = "3";
   for (const name of NAMES) {
     const text = flags[name === "p99Ms" ? "p99" : name];
     if (text === undefined) continue;
@@ -102,7 +106,7 @@ function givenBy(flags: Flags): Record<string, string> {
     hasFile = true;
   }
   if (!hasFile) refuseSampleFlags(flags, "one as --latency or --zone-latency");
-  return given;
+  return withZones(given);
 }
 
 function partText({ title, text, rows }: SummaryPart): string {
@@ -136,7 +140,11 @@ async function tryOn(engine: Engine, signal: AbortSignal): Promise<Result> {
     environment: environmentOf(plan, null),
   });
   for (const part of summaryOfResult(CHOOSE, result)) say(partText(part));
-  if (advice.best !== null) say(`\n${[...checkLines(result), verdictOf(result).text].join("\n")}`);
+  const { kind, text } = verdictOf(result);
+  say(`\n${[...checkLines(result), text].join("\n")}`);
+  if (kind === "bad") {
+    say("This run contradicts the advice: trust its figures, not the predicted ones.");
+  }
   return result;
 }
 

@@ -4,10 +4,10 @@ import { useEffect, useMemo } from "preact/hooks";
 import { DataTable } from "../components/data_table.tsx";
 import { DeclaredFields } from "../components/declared_field.tsx";
 import { changedValues, type FieldValues, valuesOf } from "../contract/forms/fields.ts";
-import { commandLine } from "../lib/text/command.ts";
 import { type ChoiceView, choiceView, FIELDS, GROUPS } from "./choose/choice_view.ts";
 import { createPageRuns, PageRunView, type RunScripts } from "./experiments/page_runs/page_run.tsx";
 import { MeasuredLatencies } from "./pbs/measured_latencies.tsx";
+import { withZones } from "../lib/experiments/choose/question.ts";
 
 export interface ChoosePageProps {
   readonly values: FieldValues;
@@ -34,7 +34,7 @@ export default function ChoosePage(first: ChoosePageProps) {
       const query = `${new URLSearchParams(set)}`;
       history.replaceState(null, "", query === "" ? location.pathname : `?${query}`);
       if ("errors" in view) runs?.stop();
-      else void runs?.start({ experiment: "choose", set });
+      else void runs?.start({ experiment: "choose", set: withZones(set) });
     }, ANSWER_AFTER_MS);
     return () => clearTimeout(timer);
   }, [values.value]);
@@ -51,6 +51,9 @@ export default function ChoosePage(first: ChoosePageProps) {
           : "errors" in view
           ? "Correct the marked fields."
           : view.answer}
+        {!isOutdated && "answer" in view &&
+          runs?.report.value?.checks.some(({ passed }) => !passed) &&
+          " The simulation below contradicts the figures behind this."}
       </p>
       <div class="choose">
         <div class="choose-question">
@@ -103,9 +106,12 @@ export default function ChoosePage(first: ChoosePageProps) {
             ))}
             <h2 class="sub">What is assumed</h2>
             <ul>{view.assumptions.map((each) => <li key={each}>{each}</li>)}</ul>
-            <p>
-              <code>{commandLine("choose --verify")}</code> also tries its answer on real processes.
-            </p>
+            {view.command !== null && (
+              <>
+                <h2 class="sub">Try it on real processes</h2>
+                <pre>{view.verify}</pre>
+              </>
+            )}
             <PageRunView runs={runs} title="Tried in the simulator" />
           </div>
         )}

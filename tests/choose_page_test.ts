@@ -12,7 +12,8 @@ testInBrowser("the page that chooses", ["--no-cluster"], {
     await page.waitForSelector(".field-error:has-text('from 0 to 1')");
     await page.fill("[name=fresh]", "100%");
     await page.selectOption("[name=survive]", "zone");
-    await answer("use three zones");
+    await page.fill("[name=zones]", "2");
+    await answer("Use three zones");
     await page.fill("[name=zones]", "3");
     await page.fill("[name=zoneLatency]", "2 ms");
     await page.fill("[name=rate]", "5000");

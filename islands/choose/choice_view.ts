@@ -5,7 +5,12 @@ import {
   type FieldValues,
 } from "../../contract/forms/fields.ts";
 import { adviceFor } from "../../lib/experiments/choose/advice.ts";
-import { QUESTION, type Question, readQuestion } from "../../lib/experiments/choose/question.ts";
+import {
+  QUESTION,
+  type Question,
+  readQuestion,
+  withZones,
+} from "../../lib/experiments/choose/question.ts";
 import {
   answerFor,
   assumptionsFor,
@@ -14,12 +19,16 @@ import {
 } from "../../lib/experiments/choose/words.ts";
 import type { SummaryPart } from "../../lib/experiments/experiment.ts";
 import { ParameterError } from "../../lib/experiments/parameters.ts";
+import { quoted } from "../../lib/experiments/report/shell_text.ts";
+import { commandLine } from "../../lib/text/command.ts";
 
 export type ChoiceView =
   | { readonly errors: FieldValues }
   | {
     readonly answer: string;
     readonly command: string | null;
+    /** Asks the same question in a terminal, and tries the answer on real processes. */
+    readonly verify: string;
     readonly parts: readonly SummaryPart[];
     readonly assumptions: readonly string[];
   };
@@ -33,7 +42,11 @@ function field(name: keyof Question, label: string, unit?: string): FieldDeclara
 
 export const GROUPS: Readonly<Record<string, readonly FieldDeclaration[]>> = {
   Network: [
-    field("zones", "Zones"),
+    {
+      ...field("zones", "Zones"),
+      default: "",
+      why: "If empty: 3 with a latency between zones or a zone to survive, and otherwise 1",
+    },
     field("zoneLatency", "Latency between zones", "ms"),
     field("latency", "Latency inside a zone", "ms"),
   ],
@@ -51,12 +64,21 @@ export const GROUPS: Readonly<Record<string, readonly FieldDeclaration[]>> = {
 };
 export const FIELDS: readonly FieldDeclaration[] = Object.values(GROUPS).flat();
 
+function flagOf([name, value]: readonly [string, string]): string {
+  return `--${name.replace(/Ms$/, "").replace(/[A-Z]/, "-$&").toLowerCase()} ${quoted(value)}`;
+}
+
 export function choiceView(values: FieldValues): ChoiceView {
   try {
-    const advice = adviceFor(readQuestion(changedValues(FIELDS, values)));
+    const advice = adviceFor(readQuestion(withZones(changedValues(FIELDS, values))));
     return {
       answer: answerFor(advice),
       command: commandFor(advice),
+      verify: commandLine(
+        ["choose", ...Object.entries(changedValues(FIELDS, values)).map(flagOf), "--verify"].join(
+          " ",
+        ),
+      ),
       parts: partsFor(advice),
       assumptions: assumptionsFor(advice),
     };

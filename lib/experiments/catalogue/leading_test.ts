@@ -142,3 +142,13 @@ Deno.test("load-imbalance: the answer says when the ring does not use the tokens
   const used = await run("load-imbalance", { ...given, partitioning: "random-tokens" });
   assert.doesNotMatch(used.answer, /no effect/);
 });
+
+Deno.test("session-anomalies says nothing of partitions that never began", async () => {
+  const given = { quorums: "3/2/2", failures: "partitions", operations: "200" };
+  const prepared = prepare("session-anomalies", undefined, given);
+  const { rows } = await runPoint(prepared, 0, "1", new AbortController().signal);
+  assert.match(
+    prepared.experiment.answer(rows),
+    /^2 of 2 runs ended before their first failure[^.]*\.$/,
+  );
+});

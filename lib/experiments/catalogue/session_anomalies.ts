@@ -90,6 +90,7 @@ export const SESSION_ANOMALIES = defineExperiment({
     quorums: "N/R/W",
     failures: "what fails",
     quorum: "strict or sloppy",
+    outages: "failures that began during the run",
     served: "% of requests that succeeded",
     ownReads: "writers' gets after an acknowledged put",
     missedOwn: "% of these that missed the writer's last acknowledged put",
@@ -124,6 +125,7 @@ export const SESSION_ANOMALIES = defineExperiment({
         quorums,
         failures,
         quorum: sloppy ? "sloppy" : "strict",
+        outages: found.outages,
         served: percent(found.served / values.operations),
         ownReads,
         missedOwn: percent(found.missedOwn / ownReads),
@@ -137,7 +139,14 @@ export const SESSION_ANOMALIES = defineExperiment({
     });
     return { rows };
   },
-  answer(rows) {
+  answer(all) {
+    const rows = all.filter(({ failures, outages }) => failures === "none" || outages !== 0);
+    const early = rows.length === all.length
+      ? ""
+      : `${
+        all.length - rows.length
+      } of ${all.length} runs ended before their first failure, and need more operations. `;
+    if (rows.length === 0) return early.trim();
     const nameOf = (row: Row) => `${row.quorum} ${row.quorums}`;
     const sentences = [...Map.groupBy(rows, ({ failures }) => failures === "none")].map(
       ([isCalm, own]) => {
@@ -158,7 +167,7 @@ export const SESSION_ANOMALIES = defineExperiment({
       own.every(({ missedOwn }) => missedOwn === 0)
     );
     const served = safe.flatMap(([, own]) => own.map((row) => numberIn(row, "served")));
-    return `${sentences.join(" ")} ${
+    return `${early}${sentences.join(" ")} ${
       safe.length === 0
         ? "No setting was seen to always read its own writes."
         : `No own write was missed with ${listed(safe.map(([name]) => name))}, which served ${
@@ -233,6 +242,7 @@ function runSessions(
   random: SeededRandom,
 ) {
   const found = {
+    outages: 0,
     served: 0,
     writes: 0,
     ownReads: 0,
@@ -288,6 +298,7 @@ function runSessions(
   function* fail(own: SeededRandom): Steps<void> {
     yield* cluster.sleep(FAILURE_MS);
     while (begun < operations) {
+      found.outages++;
       const rest = [...cluster.ids];
       const two = [0, 1].flatMap(() => rest.splice(Math.floor(own.float() * rest.length), 1));
       if (failures === "crashes") two.forEach((node) => crash(cluster, node, FAILURE_MS));

@@ -32,7 +32,7 @@ const FIGURES: Readonly<Record<string, string>> = {
   putP99Ms: "put p99",
   fresh: "fresh reads",
   refused: "refused",
-  kept: "earlier writes found",
+  kept: "earlier writes readable",
 };
 
 export const CHOOSE = defineExperiment({
@@ -110,8 +110,7 @@ export const CHOOSE = defineExperiment({
       }));
     return { rows, series: { p99 } };
   },
-  checks: ({ rows, values, engine }) =>
-    checksOf(rows.filter(({ isBest }) => isBest), values, engine),
+  checks: ({ rows, values, engine }) => checksOf(rows, values, engine),
   answer: (rows, question) =>
     `${answerFor(adviceFor(question))} ${findingOf(rows, adviceFor(question))}`.trim(),
   summary: (rows) => rows.length === 0 ? [] : [tableOf(rows)],
@@ -141,31 +140,41 @@ function gapText(row: Row): string {
     : `${gap.toFixed(1)} points`;
 }
 
-/** The rows are those of the best cluster. A target fails if the whole interval misses it. */
+/** Targets concern the best cluster, and fail if the whole interval misses them. */
 function checksOf(
   rows: readonly Row[],
   question: Question,
   engine: Engine,
 ): (Check | NotChecked)[] {
   const { p99Ms, fresh } = question;
-  const named = (...names: string[]) => rows.filter(({ figure }) => names.includes(`${figure}`));
+  const named = (...names: string[]) =>
+    rows.filter(({ figure, isBest }) => isBest && names.includes(`${figure}`));
   const inCalm = (row: Row) => row.when === phaseOf("none");
   const [low, high] = [(row: Row) => numberIn(row, "low"), (row: Row) => numberIn(row, "high")];
-  const agrees = (row: Row) =>
-    gapOf(row) <= (isTime(row) ? LATENCY_GAP_MAX : SHARE_GAP_MAX) ||
-    (low(row) <= numberIn(row, "predicted") && numberIn(row, "predicted") <= high(row));
+  const { far, W, remoteMs } = parseLegs(latencyOf(question));
+  const hasTies = [W, far?.W].some((leg) => leg?.shape.kind === "constant");
+  // Gaps count from the interval: a heavy tail leaves the p99 of a short run very uncertain.
+  const predicted = rows.filter((row) => row.predicted !== null).map((row) => {
+    const least = hasTies && !isTime(row) ? 0 : low(row);
+    return { ...row, measured: Math.min(high(row), Math.max(least, numberIn(row, "predicted"))) };
+  });
+  const agrees = (row: Row) => gapOf(row) <= (isTime(row) ? LATENCY_GAP_MAX : SHARE_GAP_MAX);
   const isTelling = (row: Row) => engine !== "live" || numberIn(row, "predicted") >= LIVE_MS_MIN;
   const tooShort = `times below ${LIVE_MS_MIN} ms are those of this machine`;
   // Whether a read overtakes a write depends on single messages, which must outlast the machine's delays.
-  const { far, W, remoteMs } = parseLegs(latencyOf(question));
   const isBrief = Math.max(W.mean() + remoteMs, far?.W.mean() ?? 0) < LIVE_MS_MIN / 2;
   const check = (name: string, { about, holds, accepted, reason = "", isGap }: Claim) => {
     const failed = about.filter((row) => !holds(row));
     const size = isGap ? gapOf : high;
     const [worst] = (failed.length > 0 ? failed : about).toSorted((a, b) => size(b) - size(a));
-    if (worst === undefined) return { name, reason: rows.length > 0 ? reason : "no cluster fits" };
+    if (worst === undefined) {
+      return { name, reason: isGap || named("refused").length > 0 ? reason : "no cluster fits" };
+    }
     const measured = isGap
-      ? `${gapText(worst)} off for ${FIGURES[`${worst.figure}`]} ${worst.when}`
+      ? `${gapText(worst)} outside the interval` +
+        (gapOf(worst) === 0
+          ? ""
+          : ` of ${FIGURES[`${worst.figure}`]} ${worst.when} with ${worst.cluster}`)
       : shown(worst, "measured");
     return checkThat(name, failed.length === 0, measured, accepted);
   };
@@ -175,7 +184,7 @@ function checksOf(
       holds: ({ measured }) => measured === 0,
       accepted: "none refused",
     }),
-    check("writes from before the failure are found", {
+    check("writes from before the failure can be read", {
       about: named("kept"),
       holds: ({ measured }) => measured === 1,
       accepted: "all",
@@ -193,16 +202,20 @@ function checksOf(
       reason: p99Ms === "" ? "no p99 was asked for" : tooShort,
     }),
     check("latencies are as predicted", {
-      about: rows.filter(isTime).filter(isTelling),
+      about: predicted.filter(isTime).filter(isTelling),
       holds: agrees,
-      accepted: "within 20%, or the interval",
+      accepted: "at most 20%",
       reason: tooShort,
       isGap: true,
     }),
     check("freshness is as predicted", {
-      about: engine === "live" && isBrief ? [] : named("fresh"),
+      about: engine === "live" && isBrief
+        ? []
+        : predicted.filter((row: Row) => row.figure === "fresh"),
       holds: agrees,
-      accepted: "within 5 points",
+      accepted: `at most 5 points${
+        hasTies ? "; more reads may be fresh, as the model calls a tie stale" : ""
+      }`,
       reason: tooShort,
       isGap: true,
     }),
@@ -231,7 +244,7 @@ function findingOf(rows: readonly Row[], { question: { survive } }: Advice): str
     : `${shown(refused, "measured")} of the requests`;
   const writes = survive === "none"
     ? ""
-    : `, and found ${shown(kept, "measured")} of the latest writes from before`;
+    : `, and returned ${shown(kept, "measured")} of the latest writes from before`;
   return `${engine} and ${refused.when}, it had a p99 of ${
     formatMs(p99)
   }, refused ${refusals}${writes}.`;

@@ -22,6 +22,16 @@ Deno.test("choose: the model forwards requests, and the coordinator's copy is fr
   assert.ok(Math.abs(six.getMeanMs - 100) < 3, "half of the requests are forwarded");
 });
 
+Deno.test("choose: the first owner may be alone in its zone, and a tie is a stale read", () => {
+  const zoned = { nodes: 6, zones: 2, n: 3, sloppy: false, failure: "none" };
+  assert.equal(predictor(parseLegs("all=1;far=40"), zoned)({ r: 2, w: 2 }).putP99Ms, 160);
+  const { fresh } = predictor(parseLegs("all=30"), { ...zoned, nodes: 3, zones: 1 })({
+    r: 2,
+    w: 1,
+  });
+  assert.ok(fresh < 0.9, `${fresh}`);
+});
+
 Deno.test("choose: the smallest cluster has headroom after the failure, and survives it", () => {
   const cases = [
     [{}, "3 nodes, 3/2/2 sloppy"],
@@ -48,7 +58,7 @@ Deno.test("choose: if nothing fits, following the answer gives a cluster", () =>
   assert.notEqual(advise({ ...ZONE, p99Ms }).best, null);
   assert.match(
     answerFor(advise({ ...ZONE, zones: "2" })),
-    /use three zones or survive only a node/,
+    /Use three zones; or survive only a node\./,
   );
   assert.match(answerFor(advise({ rate: "1e9", nodeRate: "1" })), /use stronger nodes/);
   assert.throws(() => readQuestion({ fresh: "99" }), /'fresh' must be a number from 0 to 1/);

@@ -11,6 +11,8 @@ import { type Failure, isLost } from "./question.ts";
 import { latencyOfSamples } from "./intervals.ts";
 
 export const TRIALS = 20_000;
+/** More than the rounding of a sum of delays. */
+const TIE_MS = 1e-6;
 
 /** A cluster in which each key has a running owner. */
 export interface Situation {
@@ -51,11 +53,16 @@ export function predictor(legs: Legs, situation: Situation): (quorum: Quorum) =>
     written.forEach(({ endsMs }, w) => puts[w]?.push(endsMs));
     // How long after the put's start a get must begin so that one of its first R replicas has the put.
     let neededMs = Infinity;
+    // A read that arrives together with the write misses it, unless that replica has acknowledged it.
+    let firstAck = n;
     read.forEach(({ node, arrivesMs, endsMs }, r) => {
       gets[r]?.push(endsMs);
-      const copy = written.find((trip) => trip.node === node) as Trip;
-      neededMs = Math.min(neededMs, copy.arrivesMs - arrivesMs);
-      written.forEach((ack, w) => (fresh[r * n + w] as number) += Number(ack.endsMs >= neededMs));
+      const ack = written.findIndex((trip) => trip.node === node);
+      firstAck = Math.min(firstAck, ack);
+      neededMs = Math.min(neededMs, (written[ack] as Trip).arrivesMs - arrivesMs);
+      written.forEach(({ endsMs }, w) => {
+        if (w >= firstAck || endsMs > neededMs + TIE_MS) (fresh[r * n + w] as number)++;
+      });
     });
   }
   const figuresOf = (ms: number[]) => latencyOfSamples(ms).map(({ measured }) => measured);
@@ -90,12 +97,17 @@ class Paths {
       .filter((node) => !isLost(node, failure, zones));
   }
 
-  /** Owners follow each other, so they fill the zones in rounds. Stand-ins ignore zones. */
+  /** Owners fill the zones in rounds, in any order within a round. Stand-ins ignore zones. */
   replicasOfKey(): Replicas {
     const { random, running, situation: { nodes, n, sloppy, failure, zones } } = this;
-    const first = below(random, nodes);
-    const owners = Array.from({ length: n }, (_, i) => (first + i) % nodes)
-      .filter((node) => !isLost(node, failure, zones));
+    const placed: number[] = [];
+    while (placed.length < n) {
+      const node = below(random, nodes);
+      const round = placed.slice(placed.length - placed.length % zones);
+      if (placed.includes(node) || round.some((other) => other % zones === node % zones)) continue;
+      placed.push(node);
+    }
+    const owners = placed.filter((node) => !isLost(node, failure, zones));
     const all = [...owners];
     while (sloppy && all.length < Math.min(n, running.length)) {
       const node = pick(random, running);

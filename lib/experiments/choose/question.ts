@@ -63,6 +63,12 @@ export const QUESTION = {
 
 export type Question = Values<typeof QUESTION>;
 
+/** Whoever speaks of zones and gives no number means three. */
+export function withZones(given: Readonly<Record<string, string>>): Record<string, string> {
+  const isMeant = given["survive"] === "zone" || (given["zoneLatency"] ?? "") !== "";
+  return { ...isMeant && { zones: "3" }, ...given };
+}
+
 /** Throws `ParameterError`. */
 export function readQuestion(given: Readonly<Record<string, string>>): Question {
   const question = readParameters(QUESTION, given);

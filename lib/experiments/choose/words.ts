@@ -42,7 +42,7 @@ export function zonesOf(nodes: number, zones: number): string[] {
 
 /** The answer: the cluster, or what to relax. */
 export function answerFor(advice: Advice): string {
-  const { best, alternatives, question: { zones } } = advice;
+  const { best, alternatives, question: { zones, survive } } = advice;
   if (best !== null) {
     const { nodes, n, r, w, sloppy } = best;
     return `Use ${plural(nodes, "node")}${zones > 1 ? ` in ${zones} zones` : ""} with N=${n}, ` +
@@ -50,11 +50,11 @@ export function answerFor(advice: Advice): string {
   }
   const fewest = alternatives[0]?.misses.length;
   const ways = alternatives.filter(({ misses }) => misses.length === fewest)
-    .map((each) => listed(each.misses.map((target) => wayOut(target, each, advice))));
-  const distinct = ways.filter((_, i) =>
-    i === 0 || alternatives[i]?.misses.join() !== alternatives[0]?.misses.join()
-  );
-  return `No cluster meets all targets: ${distinct.join("; or ")}.`;
+    .map((each) => listed(each.misses.map((target) => wayOut(target, each))));
+  const why = survive === "zone" && zones < 3
+    ? ", as surviving a zone takes three. Use three zones; or"
+    : ":";
+  return `No cluster meets all targets${why} ${[...new Set(ways)].join("; or ")}.`;
 }
 
 /** The command that starts the best cluster on one machine; null without one. */
@@ -144,7 +144,7 @@ function missOf(target: Target, candidate: Candidate, { question }: Advice): str
 }
 
 /** The change of the question with which the candidate meets the target. */
-function wayOut(target: Target, candidate: Candidate, { question }: Advice): string {
+function wayOut(target: Target, candidate: Candidate): string {
   const { survives, nodes, calm } = candidate;
   switch (target) {
     case "size":
@@ -155,12 +155,8 @@ function wayOut(target: Target, candidate: Candidate, { question }: Advice): str
       return `allow a p99 of ${Number((1.05 * p99Of(calm)).toPrecision(2))} ms`;
     case "fresh":
       return `accept ${Math.floor(1_000 * surelyFresh(candidate)) / 10}% fresh reads`;
-    case "survive": {
-      const less = survives === "none" ? "survive no failure" : "survive only a node";
-      return question.survive === "zone" && question.zones < 3
-        ? `use three zones or ${less}`
-        : less;
-    }
+    case "survive":
+      return survives === "none" ? "survive no failure" : "survive only a node";
   }
 }
 
@@ -177,7 +173,7 @@ export function assumptionsFor({ question }: Advice): string[] {
     }, and uses at most ${percent(LOAD_MAX)} of either` +
     `${survive === "none" ? "" : " after the failure"}. The ${
       plural(rate, "request")
-    } a second are spread over many keys. N above 3 costs N/3 times as much, and N up to ${COPIES_MAX} is tried.`,
+    } a second are spread over many keys. The headroom must also cover forwards, which add up to a quarter to the work. N above 3 costs N/3 times as much, and N up to ${COPIES_MAX} is tried.`,
     `Clients ask any running node, which forwards to an owner. Times count from that node, and only messages take time: disks and queues add to them.${between}`,
     `Latency and freshness are drawn ${
       formatCount(TRIALS)

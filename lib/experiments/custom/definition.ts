@@ -83,7 +83,8 @@ export function definitionWarnings(input: unknown): string[] {
   const scenarios = points.map((point) => scenario(point, 1));
   const ignored = scenarios.map((each) => new Set(ignoredSettings(each).map(({ field }) => field)));
   const warnings = scenarios.flatMap(unusedSettings)
-    .filter(({ field }) => ignored.every((fields) => fields.has(field)))
+    // Forwards that take no time mislead even if only some points have them.
+    .filter(({ field, on }) => on !== undefined || ignored.every((fields) => fields.has(field)))
     .map((unused) => describeUnused(unused).replace(/^(config|network)\./, "cluster.$1."));
   return [...new Set(warnings)];
 }

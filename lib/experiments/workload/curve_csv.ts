@@ -67,8 +67,24 @@ export function readCurveCsv(
   }
 }
 
+/** Heads such as `95%` stay. A line of heads is known by a first cell without a digit. */
+function withoutSuffixes(text: string): string {
+  const heads = /^[^\d,;\t|\n]*[,;\t|].*/.exec(text)?.[0] ?? "";
+  const periods = new Set<string>();
+  const rest = text.slice(heads.length).replace(SUFFIX, (suffix, prefix = " ") => {
+    const period = /(?:\/|[rq]p)([smh])/.exec(suffix)?.[1];
+    if (period !== undefined && periods.add(period).size > 1) {
+      throw new RangeError(
+        `the loads must all be for the same span of time: '${suffix.trim()}' is not`,
+      );
+    }
+    return /^ ?m(req|op)/.test(suffix) ? "e-3" : EXPONENTS[prefix[0].toLowerCase()] ?? "";
+  });
+  return heads + rest;
+}
+
 function tableOf(given: string): Table {
-  const text = given.replace(SUFFIX, (_, prefix = " ") => EXPONENTS[prefix[0].toLowerCase()] ?? "");
+  const text = withoutSuffixes(given);
   const table: Table = text.split("\n").every((line) => PAIR.test(line.trim()))
     ? { separator: ",", titles: [], head: null, rows: readCsv(text, ","), rowsLeftOut: 0 }
     : readTable(text);

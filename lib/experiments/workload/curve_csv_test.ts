@@ -118,3 +118,10 @@ Deno.test("a column that is called a load is taken before one that says nothing"
   const { about } = readCurveCsv("t,temperature,cpu load\n0,20,5\n1,21,9\n", "f.csv");
   assert.match(about, /from column cpu load/);
 });
+
+Deno.test("a head with a percent sign is a head, and units are converted or refused", () => {
+  const curve = (text) => readCurveCsv(text, "f.csv").curve;
+  assert.equal(curve("Time,Requests,95%\n0,100,7\n1,200,9\n"), "0:100,1:200");
+  assert.equal(curve("Time,Requests\n0,500 mreq/s\n1,1.2 req/s\n"), "0:0.5,1:1.2");
+  assert.throws(() => curve("Time,Requests\n0,600 req/min\n1,10 req/s\n"), /same span of time/);
+});
