@@ -105,6 +105,7 @@ Deno.test("the static site works below any path: a lesson, the time machine, a r
     assert.deepEqual(await page.locator("nav li").allInnerTexts(), [
       "Learn",
       "Time machine",
+      "Choose",
       "Experiments",
       "Staleness",
     ]);
@@ -123,6 +124,11 @@ Deno.test("the static site works below any path: a lesson, the time machine, a r
     await page.click("nav >> text=Staleness");
     await page.waitForSelector("text=2,000,000 trials");
     assert.equal(await page.isVisible("text=Start this cluster"), false);
+    await checkLinks(page, base);
+
+    await page.goto(`${base}choose/?survive=none`);
+    await page.waitForSelector(".choose-answer:has-text('Use 1 node')");
+    await page.waitForSelector("text=4 checks passed", { timeout: 120_000 });
     await checkLinks(page, base);
 
     // An experiment runs in the page, and gives the rows of the same run elsewhere.
