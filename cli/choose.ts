@@ -5,6 +5,8 @@ import { computePoints } from "../cluster/experiments/points.ts";
 import { adviceFor } from "../lib/experiments/choose/advice.ts";
 import { CHOOSE, LIVE_MS_MIN } from "../lib/experiments/choose/choose.ts";
 import {
+  flagOf,
+  FLAGS,
   QUESTION,
   type Question,
   readQuestion,
@@ -48,20 +50,7 @@ type Flags = SampleOptions & Partial<Record<Exclude<keyof Question, "p99Ms"> | "
 const EXIT_UNMET = 1;
 const EXIT_STOPPED = 130;
 
-const FLAGS: Readonly<Record<keyof Question, string>> = {
-  latency: "--latency <spec>",
-  zones: "--zones <count>",
-  zoneLatency: "--zone-latency <spec>",
-  rate: "--rate <ops>",
-  nodeRate: "--node-rate <ops>",
-  keys: "--keys <count>",
-  nodeKeys: "--node-keys <count>",
-  p99Ms: "--p99 <ms>",
-  fresh: "--fresh <share>",
-  survive: "--survive <failure>",
-};
 const NAMES = Object.keys(FLAGS) as (keyof Question)[];
-const flagOf = (name: string | null) => FLAGS[name as keyof Question]?.split(" ")[0] ?? "";
 
 const VERIFY_LIMITS =
   "One machine cannot verify capacity. To measure a node's, start three nodes with 3/2/2 on " +

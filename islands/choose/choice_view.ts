@@ -6,6 +6,7 @@ import {
 } from "../../contract/forms/fields.ts";
 import { adviceFor } from "../../lib/experiments/choose/advice.ts";
 import {
+  flagOf,
   QUESTION,
   type Question,
   readQuestion,
@@ -64,21 +65,15 @@ export const GROUPS: Readonly<Record<string, readonly FieldDeclaration[]>> = {
 };
 export const FIELDS: readonly FieldDeclaration[] = Object.values(GROUPS).flat();
 
-function flagOf([name, value]: readonly [string, string]): string {
-  return `--${name.replace(/Ms$/, "").replace(/[A-Z]/, "-$&").toLowerCase()} ${quoted(value)}`;
-}
-
 export function choiceView(values: FieldValues): ChoiceView {
+  const given = changedValues(FIELDS, values);
+  const flags = Object.entries(given).map(([name, value]) => `${flagOf(name)} ${quoted(value)}`);
   try {
-    const advice = adviceFor(readQuestion(withZones(changedValues(FIELDS, values))));
+    const advice = adviceFor(readQuestion(withZones(given)));
     return {
       answer: answerFor(advice),
       command: commandFor(advice),
-      verify: commandLine(
-        ["choose", ...Object.entries(changedValues(FIELDS, values)).map(flagOf), "--verify"].join(
-          " ",
-        ),
-      ),
+      verify: commandLine(["choose", ...flags, "--verify"].join(" ")),
       parts: partsFor(advice),
       assumptions: assumptionsFor(advice),
     };

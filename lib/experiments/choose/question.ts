@@ -94,3 +94,21 @@ export function latencyOf({ latency, zones, zoneLatency }: Question): string {
 export function isLost(node: number, failure: Failure, zones: number): boolean {
   return failure === "zone" ? node % zones === 0 : failure === "node" && node === 0;
 }
+
+/** How the command `choose` takes each part of the question. */
+export const FLAGS: Readonly<Record<keyof Question, string>> = {
+  latency: "--latency <spec>",
+  zones: "--zones <count>",
+  zoneLatency: "--zone-latency <spec>",
+  rate: "--rate <ops>",
+  nodeRate: "--node-rate <ops>",
+  keys: "--keys <count>",
+  nodeKeys: "--node-keys <count>",
+  p99Ms: "--p99 <ms>",
+  fresh: "--fresh <share>",
+  survive: "--survive <failure>",
+};
+
+export function flagOf(name: string | null): string {
+  return FLAGS[name as keyof Question]?.split(" ")[0] ?? "";
+}
