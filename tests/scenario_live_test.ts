@@ -87,6 +87,18 @@ Deno.test("a restore brings an older disk back on real processes, and a crash do
   assert.deepEqual(live.faults, { crash: 1, restore: 1 });
 });
 
+Deno.test("clients that fail over ask another process when theirs is down", async () => {
+  const { operations, violations } = await runScenarioLive(parseScenario({
+    nodes: 4,
+    config: SCENARIO.config,
+    workload: { clients: 2, operations: 60, acts: { get: 1 }, think: "5", failover: true },
+    faults: [{ kind: "crash", node: "n1", atMs: 0, downMs: 600_000 }],
+  }));
+  assert.deepEqual(violations, []);
+  assert.ok(operations.total > 60, "some requests went to the dead node first");
+  assert.equal(operations.ok, 60);
+});
+
 Deno.test("a process that ends by itself during a scenario is reported, and started again", async () => {
   const cluster = await launchCluster({ nodes: 1, config: { r: 1, w: 1 }, port: 0 });
   const random = SeededRandom.from(1);
