@@ -11,7 +11,8 @@ const LOAD_NAMES = [
   /\b(throughput|hits|calls|queries|transactions|invocations|anfragen)\b|^(value|count|rate|sum)$/,
   /\b(messages?|events?|arrivals?|reads?|writes?|gets?|puts?|users|visitors|sessions|orders)\b/,
 ];
-const NAMES_AMOUNT = /\b(load|value|count|rate)\b/;
+/** The only column with such a name is read where others are as likely. */
+const PLAIN_NAMES = /\b(load|rate|requests?|reqs?|[rqt]ps|ops|operations|traffic|value|count)\b/;
 const NOT_LOAD =
   /error|fehler|fail|[45]xx|laten|duration|response time|bytes|size|cpu|memory|drop|slow|timeouts?\b|retr[iy]|throttl|reject|\bp\d\d|\b(id|port|status|code)$/;
 const NAMES_TIME =
@@ -19,7 +20,7 @@ const NAMES_TIME =
 
 const wordsOf = ({ head }: Column) => headOf(head).words;
 const mayBeLoad = (column: Column) =>
-  [...LOAD_NAMES, NAMES_AMOUNT].some((names) => names.test(wordsOf(column)));
+  [...LOAD_NAMES, PLAIN_NAMES].some((names) => names.test(wordsOf(column)));
 
 /** Where most times occur twice or more, a column of text tells several series apart. */
 export function metricOf(table: Table, asked: string | undefined) {
@@ -27,7 +28,10 @@ export function metricOf(table: Table, asked: string | undefined) {
   const times = timeColumns(columns);
   const distinct = new Set(table.rows.map(({ cells }) => timeText(cells, times))).size;
   const isRepeated = times.length > 0 && 2 * distinct <= table.rows.length;
-  const labels = isRepeated ? columns.filter((column) => !times.includes(column)) : [];
+  // Two rows for each time hold two series at most. With more names, they are the steps of one.
+  const isLabel = (column: Column) =>
+    !times.includes(column) && (2 * distinct < table.rows.length || new Set(column.first).size < 3);
+  const labels = isRepeated ? columns.filter(isLabel) : [];
   // k6 counts requests in http_reqs, and times their parts in http_req_sending and so on.
   const isLoad = (name: string) =>
     !name.startsWith("http_req_") && !NOT_LOAD.test(headOf(name).words) &&
@@ -87,6 +91,13 @@ export function columnsIn(table: Table, asked: string | undefined) {
     numeric,
   ].find((rank) => rank.length > 0) ?? [];
   if (found.length === 0) refuseColumns(line, "none of the columns holds loads", columnsOf(table));
-  if (found.length > 1) refuseColumns(line, "several columns may hold the loads", found);
-  return { times, load: found[0] as Column };
+  const plain = chosen !== undefined
+    ? []
+    : numeric.filter((column) =>
+      (possible.includes(column) ? PLAIN_NAMES : /\bload$/).test(wordsOf(column))
+    );
+  const load = [found, plain].find(({ length }) => length === 1)?.[0] ??
+    refuseColumns(line, "several columns may hold the loads", found);
+  const rivals = (plain.includes(load) ? found : plain).filter((column) => column !== load);
+  return { times, load, rivals };
 }

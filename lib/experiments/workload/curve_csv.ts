@@ -5,8 +5,15 @@
 import { inMs } from "../../random/duration.ts";
 import { CURVE_POINTS_MAX, parseCurve } from "../../random/load_curve.ts";
 import { readCsv } from "../report/csv.ts";
-import { headOf, isMissing, isQuantity, numberOf, quantityOf } from "../wars/samples/cells.ts";
-import { type Column, nameOf } from "../wars/samples/columns.ts";
+import {
+  headOf,
+  isMissing,
+  isQuantity,
+  markShownBy,
+  numberOf,
+  quantityOf,
+} from "../wars/samples/cells.ts";
+import { type Column, listOf, nameOf } from "../wars/samples/columns.ts";
 import { LineError, type SampleOptions } from "../wars/samples/measurements.ts";
 import { markOf, requireHeads } from "../wars/samples/table_samples.ts";
 import { plainText, readTable, type Table } from "../wars/samples/table.ts";
@@ -25,7 +32,7 @@ type Point = TimeCell & { readonly load: number };
 const PAIR = /^([\d.]+, *[\d.]+)?$/;
 /** What dashboards write after a number, as in `1.24K req/s`. */
 const SUFFIX =
-  /(?<=(?:^|[,;\t|" ])[\d.]{0,20}\d) ?([kKMG]|Mil|Bil)? ?(?:%|\p{L}{0,10}\/(?:s|sec|m|min|h)|[rq]p[sm]|ops|reqs?)?(?= ?(?:[,;\t|"]|$))/gmu;
+  /(?<=(?:^|[,;\t|" ])[\d.]{0,20}\d) ?([kKMG]|Mil|Bil)? ?(?:%|\p{L}{0,10}\/(?:s|sec|m|min|h)|[rq]p[sm]|ops|reqs?)?(?<! )(?= ?(?:[,;\t|"]|$)|(?<=%|\/s) )/gmu;
 const EXPONENTS: Readonly<Record<string, string>> = { k: "e3", m: "e6", g: "e9", b: "e9" };
 
 /**
@@ -41,7 +48,8 @@ export function readCurveCsv(
     const all = tableOf(asTableText(plainText(text)));
     const metric = metricOf(all, options.column);
     const table = metric?.table ?? all;
-    const { times, load } = columnsIn(table, metric?.name ?? options.column);
+    const { times, load, rivals } = columnsIn(table, metric?.name ?? options.column);
+    options = { ...options, decimal: options.decimal ?? markShownIn(table) };
     const given = pointsOf(table, times, load, options);
     const gaps = table.rows.length - given.length;
     const points = metric === null ? given : addedUp(given);
@@ -58,6 +66,9 @@ export function readCurveCsv(
         : `times from column ${times.map(nameOf).join(" and ")}.`,
       ...gaps === 0 ? [] : [`Rows without a load are left out (${gaps} of them).`],
       ...points.length === given.length ? [] : ["Rows with the same time are added up."],
+      ...rivals.length === 0 ? [] : [
+        `Warning: the loads may also be in ${listOf(rivals.map(nameOf))}. Choose with --column.`,
+      ],
     ].join(" ");
     return { curve, about };
   } catch (error) {
@@ -138,6 +149,13 @@ function addedUp(points: readonly Point[]): Point[] {
   return [...sums.values()];
 }
 
+/** The decimal mark, if the numbers of all columns show just one. */
+function markShownIn({ rows }: Table) {
+  const cells = rows.slice(0, CURVE_POINTS_MAX).flatMap(({ cells }) => cells);
+  const marks = new Set(cells.flatMap((cell) => markShownBy(quantityOf(cell)?.digits ?? "") ?? []));
+  return marks.size === 1 ? [...marks][0] : undefined;
+}
+
 /**
  * Beside 950, the mark in 1,240 separates thousands. If all numbers are like 1,240, either reading gives
  * the same curve. A point is a decimal point, unless semicolons separate the columns.
@@ -167,7 +185,8 @@ function timed(
   table: Table,
   options: CurveOptions,
 ): string[] {
-  const isNumber = ({ text }: TimeCell) => isQuantity(text) && !/^20\d\d[01]\d[0-3]\d$/.test(text);
+  const areDays = points.every(({ text }) => /^20\d\d(0[1-9]|1[0-2])[0-3]\d$/.test(text));
+  const isNumber = ({ text }: TimeCell) => isQuantity(text) && !areDays;
   const cells = points.map((point) => ({
     ...point,
     digits: "NaN",

@@ -30,7 +30,7 @@ Deno.test("curve files: an error names the line and the cause", () => {
     ["time,load\n2026-02-28,1\n2026-02-30,2\n", /line 3: '2026-02-30' is not a time/],
     ["time,load\n13/01/2026,1\n01/14/2026,2\n", /'13\/01\/2026' is not a time/],
     ["time,load\n08:00,1\n10:00,2\n09:00,1\n", /line 4: the times must be in order/],
-    ["time,shop,cart count\n0,1,2\n1,2,3\n", /several columns may hold the loads/],
+    ["time,shop,error count\n0,1,2\n1,2,3\n", /several columns may hold the loads/],
     ["host,time,rps\na,0,1\nb,0,5\na,1,2\nb,1,6\n", /several metrics: a, b/],
     [
       "time,gets,puts\n0,1,2\n1,2,3\n",
@@ -124,4 +124,53 @@ Deno.test("a head with a percent sign is a head, and units are converted or refu
   assert.equal(curve("Time,Requests,95%\n0,100,7\n1,200,9\n"), "0:100,1:200");
   assert.equal(curve("Time,Requests\n0,500 mreq/s\n1,1.2 req/s\n"), "0:0.5,1:1.2");
   assert.throws(() => curve("Time,Requests\n0,600 req/min\n1,10 req/s\n"), /same span of time/);
+});
+
+Deno.test("of several possible columns, one that is plainly named is read, with a warning", () => {
+  const cases: [string, string, string][] = [
+    ["shop,cart count", "cart count", "shop"],
+    ["Throughput,value", "value", "Throughput"],
+    ["iops,requests", "requests", "iops"],
+    ["gets,puts,cpu load", "cpu load", "gets, puts"],
+    ["Throughput,Thread count", "Throughput", "Thread count"],
+  ];
+  for (const [heads, read, others] of cases) {
+    const loads = heads.replace(/[^,]+/g, "5");
+    const text = `time,${heads}\n0,${loads}\n1,${loads}`;
+    const { about } = readCurveCsv(text, "c");
+    assert.ok(about.includes(`loads from column ${read} of`), about);
+    assert.ok(about.includes(`Warning: the loads may also be in ${others}.`), about);
+    assert.doesNotMatch(readCurveCsv(text, "c", { column: read }).about, /Warning/);
+  }
+  const { about } = readCurveCsv("Time,Throughput,Error count\n0,10,1\n60,80,0", "c");
+  assert.doesNotMatch(about, /Warning/);
+});
+
+Deno.test("curve files that release 0.2.0 read keep their points", () => {
+  const cases: [string, string][] = [
+    // Another column shows the decimal mark.
+    ['time,load\n0.5,"1,250"\n1.5,3', "0:1250,1:3"],
+    ["time;load\n0,5;1.250\n1,5;3", "0:1250,1:3"],
+    ["time\tload\n0,5\t950\n1,5\t1.240", "0:950,1:1240"],
+    ['time,load,share\n"1,000",5,0.5\n"2,000",9,0.5', "0:5,1000:9"],
+    // Spaces separate the columns.
+    ['time load note\n0 5 "at night"\n10 9 "at noon"', "0:5,10:9"],
+    ["time load share\n0 5/s 0.5\n10 9/s 0.5", "0:5,10:9"],
+    ["time unit load\n0 rps 5\n10 rps 9", "0:5,10:9"],
+    // One of the numbers looks like a date.
+    ["time,load\n20010110,1\n20010150,2", "0:1,40:2"],
+    // Steps have two rows for each time.
+    [
+      "time,load,phase\n0,0,off\n0,5,low\n9,5,low\n9,8,high\n20,8,high\n20,0,off",
+      "0:0,0:5,9:5,9:8,20:8,20:0",
+    ],
+  ];
+  const read = (text: string) => {
+    try {
+      return readCurveCsv(text, "c").curve;
+    } catch (error) {
+      return `${error}`;
+    }
+  };
+  assert.deepEqual(cases.map(([text]) => [text, read(text)]), cases);
 });
