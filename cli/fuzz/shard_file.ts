@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { z } from "zod";
 import { READ_FANOUTS } from "../../lib/dynamo/types/config.ts";
 import { type Shard, SHARDS_MAX } from "../../lib/experiments/runner.ts";
+import { fileText } from "../../lib/file_text.ts";
 import { FAULT_KINDS } from "../../lib/simulation/faults/faults.ts";
 import { SOMETIMES_NAMES } from "../../lib/simulation/report/sometimes.ts";
 import {
@@ -13,7 +14,6 @@ import {
   emptySummary,
   type FuzzSummary,
 } from "../../lib/simulation/scenario/fuzz.ts";
-import { readUserFile } from "../../nodes/system/user_file.ts";
 import { VERSION } from "../../nodes/system/version.ts";
 import { describeStrays, ShardError } from "../shards.ts";
 
@@ -147,7 +147,8 @@ function filesIn(path: string): string[] {
 
 function readShard(path: string): StoredShard {
   const read = fileSchema.safeParse(
-    reading(path, () => JSON.parse(readUserFile(path, "JSON file"))),
+    // A shard holds all its failures, so no limit of size may refuse it.
+    reading(path, () => JSON.parse(fileText(Deno.readFileSync(path)))),
   );
   if (read.success) return { ...read.data, path };
   const [issue] = read.error.issues;

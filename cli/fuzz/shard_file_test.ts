@@ -78,3 +78,11 @@ Deno.test("fuzz merge refuses repeated, foreign and damaged shards", () =>
       refuses(second, why);
     }
   }));
+
+Deno.test("fuzz merge reads a shard above the limit for users' JSON files", () =>
+  withDirectory((dir) => {
+    const path = write(dir, 1, { n: 1, seeds: 4 });
+    Deno.writeFileSync(path, new Uint8Array(128 * 2 ** 20).fill(32), { append: true });
+    assert.deepEqual(mergeShards([path]).unfinished, []);
+    return Promise.resolve();
+  }));
