@@ -72,7 +72,7 @@ async function main(): Promise<void> {
   const exercise = { file, ...await loadSolution(file) };
   const failure = flags.replay === undefined
     ? firstFailure(exercise, flags.seeds, flags.out)
-    : failureOf(readScenarioFile("replay", flags.replay, flags), exercise)?.text ?? null;
+    : failureOf(await readScenarioFile("replay", flags.replay, flags), exercise)?.text ?? null;
   writeAll(Deno.stdout, failure ?? success(exercise, flags));
   if (failure !== null) Deno.exit(1);
 }

@@ -205,11 +205,10 @@ function directoryFor(name: string, { out, resume, shard }: Flags): string {
 async function runOne(name: string, flags: Flags, signal: AbortSignal): Promise<Ended> {
   const source = await sourceOf(name, flags);
   const { parameters } = experimentOf(source);
-  const given = Object.fromEntries(
-    Object.entries(flags.set).map((
-      [name, text],
-    ) => [name, parameters[name]?.allowed === CURVE_FORMAT ? curveText(text, flags) : text]),
-  );
+  const given = { ...flags.set };
+  for (const [name, text] of Object.entries(given)) {
+    if (parameters[name]?.allowed === CURVE_FORMAT) given[name] = await curveText(text, flags);
+  }
   const prepared = preparePlan({ ...source, engine: flags.engine, given });
   const out = directoryFor(prepared.experiment.name, flags);
   const ended = await runInto(out, prepared, { ...flags, set: given }, signal);
@@ -227,7 +226,7 @@ async function sourceOf(
   const text = await Promise.try(readUserFile, name, "JSON file" as const).catch((error) => {
     throw new ParameterError(`Cannot read ${name}: ${error.message}`);
   });
-  const input = withCurvePoints(parseJsonText(text, name), name, curve);
+  const input = await withCurvePoints(parseJsonText(text, name), name, curve);
   for (const warning of definitionWarnings(input)) writeAll(Deno.stderr, `warning: ${warning}\n`);
   return { experiment: customExperiment(input).name, definition: JSON.stringify(input) };
 }

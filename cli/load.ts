@@ -77,7 +77,7 @@ if no operation succeeds, or if the keys cannot be written or read back.`;
 const print = (text: string) => writeAll(Deno.stdout, `${text}\n`);
 const say = (text: string) => writeAll(Deno.stderr, `${text}\n`);
 
-function readCommandLine(): { readonly urls: readonly string[]; readonly flags: Flags } {
+async function readCommandLine(): Promise<{ urls: readonly string[]; flags: Flags }> {
   const command = userCommand("load", "Puts load on a store and measures it.");
   const count = (flags: string, about: string, least: number, most: number) =>
     new Option(flags, about).argParser(integer(least, most));
@@ -159,7 +159,7 @@ function readCommandLine(): { readonly urls: readonly string[]; readonly flags: 
   const flags = command.opts<Flags>();
   if (flags.curve === undefined) return { urls: command.args, flags };
   // --column may follow --curve, so the file is read after all flags.
-  return { urls: command.args, flags: { ...flags, curve: curveText(flags.curve, flags) } };
+  return { urls: command.args, flags: { ...flags, curve: await curveText(flags.curve, flags) } };
 }
 
 function checkedCurve(text: string): string {
@@ -254,7 +254,7 @@ function warnOfBusyGenerator(
 }
 
 async function main(): Promise<void> {
-  const { urls, flags } = readCommandLine();
+  const { urls, flags } = await readCommandLine();
   const settings = settingsOf(flags);
   const thresholds = flags.threshold;
   requireOperations(

@@ -1,29 +1,15 @@
 /** Files of measured latencies, and the flags that say how to read them. */
-import { type Command, InvalidArgumentError, Option } from "commander";
-import { DECIMAL_MARKS, type SampleOptions } from "../lib/experiments/wars/samples/measurements.ts";
+import { type Command, InvalidArgumentError } from "commander";
+import type { SampleOptions } from "../lib/experiments/wars/samples/measurements.ts";
 import { readSamples, SamplesError } from "../lib/experiments/wars/samples/samples.ts";
 import { TIME_UNITS, type TimeUnit, timeUnitNamed } from "../lib/random/duration.ts";
 import { readUserFile } from "../nodes/system/user_file.ts";
 import { EXIT_REFUSED, fail } from "./options.ts";
-
-const WAYS_OUT = {
-  unit: "Give the unit with --unit",
-  column: "Choose one with --column",
-  decimal: "Give --decimal comma or --decimal point",
-};
+import { addTableFlags, refuseTable } from "./table_flags.ts";
 
 export function addSampleFlags(command: Command): Command {
-  return command
-    .option("--unit <unit>", "of the samples: ns, us, ms, s (default: the file's, else ms)", unit)
-    .option(
-      "--column <name>",
-      "the column of the samples to read: a head, a number from 1, or a metric",
-    )
-    .addOption(
-      new Option("--decimal <mark>", "the decimal mark in samples such as 1,250").choices(
-        DECIMAL_MARKS,
-      ),
-    );
+  return addTableFlags(command, "the samples")
+    .option("--unit <unit>", "of the samples: ns, us, ms, s (default: the file's, else ms)", unit);
 }
 
 /** For a command line without a file: exits with 2 if it describes one. */
@@ -44,14 +30,8 @@ export function readSamplesFile(
     return readSamples(readUserFile(path, "table"), path, options);
   } catch (error) {
     if (!(error instanceof Error)) throw error;
-    const { message } = error;
-    if (!(error instanceof SamplesError)) {
-      fail(`Cannot read ${flag} '${path}': ${message}`, EXIT_REFUSED);
-    }
-    fail(
-      error.option === undefined ? message : `${message}. ${WAYS_OUT[error.option]}.`,
-      EXIT_REFUSED,
-    );
+    if (error instanceof SamplesError) refuseTable(error.message, error.option);
+    fail(`Cannot read ${flag} '${path}': ${error.message}`, EXIT_REFUSED);
   }
 }
 

@@ -7,14 +7,19 @@ import { parseJsonText } from "../lib/simulation/scenario/json_text.ts";
 import { parseScenario, type Scenario } from "../lib/simulation/scenario/scenario.ts";
 import { describeUnused, unusedSettings } from "../lib/simulation/scenario/unused_settings.ts";
 import { readUserFile } from "../nodes/system/user_file.ts";
-import { CURVE_FLAGS, withCurvePoints } from "./curve_file.ts";
+import { withCurvePoints } from "./curve_file.ts";
 import { EXIT_REFUSED, fail, writeAll } from "./options.ts";
+import { TABLE_FLAGS } from "./table_flags.ts";
 
 /**
  * Reads the file of a flag such as `replay`. Exits with 2, naming the file or field, if it is
  * invalid, and warns of settings without effect.
  */
-export function readScenarioFile(flag: string, path: string, curve: CurveOptions = {}): Scenario {
+export async function readScenarioFile(
+  flag: string,
+  path: string,
+  curve: CurveOptions = {},
+): Promise<Scenario> {
   let text: string;
   try {
     text = readUserFile(path, "JSON file");
@@ -24,7 +29,7 @@ export function readScenarioFile(flag: string, path: string, curve: CurveOptions
   }
   try {
     const scenario = parseScenario(
-      withCurvePoints(parseJsonText(text, "the scenario file"), path, curve),
+      await withCurvePoints(parseJsonText(text, "the scenario file"), path, curve),
     );
     warnOfUnused(scenario);
     return scenario;
@@ -47,7 +52,7 @@ export function warnOfUnused(scenario: Scenario, only?: string): void {
 export function requireAlone(command: Command, flag: string, beside: readonly string[]): void {
   const isAllowed = (option: Option) => beside.includes(option.attributeName());
   const given = command.options.filter((option) =>
-    !isAllowed(option) && ![flag, ...Object.keys(CURVE_FLAGS)].includes(option.attributeName()) &&
+    !isAllowed(option) && ![flag, ...Object.keys(TABLE_FLAGS)].includes(option.attributeName()) &&
     command.getOptionValueSource(option.attributeName()) === "cli"
   );
   if (given.length === 0) return;

@@ -62,7 +62,7 @@ interface Flags extends CurveOptions {
 /** Steps between two reports of progress. */
 const STEPS_AT_ONCE = 200_000;
 
-function readFlags(): { readonly flags: Flags; readonly scenario: Scenario } {
+async function readFlags(): Promise<{ readonly flags: Flags; readonly scenario: Scenario }> {
   const command = userCommand("simulate", "One deterministic run in virtual time, and its checks.");
   clusterFlags(command, "seed for everything random in the run, a whole number (default: 1)");
   const number = (flags: string, about: string, most: number, otherwise: number) =>
@@ -103,7 +103,8 @@ function readFlags(): { readonly flags: Flags; readonly scenario: Scenario } {
   readArguments(addCurveFlags(command));
   const flags = command.opts<Flags>();
   if (flags.replay !== undefined) requireAlone(command, "replay", BESIDE_REPLAY);
-  return { flags, scenario: readScenario(flags, command.opts()) };
+  if (flags.replay === undefined) return { flags, scenario: readScenario(flags, command.opts()) };
+  return { flags, scenario: await readScenarioFile("replay", flags.replay, flags) };
 }
 
 /** Flags that are allowed together with --replay, because they do not change the run. */
@@ -118,7 +119,6 @@ const BESIDE_REPLAY: readonly string[] = [
 
 /** The scenario from the flags. Exits with 2 for an invalid one. */
 function readScenario(flags: Flags, all: Parameters<typeof initialConfigOptions>[0]): Scenario {
-  if (flags.replay !== undefined) return readScenarioFile("replay", flags.replay, flags);
   try {
     return fromFlags(flags, all);
   } catch (error) {
@@ -223,8 +223,8 @@ function writeTo(flag: string, path: string, text: string): void {
   }
 }
 
-function main(): void {
-  const { flags, scenario } = readFlags();
+async function main(): Promise<void> {
+  const { flags, scenario } = await readFlags();
   if (flags.save !== undefined) writeTo("save", flags.save, formatScenario(scenario));
   const { result, realMs } = run(scenario, flags);
   const text = flags.json === true
@@ -238,4 +238,4 @@ function main(): void {
   Deno.exit(result.ok ? 0 : 1);
 }
 
-if (import.meta.main) main();
+if (import.meta.main) await main();

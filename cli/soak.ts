@@ -66,7 +66,7 @@ interface Options {
 
 const BESIDE_SCENARIO: readonly string[] = ["skipUnsupported", "history", "json"];
 
-function readOptions(): Options {
+async function readOptions(): Promise<Options> {
   const count = (flags: string, description: string, max: number, preset: number) =>
     new Option(flags, description).argParser(integer(1, max)).default(preset);
   const command = clusterFlags(
@@ -113,7 +113,7 @@ function readOptions(): Options {
   const { clients, keys, seconds, roundSeconds, acts, actMs, settleSeconds } = flags;
   return {
     json: flags.json === true,
-    scenario: path === undefined ? null : readScenarioFile("scenario", path, flags),
+    scenario: path === undefined ? null : await readScenarioFile("scenario", path, flags),
     skipUnsupported: flags.skipUnsupported === true,
     history: flags.history,
     soak: {
@@ -218,7 +218,7 @@ async function carryOut(
 }
 
 async function main(): Promise<void> {
-  const options = readOptions();
+  const options = await readOptions();
   try {
     const { text, ok } = await carryOut(options);
     print(text);

@@ -14,12 +14,12 @@ import {
   quantityOf,
 } from "../wars/samples/cells.ts";
 import { type Column, listOf, nameOf } from "../wars/samples/columns.ts";
-import { LineError, type SampleOptions } from "../wars/samples/measurements.ts";
+import { type DateOrder, LineError, type SampleOptions } from "../wars/samples/measurements.ts";
 import { markOf, requireHeads } from "../wars/samples/table_samples.ts";
 import { plainText, readTable, type Table } from "../wars/samples/table.ts";
 import { asTableText } from "../wars/samples/tool_tables.ts";
 import { columnsIn, metricOf, timeText } from "./curve_columns.ts";
-import { type DateOrder, type TimeCell, timesOf } from "./curve_times.ts";
+import { type TimeCell, timesOf } from "./curve_times.ts";
 
 /** What the user says where a file is ambiguous. */
 export interface CurveOptions extends Omit<SampleOptions, "unit"> {

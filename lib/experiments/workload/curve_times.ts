@@ -1,9 +1,6 @@
 /** Dates and times of day in the cells of a table. Chrono knows their spellings. */
 import { de, en, es, fr, it, ja, nl, type ParsedComponents, pt, ru, sv, zh } from "chrono-node";
-import { LineError } from "../wars/samples/measurements.ts";
-
-export const DATE_ORDERS = ["day-first", "month-first"] as const;
-export type DateOrder = typeof DATE_ORDERS[number];
+import { DATE_ORDERS, type DateOrder, LineError } from "../wars/samples/measurements.ts";
 
 export interface TimeCell {
   readonly line: number;

@@ -4,6 +4,8 @@ import type { Leg } from "../../../random/latency.ts";
 
 export const DECIMAL_MARKS = ["point", "comma"] as const;
 export type DecimalMark = typeof DECIMAL_MARKS[number];
+export const DATE_ORDERS = ["day-first", "month-first"] as const;
+export type DateOrder = typeof DATE_ORDERS[number];
 
 /** What the user says where a file is ambiguous. */
 export interface SampleOptions {
