@@ -2,6 +2,7 @@
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { ScenarioError } from "../lib/simulation/scenario/fields.ts";
+import { parseJsonText } from "../lib/simulation/scenario/json_text.ts";
 import { parseScenario } from "../lib/simulation/scenario/scenario.ts";
 import { describeUnused, unusedSettings } from "../lib/simulation/scenario/unused_settings.ts";
 import { readChosenFile } from "../lib/file_text.ts";
@@ -65,7 +66,7 @@ export default function LessonPage({ lesson, list, next, script }: LessonPagePro
             if (file === undefined) return;
             const chosen = await readChosenFile(file, "JSON file");
             if ("error" in chosen) problem.value = chosen.error;
-            else open(() => JSON.parse(chosen.text));
+            else open(() => parseJsonText(chosen.text, "the lesson file"));
           }}
         />
       </label>
@@ -74,7 +75,6 @@ export default function LessonPage({ lesson, list, next, script }: LessonPagePro
 }
 
 function reasonOf(error: unknown): string {
-  if (error instanceof SyntaxError) return `The file is not JSON: ${error.message}`;
   if (error instanceof ScenarioError || error instanceof LinkError) return error.message;
   throw error;
 }

@@ -191,7 +191,7 @@ testInBrowser("the lessons", ["--no-cluster"], {
         buffer: Buffer.from(text),
       });
     await choose("{");
-    await page.waitForSelector("[role=alert]:has-text('not JSON')");
+    await page.waitForSelector("[role=alert]:has-text('incomplete at line 1, column 2')");
     const pattern = await (await fetch(`${dashboard.url}/learn/siblings.json`)).json();
     // A lesson needs neither stops nor a task.
     const { stops: _stops, task: _task, ...plain } = { ...pattern, title: "My own lesson" };

@@ -73,6 +73,7 @@ Deno.test("own experiment: an error names the field, its value and what is allow
     [{ vary: { quorums: [] } }, "vary.quorums", /a list of 1 to 100/],
     [{ plots: [{ y: "speed" }] }, "plots[0].y", /one of served, mean/],
     [{ checks: [{ figure: "stale" }] }, "checks[0].most", /given, or least/],
+    [{ checks: [{ figure: "stale", most: "0" }] }, "checks[0].most", /must be a number: /],
     [
       { checks: [{ figure: "stale", where: { n: 1 }, most: 0 }] },
       "checks[0].where.n",

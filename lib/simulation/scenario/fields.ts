@@ -62,7 +62,8 @@ export class Fields {
     if (
       typeof value === "number" && Number.isFinite(value) && value >= min && value <= max
     ) return value;
-    return this.fail(name, `a number from ${min} to ${max}`);
+    const range = min === -Number.MAX_VALUE ? "" : ` from ${min} to ${max}`;
+    return this.fail(name, `a number${range}`);
   }
 
   integer(name: string, min: number, max: number, fallback?: number): number {
