@@ -143,7 +143,8 @@ function pointsOf(
 function addedUp(points: readonly Point[]): Point[] {
   const sums = new Map<string, Point>();
   for (const { line, text: time, load } of points) {
-    const text = time.replace(/(?<=:\d\d)\.\d+/, "");
+    // Unix time has ten digits, and further ones if it is in ms, µs or ns.
+    const text = time.replace(/(?<=:\d\d)\.\d+|(?<=^\d{10})(\d{3})+$/, "");
     sums.set(text, { line, text, load: load + (sums.get(text)?.load ?? 0) });
   }
   return [...sums.values()];

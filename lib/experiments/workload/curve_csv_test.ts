@@ -174,3 +174,13 @@ Deno.test("curve files that release 0.2.0 read keep their points", () => {
   };
   assert.deepEqual(cases.map(([text]) => [text, read(text)]), cases);
 });
+
+Deno.test("k6's requests are added up by the second, whatever its timeFormat", () => {
+  for (const finer of ["", "123", "123456"]) {
+    const rows = [60_000, 61_000, 61_200, 61_700, 62_100, 62_500].map((ms) =>
+      `http_reqs,15953255${ms}${finer},1\nvus,15953255${ms}${finer},9`
+    );
+    const text = ["metric_name,timestamp,metric_value", ...rows].join("\n");
+    assert.equal(readCurveCsv(text, "c").curve, "0:1,1:3,2:2", finer);
+  }
+});

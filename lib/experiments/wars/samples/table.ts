@@ -38,6 +38,7 @@ export function plainText(given: string): string {
   // Pasted lists may have the brackets of JSON or Python, and DOS ends a file with Ctrl-Z.
   const text = given.replaceAll("\uFEFF", "").replaceAll("\x1a", "").replaceAll(/\r\n?/g, "\n")
     .replaceAll("\u00a0", " ").replaceAll(COLOUR_CODE, "")
+    .replace(/[０-９．]+/g, (digits) => digits.normalize("NFKC"))
     .replace(/^(\s*)\[([\d\s.,eE+-]*)\]\s*$/, "$1$2");
   if (text.includes("\0")) {
     throw new LineError(1, "the file is not text: save a workbook as CSV, or unpack an archive");

@@ -29,6 +29,8 @@ const TOOLS: readonly Tool[] = [
 const VEGETA = /^\d{19},\d{1,3}(,\d+){3}/;
 /** Time in ms, value, direction, block size, and in later versions offset and priority. */
 const FIO = /^\d+, \d+, [012], (\d+)(, (0x)?[\da-f]+){0,3}$/;
+/** The labels that users give to curl's times, which are seconds with six decimals. */
+const OWN_LABEL = /\b([a-z]{1,20})(?= ?[:=] {0,20}\d+[.,]\d{6}(?!\d| ?[mµun]s))/gi;
 
 /** `line` is the file's first. Throws {@link LineError}. */
 export function toolOf(
@@ -59,7 +61,11 @@ export function asTableText(text: string): string {
     });
     return `metric_name,timestamp,metric_value\n${rows.join("\n")}`;
   }
-  const labelled = [...text.matchAll(/\b(time_\w{1,20})"? ?[:=] {0,20}(\d+)[.,](\d+)/g)];
+  const own = [...text.matchAll(OWN_LABEL)].map(([, label]) => label?.toLowerCase());
+  const named = own.includes("connect") && own.includes("total")
+    ? text.replace(OWN_LABEL, (label) => `time_${label.toLowerCase()}`)
+    : text;
+  const labelled = [...named.matchAll(/\b(time_\w{1,20})"? ?[:=] {0,20}(\d+)[.,](\d+)/g)];
   if (!labelled.some(([, name]) => name === "time_total")) return text;
   const rows = labelled.map(([, name, whole, fraction]) => `${name},${whole}.${fraction}`);
   return `metric,value (s)\n${rows.join("\n")}`;
