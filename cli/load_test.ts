@@ -89,6 +89,7 @@ Deno.test("load: a cluster under a YCSB mix, a threshold met and one failed, and
       assert.match(good.out, /operations \.+: 200 /);
       const html = await Deno.readTextFile(join(directory, "report.html"));
       assert.match(html, /<svg [^>]*aria-label="Latency over time"/);
+      assert.match(html, /<div class="narrow"><svg [^>]*aria-label="Latency over time"/);
       assert.match(html, /<svg [^>]*aria-label="Distribution of the latencies"/);
       const seconds = await Deno.readTextFile(join(directory, "seconds.csv"));
       assert.match(seconds, /^atSeconds,seconds,get ok,get p50Ms,get p99Ms,put ok,/);

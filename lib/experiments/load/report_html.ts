@@ -2,8 +2,8 @@
 import { formatCount, formatSeconds } from "../../text/format.ts";
 import type { PlotSpec, Row } from "../experiment.ts";
 import { columnHead } from "../report/column_heads.ts";
-import { escaped, plotSvg } from "../report/plot_svg.ts";
-import { reportPage, section, table, wrapped } from "../report/report_html.ts";
+import { escaped } from "../report/plot_svg.ts";
+import { plotFigures, reportPage, section, table, wrapped } from "../report/report_html.ts";
 import { Schedule } from "../workload/load.ts";
 import type { LoadFigures } from "../workload/tally.ts";
 import { describeCluster } from "./loaded_cluster.ts";
@@ -71,10 +71,7 @@ export function loadReportHtml(report: LoadReport): string {
   const { name, target, cluster, settings, startedAt, isComplete, all, command } = report;
   const drawn = { rows: [], reference: null, series: seriesOf(report) };
   const moments = momentsOf(report);
-  const plots = [...PLOTS.map((spec) => ({ ...spec, moments })), HISTOGRAM].map((spec) => {
-    const svg = plotSvg(spec, drawn);
-    return svg === null ? "" : `<figure tabindex="0">${svg}</figure>`;
-  });
+  const plots = plotFigures([...PLOTS.map((spec) => ({ ...spec, moments })), HISTOGRAM], drawn);
   const stopped = isComplete ? "" : `<p class="notice">The load was stopped early.</p>`;
   const body = `<p class="dim">Dynamo Simulator · load test</p>
 <h1>${escaped(name)}</h1>

@@ -3,10 +3,11 @@
  * question and its answer come first, then one plot, then the tables and how they were made.
  */
 import { formatSeconds } from "../../text/format.ts";
-import type { Cell, Experiment, Row } from "../experiment.ts";
+import type { Cell, Experiment, PlotSpec, Row } from "../experiment.ts";
 import { formatValue } from "../parameters.ts";
 import { columnHead } from "./column_heads.ts";
 import { columnsOf } from "./csv.ts";
+import type { Drawn } from "./plot_data.ts";
 import { escaped, NARROW, plotSvg } from "./plot_svg.ts";
 import { publishedRows } from "./published.ts";
 import { answerOf, readingOf, type Result, summaryOfResult } from "./result.ts";
@@ -30,7 +31,7 @@ pre{padding:.8rem 1rem;background:var(--soft);border:1px solid var(--line);borde
 export function reportHtml(experiment: Experiment, result: Result): string {
   const answer = answerOf(experiment, result);
   const verdict = verdictOf(result);
-  const [firstPlot = "", ...otherPlots] = plots(experiment, result);
+  const [firstPlot = "", ...otherPlots] = plotFigures(experiment.plots, result);
   const sections = [
     answer === "" ? "" : `<p class="answer">${escaped(answer)}</p>`,
     `<p class="${verdict.kind}">${verdict.text}</p>`,
@@ -83,8 +84,9 @@ function notice({ environment: { points, shard } }: Result): string {
     `${part} Run the command again to continue.</p>`;
 }
 
-function plots(experiment: Experiment, result: Result): string[] {
-  return experiment.plots.flatMap((spec) => {
+/** Each plot in two widths, of which the page shows the one that fits. */
+export function plotFigures(specs: readonly PlotSpec[], result: Drawn): string[] {
+  return specs.flatMap((spec) => {
     const svg = plotSvg(spec, result);
     if (svg === null) return [];
     const narrow = plotSvg(spec, result, undefined, NARROW);
