@@ -19,7 +19,7 @@ import type { CurveOptions } from "../lib/experiments/workload/curve_csv.ts";
 import { parseJsonText } from "../lib/simulation/scenario/json_text.ts";
 import { ScenarioError } from "../lib/simulation/scenario/fields.ts";
 import { formatValue, ParameterError } from "../lib/experiments/parameters.ts";
-import { answerOf, type Result, resultOf } from "../lib/experiments/report/result.ts";
+import { answerOf, forwardsNote, type Result, resultOf } from "../lib/experiments/report/result.ts";
 import { checkLines, verdictOf } from "../lib/experiments/report/verdict.ts";
 import { SpecError } from "../lib/random/latency.ts";
 import { CURVE_FORMAT } from "../lib/random/load_curve.ts";
@@ -280,7 +280,8 @@ function tell(
   }
   const answer = answerOf(experiment, result);
   if (answer !== "") print(`${answer}\n`);
-  print([...checkLines(result), verdictOf(result).text].join("\n"));
+  const notes = forwardsNote(experiment, result);
+  print([...notes, ...checkLines(result), verdictOf(result).text].join("\n"));
   print(`${result.rows.length} rows in ${out}: ${files.join(" ")}`);
   print(`Open ${out}/report.html`);
 }
@@ -293,6 +294,7 @@ function tellListed({ prepared, ended }: Listed, { json }: Flags, out: string): 
     const work = `${formatSeconds(result.durationMs)} of work`;
     print(`${sign} ${prepared.experiment.name} (${prepared.engine}):${text.slice(1)}, ${work}`);
     for (const line of checkLines(result)) if (!line.startsWith("✓")) print(`    ${line}`);
+    for (const note of forwardsNote(prepared.experiment, result)) print(`    ${note}`);
   }
   tellWhatIsLeft(ended, out);
 }

@@ -257,3 +257,15 @@ Deno.test("experiment run reads a curve from a file, and keeps its points", asyn
     assert.equal((await resultIn(join(dir, "a"))).parameters.curve, "0:1,43200:8,86400:1");
   });
 });
+
+Deno.test("experiment run says if forwards took no time, and names all=", async () => {
+  await inTemporaryDirectory(async (dir) => {
+    const output = async (latency: string) => {
+      const sets = ["quorums=1/1/1", "operations=200", "failures=none", `latency=${latency}`];
+      const flags = [...sets.flatMap((set) => ["--set", set]), "--fresh", "--out", dir];
+      return (await experiment("run", "session-anomalies", ...flags)).stdout;
+    };
+    assert.match(await output("5"), /forwarded request took no time.* all=/);
+    assert.match(await output("all=5"), /^(?!.*took no time).*checks passed/s);
+  });
+});

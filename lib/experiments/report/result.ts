@@ -193,13 +193,18 @@ export function answerOf(experiment: Experiment, result: Result): string {
 }
 
 /** How to read the report, and whether forwards took no time. */
-export function readingOf({ reading, delaysForwards }: Experiment, result: Result): string {
+export function readingOf(experiment: Experiment, result: Result): string {
+  return [experiment.reading, ...forwardsNote(experiment, result)].join(" ");
+}
+
+/** A sentence if the run has latencies and its forwards took no time. */
+export function forwardsNote({ delaysForwards }: Experiment, result: Result): string[] {
   const { engine, parameters: { latency } } = result;
   const isFree = engine !== "model" && !delaysForwards && typeof latency === "string" &&
     forgetsForwards(latency);
   const note =
-    ` Any forwarded request took no time with this latency, because ${FORWARDS_FORGOTTEN}.`;
-  return reading + (isFree ? note : "");
+    `Any forwarded request took no time with this latency, because ${FORWARDS_FORGOTTEN}.`;
+  return isFree ? [note] : [];
 }
 
 /** The tables that follow the first plot. */
