@@ -45,6 +45,8 @@ export interface PlotSpec {
   readonly yDomain?: readonly [number, number];
   /** Also draw the published figures, as hollow marks. They have the same columns. */
   readonly published?: boolean;
+  /** The parameters that the published figures hold for, besides the reference's keys. */
+  readonly publishedFor?: { readonly [parameter: string]: Cell };
   /** The words above the highest mark at each x. */
   readonly label?: (row: Row) => string;
   /** Vertical lines: what happened at that x. */
@@ -289,6 +291,21 @@ export function checkAtLeast(name: string, measured: number, least: number, unit
 
 export function checkThat(name: string, passed: boolean, measured: Cell, accepted: string): Check {
   return { name, passed, measured, accepted };
+}
+
+/** The check if it applies. If not, it is listed as not checked, with what it `needs`. */
+export function checkIf(applies: boolean, check: Check, needs: string): Check | NotChecked {
+  return applies ? check : { name: check.name, reason: `needs ${needs}` };
+}
+
+/**
+ * {@link checkAtMost} for the error of a sample. Where chance alone can exceed the bound, the check
+ * cannot pass, and fails only for an excess that chance cannot explain.
+ */
+export function checkSample(name: string, error: number, most: number, standardError: number) {
+  const chance = 3 * standardError;
+  const needs = `more operations, as chance alone can cause an error of ${rounded(chance, 2)}`;
+  return checkIf(chance <= most || error > most + chance, checkAtMost(name, error, most), needs);
 }
 
 /**

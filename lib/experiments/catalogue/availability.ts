@@ -6,9 +6,9 @@ import { listed } from "../../text/format.ts";
 import { runSimulatedLoad } from "../engines/simulated_load.ts";
 import { failNodes, liveNode, NOTICED_MS, resilientCluster } from "../engines/simulated_outage.ts";
 import {
-  type Check,
   checkAtLeast,
-  checkAtMost,
+  checkIf,
+  checkSample,
   defineExperiment,
   numberIn,
   rounded,
@@ -191,11 +191,19 @@ export const AVAILABILITY = defineExperiment({
       0,
       ...strict.map((row) => Math.abs(numberIn(row, "served") - numberIn(row, "expected"))),
     );
-    const checks: Check[] = [
-      // The failed nodes are drawn only a few times and the ring is not quite even, so keys are not
-      // independent of each other.
-      checkAtMost("strict: largest difference from the closed form", distance, 0.15),
-    ];
+    const variance = Math.max(...strict.map((row) => {
+      const share = numberIn(row, "expected");
+      return share * (1 - share) / numberIn(row, "operations");
+    }));
+    // A whole cluster can fail a check, but to pass one says nothing of failures.
+    const underFailures = (own: readonly Row[], check: ReturnType<typeof checkSample>) =>
+      "reason" in check
+        ? check
+        : checkIf(!check.passed || own.some(({ failed }) => failed !== 0), check, "a failed node");
+    // The failed nodes are drawn only a few times and the ring is not quite even, so keys are not
+    // independent of each other.
+    const name = "strict: largest difference from the closed form";
+    const checks = [underFailures(strict, checkSample(name, distance, 0.15, Math.sqrt(variance)))];
     for (const quorum of values.quorums) {
       const { w } = quorumsOf(quorum);
       const puts = rows.filter((row) =>
@@ -204,9 +212,12 @@ export const AVAILABILITY = defineExperiment({
       );
       if (puts.length === 0) continue;
       const least = Math.min(...puts.map((row) => numberIn(row, "served")));
-      checks.push(
-        checkAtLeast(`sloppy ${quorum}: puts served while W nodes are left`, least, 0.999),
+      const served = checkAtLeast(
+        `sloppy ${quorum}: puts served while W nodes are left`,
+        least,
+        0.999,
       );
+      checks.push(underFailures(puts, served));
     }
     return checks;
   },

@@ -100,6 +100,7 @@ export const DELTA_P = defineExperiment({
       color: "line",
       facet: "latency",
       published: true,
+      publishedFor: { nodes: 8 },
       xLabel: "ms since the put was answered",
       yLabel: "% of reads",
       yDomain: [0, 100],

@@ -4,9 +4,10 @@ import { mutantNamed } from "../../simulation/mutants/mutants.ts";
 import { type FaultHook, stateless } from "../../simulation/world/fault_hook.ts";
 import { Processes } from "../../simulation/world/processes.ts";
 import type { Engine } from "../experiment.ts";
+import { plotSvg } from "../report/plot_svg.ts";
 import { reportHtml } from "../report/report_html.ts";
 import { answerOf, type PointResult, readResult, resultOf } from "../report/result.ts";
-import { verdictOf } from "../report/verdict.ts";
+import { checkLines, verdictOf } from "../report/verdict.ts";
 import { runPoint } from "../runner.ts";
 import { LEADING, prepare } from "./catalogue.ts";
 
@@ -87,6 +88,77 @@ for (const [name, given, bug, check] of BROKEN) {
   });
 }
 
+const SLOW_WRITES = "W=pareto(100,1.5);A=0;R=0;S=0";
+const FEW = { warmUp: "0", operations: "100" };
+
+/** Runs of a right store that cannot make a check, and that check with its reason. */
+const UNFIT: readonly (readonly [string, Given, RegExp])[] = [
+  [
+    "table-1",
+    { quorums: "3/1/1,5/1/1", operations: "100", latency: "all=5" },
+    /5\/1\/1 get: relative error.*needs more operations/,
+  ],
+  ["table-1", { ...FEW, quorums: "3/1/3,9/3/1", nodes: "9" }, /gets are faster.*the same N/],
+  ["table-1", { ...FEW, latency: "W=5;A=0;R=0;S=0;other=5" }, /gets are faster.*needs/],
+  ["shopping-cart", { carts: "1", changes: "2", items: "1" }, /(lost|back): not checked.*a cart/],
+  [
+    "availability",
+    { quorums: "3/2/2", failed: "0", rounds: "1", operations: "200" },
+    /closed form.*a failed node.*\n.*W nodes are left.*a failed node/,
+  ],
+  [
+    "availability",
+    { quorums: "3/2/2", failed: "3", rounds: "1", operations: "10" },
+    /closed form.*needs more operations/,
+  ],
+  [
+    "session-anomalies",
+    { quorums: "3/1/2", failures: "none", operations: "200", latency: SLOW_WRITES, thinkMs: "0.1" },
+    /own writes missed, divided by PBS.*needs/,
+  ],
+  [
+    "zone-loss",
+    { quorums: "3/2/2", situations: "sudden", writes: "10", latency: "all=400" },
+    /puts succeed.*timeout/,
+  ],
+];
+
+for (const [name, given, reason] of UNFIT) {
+  Deno.test(`${name} ${JSON.stringify(given)}: neither red nor green`, async () => {
+    const { result } = await run(name, given);
+    const lines = checkLines(result).join("\n");
+    assert.equal(verdictOf(result).kind, "open", lines);
+    assert.match(lines, reason);
+  });
+}
+
+Deno.test("table-1: few operations still show an error that chance cannot explain", async () => {
+  const given = { quorums: "4/3/1", warmUp: "0", operations: "20" };
+  assert.match(checkLines((await run("table-1", given)).result).join("\n"), /○ 4\/3\/1 get/);
+  const { result } = await withBug(mutant("quorum-ignored"), () => run("table-1", given));
+  assert.match(checkLines(result).join("\n"), /✗ 4\/3\/1 get/);
+});
+
+Deno.test("published figures are drawn only beside figures for the same parameters", async () => {
+  const drawn = async (name: string, given: Given) => {
+    const { experiment: { plots }, result } = await run(name, given);
+    const svg = plotSvg(plots.find(({ published }) => published)!, result)!;
+    return svg.match(/<circle[^>]* r="8"/g)?.length ?? 0;
+  };
+  const balance = { strategies: "random-tokens", tokens: "2,3,4", rings: "1" };
+  assert.equal(await drawn("load-balance", balance), 2);
+  assert.equal(await drawn("load-balance", { ...balance, nodes: "10" }), 0);
+  assert.equal(await drawn("load-balance", { ...balance, n: "2" }), 0);
+  const delta = { quorums: "4/1/1", latencies: "uniform(0,100)", trials: "10" };
+  assert.equal(await drawn("delta-p", delta), 2);
+  for (const other of [{ quorums: "3/1/1" }, { latencies: "5" }, { nodes: "4" }]) {
+    assert.equal(await drawn("delta-p", { ...delta, ...other }), 0);
+  }
+  const table = { profiles: "LNKD-SSD", trials: "10000" };
+  assert.ok(await drawn("pbs-table", table) > 0);
+  assert.equal(await drawn("pbs-table", { ...table, n: "2" }), 0);
+});
+
 Deno.test("every leading experiment has an answer, and a test with a broken store", () => {
   // That of elasticity is in elasticity_test.ts.
   assert.deepEqual(
@@ -98,7 +170,7 @@ Deno.test("every leading experiment has an answer, and a test with a broken stor
 Deno.test("table-1: the report opens with the answer and a plot, for the run's own N", async () => {
   const { experiment, result, answer } = await run("table-1", {
     quorums: "3/2/2",
-    operations: "100",
+    operations: "300",
   });
   const [get, put] = result.rows.map(({ mean }) => Number(Number(mean).toPrecision(3)));
   assert.match(answer, new RegExp(`get takes ${get} ms at 3/2/2.*put takes ${put} ms at 3/2/2`));

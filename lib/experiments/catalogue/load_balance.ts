@@ -84,6 +84,7 @@ export const LOAD_BALANCE = defineExperiment({
     xScale: "log",
     yDomain: [0.4, 1],
     published: true,
+    publishedFor: { nodes: 30, n: 3 },
   }],
   reference: {
     source:

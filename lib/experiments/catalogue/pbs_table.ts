@@ -103,6 +103,7 @@ export const PBS_TABLE = defineExperiment({
       yLabel: "ms",
       yScale: "log",
       published: true,
+      publishedFor: { n: 3, coordinator: "proxy" },
     },
   ],
   reference: REFERENCE,

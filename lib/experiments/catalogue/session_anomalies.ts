@@ -8,7 +8,14 @@ import { listed } from "../../text/format.ts";
 import { SeededRandom } from "../../random/seeded.ts";
 import type { ReadDone, SimulatedCluster, Steps } from "../engines/simulated_cluster.ts";
 import { crash, liveNode, NOTICED_MS, resilientCluster } from "../engines/simulated_outage.ts";
-import { checkAtMost, defineExperiment, numberIn, rounded, type Row } from "../experiment.ts";
+import {
+  checkAtMost,
+  checkIf,
+  defineExperiment,
+  numberIn,
+  rounded,
+  type Row,
+} from "../experiment.ts";
 import {
   choices,
   decimal,
@@ -195,8 +202,18 @@ export const SESSION_ANOMALIES = defineExperiment({
     const overlapping = strict.filter(({ pbsMissed }) => pbsMissed === 0);
     const calm = strict.filter(({ failures }) => failures === "none");
     const partial = calm.filter((row) => !overlapping.includes(row));
-    const most = (name: string, of: readonly Row[], figure: (row: Row) => number, limit: number) =>
-      of.length === 0 ? [] : [checkAtMost(name, Math.max(...of.map(figure)), limit)];
+    const most = (
+      name: string,
+      of: readonly Row[],
+      figure: (row: Row) => number,
+      limit: number,
+    ) => {
+      if (of.length === 0) return [];
+      const figures = of.map(figure).filter((each) => !Number.isNaN(each));
+      const check = checkAtMost(name, Math.max(...figures), limit);
+      const needs = "gets that follow a successful put or get, in every run";
+      return [checkIf(!check.passed || figures.length === of.length, check, needs)];
+    };
     const cell = (column: string) => (row: Row) => numberIn(row, column);
     const ratio = (a: string, b: string) => (row: Row) => numberIn(row, a) / numberIn(row, b);
     const sloppyGap = (row: Row) => {

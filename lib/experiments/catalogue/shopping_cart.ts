@@ -7,7 +7,14 @@ import type { PutResult } from "../../client/results.ts";
 import { SetWriter, type Store, type WriterOptions } from "../../client/writers.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { type SplitCluster, splitCluster } from "../engines/split_cluster.ts";
-import { checkAtLeast, checkAtMost, defineExperiment, numberIn, type Row } from "../experiment.ts";
+import {
+  checkAtLeast,
+  checkAtMost,
+  checkIf,
+  defineExperiment,
+  numberIn,
+  type Row,
+} from "../experiment.ts";
 import { integer } from "../parameters.ts";
 
 type Shopper =
@@ -67,6 +74,8 @@ export const SHOPPING_CART = defineExperiment({
     itemsLost: "items that were added and never removed, and are missing at the end",
     itemsBack: "items that were removed, and are in the cart at the end",
     wrongCarts: "carts with an item that is lost or back",
+    rivalCarts: "carts in which each shopper added an item and kept it",
+    oneSidedRemovals: "items from the start that just one of the two shoppers removed",
     unacknowledgedChanges:
       "changes that failed or whose outcome is unknown; their items are not judged",
   },
@@ -135,10 +144,23 @@ export const SHOPPING_CART = defineExperiment({
       of.reduce((all, row) => all + numberIn(row, column), 0);
     const whole = rows.filter(({ network }) => network === "whole");
     const set = "observed-remove set";
+    // A merge must show its flaw only if the shoppers' changes provoke it.
+    const flaw = (name: string, count: number, cause: string, needs: string) =>
+      checkIf(count > 0 || rows[0]?.[cause] !== 0, checkAtLeast(name, count, 1), needs);
     return [
-      checkAtLeast("last write wins: added items lost", split("last write wins", "itemsLost"), 1),
+      flaw(
+        "last write wins: added items lost",
+        split("last write wins", "itemsLost"),
+        "rivalCarts",
+        "a cart to which both shoppers add an item",
+      ),
       checkAtMost("union: added items lost", split("union", "itemsLost"), 0),
-      checkAtLeast("union: removed items back", split("union", "itemsBack"), 1),
+      flaw(
+        "union: removed items back",
+        split("union", "itemsBack"),
+        "oneSidedRemovals",
+        "a cart from which just one shopper removes an item that both have",
+      ),
       checkAtMost(`${set}: added items lost`, split(set, "itemsLost"), 0),
       checkAtMost(`${set}: removed items back`, split(set, "itemsBack"), 0),
       checkAtMost("wrong carts without a partition", sum(whole, "wrongCarts"), 0),
@@ -211,11 +233,22 @@ async function runCarts(
     // An owner coordinated each write, so the owners together have them all.
     const read = await reader.read(ALL_OWNERS);
     if (read.outcome !== "ok") throw new Error(`Cannot read a cart: ${read.error.message}`);
-    return judge([...script.start, ...script.changes], acknowledged, read.value);
+    const all = [...script.start, ...script.changes];
+    return { ...judge(all, acknowledged, read.value), ...conflictsOf(script) };
   }));
   const columns = Object.keys(judged[0] ?? {});
   const sumOf = (column: string) => judged.reduce((all, row) => all + numberIn(row, column), 0);
   return { merge, network, ...Object.fromEntries(columns.map((name) => [name, sumOf(name)])) };
+}
+
+function conflictsOf({ start, changes }: Script): Row {
+  const removals = ({ item }: Change) =>
+    changes.filter((other) => other.kind === "remove" && other.item === item).length;
+  const kept = changes.filter((change) => removals(change) === 0);
+  return {
+    rivalCarts: new Set(kept.map(({ side }) => side)).size === 2 ? 1 : 0,
+    oneSidedRemovals: start.filter((change) => removals(change) === 1).length,
+  };
 }
 
 function judge(

@@ -3,8 +3,9 @@ import { parseLegs } from "../../random/latency.ts";
 import { modelWorkload } from "../engines/modelled_workload.ts";
 import { ONE_LEG, runPlan } from "../engines/workload_engines.ts";
 import {
-  type Check,
   checkAtMost,
+  checkIf,
+  checkSample,
   checkThat,
   defineExperiment,
   numberIn,
@@ -35,11 +36,12 @@ const COLUMNS = {
   operations: "number of operations measured",
   failed: "operations that did not succeed",
   model: "mean of the WARS model with forwards, for the same delays, ms",
+  standardError: "standard error of the mean that the model expects of so many operations, ms",
   error: "relative error of the mean against that model",
   meanWithProcessing: "the mean plus processingMs, ms",
   p999WithProcessing: "the 99.9th percentile plus processingMs, ms",
 };
-const BOTH = "quorums with R=1, W=3 and with R=3, W=1, and a latency above 0";
+const BOTH = "quorums with R=1, W=3 and with R=3, W=1, for the same N";
 const AS_ORIGINAL = "the default quorums, nodes and latency, and 1000 operations or more";
 
 export const TABLE_1 = defineExperiment({
@@ -146,7 +148,8 @@ export const TABLE_1 = defineExperiment({
     const rows = (["get", "put"] as const).map((operation): Row => {
       const tally = found.get(operation);
       const measured = tally?.latency;
-      const expectedMs = model.get(operation)?.latency.meanMs ?? 0;
+      const expected = model.get(operation)?.latency.summary();
+      const expectedMs = expected?.meanMs ?? 0;
       const { meanMs = null, sdMs = null, p999Ms = null } = measured?.summary() ?? {};
       const scaled = (ms: number | null) => rounded(ms === null ? null : ms / scale);
       const withProcessing = (ms: number | null) =>
@@ -162,6 +165,7 @@ export const TABLE_1 = defineExperiment({
         operations: measured?.count ?? 0,
         failed: (tally?.failed ?? 0) + (tally?.indeterminate ?? 0),
         model: rounded(expectedMs),
+        standardError: rounded((expected?.sdMs ?? 0) / Math.sqrt(measured?.count ?? 0), 3),
         // There is no relative error to an expected 0, as when a get waits for no other node.
         error: expectedMs === 0 || meanMs === null
           ? null
@@ -187,33 +191,42 @@ export const TABLE_1 = defineExperiment({
       "an engine other than model, and operations that wait for a delayed message",
   },
   checks({ rows, engine, values }) {
-    const mean = (R: number, W: number, operation: string) => {
-      const row = rows.find((row) => row.R === R && row.W === W && row.operation === operation);
-      return row === undefined ? null : numberIn(row, "mean");
-    };
     const failed = rows.reduce((sum, row) => sum + numberIn(row, "failed"), 0);
     return [
       checkAtMost("operations that did not succeed, without any fault", failed, 0),
-      ...orderCheck("get", mean(1, 3, "get"), mean(3, 1, "get")),
-      ...orderCheck("put", mean(3, 1, "put"), mean(1, 3, "put")),
+      ...orderCheck(rows, "get", ["1/3", "3/1"]),
+      ...orderCheck(rows, "put", ["3/1", "1/3"]),
       ...originalChecks(rows, values),
       ...(engine === "model" ? [] : rows.filter(({ error }) => error !== null).map(modelCheck)),
     ];
   },
 });
 
-function orderCheck(operation: string, quick: number | null, slow: number | null): Check[] {
-  // When nothing takes any time, there is no order.
-  if (quick === null || slow === null || slow === 0 && quick === 0) return [];
+/** Stored points may lack the column. */
+const standardErrorOf = (row: Row) => Number(row.standardError ?? 0);
+
+/** Compares two values of R/W, the quicker first, for one N: another N has other forwards. */
+function orderCheck(rows: readonly Row[], operation: string, order: readonly string[]) {
+  const own = rows.filter((row) => row.operation === operation);
+  const [quick, slow] = [...Map.groupBy(own, ({ N }) => N).values()]
+    .map((same) => order.map((each) => same.find(({ R, W }) => `${R}/${W}` === each)))
+    .find((pair) => !pair.includes(undefined)) ?? [];
+  if (quick === undefined || slow === undefined) return [];
+  const gap = (column: string) => numberIn(slow, column) - numberIn(quick, column);
   const name = `${operation}s are faster when they wait for one replica`;
-  return [checkThat(name, quick < slow, `${quick} < ${slow} ms`, "as published")];
+  return [checkIf(
+    Math.abs(gap("model")) > 3 * Math.hypot(standardErrorOf(quick), standardErrorOf(slow)),
+    checkThat(name, gap("mean") > 0, `${quick.mean} < ${slow.mean} ms`, "as published"),
+    "delays to the replicas, and enough operations to tell the two means apart",
+  )];
 }
 
 /** Compares with the model for the same delays. */
-function modelCheck(row: Row): Check {
-  return checkAtMost(
+function modelCheck(row: Row) {
+  return checkSample(
     `${row.N}/${row.R}/${row.W} ${row.operation}: relative error of the mean against WARS, ${row.model} ms`,
     numberIn(row, "error"),
     0.15,
+    standardErrorOf(row) / numberIn(row, "model"),
   );
 }

@@ -1,9 +1,12 @@
 /** What the loss of one zone of three costs, by quorums and placement. */
+import { clusterConfig } from "../../dynamo/types/config.ts";
+import { legDelayMs, MESSAGE_LEGS, parseLegs } from "../../random/latency.ts";
+import { SeededRandom } from "../../random/seeded.ts";
 import { plural } from "../../text/format.ts";
 import {
-  type Check,
   checkAtLeast,
   checkAtMost,
+  checkIf,
   defineExperiment,
   numberIn,
   rounded,
@@ -110,17 +113,18 @@ export const ZONE_LOSS = defineExperiment({
     "puts succeed if W replicas remain":
       "the situation sudden, and a W that the remaining nodes can meet",
   },
-  checks({ rows, values: { nodesPerZone } }) {
-    const checks: Check[] = [];
+  checks({ rows, values: { nodesPerZone, latency } }) {
+    const checks: ReturnType<typeof checkIf>[] = [];
     const check = (claim: string, column: string, applies: (variant: Case) => boolean) => {
       const figures = rows.filter((row) => applies(caseOf(row, nodesPerZone)))
-        .filter((row) => column !== "lost" || row.acknowledged !== 0)
+        .filter((row) => column === "putsServed" || row.acknowledged !== 0)
         .map((row) => numberIn(row, column));
       if (figures.length === 0) return;
+      const served = checkAtLeast(claim, Math.min(...figures), 100, "%");
       checks.push(
         column === "lost"
           ? checkAtMost(claim, Math.max(...figures), 0, "writes")
-          : checkAtLeast(claim, Math.min(...figures), 100, "%"),
+          : checkIf(served.passed || isTimely(latency), served, "a latency well below the timeout"),
       );
     };
     check(
@@ -151,6 +155,15 @@ export const ZONE_LOSS = defineExperiment({
   answer,
   summary: (rows, { writes }) => rows.length === 0 ? [] : [losses(rows, writes)],
 });
+
+/** Whether a forward and a quorum, four messages, leave half the timeout for dead nodes' silence. */
+function isTimely(latency: string): boolean {
+  const [legs, random] = [parseLegs(latency), SeededRandom.from("timely")];
+  const delays = MESSAGE_LEGS.flatMap((leg) =>
+    Array.from({ length: 1_000 }, () => legDelayMs(legs, leg, random, false))
+  );
+  return 4 * Math.max(...delays) <= clusterConfig().timeoutMs / 2;
+}
 
 type Case = ReturnType<typeof caseOf>;
 

@@ -3,9 +3,19 @@ import type { Cell, PlotSpec, Row } from "../experiment.ts";
 import type { Result } from "./result.ts";
 
 /** The part of a result that plots show. */
-export type Drawn = Pick<Result, "rows" | "series"> & {
-  readonly reference: Pick<NonNullable<Result["reference"]>, "rows"> | null;
-};
+export type Drawn =
+  & Pick<Result, "rows" | "series" | "reference">
+  & Partial<Pick<Result, "parameters">>;
+
+/** The published rows that have a measured counterpart for the same parameters. */
+export function comparableRows(spec: PlotSpec, { reference, parameters = {} }: Drawn): Row[] {
+  const has = (all: Readonly<Record<string, unknown>>, part: Row) =>
+    Object.entries(part).every(([name, value]) => all[name] === value);
+  if (!spec.published || reference === null || !has(parameters, spec.publishedFor ?? {})) return [];
+  return reference.rows.filter((row) =>
+    isDrawable(spec, row) && reference.comparisons.some((each) => has(row, each.row))
+  );
+}
 
 /** The rows of a result that can be drawn. */
 export function drawnRows(spec: PlotSpec, result: Drawn): readonly Row[] {
@@ -14,7 +24,7 @@ export function drawnRows(spec: PlotSpec, result: Drawn): readonly Row[] {
 }
 
 /** A logarithmic axis cannot show 0. */
-export function isDrawable(spec: PlotSpec, row: Row): boolean {
+function isDrawable(spec: PlotSpec, row: Row): boolean {
   const y = row[spec.y];
   const x = row[spec.x];
   if (typeof y !== "number" || x === undefined || x === null) return false;

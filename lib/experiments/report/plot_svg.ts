@@ -8,7 +8,7 @@
 import * as Plot from "@observablehq/plot";
 import { parseHTML } from "linkedom";
 import type { Cell, PlotSpec, Row } from "../experiment.ts";
-import { distinct, type Drawn, drawnRows, isDrawable } from "./plot_data.ts";
+import { comparableRows, distinct, type Drawn, drawnRows } from "./plot_data.ts";
 
 /**
  * Mid-tones based on Okabe and Ito's palette, which people with colour blindness can distinguish.
@@ -55,9 +55,7 @@ export function plotSvg(
   if (all.length === 0) return null;
   const { document } = parseHTML("<!doctype html><html><body></body></html>");
   // Published figures are dashed too, so they are left out beside a second result.
-  const published = spec.published === true && overlay === undefined
-    ? (result.reference?.rows ?? []).filter((row) => isDrawable(spec, row))
-    : [];
+  const published = overlay === undefined ? comparableRows(spec, result) : [];
   const isCategorical = spec.xScale === "point" || spec.mark === "bar";
   const facets = spec.facet === undefined ? [] : distinct(all, spec.facet);
   const isFaceted = facets.length > 1;
