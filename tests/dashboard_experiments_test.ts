@@ -63,7 +63,7 @@ Deno.test("an experiment is run from the form, stopped, resumed, compared, and f
       await page.click("text=Change and run again");
       await hydrated(page);
       assert.equal(await page.inputValue('[name="set.nodes"]'), "9");
-      await page.fill('[name="set.failed"]', "0");
+      await page.fill('[name="set.failed"]', "1");
       await page.fill('[name="set.operations"]', "200");
       await page.click(".run-bar button");
       await page.waitForURL("**/runs/2");
