@@ -25,8 +25,12 @@ export function caveats(coordinator: WarsCoordinator, legs: Legs, n: number, w: 
     "The coordinator's own replica counts as 0 ms. A request to a node that does not " +
     "store the key is forwarded, which adds a round trip to these latencies.";
   const far = "These figures leave out far=, because the model has no zones.";
+  const hasTies = [legs.W, legs.R].every(({ shape }) => shape.kind === "constant") &&
+    legs.W.mean() === legs.R.mean();
+  const ties = "With equal constant latencies, a read can arrive together with the write. It " +
+    "counts as fresh here, but the least jitter makes some of these reads stale.";
   return [
-    ...coordinator === "proxy" ? [] : [forward],
+    ...coordinator === "proxy" ? [] : [forward, ...hasTies ? [ties] : []],
     ...legs.far === undefined ? [] : [far],
     ...w === 1 ? [loss] : [],
   ];

@@ -276,16 +276,22 @@ export class WarsEngine {
     }
   }
 
+  /** Replicas take turns to win ties, or the write's local one would win them all. */
+  private firstOfTies(trial: number): number {
+    return this.sameReplica ? 0 : trial % this.n;
+  }
+
   private judge(trials: number): void {
     const { n, acked, responded, behind, pairs, rMost, wMost } = this;
     const [writeOut, writeBack, readOut, readBack] = this.legs as FourLegs;
     for (let trial = 0; trial < trials; trial++) {
       const from = trial * n;
-      for (let i = 0; i < n; i++) {
-        const arrives = writeOut[from + i] as number;
-        const asked = readOut[from + i] as number;
-        insertAscending(acked, i, wMost, arrives + (writeBack[from + i] as number));
-        const responds = asked + (readBack[from + i] as number);
+      for (let i = 0, at = from + this.firstOfTies(trial); i < n; i++, at++) {
+        if (at === from + n) at = from;
+        const arrives = writeOut[at] as number;
+        const asked = readOut[at] as number;
+        insertAscending(acked, i, wMost, arrives + (writeBack[at] as number));
+        const responds = asked + (readBack[at] as number);
         insertBoth(responded, behind, i, rMost, responds, arrives - asked);
       }
       // From here on, behind[i] is the smallest W - R among the first i + 1 responses.
@@ -304,11 +310,13 @@ export class WarsEngine {
     const { n } = this;
     const [{ sketch }] = this.pairs as [(typeof this.pairs)[number]];
     const [writeOut, writeBack, readOut, readBack] = this.legs as FourLegs;
-    for (let at = 0; at < trials * n;) {
+    for (let trial = 0; trial < trials; trial++) {
+      const from = trial * n;
       let acked = Infinity;
       let responded = Infinity;
       let behind = 0;
-      for (const end = at + n; at < end; at++) {
+      for (let i = 0, at = from + this.firstOfTies(trial); i < n; i++, at++) {
+        if (at === from + n) at = from;
         const arrives = writeOut[at] as number;
         const asked = readOut[at] as number;
         acked = Math.min(acked, arrives + (writeBack[at] as number));

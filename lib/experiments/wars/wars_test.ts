@@ -212,6 +212,14 @@ Deno.test("strict quorums are always consistent, and larger quorums are never st
   );
 });
 
+Deno.test("of replicas that answer at the same time, the one that wrote is not always first", () => {
+  for (const [spec, r, fresh] of [["W=500;A,R,S=20", 2, 2 / 3], ["W,A=500;R,S=0", 1, 1 / 3]]) {
+    const model = { ...modelOf(spec, 3, "replica"), pairs: [{ r, w: 1 }] };
+    const tally = runWars(model, 30_000, SeededRandom.from(1));
+    within(warsReport(tally, { r, w: 1 }, "1", [0]).pConsistent[0].p, fresh, 0.03, spec);
+  }
+});
+
 Deno.test("R=W=1 alone gives the same staleness as among all quorums", () => {
   for (const coordinator of WARS_COORDINATORS) {
     for (const spec of ["10", "exp(1)", "LNKD-DISK", "WAN"]) {
