@@ -132,7 +132,12 @@ async function tryOn(engine: Engine, signal: AbortSignal): Promise<Result> {
   const { kind, text } = verdictOf(result);
   say(`\n${[...checkLines(result), text].join("\n")}`);
   if (kind === "bad") {
-    say("This run contradicts the advice: trust its figures, not the predicted ones.");
+    say(
+      engine === "live"
+        ? "This run does not confirm the advice. Other work on this machine slows the processes: " +
+          "if only times are off, repeat it while the machine is idle."
+        : "This run contradicts the advice: trust its figures, not the predicted ones.",
+    );
   }
   return result;
 }

@@ -106,7 +106,8 @@ export function harmOf(
   const ownersLost = Math.min(lost, Math.ceil(n / zones));
   // Stand-ins ignore zones, so any W nodes may be all that have a sloppy write.
   if (w <= (sloppy ? lost : ownersLost)) return "loses";
-  return Math.max(r, w) > (sloppy ? nodes - lost : n - ownersLost) ? "refuses" : null;
+  // Stand-ins do not count: they serve only until they hold as many hints as they may.
+  return Math.max(r, w) > n - ownersLost ? "refuses" : null;
 }
 
 /** The shares of their rate and of their keys that the nodes use after the failure. */
@@ -153,11 +154,8 @@ function sized(
     for (let step = zones * 2 ** 40; step >= zones; step /= 2) {
       if (isTooSmall(nodes + step - zones)) nodes += step;
     }
-    // Stand-ins may need a few more nodes than the load does.
-    for (const more of [0, zones, 2 * zones]) {
-      const shape = { ...quorums, nodes: nodes + more };
-      if (harmOf(shape, survives, zones) === null) return { ...shape, survives };
-    }
+    const shape = { ...quorums, nodes };
+    if (harmOf(shape, survives, zones) === null) return { ...shape, survives };
   }
 }
 

@@ -30,6 +30,12 @@ Deno.test("choose: the first owner may be alone in its zone, and a tie is a stal
     w: 1,
   });
   assert.ok(fresh < 0.9, `${fresh}`);
+  // A quarter is forwarded. The third owner is the node that the walk has passed in two of three rings.
+  const { getMeanMs } = predictor(parseLegs("all=0;far=30"), { ...zoned, nodes: 4 })({
+    r: 1,
+    w: 1,
+  });
+  assert.ok(Math.abs(getMeanMs - 60 / 4 * 2 / 3) < 0.5, `${getMeanMs}`);
 });
 
 Deno.test("choose: the smallest cluster has headroom after the failure, and survives it", () => {
@@ -40,7 +46,8 @@ Deno.test("choose: the smallest cluster has headroom after the failure, and surv
     // Five nodes at 70% of 2,000 carry 7,000 requests, and one more may fail.
     [{ rate: "7000" }, "6 nodes, 3/2/2 sloppy"],
     [{ rate: "7001" }, "7 nodes, 3/2/2 sloppy"],
-    [{ keys: "7000000" }, "11 nodes, 2/1/2 sloppy"],
+    // With N=W=2, each put of a lost node's keys would need a hint, and hints have a limit.
+    [{ keys: "7000000" }, "16 nodes, 3/2/2 sloppy"],
     [ZONE, "3 nodes, 3/2/2 sloppy"],
     // Two nodes of one zone could be all that have a sloppy write.
     [{ ...ZONE, rate: "5000" }, "6 nodes, 3/2/2 strict"],
@@ -58,7 +65,7 @@ Deno.test("choose: if nothing fits, following the answer gives a cluster", () =>
   assert.notEqual(advise({ ...ZONE, p99Ms }).best, null);
   assert.match(
     answerFor(advise({ ...ZONE, zones: "2" })),
-    /Use three zones; or survive only a node\./,
+    /Ask again with three zones; or survive only a node\./,
   );
   assert.match(answerFor(advise({ rate: "1e9", nodeRate: "1" })), /use stronger nodes/);
   assert.throws(() => readQuestion({ fresh: "99" }), /'fresh' must be a number from 0 to 1/);

@@ -97,21 +97,23 @@ class Paths {
       .filter((node) => !isLost(node, failure, zones));
   }
 
-  /** Owners fill the zones in rounds, in any order within a round. Stand-ins ignore zones. */
+  /** The ring is a random order of the nodes. Owners fill the zones in rounds; stand-ins ignore zones. */
   replicasOfKey(): Replicas {
     const { random, running, situation: { nodes, n, sloppy, failure, zones } } = this;
+    const walk: number[] = [];
+    const firstThat = (fits: (node: number) => boolean): number => {
+      while (!walk.some(fits)) walk.push(below(random, nodes));
+      return walk.find(fits) as number;
+    };
     const placed: number[] = [];
     while (placed.length < n) {
-      const node = below(random, nodes);
-      const round = placed.slice(placed.length - placed.length % zones);
-      if (placed.includes(node) || round.some((other) => other % zones === node % zones)) continue;
-      placed.push(node);
+      const round = placed.slice(placed.length - placed.length % zones).map((node) => node % zones);
+      placed.push(firstThat((node) => !placed.includes(node) && !round.includes(node % zones)));
     }
     const owners = placed.filter((node) => !isLost(node, failure, zones));
     const all = [...owners];
     while (sloppy && all.length < Math.min(n, running.length)) {
-      const node = pick(random, running);
-      if (!all.includes(node)) all.push(node);
+      all.push(firstThat((node) => !all.includes(node) && !isLost(node, failure, zones)));
     }
     return { owners, all };
   }

@@ -52,7 +52,7 @@ export function answerFor(advice: Advice): string {
   const ways = alternatives.filter(({ misses }) => misses.length === fewest)
     .map((each) => listed(each.misses.map((target) => wayOut(target, each))));
   const why = survive === "zone" && zones < 3
-    ? ", as surviving a zone takes three. Use three zones; or"
+    ? ", as surviving a zone takes three. Ask again with three zones; or"
     : ":";
   return `No cluster meets all targets${why} ${[...new Set(ways)].join("; or ")}.`;
 }
@@ -78,11 +78,11 @@ export function partsFor(advice: Advice): SummaryPart[] {
   const { best, alternatives } = advice;
   const rows = alternatives.map((each) => ({
     "cluster, N/R/W": nameOf(each),
+    "what it misses": each.misses.map((target) => missOf(target, each, advice)).join("; ") ||
+      "nothing",
     "get p99": formatMs(each.calm.getP99Ms),
     "put p99": formatMs(each.calm.putP99Ms),
     "fresh reads": formatShare(each.calm.fresh),
-    "what it misses": each.misses.map((target) => missOf(target, each, advice)).join("; ") ||
-      "nothing",
   }));
   const nearest = { title: "The nearest alternatives, in calm", text: "", rows };
   return best === null ? [nearest] : [costs(best, advice), nearest];
@@ -136,9 +136,8 @@ function missOf(target: Target, candidate: Candidate, { question }: Advice): str
         }`;
     case "survive": {
       const loses = harmOf(candidate, survive, zones) === "loses";
-      return `losing a ${survive}: it ${
-        loses ? "can lose acknowledged writes" : "refuses requests"
-      }`;
+      const refuses = `refuses requests${candidate.sloppy ? " once no stand-in can help" : ""}`;
+      return `losing a ${survive}: it ${loses ? "can lose acknowledged writes" : refuses}`;
     }
   }
 }
