@@ -14,6 +14,17 @@ const LESSON_VERSION = 1;
 const ID = /^[a-z0-9][a-z0-9-]{0,39}$/;
 const SHORT = /^.{1,200}$/s;
 const STOPS_MAX = 12;
+const PICTURES = [
+  "hashing",
+  "tokens",
+  "walk",
+  "quorums",
+  "nodes",
+  "versions",
+  "merkle",
+  "gossip",
+  "ranges",
+] as const;
 
 export interface Lesson {
   readonly format: typeof LESSON_FORMAT;
@@ -25,6 +36,8 @@ export interface Lesson {
   readonly intro: string;
   /** Checked when the lesson is read. */
   readonly scenario: ScenarioInput;
+  /** What is drawn of the run. Without one, the ring of the time machine. */
+  readonly picture: typeof PICTURES[number] | null;
   /** The bug that the nodes have: a name in `mutants.ts`. */
   readonly mutant: string | null;
   readonly question: { readonly text: string } & Choice;
@@ -60,6 +73,7 @@ export function readLesson(input: unknown): Lesson {
     paper: paperOf(fields),
     intro: fields.text("intro", LONG, "at most 2000 characters"),
     scenario: scenarioOf(fields),
+    picture: (fields.raw("picture") ?? null) === null ? null : fields.oneOf("picture", PICTURES),
     mutant,
     question: {
       text: question.text("text", SHORT, "1 to 200 characters"),
