@@ -2,6 +2,7 @@
  * What somebody answered in the lessons. It stays in this browser, and can be exported for a teacher.
  */
 import { toCsv } from "../../lib/experiments/report/csv.ts";
+import type { LinkedRun } from "../simulate/timeline/link.ts";
 
 export interface Answered {
   readonly lesson: string;
@@ -13,31 +14,61 @@ export interface Answered {
   readonly hintsSeen: number;
 }
 
+/** What was done for a lesson's task: the changes of its run, or the text of the chosen answer. */
+export type Work = Pick<LinkedRun, "faults" | "operations"> | { readonly answer: string };
+export type Attempt = Work & { readonly lesson: string };
+
 const KEY = "dynamo-lessons";
+const TASKS_KEY = "dynamo-tasks";
 const ANSWERS_MAX = 1_000;
 
 /** The part of `localStorage` that is used here. */
 type Storage = Pick<globalThis.Storage, "getItem" | "setItem">;
 
-/** All answers, the oldest first. A damaged or blocked storage counts as empty. */
-export function answersIn(storage: Storage): readonly Answered[] {
+/** A damaged or blocked storage counts as empty. */
+function listIn(storage: Storage, key: string): unknown[] {
   try {
-    const kept: unknown = JSON.parse(storage.getItem(KEY) ?? "[]");
-    return Array.isArray(kept) ? kept.filter(isAnswered) : [];
+    const kept: unknown = JSON.parse(storage.getItem(key) ?? "[]");
+    return Array.isArray(kept) ? kept : [];
   } catch {
     return [];
   }
 }
 
-/** Returns all answers with the new one. It is also kept, if the browser allows that. */
-export function keepAnswer(storage: Storage, answered: Answered): readonly Answered[] {
-  const all = [...answersIn(storage), answered].slice(-ANSWERS_MAX);
+function keep(storage: Storage, key: string, list: readonly unknown[]): void {
   try {
-    storage.setItem(KEY, JSON.stringify(all));
+    storage.setItem(key, JSON.stringify(list));
   } catch {
     // A full or blocked storage must not end the lesson.
   }
+}
+
+/** All answers, the oldest first. */
+export function answersIn(storage: Storage): readonly Answered[] {
+  return listIn(storage, KEY).filter(isAnswered);
+}
+
+/** Returns all answers with the new one. It is also kept, if the browser allows that. */
+export function keepAnswer(storage: Storage, answered: Answered): readonly Answered[] {
+  const all = [...answersIn(storage), answered].slice(-ANSWERS_MAX);
+  keep(storage, KEY, all);
   return all;
+}
+
+/** The latest attempt at each task. */
+export function attemptsIn(storage: Storage): readonly Attempt[] {
+  return listIn(storage, TASKS_KEY)
+    .filter((each): each is Attempt => typeof (each as Attempt | null)?.lesson === "string");
+}
+
+/** Replaces the lesson's attempt. A run without changes is no attempt, and erases none. */
+export function keepAttempt(storage: Storage, lesson: string, work: Work): void {
+  if ("faults" in work && work.faults.length + work.operations.length === 0) return;
+  const attempt: Attempt = "answer" in work
+    ? { lesson, answer: work.answer }
+    : { lesson, faults: work.faults, operations: work.operations };
+  const others = attemptsIn(storage).filter((each) => each.lesson !== lesson);
+  keep(storage, TASKS_KEY, [...others, attempt]);
 }
 
 function isAnswered(value: unknown): value is Answered {
