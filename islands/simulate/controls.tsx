@@ -17,6 +17,7 @@ export const MARK_SIGNS: Readonly<Record<MarkKind, readonly [sign: string, name:
   hint: ["h", "hint"],
   handoff: ["→", "hint delivered"],
   repair: ["=", "repair"],
+  change: ["±", "change of members"],
 };
 
 /** The shown instant, in words. */
@@ -24,40 +25,59 @@ export function Instant({ machine }: { readonly machine: TimeMachine }) {
   return <>{formatMs(machine.at.value / 1_000)}</>;
 }
 
-export function Controls(
-  { machine, run }: { readonly machine: TimeMachine; readonly run: RunView },
-) {
+/** The buttons before Play. Those after it are their mirror images. */
+const STEPS = [
+  {
+    move: "leap",
+    keys: ["Shift + ←", "Shift + →"],
+    path: "M3 3V13M13 3L5 8L13 13Z",
+    names: ["To the last mark", "To the next mark"],
+    about: "an event worth a look",
+  },
+  {
+    move: "step",
+    keys: ["←", "→"],
+    path: "M12 3L4 8L12 13Z",
+    names: ["Back by one message", "Forward by one message"],
+    about: "when it is sent or arrives",
+  },
+  {
+    move: "stepEvent",
+    keys: [",", "."],
+    path: "M9 5L6 8L9 11Z",
+    names: ["Back by one event", "Forward by one event"],
+    about: "a message, a disk access or a timer",
+  },
+] as const;
+
+interface ControlsProps {
+  readonly machine: TimeMachine;
+  readonly run: RunView;
+  /** Without the buttons that step. */
+  readonly isPlain?: boolean;
+}
+
+export function Controls({ machine, run, isPlain = false }: ControlsProps) {
   const isPlaying = machine.playing.value;
+  const steps = (way: 0 | 1) =>
+    (isPlain ? [] : STEPS).map(({ move, keys, path, names, about }) => (
+      <button
+        key={names[way]}
+        type="button"
+        class="secondary"
+        title={`${names[way]}: ${about} (${keys[way]})`}
+        aria-label={names[way]}
+        onClick={() => machine[move](way === 0 ? -1 : 1)}
+      >
+        <svg class="icon" viewBox="0 0 16 16" width="16" height="16" aria-hidden="true">
+          <path d={path} transform={way === 0 ? undefined : "matrix(-1 0 0 1 16 0)"} />
+        </svg>
+      </button>
+    ));
   return (
-    <div class="time-controls">
+    <div class={`time-controls ${isPlain ? "is-plain" : ""}`}>
       <div class="time-buttons" role="group" aria-label="Move through the run">
-        <button
-          type="button"
-          class="secondary"
-          title="To the last event worth a look (Shift + ←)"
-          aria-label="To the last mark"
-          onClick={() => machine.leap(-1)}
-        >
-          <Icon path="M3 3V13M13 3L5 8L13 13Z" />
-        </button>
-        <button
-          type="button"
-          class="secondary"
-          title="Back to the last message (←)"
-          aria-label="Back by one message"
-          onClick={() => machine.step(-1)}
-        >
-          <Icon path="M12 3L4 8L12 13Z" />
-        </button>
-        <button
-          type="button"
-          class="secondary"
-          title="Back to the last event: a message, a disk access or a timer (,)"
-          aria-label="Back by one event"
-          onClick={() => machine.stepEvent(-1)}
-        >
-          <Icon path="M9 5L6 8L9 11Z" />
-        </button>
+        {steps(0)}
         <button
           type="button"
           class="time-play"
@@ -66,33 +86,7 @@ export function Controls(
         >
           {isPlaying ? "Pause" : "Play"}
         </button>
-        <button
-          type="button"
-          class="secondary"
-          title="To the next event: a message, a disk access or a timer (.)"
-          aria-label="Forward by one event"
-          onClick={() => machine.stepEvent(1)}
-        >
-          <Icon path="M7 5L10 8L7 11Z" />
-        </button>
-        <button
-          type="button"
-          class="secondary"
-          title="To the next message (→)"
-          aria-label="Forward by one message"
-          onClick={() => machine.step(1)}
-        >
-          <Icon path="M4 3L12 8L4 13Z" />
-        </button>
-        <button
-          type="button"
-          class="secondary"
-          title="To the next event worth a look (Shift + →)"
-          aria-label="To the next mark"
-          onClick={() => machine.leap(1)}
-        >
-          <Icon path="M13 3V13M3 3L11 8L3 13Z" />
-        </button>
+        {steps(1).toReversed()}
       </div>
       <label class="time-speed">
         <span class="unseen">Speed</span>
@@ -111,14 +105,6 @@ export function Controls(
           : <span aria-busy="true">running</span>}
       </output>
     </div>
-  );
-}
-
-function Icon({ path }: { readonly path: string }) {
-  return (
-    <svg class="icon" viewBox="0 0 16 16" width="16" height="16" aria-hidden="true">
-      <path d={path} />
-    </svg>
   );
 }
 

@@ -55,7 +55,6 @@ interface MachineProps {
  */
 export function MachineView({ machine, run, about, lesson }: MachineProps) {
   const tab = useSignal(lesson?.firstTab ?? "marks");
-  const spanMs = useSignal(SPAN_MS);
   const other = machine.other.value;
   useKeys(machine);
   const sides = [
@@ -77,7 +76,7 @@ export function MachineView({ machine, run, about, lesson }: MachineProps) {
           This run differs from the one that was linked: another version of this program made it.
         </p>
       )}
-      <Controls machine={machine} run={run} />
+      <Controls machine={machine} run={run} isPlain={lesson?.panel !== undefined} />
       <Happened machine={machine} />
       <div class={`time-views ${other === null ? "" : "is-forked"}`}>
         {sides.map(({ side, view, title }) => (
@@ -95,64 +94,74 @@ export function MachineView({ machine, run, about, lesson }: MachineProps) {
                 )}
               </figcaption>
             )}
-            <TimeRing machine={machine} side={side} run={view} />
+            {(other === null ? lesson?.picture : null) ??
+              <TimeRing machine={machine} side={side} run={view} />}
           </figure>
         ))}
         <div class="time-side">
           <WhyPanel machine={machine} />
           <Verdict verdict={machine.verdict.value} />
           <MessagePanel machine={machine} run={run} />
-          <Tabs
-            label="The run"
-            selected={tab.value}
-            onSelect={(id) => tab.value = id}
-            tabs={[
-              panel("marks", "Events", <MarksPanel machine={machine} run={run} />),
-              panel(
-                "keys",
-                "Keys",
-                tab.value === "keys" && <KeysPanel machine={machine} run={run} />,
-              ),
-              panel(
-                "beliefs",
-                "Beliefs",
-                tab.value === "beliefs" && <BeliefsPanel machine={machine} />,
-              ),
-              panel("change", "Change", <ChangePanel machine={machine} run={run} />),
-              panel(
-                "run",
-                "Run",
-                <RunPanel machine={machine} run={run} lesson={lesson} />,
-              ),
-            ]}
-          />
+          {lesson?.panel ?? (
+            <Tabs
+              label="The run"
+              selected={tab.value}
+              onSelect={(id) => tab.value = id}
+              tabs={[
+                panel("marks", "Events", <MarksPanel machine={machine} run={run} />),
+                panel(
+                  "keys",
+                  "Keys",
+                  tab.value === "keys" && <KeysPanel machine={machine} run={run} />,
+                ),
+                panel(
+                  "beliefs",
+                  "Beliefs",
+                  tab.value === "beliefs" && <BeliefsPanel machine={machine} />,
+                ),
+                panel("change", "Change", <ChangePanel machine={machine} run={run} />),
+                panel(
+                  "run",
+                  "Run",
+                  <RunPanel machine={machine} run={run} lesson={lesson} />,
+                ),
+              ]}
+            />
+          )}
         </div>
         <div class="time-clients">
           <h2>What clients wrote and read</h2>
           <ClientLog machine={machine} run={run} />
         </div>
       </div>
-      <div class="time-diagram">
-        <div class="time-diagram-head">
-          <h2>
-            Messages around <Instant machine={machine} />
-          </h2>
-          <label>
-            <span class="unseen">Time shown</span>
-            <select
-              value={`${spanMs.value}`}
-              onChange={(event) => spanMs.value = Number(event.currentTarget.value)}
-            >
-              {SPANS_MS.map((ms) => <option key={ms} value={`${ms}`}>{formatMs(ms)} wide</option>)}
-            </select>
-          </label>
-        </div>
-        <SpaceTime machine={machine} run={run} spanUs={spanMs.value * 1_000} />
-        <p class="small time-legend">
-          <MessageKinds run={run} /> Answers are dashed. Choose a message to see what caused it.
-        </p>
-        <InFlight machine={machine} run={run} />
+      {lesson?.panel === undefined && <Diagram machine={machine} run={run} />}
+    </div>
+  );
+}
+
+function Diagram({ machine, run }: Pick<MachineProps, "machine" | "run">) {
+  const spanMs = useSignal(SPAN_MS);
+  return (
+    <div class="time-diagram">
+      <div class="time-diagram-head">
+        <h2>
+          Messages around <Instant machine={machine} />
+        </h2>
+        <label>
+          <span class="unseen">Time shown</span>
+          <select
+            value={`${spanMs.value}`}
+            onChange={(event) => spanMs.value = Number(event.currentTarget.value)}
+          >
+            {SPANS_MS.map((ms) => <option key={ms} value={`${ms}`}>{formatMs(ms)} wide</option>)}
+          </select>
+        </label>
       </div>
+      <SpaceTime machine={machine} run={run} spanUs={spanMs.value * 1_000} />
+      <p class="small time-legend">
+        <MessageKinds run={run} /> Answers are dashed. Choose a message to see what caused it.
+      </p>
+      <InFlight machine={machine} run={run} />
     </div>
   );
 }

@@ -21,7 +21,7 @@ import { MARK_SIGNS } from "./controls.tsx";
 type Mode = RunView["scenario"]["config"]["mode"];
 
 const MARKS_SHOWN_MAX = 200;
-const SELF_EXPLAINING: readonly MarkKind[] = ["fault", "hint", "handoff", "repair"];
+const SELF_EXPLAINING: readonly MarkKind[] = ["fault", "change", "hint", "handoff", "repair"];
 
 /** Everything worth a look, each with a button that goes there. */
 export function MarksPanel(

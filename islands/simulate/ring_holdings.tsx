@@ -58,10 +58,11 @@ export function HoldingCards({ holdings, nodes }: CardsProps) {
 interface KeyChoiceProps extends CardsProps {
   readonly keys: readonly string[];
   readonly shown: string;
+  readonly isMarked: boolean;
   readonly onChoose: (key: string) => void;
 }
 
-export function KeyChoice({ holdings, nodes, keys, shown, onChoose }: KeyChoiceProps) {
+export function KeyChoice({ holdings, nodes, keys, shown, isMarked, onChoose }: KeyChoiceProps) {
   const choice = useMemo(() =>
     keys.length === 1 ? <code>{shown}</code> : (
       <select
@@ -74,7 +75,7 @@ export function KeyChoice({ holdings, nodes, keys, shown, onChoose }: KeyChoiceP
     ), [keys, shown]);
   return (
     <p class="small ring-key">
-      What the nodes hold of {choice} (▲ on the ring)
+      What the nodes hold of {choice} {isMarked && "(▲ on the ring)"}
       {nodes.length > NODES_MAX &&
         holdings.map((holding) => (
           <span key={holding.node}>{holding.node} {describeHolding(holding)}</span>

@@ -19,6 +19,10 @@ export interface InLesson {
   /** Keeps back what the checks found, which would solve an exercise. */
   readonly hidesFindings: boolean;
   readonly firstTab: string | null;
+  /** Stands in place of the ring. */
+  readonly picture?: ComponentChildren;
+  /** The only tool, in place of the tabs, the stepping buttons and the diagram. */
+  readonly panel?: ComponentChildren;
 }
 
 interface RunPanelProps {
@@ -29,6 +33,7 @@ interface RunPanelProps {
 
 export function RunPanel({ machine, run, lesson }: RunPanelProps) {
   const shared = useSignal<ComponentChildren>(null);
+  const lost = run.marks.filter(({ kind }) => kind === "lost").length;
   const share = async () => {
     const { linked } = machine;
     if (linked === null) return;
@@ -58,7 +63,13 @@ export function RunPanel({ machine, run, lesson }: RunPanelProps) {
         <code data-trace-hash={run.traceHash}>{run.traceHash}</code>
       </p>
       {run.violations.length === 0
-        ? <p class="small">All checks passed: no acknowledged write was lost.</p>
+        ? (
+          <p class="small">
+            {lost === 0
+              ? "All checks passed: no acknowledged write was lost."
+              : `Acknowledged writes were lost (${lost}), as these settings and faults allow. No check failed.`}
+          </p>
+        )
         : lesson?.hidesFindings
         ? <p class="small">A check failed. What it found is shown once you have named the bug.</p>
         : (

@@ -21,6 +21,7 @@ import { inkOf } from "./canvas_ink.ts";
 import { type Box, drawLabels } from "./canvas_labels.ts";
 import { DOT_RADIUS, drawMessage } from "./draw_message.ts";
 import { HoldingCards, KeyChoice, useHoldings } from "./ring_holdings.tsx";
+import { RingWall } from "./ring_wall.tsx";
 
 /** More dots at once would be a cloud. */
 const MESSAGES_SHOWN_MAX = 400;
@@ -32,9 +33,13 @@ interface TimeRingProps {
   readonly machine: TimeMachine;
   readonly side: Side;
   readonly run: RunView;
+  /** Without the hash space around the nodes. */
+  readonly plain?: boolean;
+  /** What a click on a node does in place of selecting it. */
+  readonly onNode?: (id: string) => void;
 }
 
-export function TimeRing({ machine, side, run }: TimeRingProps) {
+export function TimeRing({ machine, side, run, plain = false, onNode }: TimeRingProps) {
   const frame = machine.frames[side].value;
   const selected = machine.node.value;
   const differing = differingNodes(machine.frames.main.value, machine.frames.other.value);
@@ -56,10 +61,19 @@ export function TimeRing({ machine, side, run }: TimeRingProps) {
           aria-label={plural(nodes.length, "node")}
         >
           <OwnerPatterns marks={nodes.map((_, i) => i)} />
-          {frame !== null && (
-            <Replicas ring={frame.ring} nodes={run.processes} selected={selected} />
+          {frame !== null && !plain && (
+            <>
+              <Replicas ring={frame.ring} nodes={run.processes} selected={selected} />
+              {key !== undefined && <KeyMark ring={frame.ring} name={key} />}
+            </>
           )}
-          {frame !== null && key !== undefined && <KeyMark ring={frame.ring} name={key} />}
+          {frame !== null && frame.groups.length > 0 && (
+            <RingWall
+              nodes={nodes}
+              groups={frame.groups}
+              outer={RING_SIZE / 2 - (plain ? 8 : 44)}
+            />
+          )}
           <g aria-hidden="true">
             <circle class="clients" cx={RING_SIZE / 2} cy={RING_SIZE / 2} r="38" />
             <text class="clients-label" x={RING_SIZE / 2} y={RING_SIZE / 2}>clients</text>
@@ -73,9 +87,9 @@ export function TimeRing({ machine, side, run }: TimeRingProps) {
               state={frame?.nodes[i]?.state ?? "up"}
               hints={(frame?.nodes[i]?.hints ?? []).reduce((sum, { count }) => sum + count, 0)}
               held={heldBy(id)}
-              isSelected={selected === id}
+              isSelected={onNode === undefined ? selected === id : undefined}
               isDiffering={differing.has(id)}
-              onSelect={() => machine.selectNode(id)}
+              onSelect={() => onNode === undefined ? machine.selectNode(id) : onNode(id)}
             />
           ))}
         </svg>
@@ -88,6 +102,7 @@ export function TimeRing({ machine, side, run }: TimeRingProps) {
           nodes={nodes}
           keys={keys}
           shown={key}
+          isMarked={!plain}
           onChoose={(chosen) => machine.key.value = chosen}
         />
       )}
@@ -158,7 +173,8 @@ interface RingNodeProps {
   readonly hints: number;
   /** What it holds of the key in view, in words. */
   readonly held: string;
-  readonly isSelected: boolean;
+  /** Undefined where a click does not select. */
+  readonly isSelected: boolean | undefined;
   readonly isDiffering: boolean;
   readonly onSelect: () => void;
 }

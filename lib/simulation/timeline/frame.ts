@@ -71,6 +71,8 @@ export interface Frame {
   readonly nodes: readonly NodeFrame[];
   /** The active faults, in words. */
   readonly faults: readonly string[];
+  /** The sides of the partition that began last; none while the network is whole. */
+  readonly groups: readonly (readonly string[])[];
   /** Keys with different owners first; at most {@link KEYS_MAX}. */
   readonly keys: readonly KeyFrame[];
   /** How many keys there are, and how many have owners that differ. */
@@ -88,13 +90,15 @@ export function frameOf({ simulation, driver }: Run, at: number, things: Things)
     key,
     isEqual: areEqual(holdingsOf(simulation, key)),
   }));
+  const faults = [...simulation.faults.active.values()];
   const shown = keys.toSorted((a, b) => Number(a.isEqual) - Number(b.isEqual)).slice(0, KEYS_MAX);
   return {
     at,
     ring: { version: ring.version, state: ring.state, n: ring.n },
     phase: driver.phase,
     nodes: simulation.machines.map((machine) => nodeFrameOf(machine, ids)),
-    faults: [...simulation.faults.active.values()].map(faultSentence),
+    faults: faults.map(faultSentence),
+    groups: faults.findLast((fault) => fault.kind === "partition")?.groups ?? [],
     keys: shown.map(({ key, isEqual }) => {
       const owners = ring.primariesOfKey(key);
       return { key, isEqual, owners, copies: copiesOf(simulation.machines, key, owners, things) };

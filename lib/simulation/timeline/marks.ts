@@ -2,12 +2,12 @@
 import { labelOf } from "../checkers/checker.ts";
 import type { Evidence } from "../checkers/mod.ts";
 import { staleReads } from "../checkers/quorum_reads.ts";
-import type { RunResult } from "../run.ts";
 import type { Operation } from "../workload/history.ts";
 import { faultSentence } from "./fault_sentence.ts";
 import type { RecordedNote, Recorder } from "./recorder.ts";
 import { repairMarkOf } from "./repair_marks.ts";
 import type { Things } from "./things.ts";
+import { lossesOf } from "./loss_marks.ts";
 
 export const MARK_KINDS = [
   "fault",
@@ -29,6 +29,8 @@ export const MARK_KINDS = [
   "handoff",
   /** A replica gets what it lacked, after a read or in the background. */
   "repair",
+  /** A node joins or leaves. */
+  "change",
 ] as const;
 export type MarkKind = typeof MARK_KINDS[number];
 
@@ -45,21 +47,21 @@ export interface Mark {
   readonly key?: string;
 }
 
-/** Repairs are routine and have their own limit, so that they crowd out no anomaly. */
 /** A fault is still felt after its end: nodes are suspected, disks incomplete. */
 export const AFTERMATH_US = 1_000_000;
 const MARKS_MAX = 10_000;
+/** Repairs are routine and have their own limit, so that they crowd out no anomaly. */
 const REPAIR_MARKS_MAX = 1_000;
 
 /** The marks of a finished run, in the order of time. */
 export function marksOf(
-  { notes, steps }: Recorder,
+  recorder: Recorder,
   evidence: Evidence,
-  { checks }: RunResult,
   things: Things,
   healedAt: number,
 ): Mark[] {
   const { history } = evidence;
+  const { notes, steps } = recorder;
   const marks = notes.flatMap(markOfNote);
   const add = (kind: MarkKind, operation: Operation, text: string, ids: readonly number[]) => {
     const { endedAt: at, coordinator: node, key } = operation;
@@ -80,13 +82,8 @@ export function marksOf(
       add("refused", operation, `${labelOf(operation)} ${outcome}: ${reason ?? "no answer"}`, [id]);
     }
   }
-  const findings = (checker: string) =>
-    checks.find(({ name }) => name === checker)?.violations ?? [];
-  for (const { message, operations: ids = [] } of findings("no-lost-write")) {
-    add("lost", history.get(ids[0] as number), message, ids);
-  }
-  for (const { message, operations: ids = [] } of findings("deleted-stays-deleted")) {
-    add("returned", history.get(ids[0] as number), message, ids);
+  for (const { kind, at, message, operations: ids } of lossesOf(recorder, evidence, healedAt)) {
+    add(kind, { ...history.get(ids[0] as number), endedAt: at }, message, ids);
   }
   const byTime = (a: Mark, b: Mark) => a.at - b.at;
   const held = hintedValues(steps, things);
@@ -132,7 +129,7 @@ function markOfNote(note: RecordedNote): Mark[] {
     if (fault === null || text !== faultSentence(fault)) return [];
     return [{
       at,
-      kind: "fault",
+      kind: fault.kind === "join" || fault.kind === "leave" ? "change" : "fault",
       text,
       node: "node" in fault ? fault.node : null,
       operations: [],

@@ -18,6 +18,8 @@ export interface RecordedStep {
   readonly event: Event;
   /** What it reacts to; null for a timer and a start. */
   readonly cause: RecordedMessage | RecordedStep | null;
+  /** The records that it begins to store or remove, each with the values that are left. */
+  readonly stores?: readonly { readonly key: string; readonly values: readonly string[] }[];
 }
 
 export interface RecordedMessage {
@@ -124,7 +126,9 @@ export class Recorder implements Tracer {
   }
 
   stepped(node: string, event: Event, effects: readonly Effect[], at: number): void {
-    const step: RecordedStep = { node, at, event, cause: this.causeOf(node, event) };
+    const stores = effects.flatMap(storeOf);
+    const cause = this.causeOf(node, event);
+    const step: RecordedStep = { node, at, event, cause, ...stores.length > 0 && { stores } };
     this.current = step;
     this.steps.push(step);
     const ids = effects.flatMap((effect) =>
@@ -167,6 +171,13 @@ export class Recorder implements Tracer {
     accesses?.delete(event.id);
     return step;
   }
+}
+
+function storeOf(effect: Effect): NonNullable<RecordedStep["stores"]> {
+  if (effect.kind === "remove") return [{ key: effect.key, values: [] }];
+  if (effect.kind !== "store") return [];
+  const { key, siblings } = effect.record;
+  return [{ key, values: siblings.flatMap(({ value }) => value ?? []) }];
 }
 
 /** The simulation reports in the terse words that a trace needs. */

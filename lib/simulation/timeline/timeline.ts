@@ -97,7 +97,7 @@ export class Timeline {
     if (run.isDone && this.ended === null) {
       const result = run.result();
       const { things } = this;
-      const marks = marksOf(recorder, run.evidence(), result, things, run.driver.healedAt);
+      const marks = marksOf(recorder, run.evidence(), things, run.driver.healedAt);
       this.ended = { result, marks };
     }
     return run.isDone;

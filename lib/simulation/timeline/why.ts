@@ -62,6 +62,7 @@ export function explain(timeline: Timeline, mark: Mark): Explanation | null {
     case "suspicion":
       return whySuspected(timeline, mark);
     case "fault":
+    case "change":
     case "hint":
     case "handoff":
     case "repair":
@@ -279,8 +280,12 @@ function whyLost(
     nodes: operation.acks,
     isGone: (other) => !isMarked(kind, operation, timeline, other),
   });
-  // The checks excuse what faults alone destroy, so no mark is made for that.
-  const text = isExact(scenario)
+  const { acks, options: { w }, id } = operation;
+  const text = kind === "lost" && timeline.finished.driver.record.copies.excused.has(id)
+    ? `With W = ${w}, it was acknowledged when ${
+      acks.join(", ")
+    } had it. Every copy was destroyed before a repair made another.`
+    : isExact(scenario)
     ? "Correct nodes do not let this happen, so these nodes have a bug."
     : "With buffered writes, a replica acknowledges a write that is only in its memory.";
   return blame(scenario, [{ text, at }], cause);

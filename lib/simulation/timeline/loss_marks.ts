@@ -1,0 +1,82 @@
+/**
+ * Marks for lost writes and for deleted values that return. The checkers find both at the end of a run.
+ * The nodes' stores tell when they happened.
+ */
+import { deletedStaysDeleted } from "../checkers/deleted_stays_deleted.ts";
+import type { Evidence, Finding } from "../checkers/checker.ts";
+import { noLostWrite } from "../checkers/no_lost_write.ts";
+import type { Operation } from "../workload/history.ts";
+import type { Recorder } from "./recorder.ts";
+import { type FaultKind, FAULTS } from "../faults/faults.ts";
+
+interface Loss extends Finding {
+  readonly kind: "lost" | "returned";
+  readonly operations: readonly number[];
+  /** Virtual µs. */
+  readonly at: number;
+}
+
+/** What a node stored of a key; no writes if it removed the record. */
+interface Store {
+  readonly node: string;
+  readonly at: number;
+  readonly writes: readonly number[];
+}
+
+/** These take what a node has not yet committed. */
+const STOPS: readonly FaultKind[] = ["crash", "kill", "restart"];
+
+/** One for each write, also if its loss is one that the guarantees allow. */
+export function lossesOf({ steps }: Recorder, evidence: Evidence, healedAt: number): Loss[] {
+  const { history, causality, record, scenario } = evidence;
+  const { findings, excuses = [] } = noLostWrite.check(evidence);
+  const returned = deletedStaysDeleted.check(evidence).findings;
+  if (findings.length + excuses.length + returned.length === 0) return [];
+  const byKey = Map.groupBy(
+    steps.flatMap(({ node, at, stores = [] }) =>
+      stores.map(({ key, values }) => {
+        return { node, at, key, writes: values.flatMap((value) => history.writerOf(value) ?? []) };
+      })
+    ),
+    ({ key }) => key,
+  );
+  const byNode = ({ key }: Operation) => [...Map.groupBy(byKey.get(key) ?? [], (s) => s.node)];
+
+  /** When the last node that had the write gave it up. One that keeps it leaves only the verdict. */
+  const lostAt = (put: Operation) => {
+    const has = ({ writes }: Store) =>
+      writes.some((id) => id === put.id || causality.covers(id, put.id));
+    const ends = record.copies.excused.get(put.id)?.map(({ at }) => at) ??
+      byNode(put).flatMap(([node, stores]) => {
+        const last = stores.findLastIndex(has);
+        const since = stores[last]?.at;
+        if (since === undefined) return [];
+        const isDurable = record.committedAt(put.id, evidence.nodes.indexOf(node)) !== undefined;
+        const faults = scenario.faults.filter((each) => "node" in each && each.node === node)
+          .filter(({ kind }) => FAULTS[kind].destroys || !isDurable && STOPS.includes(kind))
+          .map(({ atMs }) => Math.round(atMs * 1_000)).filter((at) => at >= since);
+        return Math.min(stores[last + 1]?.at ?? Math.max(since, healedAt), ...faults);
+      });
+    return Math.max(put.endedAt, ...ends);
+  };
+  /** When a node that had stored the delete first stored the value again. */
+  const returnedAt = (put: Operation) => {
+    const times = byNode(put).flatMap(([, stores]) =>
+      stores.filter(({ writes }, i) =>
+        writes.includes(put.id) && stores[i - 1]?.writes.length === 0
+      ).map(({ at }) => at)
+    );
+    return times.length === 0 ? healedAt : Math.min(...times);
+  };
+  const losses = (kind: Loss["kind"], all: readonly Finding[], timeOf: typeof lostAt) =>
+    [...Map.groupBy(all, ({ operations }) => operations?.[0] as number)].map(([id, [first]]) => ({
+      ...first as Finding,
+      operations: first?.operations ?? [],
+      kind,
+      at: timeOf(history.get(id)),
+    }));
+  return [
+    ...losses("lost", [...findings, ...excuses], lostAt),
+    ...losses("returned", returned, returnedAt),
+  ];
+}
