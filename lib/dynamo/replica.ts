@@ -204,6 +204,11 @@ export class Replica {
     return this.parts.gossipDriver.statusOf(peer) === "recovering";
   }
 
+  /** The latest heartbeat of a node, also of this one, that gossip has brought; 0 if none. */
+  heartbeatOf(node: NodeId): number {
+    return this.parts.gossipDriver.heartbeatOf(node);
+  }
+
   /** Whether no range is being moved and no copy of a former range is left. */
   get isAtRest(): boolean {
     return this.parts.acts.isAtRest && this.parts.recoveryDriver.isAtRest;

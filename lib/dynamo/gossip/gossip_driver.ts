@@ -101,6 +101,11 @@ export class GossipDriver {
     return this.gossip.statesOf([node])[0]?.dataId;
   }
 
+  /** The node's latest heartbeat that was heard of; 0 if none was. */
+  heartbeatOf(node: NodeId): number {
+    return this.gossip.statesOf([node])[0]?.heartbeat ?? 0;
+  }
+
   /** What the node last said of its disk; undefined when it was never heard of. */
   statusOf(node: NodeId): LifeStatus | undefined {
     const [state] = this.gossip.statesOf([node]);
