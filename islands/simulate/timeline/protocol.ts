@@ -4,6 +4,7 @@ import type { ExportFormat } from "../../../lib/simulation/report/trace_export.t
 import type { Scenario } from "../../../lib/simulation/scenario/scenario.ts";
 import type { Frame } from "../../../lib/simulation/timeline/frame.ts";
 import type { Mark } from "../../../lib/simulation/timeline/marks.ts";
+import type { Replication } from "../../../lib/simulation/timeline/replication.ts";
 import type { Explanation } from "../../../lib/simulation/timeline/why.ts";
 import type {
   CartRule,
@@ -70,6 +71,7 @@ export interface RunView {
   /** The asserted checks that failed, in words. */
   readonly violations: readonly string[];
   readonly operations: readonly OperationView[];
+  readonly replication: Replication;
 }
 
 /** A client's request, as the space-time diagram names it. */

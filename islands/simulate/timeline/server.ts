@@ -18,6 +18,7 @@ import {
   stepSentence,
 } from "../../../lib/simulation/timeline/message_words.ts";
 import type { RecordedMessage, RecordedStep } from "../../../lib/simulation/timeline/recorder.ts";
+import { replicationOf } from "../../../lib/simulation/timeline/replication.ts";
 import { withRoomFor } from "../../../lib/simulation/timeline/room.ts";
 import type { Things } from "../../../lib/simulation/timeline/things.ts";
 import { editable, Timeline, TimelineError } from "../../../lib/simulation/timeline/timeline.ts";
@@ -195,6 +196,7 @@ function viewOf(timeline: Timeline): RunView {
     messages: columnsOf(recorder.messages, processes),
     labels: recorder.messages.slice(0, LABELS_MAX).map((each) => messageLabel(each, things)),
     instants: instantsOf(recorder),
+    replication: replicationOf(timeline),
     traceHash: result?.traceHash ?? "",
     events: result?.events ?? 0,
     violations: (result?.violations ?? []).map(({ checker, message }) => `${checker}: ${message}`),

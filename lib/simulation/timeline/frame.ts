@@ -34,6 +34,8 @@ interface Beliefs {
   readonly up: Uint8Array;
   /** The suspicion; NaN without gossip. */
   readonly phi: Float32Array;
+  /** The latest heartbeat that it has heard of, and its own. */
+  readonly heartbeat: Uint32Array;
 }
 
 export const NO_BELIEF = 2;
@@ -121,6 +123,7 @@ function nodeFrameOf(machine: Machine, ids: readonly string[]): NodeFrame {
     beliefs: {
       up: Uint8Array.from(ids, (peer) => Number(stats?.peers[peer]?.up ?? NO_BELIEF)),
       phi: Float32Array.from(ids, (peer) => stats?.peers[peer]?.phi ?? NaN),
+      heartbeat: Uint32Array.from(ids, (peer) => replica?.heartbeatOf(peer) ?? 0),
     },
     requests: stats?.requestsInFlight ?? 0,
   };
