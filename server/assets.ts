@@ -24,6 +24,7 @@ import parts from "../static/parts.css" with { type: "text" };
 import load from "../static/load.css" with { type: "text" };
 import learn from "../static/learn.css" with { type: "text" };
 import pbs from "../static/pbs.css" with { type: "text" };
+import pictures from "../static/pictures.css" with { type: "text" };
 import simulate from "../static/simulate.css" with { type: "text" };
 import { HttpError } from "./fresh/fresh.ts";
 
@@ -80,6 +81,7 @@ const STYLES = [
   "pbs.css",
   "simulate.css",
   "learn.css",
+  "pictures.css",
 ] as const;
 
 /** Bundles by path: `islands/pbs.js`, `browser/hydrate.js`, and shared chunks at the top. */
@@ -127,6 +129,7 @@ export function gather(bundles: Bundles, warning: string | null): Assets {
     ["parts.css", { body: bytes(parts), contentType: CSS }],
     ["pbs.css", { body: bytes(pbs), contentType: CSS }],
     ["learn.css", { body: bytes(learn), contentType: CSS }],
+    ["pictures.css", { body: bytes(pictures), contentType: CSS }],
     ["simulate.css", { body: bytes(simulate), contentType: CSS }],
     ["ibm-plex-sans.woff2", { body: new Uint8Array(sans), contentType: "font/woff2" }],
     ["ibm-plex-mono.woff2", { body: new Uint8Array(mono), contentType: "font/woff2" }],

@@ -1,5 +1,6 @@
 /** A lesson's run: only the ring and the clients while it is watched, and all tools afterwards. */
 import { useComputed } from "@preact/signals";
+import type { ComponentChildren } from "preact";
 import { LoadingState } from "../../components/states.tsx";
 import type { Lesson } from "./lesson.ts";
 import type { LessonPlayer } from "./player.ts";
@@ -10,7 +11,7 @@ import { ClientLog } from "../simulate/client_log.tsx";
 import { Instant } from "../simulate/controls.tsx";
 import { MachineView } from "../simulate/machine_view.tsx";
 import { MessageKinds } from "../simulate/message_kinds.tsx";
-import { TimeRing } from "../simulate/time_ring.tsx";
+import { Picture } from "./pictures/picture.tsx";
 
 /** More would draw the eye away from the ring. */
 const REQUESTS_SHOWN = 5;
@@ -30,7 +31,10 @@ export function LessonRun({ player, lesson, hidesFindings }: LessonRunProps) {
       : <p class="problem" role="alert">{refusal}</p>;
   }
   const stage = player.stage.value;
-  if (stage === "ask" || stage === "watch") return <Scene machine={player.machine} run={run} />;
+  const picture = <Picture name={lesson.picture} machine={player.machine} run={run} />;
+  if (stage === "ask" || stage === "watch") {
+    return <Scene machine={player.machine} run={run} picture={picture} />;
+  }
   const isEditing = stage === "task" && lesson.task?.kind === "edit";
   return (
     <MachineView
@@ -38,12 +42,18 @@ export function LessonRun({ player, lesson, hidesFindings }: LessonRunProps) {
       machine={player.machine}
       run={run}
       about={null}
-      lesson={{ hidesFindings, firstTab: isEditing ? "change" : null }}
+      lesson={{ hidesFindings, picture, firstTab: isEditing ? "change" : null }}
     />
   );
 }
 
-function Scene({ machine, run }: { readonly machine: TimeMachine; readonly run: RunView }) {
+interface SceneProps {
+  readonly machine: TimeMachine;
+  readonly run: RunView;
+  readonly picture: ComponentChildren;
+}
+
+function Scene({ machine, run, picture }: SceneProps) {
   const isFast =
     useComputed(() =>
       machine.playing.value && isForwarded(machine.pace.value ?? [], machine.at.value)
@@ -51,7 +61,7 @@ function Scene({ machine, run }: { readonly machine: TimeMachine; readonly run: 
   return (
     <div class={`lesson-scene ${isFast ? "is-forwarded" : ""}`}>
       <div>
-        <TimeRing machine={machine} side="main" run={run} />
+        {picture}
         <p class="small time-legend">
           Messages: <MessageKinds run={run} /> Answers are hollow.
         </p>
