@@ -4,7 +4,7 @@ import { Buffer } from "node:buffer";
 import type { Page } from "playwright-core";
 import { type Lesson, readLesson } from "../islands/lesson/lesson.ts";
 import type { Step, Task } from "../islands/lesson/task.ts";
-import { NODE_ACTS } from "../islands/simulate/timeline/edits.ts";
+import { FAULT_MS, NODE_ACTS } from "../islands/simulate/timeline/edits.ts";
 import { EXERCISES, LESSONS } from "../server/pages/lessons.ts";
 import { checkPage, hydrated, testInBrowser } from "./dashboard_session.ts";
 
@@ -40,17 +40,13 @@ async function watch(page: Page, lesson: Lesson): Promise<string[]> {
 async function change(page: Page, step: Step): Promise<void> {
   const form = page.locator(".change-run");
   await form.getByLabel("At, ms").fill(`${step.atMs}`);
-  await form.getByLabel(/^Node/).selectOption(step.node);
+  const title = NODE_ACTS.find(({ act }) => act === step.act)?.title ?? `Send ${step.act} `;
+  const row = form.getByRole("group", { name: title });
   if ("key" in step) {
-    await form.getByLabel(/^Request/).selectOption(step.act);
-    await form.getByLabel("Key").fill(step.key);
-    if (step.item !== undefined) await form.getByLabel("Item").fill(step.item);
-    await button(page, "Send").click();
-  } else {
-    await form.getByLabel("For, ms").fill(`${step.forMs}`);
-    const name = NODE_ACTS.find(({ act }) => act === step.act)?.title ?? "";
-    await form.getByRole("button", { name, exact: true }).click();
-  }
+    const quorum = step.r ?? step.w;
+    if (quorum !== undefined) await row.getByRole("combobox").selectOption(`${quorum}`);
+  } else if (step.forMs !== FAULT_MS) await row.getByLabel("For, ms").fill(`${step.forMs}`);
+  await row.getByRole("button", { name: step.node }).click();
   await page.waitForSelector(".lesson-task .run-verdict");
 }
 
@@ -127,22 +123,23 @@ testInBrowser("the lessons", ["--no-cluster"], {
   },
 
   "the first task is done without typing a time": async ({ open }) => {
-    const lesson = LESSONS[0] as Lesson;
+    const lesson = LESSONS.find(({ id }) => id === "ring") as Lesson;
     const page = await open(`/learn/${lesson.id}`, STILL);
     await opened(page, lesson);
     await page.click(".lesson-answers button");
     await watch(page, lesson);
     await button(page, "Now you").click();
-    const form = page.locator(".change-run");
     for (const node of ["n2", "n4"]) {
-      await form.getByLabel(/^Node/).selectOption(node);
-      await button(page, "Crash").click();
+      await button(page, `Crash ${node}`).click();
       await page.waitForSelector(`.ring-node[aria-label^='${node}, down']`);
     }
-    await form.getByLabel(/^Node/).selectOption("n1");
-    await form.getByLabel(/^Request/).selectOption("get");
-    await button(page, "Send").click();
+    await button(page, "Send get to n1").click();
     await page.waitForSelector(".lesson-task .run-verdict.is-met");
+    await page.waitForFunction(() => localStorage.getItem("dynamo-tasks")?.includes('"get"'));
+    const [kept] = JSON.parse(
+      await page.evaluate(() => localStorage.getItem("dynamo-tasks")) ?? "",
+    );
+    assert.deepEqual([kept.lesson, kept.faults.length, kept.operations.length], ["ring", 2, 1]);
   },
 
   "every bug is watched and named, and a teacher saves the answers": async ({ open }) => {

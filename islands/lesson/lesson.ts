@@ -5,8 +5,9 @@
  */
 import { Fields, ScenarioError } from "../../lib/simulation/scenario/fields.ts";
 import { parseScenario, type ScenarioInput } from "../../lib/simulation/scenario/scenario.ts";
-import { MARK_KINDS, type MarkKind } from "../../lib/simulation/timeline/marks.ts";
+import { MARK_KINDS } from "../../lib/simulation/timeline/marks.ts";
 import { type Choice, choiceOf, LONG, MS_MAX, sentenceOf, textsOf } from "./parts.ts";
+import type { StopPlan } from "./stops.ts";
 import { readTask, type Task } from "./task.ts";
 
 const LESSON_FORMAT = "dynamo-lesson";
@@ -26,7 +27,7 @@ const PICTURES = [
   "ranges",
 ] as const;
 
-export interface Lesson {
+export interface Lesson extends StopPlan {
   readonly format: typeof LESSON_FORMAT;
   readonly version: typeof LESSON_VERSION;
   readonly id: string;
@@ -41,8 +42,6 @@ export interface Lesson {
   /** The bug that the nodes have: a name in `mutants.ts`. */
   readonly mutant: string | null;
   readonly question: { readonly text: string } & Choice;
-  /** Where the run stands still. Without any, `stops.ts` takes them from the run's marks. */
-  readonly stops: readonly { readonly atMs: number; readonly text: string }[];
   /** Shown one by one. */
   readonly hints: readonly string[];
   /** Shown after the answer. */
@@ -51,8 +50,6 @@ export interface Lesson {
   readonly change: string;
   /** One thing to do afterwards, which gets a verdict. */
   readonly task: Task | null;
-  /** What happens in the run, at least once each. */
-  readonly shows: readonly MarkKind[];
 }
 
 /** Reads a lesson. Throws {@link ScenarioError} that names the field and what is allowed. */
@@ -83,7 +80,9 @@ export function readLesson(input: unknown): Lesson {
     hints: textsOf(fields, "hints"),
     explanation: fields.text("explanation", LONG, "at most 2000 characters", ""),
     change: fields.text("change", LONG, "at most 2000 characters", ""),
-    task: (fields.raw("task") ?? null) === null ? null : readTask(fields.object("task")),
+    task: (fields.raw("task") ?? null) === null
+      ? null
+      : readTask(fields.object("task"), fields.raw("scenario")),
     shows: fields.has("shows") ? fields.listOf("shows", MARK_KINDS, 0) : [],
   };
   question.refuseOthers();

@@ -4,6 +4,7 @@ import type { ComponentChildren } from "preact";
 import { LoadingState } from "../../components/states.tsx";
 import type { Lesson } from "./lesson.ts";
 import type { LessonPlayer } from "./player.ts";
+import { TaskPanel } from "./task_panel.tsx";
 import { isForwarded } from "../simulate/timeline/pace.ts";
 import type { RunView } from "../simulate/timeline/protocol.ts";
 import type { TimeMachine } from "../simulate/timeline/session.ts";
@@ -36,13 +37,17 @@ export function LessonRun({ player, lesson, hidesFindings }: LessonRunProps) {
     return <Scene machine={player.machine} run={run} picture={picture} />;
   }
   const isEditing = stage === "task" && lesson.task?.kind === "edit";
+  const allows = isEditing ? lesson.task.allows : null;
+  const panel = allows === null
+    ? {}
+    : { panel: <TaskPanel {...{ allows, run }} machine={player.machine} /> };
   return (
     <MachineView
       key={stage}
       machine={player.machine}
       run={run}
       about={null}
-      lesson={{ hidesFindings, picture, firstTab: isEditing ? "change" : null }}
+      lesson={{ hidesFindings, picture, firstTab: isEditing ? "change" : null, ...panel }}
     />
   );
 }

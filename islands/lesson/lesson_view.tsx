@@ -9,7 +9,7 @@ import { createMachine, everyFrame } from "../simulate/machine_view.tsx";
 import { Verdict } from "../simulate/verdict.tsx";
 import { LessonRun } from "./lesson_run.tsx";
 import { Narration } from "./narration.tsx";
-import { NowYou } from "./now_you.tsx";
+import { NowYou, Onward } from "./now_you.tsx";
 import { Question } from "./question.tsx";
 
 export interface LessonViewProps {
@@ -44,7 +44,7 @@ export function LessonView({ lesson, list, next, script, children }: LessonViewP
     else if (index === question.right) player?.enter("review");
   };
   const isOpen = stage === "ask" || (isBug && !isRight);
-  const nextLink = next !== null && <a href={next.href}>Next: {next.title}</a>;
+  const nextLink = next === null ? <Onward /> : <a href={next.href}>Next: {next.title}</a>;
   return (
     <div class={`lesson is-${stage}`}>
       <div class="lesson-text">

@@ -1,6 +1,8 @@
 /** The task at the end of a lesson, with its verdict. */
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
+import { useEffect } from "preact/hooks";
+import { keepAttempt } from "./progress.ts";
 import type { LessonPlayer } from "./player.ts";
 import { judge, type Task } from "./task.ts";
 import { Verdict } from "../simulate/verdict.tsx";
@@ -21,6 +23,12 @@ export function NowYou({ task, player, nextLink }: NowYouProps) {
     ? isChanged && machine.progress.value === null
     : chosen.value !== null;
   const verdict = run !== null && isTried ? judge(task, run, chosen.value) : null;
+  useEffect(() => {
+    const work = task.kind === "edit"
+      ? machine.linked
+      : { answer: task.answers[chosen.value ?? 0] ?? "" };
+    if (isTried && work !== null) keepAttempt(localStorage, player.lesson.id, work);
+  }, [run, chosen.value, isTried]);
   // A success is told in the past tense, so it waits until the student has seen it.
   const isUnfolding = task.kind === "edit" && verdict?.met === true && machine.playing.value;
   return (
@@ -34,12 +42,25 @@ export function NowYou({ task, player, nextLink }: NowYouProps) {
       <div class="buttons">
         {nextLink}
         {isChanged && (
-          <button type="button" class="quiet" onClick={() => player.restore()}>Start again</button>
+          <button type="button" class="quiet" onClick={() => player.enter("task")}>
+            Start again
+          </button>
         )}
         <button type="button" class="quiet" onClick={() => player.enter("review")}>
           Back to the explanation
         </button>
       </div>
     </section>
+  );
+}
+
+/** In place of the link to the next lesson, after the last one. */
+export function Onward() {
+  return (
+    <p>
+      Next: play in the <a href="/simulate">sandbox</a>, <a href="/learn/bugs">find the bugs</a>
+      {" "}
+      of broken nodes, or do the <a href="/learn#programming">programming exercises</a>.
+    </p>
   );
 }

@@ -19,6 +19,11 @@ export function choiceOf(fields: Fields): Choice {
   return { answers, right: fields.integer("right", 0, answers.length - 1) };
 }
 
+/** A lesson that was read and written again has null for what was left out. */
+export function isGiven(fields: Fields, name: string): boolean {
+  return (fields.raw(name) ?? null) !== null;
+}
+
 export function sentenceOf(fields: Fields, name: string): string {
   return fields.text(name, SENTENCE, "1 to 400 characters");
 }

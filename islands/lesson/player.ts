@@ -15,7 +15,7 @@ type Stage = "ask" | "watch" | "review" | "task";
 
 /** The share of a lesson's minutes in which its run moves. The rest is for reading. */
 const PLAYING_SHARE = 0.4;
-/** A fault made by hand begins within this time after the shown instant. */
+/** A change by hand begins within this time after the shown instant. */
 const JUST_AFTER_US = 3;
 
 export class LessonPlayer {
@@ -31,11 +31,15 @@ export class LessonPlayer {
   /** With `isStill`, the run jumps where it would move. */
   constructor(
     readonly machine: TimeMachine,
-    private readonly lesson: Lesson,
+    readonly lesson: Lesson,
     private readonly isStill: () => boolean,
   ) {
     machine.speed.value = AUTOMATIC;
     machine.onRun = (run) => this.onRun(run);
+    // In a task, Play goes on from where a change has halted.
+    machine.at.subscribe((at) => {
+      if (this.stage.peek() === "task" && at >= machine.haltAt) machine.haltAt = Infinity;
+    });
     this.open();
   }
 
@@ -74,7 +78,10 @@ export class LessonPlayer {
     this.machine.haltAt = Infinity;
     this.machine.playing.value = false;
     this.stage.value = stage;
-    if (stage === "task") this.restore();
+    if (stage === "review") return;
+    const atMs = this.lesson.task?.atMs ?? null;
+    if (atMs !== null) this.machine.goTo(atMs * 1_000);
+    this.restore();
   }
 
   /** Takes back all changes by hand. Returns whether the run must be executed again for that. */
@@ -104,17 +111,22 @@ export class LessonPlayer {
   }
 
   /**
-   * A student sees what a change does without having to ask for it. But a fault that does not finish
-   * the task holds the time, or it would be over before the student can add the next change.
+   * A student sees what a change does without having to ask for it. But a change that does not finish
+   * the task holds the time, or a fault would be over before the student can add the next change.
    */
   private showChange(run: RunView): void {
     const { machine, lesson: { task } } = this;
-    const fault = run.marks.findLast(({ kind, at }) =>
-      kind === "fault" && at > machine.at.value && at < machine.at.value + JUST_AFTER_US
-    );
-    if (fault === undefined || task === null || judge(task, run).met) return this.play();
-    machine.playing.value = false;
-    machine.goTo(fault.at + 1);
+    const isNew = (at: number) => at > machine.at.value && at < machine.at.value + JUST_AFTER_US;
+    const fault = run.marks.findLast(({ kind, at }) => kind === "fault" && isNew(at));
+    const first = run.operations.find(({ startedAt }) => isNew(startedAt));
+    // The put of an update begins when its get has ended.
+    const last =
+      run.operations.find(({ client, startedAt }) =>
+        client === first?.client && startedAt === first.endedAt
+      ) ?? first;
+    const isOpen = task !== null && !judge(task, run).met;
+    machine.haltAt = isOpen ? (fault?.at ?? last?.endedAt ?? Infinity) + 1 : Infinity;
+    this.play();
   }
 
   private play(): void {

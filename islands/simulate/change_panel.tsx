@@ -2,7 +2,7 @@
 import { useSignal } from "@preact/signals";
 import { DurationInput } from "../../components/fields.tsx";
 import { formatMs } from "../../lib/text/format.ts";
-import { delayMessage, dropMessage, NODE_ACTS, nodeFault } from "./timeline/edits.ts";
+import { delayMessage, dropMessage, FAULT_MS, NODE_ACTS, nodeFault } from "./timeline/edits.ts";
 import { messageAt } from "./timeline/messages.ts";
 import type { RunView } from "./timeline/protocol.ts";
 import type { TimeMachine } from "./timeline/session.ts";
@@ -10,7 +10,6 @@ import type { MessageLeg } from "../../lib/random/latency.ts";
 import { durationMs } from "../../lib/random/duration.ts";
 import { type Act, ACTS, ACTS_WITH_VALUE } from "../../lib/simulation/workload/workload_plan.ts";
 
-const DURATION_MS = 200;
 const DELAY_MS = 50;
 
 interface PanelProps {
@@ -46,7 +45,7 @@ export function ChangePanel({ machine, run }: PanelProps) {
 }
 
 /** The shown instant, which can be typed. */
-function TimeField({ machine, run }: PanelProps) {
+export function TimeField({ machine, run }: PanelProps) {
   const typed = useSignal<string | null>(null);
   const endMs = run.shownUntil / 1_000;
   const isValid = (text: string) => durationMs(text) >= 0 && durationMs(text) <= endMs;
@@ -87,7 +86,7 @@ function NodeField({ machine, run }: PanelProps) {
 }
 
 function NodeActs({ machine, run }: PanelProps) {
-  const duration = useSignal(DURATION_MS);
+  const duration = useSignal(FAULT_MS);
   const nodes = run.processes.slice(1);
   const node = machine.node.value ?? nodes[0] ?? "";
   return (
@@ -97,7 +96,7 @@ function NodeActs({ machine, run }: PanelProps) {
         <label>
           For, ms
           <DurationInput
-            initialMs={DURATION_MS}
+            initialMs={FAULT_MS}
             maxMs={60_000}
             onValue={(ms) => duration.value = ms}
           />

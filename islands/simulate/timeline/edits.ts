@@ -8,7 +8,7 @@ import type { Fault } from "../../../lib/simulation/faults/faults.ts";
 import type { Scenario } from "../../../lib/simulation/scenario/scenario.ts";
 import { operationsOf } from "../../../lib/simulation/scenario/script.ts";
 import { withRoomFor } from "../../../lib/simulation/timeline/room.ts";
-import type { Act, ScriptedOperation } from "../../../lib/simulation/workload/workload_plan.ts";
+import type { ScriptedOperation } from "../../../lib/simulation/workload/workload_plan.ts";
 
 type NodeAct = "crash" | "pause" | "wipe" | "cut" | "clock";
 
@@ -25,6 +25,8 @@ export const NODE_ACTS: readonly {
   { act: "clock", title: "Clock +1 min", why: "The node’s clock is ahead for a while" },
 ];
 
+/** How long an act on a node lasts, unless a person chooses another time. */
+export const FAULT_MS = 200;
 const CLOCK_MS = 60_000;
 
 /** The fault of an act on a node, from `atMs` for `forMs`. */
@@ -94,17 +96,13 @@ export function withFault(scenario: Scenario, fault: Fault): Scenario {
 /** Adds a request. Requests by hand come from a client of their own, so contexts are its own too. */
 export function withRequest(
   scenario: Scenario,
-  request: {
-    readonly act: Act;
-    readonly key: string;
-    readonly node: string;
-    readonly atUs: number;
-    readonly item?: string;
-  },
+  request:
+    & Pick<ScriptedOperation, "act" | "key" | "node" | "atUs" | "item">
+    & Partial<Pick<ScriptedOperation, "options">>,
 ): Scenario {
   const { workload } = scenario;
   if (workload.kind !== "script") throw new Error("only a script can get another request");
-  const operation: ScriptedOperation = { ...request, client: workload.clients - 1, options: {} };
+  const operation: ScriptedOperation = { options: {}, ...request, client: workload.clients - 1 };
   const operations = [...workload.operations, operation];
   return withRoomFor({ ...scenario, workload: { ...workload, operations } }, operation);
 }

@@ -176,10 +176,10 @@ export class TimeMachine {
   }
 
   /** Sends a request at the instant that is shown. */
-  addRequest(act: Act, key: string, node: string, item = ""): void {
+  addRequest(act: Act, key: string, node: string, item = "", options = {}): void {
     const atUs = Math.round(this.at.value) + 1;
     this.edit((scenario) =>
-      withRequest(scenario, { act, key, node, atUs, ...(item === "" ? {} : { item }) })
+      withRequest(scenario, { act, key, node, atUs, options, ...(item === "" ? {} : { item }) })
     );
   }
 

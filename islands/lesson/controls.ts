@@ -1,0 +1,73 @@
+/** The changes that a task allows. The page offers only these, and the judge refuses any other. */
+import type { Fault } from "../../lib/simulation/faults/faults.ts";
+import type { Fields } from "../../lib/simulation/scenario/fields.ts";
+import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
+import { operationsOf } from "../../lib/simulation/scenario/script.ts";
+import { ACTS, type ScriptedOperation } from "../../lib/simulation/workload/workload_plan.ts";
+import { FAULT_MS, NODE_ACTS, nodeFault } from "../simulate/timeline/edits.ts";
+import { isGiven, sentenceOf } from "./parts.ts";
+
+export const ALL_ACTS = [...ACTS, ...NODE_ACTS.map(({ act }) => act)];
+
+export interface Control {
+  readonly act: typeof ALL_ACTS[number];
+  readonly nodes: readonly string[];
+  /** What a write adds; null leaves that to the simulator. */
+  readonly item: string | null;
+  /** The number that the student chooses: a request's R or W, or how long a fault lasts. */
+  readonly sets: "r" | "w" | "forMs" | null;
+}
+
+/** How many faults and operations are the lesson's own. A student's changes follow them. */
+export type Given = Readonly<Record<"faults" | "operations", number>>;
+
+export function controlOf(fields: Fields, scenario: Scenario): Control {
+  const act = fields.oneOf("act", ALL_ACTS);
+  const nodes = scenario.nodes.map(({ id }) => id);
+  const isFault = NODE_ACTS.some((each) => each.act === act);
+  const numbers = isFault ? ["forMs"] as const : ["r", "w"] as const;
+  return {
+    act,
+    nodes: isGiven(fields, "nodes") ? fields.listOf("nodes", nodes, 1) : nodes,
+    item: isGiven(fields, "item") ? sentenceOf(fields, "item") : null,
+    sets: isGiven(fields, "sets") ? fields.oneOf("sets", numbers) : null,
+  };
+}
+
+/** A student's requests go to the key that the picture shows. */
+export function keyOf(scenario: Scenario): string {
+  return operationsOf(scenario)[0]?.key ?? "cart";
+}
+
+/** The first change that no control could have made, in words; undefined if there is none. */
+export function forbiddenIn(
+  scenario: Scenario,
+  given: Given,
+  controls: readonly Control[],
+): string | undefined {
+  const fault = scenario.faults.slice(given.faults)
+    .find((each) => !controls.some((control) => makesFault(control, each, scenario)));
+  if (fault !== undefined) return `this ${fault.kind}${"node" in fault ? ` of ${fault.node}` : ""}`;
+  const request = operationsOf(scenario).slice(given.operations)
+    .find((each) => !controls.some((control) => makesRequest(control, each, scenario)));
+  return request && `this ${request.act} through ${request.node}`;
+}
+
+function makesFault(control: Control, fault: Fault, scenario: Scenario): boolean {
+  const act = NODE_ACTS.find((each) => each.act === control.act)?.act;
+  const all = [...scenario.nodes, ...scenario.spares].map(({ id }) => id);
+  const chosen = control.sets === null ? ["atMs"] : ["atMs", "forMs", "downMs"];
+  const shapeOf = (each: Fault) =>
+    JSON.stringify(Object.entries(each).filter(([name]) => !chosen.includes(name)).toSorted());
+  return act !== undefined &&
+    control.nodes.some((node) =>
+      shapeOf(nodeFault(act, node, all, 0, FAULT_MS)) === shapeOf(fault)
+    );
+}
+
+function makesRequest(control: Control, request: ScriptedOperation, scenario: Scenario): boolean {
+  const { atUs: _atUs, client, act, key, node, item = null, options, ...others } = request;
+  return act === control.act && control.nodes.includes(node) && item === control.item &&
+    key === keyOf(scenario) && client === scenario.workload.clients - 1 &&
+    Object.keys(others).length === 0 && Object.keys(options).every((name) => name === control.sets);
+}

@@ -1,0 +1,87 @@
+/** The controls that a task allows: a row for each act, with a button for each node. */
+import { useSignal } from "@preact/signals";
+import { DurationInput } from "../../components/fields.tsx";
+import { TimeField } from "../simulate/change_panel.tsx";
+import { FAULT_MS, NODE_ACTS, nodeFault } from "../simulate/timeline/edits.ts";
+import type { RunView } from "../simulate/timeline/protocol.ts";
+import type { TimeMachine } from "../simulate/timeline/session.ts";
+import { ACTS } from "../../lib/simulation/workload/workload_plan.ts";
+import { type Control, keyOf } from "./controls.ts";
+
+interface PanelProps {
+  readonly machine: TimeMachine;
+  readonly run: RunView;
+}
+
+export function TaskPanel({ allows, ...props }: PanelProps & { allows: readonly Control[] }) {
+  return (
+    <div class="change-run">
+      <div class="change-fields">
+        <TimeField {...props} />
+      </div>
+      {allows.map((control, i) => <ControlRow key={i} control={control} {...props} />)}
+    </div>
+  );
+}
+
+function ControlRow({ control, machine, run }: PanelProps & { readonly control: Control }) {
+  const { act, nodes, item, sets } = control;
+  const { config } = run.scenario;
+  const value = useSignal(sets === "r" || sets === "w" ? config[sets] : FAULT_MS);
+  const fault = NODE_ACTS.find((each) => each.act === act);
+  const request = ACTS.find((each) => each === act);
+  const title = fault?.title ?? `Send ${act}${item === null ? "" : ` “${item}”`} to`;
+  const apply = (node: string) => {
+    const atMs = (Math.round(machine.at.value) + 1) / 1_000;
+    if (fault !== undefined) {
+      machine.addFault(nodeFault(fault.act, node, run.processes.slice(1), atMs, value.value));
+    } else if (request !== undefined) {
+      const options = sets === null ? {} : { [sets]: value.value };
+      machine.addRequest(request, keyOf(run.scenario), node, item ?? "", options);
+    }
+  };
+  return (
+    <fieldset>
+      <legend>{title}{fault !== undefined && sets === null && `, for ${FAULT_MS} ms`}</legend>
+      <div class="change-fields">
+        {sets === "forMs" && (
+          <label>
+            For, ms
+            <DurationInput
+              initialMs={FAULT_MS}
+              maxMs={60_000}
+              onValue={(ms) => value.value = ms}
+            />
+          </label>
+        )}
+        {(sets === "r" || sets === "w") && (
+          <label>
+            {sets.toUpperCase()}
+            <select
+              value={value.value}
+              onChange={(event) => value.value = +event.currentTarget.value}
+            >
+              {Array.from(
+                { length: config.n },
+                (_, i) => <option key={i} value={i + 1}>{i + 1}</option>,
+              )}
+            </select>
+          </label>
+        )}
+      </div>
+      <div class="buttons">
+        {nodes.map((node) => (
+          <button
+            key={node}
+            type="button"
+            class="secondary"
+            aria-label={`${title} ${node}`}
+            onClick={() => apply(node)}
+          >
+            {node}
+          </button>
+        ))}
+      </div>
+    </fieldset>
+  );
+}
