@@ -1,20 +1,86 @@
-/** Draws the picture that a lesson names. */
+/** Draws the picture that a lesson names, from the run at the instant that is shown. */
+import { useMemo } from "preact/hooks";
 import { TimeRing } from "../../simulate/time_ring.tsx";
+import { keysToShow } from "../../simulate/timeline/holdings.ts";
 import type { RunView } from "../../simulate/timeline/protocol.ts";
 import type { TimeMachine } from "../../simulate/timeline/session.ts";
 import type { Lesson } from "../lesson.ts";
+import { Hashing } from "./hashing.tsx";
+import { Merkle } from "./merkle.tsx";
+import { Beliefs, HintWays, Ranges } from "./overlays.tsx";
+import { DISCS_MAX } from "./parts.tsx";
+import { Quorums } from "./quorums.tsx";
+import { Tokens } from "./tokens.tsx";
+import { Versions } from "./versions.tsx";
+import { Walk } from "./walk.tsx";
+
+type Name = Lesson["picture"];
+
+const NODES_MAX = 8;
+const DRAWINGS = {
+  hashing: Hashing,
+  tokens: Tokens,
+  walk: Walk,
+  quorums: Quorums,
+  versions: Versions,
+  merkle: Merkle,
+};
+
+/** Whether the picture is about places on the ring alone: it has no use for messages or time. */
+export function isStillPicture(name: Name): boolean {
+  return name === "hashing" || name === "tokens" || name === "walk";
+}
+
+/** What the picture needs and the run lacks; null if it can be drawn. */
+export function lackOf(
+  name: Name,
+  { processes, scenario: { config }, operations }: RunView,
+): string | null {
+  const nodes = processes.length - 1;
+  if (name === null || name === "nodes" || name === "ranges") return null;
+  if (nodes > NODES_MAX) return `at most ${NODES_MAX} nodes`;
+  if (isStillPicture(name)) {
+    if (config.partitioning !== "random-tokens") return "config.partitioning to be random-tokens";
+    const hasRoom = name === "tokens" || nodes * config.tokensPerNode <= DISCS_MAX;
+    return hasRoom ? null : `at most ${DISCS_MAX} tokens in all (config.tokensPerNode)`;
+  }
+  return name !== "gossip" && operations.length === 0 ? "a request for a key" : null;
+}
 
 interface PictureProps {
-  readonly name: Lesson["picture"];
+  readonly name: Name;
   readonly machine: TimeMachine;
   readonly run: RunView;
 }
 
-/** Without a name, the ring of the time machine. */
-export function Picture({ name, machine, run }: PictureProps) {
+/** Without a name, or where the run does not suit it, the ring of the time machine. */
+export function Picture({ name: wanted, machine, run }: PictureProps) {
+  const frame = machine.frames.main.value;
+  const keys = useMemo(() => keysToShow(run), [run]);
+  const lack = lackOf(wanted, run);
+  const name = lack === null ? wanted : null;
+  const instant = frame && { run, frame, item: machine.key.value ?? keys[0] ?? "cart" };
+  const Drawn = name !== null && name in DRAWINGS ? DRAWINGS[name as keyof typeof DRAWINGS] : null;
+  // Knobs that stand for the run's nodes start again when those change.
+  const nodes = isStillPicture(name)
+    ? `${frame?.ring.state.members.length} ${frame?.nodes.map(({ state }) => state)}`
+    : "";
   return (
     <div class="picture" data-picture={name}>
-      <TimeRing machine={machine} side="main" run={run} plain={name !== null} />
+      {Drawn !== null ? instant && <Drawn key={nodes} {...instant} /> : (
+        <>
+          <TimeRing machine={machine} side="main" run={run} plain={name !== null} />
+          {instant && name === "nodes" && <HintWays {...instant} />}
+          {instant && name === "gossip" && <Beliefs {...instant} chosen={machine.node.value} />}
+          {instant && name === "ranges" && <Ranges {...instant} />}
+        </>
+      )}
+      {name === "gossip" && (
+        <p class="small">
+          The newest heartbeat is shaded. Choose a node to see what is believed of it.
+        </p>
+      )}
+      {lack !== null && <p class="small">The picture “{wanted}” needs {lack}.</p>}
     </div>
   );
 }

@@ -1,6 +1,7 @@
 /** What the messages between replicas show and no frame does: past versions, and Merkle descents. */
 import type { PeerRequest } from "../../dynamo/types/peer_messages.ts";
 import { sameDot, type Version } from "../../dynamo/versions/versions.ts";
+import { CLOCK_START_US } from "../world/machine.ts";
 import type { Timeline } from "./timeline.ts";
 
 /** A write's version, as its coordinator first sent it. Times are in virtual µs. */
@@ -10,6 +11,8 @@ interface SentVersion {
   readonly coordinator: string;
   readonly at: number;
   readonly version: Version;
+  /** The version's timestamp, counted from the run's start. */
+  readonly stampUs: number;
 }
 
 /** One step down a range's tree: a node has found that these hashes differ from its peer's. */
@@ -53,7 +56,8 @@ export function replicationOf({ recorder, operations }: Timeline): Replication {
         );
         if (version === undefined) continue;
         unsent.delete(write);
-        versions.push({ write: write.id, key: write.key, coordinator: from, at, version });
+        const stampUs = version.stampUs - CLOCK_START_US;
+        versions.push({ write: write.id, key: write.key, coordinator: from, at, version, stampUs });
       }
     }
   }

@@ -1,0 +1,125 @@
+/** The versions of a key as a graph, like Figure 3 of the paper (section 4.4). */
+import { sameDot, type Version } from "../../../lib/dynamo/versions/versions.ts";
+import { listed, shorten } from "../../../lib/text/format.ts";
+import { clockTexts } from "../../cluster/keys/sibling_clocks.ts";
+import { Arrow, CENTRE, Drawing, type Instant, WIDTH } from "./parts.tsx";
+
+const VERSIONS_MAX = 8;
+const BOX_HEIGHT = 60;
+const ROW_HEIGHT = 88;
+
+/** The nodes that hold a write at present, each with the version as it has it. */
+export function holdersOf({ run, frame, item }: Instant, write: number) {
+  const sent = run.replication.versions.find((each) => each.write === write)?.version;
+  const isSame = ({ value, dot }: Version) =>
+    value === sent?.value && (value !== null || sameDot(dot, sent.dot));
+  return (frame.keys.find(({ key }) => key === item)?.copies ?? []).flatMap(({ node, siblings }) =>
+    (siblings ?? []).filter(isSame).map((version) => ({ node, version }))
+  );
+}
+
+/** The latest versions so far. `parents` leaves out what another parent had seen already. */
+export function versionsOf(instant: Instant) {
+  const { run, frame, item } = instant;
+  const all = run.replication.versions.filter(({ key, at }) => key === item && at <= frame.at);
+  const sent = all.slice(-VERSIONS_MAX);
+  const held = sent.map(({ write }) => holdersOf(instant, write));
+  // With plain vector clocks, a version's clock changes when it gains a sibling.
+  const versions = sent.map(({ version }, i) => held[i]?.[0]?.version ?? version);
+  const texts = clockTexts(versions.map((version) => ({ dot: version.dot, seen: version })));
+  const pasts: Set<number>[] = [];
+  const rows: number[] = [];
+  return sent.map(({ write, coordinator, version, stampUs }, i) => {
+    const operation = run.operations.find(({ id }) => id === write);
+    const seen = [...sent.keys()].filter((j) =>
+      j < i && operation?.parents.includes(sent[j]?.write ?? 0)
+    );
+    pasts.push(new Set(seen.flatMap((j) => [j, ...pasts[j] ?? []])));
+    rows.push(Math.max(-1, ...seen.map((j) => rows[j] ?? 0)) + 1);
+    const clock = `[${texts[i]?.clock.replace(/1–|^empty$/g, "")}]`;
+    const nodes = held[i]?.map(({ node }) => node).toSorted() ?? [];
+    const isLost = run.marks.some(({ kind, at, operations }) =>
+      kind === "lost" && at <= frame.at && operations[0] === write
+    );
+    const isOpen = (operation?.endedAt ?? 0) > frame.at;
+    return {
+      name: `D${all.length - sent.length + i + 1}`,
+      value: version.value === null ? "(deleted)" : operation?.values[0] ?? "",
+      coordinator,
+      clock: {
+        "lww": `time ${(stampUs / 1_000).toFixed(1)} ms`,
+        "vector-clock": clock,
+        "dvv": `${clock} + ${texts[i]?.write}`,
+      }[run.scenario.config.mode],
+      fate: nodes.length > 0
+        ? `on ${nodes.join(", ")}`
+        : isLost
+        ? "lost"
+        : isOpen
+        ? "on its way"
+        : "replaced",
+      parents: seen.filter((j) => !seen.some((other) => pasts[other]?.has(j))),
+      row: rows[i] ?? 0,
+    };
+  });
+}
+
+export function Versions(instant: Instant) {
+  const versions = versionsOf(instant);
+  const boxes = versions.map((version) => {
+    const row = versions.filter(({ row }) => row === version.row);
+    const width = Math.min(250, WIDTH / row.length);
+    const x = CENTRE + (row.indexOf(version) - (row.length - 1) / 2) * width;
+    return { ...version, x, y: 2 + version.row * ROW_HEIGHT, width: width - 8 };
+  });
+  const words = versions.map(({ name, value, coordinator, clock, fate, parents }) => {
+    const past = listed(parents.map((i) => versions[i]?.name ?? "")) || "nothing";
+    return `${name}, ${value}, written through ${coordinator} after reading ${past}, ${clock}: ${fate}.`;
+  }).join(" ");
+  const none = `No version of ${instant.item} has been written yet.`;
+  const legend = {
+    "lww": "The time is that of the coordinator’s clock.",
+    "vector-clock": "In brackets: the version’s clock.",
+    "dvv": "In brackets: what the writer had seen. After +: this write’s own counter.",
+  }[instant.run.scenario.config.mode];
+  return (
+    <>
+      <Drawing
+        words={words || none}
+        height={Math.max(0, ...boxes.map(({ y }) => y)) + BOX_HEIGHT + 8}
+      >
+        {boxes.length === 0 && <text class="is-note" x={CENTRE} y="30">{none}</text>}
+        {boxes.map(({ name, value, coordinator, clock, fate, parents, x, y, width }) => (
+          <g
+            key={name}
+            class={`picture-box ${
+              fate === "replaced" ? "is-past" : fate === "lost" ? "is-bad" : ""
+            }`}
+          >
+            {parents.flatMap((i) => boxes[i] ?? []).map((parent) => {
+              const from = { x: parent.x, y: parent.y + BOX_HEIGHT };
+              const to = { x: x + (parent.x - x) / 3, y: y - 2 };
+              return (
+                <Arrow
+                  key={parent.name}
+                  d={`M${from.x} ${from.y}L${to.x} ${to.y}`}
+                  from={from}
+                  to={to}
+                />
+              );
+            })}
+            <rect x={x - width / 2} y={y} width={width} height={BOX_HEIGHT} rx="6" />
+            <text class="is-strong" x={x} y={y + 13}>
+              {shorten(`${name} ${value}`, Math.floor(width / 7.2))}
+            </text>
+            <text x={x} y={y + 30}>{shorten(clock, Math.floor(width / 6.5))}</text>
+            <text class="is-note" x={x} y={y + 47}>
+              {shorten(`via ${coordinator} · ${fate}`, Math.floor(width / 5.6))}
+            </text>
+          </g>
+        ))}
+      </Drawing>
+      <p class="small">An arrow leads to a version whose writer had read this one. {legend}</p>
+    </>
+  );
+}
