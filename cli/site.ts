@@ -16,7 +16,7 @@ import { buildAssets } from "../server/assets.ts";
 import { ClusterRegistry } from "../server/clusters/registry.ts";
 import { createDashboard } from "../server/dashboard.ts";
 import { Laboratory } from "../server/runs/laboratory.ts";
-import { EXERCISES, LESSONS } from "../server/pages/lessons.ts";
+import { EXERCISES, LESSONS, WORKED_EXERCISES } from "../server/pages/lessons.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { EXIT_REFUSED, fail, readArguments, writeAll } from "./options.ts";
 import { relativePage, reportInSite, siteFiles } from "./site/static_page.ts";
@@ -32,7 +32,7 @@ const REPORT = "report.html";
 /** The pages of the site. The first one is also its front page. */
 const PAGES: readonly string[] = [
   "/learn",
-  ...LESSONS.map(({ id }) => `/learn/${id}`),
+  ...[...LESSONS, ...WORKED_EXERCISES].map(({ id }) => `/learn/${id}`),
   "/learn/own",
   "/learn/bugs",
   ...EXERCISES.map(({ id }) => `/learn/bugs/${id}`),
@@ -123,7 +123,7 @@ async function main(): Promise<void> {
       await write(join(out, path, "index.html"), relativePage(await read(path), path, pages));
     }
     await write(join(out, "index.html"), relativePage(await read("/learn"), "/", pages));
-    for (const { id } of LESSONS) {
+    for (const { id } of [...LESSONS, ...WORKED_EXERCISES]) {
       await write(join(out, "learn", `${id}.json`), await read(`/learn/${id}.json`));
     }
     for (const [name, html] of reports) {

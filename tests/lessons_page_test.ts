@@ -5,9 +5,10 @@ import type { Page } from "playwright-core";
 import { type Lesson, readLesson } from "../islands/lesson/lesson.ts";
 import type { Step, Task } from "../islands/lesson/task.ts";
 import { FAULT_MS, NODE_ACTS } from "../islands/simulate/timeline/edits.ts";
-import { EXERCISES, LESSONS } from "../server/pages/lessons.ts";
+import { EXERCISES, LESSONS, WORKED_EXERCISES } from "../server/pages/lessons.ts";
 import { checkPage, hydrated, testInBrowser } from "./dashboard_session.ts";
 
+const RIDDLES = EXERCISES.filter((each) => !WORKED_EXERCISES.includes(each));
 const SCREEN = { width: 1280, height: 720 };
 const STILL = { viewport: SCREEN, reducedMotion: "reduce" } as const;
 
@@ -24,13 +25,13 @@ async function assertOnScreen(page: Page, selectors: readonly string[]): Promise
 }
 
 /** Leaves every stop, and returns their sentences. */
-async function watch(page: Page, lesson: Lesson): Promise<string[]> {
+async function watch(page: Page, lesson: Lesson, picture = ".picture"): Promise<string[]> {
   const sentences: string[] = [];
   do {
     await button(page, /^Continue/).waitFor();
     sentences.push(await page.innerText(".lesson-sentence"));
     assert.ok(!(await textOf(page)).includes(lesson.explanation), lesson.id);
-    await assertOnScreen(page, [".lesson-stop", ".time-ring"]);
+    await assertOnScreen(page, [".lesson-stop", picture]);
     await button(page, /^Continue/).click();
   } while (await page.isVisible(".lesson-stop"));
   if (lesson.stops.length > 0) assert.deepEqual(sentences, lesson.stops.map(({ text }) => text));
@@ -67,8 +68,8 @@ async function solve(page: Page, task: Task): Promise<void> {
 
 async function opened(page: Page, { title }: Lesson): Promise<void> {
   await page.getByRole("heading", { name: title, level: 1 }).waitFor();
-  await page.waitForSelector(".time-ring");
-  await assertOnScreen(page, [".lesson-question", ".time-ring"]);
+  await page.waitForSelector(".picture");
+  await assertOnScreen(page, [".lesson-question", ".picture"]);
 }
 
 testInBrowser("the lessons", ["--no-cluster"], {
@@ -91,9 +92,32 @@ testInBrowser("the lessons", ["--no-cluster"], {
       if (lesson === LESSONS.find((each) => each.task?.kind === task.kind)) {
         await checkPage(page, id);
       }
-      await page.click(lesson === LESSONS.at(-1) ? "text=All lessons" : "a:has-text('Next: ')");
+      if (lesson !== LESSONS.at(-1)) await page.click("a:has-text('Next: ')");
     }
+    const onward = await page.locator(".lesson-onward a").all();
+    assert.deepEqual(
+      await Promise.all(onward.map((link) => link.getAttribute("href"))),
+      ["/simulate", "/learn/bugs", "/learn#programming", "/choose"],
+    );
+    await checkPage(page, "last lesson");
+    await page.click("text=All lessons");
     await page.waitForSelector("text=✓ predicted");
+  },
+
+  "a worked exercise plays below /learn too, and is listed with the bugs": async (
+    { open, dashboard },
+  ) => {
+    for (const lesson of WORKED_EXERCISES) {
+      const { id, question, task } = lesson;
+      assert.deepEqual(await (await fetch(`${dashboard.url}/learn/${id}.json`)).json(), lesson);
+      const page = await open(`/learn/${id}`, STILL);
+      await opened(page, lesson);
+      await button(page, question.answers[question.right] ?? "").click();
+      await watch(page, lesson);
+      await solve(page, task as Task);
+      await page.click("header >> text=Find the bug");
+      await page.waitForSelector(`li:has-text("${lesson.title}"):has-text("✓")`);
+    }
   },
 
   "a run plays by itself after a wrong prediction, and links to its instant": async ({ open }) => {
@@ -143,8 +167,8 @@ testInBrowser("the lessons", ["--no-cluster"], {
   },
 
   "every bug is watched and named, and a teacher saves the answers": async ({ open }) => {
-    const page = await open(`/learn/bugs/${EXERCISES[0]?.id}`, STILL);
-    for (const exercise of EXERCISES) {
+    const page = await open(`/learn/bugs/${RIDDLES[0]?.id}`, STILL);
+    for (const exercise of RIDDLES) {
       const { id, question: { answers, right }, explanation } = exercise;
       await opened(page, exercise);
       await button(page, "Watch the run").click();
@@ -155,12 +179,12 @@ testInBrowser("the lessons", ["--no-cluster"], {
       const before = await page.textContent("main") ?? "";
       assert.ok(!(await textOf(page)).includes(explanation), id);
       assert.doesNotMatch(before, /Nothing unusual|All checks passed/, id);
-      if (exercise === EXERCISES[0]) await checkPage(page, id);
+      if (exercise === RIDDLES[0]) await checkPage(page, id);
       await button(page, answers[right] ?? "").click();
       const finding = (await page.innerText(".lesson-violation")).replace("A check found: ", "");
       assert.ok(!before.includes(finding), `${id} shows its finding too early`);
       assert.ok((await textOf(page)).includes(explanation), id);
-      if (exercise !== EXERCISES.at(-1)) await page.click("a:has-text('Next: ')");
+      if (exercise !== RIDDLES.at(-1)) await page.click("a:has-text('Next: ')");
     }
     await checkPage(page, "exercise, solved");
     await page.click("header >> text=Find the bug");
@@ -172,7 +196,7 @@ testInBrowser("the lessons", ["--no-cluster"], {
     const csv = await Deno.readTextFile(await download.path());
     assert.deepEqual(
       csv.trim().split("\r\n").slice(1).map((line) => line.split(",")[0]),
-      EXERCISES.flatMap(({ id }) => [id, id]),
+      RIDDLES.flatMap(({ id }) => [id, id]),
     );
   },
 
@@ -202,7 +226,8 @@ testInBrowser("the lessons", ["--no-cluster"], {
     await student.waitForSelector("h1:text-is('My own lesson')");
     await student.waitForSelector(".time-ring");
     await student.click(".lesson-answers button");
-    assert.match((await watch(student, readLesson(plain))).join(), /2 siblings/);
+    // On a phone, the legend below the ring may need scrolling.
+    assert.match((await watch(student, readLesson(plain), ".time-ring")).join(), /2 siblings/);
     await student.waitForSelector(".time-machine");
     await checkPage(student, "own lesson, narrow");
   },

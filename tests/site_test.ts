@@ -119,8 +119,8 @@ Deno.test("the static site works below any path: a lesson, the time machine, a r
     await checkPage(page, "lesson of the static site");
     await checkLinks(page, base);
     // This link was made by a script.
-    await page.click("text=Next: A write for a node that is down");
-    await page.waitForURL(`${base}learn/hints/`);
+    await page.click("text=Next: Vector clocks");
+    await page.waitForURL(`${base}learn/vector-clocks/`);
     await page.click("nav >> text=Staleness");
     await page.waitForSelector("text=2,000,000 trials");
     assert.equal(await page.isVisible("text=Start this cluster"), false);

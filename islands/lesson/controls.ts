@@ -3,9 +3,15 @@ import type { Fault } from "../../lib/simulation/faults/faults.ts";
 import type { Fields } from "../../lib/simulation/scenario/fields.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import { operationsOf } from "../../lib/simulation/scenario/script.ts";
-import { ACTS, type ScriptedOperation } from "../../lib/simulation/workload/workload_plan.ts";
+import {
+  ACTS,
+  ACTS_WITH_VALUE,
+  ITEM,
+  ITEM_DESCRIPTION,
+  type ScriptedOperation,
+} from "../../lib/simulation/workload/workload_plan.ts";
 import { FAULT_MS, NODE_ACTS, nodeFault } from "../simulate/timeline/edits.ts";
-import { isGiven, sentenceOf } from "./parts.ts";
+import { isGiven } from "./parts.ts";
 
 export const ALL_ACTS = [...ACTS, ...NODE_ACTS.map(({ act }) => act)];
 
@@ -26,10 +32,13 @@ export function controlOf(fields: Fields, scenario: Scenario): Control {
   const nodes = scenario.nodes.map(({ id }) => id);
   const isFault = NODE_ACTS.some((each) => each.act === act);
   const numbers = isFault ? ["forMs"] as const : ["r", "w"] as const;
+  if (isGiven(fields, "item") && !ACTS_WITH_VALUE.some((each) => each === act)) {
+    fields.fail("item", "left out, except for a write of a value");
+  }
   return {
     act,
     nodes: isGiven(fields, "nodes") ? fields.listOf("nodes", nodes, 1) : nodes,
-    item: isGiven(fields, "item") ? sentenceOf(fields, "item") : null,
+    item: isGiven(fields, "item") ? fields.text("item", ITEM, ITEM_DESCRIPTION) : null,
     sets: isGiven(fields, "sets") ? fields.oneOf("sets", numbers) : null,
   };
 }

@@ -44,12 +44,15 @@ export function LessonView({ lesson, list, next, script, children }: LessonViewP
     else if (index === question.right) player?.enter("review");
   };
   const isOpen = stage === "ask" || (isBug && !isRight);
-  const nextLink = next === null ? <Onward /> : <a href={next.href}>Next: {next.title}</a>;
+  const isInBugs = list.endsWith("/bugs");
+  const nextLink = next === null
+    ? <Onward isInBugs={isInBugs} />
+    : <a href={next.href}>Next: {next.title}</a>;
   return (
     <div class={`lesson is-${stage}`}>
       <div class="lesson-text">
         <header>
-          <a class="small" href={list}>{isBug ? "Find the bug" : "All lessons"}</a>
+          <a class="small" href={list}>{isInBugs ? "Find the bug" : "All lessons"}</a>
           <h1>{lesson.title}</h1>
         </header>
         {(isOpen || stage === "watch") && <p class="lesson-intro">{lesson.intro}</p>}

@@ -55,12 +55,13 @@ export function NowYou({ task, player, nextLink }: NowYouProps) {
 }
 
 /** In place of the link to the next lesson, after the last one. */
-export function Onward() {
+export function Onward({ isInBugs }: { readonly isInBugs: boolean }) {
   return (
-    <p>
-      Next: play in the <a href="/simulate">sandbox</a>, <a href="/learn/bugs">find the bugs</a>
-      {" "}
-      of broken nodes, or do the <a href="/learn#programming">programming exercises</a>.
-    </p>
+    <nav class="lesson-onward" aria-label="What comes next">
+      <a href="/simulate">Play in the sandbox</a>
+      {!isInBugs && <a href="/learn/bugs">Find the bugs of broken nodes</a>}
+      <a href="/learn#programming">Program a part of Dynamo</a>
+      <a href="/choose">Choose N, R and W for a service</a>
+    </nav>
   );
 }

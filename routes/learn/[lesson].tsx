@@ -1,6 +1,6 @@
 import LessonPage from "../../islands/lesson.tsx";
 import { define } from "../../server/define.ts";
-import { LESSONS } from "../../server/pages/lessons.ts";
+import { EXERCISES, LESSONS, WORKED_EXERCISES } from "../../server/pages/lessons.ts";
 import { lessonView } from "../../server/pages/lesson_view.ts";
 
 const FILE = ".json";
@@ -9,7 +9,10 @@ export const handler = define.handlers({
   /** A lesson as a page, or with `.json` as the file that teachers take as a pattern. */
   GET(ctx) {
     const name = ctx.params.lesson ?? "";
-    const file = LESSONS.find(({ id }) => name === id + FILE);
+    if (WORKED_EXERCISES.some(({ id }) => id === name)) {
+      return lessonView(ctx, "/learn/bugs", EXERCISES);
+    }
+    const file = [...LESSONS, ...WORKED_EXERCISES].find(({ id }) => name === id + FILE);
     if (file === undefined) return lessonView(ctx, "/learn", LESSONS);
     return new Response(JSON.stringify(file, null, 2) + "\n", {
       headers: { "content-type": "application/json" },

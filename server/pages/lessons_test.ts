@@ -4,7 +4,10 @@ import { mutantNamed } from "../../lib/simulation/mutants/mutants.ts";
 import { messageSentence } from "../../lib/simulation/timeline/message_words.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
 import { editable, Timeline } from "../../lib/simulation/timeline/timeline.ts";
-import { EXERCISES, LESSONS } from "./lessons.ts";
+import { EXERCISES, LESSONS, WORKED_EXERCISES } from "./lessons.ts";
+
+const TAUGHT = [...LESSONS, ...WORKED_EXERCISES];
+const RIDDLES = EXERCISES.filter((each) => !WORKED_EXERCISES.includes(each));
 
 function played({ scenario }: Lesson, mutant: string | null): Timeline {
   const createHook = mutant === null ? undefined : mutantNamed(mutant)?.createHook;
@@ -21,7 +24,8 @@ const outcomes = (timeline: Timeline) =>
 
 Deno.test("lessons: each run shows what the lesson speaks of", () => {
   assert.ok(LESSONS.length >= 13);
-  for (const lesson of LESSONS) {
+  assert.deepEqual(LESSONS.filter(({ mutant }) => mutant !== null), []);
+  for (const lesson of TAUGHT) {
     const timeline = played(lesson, lesson.mutant);
     const kinds = new Set(timeline.marks.map(({ kind }) => kind));
     for (const kind of lesson.shows) assert.ok(kinds.has(kind), `${lesson.id} shows no ${kind}`);
@@ -47,13 +51,25 @@ Deno.test("lessons: the right answers are true", () => {
   );
   // One read sees the write in progress, a later one does not, and then it is acknowledged.
   assert.deepEqual(outcomes(run("overlap")).slice(3), [[3], [1], [3]]);
+  // Figure 3: D2 follows D1, D3 and D4 both follow D2, and D5 follows those two.
+  const writes = run("vector-clocks").finished.driver.history.operations
+    .filter(({ kind, healing }) => kind === "put" && !healing);
+  assert.deepEqual(
+    writes.map(({ coordinator, parents }) => [
+      coordinator,
+      ...parents.map((parent) => writes.findIndex(({ id }) => id === parent) + 1),
+    ]),
+    [["n1"], ["n1", 1], ["n2", 2], ["n3", 2], ["n1", 3, 4]],
+  );
+  // At 3/2/2 a read misses the acknowledged write, and sees it once the hints are delivered.
+  assert.deepEqual(outcomes(run("sloppy-quorum")).slice(3), [[1], [3]]);
   // Each node begins to suspect at a moment of its own.
   const suspicions = run("gossip").marks.filter(({ kind }) => kind === "suspicion");
   assert.ok(new Set(suspicions.map(({ at }) => at)).size >= 4);
 });
 
 Deno.test("now you: the right answers to questions about the run are true", () => {
-  const asked = LESSONS.filter(({ task }) => task?.kind === "question");
+  const asked = TAUGHT.filter(({ task }) => task?.kind === "question");
   const holders = (timeline: Timeline, atMs: number, write: number) => {
     const { value } = timeline.finished.driver.history.get(write);
     return (timeline.frameAt(atMs * 1_000).keys[0]?.copies ?? [])
@@ -85,14 +101,16 @@ Deno.test("lessons: no term is used before the lesson that explains it", () => {
   const explainedIn: [RegExp, string][] = [
     [/\bring\b|replica|coordinator|\b[NRW] =/i, "ring"],
     [/sibling|context|\bupdate\b/i, "siblings"],
-    [/\bhint/i, "hints"],
+    [/vector|clock/i, "vector-clocks"],
+    [/\bdot\b/i, "clocks"],
+    [/timestamp/i, "last-writer"],
+    [/partition\b/i, "cart"],
     [/stale/i, "stale"],
     [/quorum/i, "overlap"],
-    [/partition|read repair/i, "partition"],
-    [/timestamp|clock/i, "last-writer"],
-    [/vector|\bdot\b/i, "clocks"],
+    [/\bhint|sloppy/i, "hints"],
+    [/read repair/i, "partition"],
+    [/merkle|anti-entropy/i, "merkle"],
     [/gossip|\bphi\b/i, "gossip"],
-    [/merkle|anti-entropy|\brange|hash/i, "merkle"],
     [/tombstone/i, "tombstones"],
     [/fence/i, "join"],
   ];
@@ -102,7 +120,7 @@ Deno.test("lessons: no term is used before the lesson that explains it", () => {
       (name, value) => name === "find" || name === "act" ? undefined : value,
     );
   for (const [term, id] of explainedIn) {
-    assert.equal(LESSONS.find((lesson) => term.test(prose(lesson)))?.id, id, `${term}`);
+    assert.equal(TAUGHT.find((lesson) => term.test(prose(lesson)))?.id, id, `${term}`);
   }
 });
 
@@ -135,15 +153,15 @@ Deno.test("find the bug: in early-yes the power fails after the answer, and the 
 });
 
 Deno.test("find the bug: the first finding names the symptom, and not the bug", () => {
-  for (const lesson of EXERCISES) {
+  for (const lesson of RIDDLES) {
     const checker = played(lesson, lesson.mutant).result?.violations[0]?.checker ?? "";
     assert.match(checker, /^(no-lost-write|quorum-reads)$/, lesson.id);
   }
 });
 
 Deno.test("find the bug: the named check notices the bug, and finds nothing without it", () => {
-  assert.ok(EXERCISES.length >= 8);
-  for (const lesson of EXERCISES) {
+  assert.ok(RIDDLES.length >= 8);
+  for (const lesson of RIDDLES) {
     const checker = mutantNamed(lesson.mutant ?? "")?.caughtBy;
     const { result } = played(lesson, lesson.mutant);
     const found = result?.violations.map((violation) => violation.checker) ?? [];
@@ -154,7 +172,11 @@ Deno.test("find the bug: the named check notices the bug, and finds nothing with
 });
 
 Deno.test("a lesson with a mistake is refused with the field that has it", () => {
-  const lesson = LESSONS[0];
+  const lesson = LESSONS.find(({ id }) => id === "ring");
+  const allowing = (control: object) => ({
+    ...lesson,
+    task: { ...lesson?.task, allows: [control] },
+  });
   const cases: [unknown, RegExp][] = [
     [{ ...lesson, format: "quiz" }, /format must be 'dynamo-lesson'/],
     [
@@ -173,6 +195,11 @@ Deno.test("a lesson with a mistake is refused with the field that has it", () =>
       { ...lesson, task: { ...lesson?.task, goal: [{ find: "put", versions: 1 }] } },
       /task\.goal\[0\]\.versions must be left out/,
     ],
+    [allowing({ act: "crash", nodes: ["n9"] }), /task\.allows\[0\]\.nodes.* must be/],
+    [allowing({ act: "crash", sets: "r" }), /task\.allows\[0\]\.sets must be 'forMs'/],
+    [allowing({ act: "put", item: "x".repeat(41) }), /task\.allows\[0\]\.item must be/],
+    [allowing({ act: "get", item: "tea" }), /task\.allows\[0\]\.item must be left out/],
+    [{ ...lesson, picture: "pie" }, /picture must be/],
     ["text", /must be a JSON object/],
   ];
   for (const [input, message] of cases) assert.throws(() => readLesson(input), message);

@@ -120,10 +120,10 @@ const KEYS_MAX = 1_000_000;
 const OPTIONS_MAX = 64;
 
 export const ACTS_WITH_VALUE: readonly Act[] = ["put", "put-with-context", "update"];
-const ITEM = /^(?=.*\S)\P{Cc}{1,40}$/u;
+export const ITEM = /^(?=.*\S)\P{Cc}{1,40}$/u;
 const KEY = new RegExp(`^.{1,${KEY_BYTES_MAX}}$`, "s");
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
-const ITEM_DESCRIPTION = "a text of 1 to 40 characters in one line, such as 'milk'";
+export const ITEM_DESCRIPTION = "a text of 1 to 40 characters in one line, such as 'milk'";
 
 const DEFAULT_ACTS: Readonly<Record<Act, number>> = {
   "get": 50,
