@@ -69,7 +69,7 @@ export class ScenarioClients {
     for (;;) {
       await this.until(nowUs() + drawing.thinkUs(client, nowUs()), signal);
       if (this.over || !this.hasRoomFor(1)) break;
-      const planned = drawing.draw(world, client);
+      const planned = drawing.draw(world, client, nowUs());
       const isCut = planned.act === "update" && !this.hasRoomFor(2);
       const done = this.carryOut(client, isCut ? { ...planned, act: "get" } : planned);
       if (drawing.isOpenLoop) begun.push(done);

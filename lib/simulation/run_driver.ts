@@ -157,7 +157,7 @@ export class RunDriver implements Driver {
     switch (token % WAKES) {
       case THINK:
         if (this.phase === "safety" && this.hasRoomFor(1)) {
-          const planned = this.clients.draw(world, number);
+          const planned = this.clients.draw(world, number, world.now);
           const isCut = planned.act === "update" && !this.hasRoomFor(2);
           this.startOperation(world, number, isCut ? { ...planned, act: "get" } : planned);
           if (this.clients.isOpenLoop) this.think(world, number);

@@ -386,3 +386,14 @@ export function endOf(fault: Fault): number {
   if ("forMs" in fault) return fault.atMs + fault.forMs;
   return "downMs" in fault ? fault.atMs + fault.downMs : fault.atMs;
 }
+
+/** Whether these faults keep the node from answering at that time. */
+export function isStopped(faults: readonly Fault[], node: string, atMs: number): boolean {
+  const past = faults.filter((each) => "node" in each && each.node === node && each.atMs <= atMs);
+  const returnedAtMs = past.findLast(({ kind }) => kind === "return")?.atMs ?? -1;
+  return past.some((fault) =>
+    fault.kind === "remove" || fault.kind === "replace"
+      ? fault.atMs > returnedAtMs
+      : ("downMs" in fault || fault.kind === "pause") && atMs < endOf(fault)
+  );
+}

@@ -14,7 +14,7 @@ import { parseDistribution, parseLegs } from "../../random/latency.ts";
 import { SeededRandom } from "../../random/seeded.ts";
 import { CALM_FAULTS, CUTS, OBSTACLES } from "../checkers/always_writeable.ts";
 import { CLIENTS, type Fault, FAULT_KINDS, type FaultKind, FAULTS } from "../faults/faults.ts";
-import { type Act, ACTS, ROUTINGS } from "../workload/workload_plan.ts";
+import { type Act, ACTS } from "../workload/workload_plan.ts";
 import { parseScenario, type Scenario } from "./scenario.ts";
 import { drawChurn, drawFault, drawOldBackup, type FaultDice, plainDice } from "./swarm_faults.ts";
 import { drawOverload } from "./swarm_overload.ts";
@@ -259,7 +259,7 @@ function drawLoad(
     keys: isSlow ? SLOW_LOAD.keys * (story === null ? 1 : 2) : between(random, 1, 6),
     think: `exp(${(1 / Math.max(0.05, thinkMs)).toPrecision(4)})`,
     acts,
-    routing: pick(random, ROUTINGS),
+    routing: pick(random, ["any", "sticky", "primaries"]),
     options: chance(random, 0.4)
       ? Array.from({ length: between(random, 1, 3) }, () => drawOptions(random, shape))
       : [],

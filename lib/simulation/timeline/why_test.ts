@@ -79,3 +79,13 @@ Deno.test("faults read as sentences, in marks, notes and frames", () => {
   assert.ok(faults.length > 0);
   for (const fault of faults) assert.doesNotMatch(faultSentence(fault), /Ms\b|["[]|undefined|NaN/);
 });
+
+Deno.test("marks: a write is lost once, at the wipe of its last copy, also where W allows it", () => {
+  const wipe = (node: string, atMs: number) => ({ kind: "wipe", node, atMs, downMs: 100 });
+  const timeline = played([wipe("n1", 10), wipe("n2", 20), wipe("n3", 30)]);
+  assert.deepEqual(timeline.marks.filter(({ kind }) => kind === "lost").map(({ at }) => at), [
+    30e3,
+  ]);
+  assert.match(why(timeline, "lost").texts[0], /^With W = 2, .* Every copy was destroyed/);
+  assert.ok(!played([wipe("n1", 10), wipe("n2", 20)]).marks.some(({ kind }) => kind === "lost"));
+});

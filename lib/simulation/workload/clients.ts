@@ -16,6 +16,7 @@ import type { World } from "../world/world.ts";
 import type { History, Operation, OperationEnd, OperationStart } from "./history.ts";
 import { type Act, ACTS, type ScriptedOperation } from "./workload_plan.ts";
 import { mayServeElsewhere } from "../../dynamo/types/errors.ts";
+import { isStopped } from "../faults/faults.ts";
 
 /** What a client knows about a key from its last operation. */
 export interface Knowledge {
@@ -80,7 +81,7 @@ export class Clients {
   }
 
   /** The next random operation of a client of a mixed workload; `world` is simulated or real. */
-  draw(world: Pick<World, "ring">, index: number): PlannedOperation {
+  draw(world: Pick<World, "ring">, index: number, nowUs: number): PlannedOperation {
     const { workload } = this.scenario;
     if (workload.kind !== "mix") throw new Error("Only a mixed workload has random operations");
     const { random, home } = this.client(index);
@@ -91,8 +92,17 @@ export class Clients {
       ? home
       : workload.routing === "any"
       ? pick(random, this.scenario.nodes).id
+      : workload.routing === "balancer"
+      ? pick(random, this.running(world, nowUs))
       : pick(random, world.ring.primariesOfKey(key));
     return { act, key, node, options };
+  }
+
+  /** The members of the ring that run; all of them if none does. */
+  private running({ ring }: Pick<World, "ring">, nowUs: number): readonly string[] {
+    const members = ring.state.members.map(({ id }) => id);
+    const running = members.filter((id) => !isStopped(this.scenario.faults, id, nowUs / US_PER_MS));
+    return running.length > 0 ? running : members;
   }
 
   /** The request for another node, if the client fails over after this end; otherwise null. */

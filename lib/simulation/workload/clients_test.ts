@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { runScenario } from "../run.ts";
+import { Run, runScenario } from "../run.ts";
 import { parseScenario } from "../scenario/scenario.ts";
 import { Clients } from "./clients.ts";
 
@@ -32,4 +32,22 @@ Deno.test("an open loop keeps its rate when answers are slow, and needs pauses",
   assert.deepEqual([sent(false), sent(true)], [10, 100]);
   assert.throws(() => scenarioOf({ openLoop: true }), /workload.think must be above 0/);
   assert.throws(() => scenarioOf({ openLoop: "yes", think: "1" }), /workload.openLoop must be/);
+});
+
+Deno.test("a balancer sends nothing to a node while a fault stops it", () => {
+  const faults = [
+    { kind: "crash", node: "n1", atMs: 10, downMs: 10 },
+    { kind: "pause", node: "n2", atMs: 15, forMs: 10 },
+    { kind: "remove", node: "n3", atMs: 30 },
+    { kind: "return", node: "n3", atMs: 40 },
+  ];
+  const scenario = parseScenario({ nodes: 3, workload: { routing: "balancer" }, faults });
+  const [clients, { simulation }] = [new Clients(scenario), Run.start(scenario)];
+  const asked = (ms: number) =>
+    [...new Set(Array.from({ length: 50 }, () => clients.draw(simulation, 0, ms * 1_000).node))]
+      .sort().join();
+  assert.deepEqual(
+    [9, 10, 15, 20, 35, 40].map(asked),
+    ["n1,n2,n3", "n2,n3", "n3", "n1,n3", "n1,n2", "n1,n2,n3"],
+  );
 });

@@ -39,8 +39,10 @@ type Routing =
   /** Always the same node. */
   | "sticky"
   /** A random primary of the key, as a partition-aware client does. */
-  | "primaries";
-export const ROUTINGS: readonly Routing[] = ["any", "sticky", "primaries"];
+  | "primaries"
+  /** A random member that no fault has stopped, as behind a load balancer with health checks. */
+  | "balancer";
+const ROUTINGS: readonly Routing[] = ["any", "sticky", "primaries", "balancer"];
 
 interface MixedWorkload {
   readonly kind: "mix";
