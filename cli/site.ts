@@ -29,7 +29,7 @@ interface Flags {
 const HOST = "127.0.0.1";
 const REPORT = "report.html";
 
-/** The pages of the site. The first one is also its front page. */
+/** The pages of the site. Its front page is the first one, below the three doors. */
 const PAGES: readonly string[] = [
   "/learn",
   ...[...LESSONS, ...WORKED_EXERCISES].map(({ id }) => `/learn/${id}`),
@@ -122,7 +122,9 @@ async function main(): Promise<void> {
     for (const path of PAGES) {
       await write(join(out, path, "index.html"), relativePage(await read(path), path, pages));
     }
-    await write(join(out, "index.html"), relativePage(await read("/learn"), "/", pages));
+    const [doors = ""] = /<section class="doors".*?<\/section>/s.exec(await read("/")) ?? [];
+    const front = (await read("/learn")).replace(/<main.*?>/, (main) => main + doors);
+    await write(join(out, "index.html"), relativePage(front, "/", pages));
     for (const { id } of [...LESSONS, ...WORKED_EXERCISES]) {
       await write(join(out, "learn", `${id}.json`), await read(`/learn/${id}.json`));
     }

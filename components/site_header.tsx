@@ -10,7 +10,7 @@ interface Section {
 const SECTIONS: readonly Section[] = [
   { title: "Clusters", href: "/", paths: ["/clusters"] },
   { title: "Learn", href: "/learn", paths: ["/learn"] },
-  { title: "Time machine", href: "/simulate", paths: [] },
+  { title: "Sandbox", href: "/simulate", paths: [] },
   { title: "Choose", href: "/choose", paths: [] },
   { title: "Experiments", href: "/experiments", paths: ["/experiments", "/runs"] },
   { title: "Staleness", href: "/pbs", paths: [] },

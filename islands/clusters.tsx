@@ -7,6 +7,7 @@ import { formatRanges, plural } from "../lib/text/format.ts";
 import { LaunchForm } from "./clusters/launch_form.tsx";
 import type { ClusterSummary, Problem } from "../contract/api.ts";
 import type { FieldValues } from "../contract/forms/fields.ts";
+import { Doors } from "../components/doors.tsx";
 
 export interface ClustersPageProps {
   readonly clusters: readonly ClusterSummary[];
@@ -30,15 +31,7 @@ export default function ClustersPage(props: ClustersPageProps) {
   }, []);
   return (
     <>
-      <section class="begin" aria-label="Where to start">
-        <p>
-          <strong>New to Dynamo?</strong>{" "}
-          It is a store that keeps working while its servers fail. Three short lessons show how,
-          with nothing to set up.
-        </p>
-        <a role="button" href="/learn/ring">Start with the first lesson</a>
-        <a href="/learn">All lessons</a>
-      </section>
+      <Doors />
       <header class="lede">
         <h1>Clusters</h1>
         <p>

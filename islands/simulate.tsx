@@ -1,14 +1,17 @@
 /**
- * The time machine: the protocol in slow motion, in both directions. The simulator runs in a worker
- * of this page, with the same code as the real nodes.
+ * The sandbox, and the time machine as its debugger: the protocol in slow motion, in both directions.
+ * The simulator runs in a worker of this page, with the same code as the real nodes.
  */
+import { useSignal, useSignalEffect } from "@preact/signals";
 import { useEffect, useMemo } from "preact/hooks";
 import { EmptyState, LoadingState } from "../components/states.tsx";
 import { commandLine } from "../lib/text/command.ts";
 import { type Example, EXAMPLES } from "./simulate/timeline/examples.ts";
 import { LinkError, readLink } from "./simulate/timeline/link.ts";
-import type { TimeMachine } from "./simulate/timeline/session.ts";
+import { SPEED_FIRST, type TimeMachine } from "./simulate/timeline/session.ts";
 import { createMachine, everyFrame, MachineView } from "./simulate/machine_view.tsx";
+import { Sandbox } from "./simulate/sandbox/sandbox.ts";
+import { SandboxView } from "./simulate/sandbox/sandbox_view.tsx";
 
 export interface SimulatePageProps {
   /** The address of the worker's script; null without scripts. */
@@ -17,22 +20,53 @@ export interface SimulatePageProps {
 
 export default function SimulatePage({ script }: SimulatePageProps) {
   const machine = useMemo(() => createMachine(script), []);
-  const open = (chosen: Example) => machine?.open(chosen.scenario);
+  const sandbox = useMemo(() => machine && new Sandbox(machine, prefersStillness()), []);
+  const isDebugging = useSignal(false);
+  const debug = () => {
+    if (machine === null) return;
+    isDebugging.value = true;
+    machine.playing.value = false;
+    machine.speed.value = SPEED_FIRST;
+  };
+  const play = () => {
+    isDebugging.value = false;
+    sandbox?.enter();
+  };
+  const open = (chosen: Example) => {
+    debug();
+    machine?.open(chosen.scenario);
+  };
   useEffect(() => {
     if (machine === null) return;
-    void openFirst(machine, () => open(EXAMPLES[0] as Example));
+    void openLink(machine).then((isLinked) => isLinked ? debug() : play());
     return everyFrame((ms) => machine.tick(ms));
   }, []);
+  // Only the debugger shows two runs, or a single message.
+  useSignalEffect(() => {
+    if ((machine?.other.value ?? machine?.message.value) && !isDebugging.peek()) debug();
+  });
   const run = machine?.main.value ?? null;
   // A file or a link may have replaced the example that was chosen last.
   const example = EXAMPLES.find(({ scenario }) => scenario.name === run?.scenario.name);
+  const [title, about, other] = isDebugging.value
+    ? [
+      "Time machine",
+      "Step through the messages, go back, and change one thing.",
+      "To the sandbox",
+    ]
+    : ["Sandbox", "Dynamo’s real code in slow motion. Break it.", "Open the debugger"];
   return (
     <div class="simulate">
       <header class="lede">
-        <h1>Time machine</h1>
-        <p>
-          Watch the real protocol code in slow motion, go back, and change one thing.
-        </p>
+        <h1>{title}</h1>
+        <p>{about}</p>
+        <button
+          type="button"
+          class="secondary js-only"
+          onClick={isDebugging.value ? play : debug}
+        >
+          {other}
+        </button>
       </header>
       <ul class="presets" aria-label="Examples">
         {EXAMPLES.map((each) => (
@@ -51,13 +85,11 @@ export default function SimulatePage({ script }: SimulatePageProps) {
           </li>
         ))}
       </ul>
-      {machine === null || run === null ? <Waiting machine={machine} /> : (
-        <MachineView
-          machine={machine}
-          run={run}
-          about={example?.about ?? null}
-        />
-      )}
+      {sandbox === null || run === null
+        ? <Waiting machine={machine} />
+        : isDebugging.value
+        ? <MachineView machine={sandbox.machine} run={run} about={example?.about ?? null} />
+        : <SandboxView sandbox={sandbox} run={run} />}
     </div>
   );
 }
@@ -80,14 +112,19 @@ function Waiting({ machine }: { readonly machine: TimeMachine | null }) {
   );
 }
 
-/** Opens the run of the page's link, or else the first example. */
-async function openFirst(machine: TimeMachine, otherwise: () => void): Promise<void> {
+function prefersStillness(): boolean {
+  return matchMedia("(prefers-reduced-motion: reduce)").matches;
+}
+
+/** Opens the run of the page's link. Resolves with whether the address has one, even a broken one. */
+async function openLink(machine: TimeMachine): Promise<boolean> {
   try {
     const linked = await readLink(location.hash);
-    if (linked === null) otherwise();
-    else machine.open(linked.scenario, linked);
+    if (linked !== null) machine.open(linked.scenario, linked);
+    return linked !== null;
   } catch (error) {
     if (!(error instanceof LinkError)) throw error;
     machine.refusal.value = error.message;
+    return true;
   }
 }

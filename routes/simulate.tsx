@@ -6,7 +6,7 @@ export const handler = define.handlers({
   async GET({ state }) {
     const { scriptOf } = await state.assets;
     const props: SimulatePageProps = { script: scriptOf("timeline_worker") };
-    state.document = { title: "Time machine", island: { name: "simulate", props } };
+    state.document = { title: "Sandbox", island: { name: "simulate", props } };
     return page(props);
   },
 });

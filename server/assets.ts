@@ -19,12 +19,14 @@ import { IS_PACKAGE, ownPath, SCRIPTS_FOLDER } from "../nodes/system/installatio
 import experiments from "../static/experiments.css" with { type: "text" };
 import app from "../static/app.css" with { type: "text" };
 import cluster from "../static/cluster.css" with { type: "text" };
+import doors from "../static/doors.css" with { type: "text" };
 import icon from "../static/icon.svg" with { type: "text" };
 import parts from "../static/parts.css" with { type: "text" };
 import load from "../static/load.css" with { type: "text" };
 import learn from "../static/learn.css" with { type: "text" };
 import pbs from "../static/pbs.css" with { type: "text" };
 import pictures from "../static/pictures.css" with { type: "text" };
+import sandbox from "../static/sandbox.css" with { type: "text" };
 import simulate from "../static/simulate.css" with { type: "text" };
 import { HttpError } from "./fresh/fresh.ts";
 
@@ -71,18 +73,20 @@ export interface Assets {
 }
 
 /** In the order in which they apply. */
-const STYLES = [
-  "pico.css",
-  "app.css",
-  "parts.css",
-  "cluster.css",
-  "load.css",
-  "experiments.css",
-  "pbs.css",
-  "simulate.css",
-  "learn.css",
-  "pictures.css",
-] as const;
+const STYLES = {
+  pico,
+  app,
+  parts,
+  doors,
+  cluster,
+  load,
+  experiments,
+  pbs,
+  simulate,
+  sandbox,
+  learn,
+  pictures,
+};
 
 /** Bundles by path: `islands/pbs.js`, `browser/hydrate.js`, and shared chunks at the top. */
 type Bundles = ReadonlyMap<string, Uint8Array>;
@@ -121,16 +125,8 @@ function warningFor(error: unknown): string {
 /** All files, with these bundles. */
 export function gather(bundles: Bundles, warning: string | null): Assets {
   const named = new Map<string, Asset>([
-    ["pico.css", { body: bytes(pico), contentType: CSS }],
-    ["app.css", { body: bytes(app), contentType: CSS }],
-    ["cluster.css", { body: bytes(cluster), contentType: CSS }],
-    ["experiments.css", { body: bytes(experiments), contentType: CSS }],
-    ["load.css", { body: bytes(load), contentType: CSS }],
-    ["parts.css", { body: bytes(parts), contentType: CSS }],
-    ["pbs.css", { body: bytes(pbs), contentType: CSS }],
-    ["learn.css", { body: bytes(learn), contentType: CSS }],
-    ["pictures.css", { body: bytes(pictures), contentType: CSS }],
-    ["simulate.css", { body: bytes(simulate), contentType: CSS }],
+    ...Object.entries(STYLES)
+      .map(([name, text]) => [`${name}.css`, { body: bytes(text), contentType: CSS }] as const),
     ["ibm-plex-sans.woff2", { body: new Uint8Array(sans), contentType: "font/woff2" }],
     ["ibm-plex-mono.woff2", { body: new Uint8Array(mono), contentType: "font/woff2" }],
   ]);
@@ -142,7 +138,7 @@ export function gather(bundles: Bundles, warning: string | null): Assets {
   files.set("/icon.svg", { body: bytes(icon), contentType: "image/svg+xml" });
   return {
     files,
-    styles: STYLES.map((name) => `${base}/${name}`),
+    styles: Object.keys(STYLES).map((name) => `${base}/${name}.css`),
     scriptOf: (script) =>
       [`${base}/islands/${script}.js`, `${base}/browser/${script}.js`]
         .find((path) => files.has(path)) ?? null,

@@ -102,9 +102,14 @@ Deno.test("the static site works below any path: a lesson, the time machine, a r
     await hydrated(page);
     assert.equal(await page.isVisible("text=opened from a file"), false);
     await checkLinks(page, base);
+    assert.equal(await page.locator(".doors a").count(), 3);
+    await page.click(".doors a:has-text('Play')");
+    await page.waitForSelector("[data-figure=Served] .is-now:not(:text-is('0'))");
+    await page.goBack();
+    await hydrated(page);
     assert.deepEqual(await page.locator("nav li").allInnerTexts(), [
       "Learn",
-      "Time machine",
+      "Sandbox",
       "Choose",
       "Experiments",
       "Staleness",

@@ -144,6 +144,7 @@ testInBrowser("the time machine", ["--no-cluster"], {
     const { file, seed, faults } = await fuzz({}, expectsOneCart).catch((error) => error);
     const page = await open("/simulate");
     await hydrated(page);
+    await page.click("text=Open the debugger");
     await page.click("#run-tab");
     await page.setInputFiles("[type=file]", file);
     await page.waitForSelector(".marks li:has-text('<b>crème</b>')", { state: "attached" });

@@ -82,7 +82,7 @@ export function Controls({ machine, run, isPlain = false }: ControlsProps) {
           type="button"
           class="time-play"
           title="Space"
-          onClick={() => machine.playing.value = !isPlaying}
+          onClick={() => machine.toggle()}
         >
           {isPlaying ? "Pause" : "Play"}
         </button>

@@ -205,7 +205,7 @@ function InFlight({ machine, run }: { readonly machine: TimeMachine; readonly ru
 
 /** What a key does. */
 const KEYS: Readonly<Record<string, (machine: TimeMachine) => void>> = {
-  " ": (machine) => machine.playing.value = !machine.playing.value,
+  " ": (machine) => machine.toggle(),
   "ArrowRight": (machine) => machine.step(1),
   "ArrowLeft": (machine) => machine.step(-1),
   "Shift+ArrowRight": (machine) => machine.leap(1),
@@ -215,7 +215,7 @@ const KEYS: Readonly<Record<string, (machine: TimeMachine) => void>> = {
 };
 
 /** Keys work on the whole page, except where a field needs them itself. */
-function useKeys(machine: TimeMachine): void {
+export function useKeys(machine: TimeMachine): void {
   useEffect(() => {
     const onKey = (event: KeyboardEvent) => {
       const isArrow = event.key.startsWith("Arrow");

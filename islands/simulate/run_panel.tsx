@@ -11,6 +11,7 @@ import { formatCount } from "../../lib/text/format.ts";
 import { linkTo } from "./timeline/link.ts";
 import type { RunView } from "./timeline/protocol.ts";
 import type { TimeMachine } from "./timeline/session.ts";
+import { useEffect } from "preact/hooks";
 
 const FILE = "run.json";
 
@@ -31,30 +32,42 @@ interface RunPanelProps {
   readonly lesson: InLesson | undefined;
 }
 
-export function RunPanel({ machine, run, lesson }: RunPanelProps) {
-  const shared = useSignal<ComponentChildren>(null);
-  const lost = run.marks.filter(({ kind }) => kind === "lost").length;
+/** Puts the run and its instant into the page's address. A lesson's address always opens the lesson. */
+export function LinkButton(
+  { machine, isInLesson = false }: { readonly machine: TimeMachine; readonly isInLesson?: boolean },
+) {
+  const said = useSignal<ComponentChildren>(null);
+  const run = machine.main.value;
+  useEffect(() => void (said.value = null), [run]);
   const share = async () => {
     const { linked } = machine;
     if (linked === null) return;
     const fragment = await linkTo(linked);
     if (fragment === null) {
-      shared.value = "This run is too large for a link. Save it as a file instead.";
-      return;
+      said.value = "This run is too large for a link. Save it as a file instead.";
+    } else if (isInLesson) {
+      said.value = <a href={`/simulate${fragment}`}>This run and instant in the time machine</a>;
+    } else {
+      history.replaceState(null, "", fragment);
+      said.value = "The address of this page now holds the run and this instant. Copy it.";
     }
-    if (lesson !== undefined) {
-      // A lesson's own address always opens the lesson.
-      shared.value = <a href={`/simulate${fragment}`}>This run and instant in the time machine</a>;
-      return;
-    }
-    history.replaceState(null, "", fragment);
-    shared.value = "The address of this page now holds the run and this instant. Copy it.";
   };
+  return (
+    <>
+      <button type="button" class="secondary" onClick={() => void share()}>Link to this</button>
+      {said.value !== null && <p class="small link-said" role="status">{said.value}</p>}
+    </>
+  );
+}
+
+export function RunPanel({ machine, run, lesson }: RunPanelProps) {
+  const unreadable = useSignal<string | null>(null);
+  const lost = run.marks.filter(({ kind }) => kind === "lost").length;
   const openFile = async (file: File | undefined) => {
     if (file === undefined) return;
     const chosen = await readChosenFile(file, "JSON file");
-    if ("error" in chosen) shared.value = chosen.error;
-    else machine.open(chosen.text);
+    unreadable.value = "error" in chosen ? chosen.error : null;
+    if ("text" in chosen) machine.open(chosen.text);
   };
   return (
     <div class="run-panel">
@@ -81,7 +94,7 @@ export function RunPanel({ machine, run, lesson }: RunPanelProps) {
           </>
         )}
       <div class="buttons">
-        <button type="button" class="secondary" onClick={() => void share()}>Link to this</button>
+        <LinkButton machine={machine} isInLesson={lesson !== undefined} />
         <button
           type="button"
           class="secondary"
@@ -108,7 +121,7 @@ export function RunPanel({ machine, run, lesson }: RunPanelProps) {
           ShiViz
         </button>
       </p>
-      {shared.value !== null && <p class="small" role="status">{shared.value}</p>}
+      {unreadable.value !== null && <p class="small" role="status">{unreadable.value}</p>}
       <UnusedSettingsNote warnings={unusedSettings(run.scenario).map(describeUnused)} />
       {lesson === undefined && (
         <label>

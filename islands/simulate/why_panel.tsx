@@ -2,13 +2,18 @@
 import { formatMs } from "../../lib/text/format.ts";
 import type { TimeMachine } from "./timeline/session.ts";
 
-export function WhyPanel({ machine }: { readonly machine: TimeMachine }) {
+interface WhyProps {
+  readonly machine: TimeMachine;
+  readonly onClose?: () => void;
+}
+
+export function WhyPanel({ machine, onClose = () => machine.askWhy(null) }: WhyProps) {
   const asked = machine.why.value;
   if (asked === null) return null;
-  const { mark, explanation } = asked;
+  const { title, explanation } = asked;
   return (
     <section class="message-story" aria-label="Why did this happen?">
-      <h2>Why? {mark.text}</h2>
+      <h2>Why? {title}</h2>
       {explanation === null ? <p aria-busy="true">Looking back</p> : (
         <>
           {explanation.sentences.map(({ text, at }, i) => (
@@ -39,7 +44,7 @@ export function WhyPanel({ machine }: { readonly machine: TimeMachine }) {
           )}
         </>
       )}
-      <button type="button" class="quiet" onClick={() => machine.askWhy(null)}>Close</button>
+      <button type="button" class="quiet" onClick={onClose}>Close</button>
     </section>
   );
 }

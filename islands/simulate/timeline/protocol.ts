@@ -43,6 +43,8 @@ export type ToWorker =
   | { readonly kind: "trace"; readonly request: number; readonly format: ExportFormat }
   /** Asks why one of the main run's marks happened. */
   | { readonly kind: "explain"; readonly request: number; readonly mark: number }
+  /** Asks how one of its requests was served, and what took the time. */
+  | { readonly kind: "explain-served"; readonly request: number; readonly operation: number }
   | {
     readonly kind: "describe";
     readonly request: number;

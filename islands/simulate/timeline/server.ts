@@ -34,6 +34,7 @@ import type {
   Side,
   ToWorker,
 } from "./protocol.ts";
+import { whyServed } from "../../../lib/simulation/timeline/why_served.ts";
 
 /** Events between two looks at the messages of the page. */
 const EVENTS_AT_ONCE = 20_000;
@@ -94,6 +95,11 @@ export class TimelineServer {
         const { main } = this;
         const mark = main?.marks[message.mark];
         const explanation = main === null || mark === undefined ? null : explain(main, mark);
+        this.scope.postMessage({ kind: "explained", request: message.request, explanation });
+        break;
+      }
+      case "explain-served": {
+        const explanation = this.main && whyServed(this.main, message.operation);
         this.scope.postMessage({ kind: "explained", request: message.request, explanation });
         break;
       }

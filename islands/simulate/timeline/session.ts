@@ -16,8 +16,16 @@ import { neighbourOf } from "./instants.ts";
 import type { LinkedRun } from "./link.ts";
 import { neighbouringInstant } from "./messages.ts";
 import { advanced, type Pace } from "./pace.ts";
-import type { FromWorker, MessageStory, RunView, Side, ToWorker } from "./protocol.ts";
+import type {
+  FromWorker,
+  MessageStory,
+  OperationView,
+  RunView,
+  Side,
+  ToWorker,
+} from "./protocol.ts";
 import { type RemedyVerdict, remedyVerdict } from "./remedy_verdict.ts";
+import { formatMs } from "../../../lib/text/format.ts";
 
 /** Virtual seconds in a real second. */
 export const SPEEDS: readonly number[] = [
@@ -39,7 +47,7 @@ export const SPEEDS: readonly number[] = [
 ];
 /** In place of a speed: the run is played at its pace. */
 export const AUTOMATIC = 0;
-const SPEED_FIRST = 0.005;
+export const SPEED_FIRST = 0.005;
 const US_PER_MS = 1_000;
 export const UNCHANGED = {
   faults: [],
@@ -61,7 +69,9 @@ interface Selected {
 
 interface Asked {
   readonly request: number;
-  readonly mark: Mark;
+  readonly title: string;
+  /** Null for a request that was served. */
+  readonly mark: Mark | null;
   /** Null until the worker has answered. */
   readonly explanation: Explanation | null;
 }
@@ -193,11 +203,11 @@ export class TimeMachine {
   /** Runs the scenario without the named cause beside this one. */
   tryRemedy(): void {
     const [asked, run] = [this.why.value, this.main.value];
-    const remedy = asked?.explanation?.remedy;
-    if (!asked || !run || !remedy) return;
+    const [mark, remedy] = [asked?.mark, asked?.explanation?.remedy];
+    if (!mark || !run || !remedy) return;
     this.forking.value = true;
     this.edit(() => remedy.scenario);
-    this.judge = (changed) => remedyVerdict(asked.mark, remedy.text, run, changed);
+    this.judge = (changed) => remedyVerdict(mark, remedy.text, run, changed);
   }
 
   undo(): void {
@@ -298,11 +308,18 @@ export class TimeMachine {
     this.look();
   }
 
+  /** Plays or pauses. At the end, it plays from the beginning. */
+  toggle(): void {
+    if (this.at.value === this.main.value?.shownUntil && this.haltAt === Infinity) this.goTo(0);
+    this.playing.value = !this.playing.value;
+  }
+
   /** Lets `ms` of real time pass. */
   tick(ms: number): void {
     batch(() => {
       for (const message of this.arrived.splice(0)) this.showFrame(message);
-      if (!this.playing.value) return;
+      // Time waits for a changed run, so that none of the change's effect is missed.
+      if (!this.playing.value || this.progress.value !== null) return;
       const [at, speed, passed] = [this.at.value, this.speed.value, Math.min(ms, TICK_MS_MAX)];
       const next = speed === AUTOMATIC
         ? advanced(this.pace.value ?? [], at, passed)
@@ -384,8 +401,17 @@ export class TimeMachine {
     }
     this.goTo(mark.at);
     const request = ++this.requests;
-    this.why.value = { request, mark, explanation: null };
+    this.why.value = { request, title: mark.text, mark, explanation: null };
     this.port.postMessage({ kind: "explain", request, mark: index });
+  }
+
+  /** Goes to the end of a request that was served, and asks what took the time. */
+  askWhyServed({ id, text, startedAt, endedAt }: OperationView): void {
+    this.goTo(endedAt);
+    const request = ++this.requests;
+    const title = `${text} was served in ${formatMs((endedAt - startedAt) / US_PER_MS)}`;
+    this.why.value = { request, title, mark: null, explanation: null };
+    this.port.postMessage({ kind: "explain-served", request, operation: id });
   }
 
   selectMessage(side: Side, message: number | null): void {

@@ -4,34 +4,9 @@ import { nodeFault } from "./edits.ts";
 import { EXAMPLES } from "./examples.ts";
 import { LINK_CHARACTERS_MAX, LinkError, linkTo, readLink } from "./link.ts";
 import { firstSentAfter, messagesWithin, neighbouringInstant } from "./messages.ts";
-import type { FromWorker, ToWorker } from "./protocol.ts";
 import { remedyVerdict } from "./remedy_verdict.ts";
 import { requestLines } from "./request_lines.ts";
-import { type TimelineScope, TimelineServer } from "./server.ts";
-import { type TimelinePort, TimeMachine } from "./session.ts";
-
-/** A time machine whose worker runs in this thread, and what it takes to wait for it. */
-function timeMachine() {
-  const port: TimelinePort = {
-    onmessage: null,
-    postMessage: (data: ToWorker) =>
-      queueMicrotask(() => scope.onmessage?.({ data } as MessageEvent<ToWorker>)),
-  };
-  const scope: TimelineScope = {
-    onmessage: null,
-    postMessage: (data: FromWorker) =>
-      queueMicrotask(() => port.onmessage?.({ data } as MessageEvent<FromWorker>)),
-  };
-  new TimelineServer(scope);
-  const machine = new TimeMachine(port);
-  const settled = async () => {
-    do await new Promise((resolve) => setTimeout(resolve, 1)); while (
-      machine.progress.value !== null
-    );
-    await new Promise((resolve) => setTimeout(resolve, 1));
-  };
-  return { machine, settled };
-}
+import { timeMachine } from "../testing/time_machine.ts";
 
 async function opened(id: string) {
   const { machine, settled } = timeMachine();

@@ -1,0 +1,26 @@
+import type { FromWorker, ToWorker } from "../timeline/protocol.ts";
+import { type TimelineScope, TimelineServer } from "../timeline/server.ts";
+import { type TimelinePort, TimeMachine } from "../timeline/session.ts";
+
+/** A time machine whose worker runs in this thread, and what it takes to wait for it. */
+export function timeMachine() {
+  const port: TimelinePort = {
+    onmessage: null,
+    postMessage: (data: ToWorker) =>
+      queueMicrotask(() => scope.onmessage?.({ data } as MessageEvent<ToWorker>)),
+  };
+  const scope: TimelineScope = {
+    onmessage: null,
+    postMessage: (data: FromWorker) =>
+      queueMicrotask(() => port.onmessage?.({ data } as MessageEvent<FromWorker>)),
+  };
+  new TimelineServer(scope);
+  const machine = new TimeMachine(port);
+  const settled = async () => {
+    do await new Promise((resolve) => setTimeout(resolve, 1)); while (
+      machine.progress.value !== null
+    );
+    await new Promise((resolve) => setTimeout(resolve, 1));
+  };
+  return { machine, settled };
+}
