@@ -12,7 +12,7 @@ import { ClientLog } from "../simulate/client_log.tsx";
 import { Instant } from "../simulate/controls.tsx";
 import { MachineView } from "../simulate/machine_view.tsx";
 import { MessageKinds } from "../simulate/message_kinds.tsx";
-import { Picture } from "./pictures/picture.tsx";
+import { isStillPicture, Picture } from "./pictures/picture.tsx";
 
 /** More would draw the eye away from the ring. */
 const REQUESTS_SHOWN = 5;
@@ -33,6 +33,7 @@ export function LessonRun({ player, lesson, hidesFindings }: LessonRunProps) {
   }
   const stage = player.stage.value;
   const picture = <Picture name={lesson.picture} machine={player.machine} run={run} />;
+  if (isStillPicture(lesson.picture) && lesson.task?.kind !== "edit") return picture;
   if (stage === "ask" || stage === "watch") {
     return <Scene machine={player.machine} run={run} picture={picture} />;
   }

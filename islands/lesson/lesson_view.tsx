@@ -10,6 +10,7 @@ import { Verdict } from "../simulate/verdict.tsx";
 import { LessonRun } from "./lesson_run.tsx";
 import { Narration } from "./narration.tsx";
 import { NowYou, Onward } from "./now_you.tsx";
+import { isStillPicture } from "./pictures/picture.tsx";
 import { Question } from "./question.tsx";
 
 export interface LessonViewProps {
@@ -112,7 +113,8 @@ const TRY_AGAIN = { met: false, text: "Not quite. Look at the run, and try anoth
 function usePlayer(lesson: Lesson, script: string | null): LessonPlayer | null {
   const player = useMemo(() => {
     const machine = createMachine(script);
-    const isStill = () => matchMedia("(prefers-reduced-motion: reduce)").matches;
+    const isStill = () =>
+      isStillPicture(lesson.picture) || matchMedia("(prefers-reduced-motion: reduce)").matches;
     return machine === null ? null : new LessonPlayer(machine, lesson, isStill);
   }, []);
   useEffect(() => player === null ? undefined : everyFrame((ms) => player.machine.tick(ms)), []);

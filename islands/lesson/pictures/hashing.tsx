@@ -19,6 +19,7 @@ import {
 
 const NODES_MAX = 8;
 const KEYS = 20;
+const ROW_HEIGHT = 30;
 
 /** The key's MD5, scaled to 0 … 99, so that a student can check each remainder. */
 function hashOf(key: string): number {
@@ -61,6 +62,7 @@ export function placements({ run, frame }: Instant, added: number) {
 export function Hashing(instant: Instant) {
   const added = useSignal(0);
   const { ids, ring, keys, newcomer } = placements(instant, added.value);
+  const columns = ids.map((id) => keys.filter(({ mod }) => mod[1] === id));
   const least = ids.length - added.value;
   const result = (rule: "mod" | "ring") => {
     if (newcomer === undefined) return `${KEYS} keys on ${ids.length} nodes`;
@@ -87,22 +89,18 @@ export function Hashing(instant: Instant) {
           <p role="status">
             <b>hash mod {ids.length}</b> {result("mod")}
           </p>
-          <Drawing words={words("mod")}>
+          <Drawing
+            words={words("mod")}
+            height={90 + ROW_HEIGHT * Math.max(...columns.map(({ length }) => length))}
+          >
             {ids.map((id, i) => {
               const x = (i + 0.5) * WIDTH / ids.length;
-              const held = keys.filter(({ mod }) => mod[1] === id);
               return (
                 <g key={id}>
                   <text class="is-note" x={x} y="32">{i}</text>
                   <Disc x={x} y={60} id={id} mark={i} />
-                  {held.map(({ hash, mod }, row) => (
-                    <Key
-                      key={hash}
-                      x={x}
-                      y={98 + row * Math.min(30, 300 / held.length)}
-                      hash={hash}
-                      owners={mod}
-                    />
+                  {columns[i]?.map(({ hash, mod }, row) => (
+                    <Key key={hash} x={x} y={98 + row * ROW_HEIGHT} hash={hash} owners={mod} />
                   ))}
                 </g>
               );

@@ -79,12 +79,8 @@ export function Beliefs({ chosen, ...instant }: Instant & { readonly chosen: str
             class={`holding ${isDown ? "is-bad" : ""}`}
             style={{ left, top }}
           >
-            {belief !== null && (
-              <span>
-                <b>{belief}</b>
-                {!Number.isNaN(phi) && `, phi ${phi > 99 ? "> 99" : phi.toFixed(1)}`}
-              </span>
-            )}
+            {belief !== null && <b>{belief}</b>}
+            {!Number.isNaN(phi) && <span>phi {phi > 99 ? "> 99" : phi.toFixed(1)}</span>}
             <span class={isLatest ? "is-latest" : ""}>
               {belief === null ? "own " : ""}heartbeat {heartbeat}
             </span>

@@ -59,14 +59,16 @@ export function Picture({ name: wanted, machine, run }: PictureProps) {
   const keys = useMemo(() => keysToShow(run), [run]);
   const lack = lackOf(wanted, run);
   const name = lack === null ? wanted : null;
-  const instant = frame && { run, frame, item: machine.key.value ?? keys[0] ?? "cart" };
+  // Trees need many keys, and the one that a replica has missed is usually written last.
+  const first = name === "merkle" ? run.replication.versions.at(-1)?.key : keys[0];
+  const instant = frame && { run, frame, item: machine.key.value ?? first ?? "cart" };
   const Drawn = name !== null && name in DRAWINGS ? DRAWINGS[name as keyof typeof DRAWINGS] : null;
   // Knobs that stand for the run's nodes start again when those change.
   const nodes = isStillPicture(name)
     ? `${frame?.ring.state.members.length} ${frame?.nodes.map(({ state }) => state)}`
     : "";
   return (
-    <div class="picture" data-picture={name}>
+    <div class="lesson-picture" data-picture={name}>
       {Drawn !== null ? instant && <Drawn key={nodes} {...instant} /> : (
         <>
           <TimeRing machine={machine} side="main" run={run} plain={name !== null} />

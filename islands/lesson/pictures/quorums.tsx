@@ -114,7 +114,7 @@ function Sizes(first: { readonly n: number; readonly r: number; readonly w: numb
     />
   );
   const words = `${explainQuorum(n, r, w)?.rule}: ${
-    r + w > n ? `sets of owners share at least ${r + w - n}` : "the sets can miss each other"
+    r + w > n ? "the sets overlap, if only owners count" : "the sets can miss each other"
   }.`;
   return (
     <div class="picture-sizes">

@@ -14,6 +14,7 @@ const COUNTS = span(0, 8).map((power) => 2 ** power);
 /** The tokens that the run's members would have drawn with `tokensPerNode` each. */
 export function tokensWith({ run, frame }: Instant, tokensPerNode: number): readonly Token[] {
   const { nodes, config, seed } = run.scenario;
+  if (tokensPerNode === config.tokensPerNode) return frame.ring.state.tokens;
   const random = SeededRandom.from(seed).child("founding");
   const { members } = frame.ring.state;
   return members.filter(({ id }) => nodes.every((node) => node.id !== id)).reduce(
@@ -37,12 +38,9 @@ export function Tokens(instant: Instant) {
   const { run, frame } = instant;
   const rings = useMemo(() => (
     <div class="picture-pair">
-      <Shares
-        instant={instant}
-        each={run.scenario.config.tokensPerNode}
-        tokens={frame.ring.state.tokens}
-      />
-      <Shares instant={instant} each={count.value} tokens={tokensWith(instant, count.value)} />
+      {[run.scenario.config.tokensPerNode, count.value].map((each, i) => (
+        <Shares key={i} {...{ instant, each }} />
+      ))}
     </div>
   ), [run, frame.ring.version, count.value]);
   return (
@@ -56,8 +54,8 @@ export function Tokens(instant: Instant) {
   );
 }
 
-function Shares(props: { instant: Instant; each: number; tokens: readonly Token[] }) {
-  const { instant, each, tokens } = props;
+function Shares({ instant, each }: { instant: Instant; each: number }) {
+  const tokens = tokensWith(instant, each);
   const shares = percentages(instant, tokens);
   const sizes = shares.map(({ is }) => is);
   const scale = 130 / Math.max(50, ...shares.flatMap(({ is, was }) => [is, was]));

@@ -119,7 +119,7 @@ export function Versions(instant: Instant) {
           </g>
         ))}
       </Drawing>
-      <p class="small">An arrow leads to a version whose writer had read this one. {legend}</p>
+      <p class="small">Each arrow leads from a version to one whose writer had read it. {legend}</p>
     </>
   );
 }

@@ -1,0 +1,151 @@
+/** What the lessons' pictures compute, against the runs that they draw. */
+import assert from "node:assert/strict";
+import { readLesson } from "../islands/lesson/lesson.ts";
+import { placements } from "../islands/lesson/pictures/hashing.tsx";
+import { treesOf } from "../islands/lesson/pictures/merkle.tsx";
+import { beliefsOf, movesOf } from "../islands/lesson/pictures/overlays.tsx";
+import type { Instant } from "../islands/lesson/pictures/parts.tsx";
+import { quorumsOf } from "../islands/lesson/pictures/quorums.tsx";
+import { percentages, tokensWith } from "../islands/lesson/pictures/tokens.tsx";
+import { versionsOf } from "../islands/lesson/pictures/versions.tsx";
+import { walkOf } from "../islands/lesson/pictures/walk.tsx";
+import hashing from "../static/lessons/hashing.json" with { type: "json" };
+import preferenceList from "../static/lessons/preference-list.json" with { type: "json" };
+import virtualNodes from "../static/lessons/virtual-nodes.json" with { type: "json" };
+import { figure3, played, RUNS } from "./picture_runs.ts";
+
+/** The lesson's run at each of its stops, and the right answer to its task. */
+async function stopsOf(file: unknown): Promise<{ stops: Instant[]; right: string }> {
+  const { scenario, stops, task } = readLesson(file);
+  assert.ok(task?.kind === "question");
+  const at = await played(scenario);
+  return { stops: stops.map(({ atMs }) => at(atMs)), right: task.answers[task.right] ?? "" };
+}
+
+Deno.test("hashing: mod moves most keys, and the ring moves one neighbour's to the new node", async () => {
+  const { stops: [before, after], right } = await stopsOf(hashing);
+  assert.ok(before && after);
+  const moves = (instant: Instant, added: number, rule: "mod" | "ring") =>
+    placements(instant, added).keys.map((key) => key[rule]).filter(([was, is]) => was !== is).map((
+      move,
+    ) => move.join(">"));
+  assert.deepEqual([moves(before, 0, "mod"), moves(before, 0, "ring")], [[], []]);
+  const example = placements(after, 0).keys.find(({ hash }) => hash === 36);
+  assert.deepEqual([example?.mod, example?.ring], [["n1", "n2"], ["n4", "n4"]]);
+  assert.equal(moves(after, 0, "mod").length, 18);
+  assert.deepEqual(moves(after, 0, "ring"), Array(4).fill("n2>n5"));
+  assert.equal(moves(after, 1, "mod").length, 16);
+  assert.deepEqual(moves(after, 1, "ring"), Array(3).fill("n4>n6"));
+  assert.match(right, /^Only n4/);
+  for (const added of [1, 2, 3, 4]) {
+    const [move, ...others] = new Set(moves(before, added, "ring"));
+    assert.deepEqual(others, []);
+    assert.ok(move === undefined || move.endsWith(`>n${4 + added}`), move);
+  }
+});
+
+Deno.test("tokens: more tokens even the shares out, and a new node takes from all", async () => {
+  const { stops: [before, after], right } = await stopsOf(virtualNodes);
+  assert.ok(before && after);
+  const shares = (instant: Instant, each: number) =>
+    percentages(instant, tokensWith(instant, each));
+  const sizes = (instant: Instant, each: number) => shares(instant, each).map(({ is }) => is);
+  const givers = (each: number) =>
+    shares(after, each).filter(({ is, was }) => is < was).map(({ id }) => id);
+  assert.deepEqual([sizes(before, 1), sizes(before, 16)], [[22, 9, 15, 53], [26, 23, 30, 21]]);
+  assert.deepEqual([givers(1), givers(16)], [["n1"], ["n1", "n2", "n3", "n4"]]);
+  const enough = [1, 2, 4, 8, 16, 32, 64, 128, 256].find((each) =>
+    sizes(after, each).every((size) => size >= 18 && size <= 22)
+  );
+  assert.equal(`${enough}`, right);
+});
+
+Deno.test("walk: it ends at the nodes that really hold the copies", async () => {
+  const { stops: [first, , last], right } = await stopsOf(preferenceList);
+  assert.ok(first && last);
+  const walk = (down: string[], n = 3) =>
+    walkOf(last.frame.ring.state, "cart", n, down).map(({ id, role }) => `${id} ${role}`);
+  const held = ({ frame }: Instant) =>
+    frame.keys[0]?.copies.map(({ node, values, hintFor }) =>
+      [node, ...values, ...hintFor].join(" ")
+    );
+  assert.deepEqual(walk([]), ["n1 owner 1", "n2 owner 2", "n2 skipped: met before", "n4 owner 3"]);
+  assert.deepEqual(held(first), ["n1 milk", "n2 milk", "n4 milk"]);
+  assert.equal(walk(["n2"]).at(-1), "n3 stand-in for n2");
+  assert.deepEqual(held(last), ["n1 bread", "n2 milk", "n4 bread", "n3 bread n2"]);
+  assert.equal(walk(["n2", "n3"]).at(-1), `${right} stand-in for n2`);
+  assert.deepEqual(walk(["n1", "n2", "n3", "n4", "n5"], 1), ["n1 owner 1, down"]);
+});
+
+Deno.test("quorums: the sets overlap, until a stand-in acknowledges the write", async () => {
+  const at = await played(RUNS.split);
+  assert.match(quorumsOf(at(1)).words, /^Nothing has been written/);
+  assert.match(quorumsOf(at(40)).words, /returned “milk”\. The sets overlap in n1 and n4\.$/);
+  // The read of the milk says nothing about the bread.
+  assert.equal(quorumsOf(at(62)).words, "The write of “bread” is not acknowledged, and is on n1.");
+  const { written, read, words } = quorumsOf(at(200));
+  assert.deepEqual([written, read], [["n1", "n3"], ["n2", "n4"]]);
+  assert.match(words, /returned “milk”\. The sets do not overlap\.$/);
+});
+
+Deno.test("versions: the graph and the clocks are those of the paper's Figure 3", async () => {
+  const at = await played(figure3("vector-clock"));
+  assert.deepEqual(versionsOf(at(200)).map(({ clock, parents, row }) => [clock, parents, row]), [
+    ["[n1:1]", [], 0],
+    ["[n1:2]", [0], 1],
+    ["[n1:2, n2:1]", [1], 2],
+    ["[n1:2, n4:1]", [1], 2],
+    ["[n1:3, n2:1, n4:1]", [2, 3], 3],
+  ]);
+  assert.deepEqual(versionsOf(at(90)).map(({ fate }) => fate), [
+    "replaced",
+    "replaced",
+    "on n1, n2, n4",
+    "on n1, n2, n4",
+  ]);
+  assert.equal(versionsOf((await played(figure3("dvv")))(200))[2]?.clock, "[n1:2] + n2:1");
+  const { clock, fate } = versionsOf((await played(figure3("lww")))(200))[2] ?? {};
+  assert.deepEqual([clock, fate], ["time 65.7 ms", "lost"]);
+});
+
+Deno.test("merkle: the drawn trees differ exactly where the nodes descend", async () => {
+  const at = await played(RUNS.merkle);
+  const differing = (ms: number) =>
+    treesOf(at(ms)).levels.map(({ hashes: [one = [], other] }) =>
+      [...one.keys()].filter((i) => one[i] !== other?.[i])
+    );
+  const { pair, levels } = treesOf(at(316));
+  assert.deepEqual(pair, ["n1", "n3"]);
+  assert.deepEqual(differing(316), levels.map(({ place }) => [place]));
+  const found = (ms: number) => treesOf(at(ms)).levels.filter(({ isFound }) => isFound).length;
+  assert.deepEqual([300, 304, 308, 312, 316].map(found), [0, 1, 2, 3, 4]);
+  assert.deepEqual([differing(60).flat(), differing(390).flat()], [[], []]);
+});
+
+Deno.test("gossip: a heartbeat spreads, and each node gives up at its own moment", async () => {
+  const at = await played(RUNS.gossip);
+  const informed = (ms: number) =>
+    beliefsOf(at(ms), null).filter(({ isLatest }) => isLatest).length;
+  assert.ok(
+    Array.from({ length: 20 }, (_, i) => informed(800 + 10 * i)).some((count) => count < 5),
+  );
+  assert.equal(informed(1_500), 5);
+  const beliefs = (ms: number, of: string | null) =>
+    beliefsOf(at(ms), of).map(({ belief }) => belief);
+  assert.deepEqual(beliefs(1_650, null), ["n4 is up", "n4 is up", "n4 is up", null, "n4 is down"]);
+  assert.deepEqual(beliefs(900, "n1"), [null, ...Array(4).fill("n1 is up")]);
+});
+
+Deno.test("ranges: a range waits, and is done once the new node holds its keys", async () => {
+  const at = await played(RUNS.join);
+  const moving = (ms: number) => movesOf(at(ms)).filter(({ to }) => to === "n4");
+  assert.deepEqual(moving(50), []);
+  assert.deepEqual(moving(120).map(({ isDone }) => isDone), Array(8).fill(false));
+  assert.deepEqual(moving(300).map(({ isDone }) => isDone), Array(8).fill(true));
+  assert.equal(moving(300).find(({ hasKey }) => hasKey)?.from, "n2");
+  assert.deepEqual(at(300).frame.keys[0]?.copies.map(({ node }) => node).toSorted(), [
+    "n1",
+    "n3",
+    "n4",
+  ]);
+});
