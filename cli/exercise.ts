@@ -33,6 +33,14 @@ function success({ file, step }: Exercise, { seeds, replay }: Flags): string {
       : `Next, ${next.title}: ${commandFor(join(dirname(file), `${next.name}.ts`))}\n`);
 }
 
+function stop(text: string, code: number): never {
+  if (code === EXIT_REFUSED) {
+    fail(`${text}\nFor starter files, run: ${commandLine("exercise")} --start`, code);
+  }
+  writeAll(Deno.stdout, text);
+  Deno.exit(code);
+}
+
 async function main(): Promise<void> {
   const command = userCommand(
     "exercise",
@@ -69,12 +77,13 @@ async function main(): Promise<void> {
       EXIT_REFUSED,
     );
   }
-  const exercise = { file, ...await loadSolution(file) };
+  const exercise = { file, ...loadSolution(file, { imports: "inherit", stop }) };
   const failure = flags.replay === undefined
     ? firstFailure(exercise, flags.seeds, flags.out)
     : failureOf(await readScenarioFile("replay", flags.replay, flags), exercise)?.text ?? null;
   writeAll(Deno.stdout, failure ?? success(exercise, flags));
-  if (failure !== null) Deno.exit(1);
+  // The student's thread never ends by itself.
+  Deno.exit(failure === null ? 0 : 1);
 }
 
 if (import.meta.main) await main();

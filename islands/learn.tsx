@@ -2,8 +2,9 @@
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { saveText } from "../components/save_file.ts";
+import { commandLine } from "../lib/text/command.ts";
 import { plural } from "../lib/text/format.ts";
-import { type Answered, answersCsv, answersIn, firstAnswer } from "./lesson/progress.ts";
+import { type Answered, answersCsv, answersIn, firstAnswer, workFile } from "./lesson/progress.ts";
 
 /** What the list shows of a lesson. */
 interface LessonSummary {
@@ -15,8 +16,19 @@ interface LessonSummary {
 
 export interface LearnPageProps {
   readonly kind: "lessons" | "bugs";
-  readonly lessons: readonly LessonSummary[];
+  readonly chapters: readonly {
+    readonly title: string;
+    readonly lessons: readonly LessonSummary[];
+  }[];
 }
+
+/** The steps of `exercise`, by the names of their files. */
+const PROGRAMMING = {
+  clocks: "Compare two vector clocks: is one before the other, or are they concurrent?",
+  merge: "Merge the versions of two replicas, and lose no write.",
+  quorum: "Decide whether a read or a write succeeds, fails or waits.",
+  cart: "Merge two shopping carts, so that no removed item comes back.",
+} as const;
 
 const TEXTS = {
   lessons: {
@@ -24,7 +36,7 @@ const TEXTS = {
     about:
       "Each lesson is a short run of the real protocol. Say first what you expect, then watch " +
       "it, and change one thing.",
-    begin: "The first three explain replicas, siblings and hints. The others build on them.",
+    begin: "The lessons follow the problems that the Dynamo paper solves.",
     other: { href: "/learn/bugs", text: "Find the bug: nodes with a mistake in them" },
   },
   bugs: {
@@ -36,13 +48,14 @@ const TEXTS = {
   },
 } as const;
 
-export default function LearnPage({ kind, lessons }: LearnPageProps) {
+export default function LearnPage({ kind, chapters }: LearnPageProps) {
   const answers = useSignal<readonly Answered[]>([]);
   useEffect(() => {
     answers.value = answersIn(localStorage);
   }, []);
   const { title, about, begin, other } = TEXTS[kind];
   const base = kind === "lessons" ? "/learn" : "/learn/bugs";
+  const lessons = chapters.flatMap((chapter) => chapter.lessons);
   const done = lessons.filter(({ id }) => firstAnswer(answers.value, id) !== undefined).length;
   const next = lessons.find(({ id }) => firstAnswer(answers.value, id) === undefined);
   return (
@@ -57,30 +70,57 @@ export default function LearnPage({ kind, lessons }: LearnPageProps) {
             </a>
           )}
           <a href={other.href}>{other.text}</a>
+          <a href="/simulate">Sandbox: turn the knobs of a running cluster</a>
+          {kind === "lessons" && <a href="#programming">Programming exercises</a>}
+          <a href="#hand-in" class="js-only">Hand in your work</a>
         </p>
       </header>
-      <ol class="lessons">
-        {lessons.map(({ id, title, minutes, intro }) => {
-          const answered = firstAnswer(answers.value, id);
-          return (
-            <li key={id}>
-              <h2>
-                <a href={`${base}/${id}`}>{title}</a>
-              </h2>
-              <p class="small">
-                {plural(minutes, "minute")}
-                {answered !== undefined &&
-                  ` · ${answered.isRight ? "✓ predicted" : "✗ surprised"}`}
-              </p>
-              <p>{intro}</p>
-            </li>
-          );
-        })}
-      </ol>
+      <div class="chapters">
+        {chapters.map((chapter) => (
+          <section key={chapter.title}>
+            <h2>{chapter.title}</h2>
+            <ol class="lessons">
+              {chapter.lessons.map(({ id, title, minutes, intro }) => {
+                const answered = firstAnswer(answers.value, id);
+                return (
+                  <li key={id}>
+                    <h3>
+                      <a href={`${base}/${id}`}>{title}</a>
+                    </h3>
+                    <p class="small">
+                      {plural(minutes, "minute")}
+                      {answered !== undefined &&
+                        ` · ${answered.isRight ? "✓ predicted" : "✗ surprised"}`}
+                    </p>
+                    <p>{intro}</p>
+                  </li>
+                );
+              })}
+            </ol>
+          </section>
+        ))}
+      </div>
+      {kind === "lessons" && <Programming />}
+      <section class="lessons-own js-only" aria-labelledby="hand-in">
+        <h2 id="hand-in">Hand in your work</h2>
+        <p>
+          {done} of {lessons.length}{" "}
+          answered here. Your work stays in this browser. Save it as one file, which holds your
+          answers and your latest attempt at each task.
+        </p>
+        <form class="hand-in" onSubmit={saveWork}>
+          <label>
+            Your name
+            <input name="student" autocomplete="name" required pattern=".*\S.*" maxLength={100} />
+          </label>
+          <button type="submit">Save my work</button>
+        </form>
+      </section>
       <section class="lessons-own js-only" aria-labelledby="own">
         <h2 id="own">For teachers</h2>
         <p>
-          {done} of {lessons.length} answered here. Answers stay in this browser.
+          <code>{commandLine("grade")} DIR --out marks.csv</code>{" "}
+          checks the files that a class hands in.
         </p>
         <div class="buttons">
           <button
@@ -89,11 +129,42 @@ export default function LearnPage({ kind, lessons }: LearnPageProps) {
             disabled={answers.value.length === 0}
             onClick={() => saveText(answersCsv(answers.value), "answers.csv", "text/csv")}
           >
-            Save the answers
+            Save the answers as CSV
           </button>
           <a role="button" class="secondary" href="/learn/own">Open a lesson of your own</a>
         </div>
       </section>
     </>
+  );
+}
+
+function saveWork(event: SubmitEvent): void {
+  event.preventDefault();
+  const name = `${new FormData(event.target as HTMLFormElement).get("student")}`.trim();
+  const fileName = `dynamo-work-${name.replace(/[^\p{L}\p{M}\p{N}]+/gu, "-")}.json`;
+  saveText(workFile(name, localStorage), fileName, "application/json");
+}
+
+function Programming() {
+  return (
+    <section class="lessons-own" aria-labelledby="programming">
+      <h2 id="programming">Programming exercises</h2>
+      <p>
+        Write four parts of Dynamo in TypeScript. Your function replaces the real one in 200 random
+        clusters with crashes and partitions. If it fails, you get the smallest run that shows why.
+      </p>
+      <ol>
+        {Object.entries(PROGRAMMING).map(([name, about]) => (
+          <li key={name}>
+            <code>{name}.ts</code> {about}
+          </li>
+        ))}
+      </ol>
+      <p>
+        They run in a terminal, with Dynamo Simulator installed.{" "}
+        <code>{commandLine("exercise --start")}</code> writes the four files, and{" "}
+        <code>{commandLine("exercise clocks.ts")}</code> checks the first.
+      </p>
+    </section>
   );
 }

@@ -23,6 +23,7 @@ import { filesBelow } from "./sources.ts";
 
 const CLIENT_PROGRAM = `
 import { DynamoClient } from "dynamo-simulator/client";
+import { handIn, SOLUTIONS, solvedWork } from "./hand_ins.ts";
 const client = new DynamoClient({ nodes: [process.argv[2]] });
 await client.put("greeting", "hello");
 const { siblings } = await client.get("greeting");
@@ -94,6 +95,10 @@ async function runsOtherCommands({ cwd, dynamo, start }: Installed): Promise<voi
   const replayed = start(...replay.split(" "));
   assert.equal((await replayed.ended).code, 1, replayed.stderr());
   assert.match(replayed.stdout(), /The run fails/);
+
+  await handIn(join(cwd, "class", "ada"), { ...SOLUTIONS, "dynamo-work.json": solvedWork("Ada") });
+  const graded = await dynamo("grade", "class", "--out", "marks.csv", "--seeds", "2");
+  assert.match(graded, /1 student: \d+ pass, 0 fail, 0 missing/);
 }
 
 /** Signals go to the command alone, and not to its process group. */

@@ -57,6 +57,15 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   "server/pages": ["server", "islands", "contract", "cluster", "nodes", "lib", "static"],
   "routes": ["routes", "server", "islands", "components", "contract", "cluster", "nodes", "lib"],
   "cli": ["cli", "routes/manifest.ts", "server", "cluster", "nodes", "lib"],
+  // It judges saved work with the code of the pages.
+  "cli/grade": [
+    "cli",
+    "server/pages",
+    "islands/lesson",
+    "islands/simulate/timeline",
+    "nodes",
+    "lib",
+  ],
   "tools": [
     "tools",
     "tests/survey",

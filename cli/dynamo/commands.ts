@@ -109,6 +109,14 @@ export const COMMANDS = {
       ["Check the function merge(a, b) that merge.ts exports", "merge.ts --seeds 50"],
     ],
   },
+  grade: {
+    program: "cli/grade.ts",
+    summary: "Check the students' saved lessons and exercises, and write one CSV file",
+    examples: [
+      ["Grade the saved files and the students' folders in hand-ins", "hand-ins --out marks.csv"],
+      ["Take a quick look", "hand-ins --out marks.csv --seeds 20"],
+    ],
+  },
   experiment: {
     program: "cli/experiment.ts",
     summary: "Run experiments and compare the results with published figures",

@@ -1,13 +1,12 @@
 /** The steps in their order: writes their starter files, and finds the step that a file solves. */
-import { basename, extname, join, resolve } from "node:path";
-import { pathToFileURL } from "node:url";
-import { commandLine } from "../../lib/text/command.ts";
+import { basename, extname, join } from "node:path";
 import { tableLines } from "../../lib/text/table.ts";
 import { EXIT_REFUSED, fail } from "../options.ts";
 import { cart } from "./cart.ts";
 import { clocks } from "./clocks.ts";
 import { merge } from "./merge.ts";
 import { quorum } from "./quorum.ts";
+import { type Limits, Sandbox } from "./sandbox.ts";
 import type { Solution, Step } from "./step.ts";
 
 export const LADDER: readonly Step[] = [clocks, merge, quorum, cart];
@@ -42,20 +41,24 @@ export function writeStarters(dir: string): string {
   }).join("");
 }
 
-/** The step whose function the file exports. Of several, the file's name chooses, or else `merge`. */
-export async function loadSolution(path: string): Promise<{ step: Step; solution: Solution }> {
+/**
+ * Loads the file in a sandbox, and finds its step. A file with the name of a step must solve that step.
+ * Any other solves the step whose function it exports, and of several, `merge`.
+ */
+export function loadSolution(path: string, limits: Limits): { step: Step; solution: Solution } {
   const named = LADDER.filter(({ name }) => name === basename(path, extname(path)));
+  const wanted = named.length > 0 ? named : LADDER;
   const refuse = (why: string) => {
-    const wanted = (named.length > 0 ? named : LADDER).map((step) => `'${signatureOf(step)}'`);
-    return fail(
-      `The exercise must be a file that exports ${wanted.join(" or ")}: '${path}' ${why}\n` +
-        `For starter files, run: ${commandLine("exercise")} --start`,
-      EXIT_REFUSED,
-    );
+    const signatures = wanted.map((step) => `'${signatureOf(step)}'`).join(" or ");
+    const text = `The exercise must be a file that exports ${signatures}: '${path}' ${why}`;
+    return limits.stop(text, EXIT_REFUSED);
   };
-  const module: Record<string, unknown> = await import(pathToFileURL(resolve(path)).href)
-    .catch((error) => refuse(`cannot be loaded: ${reasonOf(error)}`));
-  const step = [...named, merge, ...LADDER]
-    .find(({ exported }) => typeof module[exported] === "function") ?? refuse("does not");
-  return { step, solution: module[step.exported] as Solution };
+  const sandbox = new Sandbox(limits);
+  const { result, thrown } = sandbox.load(path);
+  if (thrown !== undefined) refuse(`cannot be loaded: ${thrown}`);
+  const step =
+    [merge, ...LADDER].find((each) =>
+      wanted.includes(each) && Array.isArray(result) && result.includes(each.exported)
+    ) ?? refuse("does not");
+  return { step, solution: (...args) => sandbox.call(step, args) };
 }

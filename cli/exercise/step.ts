@@ -88,7 +88,7 @@ export class Calls {
   }
 }
 
-function shown(value: unknown): string {
+export function shown(value: unknown): string {
   return Deno.inspect(value, { depth: 5, breakLength: Infinity, compact: true });
 }
 

@@ -1,5 +1,6 @@
 /**
- * What somebody answered in the lessons. It stays in this browser, and can be exported for a teacher.
+ * What a student answered and did in the lessons. It stays in this browser, and can be saved as a file
+ * for a teacher.
  */
 import { toCsv } from "../../lib/experiments/report/csv.ts";
 import type { LinkedRun } from "../simulate/timeline/link.ts";
@@ -16,7 +17,9 @@ export interface Answered {
 
 /** What was done for a lesson's task: the changes of its run, or the text of the chosen answer. */
 export type Work = Pick<LinkedRun, "faults" | "operations"> | { readonly answer: string };
-export type Attempt = Work & { readonly lesson: string };
+type Attempt = Work & { readonly lesson: string };
+
+export const WORK_FORMAT = "dynamo-work";
 
 const KEY = "dynamo-lessons";
 const TASKS_KEY = "dynamo-tasks";
@@ -56,7 +59,7 @@ export function keepAnswer(storage: Storage, answered: Answered): readonly Answe
 }
 
 /** The latest attempt at each task. */
-export function attemptsIn(storage: Storage): readonly Attempt[] {
+function attemptsIn(storage: Storage): readonly Attempt[] {
   return listIn(storage, TASKS_KEY)
     .filter((each): each is Attempt => typeof (each as Attempt | null)?.lesson === "string");
 }
@@ -81,6 +84,13 @@ function isAnswered(value: unknown): value is Answered {
 /** The first answer counts: later ones were given after the run was seen. */
 export function firstAnswer(answers: readonly Answered[], lesson: string): Answered | undefined {
   return answers.find((answered) => answered.lesson === lesson);
+}
+
+/** The file that a student hands in. It holds no verdict: `grade` works those out. */
+export function workFile(name: string, storage: Storage): string {
+  const answers = answersIn(storage).map(({ isRight: _isRight, ...answered }) => answered);
+  const work = { format: WORK_FORMAT, version: 1, name, answers, tasks: attemptsIn(storage) };
+  return `${JSON.stringify(work, null, 2)}\n`;
 }
 
 export function answersCsv(answers: readonly Answered[]): string {

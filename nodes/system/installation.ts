@@ -19,7 +19,9 @@ const ROOT = IS_PACKAGE
 export const CHILD_PROGRAMS = [
   "cli/bench/load_worker.ts",
   "cli/bench/simulation_program.ts",
+  "cli/exercise/worker.ts",
   "cli/fuzz/worker.ts",
+  "cli/grade/checker.ts",
   "cli/test_cluster/launcher_process.ts",
   "cli/wars_worker.ts",
   "server/runs/points_process.ts",
@@ -36,7 +38,7 @@ export const SCRIPTS_FOLDER = "scripts";
  * The bundles of the npm package need no library, and must ignore the configuration of the user's project.
  */
 export const CACHED_ONLY: readonly string[] = IS_PACKAGE
-  ? ["--cached-only", "--no-config", "--no-lock", "--unstable-kv"]
+  ? ["--cached-only", "--no-config", "--no-lock", "--unstable-kv", "--unstable-worker-options"]
   : [
     "--cached-only",
     `--lock=${ownPath("deno.lock")}`,

@@ -4,7 +4,7 @@ import { LESSONS } from "../../server/pages/lessons.ts";
 import { lessonsView } from "../../server/pages/lesson_view.ts";
 
 export const handler = define.handlers({
-  GET: (ctx) => lessonsView(ctx, "lessons", LESSONS),
+  GET: (ctx) => lessonsView(ctx, "lessons", [{ title: "Lessons", lessons: LESSONS }]),
 });
 
 export default define.page<typeof handler>(({ data }) => <LearnPage {...data} />);

@@ -8,10 +8,13 @@ import { HttpError, page, type PageResponse } from "../fresh/fresh.ts";
 export function lessonsView(
   { state }: RouteContext,
   kind: LearnPageProps["kind"],
-  all: readonly Lesson[],
+  all: LearnPageProps["chapters"],
 ): PageResponse<LearnPageProps> {
-  const lessons = all.map(({ id, title, minutes, intro }) => ({ id, title, minutes, intro }));
-  const props = { kind, lessons };
+  const chapters = all.map(({ title, lessons }) => ({
+    title,
+    lessons: lessons.map(({ id, title, minutes, intro }) => ({ id, title, minutes, intro })),
+  }));
+  const props = { kind, chapters };
   state.document = {
     title: kind === "lessons" ? "Learn" : "Find the bug",
     island: { name: "learn", props },

@@ -4,7 +4,7 @@ import { EXERCISES } from "../../../server/pages/lessons.ts";
 import { lessonsView } from "../../../server/pages/lesson_view.ts";
 
 export const handler = define.handlers({
-  GET: (ctx) => lessonsView(ctx, "bugs", EXERCISES),
+  GET: (ctx) => lessonsView(ctx, "bugs", [{ title: "Broken nodes", lessons: EXERCISES }]),
 });
 
 export default define.page<typeof handler>(({ data }) => <LearnPage {...data} />);

@@ -1,0 +1,80 @@
+/**
+ * Runs a student's file in a worker without permissions. The worker has its own globals and modules,
+ * so the file can reach neither the simulator, nor the checks, nor the exit code.
+ */
+import { resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+import { LRUCache } from "lru-cache";
+import { childUrl } from "../../nodes/system/installation.ts";
+import { Channel } from "./channel.ts";
+import { describeCall, shown, type Step } from "./step.ts";
+
+export interface Limits {
+  /** The folders from which the file may import. With "inherit", it may import anything. */
+  readonly imports: string[] | "inherit";
+  /** Ends the process with this message and exit code. Nothing less stops a running function. */
+  stop(text: string, code: number): never;
+}
+
+interface Reply {
+  readonly result?: unknown;
+  readonly thrown?: string;
+}
+
+const SECONDS_MAX = 5;
+const POLL_MS = 20;
+const GIB_MAX = 1;
+
+export class Sandbox {
+  private readonly channel = new Channel("checker");
+  /** Most calls repeat the arguments of a recent one, and a change of threads costs more than the call. */
+  private readonly replies = new LRUCache<string, Reply>({ max: 1_000 });
+  private measuredAtMs = 0;
+
+  constructor(private readonly limits: Limits) {}
+
+  /** The result is the names of the functions that the file exports. */
+  load(path: string): Reply {
+    const read = this.limits.imports;
+    // A permission that is not named is denied.
+    const permissions = { read, import: read === "inherit" && read };
+    const options = { type: "module", deno: { permissions } } as const;
+    this.channel.send(pathToFileURL(resolve(path)).href);
+    new Worker(childUrl("cli/exercise/worker.ts"), options).postMessage(this.channel.memory);
+    return this.reply((how) => `Your file '${path}' ${how} while it was loaded.\n`);
+  }
+
+  /** Calls the step's function. What it throws is thrown here as text. */
+  call({ exported, parameters }: Step, args: readonly unknown[]): unknown {
+    const json = JSON.stringify(args);
+    let reply = this.replies.get(json);
+    if (reply === undefined) {
+      this.channel.send([exported, json]);
+      reply = this.reply((how) => {
+        const inputs = parameters.split(", ").map((name, i) => [name, shown(args[i])]);
+        return describeCall(`${exported}(${parameters}) ${how}`, Object.fromEntries(inputs));
+      });
+      this.replies.set(json, reply);
+    }
+    if (reply.thrown !== undefined) throw reply.thrown;
+    return reply.result;
+  }
+
+  private reply(describe: (how: string) => string): Reply {
+    const stop = (how: string) => this.limits.stop(describe(`${how}, and was stopped`), 1);
+    // Waits are counted, not timed, so that a suspended process can go on.
+    for (let waitedMs = 0; waitedMs < SECONDS_MAX * 1_000; waitedMs += POLL_MS) {
+      const hasArrived = this.channel.wait(POLL_MS);
+      if (this.usesTooMuch()) stop(`used more than ${GIB_MAX} GiB of memory`);
+      if (hasArrived) return this.channel.read() as Reply;
+    }
+    return stop(`ran for ${SECONDS_MAX} seconds without an end`);
+  }
+
+  /** V8's own limit would crash the process, and does not count typed arrays. */
+  private usesTooMuch(): boolean {
+    if (performance.now() - this.measuredAtMs < POLL_MS) return false;
+    this.measuredAtMs = performance.now();
+    return Deno.memoryUsage().rss > GIB_MAX * 2 ** 30;
+  }
+}

@@ -1,0 +1,63 @@
+/** Reads the file that a student saved at `/learn`: the work as JSON, or only the answers as CSV. */
+import { WORK_FORMAT } from "../../islands/lesson/progress.ts";
+import { readCsv } from "../../lib/experiments/report/csv.ts";
+import { fileText } from "../../lib/file_text.ts";
+import { Fields } from "../../lib/simulation/scenario/fields.ts";
+import { parseJsonText } from "../../lib/simulation/scenario/json_text.ts";
+
+/** An answer, or an attempt at a task. The fields besides `lesson` are checked when it is judged. */
+export interface Entry {
+  readonly lesson: string;
+  readonly answer?: unknown;
+  readonly faults?: unknown;
+  readonly operations?: unknown;
+}
+
+export interface SavedWork {
+  /** Empty if the file names nobody. */
+  readonly name: string;
+  /** The oldest first. */
+  readonly answers: readonly Entry[];
+  readonly tasks: readonly Entry[];
+}
+
+const MIB_MAX = 2;
+const ENTRIES_MAX = 1_000;
+
+/** Throws an error that says what is wrong with the file. */
+export function readSavedWork(path: string): SavedWork {
+  const { isFile, size } = Deno.statSync(path);
+  if (!isFile || size > MIB_MAX * 2 ** 20) {
+    throw new Error(`It must be a file of at most ${MIB_MAX} MiB`);
+  }
+  const text = fileText(Deno.readFileSync(path));
+  const isCsv = /\.csv$/i.test(path);
+  const fields = new Fields("", isCsv ? workInCsv(text) : parseJsonText(text, "file"));
+  fields.oneOf("format", [WORK_FORMAT]);
+  fields.integer("version", 1, 1);
+  const entries = (list: string) =>
+    fields.objects(list, ENTRIES_MAX, (each): Entry => ({
+      lesson: each.text("lesson", /^.{1,40}$/, "the id of a lesson"),
+      answer: each.raw("answer"),
+      faults: each.raw("faults"),
+      operations: each.raw("operations"),
+    }));
+  const name = fields.text("name", /^.{0,200}$/s, "at most 200 characters", "").trim().normalize();
+  return { name, answers: entries("answers"), tasks: entries("tasks") };
+}
+
+/** A spreadsheet may have changed the delimiter, the order of the columns, or the lines above them. */
+function workInCsv(text: string): unknown {
+  const [delimiter = ","] = /(?<=\b(?:lesson|answer)"? *)[,;\t|]/i.exec(text) ?? [];
+  const rows = readCsv(text, delimiter).map(({ cells }) => cells);
+  const column = (row: readonly string[] = [], name: string) =>
+    row.findIndex((cell) => cell.toLowerCase() === name);
+  const first = rows.findIndex((row) => column(row, "lesson") >= 0 && column(row, "answer") >= 0);
+  if (first < 0) throw new Error("It must have the columns 'lesson' and 'answer'");
+  const answers = rows.slice(first + 1).map((row) => ({
+    lesson: row[column(rows[first], "lesson")],
+    // The apostrophe kept a spreadsheet from taking the text for a formula.
+    answer: row[column(rows[first], "answer")]?.replace(/^'(?=[=+\-@])/, "").replace(/\s/g, " "),
+  })).filter(({ lesson }) => lesson);
+  return { format: WORK_FORMAT, version: 1, answers };
+}
