@@ -12,6 +12,8 @@ const FLAGS: Partial<Record<CommandName, readonly string[]>> = {
   simulate: SIMULATOR,
   fuzz: SIMULATOR,
   explore: SIMULATOR,
+  // Otherwise a student's code could ask for a permission on the terminal.
+  exercise: ["--no-prompt"],
 };
 
 export function runtimeFlagsOf(name: CommandName): readonly string[] {
