@@ -1,14 +1,18 @@
 /** What the lessons' pictures compute, against the runs that they draw. */
 import assert from "node:assert/strict";
+import { h } from "preact";
+import { render } from "preact-render-to-string";
 import { readLesson } from "../islands/lesson/lesson.ts";
 import { placements } from "../islands/lesson/pictures/hashing.tsx";
 import { treesOf } from "../islands/lesson/pictures/merkle.tsx";
 import { beliefsOf, movesOf } from "../islands/lesson/pictures/overlays.tsx";
 import type { Instant } from "../islands/lesson/pictures/parts.tsx";
+import { Picture } from "../islands/lesson/pictures/picture.tsx";
 import { quorumsOf } from "../islands/lesson/pictures/quorums.tsx";
 import { percentages, tokensWith } from "../islands/lesson/pictures/tokens.tsx";
 import { versionsOf } from "../islands/lesson/pictures/versions.tsx";
 import { walkOf } from "../islands/lesson/pictures/walk.tsx";
+import { TimeMachine } from "../islands/simulate/timeline/session.ts";
 import hashing from "../static/lessons/hashing.json" with { type: "json" };
 import preferenceList from "../static/lessons/preference-list.json" with { type: "json" };
 import virtualNodes from "../static/lessons/virtual-nodes.json" with { type: "json" };
@@ -148,4 +152,38 @@ Deno.test("ranges: a range waits, and is done once the new node holds its keys",
     "n3",
     "n4",
   ]);
+});
+
+Deno.test("every picture is drawn of runs that were not made for it", async () => {
+  const tokens = { partitioning: "random-tokens", tokensPerNode: 2, gossipIntervalMs: 100 };
+  const scenarios = [
+    ...Object.values(RUNS),
+    { nodes: 1, durationMs: 100, config: { ...tokens, n: 1, r: 1, w: 1 } },
+    { nodes: 8, durationMs: 100, config: { ...tokens, n: 8, r: 8, w: 8, mode: "lww" } },
+    { ...RUNS.split, config: tokens, faults: [{ kind: "leave", atMs: 20, node: "n1" }] },
+    { ...RUNS.join, config: tokens },
+  ];
+  const names = [
+    "hashing",
+    "tokens",
+    "walk",
+    "quorums",
+    "nodes",
+    "versions",
+    "merkle",
+    "gossip",
+    "ranges",
+  ] as const;
+  const machine = new TimeMachine({ onmessage: null, postMessage: () => {} });
+  for (const [i, scenario] of scenarios.entries()) {
+    const at = await played(scenario);
+    for (const { run, frame } of [0, 90, 390].map(at)) {
+      machine.frames.main.value = frame;
+      for (const name of names) {
+        const html = render(h(Picture, { name, machine, run }));
+        assert.match(html, /<svg/, `${name} of run ${i}`);
+        assert.doesNotMatch(html, /NaN|undefined|Infinity/, `${name} of run ${i} at ${frame.at}`);
+      }
+    }
+  }
 });

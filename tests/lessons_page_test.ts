@@ -25,7 +25,7 @@ async function assertOnScreen(page: Page, selectors: readonly string[]): Promise
 }
 
 /** Leaves every stop, and returns their sentences. */
-async function watch(page: Page, lesson: Lesson, picture = ".picture"): Promise<string[]> {
+async function watch(page: Page, lesson: Lesson, picture = ".lesson-picture"): Promise<string[]> {
   const sentences: string[] = [];
   do {
     await button(page, /^Continue/).waitFor();
@@ -68,8 +68,8 @@ async function solve(page: Page, task: Task): Promise<void> {
 
 async function opened(page: Page, { title }: Lesson): Promise<void> {
   await page.getByRole("heading", { name: title, level: 1 }).waitFor();
-  await page.waitForSelector(".picture");
-  await assertOnScreen(page, [".lesson-question", ".picture"]);
+  await page.waitForSelector(".lesson-picture");
+  await assertOnScreen(page, [".lesson-question", ".lesson-picture"]);
 }
 
 testInBrowser("the lessons", ["--no-cluster"], {

@@ -184,7 +184,7 @@ function Versions(
   );
 }
 
-export function clockOf(version: Version, mode: Mode): string {
+function clockOf(version: Version, mode: Mode): string {
   if (mode === "lww") {
     return `stamped ${new Date(version.stampUs / 1_000).toISOString().slice(11, -1)}`;
   }

@@ -13,24 +13,27 @@ import zombie from "../../static/bugs/zombie.json" with { type: "json" };
 import cart from "../../static/lessons/cart.json" with { type: "json" };
 import clocks from "../../static/lessons/clocks.json" with { type: "json" };
 import gossip from "../../static/lessons/gossip.json" with { type: "json" };
+import hashing from "../../static/lessons/hashing.json" with { type: "json" };
 import hints from "../../static/lessons/hints.json" with { type: "json" };
 import join from "../../static/lessons/join.json" with { type: "json" };
 import lastWriter from "../../static/lessons/last-writer.json" with { type: "json" };
 import merkle from "../../static/lessons/merkle.json" with { type: "json" };
 import overlap from "../../static/lessons/overlap.json" with { type: "json" };
 import partition from "../../static/lessons/partition.json" with { type: "json" };
+import preferenceList from "../../static/lessons/preference-list.json" with { type: "json" };
 import ring from "../../static/lessons/ring.json" with { type: "json" };
 import siblings from "../../static/lessons/siblings.json" with { type: "json" };
 import sloppyQuorum from "../../static/lessons/sloppy-quorum.json" with { type: "json" };
 import stale from "../../static/lessons/stale.json" with { type: "json" };
 import vectorClocks from "../../static/lessons/vector-clocks.json" with { type: "json" };
+import virtualNodes from "../../static/lessons/virtual-nodes.json" with { type: "json" };
 
 /**
  * The problems of the paper's Table 1, in its order. Each lesson uses only the terms that it explains
  * itself, or that an earlier one explained.
  */
 export const CHAPTERS: readonly { title: string; lessons: readonly Lesson[] }[] = Object.entries({
-  "Partitioning": [ring],
+  "Partitioning": [hashing, virtualNodes, preferenceList, ring],
   "High availability for writes": [siblings, vectorClocks, clocks, lastWriter, cart],
   "Handling temporary failures": [stale, overlap, hints, sloppyQuorum, partition],
   "Recovering from permanent failures": [merkle],

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { type Lesson, readLesson } from "../../islands/lesson/lesson.ts";
+import { isStillPicture } from "../../islands/lesson/pictures/picture.tsx";
 import { mutantNamed } from "../../lib/simulation/mutants/mutants.ts";
 import { messageSentence } from "../../lib/simulation/timeline/message_words.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
@@ -69,7 +70,10 @@ Deno.test("lessons: the right answers are true", () => {
 });
 
 Deno.test("now you: the right answers to questions about the run are true", () => {
-  const asked = TAUGHT.filter(({ task }) => task?.kind === "question");
+  // tests/lesson_pictures_test.ts has the questions that a picture's knobs answer.
+  const asked = TAUGHT.filter(({ task, picture }) =>
+    task?.kind === "question" && !isStillPicture(picture)
+  );
   const holders = (timeline: Timeline, atMs: number, write: number) => {
     const { value } = timeline.finished.driver.history.get(write);
     return (timeline.frameAt(atMs * 1_000).keys[0]?.copies ?? [])
@@ -99,9 +103,12 @@ Deno.test("now you: the right answers to questions about the run are true", () =
 
 Deno.test("lessons: no term is used before the lesson that explains it", () => {
   const explainedIn: [RegExp, string][] = [
-    [/\bring\b|replica|coordinator|\b[NRW] =/i, "ring"],
+    [/\bring\b|\bhash|\brange/i, "hashing"],
+    [/token|virtual node/i, "virtual-nodes"],
+    [/replica|owner|stand-in|preference list|\bN =/i, "preference-list"],
+    [/coordinator|\b[RW] =/i, "ring"],
     [/sibling|context|\bupdate\b/i, "siblings"],
-    [/vector|clock/i, "vector-clocks"],
+    [/vector|clock(?!wise)/i, "vector-clocks"],
     [/\bdot\b/i, "clocks"],
     [/timestamp/i, "last-writer"],
     [/partition\b/i, "cart"],

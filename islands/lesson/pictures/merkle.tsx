@@ -125,7 +125,7 @@ export function Merkle(instant: Instant) {
       </Drawing>
       <p class="picture-words">{words}</p>
       <p class="small">
-        The trees of range {range}. A cell is a hash of the {FAN_OUT}{" "}
+        The trees of range {range}. A cell combines (XOR) the hashes of the {FAN_OUT}{" "}
         cells below it, and is grey if it has keys. Only the branch of <code>{item}</code>{" "}
         is unfolded, with its hashes.
       </p>

@@ -32,7 +32,7 @@ export function isStillPicture(name: Name): boolean {
 }
 
 /** What the picture needs and the run lacks; null if it can be drawn. */
-export function lackOf(
+function lackOf(
   name: Name,
   { processes, scenario: { config }, operations }: RunView,
 ): string | null {
@@ -68,7 +68,7 @@ export function Picture({ name: wanted, machine, run }: PictureProps) {
     ? `${frame?.ring.state.members.length} ${frame?.nodes.map(({ state }) => state)}`
     : "";
   return (
-    <div class="lesson-picture" data-picture={name}>
+    <div class={`lesson-picture ${Drawn === null ? "" : "is-drawing"}`} data-picture={name}>
       {Drawn !== null ? instant && <Drawn key={nodes} {...instant} /> : (
         <>
           <TimeRing machine={machine} side="main" run={run} plain={name !== null} />

@@ -39,7 +39,7 @@ export function Tokens(instant: Instant) {
   const rings = useMemo(() => (
     <div class="picture-pair">
       {[run.scenario.config.tokensPerNode, count.value].map((each, i) => (
-        <Shares key={i} {...{ instant, each }} />
+        <Shares key={i} instant={instant} each={each} />
       ))}
     </div>
   ), [run, frame.ring.version, count.value]);
