@@ -2,6 +2,7 @@
 import { useComputed } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { LoadingState } from "../../components/states.tsx";
+import type { Control } from "./controls.ts";
 import type { Lesson } from "./lesson.ts";
 import type { LessonPlayer } from "./player.ts";
 import { TaskPanel } from "./task_panel.tsx";
@@ -38,19 +39,28 @@ export function LessonRun({ player, lesson, hidesFindings }: LessonRunProps) {
     return <Scene machine={player.machine} run={run} picture={picture} />;
   }
   const isEditing = stage === "task" && lesson.task?.kind === "edit";
-  const allows = isEditing ? lesson.task.allows : null;
-  const panel = allows === null
-    ? {}
-    : { panel: <TaskPanel {...{ allows, run }} machine={player.machine} /> };
+  const allows = stage === "task" ? controlsOf(lesson) : null;
+  const panel = allows && <TaskPanel allows={allows} run={run} machine={player.machine} />;
   return (
     <MachineView
       key={stage}
       machine={player.machine}
       run={run}
       about={null}
-      lesson={{ hidesFindings, picture, firstTab: isEditing ? "change" : null, ...panel }}
+      lesson={{
+        hidesFindings,
+        picture,
+        firstTab: isEditing ? "change" : null,
+        panel: panel ?? undefined,
+      }}
     />
   );
+}
+
+/** Null where the task needs all tools. A question that names an instant needs only the time. */
+function controlsOf({ task }: Lesson): readonly Control[] | null {
+  if (task?.kind === "edit") return task.allows;
+  return task === null || task.atMs === null ? null : [];
 }
 
 interface SceneProps {

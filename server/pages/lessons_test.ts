@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { type Lesson, readLesson } from "../../islands/lesson/lesson.ts";
-import { isStillPicture } from "../../islands/lesson/pictures/picture.tsx";
 import { mutantNamed } from "../../lib/simulation/mutants/mutants.ts";
-import { messageSentence } from "../../lib/simulation/timeline/message_words.ts";
+import { isOfKind } from "../../islands/lesson/stops.ts";
+import { treesOf } from "../../islands/lesson/pictures/merkle.tsx";
+import { isStillPicture } from "../../islands/lesson/pictures/picture.tsx";
+import { played as instantsOf } from "../../tests/picture_runs.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
 import { editable, Timeline } from "../../lib/simulation/timeline/timeline.ts";
 import { EXERCISES, LESSONS, WORKED_EXERCISES } from "./lessons.ts";
@@ -28,8 +30,13 @@ Deno.test("lessons: each run shows what the lesson speaks of", () => {
   assert.deepEqual(LESSONS.filter(({ mutant }) => mutant !== null), []);
   for (const lesson of TAUGHT) {
     const timeline = played(lesson, lesson.mutant);
-    const kinds = new Set(timeline.marks.map(({ kind }) => kind));
-    for (const kind of lesson.shows) assert.ok(kinds.has(kind), `${lesson.id} shows no ${kind}`);
+
+    for (const kind of lesson.shows) {
+      assert.ok(
+        timeline.marks.some((mark) => isOfKind(mark, kind)),
+        `${lesson.id} shows no ${kind}`,
+      );
+    }
     const isWeak = lesson.mutant !== null;
     assert.equal(timeline.result?.ok, !isWeak, lesson.id);
   }
@@ -69,7 +76,7 @@ Deno.test("lessons: the right answers are true", () => {
   assert.ok(new Set(suspicions.map(({ at }) => at)).size >= 4);
 });
 
-Deno.test("now you: the right answers to questions about the run are true", () => {
+Deno.test("now you: the right answers to questions about the run are true", async () => {
   // tests/lesson_pictures_test.ts has the questions that a picture's knobs answer.
   const asked = TAUGHT.filter(({ task, picture }) =>
     task?.kind === "question" && !isStillPicture(picture)
@@ -80,16 +87,17 @@ Deno.test("now you: the right answers to questions about the run are true", () =
       .filter(({ siblings }) => siblings?.some((version) => version.value === value))
       .map(({ node }) => node).toSorted().join(" ");
   };
+  const merkle = await instantsOf(LESSONS.find(({ id }) => id === "merkle")?.scenario);
   const found: Record<string, (timeline: Timeline) => string | undefined> = {
     "partition": (run) => holders(run, 200, 5),
     "original-bug": (run) => holders(run, 10.3, 1),
-    "join": (run) =>
-      holders(run, 200, 1).split(" ").find((id) => !holders(run, 350, 1).includes(id)),
-    "merkle": ({ recorder, things }) =>
-      recorder.messages.filter(({ from, to, sentAt }) =>
-        `${from} ${to} ${sentAt}` === "n3 n1 302000"
-      )
-        .map((message) => messageSentence(message, things).split(":").at(-1)).join(),
+    "join": (run) => `${holders(run, 200, 1).split(" ").length}`,
+    "merkle": () =>
+      `${
+        treesOf(merkle(100)).levels.flatMap(({ hashes: [left, right] }) =>
+          left?.filter((hash, i) => hash !== right?.[i])
+        ).length
+      }`,
   };
   const names = (text = "") => text.match(/\bn?\d\b/g);
   for (const lesson of asked) {
