@@ -112,7 +112,7 @@ async function main(): Promise<void> {
     .argument("<dir>", "holds files saved at /learn, or a folder for each student with .ts files")
     .requiredOption("--out <file>", "the CSV file, with a row for each student and task")
     .addOption(count("--seeds <count>", "random clusters for each exercise", 100_000, 200))
-    .addOption(count("--seconds <count>", "time limit for checking one task", 86_400, 180))
+    .addOption(count("--seconds <count>", "time limit for checking one task", 86_400, 300))
     .addOption(count("--workers <count>", "cores to use", 1_024, navigator.hardwareConcurrency));
   readArguments(command);
   const flags = command.opts<Flags>();

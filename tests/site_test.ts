@@ -114,6 +114,12 @@ Deno.test("the static site works below any path: a lesson, the time machine, a r
       "Experiments",
       "Staleness",
     ]);
+    await page.getByLabel("Your name").fill("Ada");
+    const [work] = await Promise.all([
+      page.waitForEvent("download"),
+      page.click("text=Save my work"),
+    ]);
+    assert.equal(JSON.parse(await Deno.readTextFile(await work.path())).name, "Ada");
     await page.click("text=Two versions are born");
     await page.waitForURL(`${base}learn/siblings/`);
     await hydrated(page);
