@@ -1,6 +1,6 @@
 /**
  * The lessons' pictures in a real browser. With UPDATE_PICTURES=1, this also writes the pictures of
- * docs/concepts.md.
+ * docs/concepts.md: of each name, the last one shown.
  */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
@@ -48,8 +48,10 @@ const SHOWN: readonly [picture: string, scenario: object, atMs: number, words: s
   ["hashing", hashing.scenario, 90, "Adding n5 moved 4 of 20 keys, from n2"],
   ["tokens", virtualNodes.scenario, 90, "n1: 22 → 13%, n2: 9%"],
   ["walk", preferenceList.scenario, 60, "stand-in for n2, holds bread"],
+  ["quorums", { ...RUNS.split, config: { sloppy: false } }, 40, "The sets overlap in n1 and n4."],
   ["quorums", RUNS.split, 200, "The sets do not overlap."],
   ["nodes", RUNS.split, 200, "n3 keeps a hint for n4."],
+  ["versions", figure3("dvv"), 105.1, "A read has returned D3 and D4."],
   ["versions", figure3("vector-clock"), 200, "after reading D3 and D4, [n1:3, n2:1, n4:1]"],
   ["merkle", RUNS.merkle, 316.1, "through 4 of 4 levels"],
   ["gossip", RUNS.gossip, 1_650, "n4 is down"],
@@ -99,7 +101,8 @@ testInBrowser("the lessons' pictures", ["--no-cluster"], {
       if (Deno.env.get("UPDATE_PICTURES") === "1" && name !== "ranges") {
         await page.locator(PICTURE).screenshot({ path: `docs/concepts/${name}.png` });
       }
-      await TURNS[name]?.(page);
+      // A sloppy quorum has no knobs.
+      if (scenario !== RUNS.split) await TURNS[name]?.(page);
     }
   },
 

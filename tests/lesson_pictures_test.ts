@@ -107,7 +107,10 @@ Deno.test("versions: the graph and the clocks are those of the paper's Figure 3"
     "on n1, n2, n4",
     "on n1, n2, n4",
   ]);
-  assert.equal(versionsOf((await played(figure3("dvv")))(200))[2]?.clock, "[n1:2] + n2:1");
+  const clocks = (instant: Instant) => versionsOf(instant).map(({ clock }) => clock);
+  assert.deepEqual(clocks((await played(figure3("dvv")))(200)), clocks(at(200)));
+  // The second writer has not seen n1:1, which the clock [n1:2] would claim.
+  assert.deepEqual(clocks((await played(RUNS.blind))(200)), ["[n1:1]", "[] + n1:2"]);
   const { clock, fate } = versionsOf((await played(figure3("lww")))(200))[2] ?? {};
   assert.deepEqual([clock, fate], ["time 65.7 ms", "lost"]);
 });

@@ -48,6 +48,7 @@ const SPLIT = {
 const SLOPPY = { sloppy: true, hintedHandoff: true, timeoutMs: 100, patienceMs: 20 };
 
 export const RUNS = {
+  blind: scripted([[5, 0, "put", "n1", "milk"], [25, 1, "put", "n1", "tea"]], {}),
   split: scripted([
     [5, 0, "put", "n1", "milk"],
     [25, 1, "get", "n1"],

@@ -123,7 +123,7 @@ export function Merkle(instant: Instant) {
           </g>
         ))}
       </Drawing>
-      <p class="picture-words">{words}</p>
+      <p>{words}</p>
       <p class="small">
         The trees of range {range}. A cell combines (XOR) the hashes of the {FAN_OUT}{" "}
         cells below it, and is grey if it has keys. Only the branch of <code>{item}</code>{" "}

@@ -1,7 +1,7 @@
 /** What lessons draw over the plain ring of nodes: the way of hints, beliefs, and ranges that move. */
 import { useMemo } from "preact/hooks";
 import { ownerClass } from "../../../components/owner.tsx";
-import { bandPath, pointAt } from "../../../components/ring/ring_geometry.ts";
+import { bandPath, type Point, pointAt } from "../../../components/ring/ring_geometry.ts";
 import { spanOf } from "../../../components/ring/track_geometry.ts";
 import { Ring } from "../../../lib/dynamo/ring/ring.ts";
 import { initialConfigOf } from "../../../lib/simulation/world/cluster.ts";
@@ -18,6 +18,11 @@ import { Arrow, type Instant } from "./parts.tsx";
 const BOX = `0 0 ${RING_SIZE} ${RING_SIZE}`;
 const CENTRE = RING_SIZE / 2;
 
+/** A node's card hangs below it, so a line to a node much further down begins below the card. */
+function belowCard({ x, y }: Point, other: Point): Point {
+  return { x, y: other.y - y > 120 ? y + 44 : y };
+}
+
 /** An arrow from each stand-in to the owner that it keeps a hint for. */
 export function HintWays({ frame: { nodes } }: Instant) {
   const point = (id: string) =>
@@ -29,7 +34,12 @@ export function HintWays({ frame: { nodes } }: Instant) {
     : (
       <svg class="picture-overlay is-hints" viewBox={BOX} role="img" aria-label={words}>
         {ways.map(({ id, target }) => {
-          const [a, b, c] = messagePath(point(id), point(target), nodeRadius(nodes.length) + 8);
+          const [from, to] = [point(id), point(target)];
+          const [a, b, c] = messagePath(
+            belowCard(from, to),
+            belowCard(to, from),
+            nodeRadius(nodes.length) + 8,
+          );
           return (
             <Arrow
               key={`${id} ${target}`}
@@ -141,7 +151,7 @@ export function Ranges(instant: Instant) {
             );
           })}
         </svg>
-        <p class="picture-words">{words}</p>
+        <p>{words}</p>
       </>
     );
   }, [run, frame.ring.version, item]);

@@ -55,7 +55,7 @@ export function Quorums(instant: Instant) {
   const ids = [...new Set([...owners, ...frame.ring.state.members.map(({ id }) => id)])]
     .toSorted((a, b) => sideOf(a) - sideOf(b));
   const width = (WIDTH - LEFT) / ids.length;
-  const { n, r, w } = run.scenario.config;
+  const { n, r, w, sloppy } = run.scenario.config;
   const held = holdings.map((holding) => `${holding.node} ${describeHolding(holding)}.`).join(" ");
   return (
     <>
@@ -63,7 +63,7 @@ export function Quorums(instant: Instant) {
         ids={ids}
         written={written}
         read={read}
-        top={100}
+        top={112}
         words={`${frame.faults.join(" ")} ${held}`}
       >
         {ids.map((id, i) => {
@@ -79,10 +79,13 @@ export function Quorums(instant: Instant) {
           return (
             <g key={id}>
               {side !== before && before !== -1 && (
-                <path class="picture-wall" d={`M${x - width / 2} 0V164`} />
+                <path class="picture-wall" d={`M${x - width / 2} 0V176`} />
               )}
               <text class="is-note" x={x} y="10">{isUp ? role : "down"}</text>
               <Disc x={x} y={38} id={id} mark={run.processes.indexOf(id) - 1} isDown={!isUp} />
+              <text class="is-hint" x={x} y="100">
+                {hintFor.length > 0 && `hint for ${hintFor}`}
+              </text>
               {values.slice(0, 2).map((value, row) => (
                 <text key={row} class="is-small" x={x} y={68 + 16 * row}>
                   {row > 0 && values.length > 2
@@ -94,8 +97,9 @@ export function Quorums(instant: Instant) {
           );
         })}
       </Sets>
-      <p class="picture-words">{words}</p>
-      <Sizes n={Math.min(n, N_MAX)} r={r} w={w} />
+      <p>{words}</p>
+      {/* The sizes promise nothing where stand-ins count. */}
+      {!sloppy && <Sizes n={Math.min(n, N_MAX)} r={r} w={w} />}
     </>
   );
 }

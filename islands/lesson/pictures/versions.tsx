@@ -1,4 +1,5 @@
 /** The versions of a key as a graph, like Figure 3 of the paper (section 4.4). */
+import { counterOf, mergeClocks } from "../../../lib/dynamo/versions/clock.ts";
 import { sameDot, type Version } from "../../../lib/dynamo/versions/versions.ts";
 import { listed, shorten } from "../../../lib/text/format.ts";
 import { clockTexts } from "../../cluster/keys/sibling_clocks.ts";
@@ -18,6 +19,11 @@ export function holdersOf({ run, frame, item }: Instant, write: number) {
   );
 }
 
+/** Whether a dotted version's dot follows its clock without a gap, so that one clock says it all. */
+function isWhole({ clock, dot, dots = [] }: Version): boolean {
+  return dots.length === 0 && counterOf(clock, dot[0]) >= dot[1] - 1;
+}
+
 /** The latest versions so far. `parents` leaves out what another parent had seen already. */
 export function versionsOf(instant: Instant) {
   const { run, frame, item } = instant;
@@ -26,7 +32,12 @@ export function versionsOf(instant: Instant) {
   const held = sent.map(({ write }) => holdersOf(instant, write));
   // With plain vector clocks, a version's clock changes when it gains a sibling.
   const versions = sent.map(({ version }, i) => held[i]?.[0]?.version ?? version);
-  const texts = clockTexts(versions.map((version) => ({ dot: version.dot, seen: version })));
+  const texts = clockTexts(
+    versions.map((version) => ({
+      dot: version.dot,
+      seen: isWhole(version) ? { clock: mergeClocks(version.clock, [version.dot]) } : version,
+    })),
+  );
   const pasts: Set<number>[] = [];
   const rows: number[] = [];
   return sent.map(({ write, coordinator, version, stampUs }, i) => {
@@ -43,20 +54,21 @@ export function versionsOf(instant: Instant) {
     );
     const isOpen = (operation?.endedAt ?? 0) > frame.at;
     return {
+      write,
       name: `D${all.length - sent.length + i + 1}`,
       value: version.value === null ? "(deleted)" : operation?.values[0] ?? "",
       coordinator,
       clock: {
         "lww": `time ${(stampUs / 1_000).toFixed(1)} ms`,
         "vector-clock": clock,
-        "dvv": `${clock} + ${texts[i]?.write}`,
+        "dvv": isWhole(version) ? clock : `${clock} + ${texts[i]?.write}`,
       }[run.scenario.config.mode],
       fate: nodes.length > 0
         ? `on ${nodes.join(", ")}`
         : isLost
         ? "lost"
         : isOpen
-        ? "on its way"
+        ? "on no node"
         : "replaced",
       parents: seen.filter((j) => !seen.some((other) => pasts[other]?.has(j))),
       row: rows[i] ?? 0,
@@ -76,12 +88,21 @@ export function Versions(instant: Instant) {
     const past = listed(parents.map((i) => versions[i]?.name ?? "")) || "nothing";
     return `${name}, ${value}, written through ${coordinator} after reading ${past}, ${clock}: ${fate}.`;
   }).join(" ");
-  const none = `No version of ${instant.item} has been written yet.`;
+  const { run, frame, item } = instant;
+  const last = run.operations.findLast(({ key, endedAt }) => key === item && endedAt <= frame.at);
+  const returned = listed(
+    versions.filter(({ write }) => last?.returned.includes(write)).map(({ name }) => name),
+  );
+  const merged = last?.merged === undefined
+    ? ""
+    : `, and its client made “${last.merged.value}” of them`;
+  const none = `No version of ${item} has been written yet.`;
   const legend = {
     "lww": "The time is that of the coordinator’s clock.",
     "vector-clock": "In brackets: the version’s clock.",
-    "dvv": "In brackets: what the writer had seen. After +: this write’s own counter.",
-  }[instant.run.scenario.config.mode];
+    "dvv":
+      "In brackets: the version’s clock. A write after + stands alone, without those before it.",
+  }[run.scenario.config.mode];
   return (
     <>
       <Drawing
@@ -119,6 +140,11 @@ export function Versions(instant: Instant) {
           </g>
         ))}
       </Drawing>
+      <p>
+        {frame.groups.length > 0 &&
+          `The network is split: ${frame.groups.map(listed).join(" | ")}.`}
+      </p>
+      <p>{returned && `A read has returned ${returned}${merged}.`}</p>
       <p class="small">Each arrow leads from a version to one whose writer had read it. {legend}</p>
     </>
   );
