@@ -166,6 +166,27 @@ testInBrowser("the lessons", ["--no-cluster"], {
     assert.deepEqual([kept.lesson, kept.faults.length, kept.operations.length], ["ring", 2, 1]);
   },
 
+  "with motion, on a phone, the run waits after a request that leaves the task open": async (
+    { open },
+  ) => {
+    const lesson = LESSONS.find(({ id }) => id === "sloppy-quorum") as Lesson;
+    const page = await open(`/learn/${lesson.id}`, {
+      viewport: { ...SCREEN, width: 390 },
+      colorScheme: "dark",
+    });
+    await page.waitForSelector(".lesson-picture");
+    await page.click(".lesson-answers button");
+    do await page.click(".lesson-next"); while (await page.isVisible(".lesson-stop"));
+    await button(page, "Now you").click();
+    await button(page, "Send update “eggs” to n1").click();
+    await page.waitForSelector(".client-log li:has-text('eggs'):has-text('confirmed')");
+    await button(page, "Play").waitFor();
+    await checkPage(page, "task, narrow and dark");
+    // The wall still stands, so no time has to be typed.
+    await button(page, "Send get to n4").click();
+    await page.waitForSelector(".lesson-task .run-verdict.is-met");
+  },
+
   "every bug is watched and named, and a teacher saves the answers": async ({ open }) => {
     const page = await open(`/learn/bugs/${RIDDLES[0]?.id}`, STILL);
     for (const exercise of RIDDLES) {
