@@ -35,7 +35,9 @@ testInBrowser("the sandbox", ["--no-cluster"], {
     await press(page, "Why? Stale");
     await page.waitForSelector(".message-story:has-text('the network is split')");
     await checkPage(page, "sandbox, asked why");
+    await assertFits(page);
     await press(page, "Close");
+    assert.equal(await page.getAttribute(":focus", "aria-label"), "Why? Stale");
     const stale = await page.innerText(cell("Stale"));
 
     await page.selectOption(".time-speed select", "0.001");
@@ -71,7 +73,8 @@ testInBrowser("the sandbox", ["--no-cluster"], {
     );
     await knob(page, "W").press("ArrowRight");
     await ready(page);
-    await page.getByLabel("Time in the run").fill("500000");
+    await page.getByLabel("Time in the run").fill("420000");
+    await page.getByLabel("Time in the run").press("ArrowRight");
     await page.press("[aria-label^='n2, up']", "Enter");
     await page.waitForSelector("[aria-label^='n2, down']");
     await page.getByLabel("moves it across a split").press("Space");
@@ -102,6 +105,7 @@ testInBrowser("the sandbox", ["--no-cluster"], {
     await page.waitForSelector("[aria-label^='s1, up']");
     await page.tap("text=removes it");
     await page.tap("[aria-label^='n1, up']");
+    await page.waitForSelector("[aria-label^='n1, leaving']");
     await page.selectOption(".time-speed select", "1");
     await page.waitForSelector("[aria-label^='n1, gone']");
     await page.tap(".time-play");

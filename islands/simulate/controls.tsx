@@ -108,6 +108,13 @@ export function Controls({ machine, run, isPlain = false }: ControlsProps) {
   );
 }
 
+const ARROWS: Readonly<Record<string, number>> = {
+  ArrowLeft: -1,
+  ArrowDown: -1,
+  ArrowRight: 1,
+  ArrowUp: 1,
+};
+
 function Scrubber({ machine, run }: { readonly machine: TimeMachine; readonly run: RunView }) {
   const { shownUntil, marks } = run;
   const lines = useMemo(() => {
@@ -116,6 +123,10 @@ function Scrubber({ machine, run }: { readonly machine: TimeMachine; readonly ru
       <line key={i} class={`mark-${kind}`} x1={across(at)} x2={across(at)} y1="2" y2="16" />
     ));
   }, [run]);
+  const seek = (at: number) => {
+    machine.playing.value = false;
+    machine.goTo(at);
+  };
   return (
     <div class="scrubber">
       <svg height="18" aria-hidden="true">{lines}</svg>
@@ -127,9 +138,13 @@ function Scrubber({ machine, run }: { readonly machine: TimeMachine; readonly ru
         value={Math.round(machine.at.value)}
         aria-label="Time in the run"
         aria-valuetext={formatMs(machine.at.value / 1_000)}
-        onInput={(event) => {
-          machine.playing.value = false;
-          machine.goTo(event.currentTarget.valueAsNumber);
+        onInput={(event) => seek(event.currentTarget.valueAsNumber)}
+        onKeyDown={(event) => {
+          const way = ARROWS[event.key];
+          if (way === undefined) return;
+          // The bar's own step of 1 µs would not be seen.
+          event.preventDefault();
+          seek(machine.at.value + way * Math.ceil(shownUntil / 100));
         }}
       />
     </div>

@@ -84,7 +84,7 @@ export function TimeRing({ machine, side, run, plain = false, onNode }: TimeRing
               id={id}
               index={i}
               count={nodes.length}
-              state={frame?.nodes[i]?.state ?? "up"}
+              state={stateOf(id, frame, run)}
               hints={(frame?.nodes[i]?.hints ?? []).reduce((sum, { count }) => sum + count, 0)}
               held={heldBy(id)}
               isSelected={onNode === undefined ? selected === id : undefined}
@@ -108,6 +108,18 @@ export function TimeRing({ machine, side, run, plain = false, onNode }: TimeRing
       )}
     </>
   );
+}
+
+/** A node that was told to leave may not have heard of it, so the scenario is asked. */
+function stateOf(id: string, frame: Frame | null, { scenario }: RunView): RingNodeProps["state"] {
+  const node = frame?.nodes.find((each) => each.id === id);
+  if (frame === null || node?.state !== "up") return node?.state ?? "up";
+  const told = scenario.faults.findLast((fault) =>
+    (fault.kind === "leave" || fault.kind === "join") && fault.node === id &&
+    fault.atMs * 1_000 <= frame.at
+  );
+  if (told?.kind !== "leave") return "up";
+  return node.memberStatus === "left" ? "left" : "leaving";
 }
 
 /** Nodes that are in another state, or hold other data, in the two futures. */
@@ -168,7 +180,7 @@ interface RingNodeProps {
   readonly id: string;
   readonly index: number;
   readonly count: number;
-  readonly state: NodeFrame["state"];
+  readonly state: NodeFrame["state"] | "leaving" | "left";
   /** How many it holds. */
   readonly hints: number;
   /** What it holds of the key in view, in words. */

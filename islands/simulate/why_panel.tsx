@@ -31,7 +31,7 @@ export function WhyPanel({ machine, onClose = () => machine.askWhy(null) }: WhyP
               class="quiet"
               onClick={() => machine.selectMessage("main", message)}
             >
-              The message{explanation.messages.length > 1 ? ` ${i + 1}` : ""}
+              {explanation.messages.length > 1 ? `Message ${i + 1}` : "The message"}
             </button>
           ))}
           {explanation.remedy !== null && (

@@ -16,6 +16,7 @@ export interface Knobs {
 
 export const FIRST_KNOBS: Knobs = { nodes: 5, n: 3, r: 2, w: 2, sloppy: true, latencyMs: 10 };
 export const DURATION_MS = 8_000;
+export const MACHINES_MAX = 12;
 const NAME = "sandbox";
 
 /** The knobs after a turn. The others give way, so that R and W are at most N, and N at most the nodes. */
@@ -33,10 +34,11 @@ export function describeKnobs({ nodes, n, r, w, sloppy, latencyMs }: Knobs): str
   return `${plural(nodes, "node")}, N ${n}, R ${r}, W ${w}, ${quorum}, ${latencyMs} ms`;
 }
 
-/** The founders, and then the nodes that join. */
+/** The founders, and then the nodes that join, as far as there is room. */
 export function idsOf({ nodes }: Knobs, faults: readonly Fault[]): string[] {
   const joining = faults.flatMap((fault) => fault.kind === "join" ? [fault.node] : []);
-  return [...new Set([...Array.from({ length: nodes }, (_, i) => `n${i + 1}`), ...joining])];
+  const founders = Array.from({ length: nodes }, (_, i) => `n${i + 1}`);
+  return [...new Set([...founders, ...joining])].slice(0, Math.max(nodes, MACHINES_MAX));
 }
 
 /** The faults that a cluster of these nodes can have. Nodes that a split does not name join its first side. */

@@ -13,6 +13,7 @@ import {
   idsOf,
   type Knobs,
   knobsOf,
+  MACHINES_MAX,
   sandboxScenario,
   turned,
 } from "./knobs.ts";
@@ -32,8 +33,6 @@ const SPEED = 0.05;
 /** A run that was watched for less was only passed on the way to another setting. Virtual µs. */
 const WATCHED_US_MIN = 50_000;
 const WIPED_DOWN_MS = 200;
-const MACHINES_MAX = 12;
-export const OVER = "The run is over. Start again, or turn a knob to repeat it.";
 
 export class Sandbox {
   readonly knobs = signal(FIRST_KNOBS);
@@ -42,7 +41,8 @@ export class Sandbox {
   readonly previous = signal<Previous | null>(null);
   /** Why the last act was not done. */
   readonly notice = signal<string | null>(null);
-  private leftAt = 0;
+  /** The figure whose example is shown, and the instant that was left for it. */
+  readonly asked = signal({ name: "", at: 0 });
 
   /** With `waits`, only Play lets time pass. */
   constructor(readonly machine: TimeMachine, private readonly waits: boolean) {}
@@ -54,13 +54,14 @@ export class Sandbox {
     const run = machine.other.value ?? machine.main.value;
     const knobs = run === null ? null : knobsOf(run.scenario);
     machine.speed.value = SPEED;
+    this.previous.value = null;
     if (run !== null && knobs !== null) this.knobs.value = knobs;
     if (run === null || knobs === null) this.open(this.faults.value, 0);
     else this.open(run.scenario.faults, machine.at.value);
   }
 
   turn(turn: Partial<Knobs>): void {
-    const [run, at] = [this.machine.main.value, this.askedAt ?? this.machine.at.value];
+    const [run, at] = [this.machine.main.value, this.now];
     const knobs = run === null ? null : knobsOf(run.scenario);
     if (run !== null && knobs !== null && (at >= WATCHED_US_MIN || this.previous.value === null)) {
       this.previous.value = { run, knobs, at };
@@ -81,20 +82,20 @@ export class Sandbox {
 
   // Why? ------------------------------------------------------------------------------------------
 
-  /** An example lies in the past. The figures stay at the instant at which it was asked for. */
-  get askedAt(): number | null {
+  /** The present, virtual µs. An example lies in the past, and is only visited. */
+  get now(): number {
     const { why, at } = this.machine;
-    return why.value === null ? null : Math.max(this.leftAt, at.value);
+    return why.value === null ? at.value : Math.max(this.asked.value.at, at.value);
   }
 
   closeWhy(): void {
-    this.machine.goTo(this.askedAt ?? this.machine.at.value);
+    this.machine.goTo(this.now);
     this.machine.askWhy(null);
   }
 
-  ask({ example }: Figure): void {
+  ask({ name, example }: Figure): void {
     if (example === undefined) return;
-    this.leftAt = this.askedAt ?? this.machine.at.value;
+    this.asked.value = { name, at: this.now };
     this.machine.playing.value = false;
     if (example.key !== undefined) this.machine.key.value = example.key;
     if ("outcome" in example) this.machine.askWhyServed(example);
@@ -106,7 +107,10 @@ export class Sandbox {
   click(node: string): void {
     const { atMs, members } = this;
     const faults = this.faults.value;
-    if (!members.includes(node)) return this.refuse(`${node} is not a member at this instant.`);
+    const state = this.machine.frames.main.value?.nodes.find(({ id }) => id === node)?.state;
+    if (state === "gone" || state === "spare") {
+      return this.refuse(`${node} is not a member at this instant.`);
+    }
     const isDown = isStopped(faults, node, atMs);
     switch (this.tool.value) {
       case "crash": {
@@ -122,10 +126,15 @@ export class Sandbox {
         return this.act([...faults, { kind: "wipe", node, atMs, downMs: WIPED_DOWN_MS }]);
       case "remove": {
         const { n } = this.knobs.value;
-        if (members.length <= n) return this.refuse(`N = ${n} needs ${node}. Lower N first.`);
+        if (!members.includes(node) && !isDown) {
+          return this.refuse(`${node} is leaving. It goes when it can hand its data over.`);
+        }
+        if (members.filter((id) => id !== node).length < n) {
+          return this.refuse(`N = ${n} needs ${node}. Lower N first.`);
+        }
         const before = faults.filter((fault) => !isOf(node, fault) || fault.atMs < atMs);
         const leave = { kind: "leave", node, atMs, ends: true } as const;
-        return this.act([...before, isDown ? { kind: "remove", node, atMs } : leave]);
+        return this.act([...before, isDown ? { kind: "remove", node, atMs, force: true } : leave]);
       }
     }
   }
@@ -150,7 +159,7 @@ export class Sandbox {
 
   /** The next whole µs: the shown instant has happened. */
   private get atMs(): number {
-    return (Math.round(this.machine.at.value) + 1) / 1_000;
+    return (Math.round(this.now) + 1) / 1_000;
   }
 
   private get ids(): string[] {
@@ -164,7 +173,8 @@ export class Sandbox {
     return this.ids.filter((id) => !this.faults.value.some((f) => isOf(id, f) && isOut(f)));
   }
 
-  private get farSide(): readonly string[] {
+  /** The nodes that a split has cut off at present. */
+  get farSide(): readonly string[] {
     const { atMs } = this;
     return this.faults.value.flatMap((fault) =>
       fault.kind === "partition" && fault.atMs <= atMs && atMs < endOf(fault)
@@ -194,7 +204,10 @@ export class Sandbox {
   }
 
   private act(faults: readonly Fault[]): void {
-    if (!this.isOver) this.open(faults, Math.round(this.atMs * 1_000));
+    if (this.isOver) return;
+    // Figures are compared to show what a knob does, and another fault would get the knob blamed.
+    this.previous.value = null;
+    this.open(faults, Math.round(this.atMs * 1_000));
   }
 
   private refuse(why: string): void {
@@ -208,7 +221,7 @@ export class Sandbox {
     this.notice.value = null;
     machine.goTo(at);
     machine.open(sandboxScenario(this.knobs.value, faults), { ...UNCHANGED, at });
-    if (key?.match(/^k\d$/)) machine.key.value = key;
+    machine.key.value = key?.match(/^k[0-3]$/) ? key : "k0";
     machine.playing.value ||= !this.waits;
   }
 }

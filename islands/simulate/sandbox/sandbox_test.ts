@@ -109,6 +109,7 @@ Deno.test("sandbox: nodes join and go, but N of them stay", async () => {
   await click(4_500, "remove", "n3");
   await click(6_000, "remove", "n4");
   assert.equal(sandbox.notice.value, "N = 3 needs n4. Lower N first.");
+  await states(6_000);
   await click(6_000, "crash", "n1");
   assert.equal(sandbox.notice.value, "n1 is not a member at this instant.");
   assert.equal(await states(7_900), "gone,gone,gone,up,up,up");
@@ -127,14 +128,14 @@ Deno.test("sandbox: each figure has an example with an explanation, and time ret
     await at(machine.at.value / 1_000, () => sandbox.ask(figure));
     const { title, explanation } = machine.why.value;
     said.push([title, ...explanation.sentences.map(({ text }) => text)].join(" "));
-    assert.equal(sandbox.askedAt, 4_000_000);
+    assert.equal(sandbox.now, 4_000_000);
   }
   const expected = [
     /was served in .* needed [RW] = 1, and was \w+ by n\d.* messages in a row\. The slowest, from/,
     /failed: .* The cause: .* empty disk/,
     /was acknowledged by .* was answered by/,
     /2 siblings.* returned both/,
-    /Every copy was destroyed/,
+    /had a copy, and lost it/,
     /was served in \d{3} ms.* stopped waiting for a node that was silent/,
   ];
   for (const [i, pattern] of expected.entries()) assert.match(said[i], pattern);
@@ -157,4 +158,66 @@ Deno.test("sandbox: its link and its file repeat the run, and it goes on from a 
   assert.deepEqual(other.sandbox.knobs.value, sandbox.knobs.value);
   assert.equal(other.machine.main.value.traceHash, traceHash);
   assert.equal(other.machine.at.value, 700_000);
+});
+
+Deno.test("sandbox: a stale read at 3/2/2 blames stand-ins and the split, also after the healing", async () => {
+  const { machine, sandbox, at } = await entered();
+  await at(500, () => sandbox.split());
+  await at(3_000, () => sandbox.heal());
+  const said = async (ms: number) => {
+    await at(ms, () => sandbox.ask(figuresOf(machine.main.value, ms * 1_000)[2]));
+    return machine.why.value.explanation.sentences.map(({ text }) => text).join(" ");
+  };
+  for (const ms of [2_000, 5_000]) assert.match(await said(ms), /stood in for .* split/);
+  await at(0, () => sandbox.startAgain());
+  await at(0, () => sandbox.turn({ r: 1, w: 1 }));
+  assert.match(await said(5_000), /R \+ W = 2 is not above N = 3/);
+});
+
+Deno.test("sandbox: an act while an example is shown applies where time was left", async () => {
+  const { machine, sandbox, at } = await entered();
+  await at(100, () => sandbox.split());
+  await at(4_000, () => sandbox.ask(figuresOf(machine.main.value, 4_000_000)[5]));
+  assert.ok(machine.at.value < 3_000_000);
+  await at(machine.at.value / 1_000, () => sandbox.heal());
+  assert.equal(sandbox.faults.value[0].forMs, 3_900);
+});
+
+Deno.test("sandbox: figures are compared only between runs with the same faults", async () => {
+  const { machine, sandbox, at } = await entered();
+  await at(1_000, () => sandbox.turn({ latencyMs: 11 }));
+  assert.notEqual(sandbox.previous.value, null);
+  await at(100, () => sandbox.split());
+  assert.equal(sandbox.previous.value, null);
+  assert.equal(machine.key.value, "k0");
+});
+
+Deno.test("sandbox: the last instant still shows the faults; a dead last owner stays removed", async () => {
+  const { sandbox, at, click, frameAt, states } = await entered();
+  await at(0, () => sandbox.turn({ n: 1 }));
+  await click(500, "crash", "n2");
+  await click(600, "remove", "n2");
+  await click(700, "crash", "n1");
+  await at(5_000, () => sandbox.split());
+  assert.equal(await states(DURATION_MS), "down,gone,up,up,up");
+  assert.equal((await frameAt(DURATION_MS)).groups.length, 2);
+});
+
+Deno.test("sandbox: a node that cannot finish leaving can be crashed, and then removed", async () => {
+  const { sandbox, at, click, states } = await entered();
+  await at(100, () => sandbox.split());
+  await click(500, "remove", "n4");
+  await click(1_000, "remove", "n4");
+  assert.match(sandbox.notice.value, /^n4 is leaving/);
+  await click(1_000, "crash", "n4");
+  assert.equal(await states(1_100), "up,up,up,down,up");
+  await click(1_100, "remove", "n4");
+  assert.equal(await states(2_000), "up,up,up,gone,up");
+});
+
+Deno.test("sandbox: more founders leave out the nodes for which there is no room", async () => {
+  const { machine, sandbox, at } = await entered();
+  sandbox.faults.value = [1, 2, 3, 4].map((i) => ({ kind: "join", node: `s${i}`, atMs: 7_999 }));
+  await at(0, () => sandbox.turn({ nodes: 9 }));
+  assert.equal(machine.main.value.processes.at(-1), "s3");
 });

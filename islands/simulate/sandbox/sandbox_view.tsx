@@ -1,5 +1,5 @@
 /** The sandbox: knobs and acts, the running cluster, and its figures. */
-import { useComputed } from "@preact/signals";
+import { useComputed, useSignalEffect } from "@preact/signals";
 import { formatMs } from "../../../lib/text/format.ts";
 import { ClientLog } from "../client_log.tsx";
 import { Controls } from "../controls.tsx";
@@ -11,7 +11,7 @@ import type { RunView } from "../timeline/protocol.ts";
 import { WhyPanel } from "../why_panel.tsx";
 import { figuresOf } from "./figures.ts";
 import { describeKnobs } from "./knobs.ts";
-import { OVER, type Sandbox, type Tool } from "./sandbox.ts";
+import type { Sandbox, Tool } from "./sandbox.ts";
 
 interface SandboxProps {
   readonly sandbox: Sandbox;
@@ -35,10 +35,19 @@ const TOOLS: readonly (readonly [Tool, string])[] = [
 
 /** The figures are counted again after this much virtual time, µs. */
 const COUNT_US = 5_000;
+const NOTICE_MS = 6_000;
 
 export function SandboxView({ sandbox, run }: SandboxProps) {
   const { machine } = sandbox;
   useKeys(machine);
+  // Play goes on from the example.
+  useSignalEffect(() => {
+    if (machine.playing.value) machine.askWhy(null);
+  });
+  const close = () => {
+    sandbox.closeWhy();
+    document.querySelector<HTMLElement>(".sandbox-figures .is-asked button")?.focus();
+  };
   return (
     <div class="sandbox">
       <Controls machine={machine} run={run} isPlain />
@@ -56,11 +65,11 @@ export function SandboxView({ sandbox, run }: SandboxProps) {
         <KnobPanel sandbox={sandbox} />
         <ActPanel sandbox={sandbox} />
       </div>
-      <div class={`sandbox-results ${machine.why.value === null ? "" : "is-asked"}`}>
+      <div class={`sandbox-results ${machine.why.value === null ? "" : "is-explaining"}`}>
         <Figures sandbox={sandbox} run={run} />
         {machine.why.value === null
           ? <ClientLog machine={machine} run={run} linesMax={8} />
-          : <WhyPanel machine={machine} onClose={() => sandbox.closeWhy()} />}
+          : <WhyPanel machine={machine} onClose={close} />}
         <p class="small time-legend">
           <MessageKinds run={run} />
         </p>
@@ -77,7 +86,7 @@ function KnobPanel({ sandbox }: Pick<SandboxProps, "sandbox">) {
         <div key={field} class="knob">
           <label for={`knob-${field}`}>{name}</label>
           <span id={`about-${field}`}>
-            <b>{knobs[field]}</b> {about}
+            {about}: <b>{knobs[field]}</b>
           </span>
           <input
             id={`knob-${field}`}
@@ -108,7 +117,7 @@ function KnobPanel({ sandbox }: Pick<SandboxProps, "sandbox">) {
 
 function ActPanel({ sandbox }: Pick<SandboxProps, "sandbox">) {
   const { machine } = sandbox;
-  const isSplit = useComputed(() => (machine.frames.main.value?.groups.length ?? 0) > 0).value;
+  const isSplit = useComputed(() => sandbox.farSide.length > 0).value;
   const isOver = useComputed(() => sandbox.isOver).value;
   return (
     <div class="sandbox-acts">
@@ -153,15 +162,21 @@ function ActPanel({ sandbox }: Pick<SandboxProps, "sandbox">) {
 /** What was refused, that the run is over, or else the next fault, which a knob has kept. */
 function Status({ sandbox }: Pick<SandboxProps, "sandbox">) {
   const { machine } = sandbox;
+  useSignalEffect(() => {
+    if (sandbox.notice.value === null || !machine.playing.value) return undefined;
+    const timer = setTimeout(() => sandbox.notice.value = null, NOTICE_MS);
+    return () => clearTimeout(timer);
+  });
   const text = useComputed(() => {
-    if (sandbox.isOver) return OVER;
+    if (sandbox.isOver) return "The run is over. Start again without faults, or turn a knob.";
+    if (sandbox.notice.value !== null) return sandbox.notice.value;
     const next = machine.main.value?.marks
       .find(({ kind, at }) => at > machine.at.value && (kind === "fault" || kind === "change"));
     return next === undefined ? "" : `Next, at ${formatMs(next.at / 1_000)}: ${next.text}.`;
   });
   return (
     <p class="sandbox-status" role="status">
-      {machine.refusal.value ?? sandbox.notice.value ?? text.value}
+      {machine.refusal.value ?? text.value}
     </p>
   );
 }
@@ -170,8 +185,8 @@ function Status({ sandbox }: Pick<SandboxProps, "sandbox">) {
 function Figures({ sandbox, run }: SandboxProps) {
   const { machine } = sandbox;
   const at = useComputed(() => {
-    const now = machine.at.value;
-    return machine.playing.value ? now - now % COUNT_US : sandbox.askedAt ?? now;
+    const { now } = sandbox;
+    return machine.playing.value ? now - now % COUNT_US : now;
   }).value;
   const previous = sandbox.previous.value;
   const beforeAt = Math.max(at, previous?.at ?? 0);
@@ -192,7 +207,11 @@ function Figures({ sandbox, run }: SandboxProps) {
       </thead>
       <tbody>
         {figuresOf(run, at).map((figure, i) => (
-          <tr key={figure.name} data-figure={figure.name}>
+          <tr
+            key={figure.name}
+            class={figure.name === sandbox.asked.value.name ? "is-asked" : ""}
+            data-figure={figure.name}
+          >
             <th scope="row">
               {figure.name} <small>{figure.about}</small>
             </th>

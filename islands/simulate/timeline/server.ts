@@ -74,11 +74,13 @@ export class TimelineServer {
       case "frame": {
         const timeline = this.timeline(message.side);
         if (timeline === null) return;
+        // The last instant shows the faults of the run, not the healing that follows it.
+        const at = message.at === timeline.healedAt ? message.at - 1 : message.at;
         this.scope.postMessage({
           kind: "frame",
           request: message.request,
-          frame: timeline.frameAt(message.at),
-          happened: happenedAt(timeline.recorder, message.at, timeline.things),
+          frame: { ...timeline.frameAt(at), at: message.at },
+          happened: happenedAt(timeline.recorder, at, timeline.things),
         });
         break;
       }

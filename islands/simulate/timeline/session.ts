@@ -302,6 +302,7 @@ export class TimeMachine {
   // Time ------------------------------------------------------------------------------------------
 
   goTo(at: number): void {
+    if (this.goal !== null) this.goal = at;
     const end = this.main.value?.shownUntil ?? 0;
     this.at.value = Math.min(end, Math.max(0, at));
     if (this.at.value === end) this.playing.value = false;

@@ -17,6 +17,7 @@ import { type Frame, frameOf } from "./frame.ts";
 import { type Mark, marksOf } from "./marks.ts";
 import { type RecordedUntil, Recorder } from "./recorder.ts";
 import { Things } from "./things.ts";
+import type { Ring } from "../../dynamo/ring/ring.ts";
 
 interface Snapshot extends RecordedUntil {
   /** It is cloned, never continued. */
@@ -152,6 +153,10 @@ export class Timeline {
   /** The state after everything that happened up to and including `at` (virtual µs). */
   frameAt(at: number): Frame {
     return frameOf(this.runAt(at), at, this.things);
+  }
+
+  ringAt(at: number): Ring {
+    return this.runAt(at).simulation.ring;
   }
 
   private runAt(at: number): Run {

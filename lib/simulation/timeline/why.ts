@@ -3,7 +3,7 @@
  * its smallest cause, and gives the scenario without that cause. Running it shows whether the explanation is
  * right: then the anomaly is gone.
  */
-import { formatMs } from "../../text/format.ts";
+import { formatMs, formatSpan, listed } from "../../text/format.ts";
 import { hadSeen } from "../checkers/causality.ts";
 import { isExact } from "../checkers/checker.ts";
 import type { Scenario } from "../scenario/scenario.ts";
@@ -88,7 +88,7 @@ function whyStale(timeline: Timeline, read: Operation, write: Operation): Explan
       } ` +
       `was answered by ${read.acks.join(", ")}.`,
     at: write.endedAt,
-  }];
+  }, ...whyApart(timeline, read, write)];
   const late = answered.filter(({ storedAt }) => storedAt > read.startedAt).slice(0, 2);
   for (const { node, storedAt, message } of late) {
     const lost = message === undefined ? undefined : messages[message];
@@ -114,14 +114,41 @@ function whyStale(timeline: Timeline, read: Operation, write: Operation): Explan
   const isGone = (other: Timeline) =>
     counterpartOf(read, timeline, other)?.outcome === "ok" &&
     !isMarked("stale", read, timeline, other);
-  const remedy = had === undefined ? readMore(timeline, read, isGone) : null;
-  if (remedy !== null) return { sentences, messages: spokenOf, remedy };
   if (had !== undefined) {
     const text = `${had.node} had stored it, but did not return it.`;
     sentences.push({ text, at: read.startedAt });
   }
   const question = { from: write.startedAt, to: read.endedAt, nodes: read.acks, isGone };
-  return { ...blame(scenario, sentences, smallestCause(timeline, question)), messages: spokenOf };
+  // Quorums that are large enough have been kept apart by a fault, whatever a larger R would do.
+  const cause = areLarge(scenario, read, write) ? smallestCause(timeline, question) : null;
+  const remedy = had === undefined && !cause?.other ? readMore(timeline, read, isGone) : null;
+  if (remedy !== null) return { sentences, messages: spokenOf, remedy };
+  const blamed = blame(scenario, sentences, cause ?? smallestCause(timeline, question));
+  return { ...blamed, messages: spokenOf };
+}
+
+function areLarge({ config }: Scenario, read: Operation, write: Operation): boolean {
+  return read.options.r + write.options.w > config.n;
+}
+
+/** Why the two quorums could miss each other. */
+function whyApart(timeline: Timeline, read: Operation, write: Operation): Sentence[] {
+  const { scenario } = timeline;
+  const [sum, n, at] = [read.options.r + write.options.w, scenario.config.n, read.endedAt];
+  if (read.acks.some((node) => write.acks.includes(node))) return [];
+  if (!areLarge(scenario, read, write)) {
+    return [{
+      text: `R + W = ${sum} is not above N = ${n}, so the two need not share a node.`,
+      at,
+    }];
+  }
+  const standIns = [write, read].filter(({ options }) => options.sloppy).flatMap((each) => {
+    const owners = timeline.ringAt(each.endedAt).primariesOfKey(each.key);
+    return each.acks.filter((node) => !owners.includes(node));
+  });
+  const text = `${listed(standIns)} only stood in for an owner. A sloppy quorum counts that, so ` +
+    "the two need not share a node, although R + W > N.";
+  return standIns.length === 0 ? [] : [{ text, at }];
 }
 
 /** Whether the other run has a mark of that kind for the same operation. */
@@ -241,12 +268,19 @@ const UNANSWERED: Readonly<Record<string, (node: string) => string>> = {
   "gave up": (node) => `got no answer from ${node} before its client gave up`,
 };
 
+const REASONS: Readonly<Record<string, string>> = {
+  "quorum-not-met": "too few nodes answered",
+  "range-lost": "all owners of the key have lost their disks, so none can say that it is absent",
+};
+
 function whyRefused(timeline: Timeline, operation: Operation): Explanation {
   const { kind, node, options, startedAt, endedAt } = operation;
   const reason = operation.reason ?? "no answer";
   const unanswered = UNANSWERED[reason];
   const needed = kind === "get" ? `R = ${options.r}` : `W = ${options.w}`;
-  const how = unanswered?.(node) ?? `reached ${node} with ${needed}, and ended with: ${reason}`;
+  const meaning = reason in REASONS ? ` (${REASONS[reason]})` : "";
+  const how = unanswered?.(node) ??
+    `reached ${node} with ${needed}, and ended with: ${reason}${meaning}`;
   const reasonIn = (other: Timeline) => counterpartOf(operation, timeline, other)?.reason;
   const cause = smallestCause(timeline, {
     from: startedAt,
@@ -259,11 +293,18 @@ function whyRefused(timeline: Timeline, operation: Operation): Explanation {
     },
   });
   const sentences = [{ text: `${timeline.things.labelOf(operation)} ${how}.`, at: endedAt }];
+  if (unanswered === undefined && endedAt - startedAt >= options.timeoutMs * 1_000) {
+    sentences.push({
+      text: `Its timeout of ${formatSpan(options.timeoutMs)} ran out.`,
+      at: endedAt,
+    });
+  }
   const explanation = blame(timeline.scenario, sentences, cause);
   const next = cause.other === null ? null : reasonIn(cause.other);
   if (typeof next !== "string") return explanation;
   const text = `Without that, it would have failed for another reason: ${next}.`;
-  return { ...explanation, sentences: [...explanation.sentences, { text, at: endedAt }] };
+  const all = [...explanation.sentences, { text, at: endedAt }];
+  return { ...explanation, sentences: all, remedy: null };
 }
 
 function whyLost(
@@ -281,10 +322,12 @@ function whyLost(
     isGone: (other) => !isMarked(kind, operation, timeline, other),
   });
   const { acks, options: { w }, id } = operation;
+  const holders = copiesOf(timeline, operation).filter(({ storedAt }) => storedAt <= at);
   const text = kind === "lost" && timeline.finished.driver.record.copies.excused.has(id)
-    ? `With W = ${w}, it was acknowledged when ${
-      acks.join(", ")
-    } had it. Every copy was destroyed before a repair made another.`
+    ? `With W = ${w}, it was acknowledged when ${listed(acks)} had it. In all, ` +
+      `${
+        listed(holders.map(({ node }) => node))
+      } had a copy, and lost it before a repair made another.`
     : isExact(scenario)
     ? "Correct nodes do not let this happen, so these nodes have a bug."
     : "With buffered writes, a replica acknowledges a write that is only in its memory.";

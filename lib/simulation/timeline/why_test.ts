@@ -86,6 +86,18 @@ Deno.test("marks: a write is lost once, at the wipe of its last copy, also where
   assert.deepEqual(timeline.marks.filter(({ kind }) => kind === "lost").map(({ at }) => at), [
     30e3,
   ]);
-  assert.match(why(timeline, "lost").texts[0], /^With W = 2, .* Every copy was destroyed/);
+  assert.match(
+    why(timeline, "lost").texts[0],
+    /^With W = 2, .* n1, n2 and n3 had a copy, and lost it/,
+  );
   assert.ok(!played([wipe("n1", 10), wipe("n2", 20)]).marks.some(({ kind }) => kind === "lost"));
+});
+
+Deno.test("why: a failure that would only change its reason has no remedy", () => {
+  assert.equal(why(played([crash("n1"), crash("n2"), crash("n3")])).remedy, null);
+});
+
+Deno.test("why: a request that fails without a fault names its timeout", () => {
+  const { texts } = why(played([], { timeoutMs: 2 }));
+  assert.match(texts.join(" "), /too few nodes answered.* Its timeout of 2 ms ran out\. No fault/);
 });
