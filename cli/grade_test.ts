@@ -117,8 +117,8 @@ Deno.test("grade: a replay without an end fails its task, and the later tasks ar
     // Its nodes gossip all day.
     solved.tasks.push({ lesson: "hints", faults: [], operations: [late] });
     await handIn(dir, { "a.json": JSON.stringify(solved) });
-    const { rows, of } = await grade(dir, "--seconds", "5");
-    assert.match(of("Ada", "task:hints"), /^fail: .*(stopped after 5 seconds|2000000 events)/);
+    const { rows, of } = await grade(dir, "--seconds", "15");
+    assert.match(of("Ada", "task:hints"), /^fail: .*(stopped after 15 seconds|2000000 events)/);
     assert.equal(rows.filter((row) => row[2] !== "pass").length, 1);
   }));
 
@@ -163,4 +163,19 @@ Deno.test("grade: bad input ends with exit code 2", () =>
       assert.match(err, told);
       assert.equal(code, 2);
     }
+  }));
+
+Deno.test("grade: slips in a folder are named, and two saved files make no third student", () =>
+  withDirectory(async (dir) => {
+    await handIn(dir, {
+      "bob/ladder/clocks.ts": CLOCKS,
+      "bob/quorum (1).ts": "",
+      "bob/a.json": work("Bob"),
+      "bob/a (1).json": work("Bob"),
+      "old.csv": 'lesson,answer\njoin,"No: the old replica serves until the copy is complete"\n',
+    });
+    const { rows, of, err } = await grade(dir);
+    assert.match(err, /Skipped in '.*bob': ladder and quorum \(1\)\.ts/);
+    assert.equal(new Set(rows.map(([student]) => student)).size, 3);
+    assert.match(of("old", "question:join"), /^pass/);
   }));

@@ -4,7 +4,15 @@ import { useEffect } from "preact/hooks";
 import { saveText } from "../components/save_file.ts";
 import { commandLine } from "../lib/text/command.ts";
 import { plural } from "../lib/text/format.ts";
-import { type Answered, answersCsv, answersIn, firstAnswer, workFile } from "./lesson/progress.ts";
+import {
+  type Answered,
+  answersCsv,
+  answersIn,
+  BROWSER,
+  firstAnswer,
+  isSolved,
+  workFile,
+} from "./lesson/progress.ts";
 
 /** What the list shows of a lesson. */
 interface LessonSummary {
@@ -50,12 +58,14 @@ const TEXTS = {
 
 export default function LearnPage({ kind, chapters }: LearnPageProps) {
   const answers = useSignal<readonly Answered[]>([]);
+  const solved = useSignal<readonly string[]>([]);
+  const lessons = chapters.flatMap((chapter) => chapter.lessons);
   useEffect(() => {
-    answers.value = answersIn(localStorage);
+    answers.value = answersIn(BROWSER);
+    solved.value = lessons.map(({ id }) => id).filter((id) => isSolved(BROWSER, id));
   }, []);
   const { title, about, begin, other } = TEXTS[kind];
   const base = kind === "lessons" ? "/learn" : "/learn/bugs";
-  const lessons = chapters.flatMap((chapter) => chapter.lessons);
   const done = lessons.filter(({ id }) => firstAnswer(answers.value, id) !== undefined).length;
   const next = lessons.find(({ id }) => firstAnswer(answers.value, id) === undefined);
   return (
@@ -91,6 +101,7 @@ export default function LearnPage({ kind, chapters }: LearnPageProps) {
                       {plural(minutes, "minute")}
                       {answered !== undefined &&
                         ` · ${answered.isRight ? "✓ predicted" : "✗ surprised"}`}
+                      {solved.value.includes(id) && " · ✓ task solved"}
                     </p>
                     <p>{intro}</p>
                   </li>
@@ -104,9 +115,9 @@ export default function LearnPage({ kind, chapters }: LearnPageProps) {
       <section class="lessons-own js-only" aria-labelledby="hand-in">
         <h2 id="hand-in">Hand in your work</h2>
         <p>
-          {done} of {lessons.length}{" "}
-          answered here. Your work stays in this browser. Save it as one file, which holds your
-          answers and your latest attempt at each task.
+          {done} of {lessons.length} answered here, and {plural(solved.value.length, "task")}{" "}
+          solved. Your work stays in this browser. Save it as one file, which holds your answers and
+          your solution of each task, or else your latest attempt.
         </p>
         <form class="hand-in" onSubmit={saveWork}>
           <label>
@@ -142,7 +153,7 @@ function saveWork(event: SubmitEvent): void {
   event.preventDefault();
   const name = `${new FormData(event.target as HTMLFormElement).get("student")}`.trim();
   const fileName = `dynamo-work-${name.replace(/[^\p{L}\p{M}\p{N}]+/gu, "-")}.json`;
-  saveText(workFile(name, localStorage), fileName, "application/json");
+  saveText(workFile(name, BROWSER), fileName, "application/json");
 }
 
 function Programming() {

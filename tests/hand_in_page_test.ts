@@ -42,8 +42,13 @@ testInBrowser("the page /learn", ["--no-cluster"], {
       await page.waitForSelector(".lesson-task .run-verdict");
     }
     await page.waitForSelector(".lesson-task .run-verdict:has-text('✓')");
+    // A later try must not take the solution's place.
+    await button(page, "Start again").click();
+    await page.waitForSelector("text=Your solution is kept");
+    await button(page, /^Send get .*n1$/).first().click();
+    await page.waitForSelector(".lesson-task .run-verdict");
     await page.click("header >> text=Learn");
-    await page.waitForSelector("text=✗ surprised");
+    await page.waitForSelector("text=✗ surprised · ✓ task solved");
     await page.getByLabel("Your name").fill(" Zoë O'Neil/2 ");
     const [download] = await Promise.all([
       page.waitForEvent("download"),

@@ -57,8 +57,11 @@ export function solvedWork(name: string): string {
       at,
       hintsSeen: 0,
     });
-    if (task?.kind === "edit") keepAttempt(storage, id, changesOf(lesson, task.solution));
-    else if (task !== null) keepAttempt(storage, id, { answer: task.answers[task.right] ?? "" });
+    if (task === null) continue;
+    const work = task.kind === "edit"
+      ? changesOf(lesson, task.solution)
+      : { answer: task.answers[task.right] ?? "" };
+    keepAttempt(storage, id, work, true);
   }
   return workFile(name, storage);
 }

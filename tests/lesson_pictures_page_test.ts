@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import type { Page } from "playwright-core";
 import hashing from "../static/lessons/hashing.json" with { type: "json" };
+import partition from "../static/lessons/partition.json" with { type: "json" };
 import preferenceList from "../static/lessons/preference-list.json" with { type: "json" };
 import virtualNodes from "../static/lessons/virtual-nodes.json" with { type: "json" };
 import { checkPage, hydrated, testInBrowser } from "./dashboard_session.ts";
@@ -50,7 +51,7 @@ const SHOWN: readonly [picture: string, scenario: object, atMs: number, words: s
   ["walk", preferenceList.scenario, 60, "stand-in for n2, holds bread"],
   ["quorums", { ...RUNS.split, config: { sloppy: false } }, 40, "The sets overlap in n1 and n4."],
   ["quorums", RUNS.split, 200, "The sets do not overlap."],
-  ["nodes", RUNS.split, 200, "n3 keeps a hint for n4."],
+  ["nodes", partition.scenario, 200, "n3 keeps a hint for n2."],
   ["versions", figure3("dvv"), 105.1, "A read has returned D3 and D4."],
   ["versions", figure3("vector-clock"), 200, "after reading D3 and D4, [n1:3, n2:1, n4:1]"],
   ["merkle", RUNS.merkle, 316.1, "through 4 of 4 levels"],
@@ -64,6 +65,8 @@ const TURNS: Readonly<Record<string, (page: Page) => Promise<void>>> = {
     await knob(page, "Nodes").press("ArrowRight");
     await says(page, "Adding n6 moved 3 of 20 keys, from n4");
     await says(page, "Adding n6 moved 16 of 20 keys");
+    await knob(page, "Nodes").press("Home");
+    await says(page, "20 keys on 4 nodes");
   },
   async tokens(page) {
     await knob(page, "Tokens").press("End");

@@ -6,6 +6,9 @@ import type { FromWorker, ToWorker } from "../islands/simulate/timeline/protocol
 import { type TimelineScope, TimelineServer } from "../islands/simulate/timeline/server.ts";
 import { type TimelinePort, TimeMachine } from "../islands/simulate/timeline/session.ts";
 import { EXERCISES, LESSONS } from "../server/pages/lessons.ts";
+import { judge } from "../islands/lesson/task.ts";
+import { timeMachine } from "../islands/simulate/testing/time_machine.ts";
+import { nodeFault } from "../islands/simulate/timeline/edits.ts";
 
 const FRAME_MS = 20;
 /** 200 words a minute. */
@@ -71,4 +74,24 @@ Deno.test("lesson player: without stops of its own, a long run still keeps to it
 
 Deno.test("lesson player: with reduced motion the run jumps from stop to stop", async () => {
   assert.equal(played(await playerOf(LESSONS[0] as Lesson, true)), 0);
+});
+
+Deno.test("lesson player: a solved task stands still where its praise is true", async () => {
+  const stands = { "sloppy-quorum": [130, 230], "hints": [20, 60], "gossip": [3_000, 4_200] };
+  for (const [id, [fromMs, toMs]] of Object.entries(stands)) {
+    const lesson = LESSONS.find((each) => each.id === id);
+    const { machine, settled } = timeMachine();
+    const player = new LessonPlayer(machine, lesson, () => true);
+    await settled();
+    player.enter("task");
+    for (const { act, key, node, item, forMs } of lesson.task.solution) {
+      const [nodes, atMs] = [machine.main.value.processes.slice(1), (machine.at.value + 1) / 1_000];
+      if (key === undefined) machine.addFault(nodeFault(act, node, nodes, atMs, forMs));
+      else machine.addRequest(act, key, node, item);
+      await settled();
+    }
+    assert.ok(judge(lesson.task, machine.main.value).met, id);
+    const atMs = machine.at.value / 1_000;
+    assert.ok(fromMs < atMs && atMs < toMs, `${id}: ${atMs} ms`);
+  }
 });

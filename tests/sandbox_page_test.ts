@@ -35,7 +35,6 @@ testInBrowser("the sandbox", ["--no-cluster"], {
     await press(page, "Why? Stale");
     await page.waitForSelector(".message-story:has-text('the network is split')");
     await checkPage(page, "sandbox, asked why");
-    await assertFits(page);
     await press(page, "Close");
     assert.equal(await page.getAttribute(":focus", "aria-label"), "Why? Stale");
     const stale = await page.innerText(cell("Stale"));
@@ -93,6 +92,18 @@ testInBrowser("the sandbox", ["--no-cluster"], {
     assert.equal(await linked.innerText(".time-now"), "500 ms");
     await press(linked, "To the sandbox");
     assert.equal(await knob(linked, "W").inputValue(), "2");
+  },
+
+  "a long explanation is in sight, with its buttons": async ({ open }) => {
+    const page = await open("/simulate", { ...LAPTOP, reducedMotion: "reduce" });
+    await press(page, "Split the network");
+    await ready(page);
+    await page.getByLabel("Time in the run").press("End");
+    await press(page, "Why? Stale");
+    await page.waitForSelector(".message-story:has-text('stood in for'):has-text('Check that')");
+    await assertFits(page);
+    const isWhole = (box: Element) => box.scrollHeight <= box.clientHeight;
+    assert.ok(await page.locator(".message-story").evaluate(isWhole));
   },
 
   "by touch, dark and narrow": async ({ open }) => {

@@ -13,7 +13,6 @@ const COMPUTING = [
   "nodes/storage/",
   "tools/",
   "cli/bench/",
-  "cli/exercise_test.ts",
   "cli/pbs_test.ts",
   "cli/simulate_test.ts",
   "tests/house_rules_test.ts",

@@ -65,6 +65,16 @@ export function handInsIn(dir: string, out: string, warn: Warn): HandIn[] {
     const saved = inside.filter((file) => SAVED.test(file)).map((file) => savedFile(file, warn))
       .filter((file) => file.problem === undefined || SAVED_BY_PAGE.test(basename(file.path)));
     files.push(...saved.map((file) => ({ ...file, name })));
+    const graded = [...folders.get(name)?.values() ?? [], ...saved.map((file) => file.path)];
+    const skipped = inside.filter((file) => !graded.includes(file)).map((file) => basename(file));
+    // Beside a complete hand-in, other files are the student's own business.
+    if (skipped.length > 0 && graded.length <= LADDER.length) {
+      const wanted = listed(steps.map(([, file]) => basename(file)));
+      warn(
+        `Skipped in '${path}': ${shorten(listed(skipped), 200)}. ` +
+          `Only saved files and ${wanted} are graded, directly in that folder.`,
+      );
+    }
   }
   const filesByName = Map.groupBy(files, ({ name }) => name);
   return [...new Set([...folders.keys(), ...filesByName.keys()])].sort().flatMap((student) => {
@@ -72,9 +82,6 @@ export function handInsIn(dir: string, out: string, warn: Warn): HandIn[] {
     if (saved.length <= 1) return [{ student, exercises, ...(saved[0] && { saved: saved[0] }) }];
     // Anybody can type any name, so no file replaces another.
     warn(`${saved.length} saved files belong to '${student}'. Each gets its own rows.`);
-    const apart = saved.map((file): HandIn => (
-      { student: `${student} (${file.path})`, saved: file, exercises: new Map() }
-    ));
-    return folders.has(student) ? [{ student, exercises }, ...apart] : apart;
+    return saved.map((file) => ({ student: `${student} (${file.path})`, saved: file, exercises }));
   });
 }

@@ -4,7 +4,7 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef } from "preact/hooks";
 import type { Lesson } from "./lesson.ts";
 import { LessonPlayer } from "./player.ts";
-import { keepAnswer } from "./progress.ts";
+import { BROWSER, keepAnswer } from "./progress.ts";
 import { createMachine, everyFrame } from "../simulate/machine_view.tsx";
 import { Verdict } from "../simulate/verdict.tsx";
 import { LessonRun } from "./lesson_run.tsx";
@@ -34,7 +34,7 @@ export function LessonView({ lesson, list, next, script, children }: LessonViewP
   const step = useFocusOnChange(`${stage} ${isBug && isRight}`);
   const answer = (index: number) => {
     chosen.value = index;
-    keepAnswer(localStorage, {
+    keepAnswer(BROWSER, {
       lesson: lesson.id,
       answer: question.answers[index] ?? "",
       isRight: index === question.right,

@@ -2,7 +2,7 @@
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
-import { keepAttempt } from "./progress.ts";
+import { BROWSER, isSolved, keepAttempt } from "./progress.ts";
 import type { LessonPlayer } from "./player.ts";
 import { judge, type Task } from "./task.ts";
 import { Verdict } from "../simulate/verdict.tsx";
@@ -16,7 +16,7 @@ interface NowYouProps {
 
 export function NowYou({ task, player, nextLink }: NowYouProps) {
   const chosen = useSignal<number | null>(null);
-  const { machine } = player;
+  const { machine, lesson: { id } } = player;
   const run = machine.main.value;
   const isChanged = machine.past.value.length > 0;
   const isTried = task.kind === "edit"
@@ -27,7 +27,7 @@ export function NowYou({ task, player, nextLink }: NowYouProps) {
     const work = task.kind === "edit"
       ? machine.linked
       : { answer: task.answers[chosen.value ?? 0] ?? "" };
-    if (isTried && work !== null) keepAttempt(localStorage, player.lesson.id, work);
+    if (verdict !== null && work !== null) keepAttempt(BROWSER, id, work, verdict.met);
   }, [run, chosen.value, isTried]);
   // A success is told in the past tense, so it waits until the student has seen it.
   const isUnfolding = task.kind === "edit" && verdict?.met === true && machine.playing.value;
@@ -39,6 +39,17 @@ export function NowYou({ task, player, nextLink }: NowYouProps) {
         : <Question {...task} chosen={chosen.value} onChoose={(index) => chosen.value = index} />}
       {isUnfolding && <p class="small">Watch what your change does, or pause for the verdict.</p>}
       <Verdict verdict={isUnfolding ? null : verdict} />
+      {verdict?.met === false && task.kind === "edit" && task.atMs !== null && (
+        <p class="small">
+          Time moves on with each change, and can pass the moment that you need. “Start again” takes
+          you back to {task.atMs} ms.
+        </p>
+      )}
+      {verdict?.met !== true && isSolved(BROWSER, id) && (
+        <p class="small">
+          You have solved this task. Your solution is kept, whatever you try here.
+        </p>
+      )}
       <div class="buttons">
         {nextLink}
         {isChanged && (

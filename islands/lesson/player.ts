@@ -111,8 +111,8 @@ export class LessonPlayer {
   }
 
   /**
-   * A student sees what a change does without having to ask for it. But a change that does not finish
-   * the task holds the time, or a fault would be over before the student can add the next change.
+   * A student sees what a change does without having to ask for it. Time then stands still: where the
+   * goal is reached, or else directly after the change, so that a fault is not over before the next one.
    */
   private showChange(run: RunView): void {
     const { machine, lesson: { task } } = this;
@@ -124,8 +124,10 @@ export class LessonPlayer {
       run.operations.find(({ client, startedAt }) =>
         client === first?.client && startedAt === first.endedAt
       ) ?? first;
-    const isOpen = task !== null && !judge(task, run).met;
-    machine.haltAt = isOpen ? (fault?.at ?? last?.endedAt ?? Infinity) + 1 : Infinity;
+    const changedAt = fault?.at ?? last?.endedAt;
+    const metAt = task === null ? undefined : judge(task, run).at;
+    const times = [changedAt, metAt].filter((at) => at !== undefined);
+    machine.haltAt = times.length === 0 ? Infinity : Math.max(...times, machine.at.value) + 1;
     this.play();
   }
 

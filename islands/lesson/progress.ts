@@ -17,7 +17,7 @@ export interface Answered {
 
 /** What was done for a lesson's task: the changes of its run, or the text of the chosen answer. */
 export type Work = Pick<LinkedRun, "faults" | "operations"> | { readonly answer: string };
-type Attempt = Work & { readonly lesson: string };
+type Attempt = Work & { readonly lesson: string; readonly isMet?: boolean };
 
 export const WORK_FORMAT = "dynamo-work";
 
@@ -27,6 +27,12 @@ const ANSWERS_MAX = 1_000;
 
 /** The part of `localStorage` that is used here. */
 type Storage = Pick<globalThis.Storage, "getItem" | "setItem">;
+
+/** Where storage is blocked, naming `localStorage` throws. So it is named only inside the calls. */
+export const BROWSER: Storage = {
+  getItem: (key) => localStorage.getItem(key),
+  setItem: (key, value) => localStorage.setItem(key, value),
+};
 
 /** A damaged or blocked storage counts as empty. */
 function listIn(storage: Storage, key: string): unknown[] {
@@ -58,18 +64,23 @@ export function keepAnswer(storage: Storage, answered: Answered): readonly Answe
   return all;
 }
 
-/** The latest attempt at each task. */
+/** For each task, the latest solution, or else the latest attempt. */
 function attemptsIn(storage: Storage): readonly Attempt[] {
   return listIn(storage, TASKS_KEY)
     .filter((each): each is Attempt => typeof (each as Attempt | null)?.lesson === "string");
 }
 
-/** Replaces the lesson's attempt. A run without changes is no attempt, and erases none. */
-export function keepAttempt(storage: Storage, lesson: string, work: Work): void {
+export function isSolved(storage: Storage, lesson: string): boolean {
+  return attemptsIn(storage).some((each) => each.lesson === lesson && each.isMet === true);
+}
+
+/** Replaces the lesson's attempt, but no solution by a failure. A run without changes is no attempt. */
+export function keepAttempt(storage: Storage, lesson: string, work: Work, isMet: boolean): void {
   if ("faults" in work && work.faults.length + work.operations.length === 0) return;
+  if (!isMet && isSolved(storage, lesson)) return;
   const attempt: Attempt = "answer" in work
-    ? { lesson, answer: work.answer }
-    : { lesson, faults: work.faults, operations: work.operations };
+    ? { lesson, isMet, answer: work.answer }
+    : { lesson, isMet, faults: work.faults, operations: work.operations };
   const others = attemptsIn(storage).filter((each) => each.lesson !== lesson);
   keep(storage, TASKS_KEY, [...others, attempt]);
 }
@@ -89,7 +100,8 @@ export function firstAnswer(answers: readonly Answered[], lesson: string): Answe
 /** The file that a student hands in. It holds no verdict: `grade` works those out. */
 export function workFile(name: string, storage: Storage): string {
   const answers = answersIn(storage).map(({ isRight: _isRight, ...answered }) => answered);
-  const work = { format: WORK_FORMAT, version: 1, name, answers, tasks: attemptsIn(storage) };
+  const tasks = attemptsIn(storage).map(({ isMet: _isMet, ...attempt }) => attempt);
+  const work = { format: WORK_FORMAT, version: 1, name, answers, tasks };
   return `${JSON.stringify(work, null, 2)}\n`;
 }
 

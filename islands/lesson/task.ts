@@ -82,30 +82,32 @@ export type Task =
 interface Verdict {
   readonly met: boolean;
   readonly text: string;
+  /** When the last condition of an edit came to hold, virtual µs. */
+  readonly at?: number;
 }
 
 type JudgedRun = Pick<RunView, "scenario" | "marks" | "operations">;
 
 /** An edit is judged by the run as it is, and a question by the index of the chosen answer. */
 export function judge(task: Task, run: JudgedRun, answer: number | null = null): Verdict {
-  const missed = task.kind === "edit"
-    ? missedIn(task, run)
-    : (answer === task.right ? undefined : task.otherwise);
-  return { met: missed === undefined, text: missed ?? task.done };
-}
-
-function missedIn(task: Task & { kind: "edit" }, run: JudgedRun): string | undefined {
-  const forbidden = task.allows && forbiddenIn(run.scenario, task.given, task.allows);
-  if (forbidden) return `The task does not allow ${forbidden}. Start again without it.`;
-  let metAt = 0;
-  for (const condition of task.goal) {
-    const ends = endsOf(condition, run, condition.after ? metAt : 0).toSorted((a, b) => a - b);
-    if (ends.length < condition.atLeast || ends.length > condition.atMost) {
-      return condition.otherwise;
-    }
-    metAt = ends[condition.atLeast - 1] ?? metAt;
+  if (task.kind === "question") {
+    const met = answer === task.right;
+    return { met, text: met ? task.done : task.otherwise };
   }
-  return undefined;
+  const forbidden = task.allows && forbiddenIn(run.scenario, task.given, task.allows);
+  if (forbidden) {
+    return { met: false, text: `The task does not allow ${forbidden}. Start again without it.` };
+  }
+  const times = [0];
+  for (const condition of task.goal) {
+    const previous = times.at(-1) ?? 0;
+    const ends = endsOf(condition, run, condition.after ? previous : 0).toSorted((a, b) => a - b);
+    if (ends.length < condition.atLeast || ends.length > condition.atMost) {
+      return { met: false, text: condition.otherwise };
+    }
+    times.push(ends[condition.atLeast - 1] ?? previous);
+  }
+  return { met: true, text: task.done, at: Math.max(...times) };
 }
 
 /** When each request or mark that the condition counts was over, virtual µs. */

@@ -76,7 +76,10 @@ function ControlRow({ control, machine, run }: PanelProps & { readonly control: 
             type="button"
             class="secondary"
             aria-label={`${title} ${node}`}
-            onClick={() => apply(node)}
+            onClick={({ currentTarget }) => {
+              const field = currentTarget.closest("fieldset")?.querySelector("input");
+              if (field?.reportValidity() !== false) apply(node);
+            }}
           >
             {node}
           </button>

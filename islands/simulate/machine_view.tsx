@@ -77,7 +77,7 @@ export function MachineView({ machine, run, about, lesson }: MachineProps) {
         </p>
       )}
       <Controls machine={machine} run={run} isPlain={lesson?.panel !== undefined} />
-      <Happened machine={machine} />
+      {lesson?.panel === undefined && <Happened machine={machine} />}
       <div class={`time-views ${other === null ? "" : "is-forked"}`}>
         {sides.map(({ side, view, title }) => (
           <figure key={side}>

@@ -82,7 +82,7 @@ Deno.test("now you: the unchanged run misses the goal, and the solution reaches 
       continue;
     }
     const verdict = judge(task, await runOf(lesson, task.solution));
-    assert.deepEqual(verdict, { met: true, text: task.done }, id);
+    assert.deepEqual([verdict.met, verdict.text], [true, task.done], id);
   }
 });
 

@@ -47,9 +47,11 @@ export function placements({ run, frame }: Instant, added: number) {
     state = joinRing(state, { id, weight: 1 }, 1, SeededRandom.from(seed).child(id));
     ids.push(id);
   }
+  if (added < 0) ids.splice(added);
   const old = ids.length > 1 && (added > 0 || ids.length > nodes.length) ? ids.slice(0, -1) : ids;
-  const ring = ringOfTokens(state.tokens);
-  const before = ringOfTokens(state.tokens.filter(({ owner }) => old.includes(owner)));
+  const ringOf = (members: readonly string[]) =>
+    ringOfTokens(state.tokens.filter(({ owner }) => members.includes(owner)));
+  const [before, ring] = [ringOf(old), ringOf(ids)];
   const keys = sampleKeys().map((key) => ({
     hash: hashOf(key),
     turn: turnOf(positionOf(key)),
@@ -63,7 +65,8 @@ export function Hashing(instant: Instant) {
   const added = useSignal(0);
   const { ids, ring, keys, newcomer } = placements(instant, added.value);
   const columns = ids.map((id) => keys.filter(({ mod }) => mod[1] === id));
-  const least = ids.length - added.value;
+  const members = ids.length - added.value;
+  const least = Math.min(members, instant.run.scenario.nodes.length);
   const result = (rule: "mod" | "ring") => {
     if (newcomer === undefined) return `${KEYS} keys on ${ids.length} nodes`;
     const from = keys.flatMap(({ [rule]: [was, is] }) => was === is ? [] : [was]);
@@ -81,8 +84,8 @@ export function Hashing(instant: Instant) {
       <Knob
         label="Nodes"
         value={ids.length}
-        values={span(least, Math.max(least, NODES_MAX))}
-        onValue={(count) => added.value = count - least}
+        values={span(least, Math.max(members, NODES_MAX))}
+        onValue={(count) => added.value = count - members}
       />
       <div class="picture-pair">
         <div>

@@ -52,8 +52,12 @@ export function Quorums(instant: Instant) {
   const owners = Ring.over(frame.ring.state, frame.ring.n).primariesOfKey(item);
   const holdings = holdingsOf(owners, frame.keys.find(({ key }) => key === item)?.copies ?? []);
   const sideOf = (id: string) => frame.groups.findIndex((group) => group.includes(id));
+  // The columns keep their order when the wall comes and goes.
+  const split = run.scenario.faults.find((fault) => fault.kind === "partition");
+  const sides = frame.groups.length > 0 ? frame.groups : split?.groups ?? [];
+  const placeOf = (id: string) => sides.findIndex((group) => group.includes(id));
   const ids = [...new Set([...owners, ...frame.ring.state.members.map(({ id }) => id)])]
-    .toSorted((a, b) => sideOf(a) - sideOf(b));
+    .toSorted((a, b) => placeOf(a) - placeOf(b));
   const width = (WIDTH - LEFT) / ids.length;
   const { n, r, w, sloppy } = run.scenario.config;
   const held = holdings.map((holding) => `${holding.node} ${describeHolding(holding)}.`).join(" ");

@@ -175,7 +175,7 @@ export class Sandbox {
 
   /** The nodes that a split has cut off at present. */
   get farSide(): readonly string[] {
-    const { atMs } = this;
+    const atMs = Math.min(this.atMs, DURATION_MS - 0.001);
     return this.faults.value.flatMap((fault) =>
       fault.kind === "partition" && fault.atMs <= atMs && atMs < endOf(fault)
         ? fault.groups.slice(1).flat()
