@@ -13,7 +13,7 @@ testInBrowser("the page that chooses", ["--no-cluster"], {
     await page.fill("[name=fresh]", "100%");
     await page.selectOption("[name=survive]", "zone");
     await page.fill("[name=zones]", "2");
-    await answer("Use three zones");
+    await answer("Ask again with three zones");
     await page.fill("[name=zones]", "3");
     await page.fill("[name=zoneLatency]", "2 ms");
     await page.fill("[name=rate]", "5000");

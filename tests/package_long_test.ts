@@ -9,6 +9,7 @@ import { NODE_V8_FLAGS } from "../cluster/launcher/node_runtime.ts";
 import { PACKAGE_HEADER } from "../lib/text/command.ts";
 import { VERSION } from "../nodes/system/version.ts";
 import { untilRunning } from "./dashboard_process.ts";
+import { handIn, SOLUTIONS, solvedWork } from "./hand_ins.ts";
 import {
   fingerprintOf,
   install,
@@ -23,7 +24,6 @@ import { filesBelow } from "./sources.ts";
 
 const CLIENT_PROGRAM = `
 import { DynamoClient } from "dynamo-simulator/client";
-import { handIn, SOLUTIONS, solvedWork } from "./hand_ins.ts";
 const client = new DynamoClient({ nodes: [process.argv[2]] });
 await client.put("greeting", "hello");
 const { siblings } = await client.get("greeting");

@@ -59,6 +59,9 @@ export async function surveyDashboard(checkout: Checkout, names: Names): Promise
   await events.add(["nodes", "ring", "load"], 1);
 }
 
+/** Addresses that must answer although no list leads to them. */
+const UNLINKED = ["/learn/original-bug", "/learn/tombstones"];
+
 async function addPages(api: Caller, names: Names): Promise<void> {
   for (const index of INDEXES) {
     const response = await fetch(`${api.url}${index}`);
@@ -67,5 +70,10 @@ async function addPages(api: Caller, names: Names): Promise<void> {
     for (const [, path] of html.matchAll(/<a [^>]*?href="(\/[^"?#]*)/g)) {
       if (!path?.includes("/load/")) names.add(`page ${path}`);
     }
+  }
+  for (const path of UNLINKED) {
+    const response = await fetch(`${api.url}${path}`);
+    await response.text();
+    if (response.ok) names.add(`page ${path}`);
   }
 }

@@ -42,7 +42,7 @@ type Routing =
   | "primaries"
   /** A random member that no fault has stopped, as behind a load balancer with health checks. */
   | "balancer";
-const ROUTINGS: readonly Routing[] = ["any", "sticky", "primaries", "balancer"];
+export const ROUTINGS: readonly Routing[] = ["any", "sticky", "primaries", "balancer"];
 
 interface MixedWorkload {
   readonly kind: "mix";
