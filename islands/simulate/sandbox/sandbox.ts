@@ -57,7 +57,7 @@ export class Sandbox {
     this.previous.value = null;
     if (run !== null && knobs !== null) this.knobs.value = knobs;
     if (run === null || knobs === null) this.open(this.faults.value, 0);
-    else this.open(run.scenario.faults, machine.at.value);
+    else this.open(run.scenario.faults, Math.max(this.asked.value.at, machine.at.value));
   }
 
   turn(turn: Partial<Knobs>): void {
@@ -90,6 +90,12 @@ export class Sandbox {
 
   closeWhy(): void {
     this.machine.goTo(this.now);
+    this.stayHere();
+  }
+
+  /** Makes the instant of the example the present. */
+  stayHere(): void {
+    this.asked.value = { ...this.asked.peek(), at: 0 };
     this.machine.askWhy(null);
   }
 
@@ -219,6 +225,7 @@ export class Sandbox {
     const key = machine.key.value;
     this.faults.value = faults;
     this.notice.value = null;
+    this.stayHere();
     machine.goTo(at);
     machine.open(sandboxScenario(this.knobs.value, faults), { ...UNCHANGED, at });
     machine.key.value = key?.match(/^k[0-3]$/) ? key : "k0";

@@ -221,3 +221,16 @@ Deno.test("sandbox: more founders leave out the nodes for which there is no room
   await at(0, () => sandbox.turn({ nodes: 9 }));
   assert.equal(machine.main.value.processes.at(-1), "s3");
 });
+
+Deno.test("sandbox: the debugger returns to where an example was asked for; none cites a later time", async () => {
+  const { machine, sandbox, at } = await entered();
+  await at(0, () => sandbox.split());
+  await at(DURATION_MS, () => sandbox.ask(figuresOf(machine.main.value, 8_000_000)[2]));
+  assert.deepEqual(machine.why.value.explanation.sentences.filter(({ at }) => at > 8_000_000), []);
+  sandbox.closeWhy();
+  await at(4_000, () => sandbox.ask(figuresOf(machine.main.value, 4_000_000)[5]));
+  await at(machine.at.value / 1_000, () => sandbox.enter());
+  assert.equal(machine.at.value, 4_000_000);
+  await at(500, () => sandbox.enter());
+  assert.equal(machine.at.value, 500_000);
+});

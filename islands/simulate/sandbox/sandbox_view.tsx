@@ -40,9 +40,8 @@ const NOTICE_MS = 6_000;
 export function SandboxView({ sandbox, run }: SandboxProps) {
   const { machine } = sandbox;
   useKeys(machine);
-  // Play goes on from the example.
   useSignalEffect(() => {
-    if (machine.playing.value) machine.askWhy(null);
+    if (machine.playing.value) sandbox.stayHere();
   });
   const close = () => {
     sandbox.closeWhy();

@@ -92,8 +92,11 @@ function whyStale(timeline: Timeline, read: Operation, write: Operation): Explan
   const late = answered.filter(({ storedAt }) => storedAt > read.startedAt).slice(0, 2);
   for (const { node, storedAt, message } of late) {
     const lost = message === undefined ? undefined : messages[message];
+    const endAt = timeline.healedAt ?? Infinity;
     sentences.push(
-      Number.isFinite(storedAt)
+      Number.isFinite(storedAt) && storedAt > endAt
+        ? { text: `${node} did not store the write before the end of the run.`, at: endAt }
+        : Number.isFinite(storedAt)
         ? {
           text: `${node} stored the write ${
             formatMs((storedAt - read.startedAt) / 1_000)
@@ -298,6 +301,9 @@ function whyRefused(timeline: Timeline, operation: Operation): Explanation {
       text: `Its timeout of ${formatSpan(options.timeoutMs)} ran out.`,
       at: endedAt,
     });
+  } else if (kind === "get" && options.sloppy && reason === "quorum-not-met") {
+    const text = "Stand-ins alone cannot say that a key is absent: that takes one of its owners.";
+    sentences.push({ text, at: endedAt });
   }
   const explanation = blame(timeline.scenario, sentences, cause);
   const next = cause.other === null ? null : reasonIn(cause.other);
