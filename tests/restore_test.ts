@@ -5,6 +5,7 @@ import { Access } from "../cli/admin/access.ts";
 import { ExportReader, ExportText } from "../cli/admin/backup/file_format.ts";
 import { OwnerClient } from "../cli/admin/backup/owner_client.ts";
 import { ClusterError } from "../cluster/client/cluster_error.ts";
+import { ClusterView } from "../cluster/client/cluster_view.ts";
 import type { RunningCluster } from "../cluster/launcher/launcher.ts";
 import { DynamoClient } from "../lib/client/client.ts";
 import { NodeError } from "../lib/client/node_requests.ts";
@@ -183,7 +184,10 @@ Deno.test("restore: a cluster of which a part is gone", (t) =>
       const [whole, rest] = [join(directory, "whole.jsonl"), join(directory, "rest.jsonl")];
       const owned: Record<string, string[]> = { n1: [], n2: [] };
       for (let i = 0; i < 20; i++) {
-        owned[(await put(url, `k${i}`, "v")).json.acks[0] as string]?.push(`k${i}`);
+        // Any other node might stand in for the owner, and acknowledge a key that it does not keep.
+        const [owner] = await new ClusterView(cluster).primaries(`k${i}`) as [string];
+        deepEqual((await put(cluster.node(owner).url, `k${i}`, "v")).json.acks, [owner]);
+        owned[owner]?.push(`k${i}`);
       }
       await json(0, "export", "--out", whole);
       await cluster.kill("n2");
