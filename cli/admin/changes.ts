@@ -1,4 +1,5 @@
 /** `admin join`, `leave`, `remove` and `replace`: show the plan, ask, and commit it. */
+import { onceBelievedDown } from "../../cluster/client/cluster_client.ts";
 import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
 import { survey } from "../../cluster/client/loss.ts";
 import type { ActName, PlanFields } from "../../lib/client/node_requests.ts";
@@ -34,12 +35,12 @@ export async function change(
   const planner = cluster.reached.find(({ id, status }) => status.ready && id !== subject.node) ??
     cluster.reached[0];
   const dead = cluster.unreached.find(({ id }) => id === subject.node)?.id;
-  if (dead !== undefined && act !== "leave" && planner.status.peers[dead]?.up) {
+  const isDead = dead !== undefined;
+  if (isDead && act !== "leave" && planner.status.peers[dead]?.up) {
     log(`${dead} does not answer: waiting until ${planner.id} has noticed that`);
-    await access.untilBelievedDown(planner.url, dead);
   }
-  const answer = await access.plan(planner.url, act, { ...subject, weight, zone, force })
-    .catch(explainPlan);
+  const makePlan = () => access.plan(planner.url, act, { ...subject, weight, zone, force });
+  const answer = await onceBelievedDown(makePlan, () => isDead).catch(explainPlan);
   const { loss } = await survey(access, cluster);
   const warnings = [...waits(cluster, act, subject), ...awaited(loss, act, subject)];
   const plan = { ...answer, warnings: [...answer.warnings ?? [], ...warnings] };
@@ -50,7 +51,9 @@ export async function change(
     return 0;
   }
   if (!yes) await confirm(access.isJson ? lines : []);
-  await access.commit(planner.url, act, plan.planId).catch(explainCommit);
+  // While the operator was asked, the node may really have returned.
+  const commit = () => access.commit(planner.url, act, plan.planId);
+  await onceBelievedDown(commit, () => isDead && yes).catch(explainCommit);
   report(access.isJson, { ...plan, committed: true }, [
     plan.ranges === 0
       ? "Committed. No data moves."

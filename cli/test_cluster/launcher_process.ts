@@ -26,13 +26,10 @@ async function launch(options: TestClusterOptions, signal: AbortSignal): Promise
 async function whyNotServing({ nodes, client }: RunningCluster): Promise<string | null> {
   const running = nodes.filter(({ state }) => state === "running");
   for (const node of running) {
-    const { peers } = await client.ask(node, "GET /status");
-    const missed = running.find(({ id }) => id !== node.id && !peers[id]?.up);
-    if (missed !== undefined) return `${node.id} believes that ${missed.id} is down`;
     // With nodes down there may be no quorum, and the test may want just that.
     await client.ask(node, "GET /ready", { query: { quorum: running.length === nodes.length } });
   }
-  return null;
+  return await client.suspicionAmong(running);
 }
 
 async function untilServing(cluster: RunningCluster): Promise<void> {

@@ -15,6 +15,7 @@ import {
   type Question,
   whilePlansAreOutdated,
 } from "../../lib/client/node_requests.ts";
+import { isBelievedAlive } from "../../lib/dynamo/membership/act_refusals.ts";
 import type { Position } from "../../lib/dynamo/ring/position.ts";
 import type { RingState } from "../../lib/dynamo/ring/ring_state.ts";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
@@ -110,14 +111,14 @@ export class ClusterClient {
     );
   }
 
-  /**
-   * Waits until the failure detector of `node` has noticed that `id` is dead, since `node` refuses to
-   * remove or replace `id` until then. Gives up after a while: the plan is then refused with its reason.
-   */
-  async untilBelievedDown(node: Target, id: NodeId, signal?: AbortSignal): Promise<void> {
-    const deadlineMs = performance.now() + DETECTION_MS_MAX;
-    const isUp = async () => (await this.ask(node, "GET /status")).peers[id]?.up === true;
-    while (performance.now() < deadlineMs && await isUp()) await pollDelay(signal);
+  /** Names a node that believes another of these nodes to be down; null if none does. */
+  async suspicionAmong(nodes: readonly NodeAddress[]): Promise<string | null> {
+    for (const node of nodes) {
+      const { peers } = await this.ask(node, "GET /status");
+      const missed = nodes.find(({ id }) => id !== node.id && !peers[id]?.up);
+      if (missed !== undefined) return `${node.id} believes that ${missed.id} is down`;
+    }
+    return null;
   }
 
   /** Gives up the missing data of the lost ranges with these starts, on one of their owners. */
@@ -176,6 +177,27 @@ export class ClusterClient {
   async #secret(): Promise<string | undefined> {
     const { secret, secretFile } = this.options;
     return secretFile === undefined ? secret : await readSecret(secretFile);
+  }
+}
+
+/**
+ * Plans or commits a change. A member refuses to remove or replace a node that it believes to be up,
+ * so while the caller knows better, the step is repeated for some time. The belief can also return
+ * between plan and commit, when late gossip tells of the dead node's start.
+ */
+export async function onceBelievedDown<T>(
+  step: () => Promise<T>,
+  isDead: () => boolean,
+  signal?: AbortSignal,
+): Promise<T> {
+  const deadlineMs = performance.now() + DETECTION_MS_MAX;
+  for (;; await pollDelay(signal)) {
+    try {
+      return await step();
+    } catch (error) {
+      const isEarly = isBelievedAlive(asFailure(error).message) && isDead();
+      if (!isEarly || performance.now() > deadlineMs) throw error;
+    }
   }
 }
 

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { BreakingNode } from "../../tests/breaking_node.ts";
 import { problem } from "../../nodes/http/problems.ts";
-import { ClusterClient } from "./cluster_client.ts";
+import { ClusterClient, onceBelievedDown } from "./cluster_client.ts";
 import { ClusterError } from "./cluster_error.ts";
 
 const URL = "http://127.0.0.1:9101";
@@ -85,9 +85,26 @@ Deno.test("a refusal differs from a failure, and the message names the node as t
   );
 });
 
-Deno.test("a node's death is waited for until the failure detector has noticed it", async () => {
-  const beliefs = [true, true, false, true];
-  const fetch = () => Promise.resolve(Response.json({ peers: { n2: { up: beliefs.shift() } } }));
-  await new ClusterClient({ fetch }).untilBelievedDown(URL, "n2");
-  assert.deepEqual(beliefs, [true]);
+Deno.test("a commit is repeated while the member believes that a dead node is alive", async () => {
+  const alive = "Cannot remove 'n2' as it is alive";
+  const commits = async (refusals: string[], isDead: boolean) => {
+    const { asked, client } = memberWith(refusals);
+    const step = () => client.commit(URL, "remove", "p1");
+    const outcome = await onceBelievedDown(step, () => isDead).then(() => "done", () => "refused");
+    return [outcome, asked.length];
+  };
+  assert.deepEqual(await commits([alive, alive], true), ["done", 3]);
+  assert.deepEqual(await commits([alive], false), ["refused", 1]);
+  assert.deepEqual(await commits([alive, "it is the last owner"], true), ["refused", 2]);
+});
+
+Deno.test("a node that believes another to be down is named", async () => {
+  const nodes = ["n1", "n2"].map((id) => ({ id, url: `http://${id}` }));
+  const suspicion = (up: boolean) => {
+    const peers = { n1: { up }, n2: { up: true }, n3: { up: false } };
+    const fetch = () => Promise.resolve(Response.json({ peers }));
+    return new ClusterClient({ fetch }).suspicionAmong(nodes);
+  };
+  assert.equal(await suspicion(false), "n2 believes that n1 is down");
+  assert.equal(await suspicion(true), null);
 });

@@ -14,6 +14,7 @@ import {
   type ClusterClient,
   memberStatusIn,
   type NodeAddress,
+  onceBelievedDown,
   pollDelay,
 } from "../client/cluster_client.ts";
 import { asFailure, ClusterError } from "../client/cluster_error.ts";
@@ -168,7 +169,6 @@ export class MembershipChanges {
         const { node } = request;
         const act = this.actOfRemoval(node);
         const via = this.memberToAsk(node);
-        if (act === "remove") await this.client.untilBelievedDown(via, node, this.closing.signal);
         const plan = (fields: PlanFields) =>
           this.requestPlan(via, act, fields, { joiningNode: null, goes: node });
         // Force is used only if it is needed, so a plan that shows no loss can cause none.
@@ -184,7 +184,6 @@ export class MembershipChanges {
         this.requireDead("replace", node);
         const via = this.memberToAsk(node);
         const joiningNode = await this.startJoiningNode(via);
-        await this.client.untilBelievedDown(via, node, this.closing.signal);
         const fields = { node, url: joiningNode.process.url };
         return this.requestPlan(via, "replace", fields, { joiningNode, goes: node });
       }
@@ -197,13 +196,19 @@ export class MembershipChanges {
     fields: PlanFields,
     { joiningNode, goes }: { joiningNode: SupervisedNode | null; goes: NodeId | null },
   ): Promise<ChangePlan> {
-    const answer = await this.client.plan(via, act, fields);
+    const answer = await this.onceNoticed(goes, () => this.client.plan(via, act, fields));
     const { planId, moves, bytes, balance, lost } = answer;
     const comes = joiningNode?.process.id ?? null;
     const plan = { planId, moves, bytes, balance, act, comes, goes, ...lost && { lost } };
     const member = joiningNode === null ? null : newMember(joiningNode.process, fields);
     this.pending.set(planId, { plan, via, joiningNode, member });
     return plan;
+  }
+
+  /** If the node that goes is dead, the step waits until the member has noticed that. */
+  private onceNoticed<T>(goes: NodeId | null, step: () => Promise<T>): Promise<T> {
+    const isDead = () => goes !== null && DEAD.includes(this.process(goes).state);
+    return onceBelievedDown(step, isDead, this.closing.signal);
   }
 
   private actOfRemoval(id: NodeId): "leave" | "remove" {
@@ -276,7 +281,7 @@ export class MembershipChanges {
     // Saved before the commit: if this launcher dies in between, the next one starts every member.
     await cluster.memberList.update((list) => withChange(list, change));
     try {
-      await this.client.commit(via, act, planId);
+      await this.onceNoticed(goes, () => this.client.commit(via, act, planId));
     } catch (error) {
       if (!await this.wasCommitted(error, plan)) {
         await cluster.memberList.update((list) => withoutChange(list, change));

@@ -9,7 +9,7 @@ import { warningsOf, whyImpossible } from "../../lib/config/cluster_fits.ts";
 import type { FaultRequest } from "../../nodes/faults/fault_settings.ts";
 import { availableMemory } from "../../nodes/system/operating_system.ts";
 import { freePorts } from "../../nodes/system/ports.ts";
-import { ClusterClient, type ClusterTransfers } from "../client/cluster_client.ts";
+import { ClusterClient, type ClusterTransfers, pollDelay } from "../client/cluster_client.ts";
 import type { ClusterDirectory } from "./cluster_directory.ts";
 import { HOST } from "./cluster_ports.ts";
 import { LaunchError } from "./launch_error.ts";
@@ -30,6 +30,8 @@ export interface NodeChange {
 
 /** Reasons that concern all nodes, and that another attempt may remove. */
 const ENDS_A_START: readonly LaunchError["reason"][] = ["package-missing", "port-taken"];
+
+const ACQUAINTANCE_MS_MAX = 3_000;
 
 export class RunningCluster {
   /** Sends requests to the nodes, with the cluster's secret. */
@@ -259,9 +261,24 @@ export class RunningCluster {
       for (const start of begun) start.catch(() => {});
       const all = this.reopened ? this.anyOf(begun) : Promise.all(begun);
       await Promise.race([all, aborted.promise]);
+      await this.untilAcquainted();
       this.changes.resume();
     } finally {
       signal?.removeEventListener("abort", abort);
+    }
+  }
+
+  /**
+   * A node that called a peer before that one listened believes it to be down until it hears from
+   * it, and would hand the first puts to stand-ins. A large cluster on few cores may take longer than
+   * is waited here, and serves meanwhile.
+   */
+  private async untilAcquainted(): Promise<void> {
+    const running = this.nodes.filter(({ state }) => state === "running");
+    const deadlineMs = performance.now() + ACQUAINTANCE_MS_MAX;
+    const suspicion = () => this.client.suspicionAmong(running).catch(() => null);
+    while (await suspicion() !== null && performance.now() < deadlineMs) {
+      await pollDelay(this.options.signal);
     }
   }
 

@@ -56,8 +56,13 @@ export function afterRefusal(
       // A member may remember that the node was removed, and not know yet that it has joined again.
       if (isMember && isGoneAlready(message)) return "ask-again";
       // Failure detection soon ends the belief that a dead node is alive.
-      return /as it is alive/.test(message) || isNewcomerSilent(message) ? "ask-again" : "give-up";
+      return isBelievedAlive(message) || isNewcomerSilent(message) ? "ask-again" : "give-up";
   }
+}
+
+/** The member believes that the node to be removed or replaced is up. */
+export function isBelievedAlive(message: string): boolean {
+  return /as it is alive/.test(message);
 }
 
 /** For the member that was asked, the change is complete. */

@@ -95,14 +95,16 @@ export class MembershipActs {
       node.out.refuse(request, refusal("unknown-plan", message));
       return;
     }
-    this.drafts.delete(planId);
     if (draft.basis !== node.membership.planVersion) {
+      this.drafts.delete(planId);
       const message = `The membership has changed since plan '${planId}' was made: make a new plan`;
       node.out.refuse(request, refusal("ring-moved", message));
       return;
     }
-    // Whether the node is up may have changed since the plan was made: then this throws.
+    // Whether the node is up may have changed since the plan was made: then this throws. The plan
+    // stays, because that belief may change again.
     this.draft(draft.plan.act, planId);
+    this.drafts.delete(planId);
     node.registry.learn(
       draft.change,
       { kind: "respond", request, reply: { status: "committed", plan: draft.plan } },

@@ -114,6 +114,12 @@ Deno.test("acts: what has become impossible since the plan was made is refused",
     new RegExp(`^act-refused: Cannot remove '${to}' as it is alive`),
   );
   assert.equal(bench.replica.membership.memberStatus(to), "member");
+
+  bench.step({ kind: "client", id: 51, request: { method: "get", key: "greeting" } });
+  const again = bench.take("call").findLast((call) => call.to === to);
+  bench.step({ kind: "call-failed", id: again!.id, undelivered: true, reason: "refused" });
+  assert.equal(commit(bench, 3, planned.plan.planId), undefined, "the plan has stayed");
+  assert.match(`${commit(bench, 4, planned.plan.planId)}`, /^unknown-plan: /);
 });
 
 Deno.test("acts: only members plan changes", () => {
