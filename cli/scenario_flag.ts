@@ -4,6 +4,7 @@ import { ConfigError } from "../lib/dynamo/types/config.ts";
 import type { CurveOptions } from "../lib/experiments/workload/curve_csv.ts";
 import { ScenarioError } from "../lib/simulation/scenario/fields.ts";
 import { parseJsonText } from "../lib/simulation/scenario/json_text.ts";
+import { releaseNote } from "../lib/simulation/scenario/release.ts";
 import { parseScenario, type Scenario } from "../lib/simulation/scenario/scenario.ts";
 import { describeUnused, unusedSettings } from "../lib/simulation/scenario/unused_settings.ts";
 import { readUserFile } from "../nodes/system/user_file.ts";
@@ -13,7 +14,7 @@ import { TABLE_FLAGS } from "./table_flags.ts";
 
 /**
  * Reads the file of a flag such as `replay`. Exits with 2, naming the file or field, if it is
- * invalid, and warns of settings without effect.
+ * invalid, and warns of settings without effect, and of a replay of another release's run.
  */
 export async function readScenarioFile(
   flag: string,
@@ -28,9 +29,11 @@ export async function readScenarioFile(
     fail(`Cannot read --${flag} '${path}': ${why}`, EXIT_REFUSED);
   }
   try {
-    const scenario = parseScenario(
-      await withCurvePoints(parseJsonText(text, "the scenario file"), path, curve),
-    );
+    const file = parseJsonText(text, "the scenario file");
+    const scenario = parseScenario(await withCurvePoints(file, path, curve));
+    // `--scenario` runs on real processes, where no trace repeats.
+    const note = flag === "replay" ? releaseNote(file) : null;
+    if (note !== null) writeAll(Deno.stderr, `warning: ${note}\n`);
     warnOfUnused(scenario);
     return scenario;
   } catch (error) {

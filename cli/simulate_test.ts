@@ -3,6 +3,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { mutantNamed } from "../lib/simulation/mutants/mutants.ts";
 import { swarmScenario } from "../lib/simulation/scenario/swarm.ts";
+import { VERSION } from "../nodes/system/version.ts";
 import { explain } from "./fuzz/explain.ts";
 
 const CLI = dirname(fileURLToPath(import.meta.url));
@@ -132,6 +133,12 @@ Deno.test("simulate: prints text, and writes a trace of every event and the scen
     assert.equal(lines.length, 2 * (operations.total + healingReads.total));
     assert.equal(operations.total, 50);
     assert.equal(typeof healingReads.total, "number");
+    assert.equal(replayed.err, "");
+
+    Deno.writeTextFileSync(saved, Deno.readTextFileSync(saved).replace(`"${VERSION}"`, '"0.0.1"'));
+    const later = await run("simulate", "--replay", saved, "--json");
+    assert.deepEqual([later.code, JSON.parse(later.out).traceHash], [0, hash]);
+    assert.match(later.err, /^warning: This run was saved by release 0\.0\.1, .* may differ\.\n$/);
   });
 });
 
@@ -167,7 +174,8 @@ Deno.test("fuzz: a failing seed is shrunk, drawn, and written with the command t
     });
     assert.match(text, /^seed 1 fails honest-replies:/);
     assert.ok(text.includes(`deno task simulate --replay ${files.shrunk}`));
-    assert.deepEqual(JSON.parse(await Deno.readTextFile(files.shrunk)), scenario);
+    const saved = JSON.parse(await Deno.readTextFile(files.shrunk));
+    assert.deepEqual(saved, { ...scenario, release: VERSION });
     assert.match(await Deno.readTextFile(files.svg), /^<svg /);
     assert.match(await Deno.readTextFile(files.text), /honest-replies/);
     const operations = scenario.workload.kind === "script"

@@ -31,7 +31,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   "lib/text": ["lib/text"],
   "lib/config": ["lib/config", "lib/text", "lib/random", "lib/dynamo"],
   "lib/autoscale": ["lib/autoscale", "lib/text", "lib/dynamo/types"],
-  "lib/simulation": ["lib/simulation", "lib/text", "lib/random", "lib/dynamo"],
+  "lib/simulation": ["lib/simulation", "lib/text", "lib/random", "lib/dynamo", "package.json"],
   "lib/node_api": ["lib/node_api", "lib/simulation/faults", "lib/random", "lib/dynamo"],
   "lib/client": ["lib/client", "lib/text", "lib/node_api", "lib/random", "lib/dynamo"],
   "lib/own_code": [

@@ -78,6 +78,10 @@ testInBrowser("the time machine", ["--no-cluster"], {
     assert.equal(await hashOf(second), changed);
     assert.equal(await second.innerText(".time-now"), at);
     await checkPage(second, "time machine, dark and narrow");
+
+    const buffer = Buffer.from(JSON.stringify({ ...JSON.parse(file), release: "0.0.1" }));
+    await second.setInputFiles("input[type=file]", { name: "old.json", mimeType: "", buffer });
+    await second.waitForSelector("[role=status]:has-text('saved by release 0.0.1')");
   },
 
   "ring and diagram are in sight, and show values, hints and requests": async ({ open }) => {

@@ -76,6 +76,9 @@ export function MachineView({ machine, run, about, lesson }: MachineProps) {
           This run differs from the one that was linked: another version of this program made it.
         </p>
       )}
+      {machine.releaseNote.value !== null && (
+        <p class="problem" role="status">{machine.releaseNote.value}</p>
+      )}
       <Controls machine={machine} run={run} isPlain={lesson?.panel !== undefined} />
       {lesson?.panel === undefined && <Happened machine={machine} />}
       <div class={`time-views ${other === null ? "" : "is-forked"}`}>

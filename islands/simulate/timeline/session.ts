@@ -5,6 +5,8 @@
 import { batch, type Signal, signal } from "@preact/signals";
 import type { Fault } from "../../../lib/simulation/faults/faults.ts";
 import type { ExportFormat } from "../../../lib/simulation/report/trace_export.ts";
+import { parseJsonText } from "../../../lib/simulation/scenario/json_text.ts";
+import { releaseNote } from "../../../lib/simulation/scenario/release.ts";
 import type { Scenario } from "../../../lib/simulation/scenario/scenario.ts";
 import type { Frame } from "../../../lib/simulation/timeline/frame.ts";
 import { operationsOf } from "../../../lib/simulation/scenario/script.ts";
@@ -121,6 +123,8 @@ export class TimeMachine {
   readonly forking = signal(false);
   /** Whether the link's run had another trace hash: another version of this program made it. */
   readonly differs = signal(false);
+  /** Says that another release saved the file that was opened; otherwise null. */
+  readonly releaseNote = signal<string | null>(null);
   /** The scenario as it was opened, and how many faults and operations it had without changes. */
   private opened = {
     scenario: null as unknown,
@@ -294,6 +298,11 @@ export class TimeMachine {
         operations: operationsOf(view.scenario).length - this.added.operations,
       };
       this.differs.value = this.expected !== "" && this.expected !== view.traceHash;
+      // Only a file is a text. A link to it has the trace hash, which tells for certain.
+      const { scenario } = this.opened;
+      this.releaseNote.value = typeof scenario === "string" && this.expected === ""
+        ? releaseNote(parseJsonText(scenario, "the scenario file"))
+        : null;
     }
     this.verdict.value = this.judge?.(view) ?? null;
     this.main.value = view;

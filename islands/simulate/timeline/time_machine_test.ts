@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { runScenario } from "../../../lib/simulation/run.ts";
+import { formatScenario } from "../../../lib/simulation/scenario/scenario.ts";
 import { nodeFault } from "./edits.ts";
 import { EXAMPLES } from "./examples.ts";
 import { LINK_CHARACTERS_MAX, LinkError, linkTo, readLink } from "./link.ts";
@@ -85,6 +86,20 @@ Deno.test("time machine: a link opens the same run at the same instant", async (
   second.machine.open(read.scenario, { ...read, traceHash: "0" });
   await second.settled();
   assert.equal(second.machine.differs.value, true);
+});
+
+Deno.test("time machine: only a file of another release gets the note on its trace", async () => {
+  const { machine, settled, run } = await opened(EXAMPLES[0].id);
+  const noteOf = async (...args: Parameters<typeof machine.open>) => {
+    machine.open(...args);
+    await settled();
+    return machine.releaseNote.value;
+  };
+  const old = JSON.stringify(run.scenario);
+  assert.match(await noteOf(old) ?? "", /saved by an earlier release/);
+  assert.equal(await noteOf(old, machine.linked), null, "a link compares the trace hashes");
+  assert.equal(await noteOf(run.scenario), null, "the sandbox opens whole scenarios");
+  assert.equal(await noteOf(formatScenario(run.scenario)), null);
 });
 
 Deno.test("time machine: a scenario that cannot be read is refused with its reason", async () => {

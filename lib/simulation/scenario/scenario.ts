@@ -21,6 +21,7 @@ import type { Deviation } from "../world/event_order.ts";
 import { DEVIATIONS_MAX, readDeviation } from "./deviations.ts";
 import { Fields, ScenarioError } from "./fields.ts";
 import { parseJsonText } from "./json_text.ts";
+import { RELEASE } from "./release.ts";
 
 const SCENARIO_FORMAT = "dynamo-scenario";
 const SCENARIO_VERSION = 1;
@@ -67,6 +68,8 @@ export interface Scenario {
 export interface ScenarioInput {
   readonly format?: string;
   readonly version?: number;
+  /** The release that saved the file. It has no effect on the run. */
+  readonly release?: string;
   readonly name?: string;
   readonly seed?: number;
   /** The number of nodes, or a list of them. */
@@ -93,6 +96,7 @@ export function parseScenario(input: unknown): Scenario {
   const fields = new Fields("", input);
   fields.oneOf("format", [SCENARIO_FORMAT], SCENARIO_FORMAT);
   readVersion(fields);
+  fields.text("release", /^[\w.+-]{1,64}$/, 'a version such as "1.2.3"', RELEASE);
   const nodes = readNodes(fields);
   const spares = readSpares(fields, nodes);
   const ids = [...nodes, ...spares].map((node) => node.id);
@@ -134,9 +138,9 @@ export function parseScenarioText(text: string): Scenario {
   return parseScenario(parseJsonText(text, "the scenario file"));
 }
 
-/** The scenario as the text of a file. */
-export function formatScenario(scenario: Scenario): string {
-  return JSON.stringify(scenario, null, 2) + "\n";
+/** The scenario as the text of a file, which names this release. */
+export function formatScenario({ format, version, ...run }: Scenario): string {
+  return JSON.stringify({ format, version, release: RELEASE, ...run }, null, 2) + "\n";
 }
 
 function readVersion(fields: Fields): void {
