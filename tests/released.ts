@@ -3,8 +3,9 @@ import { join } from "node:path";
 import { withDirectory } from "./live_cluster.ts";
 import { PROJECT } from "./sources.ts";
 
-/** The commits that were released. */
-type Release = "036b341" | "04a3087" | "e82594cd";
+/** The commits that were released, the oldest first. */
+export const RELEASES = ["036b341", "04a3087", "e82594cd"] as const;
+export type Release = typeof RELEASES[number];
 
 /**
  * Runs `work` with a temporary directory that has the files of a release. A program in it uses the

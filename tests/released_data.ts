@@ -7,6 +7,7 @@ import { positionOf } from "../lib/dynamo/ring/position.ts";
 import { freePorts } from "../nodes/system/ports.ts";
 import { openStorage } from "../nodes/storage/open_storage.ts";
 import { withDirectory } from "./live_cluster.ts";
+import type { Release } from "./released.ts";
 import { PROJECT } from "./sources.ts";
 
 /** For each key its values in base64, and the context that a client got with them. */
@@ -14,7 +15,7 @@ export type Written = Readonly<Record<string, { values: string[]; context: strin
 
 /** Runs `work` with a temporary copy of one of the release's data directories. */
 export async function withReleasedData(
-  commit: "036b341" | "04a3087",
+  commit: Release,
   name: "launched" | "lone" | "founded",
   work: (directory: string, written: Written) => Promise<void>,
 ): Promise<void> {

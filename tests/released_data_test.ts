@@ -5,7 +5,9 @@ import { ClusterView } from "../cluster/client/cluster_view.ts";
 import { launchCluster } from "../cluster/launcher/launcher.ts";
 import { refusal, start, type Started } from "../nodes/process/node_under_test.ts";
 import { freePorts } from "../nodes/system/ports.ts";
-import { until } from "./live_cluster.ts";
+import { until, withCluster } from "./live_cluster.ts";
+import { operatorOf } from "./operator.ts";
+import { RELEASES } from "./released.ts";
 import { moveToFreePorts, withReleasedData, type Written } from "./released_data.ts";
 
 const CONTEXT = "x-dynamo-context";
@@ -59,7 +61,7 @@ async function assertOneCluster(urls: readonly string[], secret: string): Promis
   assert.doesNotMatch(all.flatMap(({ warnings }) => warnings).join("\n"), /siblingBytesMax/);
 }
 
-for (const commit of ["036b341", "04a3087"] as const) {
+for (const commit of RELEASES) {
   Deno.test(`data of ${commit}: a launcher's cluster has its keys, hints and members`, async () => {
     await withReleasedData(commit, "launched", async (dataDir, written) => {
       await moveToFreePorts(dataDir);
@@ -124,6 +126,21 @@ for (const commit of ["036b341", "04a3087"] as const) {
       } finally {
         await Promise.all(nodes.map((node) => node.end("SIGKILL")));
       }
+    });
+  });
+}
+
+// The first two releases had no export.
+for (const commit of RELEASES.slice(2)) {
+  Deno.test(`data of ${commit}: an export is imported with all its keys`, async () => {
+    await withReleasedData(commit, "launched", async (directory, written) => {
+      await withCluster({ nodes: 1, config: { n: 1, r: 1, w: 1 } }, async (cluster) => {
+        await operatorOf(cluster).json(0, "import", "--in", join(directory, "export.jsonl"));
+        const { url } = cluster.node("n1");
+        // A context is valid only in the cluster that gave it out.
+        const { context } = await read(url, "early-0");
+        await assertWhole(url, { ...written, "early-0": { ...written["early-0"], context } });
+      });
     });
   });
 }

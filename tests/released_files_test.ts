@@ -4,18 +4,26 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { readLesson } from "../islands/lesson/lesson.ts";
+import { answersCsv, answersIn } from "../islands/lesson/progress.ts";
 import { pbsAddress, pbsState } from "../islands/pbs/pbs_model.ts";
 import { readLink, readLinkedLesson } from "../islands/simulate/timeline/link.ts";
 import { readResult } from "../lib/experiments/report/result.ts";
 import { mutantNamed } from "../lib/simulation/mutants/mutants.ts";
 import { runScenario } from "../lib/simulation/run.ts";
+import { RELEASE, releaseNote } from "../lib/simulation/scenario/release.ts";
 import { parseScenario, parseScenarioText } from "../lib/simulation/scenario/scenario.ts";
 import { editable } from "../lib/simulation/timeline/timeline.ts";
+import { grade, handIn } from "./hand_ins.ts";
 import { until, withDirectory } from "./live_cluster.ts";
 import { PROJECT } from "./sources.ts";
 import { Checkout } from "./survey/checkout.ts";
 import { serveDashboard } from "./survey/dashboard_api.ts";
 import { FIXTURES, releases } from "./survey/released_names.ts";
+
+interface Student {
+  readonly localStorage: Readonly<Record<string, string>>;
+  readonly csv: string;
+}
 
 const readJson = (...path: string[]) => JSON.parse(Deno.readTextFileSync(join(...path)));
 
@@ -42,7 +50,9 @@ function assertKeeps(actual: unknown, expected: unknown, path = ""): void {
 
 testEach("scenario.json", "a scenario with all faults is read unchanged, and runs", (dir) => {
   const scenario = parseScenarioText(Deno.readTextFileSync(join(dir, "scenario.json")));
-  assertKeeps(scenario, readJson(dir, "scenario.json"));
+  const file = readJson(dir, "scenario.json");
+  assertKeeps({ ...scenario, release: file.release }, file);
+  if (file.release !== RELEASE) assert.match(releaseNote(file) ?? "", /trace may differ/);
   const { violations, operations } = runScenario(scenario);
   assert.deepEqual([violations, operations.total], [[], 50]);
 });
@@ -101,6 +111,27 @@ testEach("lesson.json", "a lesson and an exercise are read unchanged", (dir) => 
     assertKeeps(readLesson(readJson(dir, file)), readJson(dir, file), file);
   }
 });
+
+testEach(
+  "answers.json",
+  "saved answers are read, and graded as they were",
+  (dir) =>
+    withDirectory(async (handedIn) => {
+      const students = Object.entries<Student>(readJson(dir, "answers.json"));
+      for (const [name, { csv }] of students) await handIn(handedIn, { [`${name}.csv`]: csv });
+      const { of } = await grade(handedIn);
+      for (const [name, { localStorage, csv }] of students) {
+        const answers = answersIn({ getItem: (key) => localStorage[key] ?? null, setItem() {} });
+        assert.equal(answersCsv(answers), csv);
+        assert.deepEqual(
+          answers.map(({ lesson }) => `${lesson} ${of(name, `question:${lesson}`)}`),
+          answers.map(({ lesson, answer, isRight }) =>
+            `${lesson} ${isRight ? "pass" : "fail"}: Answered: ${answer}`
+          ),
+        );
+      }
+    }),
+);
 
 testEach("links.json", "shared links open", async (dir) => {
   const { run, lesson, staleness, bugs } = readJson(dir, "links.json");

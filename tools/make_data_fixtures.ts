@@ -87,11 +87,22 @@ async function launched(): Promise<Written> {
     await hasNodes(4);
     await cluster.stop("n4");
     await writeKinds(cluster.node("n1").url, "late", written);
+    await exportKeys(cluster.node("n1").url, cluster.secretFile);
     await cluster.endAll("SIGKILL");
   } finally {
     await cluster.close();
   }
   return written;
+}
+
+/** Writes `launched/export.jsonl`, if the release can export. */
+async function exportKeys(url: string, secretFile: string): Promise<void> {
+  const program = join(release as string, "cli", "admin.ts");
+  if (!existsSync(program)) return;
+  const out = join(root, "launched", "export.jsonl");
+  const flags = ["--url", url, "--secret-file", secretFile, "--out", out];
+  const args = ["run", "-A", program, "export", ...flags];
+  assert.ok((await new Deno.Command(Deno.execPath(), { args }).spawn().status).success);
 }
 
 async function startNode(directory: string, port: number, flags: readonly string[]) {

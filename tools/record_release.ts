@@ -16,11 +16,11 @@ import {
   survey,
   writeNames,
 } from "../tests/survey/released_names.ts";
-import { recordFiles } from "./record_release_files.ts";
+import { developersLock, recordFiles } from "./record_release_files.ts";
 
 /** Some fields appear only now and then. A name is recorded if every survey finds it. */
 const SURVEYS = 3;
-const TIMED: readonly Part[] = ["nodes", "dashboard", "long_outputs"];
+const TIMED: readonly Part[] = ["nodes", "dashboard", "long_outputs", "operations"];
 
 async function recordNames(release: string, project: string, part: Part): Promise<void> {
   let names = new Set((await survey(project, part)).list());
@@ -41,7 +41,8 @@ if (release === undefined || directory === undefined || !/^\w[\w.-]*$/.test(rele
 }
 const project = resolve(directory);
 // Nodes load some packages late, and only from the cache.
-const fetched = await new Checkout(project, "").deno(["install", "--frozen"]);
+const checkout = new Checkout(project, "");
+const fetched = await checkout.deno(["install", "--frozen", ...developersLock(checkout)]);
 if (fetched.code !== 0) throw new Error(`Cannot fetch the release's packages: ${fetched.err}`);
 const target = join(FIXTURES, release);
 await Deno.mkdir(target, { recursive: true });

@@ -49,18 +49,73 @@ const linksProgram = (folders: typeof LINK_FOLDERS[number]): string => `
   }, null, 2));
 `;
 
+/**
+ * A student who answers each question rightly, and one who does not: what the browser keeps, and the
+ * file for the teacher.
+ */
+const ANSWERS_PROGRAM = `
+  import { readLesson } from "./islands/lesson/lesson.ts";
+  import { answersCsv, answersIn, keepAnswer } from "./islands/lesson/progress.ts";
+  const lessons = ["static/lessons", "static/bugs"]
+    .flatMap((dir) => [...Deno.readDirSync(dir)].map(({ name }) => dir + "/" + name)).sort()
+    .map((path) => readLesson(JSON.parse(Deno.readTextFileSync(path))));
+  function student(isRight) {
+    const kept = {};
+    const storage = { getItem: (key) => kept[key] ?? null, setItem: (key, text) => kept[key] = text };
+    for (const { id, question: { answers, right } } of lessons) {
+      const answer = answers.at(isRight ? right : right - 1);
+      keepAnswer(storage, { lesson: id, answer, isRight, at: new Date().toISOString(), hintsSeen: 0 });
+    }
+    return { localStorage: kept, csv: answersCsv(answersIn(storage)) };
+  }
+  console.log(JSON.stringify({ right: student(true), wrong: student(false) }, null, 2));
+`;
+
+/** The flag for a release that locks its development packages apart from the users'. */
+export function developersLock(checkout: Checkout): string[] {
+  return checkout.has("tools/deno.lock") ? ["--lock=tools/deno.lock"] : [];
+}
+
+/** Runs a program in the release's directory, and returns what it prints. */
+async function evaluate(checkout: Checkout, program: string): Promise<string> {
+  const args = ["eval", "--frozen", ...developersLock(checkout), program];
+  const { code, out, err } = await checkout.deno(args);
+  if (code !== 0) throw new Error(`The release cannot run this program: ${program}\n${err}`);
+  return out;
+}
+
 export async function recordFiles(checkout: Checkout, target: string): Promise<void> {
   const flags = "--ops 50 --latency 5 --faults all --save".split(" ");
   await checkout.run("cli/simulate.ts", [...flags, join(target, "scenario.json")]);
   await recordShards(checkout, target);
   if (checkout.has("routes/api/runs")) await recordDashboard(checkout, target);
+  if (checkout.has("tools/build_exports.ts")) await recordTypes(checkout, target);
+  if (checkout.has("islands/lesson/progress.ts")) {
+    const answers = await evaluate(checkout, ANSWERS_PROGRAM);
+    await Deno.writeTextFile(join(target, "answers.json"), answers);
+  }
   const folders = LINK_FOLDERS.find(({ timeline }) => checkout.has(`${timeline}/link.ts`));
   if (folders === undefined) return;
-  const { code, out, err } = await checkout.deno(["eval", linksProgram(folders)]);
-  if (code !== 0) throw new Error(`Cannot make the links: ${err}`);
-  await Deno.writeTextFile(join(target, "links.json"), out);
+  const links = await evaluate(checkout, linksProgram(folders));
+  await Deno.writeTextFile(join(target, "links.json"), links);
   const exercise = join(checkout.project, "static", "bugs", "zombie.json");
   await Deno.copyFile(exercise, join(target, "exercise.json"));
+}
+
+/** The declarations of the package's exports, as the release builds them. */
+async function recordTypes(checkout: Checkout, target: string): Promise<void> {
+  const built = join(checkout.scratch, "exports");
+  await evaluate(
+    checkout,
+    `import { buildExports } from "./tools/build_exports.ts";
+    await buildExports(${JSON.stringify(built)});`,
+  );
+  await Deno.mkdir(join(target, "types"), { recursive: true });
+  for await (const { name } of Deno.readDir(built)) {
+    // With their own ending, lint and the type check would take them for source.
+    if (!/\.d\.[cm]ts$/.test(name)) continue;
+    await Deno.copyFile(join(built, name), join(target, "types", `${name}.txt`));
+  }
 }
 
 /** The two halves of an experiment, without the files that are made from these. */

@@ -9,7 +9,16 @@ export interface Server extends AsyncDisposable {
 }
 
 export class Checkout {
-  constructor(readonly project: string, readonly scratch: string) {}
+  constructor(
+    readonly project: string,
+    readonly scratch: string,
+    private readonly variables: Readonly<Record<string, string>> = {},
+  ) {}
+
+  /** The same checkout, whose programs also get these environment variables. */
+  with(variables: Readonly<Record<string, string>>): Checkout {
+    return new Checkout(this.project, this.scratch, { ...this.variables, ...variables });
+  }
 
   has(path: string): boolean {
     return existsSync(join(this.project, path));
@@ -60,7 +69,7 @@ export class Checkout {
     return new Deno.Command(Deno.execPath(), {
       args: [...args],
       cwd: this.project,
-      env: { NO_COLOR: "1" },
+      env: { NO_COLOR: "1", ...this.variables },
       stdin: "null",
       stdout: "piped",
       stderr: "piped",

@@ -31,16 +31,18 @@ export async function surveyFlags(checkout: Checkout, names: Names): Promise<voi
   if ("mutate" in tasks) {
     helps.set("task mutate", (await checkout.deno(["task", "-q", "mutate", "--help"])).out);
   }
-  for (const [command, help] of helps) {
-    for (
-      const [flag] of help.matchAll(/(?<=^ +(?:-\w, )?|\S {2}|FILE |^ +--\S+, )--[a-z][\w-]*/gm)
-    ) {
-      names.add(`flag ${command} ${flag}`);
-    }
-    for (const [, quoted, plain] of help.replaceAll(/\s+/g, " ").matchAll(VALUES)) {
-      for (const [value] of (quoted ?? plain ?? "").matchAll(new RegExp(WORD, "g"))) {
-        names.add(`value ${command} ${value}`);
-      }
+  for (const [command, help] of helps) addFlags(names, command, help);
+}
+
+export function addFlags(names: Names, command: string, help: string): void {
+  for (
+    const [flag] of help.matchAll(/(?<=^ +(?:-\w, )?|\S {2}|FILE |^ +--\S+, )--[a-z][\w-]*/gm)
+  ) {
+    names.add(`flag ${command} ${flag}`);
+  }
+  for (const [, quoted, plain] of help.replaceAll(/\s+/g, " ").matchAll(VALUES)) {
+    for (const [value] of (quoted ?? plain ?? "").matchAll(new RegExp(WORD, "g"))) {
+      names.add(`value ${command} ${value}`);
     }
   }
 }

@@ -16,6 +16,13 @@ interface Definition {
 }
 
 export async function surveyExports(checkout: Checkout, names: Names): Promise<void> {
+  if (checkout.has("package.json")) {
+    const { bin, exports } = JSON.parse(
+      await Deno.readTextFile(`${checkout.project}/package.json`),
+    );
+    for (const name of Object.keys(bin ?? {})) names.add(`package bin ${name}`);
+    for (const name of Object.keys(exports ?? {})) names.add(`package export ${name}`);
+  }
   const { exports = {} } = JSON.parse(await Deno.readTextFile(`${checkout.project}/deno.json`));
   const entries: Record<string, string> = typeof exports === "string" ? { ".": exports } : exports;
   for (const [entry, path] of Object.entries({ ...entries, [CLIENT]: CLIENT })) {

@@ -12,6 +12,7 @@ import { surveyDashboard } from "./dashboard_api.ts";
 import { surveyExports } from "./exports.ts";
 import { Names } from "./names.ts";
 import { surveyNodes } from "./node_api.ts";
+import { surveyOperations } from "./operations.ts";
 
 export const FIXTURES = join(PROJECT, "tests", "fixtures", "interface");
 
@@ -22,6 +23,7 @@ export const PARTS = {
   nodes: surveyNodes,
   dashboard: surveyDashboard,
   long_outputs: surveyLongOutputs,
+  operations: surveyOperations,
 } as const;
 export type Part = keyof typeof PARTS;
 

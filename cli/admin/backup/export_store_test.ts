@@ -9,6 +9,7 @@ import type { Version } from "../../../lib/dynamo/versions/versions.ts";
 import { exists, outdatedFiles } from "../../../nodes/storage/disk/kv_file.ts";
 import { openStorage } from "../../../nodes/storage/open_storage.ts";
 import { until, withCluster, withDirectory } from "../../../tests/live_cluster.ts";
+import { RELEASES } from "../../../tests/released.ts";
 import { withReleasedData } from "../../../tests/released_data.ts";
 import { put } from "../../../tests/rest_calls.ts";
 import { exportStore } from "./export_store.ts";
@@ -75,7 +76,7 @@ async function makeStore(location: string, count: number): Promise<string[]> {
   return keys;
 }
 
-for (const commit of ["036b341", "04a3087"] as const) {
+for (const commit of RELEASES) {
   Deno.test(`export --store: a file of release ${commit} gives all its keys`, () =>
     withReleasedData(commit, "lone", async (directory, written) => {
       const { values, head } = await exported(join(directory, "node.sqlite3"));
