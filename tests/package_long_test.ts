@@ -14,8 +14,10 @@ import {
   fingerprintOf,
   install,
   type Installed,
+  installNpm12,
   makeClone,
   outputOf,
+  pack,
 } from "./installed_package.ts";
 import { endsWithTest, keepsContract, runsExamples } from "./installed_testing.ts";
 import { isAlive, until, withDirectory } from "./live_cluster.ts";
@@ -29,6 +31,8 @@ await client.put("greeting", "hello");
 const { siblings } = await client.get("greeting");
 console.log(JSON.stringify(siblings.map(({ value }) => new TextDecoder().decode(value))));
 `;
+
+const SCRIPT_WARNING = /warn.*script/i;
 
 async function textAt(url: string, init?: RequestInit): Promise<string> {
   const answer = await fetch(url, init);
@@ -131,8 +135,7 @@ Deno.test("package: it installs in both ways, and works with the clone gone", as
     const clone = join(root, "clone");
     const url = await makeClone(clone);
     await outputOf(clone, "npm", "install", "--ignore-scripts", "--no-audit");
-    const file = (await outputOf(clone, "npm", "pack", "--silent", "--pack-destination=..")).trim();
-    assert.equal(await outputOf(clone, "git", "status", "--porcelain"), "");
+    const file = await pack(clone);
     assert.match(await outputOf(clone, "npx", "--yes", "deno@2.9", "task", "pbs", "-h"), /Usage/);
     const project = await install(join(root, "from file"), join(root, file), "project");
     const global = await install(join(root, "from-git"), url, "global");
@@ -143,6 +146,9 @@ Deno.test("package: it installs in both ways, and works with the clone gone", as
     const config = { imports: { "node:path": "./missing.ts" }, nodeModulesDir: "auto" };
     await Deno.writeTextFile(join(project.cwd, "deno.json"), JSON.stringify(config));
 
+    await t.step("npm warns of no script", () => {
+      assert.doesNotMatch(project.warnings + global.warnings, SCRIPT_WARNING);
+    });
     await t.step("from Git, in an empty directory: dashboard, load and report", async () => {
       assert.equal(await global.dynamo("--version"), `${VERSION}\n`);
       await withDashboard(global, async (node) => {
@@ -186,5 +192,19 @@ Deno.test("package: it installs in both ways, and works with the clone gone", as
         assert.match(text, new RegExp(`^${name} \\d`, "m"));
       }
     });
+  });
+});
+
+Deno.test("package: npm 12 installs it in both ways, and warns of no script", async () => {
+  await withDirectory(async (root) => {
+    const npm = await installNpm12(join(root, "npm"));
+    const clone = join(root, "clone");
+    const url = await makeClone(clone);
+    const file = join(root, await pack(clone, npm));
+    for (const [source, scope] of [[file, "global"], [url, "project"]] as const) {
+      const { dynamo, warnings } = await install(join(root, scope), source, scope, npm);
+      assert.doesNotMatch(warnings, SCRIPT_WARNING);
+      assert.match(await dynamo("simulate", "--ops", "100"), /trace hash/);
+    }
   });
 });

@@ -1,11 +1,26 @@
-/** npm runs this with Node.js before it packs the package or installs it from Git. It starts the build. */
+/**
+ * npm runs this with Node.js when it packs the package or installs it from Git. It starts the build.
+ *
+ * An install from Git needs the script `prepare`. But npm warns of a packed file that names this script,
+ * although it would never run it. So the script has another name between `prepack` and `postpack`.
+ */
 import { spawnSync } from "node:child_process";
-import { copyFileSync, cpSync, existsSync, mkdirSync, realpathSync, unlinkSync } from "node:fs";
+import {
+  copyFileSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  realpathSync,
+  unlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { basename, join } from "node:path";
 import process from "node:process";
 import { denoBinary } from "../cli/dynamo/deno_binary.js";
 
 const LOCK = "tmp/build.lock";
+const PACKED_PREPARE = "prepare-in-clone";
 const { env } = process;
 
 /**
@@ -21,6 +36,8 @@ function run(program, args) {
 
 /** `npm pack` in a fresh clone installs nothing first, and neither does a global install from Git. */
 function installDeno() {
+  // npm 11 passes the flag of a global install on, and refuses it for a local one. This one runs no script.
+  delete env.npm_config_allow_scripts;
   const here = ["--global=false", "--prefix=.", "--no-dry-run", "--no-save", "--include=optional"];
   run(process.execPath, [env.npm_execpath, "install", "--ignore-scripts", "--no-audit", ...here]);
 }
@@ -41,10 +58,36 @@ function replaceLinkToTemporaryClone() {
   cpSync("node_modules/@deno", join(place, "node_modules/@deno"), { recursive: true });
 }
 
-if (!existsSync("node_modules/@deno")) installDeno();
-// The build needs the users' packages and TypeScript, which Deno adds to this copy of their lock file.
-// With the development lock file it would download every tool.
-mkdirSync("tmp", { recursive: true });
-copyFileSync("deno.lock", LOCK);
-run(denoBinary(), ["run", "-A", "--quiet", `--lock=${LOCK}`, "tools/build.ts"]);
-replaceLinkToTemporaryClone();
+function build() {
+  if (!existsSync("node_modules/@deno")) installDeno();
+  // The build needs the users' packages and TypeScript, which Deno adds to this copy of their lock file.
+  // With the development lock file it would download every tool.
+  mkdirSync("tmp", { recursive: true });
+  copyFileSync("deno.lock", LOCK);
+  run(denoBinary(), ["run", "-A", "--quiet", `--lock=${LOCK}`, "tools/build.ts"]);
+}
+
+/**
+ * Edits the text, so that renaming the script back gives the same bytes. If npm fails in between, the
+ * next `npm pack` restores the name.
+ *
+ * @param {string} from
+ * @param {string} to
+ */
+function renameScript(from, to) {
+  const manifest = readFileSync("package.json", "utf8");
+  writeFileSync("package.json", manifest.replace(`"${from}":`, `"${to}":`));
+}
+
+switch (env.npm_lifecycle_event) {
+  case "prepack":
+    build();
+    renameScript("prepare", PACKED_PREPARE);
+    break;
+  case "postpack":
+    renameScript(PACKED_PREPARE, "prepare");
+    break;
+  default:
+    build();
+    replaceLinkToTemporaryClone();
+}
