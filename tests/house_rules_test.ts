@@ -98,7 +98,7 @@ Deno.test("house: all packages come from npm, with pinned versions", async () =>
   );
 });
 
-/** Retired private names; ARCHITECTURE.md, "Glossary", has the usual ones. Case-sensitive. */
+/** Retired private names; docs/glossary.md has the usual ones. Case-sensitive. */
 const RETIRED = [
   "parcels?|Parcels?|Post|sabotage|Sabotage|PlantedBug|bugNamed|BUGS",
   "leftovers?|Leftovers?|LeftoverCall|dialogue|Dialogue|Outcomes|MomentHeap",
