@@ -16,6 +16,7 @@ import {
 import { type SwarmLimits, swarmScenario } from "../lib/simulation/scenario/swarm.ts";
 import { commandLine } from "../lib/text/command.ts";
 import { formatAbout } from "../lib/text/format.ts";
+import { VERSION } from "../nodes/system/version.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { kindsOf } from "./faults_flag.ts";
 import { explain } from "./fuzz/explain.ts";
@@ -166,7 +167,14 @@ async function run(flags: Flags): Promise<void> {
 
 function merge(paths: readonly string[], flags: Flags): void {
   const merged = mergeShards(paths);
-  const { summary, unfinished, n } = merged;
+  const { version, summary, unfinished, n } = merged;
+  if (version !== VERSION) {
+    writeAll(
+      Deno.stderr,
+      `warning: ${version} made these shards, and this is ${VERSION}. A seed repeats only within ` +
+        "its release\n",
+    );
+  }
   if (summary.failures.length > 0) requireFolder(flags.out);
   report(merged, flags);
   if (unfinished.length > 0) {
@@ -187,7 +195,7 @@ function requireOperations({ operations }: FuzzSummary): void {
 /** Shrinks the first failing seeds, and prints the summary. */
 function report({ sweep, summary, realMs }: FuzzRun, flags: Flags): void {
   const explanations = summary.failures.slice(0, SHRUNK_MAX).flatMap(({ seed, violations }) => {
-    // Shards may come from code that was changed since, under the same version.
+    // Shards may come from another release, or from code that was changed since.
     if (fuzzSeed(seed, limitsOf(sweep)).violations[0]?.checker !== violations[0]?.checker) {
       writeAll(Deno.stderr, `warning: seed ${seed} does not fail here as it did in its shard\n`);
       return [];

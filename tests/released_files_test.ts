@@ -26,6 +26,8 @@ interface Student {
 }
 
 const readJson = (...path: string[]) => JSON.parse(Deno.readTextFileSync(join(...path)));
+const run = (scratch: string, program: string, args: string[]) =>
+  new Checkout(PROJECT, scratch).deno(["run", "-A", "-q", program, ...args]);
 
 /** Declares a test for each release that made this file. */
 function testEach(file: string, title: string, test: (dir: string) => void | Promise<void>): void {
@@ -73,10 +75,27 @@ testEach("shard1", "an experiment that was stopped goes on", (dir) =>
       .replace('"shard":"1/2"', '"shard":null');
     Deno.writeTextFileSync(join(out, "points.jsonl"), points);
     const args = ["run", "sibling-explosion", "--set", "writes=10", "--resume", "--out", out];
-    await new Checkout(PROJECT, out).run("cli/experiment.ts", args);
+    const { code, err } = await run(out, "cli/experiment.ts", args);
+    assert.equal(code, 0, err);
+    const isOlder = !points.includes(`"version":"${RELEASE}"`);
+    assert.equal(/^warning: \S+ has points of .* They are kept/m.test(err), isOlder, err);
     const [, kept, added] = Deno.readTextFileSync(join(out, "points.jsonl")).split("\n");
     assertKeeps(JSON.parse(kept as string), JSON.parse(points.split("\n")[1] as string));
     assert.equal(JSON.parse(added as string).index, 1);
+  }));
+
+testEach("fuzz", "the shards of a fuzz run are merged", (dir) =>
+  withDirectory(async (cwd) => {
+    const { code, out, err } = await run(cwd, "cli/fuzz.ts", [
+      "merge",
+      join(dir, "fuzz"),
+      "--json",
+    ]);
+    assert.equal(code, 0, err);
+    const isOlder = readJson(dir, "fuzz", "shard-1-of-2.json").version !== RELEASE;
+    assert.equal(/^warning: \S+ made these shards/.test(err), isOlder, err);
+    const events = (i: number) => readJson(dir, "fuzz", `shard-${i}-of-2.json`).summary.events;
+    assertKeeps(JSON.parse(out), { seeds: 2, events: events(1) + events(2) });
   }));
 
 testEach(

@@ -118,11 +118,13 @@ async function recordTypes(checkout: Checkout, target: string): Promise<void> {
   }
 }
 
-/** The two halves of an experiment, without the files that are made from these. */
+/** The two halves of a fuzz run and of an experiment, without the files that are made from these. */
 async function recordShards(checkout: Checkout, target: string): Promise<void> {
   for (const shard of ["shard1", "shard2"]) {
+    const half = ["--shard", `${shard.at(-1)}/2`];
+    await checkout.run("cli/fuzz.ts", ["--seeds", "2", ...half, "--out", join(target, "fuzz")]);
     const out = join(checkout.scratch, shard);
-    const flags = ["--set", "writes=10", "--shard", `${shard.at(-1)}/2`, "--out", out];
+    const flags = ["--set", "writes=10", ...half, "--out", out];
     await checkout.run("cli/experiment.ts", ["run", EXPERIMENT, ...flags]);
     await Deno.mkdir(join(target, shard), { recursive: true });
     for (const file of ["points.jsonl", "result.json"]) {

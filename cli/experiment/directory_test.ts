@@ -106,6 +106,5 @@ Deno.test("merge: a missing, cut, repeated or foreign shard is noticed", async (
     for (const [field, other, why] of foreign) {
       await assert.rejects(mergeWith(text.replace(field, other)), why);
     }
-    await assert.rejects(runIn(two, "3", { i: 2, n: 2 }), /version is 0\.0\.1 there/);
   });
 });

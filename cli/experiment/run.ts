@@ -116,11 +116,17 @@ async function beginOrGoOn(
     }
     return { header: asked, points: [] };
   }
-  // A run that does not record its version may continue under any.
-  const differs = difference({ version: VERSION, ...stored.header }, asked);
+  const differs = difference({ ...stored.header, version: VERSION }, asked);
   if (differs !== null) {
     throw new DirectoryError(
       `--out ${out} contains another run: ${differs}. Choose another directory, or use --fresh`,
+    );
+  }
+  const { version = "an earlier release" } = stored.header;
+  if (version !== VERSION && stored.points.length > 0) {
+    console.error(
+      `warning: ${out} has points of ${version}. They are kept, though ${VERSION} may compute ` +
+        "others. --fresh computes all again",
     );
   }
   return { header: stored.header, points: [...stored.points] };

@@ -30,9 +30,7 @@ const sweepSchema = z.object({
 export type Sweep = Readonly<z.infer<typeof sweepSchema>>;
 
 const fileSchema = z.object({
-  version: z.literal(VERSION, {
-    error: ({ input }) => `${input ?? "no version"} made it, and this is ${VERSION}`,
-  }),
+  version: z.string(),
   sweep: sweepSchema,
   shard: z.object({ i: z.int().min(1), n: z.int().max(SHARDS_MAX) })
     .refine(({ i, n }) => i <= n, "i must be from 1 to n"),
@@ -63,6 +61,7 @@ export interface FuzzRun {
 }
 
 interface StoredShard extends FuzzRun {
+  readonly version: string;
   readonly shard: Shard;
   readonly path: string;
 }
@@ -83,13 +82,19 @@ export function writeShard(dir: string, shard: Shard, { sweep, summary, realMs }
   Deno.renameSync(`${path}.new`, path);
 }
 
+interface MergedRun extends FuzzRun {
+  /** The version that made all shards. */
+  readonly version: string;
+  readonly n: number;
+  /** The numbers of the shards that are absent or were stopped. */
+  readonly unfinished: readonly number[];
+}
+
 /**
- * Adds up the shards in these directories or files. `unfinished` has the numbers of those that are
- * absent or were stopped. Throws {@link ShardError} for a damaged, repeated or foreign shard.
+ * Adds up the shards in these directories or files. Throws {@link ShardError} for a damaged,
+ * repeated or foreign shard.
  */
-export function mergeShards(
-  paths: readonly string[],
-): FuzzRun & { readonly n: number; readonly unfinished: readonly number[] } {
+export function mergeShards(paths: readonly string[]): MergedRun {
   const all = paths.flatMap(filesIn).map(readShard);
   const [first] = all;
   if (first === undefined) throw new ShardError("at least one directory is needed");
@@ -105,9 +110,10 @@ export function mergeShards(
     }
     byNumber.set(i, each);
   }
-  const { sweep, shard: { n } } = first;
+  const { version, sweep, shard: { n } } = first;
   const numbers = Array.from({ length: n }, (_, index) => index + 1);
   return {
+    version,
     sweep,
     n,
     summary: numbers.flatMap((i) => byNumber.get(i)?.summary ?? [])
@@ -120,7 +126,8 @@ export function mergeShards(
 }
 
 function requireSameRun(first: StoredShard, other: StoredShard): void {
-  const factsOf = ({ sweep }: StoredShard): Record<string, string | number | boolean> => ({
+  const factsOf = ({ version, sweep }: StoredShard): Record<string, string | number> => ({
+    version,
     "--from": sweep.from,
     "--seeds": sweep.seeds,
     "--faults": sweep.faults ?? "not given",

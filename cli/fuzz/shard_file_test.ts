@@ -70,7 +70,7 @@ Deno.test("fuzz merge refuses repeated, foreign and damaged shards", () =>
     const text = await Deno.readTextFile(second);
     const damaged: [string, RegExp][] = [
       [text.slice(0, -20), /it is cut or damaged/],
-      [text.replace(/"version":"[^"]+"/, '"version":"0.0.1"'), /version: 0\.0\.1 made it/],
+      [text.replace(/"version":"[^"]+"/, '"version":"0.0.1"'), /version is 0\.0\.1 there/],
       [text.replace('"events":0', '"events":"0"'), /summary\.events: .*expected number/],
     ];
     for (const [content, why] of damaged) {
