@@ -7,6 +7,7 @@
  */
 import { resolveOptions } from "../dynamo/requests/request_options.ts";
 import { Ring } from "../dynamo/ring/ring.ts";
+import { IdTable } from "../dynamo/util/id_table.ts";
 import { isRestless } from "./checkers/checker.ts";
 import { acceptLoss } from "./cluster_view.ts";
 import { US_PER_MS } from "./faults/link_rules.ts";
@@ -56,6 +57,8 @@ const PHASE = 2;
 
 const WAKE_NAMES = ["client", "patience", "phase"];
 
+const NO_PARENTS: readonly number[] = [];
+
 /** An operation in progress, with the context that it has sent, and the put that follows it. */
 interface Pending {
   readonly planned: PlannedOperation;
@@ -83,7 +86,7 @@ export class RunDriver implements Driver {
   readonly keys = new Set<string>();
   /** Is told how each request of a client ends; null: without an answer. A clone has none. */
   onEnd: ((operation: Operation, outcome: ClientOutcome | null) => void) | null = null;
-  private pending = new Map<number, Pending>();
+  private readonly pending = new IdTable<Pending>();
   /** Puts of updates whose reads are in progress. They count towards the workload's operations. */
   private putsToCome = 0;
   private scriptLeft: number;
@@ -116,7 +119,7 @@ export class RunDriver implements Driver {
     copy.settleUs = this.settleUs;
     copy.clients = this.clients.clone();
     for (const key of this.keys) copy.keys.add(key);
-    copy.pending = new Map(this.pending);
+    for (const [id, pending] of this.pending.entries()) copy.pending.set(id, pending);
     copy.putsToCome = this.putsToCome;
     copy.scriptLeft = this.scriptLeft;
     copy.toRead = [...this.toRead];
@@ -232,7 +235,7 @@ export class RunDriver implements Driver {
       merge,
       bytes: bytesOf(planned),
       repeats,
-      parents: known?.sources ?? [],
+      parents: known?.sources ?? NO_PARENTS,
       contextFrom: known?.from ?? 0,
       blind: kind === "delete" && known === undefined,
       healing: client === HEALER,
@@ -250,9 +253,8 @@ export class RunDriver implements Driver {
   }
 
   private end(world: World, id: number, outcome: ClientOutcome | null): void {
-    const pending = this.pending.get(id);
+    const pending = this.pending.take(id);
     if (pending === undefined) return;
-    this.pending.delete(id);
     if (pending.then !== null) this.putsToCome--;
     const { planned, known, then } = pending;
     const end = endOf(this.history.get(id), outcome, this.history, world.now, this.scenario);

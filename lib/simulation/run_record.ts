@@ -120,7 +120,7 @@ export class RunRecord implements Witness {
   /** Removed nodes that go on running. */
   private readonly expelled = new Set<number>();
   /** By write. */
-  private readonly commits = new Map<number, Commit>();
+  private commits: (Commit | undefined)[] = [];
   private dots = new DotMap<KnownDot>();
   readonly dotOf = new Map<number, Dot>();
   private readonly holdings = new Map<string, Map<number, Holding>>();
@@ -141,7 +141,7 @@ export class RunRecord implements Witness {
     for (const [id, dots] of this.appliedTwice) copy.appliedTwice.set(id, dots);
     for (const [id, dot] of this.dotOf) copy.dotOf.set(id, dot);
     for (const [key, at] of this.tombstones) copy.tombstones.set(key, at);
-    for (const [id, commit] of this.commits) copy.commits.set(id, commit);
+    copy.commits = this.commits.slice();
     copy.dots = this.dots.clone();
     for (const [key, nodes] of this.holdings) copy.holdings.set(key, new Map(nodes));
     copy.siblingsPeak = this.siblingsPeak;
@@ -324,12 +324,12 @@ export class RunRecord implements Witness {
 
   /** When the write first became durable on the node; undefined if it never did. */
   committedAt(write: number, node: number): number | undefined {
-    return commitOn(node, this.commits.get(write))?.at;
+    return commitOn(node, this.commits[write])?.at;
   }
 
   /** Whether the write ever became durable on any node. */
   surfaced(write: number): boolean {
-    return this.commits.has(write);
+    return this.commits[write] !== undefined;
   }
 
   /** The writes that these records hold or have replaced. */
@@ -348,8 +348,8 @@ export class RunRecord implements Witness {
     if (reaped.has(write) && at !== this.restoredAt && !before?.writes.includes(write)) {
       if (!revived.has(write)) revived.set(write, this.idOf(node));
     }
-    const earlier = this.commits.get(write);
-    if (commitOn(node, earlier) === undefined) this.commits.set(write, { node, at, earlier });
+    const earlier = this.commits[write];
+    if (commitOn(node, earlier) === undefined) this.commits[write] = { node, at, earlier };
   }
 
   private noteWriter(write: number, { dot }: Version): void {

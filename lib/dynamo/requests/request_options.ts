@@ -53,7 +53,7 @@ export function validateRequest(request: ClientRequest, config: ClusterConfig): 
 }
 
 function outsideN(name: string, value: number, least: number, n: number): string | null {
-  return outside(name, value, least, n, ` (N is ${n})`);
+  return outside(name, value, least, n, true);
 }
 
 function outside(
@@ -61,9 +61,10 @@ function outside(
   value: number,
   least: number,
   most: number,
-  meaning = "",
+  isN = false,
 ): string | null {
   if (Number.isInteger(value) && value >= least && value <= most) return null;
+  const meaning = isN ? ` (N is ${most})` : "";
   return `${name} must be a whole number from ${least} to ${most}${meaning}: current value is ${value}`;
 }
 

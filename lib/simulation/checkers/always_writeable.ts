@@ -105,6 +105,9 @@ function shouldSucceed(
   const { key, node, options, startedAt, endedAt } = put;
   const { nodes, faults, config } = scenario;
   if (options.pw > 0 || options.timeoutMs < config.timeoutMs) return false;
+  const owners = initialRing?.primariesOfKey(key) ?? [];
+  const replicas = options.sloppy ? nodes.map(({ id }) => id) : owners;
+  if (faults.length === 0) return replicas.length >= options.w;
   const stopped = faults.filter((fault) => "downMs" in fault || fault.kind === "restart");
   if (stopped.some((fault) => changesDuring(fault, startedAt, endedAt))) return false;
   const slow = nodesOf(faults.filter((fault) => isSilentDuring(fault, startedAt, endedAt)));
@@ -114,10 +117,8 @@ function shouldSucceed(
   // An owner that has started again takes no write before a peer has confirmed its disk.
   if (!options.sloppy && stopped.some(({ atMs }) => atMs * US_PER_MS <= endedAt)) return false;
   const full = nodesOf(faults.filter((fault) => isFullDuring(fault, startedAt, endedAt)));
-  const owners = initialRing?.primariesOfKey(key) ?? [];
   const waiting = new Set(owners.filter((owner) => mayAwaitPeers(owner, startedAt, scenario)));
   const unable = slow.union(down).union(full).union(waiting);
-  const replicas = options.sloppy ? nodes.map(({ id }) => id) : owners;
   // A partition need not cut the same links of the node that is asked and of an owner that it reaches.
   const reached = owners.filter((owner) =>
     !cutsBetween(node, owner, put, faults).some((cut) => isOn(cut, startedAt) && isOn(cut, endedAt))

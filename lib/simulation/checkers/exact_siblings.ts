@@ -84,12 +84,14 @@ function survivors(key: string, { puts }: KeyWrites, evidence: Evidence): Findin
  */
 function dropped(key: string, { puts, deletes }: KeyWrites, evidence: Evidence): Finding[] {
   const { causality, final, history, record } = evidence;
+  const unacknowledged = puts
+    .filter((put) => put.outcome !== "ok" && hasReachedCluster(put.id, evidence));
+  if (unacknowledged.length === 0) return [];
   const deleted = new Deleted(causality, deletes.filter((each) => each.outcome !== "failed"));
   return readable(final.get(key)).flatMap((holding) => {
     const held = new Set(writesIn(holding, history));
     const superseded = causality.pastOf(held);
-    return puts
-      .filter((put) => put.outcome !== "ok" && hasReachedCluster(put.id, evidence))
+    return unacknowledged
       .filter((put) => !held.has(put.id) && !superseded.has(put.id))
       .filter((put) => !deleted.has(put) && !record.copies.vanished.has(put.id))
       .map((put) => ({

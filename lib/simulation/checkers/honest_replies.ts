@@ -51,25 +51,30 @@ function validateFailure(operation: Operation, { record }: Evidence): string | n
     : null;
 }
 
+function distinctOf(nodes: readonly string[]): string[] {
+  return nodes.filter((node, i) => nodes.indexOf(node) === i);
+}
+
 function validateRead({ acks, options: { r } }: Operation): string | null {
-  const distinct = new Set(acks).size;
+  const distinct = distinctOf(acks).length;
   return distinct < r ? `succeeded with answers of ${distinct} nodes, but R is ${r}` : null;
 }
 
 function validateWrite(operation: Operation, evidence: Evidence): string | null {
   const { acks, hints, options: { w, pw, sloppy } } = operation;
-  const distinct = new Set(acks);
-  if (distinct.size < w) {
-    return `succeeded with acknowledgements of ${distinct.size} nodes, but W is ${w}`;
+  const distinct = distinctOf(acks);
+  if (distinct.length < w) {
+    return `succeeded with acknowledgements of ${distinct.length} nodes, but W is ${w}`;
   }
   if (!sloppy && hints.length > 0) {
     const fallbacks = hints.map(({ holder, for: target }) => `${holder} for ${target}`).join(", ");
     return `succeeded under a strict quorum with a copy on a fallback: ${fallbacks}`;
   }
-  const holders = new Set(hints.map((hint) => hint.holder));
   const ring = evidence.rings[0];
-  const owners = new Set(ring?.primariesOfKey(operation.key) ?? []);
-  const primaries = [...distinct].filter((node) => owners.has(node) && !holders.has(node));
+  const owners = ring?.primariesOfKey(operation.key) ?? [];
+  const primaries = distinct.filter((node) =>
+    owners.includes(node) && !hints.some(({ holder }) => holder === node)
+  );
   // Only the first epoch is checked: later, it is unknown which nodes were primaries at the time.
   const isInitial = ring === undefined || ring.epochOf(ring.rangeOfKey(operation.key)) === 1;
   if (isInitial && primaries.length < pw) {
@@ -78,7 +83,7 @@ function validateWrite(operation: Operation, evidence: Evidence): string | null 
   if (ownersCount(evidence) < w) return `succeeded with W = ${w}, but the key has fewer owners`;
   // The other modes drop concurrent writes by design, also acknowledged ones.
   if (operation.kind !== "put" || !isExact(evidence.scenario)) return null;
-  const without = [...distinct].filter((node) => !hasCommitted(operation, node, evidence));
+  const without = distinct.filter((node) => !hasCommitted(operation, node, evidence));
   return without.length === 0
     ? null
     : `was acknowledged by ${without.join(", ")}, but was not durable there at that time`;

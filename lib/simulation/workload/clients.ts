@@ -47,6 +47,8 @@ export class Clients {
   private clients: Client[] = [];
   /** What recorded operations have returned, by their start. Any client may send it on. */
   private returned = new Map<number, Knowledge & { readonly key: string }>();
+  /** Maps find a key faster if it is always the same string, not an equal one. */
+  private readonly keyNames: string[] = [];
   private readonly think: Distribution;
   private readonly varying: { readonly curve: LoadCurve; readonly spanUs: number } | undefined;
 
@@ -86,7 +88,8 @@ export class Clients {
     if (workload.kind !== "mix") throw new Error("Only a mixed workload has random operations");
     const { random, home } = this.client(index);
     const act = drawAct(random, workload.acts);
-    const key = `k${random.uint32() % workload.keys}`;
+    const number = random.uint32() % workload.keys;
+    const key = this.keyNames[number] ??= `k${number}`;
     const options = pick(random, workload.options);
     const node = workload.routing === "sticky"
       ? home
@@ -185,13 +188,15 @@ function requestOf(
   options: RequestOptions,
   knowledge: Knowledge | undefined,
 ): ClientRequest {
-  const given = { ...options, traced: false };
-  if (kind === "get") return { method: "get", key, ...given };
+  const traced = false;
+  if (kind === "get") return { method: kind, key, traced, ...options };
   const context = knowledge?.context ?? null;
-  const hint = knowledge?.fastest === undefined ? {} : { fastest: knowledge.fastest };
-  if (kind === "delete") return { method: "delete", key, context, ...hint, ...given };
+  const given = knowledge?.fastest === undefined
+    ? options
+    : { fastest: knowledge.fastest, ...options };
+  if (kind === "delete") return { method: kind, key, context, traced, ...given };
   const contentType = "text/plain";
-  return { method: "put", key, value: value as string, contentType, context, ...hint, ...given };
+  return { method: kind, key, value: value as string, contentType, context, traced, ...given };
 }
 
 /** The end of the operation for this outcome; an outcome of null means that the client gave up. */
@@ -221,14 +226,14 @@ export function endOf(
       return { endedAt: now, outcome: "ok", coordinator, acks, hints };
     }
     case "read": {
-      const returned: number[] = [];
-      const foreign: string[] = [];
-      for (const { value } of reply.siblings) {
-        const writer = history.writerOf(value ?? "");
-        if (writer === undefined) foreign.push(value ?? "a tombstone");
-        else returned.push(writer);
+      const { coordinator, answerers: acks, siblings } = reply;
+      const writers = siblings.map(({ value }) => history.writerOf(value ?? ""));
+      if (writers.every((writer) => writer !== undefined)) {
+        return { endedAt: now, outcome: "ok", returned: writers, coordinator, acks };
       }
-      const { coordinator, answerers: acks } = reply;
+      const returned = writers.filter((writer) => writer !== undefined);
+      const foreign = siblings.filter((_, i) => writers[i] === undefined)
+        .map(({ value }) => value ?? "a tombstone");
       return { endedAt: now, outcome: "ok", returned, foreign, coordinator, acks };
     }
   }

@@ -57,7 +57,7 @@ function copyOfPeerRequest(request: PeerRequest): PeerRequest {
       return { ...request };
     case "replica.put":
       finite(request.era ?? 0);
-      return { ...request, siblings: request.siblings.map(copyOfVersion) };
+      return { ...request, siblings: copiesOf(request.siblings, copyOfVersion) };
     case "forward":
       return { ...request, request: copyOfClientRequest(request.request) };
     default:
@@ -71,13 +71,13 @@ function copyOfReply(reply: Reply): Reply {
     case "stored":
       return { ...reply };
     case "record":
-      return { ...reply, siblings: reply.siblings.map(copyOfVersion) };
+      return { ...reply, siblings: copiesOf(reply.siblings, copyOfVersion) };
     case "forwarded":
       return { ...reply, reply: copyOfReply(reply.reply) };
     case "read":
       return {
         ...reply,
-        siblings: reply.siblings.map(copyOfVersion),
+        siblings: copiesOf(reply.siblings, copyOfVersion),
         context: reply.context && copyOfContext(reply.context),
         answerers: reply.answerers.slice(),
         replicas: plainCopy(reply.replicas),
@@ -96,45 +96,66 @@ function copyOfReply(reply: Reply): Reply {
 }
 
 function copyOfDiskRequest(request: DiskRequest): DiskRequest {
-  if (request.kind === "load") return { ...request };
-  return request.kind === "store" && request.hints === undefined
-    ? { ...request, record: copyOfRecord(request.record) }
+  const { kind, id } = request;
+  if (kind === "load") return { kind, id, key: request.key, position: request.position };
+  return kind === "store" && request.hints === undefined
+    ? { kind, id, position: request.position, record: copyOfRecord(request.record) }
     : plainCopy(request);
 }
 
 function copyOfDiskAnswer(answer: DiskAnswer): DiskAnswer {
-  if (answer.kind === "stored") return { ...answer };
-  return answer.kind === "loaded"
-    ? { ...answer, record: answer.record && copyOfRecord(answer.record) }
+  const { kind, id } = answer;
+  if (kind === "stored") return { ...answer };
+  return kind === "loaded" && answer.full === undefined
+    ? { kind, id, record: answer.record && copyOfRecord(answer.record) }
     : plainCopy(answer);
 }
 
 function copyOfRecord(record: StoredRecord): StoredRecord {
-  return record.hintFor === undefined
-    ? { ...record, siblings: record.siblings.map(copyOfVersion) }
-    : plainCopy(record);
+  if (record.hintFor !== undefined) return plainCopy(record);
+  const { key, actor } = record;
+  const siblings = copiesOf(record.siblings, copyOfVersion);
+  return actor === undefined
+    ? { key, siblings }
+    : { key, siblings, actor } satisfies Required<Omit<StoredRecord, "hintFor">>;
 }
 
 /** With `satisfies`, a new optional field is an error of the compiler until it is copied too. */
 function copyOfVersion(version: Version): Version {
   const { value, contentType, dots } = version;
   const dot = copyOfDot(version.dot);
-  const clock = version.clock.map(copyOfEntry);
+  const clock = copiesOf(version.clock, copyOfEntry);
   const stampUs = finite(version.stampUs);
-  return dots === undefined
-    ? { value, contentType, dot, clock, stampUs }
-    : { value, contentType, dot, clock, dots: dots.map(copyOfDot), stampUs } satisfies Required<
-      Version
-    >;
+  return dots === undefined ? { value, contentType, dot, clock, stampUs } : {
+    value,
+    contentType,
+    dot,
+    clock,
+    dots: copiesOf(dots, copyOfDot),
+    stampUs,
+  } satisfies Required<
+    Version
+  >;
 }
 
 function copyOfContext(context: CausalContext): CausalContext {
-  const clock = context.clock.map(copyOfEntry);
+  const clock = copiesOf(context.clock, copyOfEntry);
   const stampUs = finite(context.stampUs);
   const { dots } = context;
   return dots === undefined
     ? { clock, stampUs }
-    : { clock, stampUs, dots: dots.map(copyOfDot) } satisfies Required<CausalContext>;
+    : { clock, stampUs, dots: copiesOf(dots, copyOfDot) } satisfies Required<CausalContext>;
+}
+
+/**
+ * Once V8 has optimized a call of `map`, it returns another kind of array than before. All code that
+ * reads siblings and clocks is then compiled again, for both kinds.
+ */
+function copiesOf<T>(list: readonly T[], copyOf: (item: T) => T): T[] {
+  if (list.length === 1) return [copyOf(list[0] as T)];
+  const copies = list.slice();
+  for (let i = 0; i < copies.length; i++) copies[i] = copyOf(copies[i] as T);
+  return copies;
 }
 
 function copyOfDot(dot: Dot): Dot {
