@@ -106,6 +106,11 @@ function copyOfDiskRequest(request: DiskRequest): DiskRequest {
 function copyOfDiskAnswer(answer: DiskAnswer): DiskAnswer {
   const { kind, id } = answer;
   if (kind === "stored") return { ...answer };
+  if (kind === "scanned") {
+    // A record from `plainCopy` has another layout in V8, and all that reads records is compiled again.
+    const { records, ...rest } = answer;
+    return { ...plainCopy(rest), records: copiesOf(records, copyOfRecord) };
+  }
   return kind === "loaded" && answer.full === undefined
     ? { kind, id, record: answer.record && copyOfRecord(answer.record) }
     : plainCopy(answer);
