@@ -12,19 +12,20 @@ const WORD_ROUNDS = 2;
 const END_ROUNDS = 4;
 
 export class SipHash {
-  private readonly key: Int32Array;
+  private readonly key: readonly [number, number, number, number];
 
   /** The key has 16 bytes. */
   constructor(key: Uint8Array) {
     if (key.length !== KEY_BYTES) {
       throw new RangeError(`A key must have ${KEY_BYTES} bytes: it has ${key.length}`);
     }
-    this.key = Int32Array.from({ length: 4 }, (_, word) => wordAt(key, 4 * word, KEY_BYTES));
+    const word = (at: number): number => wordAt(key, at, KEY_BYTES);
+    this.key = [word(0), word(4), word(8), word(12)];
   }
 
   /** Hashes the first `length` bytes, and writes the result after them: {@link SIP_BYTES} more. */
   append(bytes: Uint8Array, length: number): void {
-    const [k0l, k0h, k1l, k1h] = this.key as unknown as [number, number, number, number];
+    const [k0l, k0h, k1l, k1h] = this.key;
     let l0 = k0l ^ 0x70736575;
     let h0 = k0h ^ 0x736f6d65;
     let l1 = k1l ^ 0x6e646f6d ^ 0xee;

@@ -35,8 +35,8 @@ export class FaultyStore implements HostStore {
     return this.read(() => this.inner.load(key, position));
   }
 
-  store(record: StoredRecord, position: Position, hints?: HintChange): Promise<void> {
-    return this.write(() => this.inner.store(record, position, hints));
+  store(...args: Parameters<HostStore["store"]>): Promise<void> {
+    return this.write(() => this.inner.store(...args));
   }
 
   delete(key: string, position: Position, hints?: HintChange): Promise<void> {

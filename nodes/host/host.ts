@@ -16,8 +16,10 @@ import type { Observation } from "../../lib/dynamo/types/observations.ts";
 import type { PeerReply, PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
 import type { StoredRecord } from "../../lib/dynamo/types/records.ts";
 import { IdTable } from "../../lib/dynamo/util/id_table.ts";
+import type { Siblings } from "../../lib/dynamo/versions/versions.ts";
+import { EncodedSiblings } from "../codec/encoded_siblings.ts";
 import { logDefect } from "../system/log.ts";
-import type { PeerCaller } from "../rpc/peer_caller.ts";
+import type { PeerCaller, PutRequest } from "../rpc/peer_caller.ts";
 import { type HostStore, StorageError } from "../storage/storage.ts";
 import { Queue } from "./queue.ts";
 import { RemovalLog } from "./removal_log.ts";
@@ -51,6 +53,7 @@ export class Host {
   private readonly inbox = new Queue<Event>();
   private readonly effects = new Queue<Effect>();
   private stepping = false;
+  private encoded: EncodedSiblings | null = null;
   private failed = false;
   private lastRequest = 0;
   private waiting = new IdTable<Answer>();
@@ -168,6 +171,7 @@ export class Host {
       this.onDefect(error);
     } finally {
       this.stepping = false;
+      this.encoded = null;
     }
   }
 
@@ -185,7 +189,12 @@ export class Host {
       case "store":
         this.changeDisk(
           effect.id,
-          this.store.store(effect.record, effect.position, effect.hints),
+          this.store.store(
+            effect.record,
+            effect.position,
+            effect.hints,
+            this.encode(effect.record.siblings),
+          ),
         );
         break;
       case "remove":
@@ -234,13 +243,22 @@ export class Host {
   }
 
   private call({ id, to, request, timeoutMs }: Effect & { kind: "call" }): void {
-    this.peers.call(to, request, timeoutMs, (answer) => {
+    const sent: PeerRequest | PutRequest = request.method === "replica.put"
+      ? { ...request, encoded: this.encode(request.siblings) }
+      : request;
+    this.peers.call(to, sent, timeoutMs, (answer) => {
       if (answer.kind === "reply") this.deliver({ kind: "reply", id, reply: answer.reply });
       else {
         const { undelivered, reason } = answer;
         this.deliver({ kind: "call-failed", id, undelivered, reason });
       }
     });
+  }
+
+  /** One step stores siblings and sends them. They are known by identity: the core never changes them. */
+  private encode(siblings: Siblings): EncodedSiblings {
+    if (this.encoded?.siblings !== siblings) this.encoded = new EncodedSiblings(siblings);
+    return this.encoded;
   }
 
   private respond(id: number, reply: Reply): void {

@@ -57,6 +57,7 @@ export class KeyLimit {
       this.toldShare = 0;
       this.log?.info("the node has room for new keys again", { event: "key-limit-ended" });
     }
+    if (share < WARNING_SHARE) return;
     const marks = [recordsMaxFor(this.keysMax) / this.keysMax, 1, WARNING_SHARE];
     const reached = marks.find((mark) => share >= mark) ?? 0;
     if (reached <= this.toldShare) return;

@@ -9,12 +9,15 @@
 import { Buffer } from "node:buffer";
 import { base64Bytes } from "../../lib/dynamo/versions/value_bytes.ts";
 import { decodedValue, encodedValue, isLargeValue } from "../codec/decoded_values.ts";
+import type { EncodedSiblings } from "../codec/encoded_siblings.ts";
 import { LineSplitter } from "./line_splitter.ts";
 
 /** A message, and the large values that are not in its JSON, in base64. */
 export interface Message {
   readonly text: string;
   readonly values: readonly string[];
+  /** Has the bytes of the values, if other messages need them too. */
+  readonly encoded?: EncodedSiblings | undefined;
 }
 
 const NONE: readonly string[] = [];
@@ -62,7 +65,7 @@ export function piecesOf(messages: Iterable<Message>): Uint8Array[] {
   let text = "";
   for (const message of messages) {
     for (const value of message.values) {
-      const bytes = decodedValue(value);
+      const bytes = message.encoded?.bytesOf(value) ?? decodedValue(value);
       pieces.push(Buffer.from(`${text}\x1e${bytes.length}\n`), bytes);
       text = "";
     }

@@ -18,6 +18,7 @@ import type { Siblings, Version } from "../../lib/dynamo/versions/versions.ts";
 import { isLargeValue } from "../codec/decoded_values.ts";
 import { type Message, plainMessage, withoutLargeValues } from "./attachments.ts";
 import type { BriefReply, GetRequest } from "./known_values.ts";
+import type { PutRequest } from "./peer_caller.ts";
 import { isNodeId, isObject } from "../codec/validation.ts";
 
 /** Incremented when a message changes. Nodes with different versions refuse each other's calls. */
@@ -163,6 +164,7 @@ export class RpcWriter {
       text:
         `{"jsonrpc":"2.0","id":${id},"method":"${request.method}","params":{${this.envelope}${text}}}`,
       values,
+      encoded: values.length === 0 ? undefined : (request as PutRequest).encoded,
     };
   }
 
@@ -227,7 +229,10 @@ export class RpcWriter {
         );
       }
       case "replica.put": {
-        const { text, values } = this.siblings(request.siblings);
+        const { siblings, encoded }: PutRequest = request;
+        const { text, values } = encoded?.hasLargeValue === false
+          ? plainMessage(encoded.json)
+          : this.siblings(siblings);
         return {
           text: `"key":${JSON.stringify(request.key)},"purpose":"${request.purpose}"${
             request.hintFor === undefined ? "" : `,"hintFor":${JSON.stringify(request.hintFor)}`

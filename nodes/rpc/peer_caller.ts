@@ -1,6 +1,7 @@
 /** Calls to peers, as a host sees them: `client.ts` makes them, `nodes/faults` may stand in between. */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { PeerReply, PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
+import type { EncodedSiblings } from "../codec/encoded_siblings.ts";
 
 /** Why calls to a member's former address fail. It says nothing about the new one. */
 export const ADDRESS_CHANGED = "the address is no longer used";
@@ -20,6 +21,11 @@ export type CallAnswer =
     /** True if the peer certainly did not process the call. */
     readonly undelivered: boolean;
   };
+
+/** A write of a replica may bring its siblings as they were encoded for the disk and other peers. */
+export type PutRequest = Extract<PeerRequest, { method: "replica.put" }> & {
+  readonly encoded?: EncodedSiblings;
+};
 
 /** Sends calls to peers. `answer` is called at most once, and never before `call` returns. */
 export interface PeerCaller {

@@ -3,6 +3,7 @@ import { deepEqual, equal } from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import fc from "fast-check";
 import type { PeerReply, PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
+import { EncodedSiblings } from "../codec/encoded_siblings.ts";
 import { type Message, MessageReader, parseMessage, piecesOf } from "./attachments.ts";
 import { readReply } from "./client.ts";
 import { RPC_BYTES_MAX, RpcWriter } from "./messages.ts";
@@ -117,6 +118,18 @@ function checkRequests(calls: readonly [number, PeerRequest][], sizes: readonly 
 Deno.test("any requests, cut anywhere, are read back equal", () => {
   const calls = fc.array(fc.tuple(count, request), { minLength: 1, maxLength: 5 });
   fc.assert(fc.property(calls, pieceSizes, checkRequests), SEEDED);
+});
+
+Deno.test("a put that brings its siblings encoded is the same on the wire, and to a fault", () => {
+  fc.assert(
+    fc.property(request.filter(({ method }) => method === "replica.put"), (put) => {
+      const shared = { ...put, encoded: new EncodedSiblings(put.siblings) };
+      const bytes = (each: PeerRequest) => Buffer.concat(piecesOf([writer.request(1, each)]));
+      for (const _peer of [1, 2]) equal(bytes(shared).compare(bytes(put)), 0);
+      equal(JSON.stringify(shared), JSON.stringify(put));
+    }),
+    { ...SEEDED, numRuns: 100 },
+  );
 });
 
 Deno.test("any replies, cut anywhere, are read back equal", () => {

@@ -10,6 +10,8 @@ import type { Position } from "../../lib/dynamo/ring/position.ts";
 import type { DiskCondition, DiskState } from "../../lib/dynamo/types/boot.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { HintChange, KeyPlace, StoredRecord } from "../../lib/dynamo/types/records.ts";
+import { EncodedSiblings } from "../codec/encoded_siblings.ts";
+import { DamagedRecords } from "./damaged_records.ts";
 import type { DiskSpace } from "./disk/disk_space.ts";
 import type { KvConnection } from "./deno_kv/kv_connect.ts";
 import {
@@ -24,17 +26,10 @@ import { costOf, KvHints } from "./deno_kv/kv_hints.ts";
 import { KvIdentity, requireOwn } from "./deno_kv/kv_identity.ts";
 import { KvTable } from "./deno_kv/kv_table.ts";
 import { KvWriter } from "./deno_kv/kv_writer.ts";
-import {
-  type Address,
-  damagedFrameAddress,
-  metaAddress,
-  objectAddress,
-  positionAt,
-} from "./format/record_address.ts";
+import { type Address, metaAddress, ObjectAddresses, positionAt } from "./format/record_address.ts";
 import { type Manifest, readFrame, UnreadableFrame } from "./format/record_frame.ts";
 import type { RecordLog } from "./log/record_log.ts";
 import { RecordMemory } from "./record_memory.ts";
-import { LOST } from "./log/record_pages.ts";
 import { type ScannedRecords, scanRecords } from "./log/record_scan.ts";
 import { joinRecord, splitRecord } from "./format/record_values.ts";
 import {
@@ -52,8 +47,6 @@ import {
 } from "./storage.ts";
 import { StoreUpkeep } from "./store_upkeep.ts";
 
-/** The maximum number of damaged frames that are kept for inspection. */
-const DAMAGED_FRAMES_MAX = 1_000;
 const NO_CHANGE: HintChange = {};
 const NO_COST = { bytes: 0, mutations: 0 };
 
@@ -74,6 +67,7 @@ interface KvStorageParts {
 
 export class KvStorage implements RecordStore {
   readonly upkeep: StoreUpkeep;
+  readonly #addresses = new ObjectAddresses();
   readonly #log: RecordLog;
   readonly #writer: KvWriter;
   readonly #documents: KvDocuments;
@@ -81,8 +75,8 @@ export class KvStorage implements RecordStore {
   readonly #memory: RecordMemory;
   /** Reads in progress. Concurrent loads of a key share one read; a write to the key removes it. */
   readonly #reads = new Map<Address, Promise<StoredRecord | null>>();
-  readonly #unreadable = new Map<Address, UnreadableRecord>();
-  readonly unreadable = () => this.#unreadable.values();
+  readonly #damaged: DamagedRecords;
+  readonly unreadable = () => this.#damaged.known.values();
   readonly #scanned: ScannedRecords;
   #closed = false;
   #writes = 0;
@@ -100,6 +94,7 @@ export class KvStorage implements RecordStore {
     this.#log = table.records;
     this.#writer = writer;
     this.#documents = documents;
+    this.#damaged = new DamagedRecords(writer, parts.report);
     this.#hints = new KvHints(table);
     this.#memory = new RecordMemory(table.records, parts.cacheBytesMax);
     this.#scanned = {
@@ -167,7 +162,7 @@ export class KvStorage implements RecordStore {
 
   loadFromMemory(key: string, position: Position): StoredRecord | null | undefined {
     if (this.#closed) return undefined;
-    const known = this.#memory.get(objectAddress(key, position));
+    const known = this.#memory.get(this.#addresses.of(key, position));
     if (known !== undefined) this.#loadsFromMemory++;
     return known;
   }
@@ -177,46 +172,55 @@ export class KvStorage implements RecordStore {
     const known = this.loadFromMemory(key, position);
     if (known !== undefined) return known;
     this.#loadsFromDisk++;
-    return await this.#readShared(objectAddress(key, position), key);
+    return await this.#readShared(this.#addresses.of(key, position), key);
   }
 
   sizeOf(key: string, position: Position): number {
-    return this.#bytesAt(objectAddress(key, position));
+    return this.#bytesAt(this.#addresses.of(key, position));
   }
 
-  store(record: StoredRecord, position: Position, hints: HintChange = NO_CHANGE): Promise<void> {
+  store(
+    record: StoredRecord,
+    position: Position,
+    hints: HintChange = NO_CHANGE,
+    encoded: EncodedSiblings = new EncodedSiblings(record.siblings),
+  ): Promise<void> {
     try {
-      return this.#store(record, position, hints);
+      return this.#store(record, this.#addresses.of(record.key, position), hints, encoded);
     } catch (error) {
       return Promise.reject(error);
     }
   }
 
-  #store(record: StoredRecord, position: Position, hints: HintChange): Promise<void> {
+  #store(
+    record: StoredRecord,
+    address: Address,
+    hints: HintChange,
+    encoded: EncodedSiblings,
+  ): Promise<void> {
     this.#requireOpen();
     const { key } = record;
-    const address = objectAddress(key, position);
     if (this.#log.count >= (this.parts.recordsMax ?? Infinity) && this.#log.sizeOf(address) === 0) {
       throw new StorageError("full", "The node is over its limit of keys (--keys-max)");
     }
-    const { json, large, characters } = splitRecord(record);
+    const { json, large, characters } = splitRecord(record, encoded);
     if (characters > RECORD_BYTES_MAX) {
       throw tooLarge(`The record of '${key.slice(0, 80)}'`, characters, RECORD_BYTES_MAX);
     }
     const change = this.#coupledChange(address, key, record, hints, characters);
     if (large.length === 0) return this.#documents.write(address, key, json, change);
     // What is on the disk may be damaged: a repair writes all of it again.
-    const isDamaged = this.#unreadable.has(address);
+    const isDamaged = this.#damaged.known.has(address);
     const values = large.map((version) => ({
       owner: isDamaged ? {} : version,
-      value: version.value as string,
+      bytes: () => encoded.bytesOf(version.value as string),
     }));
     return this.#documents.write(address, key, json, change, values);
   }
 
   async delete(key: string, position: Position, hints: HintChange = NO_CHANGE): Promise<void> {
     this.#requireOpen();
-    const address = objectAddress(key, position);
+    const address = this.#addresses.of(key, position);
     await this.#documents.delete(address, this.#coupledChange(address, key, null, hints));
   }
 
@@ -246,7 +250,7 @@ export class KvStorage implements RecordStore {
       keys: this.#log.count,
       recordBytes: this.#log.frameBytes + this.#documents.chunkBytes,
       bytesOnDisk: this.parts.space && bytesOnDisk(this.parts.space.path),
-      unreadable: this.#unreadable.size,
+      unreadable: this.#damaged.known.size,
       hints: this.#hints.count,
       commits: this.#writer.commits,
       commitDurations: this.#writer.durations,
@@ -308,8 +312,10 @@ export class KvStorage implements RecordStore {
     characters = 0,
   ): CoupledChange {
     let changed = this.#hints.changeFor(address, record, hints);
+    const { bytes, mutations } = changed === NO_CHANGE ? NO_COST : costOf(key, changed);
     return {
-      ...(changed === NO_CHANGE ? NO_COST : costOf(key, changed)),
+      bytes,
+      mutations,
       isOrdinary: record !== null && !this.#leadsToSpace(address, record, hints, characters),
       stage: (batch) => {
         changed = this.#hints.changeFor(address, record, hints, batch);
@@ -320,7 +326,7 @@ export class KvStorage implements RecordStore {
         else this.#keep(address, record, characters);
         if (changed !== NO_CHANGE || isLate) this.#hints.committed(address, changed, isLate);
         if (this.#reads.size > 0) this.#reads.delete(address);
-        if (this.#unreadable.size > 0) this.#unreadable.delete(address);
+        if (this.#damaged.known.size > 0) this.#damaged.known.delete(address);
         this.#writes++;
       },
     };
@@ -358,7 +364,7 @@ export class KvStorage implements RecordStore {
         if (this.#reads.get(address) !== reading) return record;
         this.#reads.delete(address);
         if (record === null) return null;
-        this.#unreadable.delete(address);
+        this.#damaged.known.delete(address);
         this.#keep(address, record, document?.json.length ?? 0);
         return record;
       },
@@ -380,37 +386,16 @@ export class KvStorage implements RecordStore {
       if (document === null || document.key === key) return document;
       throw new UnreadableFrame("it is the record of another key", document.key);
     } catch (error) {
-      this.#keepDamagedFrame(address, error, value);
+      this.#damaged.keepFrame(address, error, value);
       throw error;
     }
   }
 
-  /** Notes and reports damage, once for each record. Returns the error for the caller. */
+  /** Returns the error for the caller. */
   #foundUnreadable(address: Address, error: unknown, value?: unknown): StorageError {
     if (this.#closed) return new StorageError("closed", "The store is closed");
     if (!(error instanceof UnreadableFrame)) return storageErrorOf(error);
-    const position = positionAt(address);
-    const record = { position, key: error.key, reason: error.message };
-    if (value !== undefined) this.#keepDamagedFrame(address, error, value);
-    if (!this.#unreadable.has(address)) {
-      this.#unreadable.set(address, record);
-      this.parts.report({ kind: "record-unreadable", record });
-    }
-    return new StorageError("unreadable", `The record at ${position} is damaged: ${error.message}`);
-  }
-
-  /** Keeps a copy of a damaged frame for inspection, because a repair will replace it. */
-  #keepDamagedFrame(address: Address, error: unknown, value: unknown): void {
-    if (!(error instanceof UnreadableFrame) || !(value instanceof Uint8Array)) return;
-    if (value.length <= LOST.length) return;
-    if (this.#unreadable.size >= DAMAGED_FRAMES_MAX || this.#unreadable.has(address)) return;
-    const copy = damagedFrameAddress(address);
-    this.#writer.submit(copy, {
-      bytes: value.length,
-      mutations: 1,
-      isOrdinary: true,
-      stage: (batch) => batch.set(copy, value),
-    }).catch(() => {});
+    return this.#damaged.found(address, error, value);
   }
 
   #recordOf({ key, json, values, manifests }: Document): StoredRecord {

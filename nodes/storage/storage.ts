@@ -17,6 +17,7 @@ import type { Boot, DiskCondition, DiskState } from "../../lib/dynamo/types/boot
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { HintChange, KeyPlace, StoredRecord } from "../../lib/dynamo/types/records.ts";
 import type { Durations } from "../../lib/experiments/stats/latency_counts.ts";
+import type { EncodedSiblings } from "../codec/encoded_siblings.ts";
 
 /** The part of a boot that comes from the disk, and the random values of this opening. */
 export type Opening = Omit<Boot, "self" | "membership" | "hints"> & {
@@ -70,9 +71,15 @@ export interface RecordStore {
   /**
    * Replaces the record of `record.key` and changes its hints atomically. Resolves once durable. Stores
    * of one key take effect in the order of the calls. After a rejection the record is the old or the
-   * new one (after `full` and `read-only`: the old one).
+   * new one (after `full` and `read-only`: the old one). `encoded`: the record's siblings, if the caller
+   * also needs them encoded.
    */
-  store(record: StoredRecord, position: Position, hints?: HintChange): Promise<void>;
+  store(
+    record: StoredRecord,
+    position: Position,
+    hints?: HintChange,
+    encoded?: EncodedSiblings,
+  ): Promise<void>;
 
   /** Removes the key's record and hints. Resolves once durable. Deleting an absent key is no error. */
   delete(key: string, position: Position, hints?: HintChange): Promise<void>;

@@ -35,6 +35,12 @@ const OPERATIONS = ["put", "get"] as const;
 async function start(checkout: string): Promise<Cluster> {
   const launcher = LAUNCHER_PATHS.map((path) => resolve(checkout, path)).find(existsSync);
   if (launcher === undefined) throw new Error(`${checkout} is not a checkout: it has no launcher`);
+  // A launcher cannot bundle its nodes with the imports of another checkout, and their source is slower.
+  const program = pathToFileURL(resolve(launcher, "../node_program.ts"));
+  const bundle = `await (await import(${JSON.stringify(program)})).nodeProgram()`;
+  if (existsSync(program)) {
+    await new Deno.Command(Deno.execPath(), { args: ["eval", bundle], cwd: checkout }).output();
+  }
   const { launchCluster }: Launcher = await import(pathToFileURL(launcher).href);
   const cluster = await launchCluster({ nodes: 3, port: 0, config: { n: 3, r: 2, w: 2 } });
   return {

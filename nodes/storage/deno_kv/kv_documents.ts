@@ -12,7 +12,7 @@
  */
 import { Buffer } from "node:buffer";
 import { assert } from "../../../lib/dynamo/util/assert.ts";
-import { decodedValue, encodedValue } from "../../codec/decoded_values.ts";
+import { encodedValue } from "../../codec/decoded_values.ts";
 import type { KvTable } from "./kv_table.ts";
 import type { Batch, ChunkSet, KvWriter, Write } from "./kv_writer.ts";
 import {
@@ -50,8 +50,8 @@ export interface Document {
 interface LargeValue {
   /** An object that always has this value. It is not written again while the document has it. */
   readonly owner: object;
-  /** The value in base64. The disk has its bytes. */
-  readonly value: string;
+  /** Called only if the value has to be written. */
+  readonly bytes: () => Uint8Array;
 }
 
 /** Further changes in the commit of a document, and a callback after the commit. */
@@ -184,8 +184,8 @@ export class KvDocuments {
     return isThere ? manifest : undefined;
   }
 
-  #newValue({ owner, value }: LargeValue, created: NewChunks): Manifest {
-    const manifest = addChunks(decodedValue(value), created);
+  #newValue({ owner, bytes }: LargeValue, created: NewChunks): Manifest {
+    const manifest = addChunks(bytes(), created);
     this.#stored.set(owner, manifest);
     return manifest;
   }

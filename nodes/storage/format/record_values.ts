@@ -8,6 +8,7 @@
 import type { StoredRecord } from "../../../lib/dynamo/types/records.ts";
 import type { Siblings, Version } from "../../../lib/dynamo/versions/versions.ts";
 import { isLargeValue } from "../../codec/decoded_values.ts";
+import type { EncodedSiblings } from "../../codec/encoded_siblings.ts";
 import { VALUES_MAX } from "./record_frame.ts";
 
 /** A record's JSON without its key and large values. */
@@ -19,7 +20,16 @@ interface SplitRecord {
   readonly characters: number;
 }
 
-export function splitRecord({ siblings: all, actor, hintFor }: StoredRecord): SplitRecord {
+export function splitRecord(
+  { siblings: all, actor, hintFor }: StoredRecord,
+  encoded: EncodedSiblings,
+): SplitRecord {
+  if (!encoded.hasLargeValue) {
+    const json = `{"siblings":${encoded.json}${member("actor", actor)}${
+      member("hintFor", hintFor)
+    }}`;
+    return { json, large: [], characters: json.length };
+  }
   const found = all.filter(({ value }) => isLargeValue(value));
   const large = found.length > VALUES_MAX ? [] : found;
   const siblings = all.map((version) => {
@@ -29,6 +39,10 @@ export function splitRecord({ siblings: all, actor, hintFor }: StoredRecord): Sp
   const json = JSON.stringify({ siblings, actor, hintFor });
   const characters = large.reduce((sum, { value }) => sum + (value as string).length, json.length);
   return { json, large, characters };
+}
+
+function member(name: string, value: unknown): string {
+  return value === undefined ? "" : `,"${name}":${JSON.stringify(value)}`;
 }
 
 /** The record, and the versions whose values were beside it, by number. */
