@@ -1,6 +1,6 @@
 /**
  * The files that pages load: scripts, style sheets and fonts. The scripts are the islands, bundled
- * by Deno's bundler when the dashboard of a clone starts, or when the npm package is built. The files'
+ * by Deno's bundler when a clone's sources have changed, or when the npm package is built. The files'
  * path contains a hash of their content, so browsers may cache them forever: a new version has a new path.
  */
 import { createHash } from "node:crypto";
@@ -28,6 +28,7 @@ import pbs from "../static/pbs.css" with { type: "text" };
 import pictures from "../static/pictures.css" with { type: "text" };
 import sandbox from "../static/sandbox.css" with { type: "text" };
 import simulate from "../static/simulate.css" with { type: "text" };
+import { type Bundles, cachedBundles } from "./bundle_cache.ts";
 import { HttpError } from "./fresh/fresh.ts";
 
 /** `islands/NAME.tsx`: each file's default export is the component of a page. */
@@ -88,9 +89,6 @@ const STYLES = {
   pictures,
 };
 
-/** Bundles by path: `islands/pbs.js`, `browser/hydrate.js`, and shared chunks at the top. */
-type Bundles = ReadonlyMap<string, Uint8Array>;
-
 const JAVASCRIPT = "text/javascript; charset=utf-8";
 const CSS = "text/css; charset=utf-8";
 
@@ -98,10 +96,14 @@ const CSS = "text/css; charset=utf-8";
  * Bundles the islands and collects the files. Never rejects: pages also work without scripts.
  * If the bundler's binary is missing from Deno's cache, calls `fetchMissing` and tries once more.
  */
-export async function buildAssets(fetchMissing: () => Promise<void>): Promise<Assets> {
+export async function buildAssets(
+  fetchMissing: () => Promise<void>,
+  cached: typeof cachedBundles = cachedBundles,
+): Promise<Assets> {
   try {
     if (IS_PACKAGE) return gather(await readBuiltScripts(), null);
-    return gather(await bundleIslands().catch(retryAfterFetch(fetchMissing)), null);
+    const bundle = () => bundleIslands().catch(retryAfterFetch(fetchMissing));
+    return gather(await cached(ownPath("."), bundle), null);
   } catch (error) {
     return gather(new Map(), warningFor(error));
   }

@@ -15,6 +15,8 @@ async function withBundler<T>(
   }
 }
 
+const uncached: Parameters<typeof buildAssets>[1] = (_project, bundle) => bundle();
+
 function bundled(path: string): Deno.bundle.Result {
   const file = { path, contents: new Uint8Array([1]), hash: "", text: () => "" };
   return { success: true, errors: [], warnings: [], outputFiles: [file] };
@@ -22,7 +24,10 @@ function bundled(path: string): Deno.bundle.Result {
 
 Deno.test("assets: pages get their scripts from the bundler's paths on every system", async () => {
   for (const path of ["/project/bundle/islands/pbs.js", "C:\\project\\bundle\\islands\\pbs.js"]) {
-    const assets = await withBundler(() => bundled(path), () => buildAssets(async () => {}));
+    const assets = await withBundler(
+      () => bundled(path),
+      () => buildAssets(async () => {}, uncached),
+    );
     const script = assets.scriptOf("pbs") ?? "";
     assert.match(script, /^\/assets\/\w+\/islands\/pbs\.js$/, path);
     assert.deepEqual(assets.files.get(script)?.body, new Uint8Array([1]));
@@ -36,7 +41,7 @@ Deno.test("assets: the bundler that an updated Deno lacks is fetched", async () 
     throw new Error("failed to download esbuild package tarball @esbuild/linux-x64@0.25.5");
   };
   const fetchMissing = () => Promise.resolve(void (isFetched = true));
-  const assets = await withBundler(bundle, () => buildAssets(fetchMissing));
+  const assets = await withBundler(bundle, () => buildAssets(fetchMissing, uncached));
   assert.equal(assets.warning, null);
   assert.notEqual(assets.scriptOf("pbs"), null);
 });
