@@ -9,6 +9,7 @@
  * that they take the time that clusters and browsers leave. The last line is `N passed, N failed`.
  */
 import { constants, getPriority, setPriority } from "node:os";
+import { dirname, join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { bypassProxyForLoopback } from "../nodes/http/loopback_proxy.ts";
 import { shareOfFreePorts } from "../nodes/system/ports.ts";
@@ -17,6 +18,7 @@ import {
   type Batch,
   countsOf,
   isTest,
+  joined,
   NOT_SOURCE,
   planOf,
   projectFiles,
@@ -58,6 +60,14 @@ function lowerPriority(pid: number): void {
   setPriority(pid, Math.min(getPriority() + PRIORITY_LOW, PRIORITY_LOW));
 }
 
+function argumentsFor(batch: Batch, directory: string): readonly string[] {
+  const module = joined(batch);
+  if (module === null) return batch;
+  const path = join(directory, `${dirname(batch[0] as string).replaceAll("/", "-")}.js`);
+  Deno.writeTextFileSync(path, module);
+  return ["--config=deno.json", "--v8-flags=--max-semi-space-size=64", path];
+}
+
 /** Takes batches from the queue until it is empty. A batch's output is printed when it ends. */
 async function runLane(lane: number, queue: Batch[], isComputing: boolean): Promise<Result[]> {
   const results: Result[] = [];
@@ -65,7 +75,7 @@ async function runLane(lane: number, queue: Batch[], isComputing: boolean): Prom
   const env = { TMPDIR, ...shareOfFreePorts(lane, 2 * LANES) };
   for (let batch = queue.shift(); batch !== undefined && !isStopped; batch = queue.shift()) {
     const pipes = { stdin: "null", stdout: "piped", stderr: "piped" } as const;
-    const child = startTests(["--no-check", ...batch], { env, ...pipes });
+    const child = startTests(["--no-check", ...argumentsFor(batch, TMPDIR)], { env, ...pipes });
     if (isComputing) lowerPriority(child.pid);
     const { success, stdout, stderr } = await child.output();
     const output = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes)).join("");

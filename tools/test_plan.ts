@@ -1,5 +1,6 @@
 /** Which test files there are, and which of them may run at the same time. */
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { PROJECT } from "./set_up.ts";
 
 /** What lies at the top of a checkout and is not part of the repository. */
@@ -18,6 +19,8 @@ const COMPUTING = [
   "tests/house_rules_test.ts",
   "tests/structure_test.ts",
 ];
+/** Their tests change nothing outside themselves, so those of a batch can share their modules. */
+const PURE = /^(lib|islands|components|contract)\//;
 /** Each file in these places takes seconds, so it gets a process of its own. */
 const WHOLE_SYSTEM =
   /^(tests|cli|cluster\/launcher|nodes\/process)\/[^/]+$|_(long|outside)_test\.ts$/;
@@ -62,6 +65,16 @@ export function planOf(files: readonly string[]): Plan {
     waiting: batches.filter((batch) => !computes(batch)),
     computing: batches.filter(computes),
   };
+}
+
+/**
+ * A module that imports the batch's files; null if each needs an isolate of its own, as Deno gives it.
+ * In one isolate the core is loaded and compiled once, which saves a third of the time or more.
+ */
+export function joined(batch: Batch): string | null {
+  if (batch.length === 1 || !batch.every((file) => PURE.test(file))) return null;
+  return batch.map((file) => `import ${JSON.stringify(pathToFileURL(join(PROJECT, file)))};\n`)
+    .join("");
 }
 
 /** The counts of a run of `deno test`. One that ends badly without a failed test counts as one. */
