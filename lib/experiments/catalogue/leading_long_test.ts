@@ -160,7 +160,7 @@ Deno.test("published figures are drawn only beside figures for the same paramete
 });
 
 Deno.test("every leading experiment has an answer, and a test with a broken store", () => {
-  // That of elasticity is in elasticity_test.ts.
+  // That of elasticity is in elasticity_long_test.ts.
   assert.deepEqual(
     LEADING.filter(({ answer }) => answer !== undefined).map(({ name }) => name),
     [...BROKEN.map(([name]) => name), "elasticity"],
