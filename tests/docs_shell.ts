@@ -135,10 +135,7 @@ export class DocsShell implements AsyncDisposable {
 
   withFreePorts(command: string): string {
     return command.replaceAll(FIXED_PORT, (text) => {
-      while (!this.ports.has(+text)) {
-        const [port = 0] = freePorts("127.0.0.1", 1);
-        if (![...this.ports.values()].includes(port)) this.ports.set(+text, port);
-      }
+      if (!this.ports.has(+text)) this.ports.set(+text, freePorts("127.0.0.1", 1)[0]);
       return `${this.ports.get(+text)}`;
     });
   }

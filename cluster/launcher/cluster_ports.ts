@@ -43,12 +43,11 @@ export function portsFor(
 
 /** Spare nodes, on free ports other than those of the members. */
 export function sparesAt(ids: readonly NodeId[], members: readonly number[]): Member[] {
-  const ports = freePorts(HOST, members.length + ids.length)
-    .filter((port) => !members.includes(port));
+  const ports = freePorts(HOST, ids.length, members);
   return ids.map((id, i) => ({ id, url: `http://${HOST}:${ports[i]}`, weight: 1 }));
 }
 
-export function portsOf(members: readonly Member[]): number[] {
+export function portsOf(members: readonly Pick<Member, "url">[]): number[] {
   return members.map(({ url }) => Number(new URL(url).port));
 }
 

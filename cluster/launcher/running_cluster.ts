@@ -11,7 +11,7 @@ import { availableMemory } from "../../nodes/system/operating_system.ts";
 import { freePorts } from "../../nodes/system/ports.ts";
 import { ClusterClient, type ClusterTransfers, pollDelay } from "../client/cluster_client.ts";
 import type { ClusterDirectory } from "./cluster_directory.ts";
-import { HOST } from "./cluster_ports.ts";
+import { HOST, portsOf } from "./cluster_ports.ts";
 import { LaunchError } from "./launch_error.ts";
 import type { LaunchOptions } from "./launch_options.ts";
 import { currentMembers, nextId, StoredMemberList } from "./member_list.ts";
@@ -311,7 +311,7 @@ export class RunningCluster {
         const id = this.nextId(taken);
         await directory.createNodeDirectory(id);
         this.joiningNodes.add(id);
-        const [port] = freePorts(HOST, 1);
+        const [port] = freePorts(HOST, 1, portsOf(this.nodes));
         return this.supervise(id, `http://${HOST}:${port}`);
       },
       addJoined: (node) => {

@@ -22,15 +22,26 @@ interface TakenPort {
   readonly reason: string;
 }
 
-/** `count` free ports at `host`, consecutive if possible. Throws if there are not enough. */
-export function freePorts(host: string, count: number): number[] {
+/**
+ * The ports that this process was given last, up to a quarter of the range. They look free until
+ * their nodes have started, and while those are down.
+ */
+let given: readonly number[] = [];
+
+/**
+ * `count` free ports at `host`, consecutive if possible. None is among `reserved`, the ports of nodes
+ * that may not be listening. Throws if there are not enough.
+ */
+export function freePorts(host: string, count: number, reserved: readonly number[] = []): number[] {
   const found: number[] = [];
+  const skipped = new Set([...given, ...reserved]);
   const [least, most] = freePortRange();
   const randomPort = () => least + Math.floor(Math.random() * (most - least + 1));
   let port = randomPort();
   for (let attempt = 0; attempt < ATTEMPTS_MAX && found.length < count; attempt++) {
     const next = port + 1 > most ? least : port + 1;
-    const free = !found.includes(port) && listenErrorOf(host, port) === null;
+    const free = !skipped.has(port) && listenErrorOf(host, port) === null;
+    skipped.add(port);
     if (free) found.push(port);
     // After a taken port, a random one: another launcher may be taking consecutive ports from here.
     port = free ? next : randomPort();
@@ -41,6 +52,7 @@ export function freePorts(host: string, count: number): number[] {
         `found ${found.length}`,
     );
   }
+  given = [...given, ...found].slice(-Math.ceil((most - least) / 4));
   return found;
 }
 

@@ -83,3 +83,21 @@ Deno.test("an address of another machine is reported as such", async () => {
   assert.equal(taken.length, 1);
   assert.match(taken[0]?.reason ?? "", /address/i);
 });
+
+Deno.test("a port is not given out twice in a row, nor while a stopped node has it", () => {
+  const { random } = Math;
+  // Every search begins at the same port, and then draws at random.
+  const first = random();
+  const search = () => {
+    Math.random = () => (Math.random = random, first);
+    return freePorts(HOST, 1)[0];
+  };
+  try {
+    const [a, b] = [search(), search()];
+    assert.notEqual(a, b);
+    const even = Array.from({ length: 10_000 }, (_, i) => 12_000 + 2 * i);
+    assert.deepEqual(freePorts(HOST, 2, even).map((port) => port % 2), [1, 1]);
+  } finally {
+    Math.random = random;
+  }
+});
