@@ -43,6 +43,8 @@ async function writeScaleReport(rows: ScaleRows): Promise<void> {
   for (const [name, svg] of scalePlots(rows)) {
     await Deno.writeTextFile(new URL(fileOf(name), DOCS), svg);
   }
+  // The formatter's check covers the plots too.
+  await new Deno.Command(Deno.execPath(), { args: ["fmt", "--quiet"], cwd: DOCS }).spawn().status;
 }
 
 /** The page with the tables, and links to the plots, between its two marks. */
