@@ -349,3 +349,26 @@ Deno.test("a listener that throws stops neither the replica nor other listeners"
   host.start();
   equal(heard, 2);
 });
+
+Deno.test("the disk and the peers get one encoding of the same siblings, and none of others", () => {
+  const call = (id, siblings) => ({
+    kind: "call",
+    id,
+    request: { method: "replica.put", siblings },
+  });
+  const effects = [
+    { kind: "store", id: 1, record: RECORD },
+    call(2, RECORD.siblings),
+    call(3, RECORD.siblings),
+    call(4, []),
+  ];
+  const encodings = [];
+  const store = storeWith({
+    store: (_record, _position, _hints, encoded) => new Promise(() => encodings.push(encoded)),
+  });
+  const peers = { call: (_to, request) => encodings.push(request.encoded) };
+  const replica = new ScriptedReplica((event) => event.kind === "client" ? effects : []);
+  new Host(replica, store, peers, fail).client({ method: "get", key: "k" }, () => {});
+  equal(encodings[0].siblings, RECORD.siblings);
+  deepEqual(encodings.map((each) => each === encodings[0]), [true, true, true, false]);
+});

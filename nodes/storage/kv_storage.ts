@@ -26,7 +26,7 @@ import { costOf, KvHints } from "./deno_kv/kv_hints.ts";
 import { KvIdentity, requireOwn } from "./deno_kv/kv_identity.ts";
 import { KvTable } from "./deno_kv/kv_table.ts";
 import { KvWriter } from "./deno_kv/kv_writer.ts";
-import { type Address, metaAddress, ObjectAddresses, positionAt } from "./format/record_address.ts";
+import { type Address, metaAddress, objectAddress, positionAt } from "./format/record_address.ts";
 import { type Manifest, readFrame, UnreadableFrame } from "./format/record_frame.ts";
 import type { RecordLog } from "./log/record_log.ts";
 import { RecordMemory } from "./record_memory.ts";
@@ -67,7 +67,6 @@ interface KvStorageParts {
 
 export class KvStorage implements RecordStore {
   readonly upkeep: StoreUpkeep;
-  readonly #addresses = new ObjectAddresses();
   readonly #log: RecordLog;
   readonly #writer: KvWriter;
   readonly #documents: KvDocuments;
@@ -162,7 +161,7 @@ export class KvStorage implements RecordStore {
 
   loadFromMemory(key: string, position: Position): StoredRecord | null | undefined {
     if (this.#closed) return undefined;
-    const known = this.#memory.get(this.#addresses.of(key, position));
+    const known = this.#memory.get(objectAddress(key, position));
     if (known !== undefined) this.#loadsFromMemory++;
     return known;
   }
@@ -172,11 +171,11 @@ export class KvStorage implements RecordStore {
     const known = this.loadFromMemory(key, position);
     if (known !== undefined) return known;
     this.#loadsFromDisk++;
-    return await this.#readShared(this.#addresses.of(key, position), key);
+    return await this.#readShared(objectAddress(key, position), key);
   }
 
   sizeOf(key: string, position: Position): number {
-    return this.#bytesAt(this.#addresses.of(key, position));
+    return this.#bytesAt(objectAddress(key, position));
   }
 
   store(
@@ -186,7 +185,7 @@ export class KvStorage implements RecordStore {
     encoded: EncodedSiblings = new EncodedSiblings(record.siblings),
   ): Promise<void> {
     try {
-      return this.#store(record, this.#addresses.of(record.key, position), hints, encoded);
+      return this.#store(record, objectAddress(record.key, position), hints, encoded);
     } catch (error) {
       return Promise.reject(error);
     }
@@ -220,7 +219,7 @@ export class KvStorage implements RecordStore {
 
   async delete(key: string, position: Position, hints: HintChange = NO_CHANGE): Promise<void> {
     this.#requireOpen();
-    const address = this.#addresses.of(key, position);
+    const address = objectAddress(key, position);
     await this.#documents.delete(address, this.#coupledChange(address, key, null, hints));
   }
 

@@ -54,8 +54,6 @@ export class Ring {
   private readonly stepByRange: (OwnerStep | null | undefined)[];
   private cachedGrid: string | undefined;
   private cachedHolders: number | undefined;
-  #lastPosition: Position | undefined;
-  #lastRange = 0;
 
   /** `before`: the ring that this one follows, from which it takes over what has not changed. */
   constructor(state: RingState, n: number, before?: Ring) {
@@ -144,11 +142,7 @@ export class Ring {
   }
 
   rangeAt(position: Position): number {
-    // A request asks for the range of its key several times in a row.
-    if (position === this.#lastPosition) return this.#lastRange;
-    const { starts } = this;
-    this.#lastPosition = position;
-    return this.#lastRange = (lastAtOrBelow(starts, position) + starts.length) % starts.length;
+    return (lastAtOrBelow(this.starts, position) + this.starts.length) % this.starts.length;
   }
 
   /** The parts of an interval that lie in different ranges, in order; equal ends are the circle. */

@@ -131,16 +131,9 @@ function copyOfVersion(version: Version): Version {
   const dot = copyOfDot(version.dot);
   const clock = copiesOf(version.clock, copyOfEntry);
   const stampUs = finite(version.stampUs);
-  return dots === undefined ? { value, contentType, dot, clock, stampUs } : {
-    value,
-    contentType,
-    dot,
-    clock,
-    dots: copiesOf(dots, copyOfDot),
-    stampUs,
-  } satisfies Required<
-    Version
-  >;
+  if (dots === undefined) return { value, contentType, dot, clock, stampUs };
+  const copy = { value, contentType, dot, clock, dots: copiesOf(dots, copyOfDot), stampUs };
+  return copy satisfies Required<Version>;
 }
 
 function copyOfContext(context: CausalContext): CausalContext {

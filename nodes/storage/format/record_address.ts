@@ -45,21 +45,6 @@ export function objectAddress(key: string, position: Position): Address {
   return latin1Of(codes);
 }
 
-/** Remembers the last address, because a request asks for that of its key several times in a row. */
-export class ObjectAddresses {
-  #key: string | undefined;
-  #position: Position | undefined;
-  #address: Address = "";
-
-  of(key: string, position: Position): Address {
-    if (key === this.#key && position === this.#position) return this.#address;
-    this.#address = objectAddress(key, position);
-    this.#key = key;
-    this.#position = position;
-    return this.#address;
-  }
-}
-
 /** The address of the object whose 24 bytes begin at `at`. */
 export function objectAddressAt(bytes: Uint8Array, at: number): Address {
   for (let i = 0; i < OBJECT_ID_BYTES; i++) codes[1 + i] = bytes[at + i] as number;
