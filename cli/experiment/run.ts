@@ -126,7 +126,7 @@ async function beginOrGoOn(
   if (version !== VERSION && stored.points.length > 0) {
     console.error(
       `warning: ${out} has points of ${version}. They are kept, though ${VERSION} may compute ` +
-        "others. --fresh computes all again",
+        `others. --fresh ${flags.resume === true ? "in place of --resume " : ""}computes all again`,
     );
   }
   return { header: stored.header, points: [...stored.points] };
