@@ -1,7 +1,8 @@
 /** Keeps the bundles of a clone's pages from one start to the next: making them takes two seconds. */
 import { createHash } from "node:crypto";
 import { lstatSync, readdirSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
+import { replaceFile } from "../nodes/system/replace_file.ts";
 
 /** Bundles by path: `islands/pbs.js`, `browser/hydrate.js`, and shared chunks at the top. */
 export type Bundles = ReadonlyMap<string, Uint8Array>;
@@ -34,7 +35,7 @@ export async function cachedBundles(
     [path, new TextDecoder().decode(bytes)] as const
   );
   // A clone that cannot be written to bundles at every start.
-  await save(file, { stamp, scripts }).catch(() => {});
+  await replaceFile(file, JSON.stringify({ stamp, scripts } satisfies Cached)).catch(() => {});
   return bundles;
 }
 
@@ -49,12 +50,4 @@ function stampOf(project: string): string {
     return [path, state?.mtimeMs, state?.size];
   });
   return createHash("sha256").update(JSON.stringify([Deno.version.deno, states])).digest("hex");
-}
-
-/** Other dashboards may read or write the same file. */
-async function save(file: string, cached: Cached): Promise<void> {
-  await Deno.mkdir(dirname(file), { recursive: true });
-  const draft = await Deno.makeTempFile({ dir: dirname(file), prefix: "draft-" });
-  await Deno.writeTextFile(draft, JSON.stringify(cached));
-  await Deno.rename(draft, file);
 }

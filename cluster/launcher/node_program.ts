@@ -7,6 +7,7 @@
  */
 import { join, relative, resolve } from "node:path";
 import { IS_PACKAGE, ownPath, programPath } from "../../nodes/system/installation.ts";
+import { replaceFile } from "../../nodes/system/replace_file.ts";
 import { RUN_NODE } from "./node_runtime.ts";
 
 const PROJECT = ownPath(".");
@@ -70,13 +71,12 @@ async function bundle(project: string): Promise<void> {
     // The bundle may contain an older version of a file that changed meanwhile.
     return [path, changedAtMs <= begunAtMs ? changedAtMs : 0];
   });
-  await Deno.mkdir(folder, { recursive: true });
   // The program comes last, as it needs the others. Older files stay: running nodes may still load them.
   const scripts = outputFiles.filter((file) => !isMap(file))
     .toSorted((a, b) => Number(a.path === program) - Number(b.path === program));
   for (const script of scripts) {
     const header = script.path === program ? `// ${JSON.stringify(sources)}\n` : "";
-    await replace(script.path, header + script.text());
+    await replaceFile(script.path, header + script.text());
   }
   await fillCaches(program);
 }
@@ -89,13 +89,6 @@ async function fillCaches(program: string): Promise<void> {
   const args = [...RUN_NODE, program, "--help"];
   const signal = AbortSignal.timeout(FIRST_RUN_MS_MAX);
   await new Deno.Command(Deno.execPath(), { args, stdin: "null", signal }).output();
-}
-
-/** Other launchers may read or write the same file. */
-async function replace(path: string, text: string): Promise<void> {
-  const draft = await Deno.makeTempFile({ dir: join(path, ".."), prefix: "draft-" });
-  await Deno.writeTextFile(draft, text);
-  await Deno.rename(draft, path);
 }
 
 function changeOf(path: string): number {
