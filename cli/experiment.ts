@@ -19,20 +19,21 @@ import type { CurveOptions } from "../lib/experiments/workload/curve_csv.ts";
 import { parseJsonText } from "../lib/simulation/scenario/json_text.ts";
 import { ScenarioError } from "../lib/simulation/scenario/fields.ts";
 import { formatValue, ParameterError } from "../lib/experiments/parameters.ts";
-import { answerOf, forwardsNote, type Result, resultOf } from "../lib/experiments/report/result.ts";
+import { answerOf, forwardsNote, type Result } from "../lib/experiments/report/result.ts";
 import { checkLines, verdictOf } from "../lib/experiments/report/verdict.ts";
 import { SpecError } from "../lib/random/latency.ts";
 import { CURVE_FORMAT } from "../lib/random/load_curve.ts";
-import { environmentOf } from "../cluster/experiments/environment.ts";
 import { formatSeconds } from "../lib/text/format.ts";
 import { tableLines } from "../lib/text/table.ts";
 import { readUserFile } from "../nodes/system/user_file.ts";
+import { VERSION } from "../nodes/system/version.ts";
 import { addCurveFlags, curveText, withCurvePoints } from "./curve_file.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import {
   DirectoryError,
   mergeRuns,
   requireOwn,
+  resultIn,
   RunFile,
   writeReports,
 } from "./experiment/directory.ts";
@@ -255,11 +256,10 @@ async function merge(dirs: readonly string[], out: string): Promise<void> {
   await requireOwn(out, header, points);
   const file = await RunFile.open(out, header, points);
   file.close();
-  const result = resultOf(prepared, points, {
-    seed: header.seed,
-    startedAt: header.startedAt,
-    environment: environmentOf(header, header.shard),
-  });
+  const result = await resultIn(out, prepared, { header, points });
+  if (header.version !== VERSION) {
+    say(`warning: ${header.version} made these shards, and ${VERSION} may compute other points\n`);
+  }
   tell(out, prepared, result, await writeReports(out, prepared, result), false);
   if (missing !== null) fail(missing, EXIT_CHECKS);
   if (result.checks.some((check) => !check.passed)) Deno.exit(EXIT_CHECKS);

@@ -1,6 +1,6 @@
 /** Lets a release write one small file of each kind that users keep or share. */
 import { join } from "node:path";
-import { gzipSync } from "node:zlib";
+import { brotliCompressSync, gzipSync } from "node:zlib";
 import { until } from "../tests/live_cluster.ts";
 import type { Checkout } from "../tests/survey/checkout.ts";
 import { serveDashboard } from "../tests/survey/dashboard_api.ts";
@@ -88,6 +88,7 @@ export async function recordFiles(checkout: Checkout, target: string): Promise<v
   const flags = "--ops 50 --latency 5 --faults all --save".split(" ");
   await checkout.run("cli/simulate.ts", [...flags, join(target, "scenario.json")]);
   await recordShards(checkout, target);
+  await recordExperiments(checkout, target);
   if (checkout.has("routes/api/runs")) await recordDashboard(checkout, target);
   if (checkout.has("tools/build_exports.ts")) await recordTypes(checkout, target);
   if (checkout.has("islands/lesson/progress.ts")) {
@@ -131,6 +132,20 @@ async function recordShards(checkout: Checkout, target: string): Promise<void> {
       await Deno.copyFile(join(out, file), join(target, shard, file));
     }
   }
+}
+
+/** The points and the result of every experiment of the catalogue. This takes minutes. */
+async function recordExperiments(checkout: Checkout, target: string): Promise<void> {
+  const out = join(checkout.scratch, "all");
+  await checkout.run("cli/experiment.ts", ["run", "--all", "--out", out]);
+  const runs = [...Deno.readDirSync(out)].filter(({ isDirectory }) => isDirectory).map((
+    { name },
+  ) => ({
+    points: Deno.readTextFileSync(join(out, name, "points.jsonl")),
+    result: JSON.parse(Deno.readTextFileSync(join(out, name, "result.json"))),
+  }));
+  const packed = brotliCompressSync(JSON.stringify(runs));
+  await Deno.writeFile(join(target, "experiments.json.br"), packed);
 }
 
 interface Run {

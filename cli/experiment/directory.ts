@@ -9,8 +9,16 @@ import { z } from "zod";
 import { ENGINES, type Prepared } from "../../lib/experiments/experiment.ts";
 import { reportFiles } from "../../lib/experiments/report/report_files.ts";
 import { preparePlan } from "../../lib/experiments/prepare.ts";
-import { type PointResult, readPoint, type Result } from "../../lib/experiments/report/result.ts";
+import {
+  type PointResult,
+  readPoint,
+  readResult,
+  type Result,
+  resultOf,
+} from "../../lib/experiments/report/result.ts";
 import { pointsOf } from "../../lib/experiments/runner.ts";
+import { environmentOf } from "../../cluster/experiments/environment.ts";
+import { VERSION } from "../../nodes/system/version.ts";
 import { describeStrays, namedShards, parseShard } from "../shards.ts";
 
 /** Identifies a run. A directory contains one run, and only the same run may continue in it. */
@@ -24,8 +32,8 @@ const runHeader = z.object({
   definition: z.string().optional(),
   points: z.int().min(0),
   shard: z.string().nullable(),
-  /** The version that computed the points. Files of early releases have none. */
-  version: z.string().optional(),
+  /** The release that began the run. Files of 0.1.0 have none. */
+  version: z.string().default("0.1.0"),
   startedAt: z.string(),
 });
 export type RunHeader = Readonly<z.infer<typeof runHeader>>;
@@ -101,7 +109,7 @@ export function difference(stored: RunHeader, asked: RunHeader): string | null {
     }
   }
   if (stored.version !== asked.version) {
-    return `version is ${stored.version ?? "unknown"} there and ${asked.version ?? "unknown"} here`;
+    return `version is ${stored.version} there and ${asked.version} here`;
   }
   if (stored.definition !== asked.definition) return "the experiment's file differs";
   const sets = (header: RunHeader) => JSON.stringify(Object.entries(header.given).toSorted());
@@ -135,6 +143,26 @@ export class RunFile {
   close(): void {
     this.file.close();
   }
+}
+
+/**
+ * The result of a run in `dir`. If another release has left one for the same points there, it stays:
+ * this release cannot make its checks again.
+ */
+export async function resultIn(
+  dir: string,
+  prepared: Prepared,
+  { header, points }: StoredRun,
+): Promise<Result> {
+  const { seed, startedAt, shard, version } = header;
+  if (version !== VERSION) {
+    const left = await Deno.readTextFile(join(dir, "result.json"))
+      .then((text) => readResult(JSON.parse(text))).catch(() => null);
+    const isSame = left?.startedAt === startedAt && left.environment.points.done === points.length;
+    if (isSame) return left;
+  }
+  const environment = environmentOf(header, shard, version);
+  return resultOf(prepared, points, { seed, startedAt, environment });
 }
 
 /** Writes the result, tables, plots and report. Returns the names of the files. */
@@ -175,14 +203,14 @@ export async function mergeRuns(
   const points = new Map(runs.flatMap((run) => run.points.map((point) => [point.index, point])));
   const startedAt = runs.map(({ header }) => header.startedAt).toSorted()[0] ?? whole.startedAt;
   const prepared = preparePlan(whole);
-  if (prepared.pointCount !== whole.points) {
+  if (prepared.pointCount !== whole.points && whole.version === VERSION) {
     throw new DirectoryError(
       `${first.dir} contains a run of ${whole.points} points: '${whole.experiment}' now has ` +
         `${prepared.pointCount}`,
     );
   }
   return {
-    prepared,
+    prepared: { ...prepared, pointCount: whole.points },
     header: { ...whole, startedAt },
     points: [...points.values()].toSorted((a, b) => a.index - b.index),
     missing: describeMissing(runs, pointsOf(whole.points).filter((index) => !points.has(index))),

@@ -100,7 +100,7 @@ Deno.test("merge: a missing, cut, repeated or foreign shard is noticed", async (
     const foreign: [RegExp, string, RegExp][] = [
       [/"seed":"3"/, '"seed":"4"', /seed is 4 there and 3 here/],
       [/"writes":"4"/, '"writes":"5"', /the parameters differ/],
-      [/"version":"[^"]+",/, "", /version is unknown there/],
+      [/"version":"[^"]+",/, "", /version is 0\.1\.0 there/],
       [/"version":"[^"]+"/, '"version":"0.0.1"', /version is 0\.0\.1 there/],
     ];
     for (const [field, other, why] of foreign) {

@@ -6,14 +6,14 @@ import { join } from "node:path";
 import type { Engine, Prepared } from "../../lib/experiments/experiment.ts";
 import { pictureOf } from "../../lib/experiments/report/picture.ts";
 import { listHtml } from "../../lib/experiments/report/report_list.ts";
-import { type PointResult, type Result, resultOf } from "../../lib/experiments/report/result.ts";
+import type { PointResult, Result } from "../../lib/experiments/report/result.ts";
 import {
   PointFailure,
   pointsOf,
   type RunProgress,
   type Shard,
 } from "../../lib/experiments/runner.ts";
-import { environmentOf } from "../../cluster/experiments/environment.ts";
+import { otherGrid } from "../../cluster/experiments/environment.ts";
 import { computePoints } from "../../cluster/experiments/points.ts";
 import { formatAbout } from "../../lib/text/format.ts";
 import { VERSION } from "../../nodes/system/version.ts";
@@ -22,6 +22,7 @@ import {
   difference,
   DirectoryError,
   readRun,
+  resultIn,
   RunFile,
   type RunHeader,
   writeReports,
@@ -63,6 +64,8 @@ export async function runInto(
   signal: AbortSignal,
 ): Promise<Ended> {
   const { header, points } = await beginOrGoOn(out, prepared, flags);
+  // A finished run of another release may have had another grid.
+  prepared = { ...prepared, pointCount: header.points };
   const file = await RunFile.open(out, header, points);
   let failure: string | null = null;
   try {
@@ -83,11 +86,7 @@ export async function runInto(
   } finally {
     file.close();
   }
-  const result = resultOf(prepared, points, {
-    seed: flags.seed,
-    startedAt: header.startedAt,
-    environment: environmentOf(header, header.shard),
-  });
+  const result = await resultIn(out, prepared, { header, points });
   const files = await writeReports(out, prepared, result);
   const wanted = pointsOf(prepared.pointCount, flags.shard).length;
   return { result, files, done: points.length, wanted, failure };
@@ -116,20 +115,29 @@ async function beginOrGoOn(
     }
     return { header: asked, points: [] };
   }
-  const differs = difference({ ...stored.header, version: VERSION }, asked);
+  const { header, points } = stored;
+  const { version } = header;
+  const adapted = version === VERSION ? {} : { version: VERSION, points: asked.points };
+  const differs = difference({ ...header, ...adapted }, asked);
   if (differs !== null) {
     throw new DirectoryError(
       `--out ${out} contains another run: ${differs}. Choose another directory, or use --fresh`,
     );
   }
-  const { version = "an earlier release" } = stored.header;
-  if (version !== VERSION && stored.points.length > 0) {
-    console.error(
-      `warning: ${out} has points of ${version}. They are kept, though ${VERSION} may compute ` +
-        `others. --fresh ${flags.resume === true ? "in place of --resume " : ""}computes all again`,
+  if (version === VERSION) return { header, points: [...points] };
+  if (points.length === 0) return { header: asked, points: [] };
+  const fresh = `--fresh ${flags.resume === true ? "in place of --resume " : ""}computes all again`;
+  const isFinished = points.length === pointsOf(header.points, flags.shard).length;
+  if (!isFinished && header.points !== asked.points) {
+    throw new DirectoryError(
+      `--out ${out}: ${otherGrid(version, header.points, asked.points)}; ${fresh}`,
     );
   }
-  return { header: stored.header, points: [...stored.points] };
+  console.error(
+    `warning: ${out} has points of ${version}. They are kept, though ${VERSION} may compute ` +
+      `others. ${fresh}`,
+  );
+  return { header, points: [...points] };
 }
 
 // All of them -------------------------------------------------------------------------------------

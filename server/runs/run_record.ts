@@ -16,6 +16,8 @@ export interface RunRecord {
   readonly expectedMs: number;
   readonly createdAt: string;
   readonly startedAt: string | null;
+  /** The release that began it. Up to 0.2.0, records have none. */
+  readonly version?: string;
   /** Without the time since the current start. */
   readonly durationMs: number;
   readonly failure: string | null;

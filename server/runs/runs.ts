@@ -16,10 +16,11 @@ import {
   resultOf,
 } from "../../lib/experiments/report/result.ts";
 import type { RunPlan } from "../../lib/experiments/run_plan.ts";
-import { environmentOf } from "../../cluster/experiments/environment.ts";
+import { environmentOf, otherGrid } from "../../cluster/experiments/environment.ts";
 import type { RunStore } from "./run_store.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import { StorageError } from "../../nodes/storage/storage.ts";
+import { VERSION } from "../../nodes/system/version.ts";
 import { ActiveRun, POINT, type StartPoints } from "./active_run.ts";
 import { isOpen, type RunRecord, viewOf } from "./run_record.ts";
 
@@ -33,6 +34,7 @@ const START_MS = 500;
 /** Shorter runs say little about the machine. */
 const TELLING_MS = 2_000;
 const SLOWNESS_RUNS = 9;
+const UNRECORDED_VERSION = "0.2.0 or earlier";
 
 interface RunsOptions {
   readonly store: RunStore<RunRecord>;
@@ -229,7 +231,7 @@ export class Runs {
 
   async #execute(queued: RunRecord): Promise<void> {
     const startedAt = queued.startedAt ?? new Date().toISOString();
-    const record: RunRecord = { ...queued, state: "running", startedAt };
+    let record: RunRecord = { ...queued, state: "running", startedAt };
     let prepared: Prepared;
     try {
       prepared = preparePlan(record.plan);
@@ -237,6 +239,13 @@ export class Runs {
       if (!(error instanceof ParameterError)) throw error;
       // This version's catalogue no longer has the experiment as it was.
       return await this.#keep({ ...record, state: "failed", failure: error.message });
+    }
+    const { version = UNRECORDED_VERSION, points: { done, total } } = record;
+    if (done === 0) {
+      record = { ...record, version: VERSION, points: { done, total: prepared.pointCount } };
+    } else if (total !== prepared.pointCount) {
+      const failure = `${otherGrid(version, total, prepared.pointCount)}, or start a new run`;
+      return await this.#keep({ ...record, state: "failed", failure });
     }
     const { promise: concluded, resolve } = Promise.withResolvers<void>();
     const active = new ActiveRun({
@@ -374,15 +383,15 @@ export class Runs {
 }
 
 function resultFrom(
-  { plan, startedAt }: RunRecord,
+  { plan, startedAt, points: { total }, version = UNRECORDED_VERSION }: RunRecord,
   prepared: Prepared,
   points: readonly PointResult[],
 ): Result | null {
   if (points.length === 0) return null;
-  return resultOf(prepared, points, {
+  return resultOf({ ...prepared, pointCount: total }, points, {
     seed: plan.seed,
     startedAt: startedAt ?? "",
-    environment: environmentOf(plan, null),
+    environment: environmentOf(plan, null, version),
   });
 }
 

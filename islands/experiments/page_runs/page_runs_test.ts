@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { RELEASE } from "../../../lib/simulation/scenario/release.ts";
 import { servePoints } from "../../../lib/experiments/runner.ts";
 import { preparePlan } from "../../../lib/experiments/prepare.ts";
 import type { FromWorker, ToWorker } from "./messages.ts";
@@ -27,7 +28,7 @@ function pageRuns(): PageRuns {
     servePoints(points.scope, preparePlan);
     return points.port as unknown as Worker;
   });
-  return new PageRuns(() => port as RunPort, { points: "points.js", version: "1.2.3" });
+  return new PageRuns(() => port as RunPort, { points: "points.js", version: RELEASE });
 }
 
 const REQUEST = { experiment: "load-balance", engine: "model", seed: "1" } as const;
@@ -48,7 +49,7 @@ Deno.test("a run in the page: what it would do, what is wrong, and its report", 
   );
   const report = runs.report.value;
   assert.deepEqual(report?.points, { done: outlook.value.points, total: outlook.value.points });
-  assert.ok(report.facts.some(([name, value]) => name === "Version" && value === "1.2.3"));
+  assert.ok(report.facts.some(([name, value]) => name === "Version" && value === RELEASE));
   assert.match(await runs.file("report.html") ?? "", /^<!doctype html>/);
   assert.equal(await runs.file("other.csv"), null);
 });

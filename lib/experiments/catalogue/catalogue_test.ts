@@ -3,6 +3,7 @@
  * plots. Where a small size is enough, it must also pass its own checks.
  */
 import assert from "node:assert/strict";
+import { RELEASE } from "../../simulation/scenario/release.ts";
 import { type Engine, isCheckOf } from "../experiment.ts";
 import { ParameterError } from "../parameters.ts";
 import { columnsOf } from "../report/csv.ts";
@@ -113,7 +114,7 @@ async function run(
   return resultOf(prepared, points, {
     seed: "1",
     startedAt: "2024-01-01T00:00:00.000Z",
-    environment: { version: "0", runtime: "", os: "", cores: 1, command: "", shard: null },
+    environment: { version: RELEASE, runtime: "", os: "", cores: 1, command: "", shard: null },
   });
 }
 

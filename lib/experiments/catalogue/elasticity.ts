@@ -274,9 +274,11 @@ function answer(rows: readonly Row[], values: Values<typeof PARAMETERS>): string
 function summary(rows: readonly Row[]): SummaryPart[] {
   const of = (policy: PolicyName, name: string) => figures(rows, policy, name);
   const policies = POLICIES.filter((policy) => of(policy, "slow").length > 0);
+  // The rows of 0.2.0 have neither keys nor joins, and no hot key.
+  const keys = rows[0]?.keys;
   const means: SummaryPart = {
     title: "Cost against slow requests",
-    text: `Each figure is the mean of a policy's runs with ${rows[0]?.keys} keys.`,
+    text: `Each figure is the mean of a policy's runs${keys ? ` with ${keys} keys` : ""}.`,
     rows: policies.map((policy) => ({
       policy,
       "node-hours a day": rounded(mean(of(policy, "nodeHours")), 3),
@@ -293,7 +295,7 @@ function summary(rows: readonly Row[]): SummaryPart[] {
     const percent = Math.round(1000 * (ours / theirs - 1)) / 10;
     return `${Math.abs(percent)}% ${percent > 0 ? "more" : "fewer"}`;
   };
-  return [means, joins(rows), hotKey(rows), {
+  return [means, ...keys ? [joins(rows), hotKey(rows)] : [], {
     title: "Predictive scaling, here and in another system",
     text:
       "P-Store (Taft et al., SIGMOD 2018) scales H-Store under a retailer's load, and counts seconds with a high latency, not requests. Its figures are no target for ours.",

@@ -1,5 +1,6 @@
 /** The leading experiments: their checks find a broken store, and their answers follow the run. */
 import assert from "node:assert/strict";
+import { RELEASE } from "../../simulation/scenario/release.ts";
 import { mutantNamed } from "../../simulation/mutants/mutants.ts";
 import { type FaultHook, stateless } from "../../simulation/world/fault_hook.ts";
 import { Processes } from "../../simulation/world/processes.ts";
@@ -23,7 +24,7 @@ async function run(name: string, given: Given, count = Infinity, engine?: Engine
   const result = resultOf(prepared, points, {
     seed: "1",
     startedAt: "2024-01-01T00:00:00.000Z",
-    environment: { version: "0", runtime: "", os: "", cores: 1, command: "", shard: null },
+    environment: { version: RELEASE, runtime: "", os: "", cores: 1, command: "", shard: null },
   });
   const { experiment } = prepared;
   return { experiment, result, answer: answerOf(experiment, result) };

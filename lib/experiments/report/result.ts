@@ -3,6 +3,7 @@
  * points. The JSON schema is in `result.schema.json`.
  */
 import { z } from "zod";
+import { RELEASE } from "../../simulation/scenario/release.ts";
 import { commandLine } from "../../text/command.ts";
 import {
   type Experiment,
@@ -38,6 +39,7 @@ const comparison = z.strictObject({
 });
 
 const environment = z.strictObject({
+  /** The release that began the run. */
   version: z.string(),
   runtime: z.string(),
   os: z.string(),
@@ -124,19 +126,18 @@ export function resultOf(
 ): Result {
   const { experiment, engine, parameters } = prepared;
   const inOrder = points.toSorted((a, b) => a.index - b.index);
-  const rows = prepared.finish(inOrder.flatMap((point) => [...point.rows]));
+  const measured = inOrder.flatMap((point) => [...point.rows]);
+  const rows = derived(environment.version, () => prepared.finish(measured)) ?? measured;
   const series: Record<string, Row[]> = {};
   for (const point of inOrder) {
     for (const [name, more] of Object.entries(point.series ?? {})) {
       (series[name] ??= []).push(...more);
     }
   }
-  // Checks need the whole grid.
-  const isComplete = inOrder.length === prepared.pointCount;
-  const notChecked = isComplete ? prepared.notChecked(rows, series) : [{
-    name: "all checks",
-    reason: `only ${inOrder.length} of ${prepared.pointCount} points are done`,
-  }];
+  const reason = whyUnchecked(prepared, inOrder.length, environment.version);
+  const notChecked = reason === null
+    ? prepared.notChecked(rows, series)
+    : [{ name: "all checks", reason }];
   return resultSchema.parse({
     experiment: experiment.name,
     engine,
@@ -147,7 +148,7 @@ export function resultOf(
     reference: experiment.reference === undefined
       ? null
       : { ...referenceOf(experiment.reference), comparisons: compare(experiment.reference, rows) },
-    checks: isComplete ? prepared.checks(rows, series) : [],
+    checks: reason === null ? prepared.checks(rows, series) : [],
     ...(notChecked.length === 0 ? {} : { notChecked }),
     environment: {
       ...environment,
@@ -156,6 +157,20 @@ export function resultOf(
     startedAt,
     durationMs: inOrder.reduce((sum, point) => sum + point.durationMs, 0),
   });
+}
+
+/**
+ * Checks need the whole grid. Those of the catalogue also need this release's points, as another may
+ * have had other columns or rules. An experiment from a file brings its own checks.
+ */
+function whyUnchecked(
+  { pointCount, definition }: Prepared,
+  done: number,
+  version: string,
+): string | null {
+  if (done < pointCount) return `only ${done} of ${pointCount} points are done`;
+  if (version === RELEASE || definition !== undefined) return null;
+  return `they are made for the points of ${RELEASE}, and these are of ${version}`;
 }
 
 function referenceOf({ source, note, rows }: Reference) {
@@ -186,8 +201,11 @@ function valuesOf({ parameters }: Experiment, result: Result) {
 
 /** The sentences that the report opens with; empty if there are none. */
 export function answerOf(experiment: Experiment, result: Result): string {
+  const { version, points: { done, total } } = result.environment;
+  if (version !== RELEASE) {
+    return `This run was begun by release ${version}, and ${RELEASE} may give other figures.`;
+  }
   if (experiment.answer === undefined || result.rows.length === 0) return "";
-  const { done, total } = result.environment.points;
   const part = done < total ? `From ${done} of ${total} points: ` : "";
   return part + experiment.answer(result.rows, valuesOf(experiment, result));
 }
@@ -209,7 +227,18 @@ export function forwardsNote({ delaysForwards }: Experiment, result: Result): st
 
 /** The tables that follow the first plot. */
 export function summaryOfResult(experiment: Experiment, result: Result): readonly SummaryPart[] {
-  return experiment.summary?.(result.rows, valuesOf(experiment, result)) ?? [];
+  const summary = () => experiment.summary?.(result.rows, valuesOf(experiment, result));
+  return derived(result.environment.version, summary) ?? [];
+}
+
+/** What is computed from a run's rows; null if it needs a column that another release did not have. */
+function derived<T>(version: string, compute: () => T): T | null {
+  try {
+    return compute();
+  } catch (error) {
+    if (error instanceof TypeError && version !== RELEASE) return null;
+    throw error;
+  }
 }
 
 /** Parses a result. Throws an `Error` that names the invalid field. */

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { RELEASE } from "../../simulation/scenario/release.ts";
 import { checkAtLeast, checkAtMost, checkThat, defineExperiment, numberIn } from "../experiment.ts";
 import { integers } from "../parameters.ts";
 import { pointsOf, runPoint, runPoints } from "../runner.ts";
@@ -55,7 +56,7 @@ const FACTS = {
   seed: "7",
   startedAt: "2024-01-01T00:00:00.000Z",
   environment: {
-    version: "0",
+    version: RELEASE,
     runtime: "deno",
     os: "linux",
     cores: 1,

@@ -218,3 +218,26 @@ Deno.test("a full disk refuses new runs and loses no point of a running one", as
   await json(fixture.post(`/api/runs/${id}/resume`));
   assert.equal((await ended(fixture, id)).state, "done");
 });
+
+Deno.test("a stopped run of an earlier release goes on unchecked, but not in another grid", async () => {
+  const store = await RunStore.open<RunRecord>(null);
+  const before = dashboardFixture({ store });
+  before.points.pauseAfter = 1;
+  const { id } = await started(before);
+  await before.points.paused();
+  await json(before.post(`/api/runs/${id}/stop`));
+  const [{ version: _, ...record }] = await store.list();
+  const resumed = async (total: number) => {
+    await store.save({ ...record, points: { done: 1, total } });
+    const after = dashboardFixture({ store });
+    await json(after.post(`/api/runs/${id}/resume`));
+    return [await ended(after, id), await json(after.ask(`/api/runs/${id}/report`))];
+  };
+  const [refused, kept] = await resumed(3);
+  assert.match(refused.failure, /^0\.2\.0 or earlier began this run with a grid of 3 points/);
+  assert.equal(kept.points.done, 1);
+  const [run, report] = await resumed(4);
+  assert.deepEqual([run.state, run.checks], ["done", []]);
+  assert.match(report.answer, /begun by release 0\.2\.0 or earlier/);
+  store.close();
+});
