@@ -40,6 +40,7 @@ import { requireOwnUrl, untilHostResolves } from "./own_url.ts";
 import { decideStart, type NodeSetup } from "./start_decision.ts";
 import { StartError } from "./start_error.ts";
 import { openWaitingServer, type WaitingServer } from "./waiting_server.ts";
+import { freePortOn } from "../system/ports.ts";
 
 interface RunnerOptions extends NodeOptions {
   readonly flags: NodeFlags;
@@ -435,9 +436,4 @@ export class NodeRunner {
 
 function pause(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, ms));
-}
-
-function freePortOn(hostname: string): number {
-  using listener = Deno.listen({ hostname, port: 0 });
-  return listener.addr.port;
 }

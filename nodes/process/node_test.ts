@@ -119,3 +119,10 @@ inDirectory.test("data with a damaged membership is not served", async (director
   equal(code, 2);
   match(stderr, /the membership in it is damaged: a membership's marks must be a list/);
 });
+
+inDirectory.test("--port 0 takes a port that no outgoing connection can get", async (directory) => {
+  const node = await start(directory, ["--port", "0"]);
+  await node.end("SIGTERM");
+  // The node opens it again after a restart. Linux gives connections the ports from 32,768 on.
+  equal(Number(new URL(node.ready.url).port) < 32_000, true, node.ready.url);
+});

@@ -41,6 +41,8 @@ function command(
       args.includes("--cert") ? "--allow-net" : "--allow-net=127.0.0.1,0.0.0.0",
       `--allow-read=${directory}`,
       `--allow-write=${directory}`,
+      // With `--port 0` it must keep to the ports of its test's lane.
+      "--allow-env=DYNAMO_FREE_PORTS_SHARE",
       ...denoFlags,
       PROGRAM,
       "--kv",

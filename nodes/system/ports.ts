@@ -56,6 +56,12 @@ export function freePorts(host: string, count: number, reserved: readonly number
   return found;
 }
 
+/** The port of a node with `--port 0`. Throws the system's error if it cannot listen at `host`. */
+export function freePortOn(host: string): number {
+  Deno.listen({ hostname: host, port: 0 }).close();
+  return freePorts(host, 1)[0] as number;
+}
+
 /**
  * The environment for the `index`-th of `count` programs that must not take each other's ports. A port
  * looks free to others until its node has started, and while that node is down.
