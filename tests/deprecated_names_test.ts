@@ -1,6 +1,6 @@
 /**
  * A deprecated name has the same effect or value as the current one. That none is missing is the
- * subject of `released_interface_test.ts`.
+ * subject of `released_interface_long_test.ts`.
  */
 import assert from "node:assert/strict";
 import { clusterFlags, initialConfigOptions, newCommand } from "../cli/options.ts";
