@@ -8,13 +8,17 @@
 import { Buffer } from "node:buffer";
 import http from "node:http";
 import https from "node:https";
-import type { LookupFunction } from "node:net";
+import type { LookupFunction, Socket } from "node:net";
 import { Readable } from "node:stream";
+import type { TLSSocket } from "node:tls";
 import { type Fetch, NotConnected } from "../../lib/client/http.ts";
 import { explainTlsError } from "../system/certificate_dates.ts";
+import { requireTrusted } from "../system/trust.ts";
 
 /** Servers and firewalls drop idle connections, and a write on a dropped one is indeterminate. */
 const IDLE_MS = 4_000;
+/** The connections that may carry a request. One that an aborted request has left in the pool is not yet. */
+const usable = new WeakSet<Socket>();
 
 /**
  * `ca`: the certificates to trust in place of the system's. `lookup` takes the place of the resolver.
@@ -52,32 +56,44 @@ export function directFetch(ca: string | undefined, lookup?: LookupFunction): Fe
       "errors" in error || !isSecure
         ? Promise.resolve(wordsOf(error))
         : explainTlsError(error, request.host, +new URL(url).port || 443, signal ?? undefined);
-    return responseOf(await send(request, bytes, isSecure ? "secureConnect" : "connect", explain));
+    return responseOf(await send(request, bytes, ca, explain));
   };
 }
 
-/** Rejects with {@link NotConnected} if a new connection fails before its event `connected`. */
+/** Sends nothing until the connection is usable. An error before that is a {@link NotConnected}. */
 function send(
   request: http.ClientRequest,
   body: Uint8Array | undefined,
-  connected: "connect" | "secureConnect",
+  ca: string | undefined,
   explain: (error: Error) => Promise<string>,
 ): Promise<http.IncomingMessage> {
   return new Promise((resolve, reject) => {
-    let isConnecting = true;
+    let isSent = false;
+    const sendOn = (socket: Socket) => {
+      usable.add(socket);
+      isSent = true;
+      request.end(body);
+    };
     request.once("socket", (socket) => {
       // Deno sends a request with this mark again when its connection breaks or it is aborted, and a
       // write would be made twice (https://github.com/denoland/deno/issues/36786).
       request.reusedSocket = false;
-      isConnecting = socket.connecting;
-      if (isConnecting) socket.once(connected, () => isConnecting = false);
+      if (usable.has(socket)) return sendOn(socket);
+      untilUsable(socket, ca).then(() => sendOn(socket), (error) => request.destroy(error));
     });
     request.on("error", async (error) => {
-      reject(isConnecting ? new NotConnected(await explain(error)) : error);
+      reject(isSent ? error : new NotConnected(await explain(error)));
     });
     request.once("response", resolve);
-    request.end(body);
   });
+}
+
+/** Never settles if the connection fails, which its request reports. */
+async function untilUsable(socket: Socket | TLSSocket, ca: string | undefined): Promise<void> {
+  const event = (name: string) => new Promise((resolve) => socket.once(name, resolve));
+  if (!("encrypted" in socket)) return void (socket.connecting && await event("connect"));
+  if (!socket.authorized && !socket.authorizationError) await event("secureConnect");
+  await requireTrusted(socket, ca);
 }
 
 /** A name with several addresses fails with an error for each, and no message of its own. */

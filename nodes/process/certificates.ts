@@ -1,6 +1,7 @@
 /** When a node's certificates end, and whether new ones would work where the old ones do. */
 import type { X509Certificate } from "node:crypto";
 import { dateText } from "../system/certificate_dates.ts";
+import { requireTrusted } from "../system/trust.ts";
 import { certificatesIn, type Credentials } from "./credentials.ts";
 import type { TlsOptions } from "./tls_front.ts";
 
@@ -91,15 +92,15 @@ function chainOf(own: X509Certificate[], trusted: X509Certificate[]): X509Certif
   const candidates = latestFirst([...trusted, ...own]);
   const chain = own.slice(0, 1);
   for (const each of chain) {
-    if (hasSigned(each, each)) break;
-    const issuer = candidates.find((other) => !chain.includes(other) && hasSigned(other, each));
+    if (seemsSigned(each, each)) break;
+    const issuer = candidates.find((other) => !chain.includes(other) && seemsSigned(other, each));
     if (issuer !== undefined) chain.push(issuer);
   }
   return chain;
 }
 
-/** The name alone proves nothing, as a new CA often has that of the old one. */
-function hasSigned(issuer: X509Certificate, certificate: X509Certificate): boolean {
+/** This only chooses whose dates are watched. Whom to trust is decided in `system/trust.ts`. */
+function seemsSigned(issuer: X509Certificate, certificate: X509Certificate): boolean {
   if (issuer.subject !== certificate.issuer) return false;
   try {
     return certificate.verify(issuer.publicKey);
@@ -147,6 +148,8 @@ async function whyRefused(tls: TlsOptions, ca: string | undefined): Promise<stri
   const server = createServer(tls, (accepted) => accepted.on("error", fail));
   server.on("tlsClientError", fail).emit("connection", far);
   const client = connect({ socket: near, ca, checkServerIdentity: () => undefined });
-  client.once("secureConnect", () => resolve(null)).on("error", fail);
+  client.on("error", fail).once("secureConnect", () => {
+    requireTrusted(client, ca).then(() => resolve(null), fail);
+  });
   return await promise.finally(() => [client, near, far].forEach((each) => each.destroy()));
 }

@@ -59,6 +59,8 @@ Deno.test("new certificates that cannot work are refused", async () => {
   const noCa = makeCertificate({ name: "no CA", issuer: ca });
   const next = files([makeCertificate({ issuer: noCa }), noCa], ca);
   match(await whyUnusable(files([own], ca), next, URL) ?? "", /^peers would refuse/);
+  const forged = files([makeCertificate({ issuer: newCa, isVersion1: true })], ca);
+  match(await whyUnusable(files([own], ca), forged, undefined) ?? "", unsigned);
 });
 
 Deno.test("changes of certificates that work are taken", async () => {

@@ -22,12 +22,14 @@ export async function explainTlsError(
   if (error.code !== UNVERIFIED || !("Deno" in globalThis)) return error.message;
   const refusal = await shakeHands(hostname, port, signal).then(() => "", String);
   const [, side, seconds] = /not valid (after|before) (\d+)/.exec(refusal) ?? [];
-  if (side === undefined) return error.message;
-  const date = dateText(Number(seconds) * 1_000);
-  // The words of OpenSSL, which Node.js uses.
+  return side === undefined ? error.message : outOfDateText(side, Number(seconds) * 1_000);
+}
+
+/** For a certificate that is not valid `"before"` or `"after"` a time, in the words of OpenSSL. */
+export function outOfDateText(side: string, atMs: number): string {
   return side === "after"
-    ? `certificate has expired (valid until ${date})`
-    : `certificate is not yet valid (valid from ${date})`;
+    ? `certificate has expired (valid until ${dateText(atMs)})`
+    : `certificate is not yet valid (valid from ${dateText(atMs)})`;
 }
 
 async function shakeHands(hostname: string, port: number, signal: AbortSignal): Promise<void> {

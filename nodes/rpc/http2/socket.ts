@@ -1,6 +1,7 @@
 /** A TCP connection without Nagle's algorithm, with or without TLS. */
 import { explainTlsError } from "../../system/certificate_dates.ts";
 import { addressesOf, needsLookup, notFound } from "../../system/host_lookup.ts";
+import { requireTrusted, usualRoots } from "../../system/trust.ts";
 import { TLS_FAILED } from "../peer_caller.ts";
 import type { Steps } from "./steps.ts";
 
@@ -99,7 +100,8 @@ async function openPlain({ hostname, address, port, signal }: Target): Promise<S
 }
 
 async function openTrusted(target: Target, ca: string | undefined): Promise<Socket> {
-  // The system's roots are parsed for each connection, which then takes 32 ms of CPU time and not 3.
+  // `node:tls` takes `ca` in place of the system's roots.
+  // Those are parsed for each connection, which then takes 32 ms of CPU time and not 3.
   const choices: Trusted[] = ca
     ? [() => [ca], (tls) => [...usualRoots(tls), ca]]
     : [() => undefined];
@@ -126,24 +128,22 @@ async function openTls(
     import("node:tls"),
   ]);
   const servername = isIP(hostname) === 0 ? hostname : undefined;
-  const socket = tls.connect({
-    host: address,
-    port,
-    ca: trusted(tls),
-    servername,
-    ALPNProtocols: ["h2"],
-  });
+  const ca = trusted(tls);
+  const socket = tls.connect({ host: address, port, ca, servername, ALPNProtocols: ["h2"] });
   socket.once("connect", () => steps.begin("TLS handshake"));
   const closed = new Promise<void>((resolve, reject) =>
     socket.on("error", reject).on("close", () => resolve())
   );
   closeOn(signal, () => socket.destroy());
-  await Promise.race([new Promise((resolve) => socket.once("secureConnect", resolve)), closed])
-    .catch((error) => {
-      // The system's codes, such as ECONNRESET or EAI_AGAIN, are those of the network.
-      const isOfNetwork = "syscall" in error || /^E(?!RR_|PROTO)[A-Z]+$/.test(error.code);
-      throw isOfNetwork ? error : new TlsError(error.message, { cause: error });
-    });
+  const checked = new Promise((resolve) =>
+    socket.once("secureConnect", () => resolve(requireTrusted(socket, ca)))
+  );
+  await Promise.race([checked, closed]).catch((error) => {
+    socket.destroy();
+    // The system's codes, such as ECONNRESET or EAI_AGAIN, are those of the network.
+    const isOfNetwork = "syscall" in error || /^E(?!RR_|PROTO)[A-Z]+$/.test(error.code);
+    throw isOfNetwork ? error : new TlsError(error.message, { cause: error });
+  });
   socket.setNoDelay(true);
   return {
     read: (onData) => {
@@ -155,12 +155,6 @@ async function openTls(
         socket.write(bytes, (error) => error ? reject(error) : resolve(bytes.length))
       ),
   };
-}
-
-/** `node:tls` takes `ca` in place of these. A process without the permission cannot list them. */
-function usualRoots(tls: typeof import("node:tls")): readonly string[] {
-  const { state } = Deno.permissions.querySync({ name: "sys", kind: "ca" });
-  return state === "granted" ? tls.getCACertificates() : [];
 }
 
 /** Closes now and throws, if the signal has come already. */

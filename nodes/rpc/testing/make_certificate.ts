@@ -18,6 +18,8 @@ interface CertificateOptions {
   readonly issuer?: TestCertificate;
   readonly isCa?: boolean;
   readonly ip?: string;
+  /** As `openssl x509 -req` makes it without extensions. Its only host is its `name`. */
+  readonly isVersion1?: boolean;
   /** From now. */
   readonly startsInMs?: number;
   readonly endsInMs?: number;
@@ -58,14 +60,14 @@ export function makeCertificate(options: CertificateOptions = {}): TestCertifica
   ];
   const signed = der(
     SEQUENCE,
-    der(VERSION, der(INTEGER, [2])),
+    options.isVersion1 ? [] : der(VERSION, der(INTEGER, [2])),
     der(INTEGER, [1], randomBytes(8)),
     ECDSA_WITH_SHA256,
     commonName(issuer?.name ?? name),
     der(SEQUENCE, time(Date.now() + startsInMs), time(endsAtMs)),
     commonName(name),
     publicKey.export({ type: "spki", format: "der" }),
-    der(EXTENSIONS, der(SEQUENCE, ...extensions)),
+    options.isVersion1 ? [] : der(EXTENSIONS, der(SEQUENCE, ...extensions)),
   );
   const signature = der(BITS, [0], sign("sha256", signed, issuer?.key ?? key));
   const text = der(SEQUENCE, signed, ECDSA_WITH_SHA256, signature).toString("base64");

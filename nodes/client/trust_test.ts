@@ -1,0 +1,123 @@
+/** Which servers get a credential, over each kind of connection that this project opens with TLS. */
+import { deepEqual, equal, match } from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { X509Certificate } from "node:crypto";
+import { openTlsFront } from "../process/tls_front.ts";
+import { post } from "../rpc/http2/post.ts";
+import { KEY, LARGE_CAS } from "../rpc/testing/large_cas.ts";
+import { DAY_MS, makeCertificate } from "../rpc/testing/make_certificate.ts";
+import { whyUntrusted } from "../system/trust.ts";
+import { directFetch } from "./direct_fetch.ts";
+
+const [ours, other] = [makeCertificate({ name: "ca" }), makeCertificate({ name: "ca" })];
+const v1 = (issuer, more = {}) =>
+  makeCertificate({ name: "localhost", issuer, isVersion1: true, ...more });
+const chain = (leaf, ...rest) => ({
+  key: leaf.key,
+  cert: [leaf, ...rest].map(({ cert }) => cert).join(""),
+});
+
+/** What came of a POST as a node and as the client sends it: "sent", or the error. */
+async function outcomes(tls, ca: string): Promise<string[]> {
+  let received = 0;
+  const inner = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, () => {
+    received++;
+    return Response.json({}, { headers: { connection: "close" } });
+  });
+  const front = await openTlsFront(tls, "127.0.0.1", 0, {
+    host: "127.0.0.1",
+    port: inner.addr.port,
+  });
+  // A certificate of version 1 cannot name an address.
+  const host = new X509Certificate(tls.cert).subjectAltName ? "127.0.0.1" : "localhost";
+  const found: string[] = [];
+  try {
+    for (const send of [(url, init) => post(url, init, ca), directFetch(ca)]) {
+      const init = { method: "POST", headers: { authorization: "Bearer the-secret" } };
+      found.push(await send(`https://${host}:${front.port}/`, init).then(() => "sent", String));
+    }
+  } finally {
+    await front.close();
+    await inner.shutdown();
+  }
+  deepEqual(received, found.filter((each) => each === "sent").length);
+  return found;
+}
+
+Deno.test("TLS: a chain that a trusted CA has signed gets the credential, in any order", async (t) => {
+  const upper = makeCertificate({ name: "upper", issuer: ours, isCa: true });
+  const lower = makeCertificate({ name: "lower", issuer: upper, isCa: true });
+  const namesake = makeCertificate({ name: "lower", issuer: other, isCa: true });
+  const [selfSigned, oldRoot] = [v1(undefined), v1(undefined, { name: "old" })];
+  const endedRoot = makeCertificate({ name: "ended", endsInMs: -DAY_MS });
+  const middle = v1(ours, { name: "middle" });
+  const cases = {
+    "version 3": [makeCertificate({ issuer: ours })],
+    "version 1": [v1(ours)],
+    "with its root": [chain(v1(ours), ours)],
+    "below two intermediates": [chain(v1(lower), lower, upper)],
+    "the intermediates reversed": [chain(v1(lower), ours, upper, lower)],
+    "beside a stranger": [chain(makeCertificate({ issuer: lower }), namesake, upper, lower)],
+    "the second of two CAs with one name": [v1(ours), other.cert + ours.cert],
+    "self-signed": [selfSigned, selfSigned.cert],
+    "a root of version 1": [chain(makeCertificate({ issuer: oldRoot }), oldRoot), oldRoot.cert],
+    "a root that has expired": [v1(endedRoot), endedRoot.cert],
+    "a trusted intermediate of version 1": [chain(v1(middle), middle), middle.cert],
+    "P-521": [{ ...LARGE_CAS["P-521"], key: KEY }, LARGE_CAS["P-521"].ca],
+    "RSA-6144": [{ ...LARGE_CAS["RSA-6144"], key: KEY }, LARGE_CAS["RSA-6144"].ca],
+  };
+  for (const [name, [tls, ca = ours.cert]] of Object.entries(cases)) {
+    await t.step(name, async () => deepEqual(await outcomes(tls, ca), ["sent", "sent"]));
+  }
+});
+
+Deno.test("TLS: a false server gets no request", async (t) => {
+  const middle = v1(other, { name: "middle" });
+  const real = makeCertificate({ name: "middle", issuer: ours, isCa: true });
+  const [server, oldServer] = [makeCertificate({ issuer: ours }), v1(ours, { name: "elsewhere" })];
+  const ended = makeCertificate({ name: "ended", issuer: ours, isCa: true, endsInMs: -DAY_MS });
+  // From 2.9.10 on, Deno refuses these itself, in the words of OpenSSL.
+  const unsigned = /no trusted CA has signed the|signature failure|certificate purpose/;
+  const cases = {
+    "another CA with the name of ours": [v1(other), unsigned],
+    "with that CA": [chain(v1(other), other), unsigned],
+    "with our CA": [chain(v1(other), ours), unsigned],
+    "before a real certificate": [chain(v1(other), server), unsigned],
+    "an intermediate of version 1": [chain(makeCertificate({ issuer: middle }), middle), unsigned],
+    "beside a real intermediate": [chain(v1(middle), real, middle), unsigned],
+    "signed by a server": [chain(v1(server), server), unsigned],
+    "signed by a server of version 1": [chain(v1(oldServer), oldServer), /as a CA|purpose/],
+    "expired": [v1(ours, { endsInMs: -DAY_MS }), /certificate has expired/],
+    "not yet valid": [v1(ours, { startsInMs: DAY_MS }), /certificate is not yet valid/],
+    "an expired intermediate": [chain(v1(ended), ended), /certificate has expired/],
+    "for another host": [oldServer, /does not match/],
+    "P-521": [v1(makeCertificate({ name: "P-521" })), unsigned, LARGE_CAS["P-521"].ca],
+    "RSA-6144": [v1(makeCertificate({ name: "RSA-6144" })), unsigned, LARGE_CAS["RSA-6144"].ca],
+  };
+  for (const [name, [tls, reason, ca = ours.cert]] of Object.entries(cases)) {
+    await t.step(name, async () => {
+      for (const outcome of await outcomes(tls, ca)) match(outcome, reason);
+    });
+  }
+});
+
+// Deno's own server cannot show these, and its client does not ask their server for the key.
+Deno.test("TLS: a copy of a real certificate is refused if its unsigned bytes were changed", async () => {
+  const { raw } = new X509Certificate(makeCertificate({ issuer: ours }).cert);
+  const why = (...bytes) =>
+    whyUntrusted([new X509Certificate(Buffer.concat(bytes))], [new X509Certificate(ours.cert)]);
+  equal(await why(raw), null);
+  equal(await why(raw, Buffer.of(0)), "the certificate is malformed");
+  equal(await why(Buffer.of(0x30, 0x83, 0), raw.subarray(2)), "the certificate is malformed");
+});
+
+Deno.test("TLS: a large key has signed only what it has signed", async () => {
+  for (const { ca, cert } of Object.values(LARGE_CAS)) {
+    const changed = Buffer.from(new X509Certificate(cert).raw);
+    changed.write("evil", changed.indexOf("node"));
+    match(
+      await whyUntrusted([new X509Certificate(changed)], [new X509Certificate(ca)]),
+      /^no trusted/,
+    );
+  }
+});

@@ -1,0 +1,93 @@
+/**
+ * Whether a trusted CA has really signed a server's certificate. Every connection that is opened with
+ * `node:tls` asks here before it sends anything.
+ *
+ * If a chain has a certificate of X.509 version 1, or one that is malformed, Deno 2.9.6 only compares
+ * the names of the issuers, and checks no signature and no date. A false server can add such a
+ * certificate to any chain, so every chain is checked.
+ */
+import { Buffer } from "node:buffer";
+import { X509Certificate } from "node:crypto";
+import type { TLSSocket } from "node:tls";
+import { outOfDateText } from "./certificate_dates.ts";
+import { hasSigned, isUnaltered } from "./signatures.ts";
+
+const UNSIGNED = "no trusted CA has signed the certificate";
+/** By their PEM, as the default roots are many. */
+const knownRoots = new Map<string, readonly X509Certificate[]>();
+
+/** The default roots. A process without the permission cannot list them. */
+export function usualRoots(tls: Pick<typeof import("node:tls"), "getCACertificates">): string[] {
+  const { state } = Deno.permissions.querySync({ name: "sys", kind: "ca" });
+  return state === "granted" ? tls.getCACertificates() : [];
+}
+
+/**
+ * Rejects unless the server of a socket that has just connected can be trusted. `ca` is what the socket
+ * was given, PEM; undefined for the default roots.
+ */
+export async function requireTrusted(
+  socket: TLSSocket,
+  ca: string | readonly string[] | undefined,
+): Promise<void> {
+  // Node.js checks by itself, and only NODE_TLS_REJECT_UNAUTHORIZED=0 connects in spite of an error.
+  if (!("Deno" in globalThis) || socket.authorizationError) return;
+  // Deno links the certificates in the order in which they came, and a self-signed one to itself.
+  const linked = new Set([socket.getPeerCertificate(true)]);
+  for (const each of linked) linked.add(each.issuerCertificate ?? each);
+  const sent = [...linked].map(({ raw }) => new X509Certificate(raw));
+  const roots = [ca ?? usualRoots(await import("node:tls"))].flat().flatMap(rootsIn);
+  // Deno has checked a chain in full if it leads to a root that cannot be listed, as of DENO_CERT.
+  const namesRoot = sent.some(({ issuer }) => roots.some(({ subject }) => subject === issuer));
+  const refusal = ca === undefined && !namesRoot ? null : await whyUntrusted(sent, roots);
+  if (refusal !== null) throw new Error(refusal);
+}
+
+/** Null if a path leads from the first of `sent` through others of them, in any order, to a root. */
+export async function whyUntrusted(
+  sent: readonly X509Certificate[],
+  roots: readonly X509Certificate[],
+): Promise<string | null> {
+  const [own, ...others] = sent;
+  // Deno does not ask the server of a certificate that it cannot read to prove that it has the key.
+  if (own === undefined || !isUnaltered(own)) return "the certificate is malformed";
+  let refusal = UNSIGNED;
+  const reached = new Set([own]);
+  for (const each of reached) {
+    const outOfDate = whyOutOfDate(each);
+    if (outOfDate !== null) {
+      refusal = outOfDate;
+      continue;
+    }
+    for (const root of roots) {
+      if (root.raw.equals(each.raw) || await hasSigned(root, each)) return null;
+    }
+    for (const issuer of others) {
+      if (reached.has(issuer) || !await hasSigned(issuer, each)) continue;
+      // Without this, any server with a real certificate could make one for every other host.
+      if (issuer.ca) reached.add(issuer);
+      else refusal = `${UNSIGNED}: an issuer in its chain is not marked as a CA`;
+    }
+  }
+  return refusal;
+}
+
+function whyOutOfDate({ validFrom, validTo }: X509Certificate): string | null {
+  const [startsAtMs, endsAtMs] = [Date.parse(validFrom), Date.parse(validTo)];
+  if (Date.now() < startsAtMs) return outOfDateText("before", startsAtMs);
+  return Date.now() <= endsAtMs ? null : outOfDateText("after", endsAtMs);
+}
+
+function rootsIn(pem: string): readonly X509Certificate[] {
+  const blocks = pem.matchAll(/-----BEGIN [\w ]*CERTIFICATE-----([^-]+)/g);
+  const roots = knownRoots.get(pem) ?? [...blocks].flatMap(([, text = ""]) => {
+    try {
+      return [new X509Certificate(Buffer.from(text, "base64"))];
+    } catch {
+      // The runtime too passes over a root that it cannot read.
+      return [];
+    }
+  });
+  knownRoots.set(pem, roots);
+  return roots;
+}
