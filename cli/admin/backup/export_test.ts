@@ -1,10 +1,12 @@
 /** What `admin export` writes and says, and how its file comes to be. */
-import { deepEqual, equal, match, notEqual, rejects } from "node:assert/strict";
+import { deepEqual, equal, match, notEqual, ok, rejects } from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { findMembers } from "../../../cluster/client/members.ts";
 import { withDirectory } from "../../../tests/live_cluster.ts";
 import type { Access } from "../access.ts";
 import { exportCluster, type ExportFlags } from "./export.ts";
+import { ExportReader } from "./file_format.ts";
 import { openInput, writeOutput } from "./files.ts";
 import { DOWN, known, record, replacing, ScriptedMembers } from "./members_under_test.ts";
 
@@ -235,11 +237,21 @@ Deno.test("import: a file is read in place, and standard input from a nameless c
     deepEqual(await readTwice(path), [path, "data", "data", 0]);
     deepEqual(await readTwice("-"), ["standard input", "data", "data", 1]);
     deepEqual(namesIn(directory), ["file"]);
-    // The copy of an input that fails stays open until the process ends.
-    using opened = new DisposableStack();
-    const { open } = Deno;
-    opened.use(replacing(Deno, "open", async (...args) => opened.use(await open(...args))));
-    opened.use(readingInput(() => Promise.reject(new Error("Broken pipe"))));
-    await rejects(openInput("-"), { message: "cannot read standard input: Broken pipe" });
+    using _broken = readingInput(() => Promise.reject(new Error("Broken pipe")));
+    await rejects(readTwice("-"), { message: "cannot read standard input: Broken pipe" });
     await rejects(openInput(`${directory}/none`), { kind: "refused", message: /^cannot read/ });
   }));
+
+Deno.test("import: a stream that is no export is refused before much of it is read", async () => {
+  for (const text of ["no export\n", "a line without an end ", "\n"]) {
+    let bytes = 0;
+    using _input = readingInput((buffer) => {
+      Buffer.from(buffer.buffer).fill(text);
+      bytes += buffer.length;
+      return Promise.resolve(bytes > 10_000_000 ? null : buffer.length);
+    });
+    using input = await openInput("-");
+    await rejects(Array.fromAsync(new ExportReader("f").records(input.chunks())), /not an export/);
+    ok(bytes < 200_000, `${bytes} bytes were read`);
+  }
+});

@@ -14,6 +14,8 @@ import { RECORD_BYTES_MAX } from "../../../nodes/storage/storage.ts";
 const FORMAT = "dynamo-export";
 const VERSION = 1;
 const HEAD_BYTES_MAX = 4_096;
+/** An input whose head line has not ended within so many bytes is no export, and may never end. */
+const BYTES_TO_HEAD_MAX = 65_536;
 
 /** The settings of a cluster that an import compares. */
 export const SETTINGS = z.object({
@@ -109,13 +111,15 @@ export class ExportReader {
   ): AsyncGenerator<{ record: KeyVersions; length: number }[]> {
     // Without `ignoreBOM` a key could lose a U+FEFF.
     const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
-    let rest = "";
+    let [rest, bytes] = ["", 0];
     for await (const chunk of chunks) {
       if (this.lineNumber === 0 && rest === "") this.refuseOtherEncoding(chunk);
       const lines = decoder.decode(chunk, { stream: true }).split("\n");
       lines[0] = rest + lines[0];
       rest = lines.pop() as string;
       yield lines.flatMap((line) => this.read(line) ?? []);
+      bytes += chunk.length;
+      if (this.head === null && bytes > BYTES_TO_HEAD_MAX) this.readHead(undefined);
       if (rest.length > RECORD_BYTES_MAX) throw this.refusal("has a line that is too long");
     }
     // A last line without a line end is whole if it is the end line.

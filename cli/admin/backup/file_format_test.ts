@@ -87,7 +87,7 @@ Deno.test("export file: a refusal names the cause", async () => {
 });
 
 Deno.test("export file: a line is refused once it is longer than any record", async () => {
-  const line = new Uint8Array(RECORD_BYTES_MAX + 1).fill(0x61);
-  await rejects(read(line, line.length), /a line that is too long/);
-  await rejects(read(line.subarray(1), line.length), /not an export/);
+  const file = FILE.slice(0, FILE.indexOf("\n") + 1) + "a".repeat(RECORD_BYTES_MAX + 1);
+  await rejects(read(file, file.length), /a line that is too long/);
+  await rejects(read(file.slice(0, -1), file.length), /is cut/);
 });

@@ -102,31 +102,39 @@ export interface Input extends Disposable {
   chunks(): AsyncGenerator<Uint8Array>;
 }
 
-/** What can be read only once is first copied to a temporary file. */
+/**
+ * What can be read only once is copied to a temporary file as it is read. So a reader that refuses the
+ * first line has not waited for the rest, or filled the disk with it.
+ */
 export async function openInput(path: string): Promise<Input> {
   const name = path === "-" ? "standard input" : path;
   const cannotRead = failing(`cannot read ${name}`, "refused");
+  const cannotCopy = failing(`cannot copy ${name} to a temporary file (see TMPDIR)`, "failed");
   const opened = path === "-" ? null : await Deno.open(path).catch(cannotRead);
-  const file = opened !== null && (await opened.stat()).isFile
-    ? opened
-    : await spooled(chunksOf(opened ?? Deno.stdin, cannotRead))
-      .catch(failing(`cannot copy ${name} to a temporary file (see TMPDIR)`, "failed"));
+  const isFile = opened !== null && (await opened.stat()).isFile;
+  const file = isFile ? opened : await namelessFile().catch(cannotCopy);
+  let uncopied = isFile ? null : opened ?? Deno.stdin;
   return {
     name,
     async *chunks() {
       await file.seek(0, Deno.SeekMode.Start);
       yield* chunksOf(file, cannotRead);
+      if (uncopied === null) return;
+      for await (const chunk of chunksOf(uncopied, cannotRead)) {
+        await writeBytes(file, chunk).catch(cannotCopy);
+        yield chunk;
+      }
+      uncopied = null;
     },
-    [Symbol.dispose]: () => file.close(),
+    [Symbol.dispose]: () => new Set([file, opened]).forEach((each) => each?.close()),
   };
 }
 
-async function spooled(chunks: AsyncIterable<Uint8Array>): Promise<Deno.FsFile> {
+/** An open file needs no name, and without one no copy of the data outlives the process. */
+async function namelessFile(): Promise<Deno.FsFile> {
   const path = await makeTemporary(Deno.makeTempFile);
   const file = await Deno.open(path, { read: true, write: true });
-  // An open file needs no name, and without one no copy of the data outlives the process.
   await Deno.remove(path);
-  for await (const chunk of chunks) await writeBytes(file, chunk);
   return file;
 }
 
