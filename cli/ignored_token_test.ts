@@ -3,10 +3,14 @@ import { fileURLToPath } from "node:url";
 import { readLines } from "../cluster/launcher/text_lines.ts";
 
 /** The standard error of a program that is ended when it has printed its first line. */
-async function saidBy(program: string, args: string[], token: string): Promise<string> {
+async function saidBy(
+  program: string,
+  args: string[],
+  env: Record<string, string>,
+): Promise<string> {
   const child = new Deno.Command(Deno.execPath(), {
     args: ["run", "-A", fileURLToPath(new URL(program, import.meta.url)), "--port", "0", ...args],
-    env: { DYNAMO_KV_TOKEN: token },
+    env,
     stdin: "null",
     stdout: "piped",
     stderr: "piped",
@@ -26,12 +30,12 @@ Deno.test("`cluster` and `start` warn that their nodes ignore DYNAMO_KV_TOKEN", 
   try {
     const oneNode = ["--nodes", "1", "--n", "1", "--r", "1", "--w", "1", "--json"];
     const [cluster, start, unset] = await Promise.all([
-      saidBy("./cluster.ts", oneNode, "the-clients-token"),
-      saidBy("../main.ts", ["--no-cluster", "--data", data], "the-clients-token"),
-      saidBy("./cluster.ts", oneNode, ""),
+      saidBy("./cluster.ts", oneNode, { DYNAMO_KV_TOKEN: "the-clients-token" }),
+      saidBy("../main.ts", ["--no-cluster", "--data", data], { DYNAMO_KV_TOKEN_FILE: "token" }),
+      saidBy("./cluster.ts", oneNode, { DYNAMO_KV_TOKEN: "" }),
     ]);
     assert.match(cluster, /warning: DYNAMO_KV_TOKEN is ignored/);
-    assert.match(start, /warning: DYNAMO_KV_TOKEN is ignored/);
+    assert.match(start, /warning: DYNAMO_KV_TOKEN_FILE is ignored/);
     assert.doesNotMatch(cluster + start, /the-clients-token/);
     assert.doesNotMatch(unset, /DYNAMO_KV_TOKEN/);
   } finally {
