@@ -1,7 +1,8 @@
 /** The flags of `start --attach`, and the cluster that they name. */
 import { type Command, Option } from "commander";
 import { asFailure } from "../cluster/client/cluster_error.ts";
-import { readCa, readCredential, requireSecret } from "../cluster/client/credentials.ts";
+import { readCredential, requireSecret } from "../cluster/client/credentials.ts";
+import { CA_HELP, readTrust } from "../cluster/client/trust.ts";
 import { attach } from "../server/clusters/attach.ts";
 import type { AttachedCluster } from "../server/clusters/attached_cluster.ts";
 import { exitCodeOf, urls } from "./admin/access.ts";
@@ -22,7 +23,7 @@ export function addAttachOptions(command: Command): void {
     )
     .option("--secret-file <file>", "the attached cluster's secret; or set DYNAMO_SECRET")
     .option("--kv-token-file <file>", "the token of its /kv; or set DYNAMO_KV_TOKEN")
-    .option("--ca <file>", "certificates (PEM) to trust in its nodes");
+    .option("--ca <file>", CA_HELP);
 }
 
 /** Null without `--attach`. Ends the process if it cannot attach. */
@@ -38,7 +39,7 @@ export async function attachedBy(
     const credentials = {
       secret: requireSecret(readCredential("secret", secretFile)),
       token: readCredential("token", kvTokenFile),
-      ca: readCa(ca),
+      ...readTrust(ca),
     };
     return await attach(nodes, credentials, (text) => log(`warning: ${text}`));
   } catch (error) {

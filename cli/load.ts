@@ -22,11 +22,11 @@ import { KEY_PATTERNS, type KeyPattern } from "../lib/experiments/workload/keys.
 import type { CurveOptions } from "../lib/experiments/workload/curve_csv.ts";
 import { CURVE_FILE, CURVE_FORMAT, parseCurve } from "../lib/random/load_curve.ts";
 import { commandLine } from "../lib/text/command.ts";
-import { directFetch } from "../nodes/client/direct_fetch.ts";
 import { addCurveFlags, curveText } from "./curve_file.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { onInterrupt } from "./interrupts.ts";
-import { readCa, readCredential, TOKEN_VARIABLE } from "../cluster/client/credentials.ts";
+import { readCredential, TOKEN_VARIABLE } from "../cluster/client/credentials.ts";
+import { CA_HELP, readTrust, trustingFetch } from "../cluster/client/trust.ts";
 import { writeLoadReport } from "./load/report_files.ts";
 import { progressLine, summaryOf } from "./load/summary.ts";
 import { decimal, EXIT_REFUSED, fail, integer, readArguments, writeAll } from "./options.ts";
@@ -147,7 +147,7 @@ async function readCommandLine(): Promise<{ urls: readonly string[]; flags: Flag
       "--kv-token-file <file>",
       `a bearer token to send; alternatively ${TOKEN_VARIABLE}, which only nodes get`,
     )
-    .option("--ca <file>", "certificates (PEM) to trust in place of the system's")
+    .option("--ca <file>", CA_HELP)
     .option("--name <name>", "title of the report")
     .option(
       "--out <path>",
@@ -262,7 +262,9 @@ async function main(): Promise<void> {
     workloadNamed(settings.workload).mix.map(({ operation }) => operation),
   );
   const { r, w, timeoutMs, json = false, out } = flags;
-  const [token, ca] = [readCredential("token", flags.kvTokenFile), readCa(flags.ca)];
+  const [token, trust] = [readCredential("token", flags.kvTokenFile), readTrust(flags.ca)];
+  const hasTls = urls.some((url) => url.startsWith("https:"));
+  const needsCa = trust.ca !== undefined && (hasTls || flags.ca !== undefined);
   const target = await findTarget(urls, {
     r,
     w,
@@ -270,7 +272,7 @@ async function main(): Promise<void> {
     token,
     isTokenForAnyServer: flags.kvTokenFile !== undefined,
     // Deno's own `fetch` refuses a self-signed certificate, and would hand the token to a proxy.
-    fetch: token === undefined && ca === undefined ? fetch : directFetch(ca),
+    fetch: token === undefined && !needsCa ? fetch : trustingFetch(trust),
   });
   if (target.isTokenWithheld) {
     say(`warning: ${TOKEN_VARIABLE} is sent only to nodes. For this server, give --kv-token-file`);

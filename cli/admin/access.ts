@@ -2,12 +2,12 @@
 import { type Command, InvalidArgumentError } from "commander";
 import { ClusterClient, type NodeAddress } from "../../cluster/client/cluster_client.ts";
 import { ClusterError } from "../../cluster/client/cluster_error.ts";
-import { readCa, readCredential, requireSecret } from "../../cluster/client/credentials.ts";
+import { readCredential, requireSecret } from "../../cluster/client/credentials.ts";
 import { findMembers, type Members } from "../../cluster/client/members.ts";
+import { CA_HELP, readTrust, trustingFetch } from "../../cluster/client/trust.ts";
 import type { Question } from "../../lib/client/node_requests.ts";
 import type { NodeApi } from "../../lib/node_api/routes.ts";
 import { formatSeconds } from "../../lib/text/format.ts";
-import { directFetch } from "../../nodes/client/direct_fetch.ts";
 import {
   addressesOf,
   mayLookUp,
@@ -40,7 +40,7 @@ export function addCommonFlags(command: Command): Command {
       "--secret-file <file>",
       "the cluster's secret (default: DYNAMO_SECRET or DYNAMO_SECRET_FILE)",
     )
-    .option("--ca <file>", "the certificates to trust, as PEM (default: those of the system)")
+    .option("--ca <file>", CA_HELP)
     .option(
       "--timeout <ms>",
       `how long a node may take to answer, after its name is resolved (default: ${TIMEOUT_MS})`,
@@ -75,7 +75,7 @@ export class Access extends ClusterClient {
       throw new ClusterError("refused", "--url must name a node, such as http://127.0.0.1:9101");
     }
     const secret = readCredential("secret", secretFile);
-    const fetch = directFetch(readCa(ca), mayLookUp() ? socketLookup : undefined);
+    const fetch = trustingFetch(readTrust(ca), mayLookUp() ? socketLookup : undefined);
     super({ secret, fetch, timeoutMs: timeout, namesByUrl: true });
     this.urls = url;
     this.isJson = json;

@@ -1,4 +1,4 @@
-/** Reads the secret, the token and the CA that a command was given. No message shows their content. */
+/** Reads the secret and the token that a command was given. No message shows their content. */
 import { doubtAbout, secretsIn, validateSecrets } from "../../nodes/system/secret.ts";
 import { readUserFile } from "../../nodes/system/user_file.ts";
 import { ClusterError } from "./cluster_error.ts";
@@ -40,18 +40,8 @@ export function requireSecret(secret: string | undefined): string {
   throw new ClusterError("refused", `this needs the cluster's secret: give ${sources}`);
 }
 
-/** The certificates of `--ca`, as PEM. Throws {@link ClusterError}. */
-export function readCa(file: string | undefined): string | undefined {
-  if (file === undefined) return undefined;
-  const text = readFile("--ca", file);
-  if (text.includes("-----BEGIN CERTIFICATE-----")) return text;
-  throw new ClusterError(
-    "refused",
-    `--ca must be a PEM file: ${file} has no BEGIN CERTIFICATE line`,
-  );
-}
-
-function readFile(source: string, path: string): string {
+/** The text of the file that the flag or variable `source` names. Throws {@link ClusterError}. */
+export function readFile(source: string, path: string): string {
   try {
     return readUserFile(path, "file of credentials");
   } catch (error) {

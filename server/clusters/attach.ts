@@ -2,9 +2,9 @@
 import { ClusterClient } from "../../cluster/client/cluster_client.ts";
 import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
 import { noAnswer, statusAt } from "../../cluster/client/members.ts";
+import { trustingFetch } from "../../cluster/client/trust.ts";
 import { attemptHttp, type Fetch } from "../../lib/client/http.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
-import { directFetch } from "../../nodes/client/direct_fetch.ts";
 import { type Identity, initialConfigDifference } from "../../nodes/host/node_identity.ts";
 import { askCluster, identityAt } from "../../nodes/process/ask_peers.ts";
 import { type ClusterView, membershipIn } from "../../nodes/process/cluster_choice.ts";
@@ -28,7 +28,7 @@ export async function attach(
   credentials: Credentials,
   warn: (text: string) => void,
 ): Promise<AttachedCluster> {
-  const send = directFetch(credentials.ca);
+  const send = trustingFetch(credentials);
   const client = new ClusterClient({
     secret: credentials.secret,
     fetch: send,

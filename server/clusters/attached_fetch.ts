@@ -1,12 +1,10 @@
 /** The requests to an attached cluster, and which of them carry the secret or the token. */
-import { directFetch } from "../../nodes/client/direct_fetch.ts";
+import { type Trust, trustingFetch } from "../../cluster/client/trust.ts";
 
-export interface Credentials {
+export interface Credentials extends Trust {
   readonly secret: string;
   /** The token of `/kv`. */
   readonly token: string | undefined;
-  /** The certificates to trust, PEM. */
-  readonly ca: string | undefined;
 }
 
 /** Only these reads get the secret, so that no request which a page makes up can borrow it. */
@@ -21,10 +19,10 @@ const WATCHED_PATHS = [
 
 /** It follows no redirect and uses no proxy. `onRefused` is called when a node refuses the secret. */
 export function attachedFetch(
-  { secret, token, ca }: Credentials,
+  { secret, token, ...trust }: Credentials,
   onRefused: (origin: string) => void,
 ): typeof fetch {
-  const send = directFetch(ca);
+  const send = trustingFetch(trust);
   return async (input, init = {}) => {
     const url = new URL(String(input));
     const isWatching = (init.method ?? "GET") === "GET" && WATCHED_PATHS.includes(url.pathname);
