@@ -127,10 +127,13 @@ groups:
           summary: "The node will soon refuse connections. Raise its limit of open files.",
         }
       - alert: DynamoCertificateExpiring
-        expr: dynamo_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        # The node knows how long its certificates live, and so when it is time to warn.
+        expr: >-
+          dynamo_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+          and ignoring (file, code) dynamo_warnings{code="certificate-expiring"} > 0
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: "A certificate ends within 30 days. GET /status has the steps." }
+        annotations: { summary: "A certificate ends soon. GET /status has the steps." }
       # The last value counts, because Prometheus itself refuses a node whose certificate has expired.
       - alert: DynamoCertificateExpired
         expr: last_over_time(dynamo_certificate_expiry_timestamp_seconds[1h]) < time()

@@ -409,21 +409,23 @@ tests:
     alert_rule_test:
       - { alertname: DynamoKeysAtLimit, eval_time: 1h, exp_alerts: [] }
 
-  # The tests begin in 1970. These certificates end after 29 and 31 days.
+  # The tests begin in 1970. These certificates end after 29 days, which is early for the second.
   - interval: 1m
     input_series:
       - { series: dynamo_certificate_expiry_timestamp_seconds, values: 2505600x60 }
+      - { series: 'dynamo_warnings{code="certificate-expiring"}', values: 1x60 }
     alert_rule_test:
       - alertname: DynamoCertificateExpiring
         eval_time: 1h
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations: {
-              summary: "A certificate ends within 30 days. GET /status has the steps.",
+              summary: "A certificate ends soon. GET /status has the steps.",
             }
   - interval: 1m
     input_series:
-      - { series: dynamo_certificate_expiry_timestamp_seconds, values: 2678400x60 }
+      - { series: dynamo_certificate_expiry_timestamp_seconds, values: 2505600x60 }
+      - { series: 'dynamo_warnings{code="certificate-expiring"}', values: 0x60 }
     alert_rule_test:
       - { alertname: DynamoCertificateExpiring, eval_time: 1h, exp_alerts: [] }
 

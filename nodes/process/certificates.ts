@@ -1,6 +1,7 @@
 /** When a node's certificates end, and whether new ones would work where the old ones do. */
 import type { X509Certificate } from "node:crypto";
 import { dateText } from "../system/certificate_dates.ts";
+import { isVersion1 } from "../system/signatures.ts";
 import { requireTrusted } from "../system/trust.ts";
 import { certificatesIn, type Credentials } from "./credentials.ts";
 import type { TlsOptions } from "./tls_front.ts";
@@ -16,6 +17,8 @@ export interface CertificateInUse {
   /** In ms since 1970. */
   readonly startsAtMs: number;
   readonly endsAtMs: number;
+  /** Whether it is the node's own, and of X.509 version 1. */
+  readonly isOwnVersion1: boolean;
 }
 
 /**
@@ -33,6 +36,7 @@ export function certificatesInUse({ tls, ca }: TlsFiles): CertificateInUse[] {
     name: `the certificate '${each.subject?.replaceAll("\n", ", ") ?? ""}' of --${file}`,
     startsAtMs: Date.parse(each.validFrom),
     endsAtMs: Date.parse(each.validTo),
+    isOwnVersion1: each === own[0] && isVersion1(each),
   });
   return [
     ...sharedBy(chain, own).map(describe("cert")),

@@ -5,6 +5,7 @@ import { until } from "../../tests/live_cluster.ts";
 import { directFetch } from "../client/direct_fetch.ts";
 import { DAY_MS, makeCertificate, type TestCertificate } from "../rpc/testing/make_certificate.ts";
 import { certificatesInUse, whyUnusable } from "./certificates.ts";
+import { certificateWarnings } from "./credentials_watch.ts";
 import { filesIn, inDirectory, refusal, reload, start, type Started } from "./node_under_test.ts";
 
 const URL = "https://127.0.0.1:9101";
@@ -33,6 +34,25 @@ Deno.test("the own chain counts, and of --ca only its issuer", () => {
   ]);
   deepEqual(ends([], stale, ca), [["ca", ca.endsAtMs]]);
   deepEqual(ends([]), []);
+});
+
+const codesOf = (...given: Parameters<typeof files>) =>
+  certificateWarnings(certificatesInUse(files(...given))).map(({ code }) => code);
+
+Deno.test("the warning begins in the last third of a certificate's life, and at most 30 days ahead", () => {
+  const warns = (life: number, left: number) => {
+    const days = { startsInMs: (left - life) * DAY_MS, endsInMs: left * DAY_MS };
+    return codesOf([makeCertificate({ issuer: ca, ...days })], ca).includes("certificate-expiring");
+  };
+  for (const [life, notice] of [[1, 1 / 3], [30, 10], [90, 30], [365, 30]]) {
+    deepEqual([warns(life, notice + 0.01), warns(life, notice - 0.01)], [false, true], `${life}`);
+  }
+});
+
+Deno.test("a node warns if its own certificate is of version 1, and not if its CA's is", () => {
+  const old = makeCertificate({ name: "old", isVersion1: true });
+  deepEqual(codesOf([old], old), ["certificate-version-1"]);
+  deepEqual(codesOf([makeCertificate({ issuer: old }), old], old), []);
 });
 
 Deno.test("new certificates that cannot work are refused", async () => {

@@ -11,11 +11,15 @@ import {
 } from "./certificates.ts";
 import { changesBetween, type Credentials, logReading, readCredentials } from "./credentials.ts";
 
-/** The warning begins so long before a certificate ends, in ms. */
-const NOTICE_MS = 30 * 86_400_000;
+/** The warning begins when this share of a certificate's life is left, and at most so long, in ms. */
+const NOTICE_SHARE = 1 / 3;
+const NOTICE_MS_MAX = 30 * 86_400_000;
 const LOOK_AGAIN_MS = 1_000;
 const RENEWAL = "Replace it and send SIGHUP. If the new one is self-signed or has a new issuer, " +
   "first add that to --ca on all nodes, and send them SIGHUP";
+const VERSION_1 = "is of X.509 version 1. Under Deno before 2.9.10, a false server can show a " +
+  "copy of it without having its key, and get the secret and the token. Issue one with a " +
+  "subjectAltName, and send SIGHUP";
 
 interface WatchedNode {
   readonly log: () => NodeLog;
@@ -38,15 +42,15 @@ export class CredentialsWatch {
     private readonly node: WatchedNode,
   ) {
     this.certificates = certificatesInUse(credentials);
-    this.logDates();
+    this.logWarnings();
     if (flags.cert === undefined && flags.ca === undefined) return;
-    Deno.unrefTimer(setInterval(() => this.logDates(), LOOK_AGAIN_MS));
+    Deno.unrefTimer(setInterval(() => this.logWarnings(), LOOK_AGAIN_MS));
   }
 
   get warnings(): Warning[] {
-    if (this.failure === null) return dateWarnings(this.certificates);
+    if (this.failure === null) return certificateWarnings(this.certificates);
     const text = `${this.failure}. Correct the files before a restart, and send SIGHUP again`;
-    return [...dateWarnings(this.certificates), { code: "reload-failed", text }];
+    return [...certificateWarnings(this.certificates), { code: "reload-failed", text }];
   }
 
   /** One file that cannot work keeps all old values. */
@@ -67,32 +71,41 @@ export class CredentialsWatch {
     const message = `the credentials were read again; changed: ${changed}`;
     this.node.log().info(message, { event: "reloaded" });
     logReading(next, this.node.log());
-    this.logDates();
+    this.logWarnings();
   }
 
-  private logDates(): void {
-    const warnings = dateWarnings(this.certificates);
+  private logWarnings(): void {
+    const warnings = certificateWarnings(this.certificates);
     for (const { code, text } of warnings.filter(({ text }) => !this.logged.includes(text))) {
-      const level = code === "certificate-expiring" ? "warn" : "error";
-      this.node.log()[level](text, { event: "certificate-date" });
+      const isOutOfDate = code === "certificate-expired" || code === "certificate-not-yet-valid";
+      const event = code === "certificate-version-1" ? code : "certificate-date";
+      this.node.log()[isOutOfDate ? "error" : "warn"](text, { event });
     }
     this.logged = warnings.map(({ text }) => text);
   }
 }
 
-function dateWarnings(certificates: readonly CertificateInUse[]): Warning[] {
+export function certificateWarnings(certificates: readonly CertificateInUse[]): Warning[] {
   // A self-signed certificate is in both files.
   const distinct = certificates.filter(({ fingerprint }, at) =>
     certificates.findIndex((other) => other.fingerprint === fingerprint) === at
   );
-  return distinct.flatMap((certificate): Warning[] => {
-    const { name, endsAtMs } = certificate;
-    const [fault, leftMs] = [whyOutOfDate(certificate), endsAtMs - Date.now()];
-    if (fault === null) {
-      const text = `${name} expires on ${dateText(endsAtMs)}. ${RENEWAL}`;
-      return leftMs < NOTICE_MS ? [{ code: "certificate-expiring", text }] : [];
-    }
-    const text = `${fault}, so new connections fail. Check the machine's clock. ${RENEWAL}`;
-    return [{ code: leftMs < 0 ? "certificate-expired" : "certificate-not-yet-valid", text }];
-  });
+  return distinct.flatMap((certificate): Warning[] => [
+    ...dateWarnings(certificate),
+    ...certificate.isOwnVersion1
+      ? [{ code: "certificate-version-1", text: `${certificate.name} ${VERSION_1}` } as const]
+      : [],
+  ]);
+}
+
+function dateWarnings(certificate: CertificateInUse): Warning[] {
+  const { name, startsAtMs, endsAtMs } = certificate;
+  const [fault, leftMs] = [whyOutOfDate(certificate), endsAtMs - Date.now()];
+  if (fault === null) {
+    const noticeMs = Math.min(NOTICE_SHARE * (endsAtMs - startsAtMs), NOTICE_MS_MAX);
+    const text = `${name} expires on ${dateText(endsAtMs)}. ${RENEWAL}`;
+    return leftMs < noticeMs ? [{ code: "certificate-expiring", text }] : [];
+  }
+  const text = `${fault}, so new connections fail. Check the machine's clock. ${RENEWAL}`;
+  return [{ code: leftMs < 0 ? "certificate-expired" : "certificate-not-yet-valid", text }];
 }

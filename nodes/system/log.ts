@@ -38,6 +38,7 @@ export const LOG_EVENTS = [
   "reloaded",
   "reload-failed",
   "certificate-date",
+  "certificate-version-1",
   "request",
   "record-unreadable",
   "record-repaired",
