@@ -11,12 +11,14 @@ import { verify } from "../cluster/soak/verify.ts";
 import { SeededRandom } from "../lib/random/seeded.ts";
 import { untilConverged } from "../cluster/client/convergence.ts";
 import { nodeProgram } from "../cluster/launcher/node_program.ts";
+import { withSite } from "../nodes/process/site_under_test.ts";
 import { statusOf, until } from "./live_cluster.ts";
 import { operatorOf } from "./operator.ts";
 import { withRelease } from "./released.ts";
 import { put } from "./rest_calls.ts";
 
 const CLIENTS = 4;
+const TOKEN = { DYNAMO_KV_TOKEN: "the-token-of-the-clients" };
 const SETTLE_MS = 60_000;
 
 for (const release of ["04a3087", "e82594cd"] as const) {
@@ -56,6 +58,30 @@ Deno.test("upgrade: hints pass between e82594cd and this version, in both direct
     }
   });
 });
+
+for (const release of ["04a3087", "e82594cd"] as const) {
+  Deno.test(`upgrade: a newcomer and the status tell whether a member of ${release} has a token`, () =>
+    withRelease(release, (project) =>
+      withSite(async (site) => {
+        const program = join(project, "cli", "node.ts");
+        for (const [token, access, status] of [[{}, "open", 404], [TOKEN, "token", 503]] as const) {
+          await using old = new Deno.Command(Deno.execPath(), {
+            args: ["run", "-A", program, ...site.args(`old-${access}`, site.at("n1", 0))],
+            env: token,
+            cwd: project,
+            stdout: "null",
+            stderr: "null",
+          }).spawn();
+          await site.start(access, ...site.at("n2", 1), "--join", site.url(0), "--no-admit");
+          assert.deepEqual(await site.each(1, "GET"), [status]);
+          const { stdout } = await site.run(`status --json --url ${site.url(0)}`);
+          assert.equal(JSON.parse(stdout).nodes[0].kvAccess, access);
+          await site.stop(access);
+          old.kill("SIGKILL");
+          await old.status;
+        }
+      })));
+}
 
 /** Writes to a node's keys while it is down, starts it as `program`, and waits until it has them. */
 async function missWrites(cluster: HandStartedCluster, id: string, program: string): Promise<void> {

@@ -5,7 +5,12 @@
  * older data, so a read with it could miss an acknowledged write.
  */
 import { survey } from "../../cluster/client/loss.ts";
-import { type ClusterView, shortfallWithout } from "../../lib/dynamo/health.ts";
+import {
+  type ClusterView,
+  hasLostFile,
+  LOST_FILE,
+  shortfallWithout,
+} from "../../lib/dynamo/health.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { formatShare, plural } from "../../lib/text/format.ts";
 import { type Access, EXIT_UNWELL } from "./access.ts";
@@ -43,6 +48,9 @@ export function whyNotSafe(
   const others = cluster.reached.map((member) => member.id).filter((other) => other !== id);
   for (const member of cluster.reached) {
     const { recovery, hints } = member.status;
+    if (member.id === id && hasLostFile(member.status)) {
+      reasons.push(`${id} ${LOST_FILE}: export the keys first, as its warning in the status says`);
+    }
     if (recovery.status !== "settled") {
       const awaited = recovery.waitingFor.join(", ");
       reasons.push(`the disk of ${member.id} is ${recovery.status}: it waits for ${awaited}`);

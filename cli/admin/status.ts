@@ -3,6 +3,7 @@ import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
 import { survey } from "../../cluster/client/loss.ts";
 import { whyUnhealthy } from "../../lib/dynamo/health.ts";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
+import type { KvAccess } from "../../lib/node_api/kv_access.ts";
 import type { NodeStatus } from "../../lib/node_api/routes.ts";
 import { formatBytes, formatShare, plural, wordFor } from "../../lib/text/format.ts";
 import { type Access, EXIT_UNWELL } from "./access.ts";
@@ -18,12 +19,13 @@ import { report, table } from "./output.ts";
 
 type State = "up" | "leaving" | "recovering" | "not-ready" | "down";
 
-/** The version and the counts are null for a member that does not answer. */
+/** The version, the access and the counts are null for a member that does not answer. */
 interface Row {
   readonly id: string;
   readonly url: string;
   readonly state: State;
   readonly version: string | null;
+  readonly kvAccess: KvAccess | null;
   /** The part of all keys that it owns, 0 to 1. The shares add up to N. */
   readonly share: number;
   readonly keys: number | null;
@@ -58,7 +60,7 @@ export async function status(access: Access, flags: { readonly strict?: true }):
       const lag = lagWarnings({ ...member.status, ...known }, holders);
       return { ...known, ...await stateOf(access, member, cluster, transfers.get(id), lag) };
     }
-    const unknown = { version: null, keys: null, hints: null, bytesOnDisk: null };
+    const unknown = { version: null, kvAccess: null, keys: null, hints: null, bytesOnDisk: null };
     const warned = warningFields([{ code: "down", text: member.failure.message }]);
     return { ...known, state: "down", ...unknown, ...warned };
   }));
@@ -86,9 +88,24 @@ export async function status(access: Access, flags: { readonly strict?: true }):
     ...warnings,
     ...transfersLeft ? [`${plural(transfersLeft, "transfer")} left.`] : [],
     ...lossLines(loss),
+    ...exposureLines(nodes),
     verdict.join(" "),
   ]);
   return healthy && !(flags.strict && warnings.length > 0) ? 0 : EXIT_UNWELL;
+}
+
+/** A cluster is healthy in spite of these, as it gets a token or TLS node by node. */
+export function exposureLines(nodes: readonly Row[]): string[] {
+  const ids = (holds: (node: Row) => boolean) => nodes.filter(holds).map(({ id }) => id).join(", ");
+  const open = ids(({ kvAccess }) => kvAccess === "open");
+  const guarded = ids(({ kvAccess }) => kvAccess === "token");
+  const cleartext = ids(({ url }) => url.startsWith("http:"));
+  const hasTls = nodes.some(({ url }) => url.startsWith("https:"));
+  return [
+    open &&
+    `Open without a token: ${open}.${guarded && ` A token is required only at ${guarded}.`}`,
+    hasTls && cleartext && `Without TLS: ${cleartext}. The secret goes there in cleartext.`,
+  ].flatMap((line) => line || []);
 }
 
 /** `own` are the member's own warnings. */
@@ -131,7 +148,7 @@ async function stateOf(
   if (!ready) {
     const answer = await access.ask(member.url, "GET /ready").catch(asFailure);
     const text = answer instanceof ClusterError ? answer.request?.message ?? answer.message : null;
-    if (text !== null && !member.status.warnings.includes(text)) {
+    if (text !== null && !member.status.warnings.some((own) => own.startsWith(text))) {
       found.push({ code: "not-ready", text });
     }
   }
@@ -148,6 +165,7 @@ async function stateOf(
   return {
     state: !ready ? "not-ready" : recovery.status === "recovering" ? "recovering" : serving,
     version,
+    kvAccess: await access.kvAccess(member.url, member.status),
     keys,
     hints: Object.values(hints).reduce((sum, count) => sum + count, 0),
     bytesOnDisk,

@@ -13,6 +13,7 @@ import {
   NodeError,
   type PlanFields,
   type Question,
+  tryKvAccess,
   whilePlansAreOutdated,
 } from "../../lib/client/node_requests.ts";
 import { isBelievedAlive } from "../../lib/dynamo/membership/act_refusals.ts";
@@ -20,7 +21,8 @@ import type { Position } from "../../lib/dynamo/ring/position.ts";
 import type { RingState } from "../../lib/dynamo/ring/ring_state.ts";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
 import type { MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
-import type { NodeApi, Shape } from "../../lib/node_api/routes.ts";
+import type { KvAccess } from "../../lib/node_api/kv_access.ts";
+import type { NodeApi, NodeStatus, Shape } from "../../lib/node_api/routes.ts";
 import { readSecret } from "../../nodes/system/secret.ts";
 import { asFailure, ClusterError, explain } from "./cluster_error.ts";
 
@@ -89,6 +91,12 @@ export class ClusterClient {
     const entryOf = async (node: NodeAddress) =>
       [node.id, await this.ask(node, route, question).catch(asFailure)] as const;
     return new Map(await Promise.all(nodes.map(entryOf)));
+  }
+
+  /** Whom the node serves at `/kv`; null if it does not say. One of an earlier release is tried. */
+  async kvAccess(url: string, { kvAccess }: NodeStatus): Promise<KvAccess | null> {
+    const { timeoutMs, options } = this;
+    return kvAccess ?? await tryKvAccess(url, { timeoutMs }, options.fetch ?? fetch);
   }
 
   /** Plans a membership change; nothing moves. Only the same node can commit the plan. */

@@ -82,7 +82,9 @@ groups:
         expr: dynamo_storage_failing == 1
         for: 1m
         labels: { severity: critical }
-        annotations: { summary: "The disk is full or fails." }
+        annotations: {
+          summary: "The disk is full or fails, or the store is gone. Read GET /status before a restart.",
+        }
       - alert: DynamoCommitsSlow
         expr: >-
           histogram_quantile(0.99, rate(dynamo_storage_commit_duration_seconds_bucket[5m])) > 0.25
@@ -142,7 +144,7 @@ groups:
       # The codes that are left out have rules of their own.
       - alert: DynamoWarning
         expr: >-
-          dynamo_warnings{code!~"storage-failing|record-unreadable|ranges-lost|keys-.*-limit|certificate-expir.*"}
+          dynamo_warnings{code!~"storage-failing|store-gone|record-unreadable|ranges-lost|keys-.*-limit|certificate-expir.*"}
           > 0
         for: 5m
         labels: { severity: warning }

@@ -176,7 +176,9 @@ tests:
         eval_time: 1h
         exp_alerts:
           - exp_labels: { severity: critical }
-            exp_annotations: { summary: "The disk is full or fails." }
+            exp_annotations: {
+              summary: "The disk is full or fails, or the store is gone. Read GET /status before a restart.",
+            }
   - interval: 1m
     input_series:
       - { series: dynamo_storage_failing, values: 1x50 0x9 }

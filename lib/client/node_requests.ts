@@ -87,6 +87,20 @@ export async function askRoute<R extends keyof NodeApi>(
   }
 }
 
+/**
+ * Tries `/kv` with this `secret`, or with none: `token` if the node demands another, and null if it does
+ * not say. A node of any release checks the token before it finds that the key is missing.
+ */
+export async function tryKvAccess(
+  base: string,
+  request: Pick<NodeRequest, "timeoutMs" | "secret">,
+  fetchFrom: Fetch,
+): Promise<"token" | "open" | null> {
+  const answer = await attemptHttp(fetchFrom, { ...request, method: "GET", url: `${base}/kv/` });
+  const status = "response" in answer ? answer.response.status : 0;
+  return status === 401 ? "token" : status === 400 ? "open" : null;
+}
+
 /** Calls `planAndCommit`, and again as long as the membership changes between plan and commit. */
 export async function whilePlansAreOutdated<T>(planAndCommit: () => Promise<T>): Promise<T> {
   for (let plans = 1;; plans++) {

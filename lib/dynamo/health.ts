@@ -146,9 +146,17 @@ export function shortfallWithout(
   return { needed, share: shareOf(short), causes: [...causes].toSorted() };
 }
 
+export const LOST_FILE = "has lost its store's file";
+
+/** Such a member still serves reads, from a file that ends with its process. */
+export function hasLostFile({ warningCodes }: MemberReport): boolean {
+  return warningCodes?.includes("store-gone") === true;
+}
+
 /** Why the member's disk does not count for all reads, as the rest of a sentence; null if it does. */
 function stateOf(report: MemberReport | null): string | null {
   if (report === null) return "is down";
+  if (hasLostFile(report)) return LOST_FILE;
   if (!report.ready) return "is not ready";
   if (report.claimed === true) return "is claimed by another cluster";
   if (report.warningCodes?.includes("unreachable") === true) return "is not reached by its peers";

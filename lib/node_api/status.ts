@@ -21,6 +21,7 @@ import {
   position,
   text,
 } from "./fields.ts";
+import { KV_ACCESS } from "./kv_access.ts";
 
 const recovery = z.object(
   {
@@ -93,6 +94,10 @@ export const Status = z.object({
     "The key with a quarter or more of its latest requests as a replica; null if there is none, or " +
       "if the caller may not read keys",
   ).nullable().optional(),
+  kvAccess: oneOf(KV_ACCESS).describe(
+    "Whom /kv serves: those with the `token`, or everybody (`open`). On a new disk without a token, " +
+      "nobody: no member has answered (`undecided`), or one requires a token (`withheld`)",
+  ).optional(),
   claimed: flag("Whether a member of another cluster calls it, and that cluster lists it")
     .optional(),
 });

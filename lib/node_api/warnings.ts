@@ -3,6 +3,7 @@
 /** docs/monitoring.md explains each. */
 export const WARNING_CODES = [
   "storage-failing",
+  "store-gone",
   "record-unreadable",
   "store-set-aside",
   "outdated-store",

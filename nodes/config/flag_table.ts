@@ -105,7 +105,11 @@ export const FLAGS = {
   initialConfig: flag("--initial-config <file>", "the initial configuration, from a file"),
   secretFile: flag("--secret-file <file>", "the cluster's secret; or the variable DYNAMO_SECRET"),
   kvTokenFile: flag("--kv-token-file <file>", "the clients' token for /kv; or DYNAMO_KV_TOKEN"),
-  dropsKvToken: flag("--no-kv-token", "open /kv on a node that has demanded a token", isTrue),
+  dropsKvToken: flag(
+    "--no-kv-token",
+    "serve /kv to every client, though this node or its cluster has a token",
+    isTrue,
+  ),
   cert: flag("--cert <file>", "serve TLS with this certificate (PEM)"),
   key: flag("--key <file>", "the key of that certificate (PEM)"),
   ca: flag("--ca <file>", "certificates to trust in addition to the system's (PEM)"),

@@ -20,3 +20,11 @@ export function moreCopiesAdvice(): string {
   }', ` +
     "stop all nodes, start them with --peers on empty directories, and import the file";
 }
+
+/** How to keep the keys of a node whose store is gone. */
+export function rescueAdvice(url: string): string {
+  const admin = commandLine("admin");
+  return `Put the file back if it was moved. Otherwise, before you stop the node, save the keys ` +
+    `with '${admin} export --url ${url} --out FILE'. Then start it on an empty directory, and ` +
+    `when it is ready run '${admin} import --url ${url} --in FILE'`;
+}

@@ -50,6 +50,7 @@ export class ChangeLog {
   private readonly members = new Map<NodeId, string>();
   private readonly timer = setInterval(() => this.look(), LOOK_MS);
   private storageFailedAt = -Infinity;
+  private storageCode = "";
   private crowdedAt = -Infinity;
   private accessFailedAt = -Infinity;
   /** What the present transfers have brought to this node. */
@@ -154,10 +155,13 @@ export class ChangeLog {
   }
 
   private lookAtStorage(): void {
-    const failure = this.node.storageFailure;
-    if (failure !== null) {
+    const [failure] = this.node.storageWarnings;
+    if (failure !== undefined) {
       this.storageFailedAt = performance.now();
-      this.begin("storage", `the storage fails: ${failure}`, "error");
+      // A disk that was full has another fault once somebody has made room by deleting the store.
+      if (failure.code !== this.storageCode) this.since.delete("storage");
+      this.storageCode = failure.code;
+      this.begin("storage", failure.text, "error");
     } else if (performance.now() - this.storageFailedAt >= STEADY_MS) {
       this.end("storage", "the storage works again");
     }

@@ -55,6 +55,8 @@ export interface Identity {
   readonly neverComplete?: readonly Position[] | undefined;
   /** The zone rule of its ring. Older nodes do not send it, even if their ring has one. */
   readonly zoneRule?: string | undefined;
+  /** Whom it serves at `/kv`: see `kv_gate.ts`. Older nodes do not send it. */
+  readonly kvAccess?: string;
 }
 
 /** The parts of a node that go into its answers. They are read again for each answer. */
@@ -68,6 +70,7 @@ interface IdentifiedNode {
   readonly self: { readonly url: string };
   readonly memberStatus: MemberStatus | null;
   readonly store: { readonly condition?: DiskCondition | undefined; count(): number };
+  readonly gate: { readonly told: string };
   readonly joinAttributes: {
     readonly weight?: number | undefined;
     readonly zone?: string | undefined;
@@ -101,6 +104,7 @@ export function openMethodsOf(service: IdentifiedNode): OpenMethods {
         clusterIds: clusterIdsOf(service.initialConfig, service.replica.durableMembership),
         neverComplete: service.replica.recovery.neverComplete,
         zoneRule: service.initialConfig.ring.zoneRule,
+        kvAccess: service.gate.told,
       };
       return withDeprecatedFields(answer);
     },

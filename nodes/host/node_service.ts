@@ -23,11 +23,13 @@ import { envelopeOf } from "../rpc/messages.ts";
 import type { PeerCaller } from "../rpc/peer_caller.ts";
 import { RpcServer } from "../rpc/server.ts";
 import type { RecordStore } from "../storage/storage.ts";
+import { rescueAdvice } from "./advice.ts";
 import { DurableMembership } from "./durable_membership.ts";
 import { EventStream } from "./event_stream.ts";
 import { copyWarnings, siblingWarnings } from "./fitness.ts";
 import { Host } from "./host.ts";
 import { KeyLimit } from "./key_limit.ts";
+import { type GateOptions, KvGate } from "./kv_gate.ts";
 import { lossWarnings, ownLoss } from "./loss.ts";
 import { clusterIdsOf, openMethodsOf } from "./node_identity.ts";
 import { type ContactListener, PeerContacts } from "./peer_contacts.ts";
@@ -59,6 +61,8 @@ interface ServiceOptions {
   readonly keysMax?: number;
   readonly secret: string | null;
   readonly kvToken?: string | null;
+  /** Default: the node serves keys without asking its members. */
+  readonly gate?: GateOptions;
   readonly tokens: ContextTokens;
   readonly ca?: string | undefined;
   readonly legs?: Legs | undefined;
@@ -97,6 +101,7 @@ export class NodeService {
   readonly keyLimit: KeyLimit;
   private readonly durable: DurableMembership;
   readonly contacts: PeerContacts;
+  readonly gate: KvGate;
   readonly reachability: Reachability;
   readonly readiness = new Readiness(this);
   private readonly transfers = new TransferWatch(this);
@@ -118,6 +123,7 @@ export class NodeService {
     const known = membership === undefined ? {} : { membership };
     this.boot = { self: this.started.id, ...store.opening, hints, ...known };
     const random = SeededRandom.from(options.seed ?? crypto.randomUUID());
+    this.gate = new KvGate(this, options.gate ?? { stored: null, isFounder: false });
     this.contacts = new PeerContacts(this, options.contacts);
     this.reachability = new Reachability(this, options.hasMoved === true, options.contacts?.log);
     this.peers = new RpcClient({
@@ -295,6 +301,15 @@ export class NodeService {
     return this.store.failure ?? this.faults?.diskFailure ?? null;
   }
 
+  /** The same as a warning, with the way out where the store does not know it. */
+  get storageWarnings(): Warning[] {
+    if (this.storageFailure === null) return [];
+    const text = `the storage fails: ${this.storageFailure}`;
+    return this.store.isGone
+      ? [{ code: "store-gone", text: `${text}. ${rescueAdvice(this.self.url)}` }]
+      : [{ code: "storage-failing", text }];
+  }
+
   /** Messages that injected latency and faults hold back. */
   get messagesDelayed(): number {
     return this.calls?.messagesDelayed ?? 0;
@@ -306,10 +321,9 @@ export class NodeService {
 
   /** What needs attention at present. Without `namesKeys`, the texts name no key. */
   warnings(namesKeys: boolean): Warning[] {
-    const { storageFailure, replica, config } = this;
-    const text = `the storage fails: ${storageFailure}`;
+    const { replica, config } = this;
     return [
-      ...storageFailure === null ? [] : [{ code: "storage-failing", text } as const],
+      ...this.storageWarnings,
       ...lossWarnings(ownLoss(replica)),
       ...this.keyLimit.warnings,
       ...this.options.warnings?.(namesKeys) ?? [],
@@ -323,9 +337,10 @@ export class NodeService {
 
   /**
    * Starts the replica; the server must be listening. Resolves when the node is ready for clients: when
-   * it has asked its peers what they remember of it, at the latest after the configured patience.
+   * it has asked its peers what they remember of it, at the latest after the configured patience, and
+   * on a new disk whether they need a token.
    */
-  start(): Promise<void> {
+  async start(): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const unsubscribe = this.host.observe(() => {
       if (!this.replica.isReady) return;
@@ -336,6 +351,7 @@ export class NodeService {
     const timer = setInterval(() => {
       this.transfers.look();
       this.readiness.look().catch(this.options.onDefect);
+      if (this.replica.isReady) this.gate.look().catch(this.options.onDefect);
     }, LOOK_MS);
     Deno.unrefTimer(Number(timer));
     this.closers.push({ close: () => clearInterval(timer) });
@@ -343,7 +359,8 @@ export class NodeService {
       unsubscribe();
       resolve();
     }
-    return promise;
+    await promise;
+    if (this.gate.access === "undecided") await this.gate.look();
   }
 
   /** Serves a client's request; `answer` is called once. */

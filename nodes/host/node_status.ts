@@ -29,6 +29,7 @@ export function nodeStatus(node: NodeService, namesKeys: boolean): CurrentStatus
     recovery: replica.recovery,
     lostRanges: replica.lostRanges.length,
     refusesCopies: node.store.refusesNewKeys || node.faults?.settings.disk.full === true,
+    kvAccess: node.gate.access,
     claimed: node.contacts.isClaimed,
     members: node.membership.entries().map(({ member, memberStatus }) =>
       withDeprecatedFields({ ...member, memberStatus })

@@ -16,6 +16,7 @@ import { ADDRESS_CHANGED, STILL_CONNECTING, TLS_FAILED } from "../rpc/peer_calle
 import { isNodeUrl } from "../rpc/validate_membership.ts";
 import { isObject } from "../codec/validation.ts";
 import { joinFlags, mergeAdvice } from "./advice.ts";
+import type { KvGate } from "./kv_gate.ts";
 import { isOtherFounding, whyLacksZoneRule } from "./node_identity.ts";
 
 /** The node whose contacts these are. It is read again for each use. */
@@ -24,6 +25,7 @@ interface OwnNode {
   readonly initialConfig: InitialClusterConfig;
   /** Whether its `/kv` demands a token. A member that does not would give every key away. */
   readonly requiresToken: boolean;
+  readonly gate: Pick<KvGate, "told" | "hear">;
   readonly tokens: { readonly keys: readonly string[]; learn(keys: unknown): void };
   readonly uptimeMs: number;
   readonly clusterIds: readonly string[];
@@ -90,7 +92,8 @@ export class PeerContacts implements Handshake {
 
   introduction(): Introduction {
     const { clusterIds, self: { url }, initialConfig: { ring: { zoneRule } }, tokens } = this.node;
-    return { clusterIds, url, settings: this.settings, sealKeys: tokens.keys, zoneRule };
+    const { settings, node: { gate: { told: kvAccess } } } = this;
+    return { clusterIds, url, settings, sealKeys: tokens.keys, zoneRule, kvAccess };
   }
 
   private get settings(): Record<string, unknown> {
@@ -258,6 +261,7 @@ export class PeerContacts implements Handshake {
     this.claims.delete(originOf(envelope) ?? "");
     this.strangers.delete(this.warningOf(envelope));
     this.node.tokens.learn(sealKeys);
+    this.node.gate.hear(sender, kvAccessIn(envelope));
     if (this.node.urlOf(sender) !== null) this.compareSettings(sender, settings);
     return null;
   }
@@ -359,6 +363,12 @@ export class PeerContacts implements Handshake {
     this.contacts.set(peer, contact);
     return contact;
   }
+}
+
+/** Earlier releases tell only whether they have a token, and 0.1.0 not even that. */
+function kvAccessIn({ kvAccess, settings }: Introduction): string | undefined {
+  const requiresToken = settings?.["requiresToken"];
+  return kvAccess ?? (requiresToken === undefined ? undefined : requiresToken ? "token" : "open");
 }
 
 function originOf({ url }: Introduction): string | null {

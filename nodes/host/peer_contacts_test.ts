@@ -12,6 +12,7 @@ function contactsOfN1(uptimeMs = 60_000, ring = {}) {
     config: clusterConfig(),
     initialConfig: { ring },
     requiresToken: true,
+    gate: { told: "token", hear: () => {} },
     tokens: { keys: [], learn: () => {} },
     uptimeMs,
     clusterIds: ["first"],

@@ -21,6 +21,7 @@ interface OwnNode {
   readonly memberStatus: MemberStatus | null;
   readonly store: { readonly failure: string | null };
   readonly contacts: PeerContacts;
+  readonly gate: { readonly whyClosed: string | null };
   readonly reachability: Reachability;
   whyNotServing(): string | null;
   whyNoExport(): string | null;
@@ -55,7 +56,8 @@ export class Readiness {
       because("The node is starting", node.whyNoExport()) ??
       because("Another cluster claims the node", contacts.claim) ??
       because("The node's disk may be outdated", replica.diskSuspicion) ?? this.refusal ??
-      because("The node's storage fails", failure && `the node's storage fails: ${failure}`);
+      because("The node may not serve keys without a token", node.gate.whyClosed) ??
+      because("The node's storage fails", failure && `the storage fails: ${failure}`);
   }
 
   /** `/ready?quorum`: also null only if the default quorums can be met with this node's help. */

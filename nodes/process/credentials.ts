@@ -86,6 +86,9 @@ export function logReading(credentials: Credentials, log: NodeLog): void {
     if (doubt !== null) log.warn(`${name}: ${doubt}`);
     else if (lines.length > 1) log.info(`${name} has two lines, and each is accepted by itself`);
   }
+  if (read["the token"].some((line) => line !== null && read["the secret"].includes(line))) {
+    log.warn("the token is also the secret, so every client can administer the cluster");
+  }
 }
 
 /** From the file or from the environment; none without both. */

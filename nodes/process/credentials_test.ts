@@ -8,7 +8,7 @@ import { plainMessage } from "../rpc/attachments.ts";
 import { askNode } from "../rpc/one_shot_call.ts";
 import { RpcSession } from "../rpc/session.ts";
 import { CERT, KEY, NEW_CERT, NEW_KEY } from "../rpc/testing/certificates.ts";
-import { readCredentials } from "./credentials.ts";
+import { logReading, readCredentials } from "./credentials.ts";
 import { readFlags } from "../config/flags.ts";
 import { filesIn, inDirectory, reload, start, type Started } from "./node_under_test.ts";
 import { freePorts } from "../system/ports.ts";
@@ -196,4 +196,15 @@ inDirectory.test("without --drain-ms, SIGTERM waits only where /ready is polled"
   } finally {
     await polled.end("SIGKILL");
   }
+});
+
+Deno.test("a token that is also the secret is warned of", () => {
+  const logged = (kvToken: string) => {
+    const lines: string[] = [];
+    const both = { secret: "the-secret", secondSecret: null, kvToken, secondKvToken: null };
+    logReading(both as never, { warn: (line: string) => lines.push(line) } as never);
+    return lines;
+  };
+  deepEqual(logged("the-token"), []);
+  match(logged("the-secret").join(), /^the token is also the secret/);
 });

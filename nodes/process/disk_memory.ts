@@ -5,6 +5,7 @@ import type { FixedConfig } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import { MEMBERSHIP } from "../host/host.ts";
+import { type GateState, KV_GATE } from "../host/kv_gate.ts";
 import { validateDocument } from "../rpc/validate_membership.ts";
 import type { RecordStore } from "../storage/storage.ts";
 import type { Address } from "../config/own_address.ts";
@@ -40,6 +41,7 @@ export interface Remembered {
   /** Null while nothing has changed since the initial configuration. */
   readonly membership: MembershipDocument | null;
   readonly lastStart: LastStart | null;
+  readonly kvGate: GateState;
 }
 
 export interface DiskMemory extends Remembered {
@@ -51,8 +53,12 @@ export interface DiskMemory extends Remembered {
   readonly holdsWrites: boolean;
 }
 
-/** In the order of writing: no document is ever without the configuration that it belongs to. */
+/**
+ * In the order of writing: no document is ever without the configuration that it belongs to. The gate
+ * comes before that, as a disk with a cluster and no gate is open.
+ */
 const DOCUMENTS: Readonly<Record<keyof Remembered, string>> = {
+  kvGate: KV_GATE,
   initialConfig: "initial-config",
   fixed: "fixed-config",
   membership: MEMBERSHIP,

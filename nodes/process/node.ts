@@ -89,6 +89,7 @@ export async function startNode(
     tokens,
     warnings,
     contacts: { log, onStranger },
+    gate: { stored: remembered.kvGate, isFounder: life.setup.role === "founder", log },
     hasMoved: life.setup.formerUrl !== null,
   });
   const onError = (error: unknown, requestId?: string) => {

@@ -25,6 +25,7 @@ import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config
 import { commandLine } from "../../lib/text/command.ts";
 import { joinFlags, moreCopiesAdvice } from "../host/advice.ts";
 import { copyWarnings } from "../host/fitness.ts";
+import type { GateState } from "../host/kv_gate.ts";
 import { initialConfigDifference } from "../host/node_identity.ts";
 import { isLoopback } from "../http/access.ts";
 import { type Choice, chooseCluster, type ClusterView, type StartFacts } from "./cluster_choice.ts";
@@ -134,6 +135,7 @@ function setUp(facts: StartFacts, id: NodeId, choice: Choice): NodeSetup {
         ...lastFile && { file: lastFile },
         ...facts.hasKvToken && { hasKvToken: true },
       },
+      kvGate: gateFor({ ...facts, disk }, membership.peers.length),
     },
     formerUrl,
     warnings: [
@@ -143,6 +145,7 @@ function setUp(facts: StartFacts, id: NodeId, choice: Choice): NodeSetup {
         : copyWarnings(config, membership.peers.length + 1).map(({ text }) => text),
       ...isAlone && config.n === 1 ? trialWarnings(flags) : [],
       ...addressWarnings(id, address, hasMoved ? formerUrl : null, flags.peers !== undefined),
+      ...cleartextWarnings(id, url, membership),
       ...opensKv(facts) ? ["/kv has demanded a token, and is open to every client"] : [],
     ],
   };
@@ -184,6 +187,16 @@ function addressWarnings(
     warnings.push(`'${id}' has moved from ${movedFrom} to ${url}, and tells its peers${advice}`);
   }
   return warnings;
+}
+
+/** A cluster gets TLS node by node, so this is no refusal. */
+function cleartextWarnings(id: NodeId, url: string, membership: Membership): string[] {
+  const hasTls = (peer: NodeId) => membership.entry(peer)?.member.url.startsWith("https:");
+  if (url.startsWith("https:") || !membership.peers.some(hasTls)) return [];
+  return [
+    `'${id}' has no TLS, and other members have: the secret and the keys reach ${url} in ` +
+    "cleartext. Give it --cert and --key",
+  ];
 }
 
 /** The disk as if it had never founded a cluster. The node goes on listening where it did. */
@@ -327,6 +340,12 @@ function requireSecret({ hasSecret }: StartFacts, host: string, peers: number): 
 
 function opensKv({ disk, hasKvToken }: StartFacts): boolean {
   return disk.lastStart?.hasKvToken === true && !hasKvToken;
+}
+
+/** The launcher's nodes cannot have a token. */
+function gateFor({ flags, disk, hasKvToken }: StartFacts, peers: number): GateState {
+  if (hasKvToken || flags.dropsKvToken || flags.child) return null;
+  return disk.kvGate ?? (disk.fixed === null && peers > 0 ? "undecided" : null);
 }
 
 function requireKvToken(facts: StartFacts): void {

@@ -11,7 +11,13 @@ import { readFlags } from "../config/flags.ts";
 import { decideStart, type NodeSetup } from "./start_decision.ts";
 
 const at = (port: number) => `http://127.0.0.1:${port}`;
-const NOTHING = { initialConfig: null, fixed: null, membership: null, lastStart: null };
+const NOTHING = {
+  initialConfig: null,
+  fixed: null,
+  membership: null,
+  lastStart: null,
+  kvGate: null,
+};
 const empty = (dataId: string): DiskMemory => ({
   ...NOTHING,
   dataId,
@@ -224,6 +230,26 @@ Deno.test("a token for /kv is dropped only on purpose", () => {
   match(started("--child", guarded).warnings.join(), /open to every client/);
   const unused = { ...after(FOUNDER, empty("new"), { hasKvToken: true }), holdsWrites: false };
   match(refused(`--join ${at(9)}`, unused, { answer: ours }), /--no-kv-token/);
+});
+
+Deno.test("only a new disk with neither a token nor --no-kv-token has to ask its members", () => {
+  const gateOf = (args: string, disk: DiskMemory, more = {}) =>
+    started(`${JOIN} ${args}`, disk, { answer: ours, ...more }).remembered.kvGate;
+  const unused = { ...after("--id n3 --port 3", empty("new")), holdsWrites: false };
+  const withheld = { ...joined, kvGate: "withheld" } as const;
+  deepEqual([gateOf("--id n3", empty("new")), gateOf("", unused)], ["undecided", "undecided"]);
+  deepEqual([gateOf("", joined), gateOf("", withheld)], ["undecided", "withheld"]);
+  deepEqual([lone.kvGate, gateOf("", { ...joined, kvGate: null })], [null, null]);
+  equal(gateOf("--no-kv-token", withheld), null);
+  equal(gateOf("", withheld, { hasKvToken: true }), null);
+});
+
+Deno.test("a node without TLS warns if other members have it", () => {
+  const answer = telling({ member: { ...N2.member, url: "https://127.0.0.1:2" } });
+  const warnings = (args: string) =>
+    started(`--id n3 ${JOIN} ${args}`, empty("new"), { answer }).warnings;
+  match(warnings("").join(), /'n3' has no TLS.* in cleartext/);
+  deepEqual(warnings("--cert c --key k"), []);
 });
 
 Deno.test("a file that moves all members changes no entry; another port alone is a proxy's", () => {

@@ -30,8 +30,8 @@ export function healthRoutes(service: NodeService): JsonRoutes {
       answers: {
         200: "It is ready",
         503: "The node is starting or stopping, its peers refuse it, its storage fails, it has " +
-          "left or was removed, or it is alone and another cluster claims it; or there is no " +
-          "quorum. The title names the cause",
+          "left or was removed, it may lack its cluster's token, or it is alone and another " +
+          "cluster claims it; or there is no quorum. The title names the cause",
       },
       handle: ({ query }) => {
         service.polledAtMs = performance.now();

@@ -108,11 +108,12 @@ interface Credentials {
   readonly accept: Rest["accept"];
 }
 
-function credentialsOf(first: Accepted, { rpc, events }: NodeService): Credentials {
+function credentialsOf(first: Accepted, { rpc, events, gate }: NodeService): Credentials {
   const peers = new BearerCheck();
   const clients = first.kvToken ? new BearerCheck() : null;
   const opensKeys = (authorization: string | null) =>
-    clients === null || clients.passes(authorization) || peers.passes(authorization);
+    (clients?.passes(authorization) ?? gate.whyClosed === null) || peers.passes(authorization);
+  gate.onWithheld = () => events.streams.endUnless(opensKeys);
   const accept = ({ secret, secondSecret, kvToken, secondKvToken }: Accepted) => {
     peers.accept(secret, secondSecret);
     clients?.accept(kvToken, secondKvToken);
@@ -172,9 +173,14 @@ function forClients(inner: Handler, service: NodeService, clients: BearerCheck |
     if (clients !== null && !clients.passes(request.headers.get("authorization"))) {
       return unauthorized("/kv needs 'Authorization: Bearer' with the clients' token");
     }
-    const notReady = service.whyNotReady();
+    const { gate } = service;
+    const notReady = service.whyNotReady() ?? gate.whyClosed;
     if (notReady !== null) return problem("not-ready", notReady);
-    return inner(request, target);
+    const answer = inner(request, target);
+    if (!gate.isProvisional || request.method !== "GET") return answer;
+    // This very read may be the first call that reaches a member with a token.
+    return Promise.resolve(answer)
+      .then((found) => gate.whyClosed === null ? found : problem("not-ready", gate.whyClosed));
   };
 }
 

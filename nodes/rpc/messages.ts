@@ -71,6 +71,8 @@ export interface Introduction {
   readonly sealKeys?: readonly string[];
   /** The rule by which it spreads owners over zones, if its cluster has one. */
   readonly zoneRule?: string | undefined;
+  /** Whom it serves at `/kv`: see `host/kv_gate.ts`. */
+  readonly kvAccess?: string;
 }
 
 /** Introduces this node when a stream opens, and judges the node at the other end. */

@@ -147,7 +147,13 @@ export class KvStorage implements RecordStore {
   }
 
   get failure(): string | null {
+    const gone = this.upkeep.files?.gone;
+    if (gone) return `${gone} was deleted or replaced, so its data ends with this process`;
     return this.parts.connection?.failure ?? this.#writer.failure;
+  }
+
+  get isGone(): boolean {
+    return Boolean(this.upkeep.files?.gone);
   }
 
   get refusesNewKeys(): boolean {
@@ -198,6 +204,8 @@ export class KvStorage implements RecordStore {
     encoded: EncodedSiblings,
   ): Promise<void> {
     this.#requireOpen();
+    // The node's own documents are still written, or it could not help to refill its peers.
+    if (this.isGone) throw new StorageError("read-only", this.failure as string);
     const { key } = record;
     if (this.#log.count >= (this.parts.recordsMax ?? Infinity) && this.#log.sizeOf(address) === 0) {
       throw new StorageError("full", "The node is over its limit of keys (--keys-max)");

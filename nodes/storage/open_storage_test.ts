@@ -4,6 +4,7 @@ import { dirname, join } from "node:path";
 import { IDENTITY_FILE, writeAssignedIdentity } from "./disk/assigned_identity.ts";
 import { MARK_KEY } from "./log/commit_mark.ts";
 import { exists } from "./disk/kv_file.ts";
+import type { KvStorage } from "./kv_storage.ts";
 import { openStorage } from "./open_storage.ts";
 import type { StorageReport } from "./storage.ts";
 import { copyOf, inDatabase, withFile } from "./testing/kv_files_under_test.ts";
@@ -60,3 +61,35 @@ Deno.test("opening: an outdated file is set aside on request, and is not called 
     assert.ok(report.movedTo.includes(".outdated-") && exists(report.movedTo));
   });
 });
+
+const REMOVALS = {
+  "is moved away": (location: string) => Deno.rename(location, `${location}.old`),
+  "is replaced by a copy": async (location: string) => {
+    await Deno.rename(location, `${location}.old`);
+    await Deno.copyFile(`${location}.old`, location);
+  },
+};
+
+for (const [name, remove] of Object.entries(REMOVALS)) {
+  for (const suffix of ["", "-wal"]) {
+    Deno.test(`a store whose file${suffix} ${name} takes no record until that is back`, async () => {
+      await withFile(async (location) => {
+        const store = await openStorage({ location }) as KvStorage;
+        try {
+          await put(store, recordFor("k", "v"));
+          await remove(location + suffix);
+          await store.upkeep.round();
+          assert.match(store.failure ?? "", new RegExp(`node.sqlite3${suffix} was deleted or`));
+          await assert.rejects(put(store, recordFor("later", "v")), { code: "read-only" });
+          assert.equal((await store.scan({ limit: 9, fromDisk: true })).records.length, 1);
+          await Deno.rename(`${location + suffix}.old`, location + suffix);
+          await store.upkeep.round();
+          await put(store, recordFor("later", "v"));
+          assert.equal(store.failure, null);
+        } finally {
+          await store.close();
+        }
+      });
+    });
+  }
+}

@@ -46,6 +46,8 @@ export interface RecordStore {
    * becomes null by itself when the cause has ended, even if nobody writes.
    */
   readonly failure: string | null;
+  /** True while its file is deleted or replaced. It can be read until it closes, and stores no record. */
+  readonly isGone?: boolean;
   /** True while it would refuse the record of a new key: it fails, or is at its limit of records. */
   readonly refusesNewKeys: boolean;
 
@@ -215,7 +217,7 @@ type StorageErrorCode =
   | "unreadable"
   /** The disk is full. Nothing was stored; later stores may succeed. */
   | "full"
-  /** The file is read-only. Nothing was stored. */
+  /** The file is read-only, or is gone from its path. Nothing was stored. */
   | "read-only"
   /** Any other failure of the disk: a write may or may not have happened. */
   | "io"

@@ -6,6 +6,7 @@
  * frees little, a quiet store more, and one whose disk is full all that it can.
  */
 import type { DiskSpace } from "./disk/disk_space.ts";
+import { FileWatch } from "./disk/file_watch.ts";
 import type { KvDocuments } from "./deno_kv/kv_documents.ts";
 import type { Write } from "./deno_kv/kv_writer.ts";
 import { StorageError } from "./storage.ts";
@@ -42,9 +43,12 @@ export class StoreUpkeep {
   /** The number of commits at the end of the last round, and when a quiet store last looked at its file. */
   #commitsSeen = 0;
   #commitsAtLook = -1;
+  readonly files: FileWatch | null;
 
   /** `space` is null for a database that is remote or in memory. */
-  constructor(readonly documents: KvDocuments, readonly space: DiskSpace | null) {}
+  constructor(readonly documents: KvDocuments, readonly space: DiskSpace | null) {
+    this.files = space && new FileWatch(space.path);
+  }
 
   start(): void {
     if (this.#isStopped) return;
@@ -59,6 +63,8 @@ export class StoreUpkeep {
   }
 
   async round(): Promise<void> {
+    this.files?.look();
+    if (this.files?.gone) return;
     const { writer } = this.documents;
     const isQuiet = writer.commits - this.#commitsSeen < QUIET_COMMITS;
     this.space?.measure();
@@ -109,7 +115,10 @@ export class StoreUpkeep {
     return this.#write({ stage: (batch) => batch.compactedBytes = compactedBytes });
   }
 
+  /** A round can take long, and what follows a write opens the path, which may have another file by then. */
   #write(parts: Partial<Write>): Promise<void> {
+    this.files?.look();
+    if (this.files?.gone) return Promise.reject(new StorageError("read-only", "The file is gone"));
     return this.documents.writer.submit(UPKEEP, { bytes: 0, mutations: 0, stage() {}, ...parts });
   }
 }

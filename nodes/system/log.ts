@@ -26,6 +26,7 @@ export const LOG_EVENTS = [
   "member",
   "old-directory",
   "claimed",
+  "withheld",
   "stranger",
   "peer-down",
   "peer-up",

@@ -3,7 +3,8 @@ import { ClusterClient } from "../../cluster/client/cluster_client.ts";
 import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
 import { noAnswer, statusAt } from "../../cluster/client/members.ts";
 import { trustingFetch } from "../../cluster/client/trust.ts";
-import { attemptHttp, type Fetch } from "../../lib/client/http.ts";
+import type { Fetch } from "../../lib/client/http.ts";
+import { tryKvAccess } from "../../lib/client/node_requests.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { type Identity, initialConfigDifference } from "../../nodes/host/node_identity.ts";
 import { askCluster, identityAt } from "../../nodes/process/ask_peers.ts";
@@ -74,10 +75,8 @@ async function contactAt(
   if (status instanceof ClusterError) throw status;
   // This shows whether the node accepts the secret.
   await client.transfers(url);
-  // A node checks the token before it finds that the key is missing.
-  const probe = { url: `${url}/kv/`, secret: credentials.token, timeoutMs: TIMEOUT_MS };
-  const answer = await attemptHttp(send, { method: "GET", ...probe });
-  const lacksToken = "response" in answer && answer.response.status === 401;
+  const probe = { secret: credentials.token, timeoutMs: TIMEOUT_MS };
+  const lacksToken = await tryKvAccess(url, probe, send) === "token";
   if (lacksToken && credentials.token !== undefined) {
     const advice = "check --kv-token-file or DYNAMO_KV_TOKEN";
     throw new ClusterError("refused", `${url} refuses the token: ${advice}`);
