@@ -51,10 +51,14 @@ const MEMBER_LIST = "members.json";
 const MEMBER_LIST_DRAFT = "members.json.draft";
 const SECRET = "secret";
 const SECRET_BYTES = 32;
+const LOOK_AGAIN_MS = 1_000;
 
 export class ClusterDirectory {
   /** Members of a stored cluster whose data is missing: their disks were replaced or removed. */
   withoutData: readonly NodeId[] = [];
+  /** The content of the secret's file when it was last seen. */
+  private secret: Uint8Array | null = null;
+  private readonly timer = setInterval(() => this.keepSecret(), LOOK_AGAIN_MS);
 
   private constructor(
     readonly path: string,
@@ -65,7 +69,9 @@ export class ClusterDirectory {
     /** The member list that was found. */
     readonly storedMemberList: MemberList,
     private readonly lock: Deno.FsFile,
-  ) {}
+  ) {
+    Deno.unrefTimer(this.timer);
+  }
 
   /**
    * Opens and locks the directory, and creates it if it is missing. Without a path it creates a
@@ -122,6 +128,7 @@ export class ClusterDirectory {
     } catch (error) {
       if (!(error instanceof Deno.errors.AlreadyExists)) throw error;
     }
+    this.keepSecret();
     const withoutData: NodeId[] = [];
     for (const { id, dataId } of currentMembers(initialConfig.members, this.storedMemberList)) {
       const directory = this.nodeDirectory(id);
@@ -148,6 +155,19 @@ export class ClusterDirectory {
     );
   }
 
+  /** Puts back a secret that was deleted with the directory. Without it nobody could save the nodes' keys. */
+  private keepSecret(): void {
+    try {
+      if (this.secret !== null && !existsSync(this.secretFile)) {
+        Deno.mkdirSync(this.path, { recursive: true, mode: 0o700 });
+        Deno.writeFileSync(this.secretFile, this.secret, { createNew: true, mode: 0o600 });
+      }
+      this.secret = Deno.readFileSync(this.secretFile);
+    } catch {
+      // There is no secret yet, or the disk fails. The next look tries again.
+    }
+  }
+
   /** Stores which nodes to start. */
   async writeMemberList(memberList: MemberList): Promise<void> {
     const [path, draft] = [join(this.path, MEMBER_LIST), join(this.path, MEMBER_LIST_DRAFT)];
@@ -168,6 +188,7 @@ export class ClusterDirectory {
   /** Undoes {@link write} for a new cluster that failed to start, so that other options can be tried. */
   async undoWrite(initialConfig: InitialClusterConfig): Promise<void> {
     if (this.stored !== null) return;
+    this.secret = null;
     await removeAll(this.initialConfigFile);
     await removeAll(this.secretFile);
     for (const { id } of initialConfig.members) await removeAll(this.nodeDirectory(id));
@@ -175,6 +196,7 @@ export class ClusterDirectory {
 
   /** Releases the lock, and removes a temporary directory. */
   async close(): Promise<void> {
+    clearInterval(this.timer);
     // Before the lock is free, so that no other launcher removes the directory at the same time.
     if (this.temporary) await unmark(this.path);
     // The lock file stays. If it were removed, two launchers could each lock a file of that name.

@@ -1,9 +1,11 @@
 import { equal, notEqual } from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { makeInitialRing } from "../../lib/dynamo/ring/initial_ring.ts";
 import { clusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { ClusterDirectory } from "./cluster_directory.ts";
+import { until } from "../../tests/live_cluster.ts";
 
 function initialConfig(port: number): InitialClusterConfig {
   const config = clusterConfig({ n: 1, r: 1, w: 1 });
@@ -30,5 +32,19 @@ Deno.test("a start from data writes no file that stays the same", async () => {
     notEqual(await start(9_102), first);
   } finally {
     await Deno.remove(path, { recursive: true });
+  }
+});
+
+Deno.test("a secret that is deleted under its cluster is put back, as an export needs it", async () => {
+  const directory = await ClusterDirectory.open();
+  try {
+    await directory.write(initialConfig(9_101));
+    const secret = await Deno.readTextFile(directory.secretFile);
+    await Deno.remove(directory.path, { recursive: true });
+    await until("it is back", () => existsSync(directory.secretFile));
+    equal(await Deno.readTextFile(directory.secretFile), secret);
+    equal((await Deno.stat(directory.secretFile)).mode! & 0o777, 0o600);
+  } finally {
+    await directory.close();
   }
 });

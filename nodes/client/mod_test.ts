@@ -37,7 +37,7 @@ Deno.test("client: a certificate out of date is called so, and no other is", asy
   ] as const;
   for (const [tls, reason] of cases) {
     // No handshake succeeds, so the proxy needs no server behind it.
-    const front = await openTlsFront(tls, "127.0.0.1", 0, { path: "unused" });
+    const front = await openTlsFront(tls, "127.0.0.1", 0, () => ({ path: "unused" }));
     try {
       const nodes = [`https://127.0.0.1:${front.port}`];
       const result = await new DynamoClient({ nodes, ca: ca.cert + selfSigned.cert }).put("k", "v");

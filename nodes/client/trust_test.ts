@@ -4,7 +4,7 @@ import { Buffer } from "node:buffer";
 import { X509Certificate } from "node:crypto";
 import { openTlsFront } from "../process/tls_front.ts";
 import { post } from "../rpc/http2/post.ts";
-import { KEY, LARGE_CAS } from "../rpc/testing/large_cas.ts";
+import { KEY, UNUSUAL_CAS } from "../rpc/testing/unusual_cas.ts";
 import { DAY_MS, makeCertificate } from "../rpc/testing/make_certificate.ts";
 import { whyUntrusted } from "../system/trust.ts";
 import { directFetch } from "./direct_fetch.ts";
@@ -24,10 +24,10 @@ async function outcomes(tls, ca: string): Promise<string[]> {
     received++;
     return Response.json({}, { headers: { connection: "close" } });
   });
-  const front = await openTlsFront(tls, "127.0.0.1", 0, {
+  const front = await openTlsFront(tls, "127.0.0.1", 0, () => ({
     host: "127.0.0.1",
     port: inner.addr.port,
-  });
+  }));
   // A certificate of version 1 cannot name an address.
   const host = new X509Certificate(tls.cert).subjectAltName ? "127.0.0.1" : "localhost";
   const found: string[] = [];
@@ -63,8 +63,9 @@ Deno.test("TLS: a chain that a trusted CA has signed gets the credential, in any
     "a root of version 1": [chain(makeCertificate({ issuer: oldRoot }), oldRoot), oldRoot.cert],
     "a root that has expired": [v1(endedRoot), endedRoot.cert],
     "a trusted intermediate of version 1": [chain(v1(middle), middle), middle.cert],
-    "P-521": [{ ...LARGE_CAS["P-521"], key: KEY }, LARGE_CAS["P-521"].ca],
-    "RSA-6144": [{ ...LARGE_CAS["RSA-6144"], key: KEY }, LARGE_CAS["RSA-6144"].ca],
+    "P-521": [{ ...UNUSUAL_CAS["P-521"], key: KEY }, UNUSUAL_CAS["P-521"].ca],
+    "RSA-PSS": [{ ...UNUSUAL_CAS["RSA-PSS"], key: KEY }, UNUSUAL_CAS["RSA-PSS"].ca],
+    "RSA-6144": [{ ...UNUSUAL_CAS["RSA-6144"], key: KEY }, UNUSUAL_CAS["RSA-6144"].ca],
   };
   for (const [name, [tls, ca = ours.cert]] of Object.entries(cases)) {
     await t.step(name, async () => deepEqual(await outcomes(tls, ca), ["sent", "sent"]));
@@ -91,8 +92,8 @@ Deno.test("TLS: a false server gets no request", async (t) => {
     "not yet valid": [v1(ours, { startsInMs: DAY_MS }), /certificate is not yet valid/],
     "an expired intermediate": [chain(v1(ended), ended), /certificate has expired/],
     "for another host": [oldServer, /does not match/],
-    "P-521": [v1(makeCertificate({ name: "P-521" })), unsigned, LARGE_CAS["P-521"].ca],
-    "RSA-6144": [v1(makeCertificate({ name: "RSA-6144" })), unsigned, LARGE_CAS["RSA-6144"].ca],
+    "P-521": [v1(makeCertificate({ name: "P-521" })), unsigned, UNUSUAL_CAS["P-521"].ca],
+    "RSA-6144": [v1(makeCertificate({ name: "RSA-6144" })), unsigned, UNUSUAL_CAS["RSA-6144"].ca],
   };
   for (const [name, [tls, reason, ca = ours.cert]] of Object.entries(cases)) {
     await t.step(name, async () => {
@@ -111,8 +112,8 @@ Deno.test("TLS: a copy of a real certificate is refused if its unsigned bytes we
   equal(await why(Buffer.of(0x30, 0x83, 0), raw.subarray(2)), "the certificate is malformed");
 });
 
-Deno.test("TLS: a large key has signed only what it has signed", async () => {
-  for (const { ca, cert } of Object.values(LARGE_CAS)) {
+Deno.test("TLS: an unusual CA has signed only what it has signed", async () => {
+  for (const { ca, cert } of Object.values(UNUSUAL_CAS)) {
     const changed = Buffer.from(new X509Certificate(cert).raw);
     changed.write("evil", changed.indexOf("node"));
     match(

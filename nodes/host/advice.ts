@@ -24,7 +24,8 @@ export function moreCopiesAdvice(): string {
 /** How to keep the keys of a node whose store is gone. */
 export function rescueAdvice(url: string): string {
   const admin = commandLine("admin");
-  return `Put the file back if it was moved. Otherwise, before you stop the node, save the keys ` +
-    `with '${admin} export --url ${url} --out FILE'. Then start it on an empty directory, and ` +
-    `when it is ready run '${admin} import --url ${url} --in FILE'`;
+  return "If the file was only renamed, rename it back. Otherwise, before you stop the node, save " +
+    `the keys with '${admin} export --url ${url} --out FILE' and the secret. Then start the node ` +
+    `on an empty directory, and when it is ready run '${admin} import --url ${url} --in FILE'. ` +
+    `If ranges are lost after that, run '${admin} accept-loss --url ${url}'`;
 }

@@ -2,14 +2,15 @@
  * Whether a node without a token may serve keys. Its operator may have forgotten the flag, and a node
  * with a new disk cannot know that by itself. So it goes by the members:
  *
- * | the members                              | the node                                    |
- * | ---------------------------------------- | ------------------------------------------- |
- * | none has said that it is open            | is `undecided`, and serves no key           |
- * | one is open, and others are yet to say   | serves, but its disk stays `undecided`      |
- * | all have answered, and none has a token  | is `open` for good                          |
- * | one has a token, or is `withheld` itself | is `withheld` until it is started otherwise |
+ * | the members                             | the node                                    |
+ * | --------------------------------------- | ------------------------------------------- |
+ * | none has said that it is open           | is `undecided`, and serves no key           |
+ * | one is open, and others are yet to say  | serves, but its disk stays `undecided`      |
+ * | all have answered, and none has a token | is `open` for good                          |
+ * | one has a token                         | is `withheld` until it is started otherwise |
  *
- * An open disk stays open, so that a cluster can get a token node by node.
+ * An open disk stays open, so that a cluster can get a token node by node. A `withheld` member may have
+ * outlived the token, or may hold the keys that it protects: so only an open member outweighs it.
  */
 import { tryKvAccess } from "../../lib/client/node_requests.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
@@ -54,7 +55,7 @@ const FLAGS = "--kv-token-file or DYNAMO_KV_TOKEN, or with --no-kv-token to serv
 const WHY_CLOSED: Readonly<Partial<Record<KvAccess, string>>> = {
   undecided: "the node has a new disk and no token, so it serves no key until a member has said " +
     `that the cluster needs none. If the others stay down, start it with ${FLAGS}`,
-  withheld: "the cluster requires a token and the node has none, so it serves no key. " +
+  withheld: "a member has required a token, and the node has none, so it serves no key. " +
     `Start it with ${FLAGS}`,
 };
 
@@ -75,7 +76,7 @@ export class KvGate {
 
   get access(): KvAccess {
     if (this.state === null) return this.node.requiresToken ? "token" : "open";
-    const isVouchedFor = this.options.isFounder || [...this.answers.values()].includes("open");
+    const isVouchedFor = this.options.isFounder || this.hasHeard("open");
     return this.state === "undecided" && isVouchedFor ? "open" : this.state;
   }
 
@@ -95,7 +96,7 @@ export class KvGate {
     const isFirstDisk = members.some((each) =>
       each.id === self && (each.dataId ?? dataId) === dataId
     );
-    return access === "undecided" && isFirstDisk ? "open" : access;
+    return access === "undecided" && isFirstDisk && !this.hasHeard("withheld") ? "open" : access;
   }
 
   /** Takes what a node of this cluster says of itself, if that is anything known. */
@@ -103,9 +104,9 @@ export class KvGate {
     const known = KV_ACCESS.find((each) => each === access);
     if (!this.isProvisional || known === undefined || !this.node.peerIds.includes(peer)) return;
     this.answers.set(peer, known);
-    if (known === "token" || known === "withheld") {
+    if (known === "token") {
       this.state = "withheld";
-      const text = `'${peer}' has answered that ${this.whyClosed}`;
+      const text = `'${peer}' requires a token, so this node serves no key. Start it with ${FLAGS}`;
       this.options.log?.error(text, { event: "withheld", peer });
       this.onWithheld();
     }
@@ -129,9 +130,15 @@ export class KvGate {
     await (due.length === 0 ? asking : Promise.race([asking, this.decided.promise]));
   }
 
+  private hasHeard(access: KvAccess): boolean {
+    return [...this.answers.values()].includes(access);
+  }
+
   private settle(): void {
     const { store, peerIds } = this.node;
-    if (this.isProvisional && peerIds.every((id) => this.answers.has(id))) this.state = null;
+    const isAgreed = peerIds.every((id) => this.answers.has(id)) &&
+      (this.hasHeard("open") || !this.hasHeard("withheld"));
+    if (this.isProvisional && isAgreed) this.state = null;
     if (this.access !== "undecided") this.decided.resolve();
     if (this.saved === this.state) return;
     this.saved = this.state;

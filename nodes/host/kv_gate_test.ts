@@ -29,7 +29,8 @@ Deno.test("gate: what the members say decides what a new disk serves, and what i
     "n2:undecided n3:undecided": ["open", null],
     "n2:open n3:open n2:token": ["open", null],
     "n2:open n3:token": ["withheld", "withheld"],
-    "n2:withheld": ["withheld", "withheld"],
+    "n2:withheld n3:undecided": ["undecided", "undecided"],
+    "n2:withheld n3:open": ["open", null],
     "n2:token n2:open n3:open": ["withheld", "withheld"],
   };
   for (const [story, expected] of Object.entries(stories)) {
@@ -52,6 +53,9 @@ Deno.test("gate: a founder serves at once, and only disks of the founding vouch 
     "open",
     "undecided",
   ]);
+  const beside = gateOf({ listed: "new" }).gate;
+  beside.hear("n2", "withheld");
+  equal(beside.told, "undecided");
   equal(gateOf({ listed: "new", stored: "withheld" }).gate.told, "withheld");
 });
 

@@ -19,7 +19,8 @@ const RENEWAL = "Replace it and send SIGHUP. If the new one is self-signed or ha
   "first add that to --ca on all nodes, and send them SIGHUP";
 const VERSION_1 = "is of X.509 version 1. Under Deno before 2.9.10, a false server can show a " +
   "copy of it without having its key, and get the secret and the token. Issue one with a " +
-  "subjectAltName, and send SIGHUP";
+  "subjectAltName from a new CA, and take the old CA out of every --ca, as a copy works for as " +
+  "long as that is trusted. Then change the secret and the token";
 
 interface WatchedNode {
   readonly log: () => NodeLog;

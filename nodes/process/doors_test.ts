@@ -28,10 +28,10 @@ Deno.test("token: a new disk without it serves no key, also after a restart, unt
     await isClosed(3);
     const { code, stdout } = await admin("status");
     equal(code, 1);
-    match(stdout, /n3: .*requires a token.* --kv-token-file.* --no-kv-token/);
+    match(stdout, /n3: .*required a token.* --kv-token-file.* --no-kv-token/);
 
     await Promise.all(["a", "b", "d"].map((disk) => site.stop(disk)));
-    match(await site.stop("c"), /ERR.* 'n[12]' has answered that the cluster requires a token/);
+    match(await site.stop("c"), /ERR.* 'n[12]' requires a token/);
     await site.start("c", ...site.listed(2));
     await isClosed(2);
 

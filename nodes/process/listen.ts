@@ -1,4 +1,5 @@
 /** Opens a node's port, with or without TLS. */
+import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { LastingServer } from "../http/lasting_server.ts";
 import { isFile } from "../storage/disk/kv_file.ts";
@@ -59,18 +60,23 @@ export async function listen(
     }
     const { openTlsFront, socketPathIn } = await import("./tls_front.ts");
     const path = isFile(kv) ? socketPathIn(dirname(kv)) : null;
-    const server = path === null ? serveAt(LOOPBACK, 0) : serveOnSocket(path);
-    const { addr } = server;
-    const inner = "port" in addr ? { host: LOOPBACK, port: addr.port, noDelay: true } : addr;
-    const front = await openTlsFront(tls, host, port, inner).catch(async (error) => {
-      await server.close();
-      throw error;
-    });
-    const close = async () => {
-      await front.close();
-      await server.close();
+    const onSocket = path === null ? null : serveOnSocket(path);
+    let onPort = path === null ? serveAt(LOOPBACK, 0) : null;
+    const inner = () => {
+      if (onPort === null && path !== null && existsSync(path)) return { path };
+      // The socket goes with a directory that is deleted, and the store's keys must then be saved.
+      onPort ??= serveAt(LOOPBACK, 0);
+      return { host: LOOPBACK, port: onPort.addr.port, noDelay: true };
+    };
+    const closeInner = async () => {
+      await Promise.all([onSocket?.close(), onPort?.close()]);
       if (path !== null) removeSocket(path);
     };
+    const front = await openTlsFront(tls, host, port, inner).catch(async (error) => {
+      await closeInner();
+      throw error;
+    });
+    const close = () => front.close().then(closeInner);
     return { port: front.port, use: front.use, close };
   } catch (error) {
     throw await explainListen(error, host, port);

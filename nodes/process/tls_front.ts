@@ -37,18 +37,25 @@ const PAUSE_MS = 100;
 /** The size of a TLS record. */
 const READ_BYTES = 16_384;
 
-/** Listens at `host:port` and forwards to the server at `inner`. Rejects if it cannot listen. */
+/** Listens at `host:port` and forwards to the server at `inner()`. Rejects if it cannot listen. */
 // deno-lint-ignore require-await -- so that a taken port is a rejection
 export async function openTlsFront(
   tls: TlsOptions,
   hostname: string,
   port: number,
-  inner: NetConnectOpts,
+  inner: () => NetConnectOpts,
 ): Promise<TlsFront> {
   const serverWith = ({ cert, key }: TlsOptions) =>
     createServer(
       { cert, key, ALPNProtocols: ["h2", "http/1.1"] },
-      (outer) => pipeBothWays(outer, connect(inner)),
+      (outer) => {
+        try {
+          pipeBothWays(outer, connect(inner()));
+        } catch {
+          // The inner server could not be opened, as descriptors have run out. The client tries again.
+          outer.destroy();
+        }
+      },
     )
       // A failed handshake is an error of the client.
       .on("tlsClientError", (_, socket) => socket.destroy());

@@ -5,6 +5,7 @@ import { RpcSession } from "../rpc/session.ts";
 import { respondWithMessages } from "../rpc/stream.ts";
 import { CERT, KEY } from "../rpc/testing/certificates.ts";
 import { openTlsFront, socketPathIn } from "./tls_front.ts";
+import { listen } from "./listen.ts";
 
 /** Sends one line over a session to `url`. Returns the answer, or why there is none. */
 async function exchange(url: string, ca: string | undefined, text: string): Promise<string> {
@@ -35,7 +36,7 @@ Deno.test("peers use HTTP/2 through the proxy, and accept only a certificate tha
         ({ text: { length } }, send) => send(plainMessage(JSON.stringify({ length, url }))),
       ),
   );
-  const front = await openTlsFront({ cert: CERT, key: KEY }, "127.0.0.1", 0, { path });
+  const front = await openTlsFront({ cert: CERT, key: KEY }, "127.0.0.1", 0, () => ({ path }));
   const url = `https://localhost:${front.port}`;
   try {
     // More than a socket's buffers hold.
@@ -55,10 +56,31 @@ Deno.test("a taken port is reported", async () => {
   const { port } = listener.addr as Deno.NetAddr;
   let code = "";
   try {
-    await openTlsFront({ cert: CERT, key: KEY }, "127.0.0.1", port, { path: "unused" });
+    await openTlsFront({ cert: CERT, key: KEY }, "127.0.0.1", port, () => ({ path: "unused" }));
   } catch (error) {
     code = (error as { code: string }).code;
   }
   listener.close();
   equal(code, "EADDRINUSE");
+});
+
+Deno.test("a node's port outlasts the directory of its unix socket", async () => {
+  const directory = await Deno.makeTempDir({ prefix: "dynamo-tls-" });
+  const options = {
+    host: "127.0.0.1",
+    tls: { cert: CERT, key: KEY },
+    kv: `${directory}/db`,
+    log: { warn() {} },
+  };
+  const echo = ({ body }: Request) =>
+    Promise.resolve(respondWithMessages(body, ({ text }, send) => send(plainMessage(text))));
+  const listening = await listen(options, 0, echo, () => {});
+  try {
+    const url = `https://localhost:${listening.port}`;
+    equal(await exchange(url, CERT, "1"), "1");
+    await Deno.remove(directory, { recursive: true });
+    equal(await exchange(url, CERT, "2"), "2");
+  } finally {
+    await listening.close();
+  }
 });

@@ -93,3 +93,18 @@ for (const [name, remove] of Object.entries(REMOVALS)) {
     });
   }
 }
+
+Deno.test("a store behind a link misses the write-ahead log beside the link's target", async () => {
+  await withFile(async (location) => {
+    await storeOneRecord(location);
+    await Deno.symlink(location, `${location}.link`);
+    const store = await openStorage({ location: `${location}.link` }) as KvStorage;
+    try {
+      await Deno.remove(`${location}-wal`);
+      await store.upkeep.round();
+      assert.match(store.failure ?? "", /node.sqlite3-wal was deleted or/);
+    } finally {
+      await store.close();
+    }
+  });
+});

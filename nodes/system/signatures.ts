@@ -9,14 +9,24 @@ interface Element {
   readonly whole: Buffer;
 }
 
+interface Parts {
+  readonly signed: Buffer;
+  /** The certificate's own public key. */
+  readonly key: Buffer;
+  /** Of the signature, in hex. */
+  readonly algorithm: string;
+  readonly signature: Buffer;
+}
+
 const [BIT_STRING, SEQUENCE, VERSION] = [0x03, 0x30, 0xa0];
 const P521_BYTES = 66;
-/** What stands before the digest in an RSA signature (RFC 8017, section 9.2). */
-const DIGEST_INFO: Readonly<Record<string, string>> = {
-  256: "3031300d060960864801650304020105000420",
-  384: "3041300d060960864801650304020205000430",
-  512: "3051300d060960864801650304020305000440",
-};
+/** Object identifiers in hex: of the hash itself, which RSA-PSS names, and of the two signatures with it. */
+const HASHES = [
+  { size: 256, id: "608648016503040201", rsa: "2a864886f70d01010b", ecdsa: "2a8648ce3d040302" },
+  { size: 384, id: "608648016503040202", rsa: "2a864886f70d01010c", ecdsa: "2a8648ce3d040303" },
+  { size: 512, id: "608648016503040203", rsa: "2a864886f70d01010d", ecdsa: "2a8648ce3d040304" },
+] as const;
+const RSA_PSS = "2a864886f70d01010a";
 
 /** The values in these bytes. Throws unless each has its one valid encoding, and under 64 KiB. */
 function elementsIn(bytes: Buffer): Element[] {
@@ -35,7 +45,7 @@ function elementsIn(bytes: Buffer): Element[] {
 }
 
 /** Throws if anything but the signed part and the signature is not as its issuer wrote it. */
-function partsOf({ raw }: X509Certificate): { signed: Buffer; key: Buffer; signature: Buffer } {
+function partsOf({ raw }: X509Certificate): Parts {
   const [outer, ...after] = elementsIn(raw);
   const [signed, algorithm, signature, ...more] = elementsIn(outer?.content ?? Buffer.of());
   const [, ownAlgorithm, , , , key] = elementsIn(signed?.content ?? Buffer.of())
@@ -45,7 +55,12 @@ function partsOf({ raw }: X509Certificate): { signed: Buffer; key: Buffer; signa
     !ownAlgorithm || !algorithm?.whole.equals(ownAlgorithm.whole) ||
     signature?.tag !== BIT_STRING || signature.content[0] !== 0
   ) throw new RangeError("not a certificate in DER");
-  return { signed: signed.whole, key: key.whole, signature: signature.content.subarray(1) };
+  return {
+    signed: signed.whole,
+    key: key.whole,
+    algorithm: algorithm.whole.toString("hex"),
+    signature: signature.content.subarray(1),
+  };
 }
 
 /** False if bytes that no signature covers were added or changed, which anybody can do to a copy. */
@@ -63,41 +78,74 @@ export function isVersion1({ raw }: X509Certificate): boolean {
   return contentOf(contentOf(raw))[0] !== VERSION;
 }
 
-/** The name alone proves nothing: a new CA often has that of the old one, and a false one may too. */
+/**
+ * The name alone proves nothing: a new CA often has that of the old one, and a false one may too.
+ *
+ * Deno's TLS takes three kinds of signature that its `verify` does not: RSA above 4,096 bits, RSA-PSS,
+ * and P-521. Those are checked here.
+ */
 export async function hasSigned(
   issuer: X509Certificate,
   certificate: X509Certificate,
 ): Promise<boolean> {
   if (issuer.subject !== certificate.issuer) return false;
-  try {
-    return certificate.verify(issuer.publicKey);
-  } catch {
-    return await hasLargeKeySigned(issuer, certificate).catch(() => false);
+  const checks = [
+    () => certificate.verify(issuer.publicKey),
+    () => hasRsaSigned(issuer, partsOf(certificate)),
+    () => hasP521Signed(issuer, partsOf(certificate)),
+  ];
+  for (const check of checks) {
+    // Each throws for a key or an algorithm that is not its own.
+    if (await Promise.resolve().then(check).catch(() => false)) return true;
   }
+  return false;
 }
 
-/** Deno's TLS takes CAs with P-521, or with RSA above 4,096 bits, but its `verify` throws for them. */
-async function hasLargeKeySigned(
-  issuer: X509Certificate,
-  certificate: X509Certificate,
-): Promise<boolean> {
-  const { signed, signature } = partsOf(certificate);
-  const { signatureAlgorithm = "" } = certificate as { signatureAlgorithm?: string };
-  const bits = /sha(256|384|512)/i.exec(signatureAlgorithm)?.[1] ?? "";
+/** RFC 8017, sections 8.2.2 and 9.1.2. */
+function hasRsaSigned(issuer: X509Certificate, { signed, algorithm, signature }: Parts): boolean {
   const { modulus, exponent = "" } = issuer.toLegacyObject();
-  if (modulus !== undefined) {
-    const digest = createHash(`sha${bits}`).update(signed).digest("hex");
-    const expected = `00${DIGEST_INFO[bits]}${digest}`.padStart(2 * signature.length - 4, "f");
-    const [n, s] = [BigInt(`0x${modulus}`), BigInt(`0x${signature.toString("hex")}`)];
-    const power = [...BigInt(exponent).toString(2)]
-      .reduce((result, bit) => result * result * (bit === "1" ? s : 1n) % n, 1n);
-    return signature.length === Math.ceil(n.toString(16).length / 2) &&
-      power === BigInt(`0x0001${expected}`);
+  const [n, s] = [BigInt(`0x${modulus}`), BigInt(`0x${signature.toString("hex")}`)];
+  const bits = n.toString(2).length;
+  if (s >= n || signature.length !== Math.ceil(bits / 8)) return false;
+  const power = [...BigInt(exponent).toString(2)]
+    .reduce((result, bit) => result * result * (bit === "1" ? s : 1n) % n, 1n);
+  const { size, id } = hashOf(algorithm);
+  const hash = (...parts: Uint8Array[]) =>
+    createHash(`sha${size}`).update(Buffer.concat(parts)).digest();
+  const digest = hash(signed);
+  if (!algorithm.includes(RSA_PSS)) {
+    const [info, length] = [digest.length + 17, digest.length].map((each) => each.toString(16));
+    const end = `0030${info}300d0609${id}050004${length}${digest.toString("hex")}`;
+    return power === BigInt(`0x01${end.padStart(2 * signature.length - 4, "f")}`);
   }
-  const ecdsa = { name: "ECDSA", namedCurve: "P-521", hash: `SHA-${bits}` };
+  const encodedBytes = Math.ceil((bits - 1) / 8);
+  const encoded = Buffer.from(power.toString(16).padStart(2 * encodedBytes, "0"), "hex");
+  if (power >> BigInt(bits - 1) !== 0n || encoded.at(-1) !== 0xbc) return false;
+  const seed = encoded.subarray(-digest.length - 1, -1);
+  const block = Uint8Array.from(encoded.subarray(0, -digest.length - 1), (byte, at) => {
+    const mask = hash(seed, Buffer.of(0, 0, 0, at / digest.length));
+    return (byte ^ mask.readUInt8(at % digest.length)) &
+      (at === 0 ? 0xff >> (8 * encodedBytes - bits + 1) : 0xff);
+  });
+  const marker = block.findIndex((byte) => byte !== 0);
+  return block[marker] === 1 &&
+    hash(new Uint8Array(8), digest, block.subarray(marker + 1)).equals(seed);
+}
+
+async function hasP521Signed(issuer: X509Certificate, parts: Parts): Promise<boolean> {
+  const { signed, algorithm, signature } = parts;
+  const ecdsa = { name: "ECDSA", namedCurve: "P-521", hash: `SHA-${hashOf(algorithm).size}` };
   const spki = Uint8Array.from(partsOf(issuer).key);
   const key = await crypto.subtle.importKey("spki", spki, ecdsa, false, ["verify"]);
   const numbers = elementsIn(elementsIn(signature)[0]?.content ?? Buffer.of())
     .flatMap(({ content }) => [...new Uint8Array(P521_BYTES), ...content].slice(-P521_BYTES));
   return await crypto.subtle.verify(ecdsa, key, Uint8Array.from(numbers), Uint8Array.from(signed));
+}
+
+function hashOf(algorithm: string): typeof HASHES[number] {
+  const hash = HASHES.find(({ id, rsa, ecdsa }) =>
+    [id, rsa, ecdsa].some((oid) => algorithm.includes(oid))
+  );
+  if (hash === undefined) throw new RangeError("not signed with SHA-2");
+  return hash;
 }

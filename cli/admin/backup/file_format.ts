@@ -16,6 +16,7 @@ const VERSION = 1;
 const HEAD_BYTES_MAX = 4_096;
 /** An input whose head line has not ended within so many bytes is no export, and may never end. */
 const BYTES_TO_HEAD_MAX = 65_536;
+const SKIPPED_LINES_MAX = 100_000;
 
 /** The settings of a cluster that an import compares. */
 export const SETTINGS = z.object({
@@ -102,6 +103,8 @@ export class ExportReader {
   private readonly hash = createHash("sha256");
   private lineNumber = 0;
   private keys = 0;
+  /** The lines in a row that did not count. */
+  private skipped = 0;
 
   constructor(private readonly name: string) {}
 
@@ -148,7 +151,12 @@ export class ExportReader {
   private read(text: string): { record: KeyVersions; length: number } | null {
     this.lineNumber++;
     const line = text.trim();
-    if (line === "" || (this.end !== null && OWN_MESSAGE.test(line))) return null;
+    const isSkipped = line === "" || (this.end !== null && OWN_MESSAGE.test(line));
+    this.skipped = isSkipped ? this.skipped + 1 : 0;
+    if (this.head !== null && this.skipped > SKIPPED_LINES_MAX) {
+      throw this.damage("too many lines in a row are empty");
+    }
+    if (isSkipped) return null;
     const json = parsed(line);
     if (this.end !== null) throw this.damage("it follows the line with the checksum");
     if (this.head !== null && isObject(json) && json["end"] === true) return this.readEnd(json);

@@ -33,6 +33,7 @@ Deno.test("export file: it is read back, also as an editor on Windows saves it",
     for (const chunkBytes of [1, 1_000]) deepEqual(await read(form, chunkBytes), RECORDS);
   }
   deepEqual(await read(fileOf([])), []);
+  await rejects(read(FILE + "\n".repeat(200_000), 65_536), /too many lines in a row are empty/);
 });
 
 Deno.test("export file: the export's own messages may follow it, and nothing else", async () => {

@@ -9,7 +9,9 @@ export class FileWatch {
 
   /** The database must be open and written to, so that it has its write-ahead log. */
   constructor(path: string) {
-    this.#identities = new Map([path, `${path}-wal`].map((each) => [each, identityOf(each)]));
+    this.#identities = new Map(
+      [path, `${targetOf(path)}-wal`].map((each) => [each, identityOf(each)]),
+    );
   }
 
   look(): void {
@@ -27,5 +29,14 @@ function identityOf(path: string): string | undefined {
   } catch (error) {
     const { NotFound, NotADirectory } = Deno.errors;
     return error instanceof NotFound || error instanceof NotADirectory ? "missing" : undefined;
+  }
+}
+
+/** SQLite keeps its log beside the file that a link leads to. */
+function targetOf(path: string): string {
+  try {
+    return Deno.lstatSync(path).isSymlink ? Deno.realPathSync(path) : path;
+  } catch {
+    return path;
   }
 }
