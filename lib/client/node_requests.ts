@@ -89,7 +89,8 @@ export async function askRoute<R extends keyof NodeApi>(
 
 /**
  * Tries `/kv` with this `secret`, or with none: `token` if the node demands another, and null if it does
- * not say. A node of any release checks the token before it finds that the key is missing.
+ * not say. A node of any release checks the token first: before it finds that it is not ready, or
+ * that the key is missing.
  */
 export async function tryKvAccess(
   base: string,
@@ -97,8 +98,9 @@ export async function tryKvAccess(
   fetchFrom: Fetch,
 ): Promise<"token" | "open" | null> {
   const answer = await attemptHttp(fetchFrom, { ...request, method: "GET", url: `${base}/kv/` });
-  const status = "response" in answer ? answer.response.status : 0;
-  return status === 401 ? "token" : status === 400 ? "open" : null;
+  if (!("response" in answer)) return null;
+  const { code, status } = (await readRefusal(answer.response)).error;
+  return status === 401 ? "token" : status === 400 || code === "not-ready" ? "open" : null;
 }
 
 /** Calls `planAndCommit`, and again as long as the membership changes between plan and commit. */
