@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { VERSION } from "../nodes/system/version.ts";
-import { until, withCluster } from "../tests/live_cluster.ts";
+import { withCluster } from "../tests/live_cluster.ts";
+import { until } from "../tests/until.ts";
 import { operatorOf } from "../tests/operator.ts";
 
 /** A key and a value that would clear the screen, and turn the text around. */

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { readResult, type Result } from "../lib/experiments/report/result.ts";
+import { until } from "../tests/until.ts";
 
 const PROJECT = dirname(dirname(fileURLToPath(import.meta.url)));
 const BALANCE = [
@@ -206,7 +207,7 @@ Deno.test("experiment run stops at Ctrl-C, keeps its points and says how to cont
         throw error;
       }
     };
-    while (await linesNow() < 2) await new Promise((resolve) => setTimeout(resolve, 20));
+    await until("a point is kept", async () => await linesNow() >= 2);
     child.kill("SIGINT");
     const { code, stderr } = await child.output();
     assert.equal(code, 130);

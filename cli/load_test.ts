@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { readLines } from "../cluster/launcher/text_lines.ts";
 import { CERT, KEY } from "../nodes/rpc/testing/certificates.ts";
-import { until, withCluster, withDirectory } from "../tests/live_cluster.ts";
+import { withCluster, withDirectory } from "../tests/live_cluster.ts";
+import { until } from "../tests/until.ts";
 
 const COMMAND = ["run", "-A", "--no-check", new URL("./load.ts", import.meta.url).pathname];
 const decoder = new TextDecoder();

@@ -6,7 +6,8 @@ import { DynamoClient } from "../lib/client/client.ts";
 import { askRoute } from "../lib/client/node_requests.ts";
 import type { MemberStatus } from "../lib/dynamo/types/ids.ts";
 import { readLines } from "../cluster/launcher/text_lines.ts";
-import { until, withDirectory } from "./live_cluster.ts";
+import { withDirectory } from "./live_cluster.ts";
+import { until } from "./until.ts";
 
 const PROGRAM = fileURLToPath(new URL("../cli/cluster.ts", import.meta.url));
 /** A node should take 4 requests a second, so 40 need more than 8 nodes, and 4 need fewer than 4. */

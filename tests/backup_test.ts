@@ -10,7 +10,8 @@ import { positionOf } from "../lib/dynamo/ring/position.ts";
 import { type Version, versioning } from "../lib/dynamo/versions/versions.ts";
 import type { KeyVersions, RecordPage } from "../nodes/backup/messages.ts";
 import type { RunningCluster } from "../cluster/launcher/launcher.ts";
-import { until, withCluster, withDirectory } from "./live_cluster.ts";
+import { withCluster, withDirectory } from "./live_cluster.ts";
+import { until } from "./until.ts";
 import { call, contextOf, get, put } from "./rest_calls.ts";
 import { PROJECT } from "./sources.ts";
 

@@ -6,7 +6,8 @@ import { uniform } from "../lib/experiments/workload/keys.ts";
 import { runLoad } from "../lib/experiments/workload/wall_clock_load.ts";
 import { SeededRandom } from "../lib/random/seeded.ts";
 import type { RunningCluster } from "../cluster/launcher/launcher.ts";
-import { until, withCluster } from "./live_cluster.ts";
+import { withCluster } from "./live_cluster.ts";
+import { until } from "./until.ts";
 
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 

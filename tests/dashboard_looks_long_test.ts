@@ -13,7 +13,7 @@ import {
   putSibling,
   startLoad,
 } from "./dashboard_session.ts";
-import { until } from "./live_cluster.ts";
+import { until } from "./until.ts";
 
 Deno.test("axe finds no violation, and no content is too wide, in light, dark and narrow windows", async () => {
   await inBrowser([], async ({ open, dashboard }) => {

@@ -5,7 +5,7 @@ import type { ClusterDetail } from "../contract/api.ts";
 import { Ring } from "../lib/dynamo/ring/ring.ts";
 import { formatRanges } from "../lib/text/format.ts";
 import { checkPage, get, hydrated, inBrowser, openTab } from "./dashboard_session.ts";
-import { until } from "./live_cluster.ts";
+import { until } from "./until.ts";
 
 async function act(page: Page, label: string, id: string, state: string): Promise<void> {
   await page.click(`.ring-node[aria-label^='${id}, ']`);

@@ -1,5 +1,6 @@
 /** `deno task start` as a child process on a free port. */
 import { fileURLToPath } from "node:url";
+import "./seed.ts";
 
 const PROJECT = fileURLToPath(new URL("..", import.meta.url));
 

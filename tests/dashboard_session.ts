@@ -3,11 +3,9 @@ import assert from "node:assert/strict";
 import axe from "axe-core";
 import type { Browser, BrowserContext, Page } from "playwright-core";
 import type { TabId } from "../islands/cluster/cluster_model.ts";
-import { launchBrowser } from "./browser.ts";
+import { browserTest, launchBrowser } from "./browser.ts";
 import { type Dashboard, startDashboard } from "./dashboard_process.ts";
-
-/** Long enough for a busy machine with two cores. */
-const PATIENCE_MS = 30_000;
+import { PATIENCE_MS } from "./until.ts";
 
 interface Session {
   readonly dashboard: Dashboard;
@@ -50,7 +48,7 @@ export function testInBrowser(
   args: string[],
   steps: Readonly<Record<string, (session: Session) => Promise<void>>>,
 ): void {
-  Deno.test(name, (t) =>
+  browserTest(name, (t) =>
     inBrowser(args, async (session) => {
       for (const [step, body] of Object.entries(steps)) {
         await t.step(step, () => body(session));

@@ -7,7 +7,8 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { broken, deployFile } from "./deploy_files.ts";
 import { type Kubectl, withControlPlane } from "./kubernetes.ts";
-import { until, withDirectory } from "./live_cluster.ts";
+import { withDirectory } from "./live_cluster.ts";
+import { until } from "./until.ts";
 
 interface Pod {
   readonly metadata: { name: string; deletionTimestamp?: string; labels: Record<string, string> };

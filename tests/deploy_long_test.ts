@@ -15,7 +15,8 @@ import {
   unitLaunch,
 } from "./deploy_files.ts";
 import { fingerprintOf, outputOf } from "./installed_package.ts";
-import { until, withDirectory } from "./live_cluster.ts";
+import { withDirectory } from "./live_cluster.ts";
+import { until } from "./until.ts";
 import { copyCheckout, runTask, type Task } from "./new_machine.ts";
 import { PROJECT } from "./sources.ts";
 

@@ -9,7 +9,7 @@ import { runScenario } from "../lib/simulation/run.ts";
 import { fuzzSeed } from "../lib/simulation/scenario/fuzz.ts";
 import { parseScenario } from "../lib/simulation/scenario/scenario.ts";
 import { swarmScenario } from "../lib/simulation/scenario/swarm.ts";
-import { launchBrowser } from "./browser.ts";
+import { browserTest, launchBrowser } from "./browser.ts";
 
 const PROJECT = dirname(dirname(fileURLToPath(import.meta.url)));
 const SEEDS = [3, 5, 12];
@@ -51,7 +51,7 @@ Deno.test("a scenario and a seed give the same results here, from a file and in 
   for (const seed of SEEDS) assert.deepEqual(await inWorker(seed), fuzzSeed(seed));
 });
 
-Deno.test("headless Chromium gives the same trace hashes", async () => {
+browserTest("headless Chromium gives the same trace hashes", async () => {
   const here = SEEDS.map((seed) => runScenario(swarmScenario(seed)).traceHash);
   const plain = parseScenario({ seed: 42, workload: { operations: 500 } });
   const script = await bundleForBrowser();

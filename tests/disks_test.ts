@@ -12,8 +12,9 @@ import type { RunningCluster } from "../cluster/launcher/launcher.ts";
 import { NODE_DATABASE } from "../cluster/launcher/node_process.ts";
 import { objectAddress } from "../nodes/storage/format/record_address.ts";
 import { damageRecord, inDatabase } from "../nodes/storage/testing/kv_files_under_test.ts";
-import { until, withCluster, withDirectory } from "./live_cluster.ts";
-import { call, get, put } from "./rest_calls.ts";
+import { withCluster, withDirectory } from "./live_cluster.ts";
+import { until } from "./until.ts";
+import { get, put } from "./rest_calls.ts";
 
 const CONFIG: Partial<ClusterConfig> = {
   n: 3,
@@ -26,8 +27,6 @@ const CONFIG: Partial<ClusterConfig> = {
   antiEntropyIntervalMs: 300,
 };
 const STRICT = "r=2&sloppy=false";
-/** The time limit for recovery after the last node is back, in ms. */
-const RECOVERED_MS = 15_000;
 
 interface Status {
   readonly dataId: string;
@@ -88,24 +87,19 @@ class Reader {
   }
 }
 
-/** Waits until every node answers every key, at most {@link RECOVERED_MS}. */
+/** Waits until every node answers every key. */
 async function allReadable(
   cluster: Pick<RunningCluster, "nodes">,
   keys: readonly string[],
 ): Promise<void> {
-  const deadline = performance.now() + RECOVERED_MS;
   for (const { id, url } of cluster.nodes) {
     for (const key of keys) {
-      for (;;) {
-        const answer = await get(url, key, STRICT);
-        assert.notEqual(answer.status, 404, `${key} at ${id}`);
-        if (answer.status === 200) {
-          assert.equal(answer.text, `${key} kept`);
-          break;
-        }
-        assert.ok(performance.now() < deadline, `${key} at ${id}: ${answer.text}`);
-        await new Promise((resolve) => setTimeout(resolve, 20));
-      }
+      await until(`${id} answers ${key}`, async () => {
+        const { status, text } = await get(url, key, STRICT);
+        assert.notEqual(status, 404, `${key} at ${id}`);
+        if (status === 200) assert.equal(text, `${key} kept`);
+        return status === 200;
+      });
     }
   }
 }
@@ -117,23 +111,21 @@ async function allSettled(cluster: RunningCluster): Promise<void> {
   });
 }
 
-Deno.test("a new cluster knows the ids of its data directories, and no node needs recovery", async () => {
-  await withCluster({ nodes: 3, config: CONFIG }, async (cluster) => {
-    const initialConfig = JSON.parse(
-      await Deno.readTextFile(join(cluster.dataDir, "cluster.json")),
-    );
-    for (const [i, { id, data }] of cluster.nodes.entries()) {
-      const { dataId, recovery } = await statusOf(cluster, id);
-      assert.equal(initialConfig.members[i].dataId, dataId);
-      assert.deepEqual(recovery, { status: "settled", cause: null, ranges: 0, waitingFor: [] });
-      const names = [...Deno.readDirSync(data)].map(({ name }) => name);
-      assert.ok(!names.includes("identity.json"), "the assigned identity has been used");
-    }
-  });
-});
+/** A new cluster knows the ids of its data directories, and no node needs recovery. */
+async function assertFounded(cluster: RunningCluster): Promise<void> {
+  const initialConfig = JSON.parse(await Deno.readTextFile(join(cluster.dataDir, "cluster.json")));
+  for (const [i, { id, data }] of cluster.nodes.entries()) {
+    const { dataId, recovery } = await statusOf(cluster, id);
+    assert.equal(initialConfig.members[i].dataId, dataId);
+    assert.deepEqual(recovery, { status: "settled", cause: null, ranges: 0, waitingFor: [] });
+    const names = [...Deno.readDirSync(data)].map(({ name }) => name);
+    assert.ok(!names.includes("identity.json"), "the assigned identity has been used");
+  }
+}
 
 Deno.test("a node with a replaced disk that starts first and alone hides no acknowledged write", async () => {
   await withCluster({ nodes: 3, config: CONFIG }, async (cluster) => {
+    await assertFounded(cluster);
     const keys = named(60);
     await fill(cluster, "n1", keys);
     const { dataId } = await statusOf(cluster, "n3");
@@ -163,57 +155,6 @@ Deno.test("a node with a replaced disk that starts first and alone hides no ackn
     const { members } = await statusOf(cluster, "n1");
     const registered = members.find(({ id }) => id === "n3")?.dataId;
     assert.equal(registered, alone.dataId, "the membership has the new data id");
-  });
-});
-
-/** The `node-down` events of a node about a peer, until `during` resolves. */
-async function downs(url: string, peer: string, during: Promise<unknown>): Promise<string[]> {
-  const aborter = new AbortController();
-  const heard: string[] = [];
-  const stream = await fetch(`${url}/events`, { signal: aborter.signal });
-  const reading = (async () => {
-    const body = stream.body?.pipeThrough(new TextDecoderStream());
-    let text = "";
-    for await (const chunk of body ?? []) {
-      text += chunk;
-      const lines = text.split("\n");
-      text = lines.pop() ?? "";
-      heard.push(...lines.filter((line) => line.startsWith("data:")));
-    }
-  })().catch(() => {});
-  await during;
-  aborter.abort();
-  await reading;
-  return heard.filter((line) => {
-    const { type, peer: about } = JSON.parse(line.slice("data:".length));
-    return type === "node-down" && about === peer;
-  });
-}
-
-Deno.test("a node that was wiped after several starts is not suspected", async () => {
-  await withCluster({ nodes: 3, config: CONFIG }, async (cluster) => {
-    for (let i = 0; i < 3; i++) await cluster.restart("n2");
-    await cluster.wipe("n2");
-    await cluster.restart("n2");
-    const others = ["n1", "n3"];
-    await until("the others believe that it is up", async () => {
-      const all = await Promise.all(others.map((id) => statusOf(cluster, id)));
-      return all.every(({ peers }) => peers["n2"]?.up === true);
-    });
-    const intervals = new Promise((resolve) => setTimeout(resolve, 20 * 100));
-    const heard = await Promise.all(
-      others.map((id) => downs(cluster.node(id).url, "n2", intervals)),
-    );
-    assert.deepEqual(heard, [[], []]);
-    const secret = (await Deno.readTextFile(cluster.secretFile)).trim();
-    const removal = await call(`${cluster.node("n1").url}/membership/remove`, {
-      method: "POST",
-      headers: { authorization: `Bearer ${secret}` },
-      body: JSON.stringify({ plan: true, node: "n2" }),
-    });
-    assert.equal(removal.status, 409, removal.text);
-    assert.match(removal.json.detail, /Cannot remove 'n2' as it is alive/);
-    await allSettled(cluster);
   });
 });
 

@@ -6,7 +6,8 @@ import assert from "node:assert/strict";
 import type { ClusterConfig } from "../lib/dynamo/types/config.ts";
 import { ClusterView, contentsOf } from "../cluster/client/cluster_view.ts";
 import type { LaunchOptions, RunningCluster } from "../cluster/launcher/launcher.ts";
-import { until, withCluster } from "./live_cluster.ts";
+import { withCluster } from "./live_cluster.ts";
+import { until } from "./until.ts";
 import { assertProblem, get, put } from "./rest_calls.ts";
 
 const CONFIG: Partial<ClusterConfig> = {
@@ -208,10 +209,19 @@ Deno.test("a requested exchange finds the differing keys, and only those are sen
   });
 });
 
-Deno.test("faults need --allow-faults, and an invalid fault is refused with the reason", async () => {
-  await withCluster({ nodes: 2, config: { n: 2 } }, async (cluster) => {
+Deno.test("--latency reaches the nodes, and faults need --allow-faults", async () => {
+  const [config, latency] = [{ n: 2, r: 2, w: 1, timeoutMs: 60_000 }, "W=25000;A=0;R=0;S=0"];
+  await withCluster({ nodes: 2, config, latency }, async (cluster) => {
+    const { url } = cluster.node("n1");
+    // The write's leg is longer than any call waits here, and the legs of the read are not.
+    assert.equal((await put(url, "k", "v")).status, 200);
+    assertProblem(await put(url, "k", "v", { query: "w=2&timeoutMs=300" }), 503, /replica|quorum/i);
+    assert.equal((await get(url, "other")).status, 404);
     await assert.rejects(cluster.setFaults("n1", { drop: 1 }), /without --allow-faults/);
   });
+});
+
+Deno.test("an invalid fault is refused with the reason", async () => {
   await withCluster({ nodes: 2, config: { n: 2 }, allowFaults: true }, async (cluster) => {
     await assert.rejects(
       cluster.setFaults("n1", { partition: { nodes: ["n9"] } }),

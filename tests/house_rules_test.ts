@@ -89,6 +89,7 @@ Deno.test("house: no selector makes a browser style the whole page anew at every
 Deno.test("house: all packages come from npm, with pinned versions", async () => {
   const { imports, scopes } = JSON.parse(await Deno.readTextFile(join(PROJECT, "deno.json")));
   for (const [name, target] of Object.entries<string>({ ...imports, ...scopes["./"] })) {
+    if (target.startsWith("./tests/")) continue;
     assert.match(target, /^npm:\/?(@[\w-]+\/)?[\w.-]+@\d+\.\d+\.\d+/, `${name} is pinned`);
   }
   const files = await sources();

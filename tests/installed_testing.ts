@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { type Installed, outputOf } from "./installed_package.ts";
-import { isAlive, until, withDirectory } from "./live_cluster.ts";
+import { isAlive, withDirectory } from "./live_cluster.ts";
+import { until } from "./until.ts";
 import { runTask, type Task } from "./new_machine.ts";
 import { PROJECT } from "./sources.ts";
 import { examplesOf } from "./user_project.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { freePorts } from "../nodes/system/ports.ts";
 import { verdictOf } from "./deploy_files.ts";
 import { outputOf } from "./installed_package.ts";
-import { until } from "./live_cluster.ts";
+import { until } from "./until.ts";
 import { runTask } from "./new_machine.ts";
 
 export type Kubectl = (...args: string[]) => ReturnType<typeof verdictOf>;

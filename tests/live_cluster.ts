@@ -1,13 +1,10 @@
-/**
- * Helpers of whole-system tests: a real cluster that is closed even if the test fails, and waiting for
- * conditions.
- */
-import assert from "node:assert/strict";
+/** Helpers of whole-system tests: a real cluster that is closed even if the test fails. */
 import {
   launchCluster,
   type LaunchOptions,
   type RunningCluster,
 } from "../cluster/launcher/launcher.ts";
+import { TEST_SEED } from "./seed.ts";
 
 /** Runs `work` with a cluster on free ports, and closes the cluster. */
 export async function withCluster(
@@ -20,9 +17,9 @@ export async function withCluster(
   try {
     await work(cluster);
   } catch (error) {
-    if (output.length > 0) {
-      console.error(`Output of the nodes:\n${output.slice(-40).join("\n")}`);
-    }
+    console.error(
+      `Output of the nodes, with TEST_SEED=${TEST_SEED}:\n${output.slice(-40).join("\n")}`,
+    );
     throw error;
   } finally {
     await cluster.close();
@@ -36,21 +33,6 @@ export async function withDirectory(work: (path: string) => Promise<void>): Prom
     await work(path);
   } finally {
     await Deno.remove(path, { recursive: true });
-  }
-}
-
-const POLL_MS = 10;
-const PATIENCE_MS = 30_000;
-
-/** Waits until the condition holds; fails with `what` if it does not. */
-export async function until(
-  what: string,
-  holds: () => boolean | Promise<boolean>,
-): Promise<void> {
-  const deadline = performance.now() + PATIENCE_MS;
-  while (!await holds()) {
-    assert.ok(performance.now() < deadline, `not within ${PATIENCE_MS} ms: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
 }
 

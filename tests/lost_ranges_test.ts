@@ -2,7 +2,8 @@
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { askClusterOf, whyNoRefill } from "../nodes/process/ask_peers.ts";
-import { until, withCluster, withDirectory } from "./live_cluster.ts";
+import { withCluster, withDirectory } from "./live_cluster.ts";
+import { until } from "./until.ts";
 import { operatorOf } from "./operator.ts";
 import { call, get, put } from "./rest_calls.ts";
 

@@ -8,7 +8,8 @@
 import assert from "node:assert/strict";
 import type { ClusterConfig } from "../lib/dynamo/types/config.ts";
 import type { RunningCluster } from "../cluster/launcher/launcher.ts";
-import { until, withCluster } from "./live_cluster.ts";
+import { withCluster } from "./live_cluster.ts";
+import { until } from "./until.ts";
 import { type Answer, get, put } from "./rest_calls.ts";
 
 const CONFIG: Partial<ClusterConfig> = {

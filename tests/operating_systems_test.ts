@@ -12,14 +12,8 @@ import { behaveAsOn, operatingSystem } from "../nodes/system/operating_system.ts
 import { holderOf } from "../nodes/system/port_holder.ts";
 import { socketPathIn } from "../nodes/process/tls_front.ts";
 import { CERT, KEY } from "../nodes/rpc/testing/certificates.ts";
-import {
-  isAlive,
-  processState,
-  statusOf,
-  until,
-  withCluster,
-  withDirectory,
-} from "./live_cluster.ts";
+import { isAlive, processState, statusOf, withCluster, withDirectory } from "./live_cluster.ts";
+import { until } from "./until.ts";
 
 const PROJECT = fileURLToPath(new URL("..", import.meta.url));
 const ONE_NODE = { nodes: 1, config: { n: 1, r: 1, w: 1 } };

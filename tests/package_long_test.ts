@@ -20,7 +20,8 @@ import {
   pack,
 } from "./installed_package.ts";
 import { endsWithTest, keepsContract, runsExamples } from "./installed_testing.ts";
-import { isAlive, until, withDirectory } from "./live_cluster.ts";
+import { isAlive, withDirectory } from "./live_cluster.ts";
+import { until } from "./until.ts";
 import type { Task } from "./new_machine.ts";
 import { filesBelow } from "./sources.ts";
 

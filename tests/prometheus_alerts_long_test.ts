@@ -1,7 +1,7 @@
 /** A real Prometheus scrapes real nodes. Each critical rule has an outage here, and routine raises none. */
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { makeCertificate } from "../nodes/rpc/testing/make_certificate.ts";
-import { until } from "./live_cluster.ts";
+import { until } from "./until.ts";
 import {
   type ClusterShape,
   type ScrapedCluster,

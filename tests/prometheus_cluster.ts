@@ -9,7 +9,8 @@ import { runByHand } from "../cluster/soak/hand_started_node.ts";
 import { directFetch } from "../nodes/client/direct_fetch.ts";
 import { makeCertificate } from "../nodes/rpc/testing/make_certificate.ts";
 import { freePorts } from "../nodes/system/ports.ts";
-import { until, withDirectory } from "./live_cluster.ts";
+import { withDirectory } from "./live_cluster.ts";
+import { until } from "./until.ts";
 import { PROJECT } from "./sources.ts";
 
 export const SECRET = "the-secret-of-the-nodes";

@@ -5,7 +5,8 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { assertAsCommented, commandsIn, DocsShell } from "./docs_shell.ts";
-import { until, withDirectory } from "./live_cluster.ts";
+import { withDirectory } from "./live_cluster.ts";
+import { until } from "./until.ts";
 import { isRun, pageOf } from "./markdown.ts";
 import { call, contextOf, get, put } from "./rest_calls.ts";
 import { PROJECT } from "./sources.ts";

@@ -9,7 +9,8 @@ import { runScenario } from "../lib/simulation/run.ts";
 import { parseScenario } from "../lib/simulation/scenario/scenario.ts";
 import { runScenarioLive } from "../cluster/scenario/run.ts";
 import { LinkFaults } from "../nodes/faults/link_faults.ts";
-import { until, withDirectory } from "./live_cluster.ts";
+import { withDirectory } from "./live_cluster.ts";
+import { until } from "./until.ts";
 
 const PROJECT = dirname(dirname(fileURLToPath(import.meta.url)));
 

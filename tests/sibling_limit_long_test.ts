@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import { CounterWriter, DynamoClient, resolveSet, SetWriter } from "../lib/client/mod.ts";
 import { untilConverged } from "../cluster/client/convergence.ts";
 import { ClusterView } from "../cluster/client/cluster_view.ts";
-import { until, withCluster } from "./live_cluster.ts";
+import { withCluster } from "./live_cluster.ts";
+import { until } from "./until.ts";
 
 const KEY = "full";
 const MEBIBYTE = 1_048_576;

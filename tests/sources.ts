@@ -32,7 +32,13 @@ export async function* filesBelow(folder: string): AsyncGenerator<string> {
   }
 }
 
-export async function sources(): Promise<Source[]> {
+let read: Promise<Source[]> | undefined;
+
+export function sources(): Promise<readonly Source[]> {
+  return read ??= readSources();
+}
+
+async function readSources(): Promise<Source[]> {
   const found: Source[] = [];
   for await (const file of filesBelow(PROJECT)) {
     if (!/\.tsx?$/.test(file)) continue;

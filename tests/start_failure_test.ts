@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { until, withDirectory } from "./live_cluster.ts";
+import { withDirectory } from "./live_cluster.ts";
+import { until } from "./until.ts";
 import { runTask } from "./new_machine.ts";
 
 const PROJECT = fileURLToPath(new URL("..", import.meta.url));

@@ -70,6 +70,8 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
     "tools",
     "tests/survey",
     "tests/live_cluster.ts",
+    "tests/seed.ts",
+    "tests/until.ts",
     "cli",
     "cluster",
     "nodes",

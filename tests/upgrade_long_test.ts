@@ -12,7 +12,8 @@ import { SeededRandom } from "../lib/random/seeded.ts";
 import { untilConverged } from "../cluster/client/convergence.ts";
 import { nodeProgram } from "../cluster/launcher/node_program.ts";
 import { withSite } from "../nodes/process/site_under_test.ts";
-import { statusOf, until } from "./live_cluster.ts";
+import { statusOf } from "./live_cluster.ts";
+import { until } from "./until.ts";
 import { operatorOf } from "./operator.ts";
 import { withRelease } from "./released.ts";
 import { put } from "./rest_calls.ts";
@@ -64,7 +65,13 @@ for (const release of ["04a3087", "e82594cd"] as const) {
     withRelease(release, (project) =>
       withSite(async (site) => {
         const program = join(project, "cli", "node.ts");
-        for (const [token, access, status] of [[{}, "open", 404], [TOKEN, "token", 503]] as const) {
+        for (
+          const [token, access, own] of [[{}, "open", "open"], [
+            TOKEN,
+            "token",
+            "withheld",
+          ]] as const
+        ) {
           await using old = new Deno.Command(Deno.execPath(), {
             args: ["run", "-A", program, ...site.args(`old-${access}`, site.at("n1", 0))],
             env: token,
@@ -73,7 +80,7 @@ for (const release of ["04a3087", "e82594cd"] as const) {
             stderr: "null",
           }).spawn();
           await site.start(access, ...site.at("n2", 1), "--join", site.url(0), "--no-admit");
-          assert.deepEqual(await site.each(1, "GET"), [status]);
+          assert.equal((await site.status(1)).kvAccess, own);
           const { stdout } = await site.run(`status --json --url ${site.url(0)}`);
           assert.equal(JSON.parse(stdout).nodes[0].kvAccess, access);
           await site.stop(access);

@@ -4,18 +4,29 @@
  * and with neither all the rest.
  * Other arguments go to one `deno test`: `deno task test lib/dynamo --filter merge`.
  *
- * Without arguments, batches of files run side by side in lanes, and types are not checked. Each lane
+ * Types are not checked. Without arguments, batches of files run side by side in lanes. Each lane
  * has ports and a temporary directory of its own. Batches that only compute run at a low priority, so
  * that they take the time that clusters and browsers leave. The last line is `N passed, N failed`.
  */
 import { constants, getPriority, setPriority } from "node:os";
 import { dirname, join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
+import { plural } from "../lib/text/format.ts";
 import { bypassProxyForLoopback } from "../nodes/http/loopback_proxy.ts";
-import { shareOfFreePorts } from "../nodes/system/ports.ts";
-import { chromium, DEVELOPMENT_LOCK, fetchBundler, fetchPackages, PROJECT } from "./set_up.ts";
+import { TEST_SEED } from "../tests/seed.ts";
+import { claimPortShare } from "./port_shares.ts";
+import {
+  chromium,
+  CHROMIUM_ADVICE,
+  DEVELOPMENT_LOCK,
+  fail,
+  fetchBundler,
+  fetchPackages,
+  PROJECT,
+} from "./set_up.ts";
 import {
   type Batch,
+  type Counts,
   countsOf,
   isTest,
   joined,
@@ -25,18 +36,17 @@ import {
   suiteOf,
 } from "./test_plan.ts";
 
-const TEST = ["test", "-A", "--cached-only", DEVELOPMENT_LOCK];
+const TEST = ["test", "-A", "--no-check", "--cached-only", DEVELOPMENT_LOCK];
 const SANITIZERS = ["--sanitize-ops", "--sanitize-resources"];
 /** Lanes of each kind. More than this would gain little: the longest batch decides. */
 const LANES = Math.min(navigator.hardwareConcurrency, 4);
 const EXIT_STOPPED = 130;
 /** How much of a failed batch's errors is repeated at the end. */
 const REASON_LINES = 40;
+const SEED_NOTE = `The seed was TEST_SEED=${TEST_SEED}.`;
 
-interface Result {
+interface Result extends Counts {
   readonly batch: Batch;
-  readonly passed: number;
-  readonly failed: number;
   readonly output: string;
 }
 
@@ -69,13 +79,14 @@ function argumentsFor(batch: Batch, directory: string): readonly string[] {
 }
 
 /** Takes batches from the queue until it is empty. A batch's output is printed when it ends. */
-async function runLane(lane: number, queue: Batch[], isComputing: boolean): Promise<Result[]> {
+async function runLane(queue: Batch[], isComputing: boolean): Promise<Result[]> {
   const results: Result[] = [];
+  using ports = isComputing ? null : await claimPortShare(() => queue.length > 0 && !isStopped);
   const TMPDIR = await Deno.makeTempDir({ prefix: "t-" });
-  const env = { TMPDIR, ...shareOfFreePorts(lane, 2 * LANES) };
+  const env = { TMPDIR, ...ports?.env };
   for (let batch = queue.shift(); batch !== undefined && !isStopped; batch = queue.shift()) {
     const pipes = { stdin: "null", stdout: "piped", stderr: "piped" } as const;
-    const child = startTests(["--no-check", ...argumentsFor(batch, TMPDIR)], { env, ...pipes });
+    const child = startTests(argumentsFor(batch, TMPDIR), { env, ...pipes });
     if (isComputing) lowerPriority(child.pid);
     const { success, stdout, stderr } = await child.output();
     const output = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes)).join("");
@@ -89,10 +100,10 @@ async function runLane(lane: number, queue: Batch[], isComputing: boolean): Prom
 /** Resolves with the exit code. */
 async function runLanes(files: readonly string[]): Promise<number> {
   const { waiting, computing } = planOf(files);
-  const lanes = Array.from({ length: LANES }, (_, i) => [
-    runLane(i, waiting, false),
-    runLane(LANES + i, computing, true),
-  ]);
+  const lanes = Array.from(
+    { length: LANES },
+    () => [runLane(waiting, false), runLane(computing, true)],
+  );
   const results = (await Promise.all(lanes.flat())).flat();
   if (isStopped) return EXIT_STOPPED;
   for (const { batch, output } of results.filter(({ failed }) => failed > 0)) {
@@ -100,10 +111,17 @@ async function runLanes(files: readonly string[]): Promise<number> {
     const [errors, names] = [lines.indexOf(" ERRORS "), lines.indexOf(" FAILURES ")];
     const reasons = errors < 0 ? batch : lines.slice(errors + 1, names).slice(0, REASON_LINES);
     console.log(
-      ["\nFailed:", ...reasons, ...lines.slice(names < 0 ? -REASON_LINES : names)].join("\n"),
+      ["\nFailed:", SEED_NOTE, ...reasons, ...lines.slice(names < 0 ? -REASON_LINES : names)].join(
+        "\n",
+      ),
     );
   }
-  const total = (count: "passed" | "failed") => results.reduce((sum, each) => sum + each[count], 0);
+  const total = (count: keyof Counts) => results.reduce((sum, each) => sum + each[count], 0);
+  if (total("leftOut") > 0) {
+    console.log(
+      `\nLeft out for want of a browser: ${plural(total("leftOut"), "test")}. ${CHROMIUM_ADVICE}`,
+    );
+  }
   console.log(`\n${total("passed")} passed, ${total("failed")} failed`);
   return total("failed") === 0 ? 0 : 1;
 }
@@ -116,7 +134,9 @@ async function main(): Promise<number> {
   await fetchPackages();
   await fetchBundler();
   Deno.env.set("DENO_NO_UPDATE_CHECK", "1");
-  if (suite !== "outside") Deno.env.set("CHROMIUM_PATH", await chromium());
+  const browser = suite === "outside" ? null : await chromium();
+  if (browser !== null) Deno.env.set("CHROMIUM_PATH", browser);
+  else if (suite === "long") fail(`The long tests need Chromium. ${CHROMIUM_ADVICE}`);
   // Ctrl-C also reaches the tests. They stop what they have started, and this process waits for
   // them.
   Deno.addSignalListener("SIGINT", () => isStopped = true);
@@ -126,7 +146,11 @@ async function main(): Promise<number> {
   });
   if (given.length === 0) return runLanes(files.filter((file) => suiteOf(file) === suite));
   const ignored = [...NOT_SOURCE, ...files.filter((file) => suiteOf(file) !== suite)];
-  return (await startTests([`--ignore=${ignored}`, ...given], {}).status).code;
+  using ports = await claimPortShare(() => !isStopped);
+  if (ports === null) return EXIT_STOPPED;
+  const { code } = await startTests([`--ignore=${ignored}`, ...given], { env: ports.env }).status;
+  if (code !== 0) console.log(SEED_NOTE);
+  return code;
 }
 
 if (import.meta.main) Deno.exit(await main());

@@ -26,8 +26,13 @@ export async function fetchBundler(): Promise<void> {
   await run([Deno.execPath(), "eval", "--quiet", bundle]);
 }
 
-/** An installed Chromium. As root on a system like Debian, it installs the smallest one otherwise. */
-export async function chromium(): Promise<string> {
+const INSTALL = ["apt-get", "install", "--yes", "--no-install-recommends", PACKAGE];
+export const CHROMIUM_ADVICE =
+  "Set CHROMIUM_PATH to an installed Chromium or Chrome, or on Debian " +
+  `run\n  sudo apt-get update && sudo ${INSTALL.join(" ")}`;
+
+/** An installed Chromium, or null. As root on a system like Debian, it installs the smallest one. */
+export async function chromium(): Promise<string | null> {
   const given = Deno.env.get("CHROMIUM_PATH");
   if (given !== undefined && given !== "" && !await isFile(given)) {
     fail(`CHROMIUM_PATH must be the path of Chromium or Chrome: there is no file '${given}'`);
@@ -35,21 +40,18 @@ export async function chromium(): Promise<string> {
   return await findChromium() ?? await installChromium();
 }
 
-async function installChromium(): Promise<string> {
-  const install = ["apt-get", "install", "--yes", "--no-install-recommends", PACKAGE];
-  const advice = `Install it with\n  sudo apt-get update && sudo ${install.join(" ")}\n` +
-    "or set CHROMIUM_PATH to an installed Chromium or Chrome";
+async function installChromium(): Promise<string | null> {
   if (Deno.build.os !== "linux" || Deno.uid() !== 0 || !await isFile("/usr/bin/apt-get")) {
-    fail(`The dashboard's tests need Chromium, and none was found. ${advice}`);
+    return null;
   }
   console.error(`No Chromium was found: installing ${PACKAGE}`);
   const env = { DEBIAN_FRONTEND: "noninteractive" };
-  if (await run(install, env) !== 0) {
+  if (await run(INSTALL, env) !== 0) {
     // The package lists may be missing or outdated.
     await run(["apt-get", "update"], env);
-    if (await run(install, env) !== 0) fail(`Installing ${PACKAGE} failed. ${advice}`);
+    await run(INSTALL, env);
   }
-  return await findChromium() ?? fail(`${PACKAGE} is installed but not on PATH. ${advice}`);
+  return await findChromium();
 }
 
 /** Runs a command on this terminal. Resolves with its exit code. */
@@ -62,7 +64,7 @@ export async function run(
   return (await child.status).code;
 }
 
-function fail(message: string): never {
+export function fail(message: string): never {
   console.error(`error: ${message}`);
   Deno.exit(2);
 }

@@ -12,7 +12,7 @@ const COMPUTING = [
   "components/",
   "contract/",
   "nodes/storage/",
-  "tools/",
+  "tools/mutate/",
   "cli/bench/",
   "cli/pbs_test.ts",
   "cli/simulate_test.ts",
@@ -77,9 +77,20 @@ export function joined(batch: Batch): string | null {
     .join("");
 }
 
+/** Ends the name of a test that is left out. */
+export const WITHOUT_BROWSER = "(needs Chromium)";
+
+export interface Counts {
+  readonly passed: number;
+  readonly failed: number;
+  /** For want of a browser. */
+  readonly leftOut: number;
+}
+
 /** The counts of a run of `deno test`. One that ends badly without a failed test counts as one. */
-export function countsOf(output: string, success: boolean): { passed: number; failed: number } {
+export function countsOf(output: string, success: boolean): Counts {
   const [, passed = 0, failed = 0] =
     [...output.matchAll(/^(?:ok|FAILED) \| (\d+) passed.*? \| (\d+) failed/gm)].at(-1) ?? [];
-  return { passed: Number(passed), failed: Math.max(Number(failed), success ? 0 : 1) };
+  const leftOut = output.split(`${WITHOUT_BROWSER} ... ignored`).length - 1;
+  return { passed: Number(passed), failed: Math.max(Number(failed), success ? 0 : 1), leftOut };
 }

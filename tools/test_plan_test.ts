@@ -18,8 +18,14 @@ Deno.test("test plan: the end of a file's name chooses its task", () => {
 Deno.test("test plan: a run that ends badly is a failure, whatever it has printed", () => {
   const good = "ok | 12 passed (3 steps) | 0 failed | 1 ignored (2s)\n";
   const bad = "FAILED | 4 passed | 2 failed (1 step) (1m2s)\n";
-  assert.deepEqual(countsOf(good, true), { passed: 12, failed: 0 });
-  assert.deepEqual(countsOf(good + bad, false), { passed: 4, failed: 2 });
-  assert.deepEqual(countsOf(good, false), { passed: 12, failed: 1 });
-  assert.deepEqual(countsOf("error: Module not found", false), { passed: 0, failed: 1 });
+  assert.deepEqual(countsOf(good, true), { passed: 12, failed: 0, leftOut: 0 });
+  assert.deepEqual(countsOf(good + bad, false), { passed: 4, failed: 2, leftOut: 0 });
+  assert.deepEqual(countsOf(good, false), { passed: 12, failed: 1, leftOut: 0 });
+  assert.deepEqual(countsOf("error: Module not found", false), {
+    passed: 0,
+    failed: 1,
+    leftOut: 0,
+  });
+  const ignored = "a page (needs Chromium) ... ignored (0ms)\nLinux alone ... ignored (0ms)\n";
+  assert.equal(countsOf(ignored + good, true).leftOut, 1);
 });

@@ -37,9 +37,11 @@ export function lockFor(targets: readonly string[], lock: Lock): Lock {
   return { ...lock, specifiers: Object.fromEntries(specifiers), npm: Object.fromEntries(npm) };
 }
 
-/** What `deno.lock` should be. */
+/** What `deno.lock` should be. It has fast-check, so that a plain `deno test` of the core adds nothing. */
 export function usersLock(): Lock {
-  return lockFor(Object.values(readJson("deno.json").imports), readJson("deno.lock"));
+  const { imports, scopes } = readJson("deno.json");
+  const targets = [...Object.values<string>(imports), scopes["./"]["fast-check-unseeded"]];
+  return lockFor(targets, readJson("deno.lock"));
 }
 
 if (import.meta.main) {

@@ -12,6 +12,7 @@ import {
   orphanedKeys,
   untilSettled,
 } from "./membership_watch.ts";
+import { until } from "../../tests/until.ts";
 
 const ringOf = (nodes: number) => Ring.over(initialConfigOf(parseScenario({ nodes })).ring, 3);
 const THREE = ringOf(3);
@@ -72,7 +73,7 @@ Deno.test("a ring is followed although some nodes are silent or have left", asyn
   const left = view("n3", { n3: "left" });
   const followed = new FollowedRing(THREE);
   followed.follow(sourceOf(null, left, view("n1", TWO, { ring: FOUR })));
-  while (followed.ring !== FOUR) await new Promise((resolve) => setTimeout(resolve, 1));
+  await until("it has the ring", () => followed.ring === FOUR);
   followed.end();
   equal(followed.ring, FOUR);
 });

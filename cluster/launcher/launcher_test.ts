@@ -5,10 +5,10 @@ import {
   isAlive,
   processState,
   statusOf,
-  until,
   withCluster,
   withDirectory,
 } from "../../tests/live_cluster.ts";
+import { until } from "../../tests/until.ts";
 import { freePorts } from "../../nodes/system/ports.ts";
 import { launchCluster, LaunchError, type LaunchOptions, type NodeChange } from "./launcher.ts";
 import { NodeChild } from "./node_process.ts";

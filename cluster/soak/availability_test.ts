@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { NodeChange, NodeProcess, NodeState } from "../launcher/launcher.ts";
 import { AvailabilityMeter } from "./availability.ts";
+import { stoppedClock } from "../../tests/stopped_clock.ts";
 
 const nodeAt = (id: string, state: NodeState): NodeProcess => ({
   id,
@@ -49,12 +50,13 @@ Deno.test("soak: a failure of a node that is up counts, with its reason; one of 
 });
 
 Deno.test("soak: requests fail without blame while fewer nodes are up than a quorum needs", async () => {
+  using clock = stoppedClock();
   const { put, become, counts, meter } = metered(() => 503);
   become("a", "killed");
   await put("c", "indeterminate", () => become("b", "killed"));
   become("b", "running");
   assert.deepEqual([counts().requests, meter.report.excluded], [0, 1]);
-  await new Promise((resolve) => setTimeout(resolve, 2));
+  clock.nowMs += 2;
   await put("c", "indeterminate");
   assert.deepEqual([counts().requests, meter.report.excluded], [1, 1]);
 });

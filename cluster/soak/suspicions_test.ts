@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
 import { clusterConfig } from "../../lib/dynamo/types/config.ts";
 import { SuspicionWatch } from "./suspicions.ts";
+import { stoppedClock } from "../../tests/stopped_clock.ts";
 
 const INTERVAL_MS = 1;
 const AFTERMATH_MS = 12 * INTERVAL_MS;
 
 Deno.test("soak: a suspicion without a cause counts once, and one soon after an act does not", async () => {
+  using clock = stoppedClock();
   const down = new Set<string>();
   const nodes = ["a", "b"].map((id) => ({
     id,
@@ -26,7 +28,7 @@ Deno.test("soak: a suspicion without a cause counts once, and one soon after an 
   watch.disturb(["b"]);
   await watch.look();
   assert.equal(watch.count, 0, "an act has just befallen b");
-  await new Promise((resolve) => setTimeout(resolve, 2 * AFTERMATH_MS));
+  clock.nowMs += 2 * AFTERMATH_MS;
   await watch.look();
   await watch.look();
   assert.equal(watch.count, 1);

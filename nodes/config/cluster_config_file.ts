@@ -26,6 +26,7 @@ import { requireFits } from "../../lib/config/cluster_fits.ts";
 import { isOfFormat1, withPresentSettings } from "../storage/migration/format1_cluster.ts";
 import { isNodeId } from "../codec/validation.ts";
 import { drawDataId } from "../storage/disk/assigned_identity.ts";
+import { defaultRingSeed } from "../system/ring_seed.ts";
 
 /** The options of a new or restarted cluster. Omitted ones have a default or the stored value. */
 export interface InitialConfigOptions {
@@ -73,7 +74,8 @@ export function makeInitialConfig(
   }
   const members = membersOf(options, urls);
   requireFits({ config, nodes: members.length, latency: options.latency });
-  return { config, members, ring: ringOf(config, members, options.seed ?? crypto.randomUUID()) };
+  const seed = options.seed ?? defaultRingSeed() ?? crypto.randomUUID();
+  return { config, members, ring: ringOf(config, members, seed) };
 }
 
 /**

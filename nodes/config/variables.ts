@@ -2,6 +2,7 @@
 import { distance } from "fastest-levenshtein";
 import type { Warning } from "../../lib/node_api/warnings.ts";
 import { type GivenFlags, VARIABLES } from "./given_flags.ts";
+import { RING_SEED_VARIABLE } from "../system/ring_seed.ts";
 
 export interface VariableReport {
   /** The line for the log; null if no known variable is set. */
@@ -15,8 +16,8 @@ const CREDENTIALS = new Map([
   ["DYNAMO_KV_TOKEN", "--kv-token-file"],
 ]);
 const KNOWN = [...VARIABLES.keys(), ...CREDENTIALS.keys()];
-/** Other programs of this project read these. */
-const OF_OTHER_PROGRAMS = ["DYNAMO_FREE_PORTS_SHARE"];
+/** The tests of this project set these. */
+const OF_TESTS = ["DYNAMO_FREE_PORTS_SHARE", RING_SEED_VARIABLE];
 /** In lower case too, and after what an editor may leave at the start of a file. */
 const PREFIX = /^\W*DYNAMO_/i;
 const TYPOS_MAX = 2;
@@ -27,7 +28,7 @@ export function reportVariables(
 ): VariableReport {
   const names = Object.entries(given.has("--child") ? {} : environment)
     .filter(([name, value]) => PREFIX.test(name) && value.trim() !== "")
-    .filter(([name, value]) => !isServiceLink(name, value) && !OF_OTHER_PROGRAMS.includes(name))
+    .filter(([name, value]) => !isServiceLink(name, value) && !OF_TESTS.includes(name))
     .map(([name]) => name).toSorted();
   const isTaken = (name: string) =>
     CREDENTIALS.has(name)

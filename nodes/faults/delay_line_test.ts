@@ -1,12 +1,19 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { DelayLine } from "./delay_line.ts";
+import { until } from "../../tests/until.ts";
 
-/** A line whose clock stands still until `startClock`, so messages can start at the same instant. */
-function lineWithStoppedClock(): { line: DelayLine; startClock(): void } {
-  const stoppedUs = performance.now() * 1_000;
-  let isStopped = true;
-  const line = new DelayLine(() => isStopped ? stoppedUs : performance.now() * 1_000);
-  return { line, startClock: () => isStopped = false };
+/** A line with a clock that its test moves. Its worker sleeps in real time, and then reads that clock. */
+function lineAt() {
+  const clock = { ms: 0 };
+  const line = new DelayLine(() => clock.ms * 1_000);
+  const arrived: string[] = [];
+  const send = (name: string, ms: number) => line.after(ms, () => arrived.push(name));
+  const arrivedBy = async (ms: number, count: number) => {
+    clock.ms = ms;
+    await until(`${count} messages have arrived`, () => arrived.length >= count);
+    return arrived.join("");
+  };
+  return { line, send, arrived, arrivedBy, [Symbol.dispose]: () => line.close() };
 }
 
 Deno.test("an action without a delay runs at once", () => {
@@ -20,60 +27,43 @@ Deno.test("an action without a delay runs at once", () => {
 });
 
 Deno.test("messages arrive in the order of their delays, and equal delays in the order of sending", async () => {
-  const { line, startClock } = lineWithStoppedClock();
-  const ended: string[] = [];
-  const last = new Promise<void>((resolve) => line.after(40, resolve));
-  for (const [ms, name] of [[20, "d"], [2, "a"], [9, "b"], [9, "c"], [30, "e"]] as const) {
-    line.after(ms, () => ended.push(name));
-  }
-  startClock();
-  await last;
-  deepEqual(ended, ["a", "b", "c", "d", "e"]);
-  line.close();
+  using at = lineAt();
+  for (const [name, ms] of Object.entries({ d: 20, a: 2, b: 9, c: 9, e: 30 })) at.send(name, ms);
+  equal(await at.arrivedBy(30, 5), "abcde");
 });
 
 Deno.test("no message is earlier than the tolerance allows", async () => {
-  const line = new DelayLine();
-  for (const ms of [0.3, 2.5, 12]) {
-    const startedAt = performance.now();
-    await new Promise<void>((resolve) => line.after(ms, resolve));
-    const tookMs = performance.now() - startedAt;
-    equal(tookMs >= ms - 0.1, true, `${ms} ms took ${tookMs}`);
-  }
-  line.close();
+  using at = lineAt();
+  for (const [name, ms] of Object.entries({ a: 0.3, b: 0.4, c: 12, d: 12.1 })) at.send(name, ms);
+  equal(await at.arrivedBy(0.3, 1), "a");
+  equal(await at.arrivedBy(12, 3), "abc");
 });
 
 Deno.test("a message sent when another one arrives is delayed too", async () => {
-  const line = new DelayLine();
-  const startedAt = performance.now();
-  await new Promise<void>((resolve) => line.after(4, () => line.after(4, resolve)));
-  equal(performance.now() - startedAt >= 7.8, true);
-  line.close();
+  using at = lineAt();
+  at.line.after(4, () => at.send("b", 4));
+  at.send("a", 4);
+  equal(await at.arrivedBy(4, 1), "a");
+  equal(await at.arrivedBy(8, 2), "ab");
 });
 
 Deno.test("afterInOrder keeps the order, even when delays become shorter", async () => {
-  const line = new DelayLine();
-  const ended: number[] = [];
-  line.afterInOrder(0, () => ended.push(0));
-  deepEqual(ended, [0], "nothing is held, so it runs at once");
-  await new Promise<void>((resolve) => {
-    line.afterInOrder(20, () => ended.push(1));
-    line.afterInOrder(0, () => ended.push(2));
-    line.afterInOrder(5, resolve);
-  });
-  deepEqual(ended, [0, 1, 2]);
-  line.afterInOrder(0, () => ended.push(3));
-  deepEqual(ended, [0, 1, 2, 3], "nothing is held any more");
-  line.close();
+  using at = lineAt();
+  const send = (name: string, ms: number) => at.line.afterInOrder(ms, () => at.arrived.push(name));
+  send("a", 0);
+  deepEqual(at.arrived, ["a"], "nothing is held, so it runs at once");
+  for (const [name, ms] of Object.entries({ b: 20, c: 0, d: 5 })) send(name, ms);
+  equal(await at.arrivedBy(20, 4), "abcd");
+  send("e", 0);
+  equal(at.arrived.at(-1), "e", "nothing is held any more");
 });
 
 Deno.test("a closed line drops what it held", async () => {
-  const line = new DelayLine();
-  let acted = false;
-  line.after(5, () => acted = true);
-  equal(line.length, 1);
-  line.close();
-  equal(line.length, 0);
-  await new Promise((resolve) => setTimeout(resolve, 20));
-  equal(acted, false);
+  using at = lineAt();
+  at.send("a", 5);
+  equal(at.line.length, 1);
+  at.line.close();
+  equal(at.line.length, 0);
+  at.send("b", 4);
+  equal(await at.arrivedBy(5, 1), "b");
 });

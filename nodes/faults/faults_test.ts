@@ -12,6 +12,7 @@ import { type FaultRequest, NO_FAULTS, readFaults } from "./fault_settings.ts";
 import { Faults } from "./faults.ts";
 import { FaultyCaller, FaultyListener } from "./faulty_calls.ts";
 import { FaultyStore } from "./faulty_store.ts";
+import { virtualDelays } from "../../tests/virtual_delays.ts";
 
 const PEERS = ["n2", "n3"];
 const GET: PeerRequest = { method: "replica.get", key: "k" };
@@ -238,17 +239,17 @@ function record(key: string): StoredRecord {
 }
 
 Deno.test("faults: a slow disk keeps the order of accesses, even when it recovers meanwhile", async () => {
+  using _time = virtualDelays();
   const done: string[] = [];
   const faults = new Faults("n1", SeededRandom.from(1));
   const store = new FaultyStore(recordingStore(done), faults);
   faults.set(read({ disk: { slowMs: 30 } }));
-  const begunMs = performance.now();
   const first = store.store(record("a"), "0");
   faults.set(NO_FAULTS);
   const second = store.load("a", "0");
   deepEqual(done, []);
   await Promise.all([first, second]);
-  equal(performance.now() - begunMs >= 29, true, "it took as long as requested");
+  equal(performance.now(), 30, "it took as long as requested");
   deepEqual(done, ["store a", "load a"]);
   const third = store.delete("a", "0");
   deepEqual(done.at(-1), "delete a", "nothing waits on a healthy disk");

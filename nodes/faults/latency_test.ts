@@ -7,6 +7,7 @@ import type { CallAnswer } from "../rpc/peer_caller.ts";
 import { readFaults } from "./fault_settings.ts";
 import { Faults } from "./faults.ts";
 import { FaultyCaller } from "./faulty_calls.ts";
+import { virtualDelays } from "../../tests/virtual_delays.ts";
 
 const GET: PeerRequest = { method: "replica.get", key: "k" };
 const PUT: PeerRequest = { method: "replica.put", key: "k", siblings: [], purpose: "replicate" };
@@ -27,6 +28,7 @@ async function withLatency(
   work: (bench: Bench) => Promise<void>,
   faults: Faults | null = null,
 ): Promise<void> {
+  using _time = virtualDelays();
   const leftMs: number[] = [];
   const zones: Record<string, string> = { n1: "a", n2: "a", n3: "b" };
   const caller = new FaultyCaller({
@@ -54,17 +56,13 @@ async function withLatency(
   }
 }
 
-/** The delay line delivers what is nearly due, so a message may be slightly early. */
-const isAtLeast = (tookMs: number, ms: number) =>
-  equal(tookMs >= ms - 0.5, true, `${ms} ms took ${tookMs}`);
-
 Deno.test("latency: each leg delays its own message and shortens the time that the call has left", async () => {
   await withLatency("W=30;A=0;R=20;S=40;other=0", async ({ ask, leftMs }) => {
-    isAtLeast(await ask(GET), 60);
-    isAtLeast(await ask(PUT), 30);
+    equal(await ask(GET), 60);
+    equal(await ask(PUT), 30);
     const [get, put] = leftMs as [number, number];
-    isAtLeast(TIMEOUT_MS - get, 20);
-    isAtLeast(TIMEOUT_MS - put, 30);
+    equal(TIMEOUT_MS - get, 20);
+    equal(TIMEOUT_MS - put, 30);
   });
 });
 
@@ -84,16 +82,26 @@ Deno.test("latency: calls made at the same time are delayed independently", asyn
   });
 });
 
+Deno.test("latency: each leg is drawn from the distribution", async () => {
+  await withLatency("uniform(0,4000)", async ({ ask }) => {
+    const took = await Promise.all(Array.from({ length: 4_000 }, () => ask(PUT)));
+    // The sum of two such legs has a triangular distribution.
+    const sharesBelow = [2_000, 4_000, 6_000]
+      .map((limit) => Math.round(8 * took.filter((ms) => ms < limit).length / took.length));
+    deepEqual(sharesBelow, [1, 4, 7]);
+  });
+});
+
 Deno.test("latency: remote adds to calls into other zones, and /faults adds to all calls", async () => {
   const faults = new Faults("n1", SeededRandom.from(1));
   await withLatency("W=1;A=0;R=0;S=0;remote=30", async ({ ask }) => {
-    isAtLeast(await ask(GET, "n3"), 60);
+    equal(await ask(GET, "n3"), 60);
     faults.set(readFaults({ latency: "W=0;A=0;R=0;S=40" }, ["n2", "n3"]));
-    isAtLeast(await ask(GET, "n2"), 40);
-    isAtLeast(await ask(GET, "n3"), 100);
+    equal(await ask(GET, "n2"), 40);
+    equal(await ask(GET, "n3"), 100);
   }, faults);
   await withLatency(undefined, async ({ ask, leftMs }) => {
-    isAtLeast(await ask(GET), 40);
+    equal(await ask(GET), 40);
     deepEqual(leftMs.length, 1);
   }, faults);
 });

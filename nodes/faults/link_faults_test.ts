@@ -7,6 +7,8 @@ import type { CallAnswer } from "../rpc/peer_caller.ts";
 import { readFaults } from "./fault_settings.ts";
 import { Faults } from "./faults.ts";
 import { FaultyCaller } from "./faulty_calls.ts";
+import { virtualDelays } from "../../tests/virtual_delays.ts";
+import { until } from "../../tests/until.ts";
 
 const IDS = ["n1", "n2", "n3"];
 const PEERS = ["n2", "n3"];
@@ -128,14 +130,14 @@ Deno.test("link faults: a copy follows a call that was answered, and the copy's 
   equal(bench.heard.length, 2);
 });
 
-Deno.test("link faults: a message is delayed by at least the given latency", async () => {
+Deno.test("link faults: a message is delayed by the given latency", async () => {
+  using _time = virtualDelays();
   const bench = new Bench();
   bench.set({ kind: "delay", latency: "25", from: ["n1"] });
-  const begunMs = performance.now();
   bench.call("n2");
   equal(bench.arrived.length, 0);
-  while (bench.arrived.length === 0) await new Promise((resolve) => setTimeout(resolve, 1));
-  equal(performance.now() - begunMs >= 25, true);
+  await until("it arrives", () => bench.arrived.length > 0);
+  equal(performance.now(), 25);
   bench.close();
 });
 

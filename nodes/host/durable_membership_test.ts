@@ -3,9 +3,9 @@ import { deepEqual, equal, ok } from "node:assert/strict";
 import type { MembershipState } from "../../lib/dynamo/membership/membership_state.ts";
 import type { PeerReply } from "../../lib/dynamo/types/peer_messages.ts";
 import { SECRET, type TestNode, withNode } from "../rest/rest_under_test.ts";
+import { until } from "../../tests/until.ts";
 
 const AUTHORIZED = { headers: { authorization: `Bearer ${SECRET}` } };
-const PATIENCE_MS = 10_000;
 
 async function rpc({ send }: TestNode, method: string): Promise<Record<string, never>> {
   const body = JSON.stringify({ jsonrpc: "2.0", id: 1, method, params: {} });
@@ -48,11 +48,7 @@ Deno.test("a new member status is shown nowhere before it is durable, and then e
     const before = { status: "member", ring: "member", transfers: "member" };
     deepEqual(await shownStatuses(node), { ...before, initialConfig: "unchanged" });
     await disk(0);
-    const deadline = performance.now() + PATIENCE_MS;
-    while (service.membership.memberStatus("n2") !== "left") {
-      ok(performance.now() < deadline, "the status must become durable");
-      await new Promise((resolve) => setTimeout(resolve, 10));
-    }
+    await until("the status is durable", () => service.membership.memberStatus("n2") === "left");
     deepEqual(await shownStatuses(node), {
       status: "left",
       ring: "gone",
@@ -75,11 +71,7 @@ Deno.test("a listener for the node's own member status is called when it is dura
     };
     service.host.peer("n2", { method: "membership", state }, () => {});
     deepEqual([service.replica.membership.memberStatus("n1"), heard], ["leaving", []]);
-    const deadline = performance.now() + PATIENCE_MS;
-    while (heard.length === 0) {
-      ok(performance.now() < deadline, "the listener must be called");
-      await new Promise((resolve) => setTimeout(resolve, 5));
-    }
+    await until("the listener is called", () => heard.length > 0);
     deepEqual(heard, ["leaving"]);
     unsubscribe();
   }, { others: ["n2", "n3"], config: { n: 2, r: 1, w: 1 } });

@@ -5,6 +5,7 @@ import type { StoredRecord } from "../../lib/dynamo/types/records.ts";
 import type { CallAnswer, PeerCaller } from "../rpc/peer_caller.ts";
 import { type HostStore, StorageError } from "../storage/storage.ts";
 import { Host, type Stepper } from "./host.ts";
+import { until as untilHolds } from "../../tests/until.ts";
 
 /** A replica that records its events and returns the effects that the test defines. */
 class ScriptedReplica implements Stepper {
@@ -47,11 +48,8 @@ function fail(error: unknown): void {
 }
 
 /** Waits until the replica has received an event of this kind. */
-async function until(replica: ScriptedReplica, kind: Event["kind"]): Promise<void> {
-  for (let turn = 0; !replica.events.some((event) => event.kind === kind); turn++) {
-    if (turn > 500) throw new Error(`no event ${kind}: ${JSON.stringify(replica.events)}`);
-    await new Promise((resolve) => setTimeout(resolve, 1));
-  }
+function until(replica: ScriptedReplica, kind: Event["kind"]): Promise<void> {
+  return untilHolds(`the event ${kind}`, () => replica.events.some((event) => event.kind === kind));
 }
 
 Deno.test("a request is answered once, by the effect with its id", () => {

@@ -23,6 +23,7 @@ import { isMemberDraft } from "../rpc/validate_membership.ts";
 import { isNodeId, isObject } from "../codec/validation.ts";
 import type { NodeFlags } from "../config/flags.ts";
 import { formatPeers, type ListedPeer } from "../config/peer_list.ts";
+import { defaultRingSeed } from "../system/ring_seed.ts";
 
 /** What a node without a cluster tells those who ask for it. */
 export interface Candidate {
@@ -130,7 +131,7 @@ export function foundAmong(
   }
   const founder = peers[0]?.id;
   if (founder !== own.id) return { reason: `waiting for '${founder}' to found the cluster` };
-  const random = SeededRandom.from(flags.seed ?? own.dataId).child("ring");
+  const random = SeededRandom.from(flags.seed ?? defaultRingSeed() ?? own.dataId).child("ring");
   const owners = members.map(({ url: _, dataId: __, ...owner }) => owner);
   return { config, members, ring: makeInitialRing(owners, config, random) };
 }

@@ -9,6 +9,7 @@ import {
 import { withDirectory } from "../../tests/live_cluster.ts";
 import { refusal, start, type Started } from "./node_under_test.ts";
 import { freePorts } from "../system/ports.ts";
+import { until } from "../../tests/until.ts";
 
 interface TestCluster {
   readonly cluster: RunningCluster;
@@ -79,16 +80,6 @@ async function withCluster(
       await cluster.close();
     }
   });
-}
-
-const PATIENCE_MS = 60_000;
-
-async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + PATIENCE_MS;
-  while (!await holds()) {
-    ok(performance.now() < deadline, `not within ${PATIENCE_MS} ms: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
 }
 
 async function statusOf(url: string): Promise<Record<string, unknown>> {

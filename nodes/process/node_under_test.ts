@@ -1,6 +1,7 @@
 /** For tests: a node as a process, started from the command line. */
 import { fileURLToPath } from "node:url";
-import { until, withDirectory } from "../../tests/live_cluster.ts";
+import { withDirectory } from "../../tests/live_cluster.ts";
+import { until } from "../../tests/until.ts";
 import { nodeProgram } from "../../cluster/launcher/node_program.ts";
 
 /** The bundle starts faster than the source. */
@@ -41,8 +42,8 @@ function command(
       args.includes("--cert") ? "--allow-net" : "--allow-net=127.0.0.1,0.0.0.0",
       `--allow-read=${directory}`,
       `--allow-write=${directory}`,
-      // With `--port 0` it must keep to the ports of its test's lane.
-      "--allow-env=DYNAMO_FREE_PORTS_SHARE",
+      // It must keep to the ports of its test's lane, and to the suite's seed.
+      "--allow-env=DYNAMO_FREE_PORTS_SHARE,DYNAMO_TEST_SEED",
       ...denoFlags,
       PROGRAM,
       "--kv",

@@ -1,24 +1,17 @@
 /** A node as a process goes on when it is out of file descriptors, and when its output fails. */
-import { equal, ok } from "node:assert/strict";
+import { equal } from "node:assert/strict";
 import http from "node:http";
 import https from "node:https";
 import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { CERT, KEY } from "../rpc/testing/certificates.ts";
 import { withDirectory } from "../../tests/live_cluster.ts";
+import { until } from "../../tests/until.ts";
 
 const PROGRAM = fileURLToPath(new URL("../../cli/node.ts", import.meta.url));
 const SECRET = "a-secret-of-tests";
 const DESCRIPTORS = 100;
 const PATIENCE_MS = 60_000;
-
-async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
-  const deadline = Date.now() + PATIENCE_MS;
-  while (!await holds()) {
-    ok(Date.now() < deadline, `waited in vain until ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 10));
-  }
-}
 
 /** Starts a node with few descriptors, and with a standard error to which nothing can be written. */
 async function withNode(scheme: string, use: (url: URL) => Promise<void>): Promise<void> {

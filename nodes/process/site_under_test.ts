@@ -1,9 +1,10 @@
 /** For tests: a site of nodes that are started by hand, as real processes. */
-import { deepEqual, equal, ok } from "node:assert/strict";
+import { deepEqual, equal } from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { withDirectory } from "../../tests/live_cluster.ts";
 import { freePorts } from "../system/ports.ts";
 import { start, type Started } from "./node_under_test.ts";
+import { until as untilHolds } from "../../tests/until.ts";
 
 const KEYS = Array.from({ length: 12 }, (_, i) => `k${i}`);
 export const QUICK = ["--gossip-interval-ms", "100", "--partitions", "8"];
@@ -137,10 +138,6 @@ export function withSite(use: (site: Site) => Promise<void>): Promise<void> {
 }
 
 /** A node that starts again within its process does not answer for a moment. */
-export async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + 60_000;
-  while (!await holds().catch(() => false)) {
-    ok(performance.now() < deadline, `not within a minute: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
+export function until(what: string, holds: () => Promise<boolean>): Promise<void> {
+  return untilHolds(what, () => holds().catch(() => false));
 }

@@ -14,6 +14,7 @@ import { JSON_SCHEMAS } from "./json_schemas.ts";
 import { answersOf } from "./openapi.ts";
 import { ContextTokens } from "../codec/context_token.ts";
 import { createRest, type Rest, type RestOptions } from "./rest.ts";
+import { until } from "../../tests/until.ts";
 
 export const SECRET = "a-secret-of-tests";
 export const BASE = "http://127.0.0.1:9101";
@@ -92,9 +93,7 @@ export async function withNode(
   try {
     if (options.start === true) {
       service.start();
-      while (!service.replica.stats().antiEntropy.ready) {
-        await new Promise((resolve) => setTimeout(resolve, 1));
-      }
+      await until("the trees are built", () => service.replica.stats().antiEntropy.ready);
     }
     await use({
       rest,

@@ -8,7 +8,7 @@ import { type Message, MessageReader, parseMessage, piecesOf } from "./attachmen
 import { readReply } from "./client.ts";
 import { RPC_BYTES_MAX, RpcWriter } from "./messages.ts";
 
-const SEEDED = { seed: 1, numRuns: 600 };
+const RUNS = { numRuns: 600 };
 const writer = new RpcWriter(null);
 
 /** What means something to a decoder, to the framing, to JSON or to the patterns that read messages. */
@@ -117,7 +117,7 @@ function checkRequests(calls: readonly [number, PeerRequest][], sizes: readonly 
 
 Deno.test("any requests, cut anywhere, are read back equal", () => {
   const calls = fc.array(fc.tuple(count, request), { minLength: 1, maxLength: 5 });
-  fc.assert(fc.property(calls, pieceSizes, checkRequests), SEEDED);
+  fc.assert(fc.property(calls, pieceSizes, checkRequests), RUNS);
 });
 
 Deno.test("a put that brings its siblings encoded is the same on the wire, and to a fault", () => {
@@ -128,7 +128,7 @@ Deno.test("a put that brings its siblings encoded is the same on the wire, and t
       for (const _peer of [1, 2]) equal(bytes(shared).compare(bytes(put)), 0);
       equal(JSON.stringify(shared), JSON.stringify(put));
     }),
-    { ...SEEDED, numRuns: 100 },
+    { numRuns: 100 },
   );
 });
 
@@ -140,7 +140,7 @@ Deno.test("any replies, cut anywhere, are read back equal", () => {
       const sent = replies.map(([id, reply]) => ({ id, answer: { kind: "reply", reply } }));
       deepEqual(arrived.map(readReply), structuredClone(sent));
     }),
-    SEEDED,
+    RUNS,
   );
 });
 

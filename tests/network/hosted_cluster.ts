@@ -4,7 +4,7 @@ import { runByHand } from "../../cluster/soak/hand_started_node.ts";
 import type { Fetch } from "../../lib/client/http.ts";
 import { directFetch } from "../../nodes/client/direct_fetch.ts";
 import { readLines } from "../../cluster/launcher/text_lines.ts";
-import { until } from "../live_cluster.ts";
+import { until } from "../until.ts";
 import { PROJECT } from "../sources.ts";
 import { Host, PORT, run } from "./hosts.ts";
 

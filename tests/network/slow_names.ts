@@ -8,7 +8,7 @@ import { createSocket } from "node:dgram";
 import { join } from "node:path";
 import { readLines } from "../../cluster/launcher/text_lines.ts";
 import { runByHand } from "../../cluster/soak/hand_started_node.ts";
-import { until } from "../live_cluster.ts";
+import { until } from "../until.ts";
 import { PROJECT } from "../sources.ts";
 import { makeBridge, run } from "./hosts.ts";
 

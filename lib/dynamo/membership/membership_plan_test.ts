@@ -1,3 +1,4 @@
+// @ts-nocheck -- a plain `deno test` checks types, and these tests have no annotations.
 /** What a plan says of the shares and the moves, and whom partitions are given to. */
 import assert from "node:assert/strict";
 import { SeededRandom } from "../../random/seeded.ts";

@@ -1,3 +1,4 @@
+// @ts-nocheck -- a plain `deno test` checks types, and these tests have no annotations.
 import assert from "node:assert/strict";
 import { SeededRandom } from "../../random/seeded.ts";
 import { joinRing, makeInitialRing } from "./initial_ring.ts";

@@ -4,7 +4,7 @@ import { LaunchError } from "../../../../../cluster/launcher/launcher.ts";
 import { describeFault } from "../../../../../contract/cluster/fault_words.ts";
 import { readFaults } from "../../../../../nodes/faults/fault_settings.ts";
 import { dashboardFixture } from "../../../../../tests/dashboard_fixture.ts";
-import { until } from "../../../../../tests/live_cluster.ts";
+import { until } from "../../../../../tests/until.ts";
 
 const FAULTS = "/api/clusters/a/faults";
 

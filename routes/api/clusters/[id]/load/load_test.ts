@@ -1,14 +1,12 @@
 import assert from "node:assert/strict";
 import type { RequestOutcome } from "../../../../../lib/experiments/workload/tally.ts";
 import { dashboardFixture } from "../../../../../tests/dashboard_fixture.ts";
+import { until } from "../../../../../tests/until.ts";
 
-/** Polls the API until the load has ended, however long that takes. */
 async function ended(ask: (path: string) => Promise<Response>, path: string) {
-  for (;;) {
-    const run = await (await ask(path)).json();
-    if (run.state !== "running") return run;
-    await new Promise((resolve) => setTimeout(resolve, 5));
-  }
+  const run = async () => await (await ask(path)).json();
+  await until("the load has ended", async () => (await run()).state !== "running");
+  return await run();
 }
 
 Deno.test("a load runs to its end and keeps its result", async () => {

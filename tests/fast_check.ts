@@ -1,0 +1,7 @@
+/** What tests get as `fast-check` (see deno.json): the library, with the suite's seed. */
+import fc from "fast-check-unseeded";
+import { TEST_SEED } from "./seed.ts";
+
+fc.configureGlobal({ seed: TEST_SEED });
+
+export { default } from "fast-check-unseeded";
