@@ -184,7 +184,7 @@ Deno.test("a directory always gives the same cluster; another N, mode or size is
         [{ config: { partitioning: "equal-partitions" } }, /partitioning random-tokens/],
         [{ nodes: 4 }, /created with nodes 3.*current value is nodes 4/],
         [{ zones: ["a", "a", "c"] }, /created with zones a,b,c.*current value is zones a,a,c/],
-        [{ seed: 1 }, /seed another.*current value is seed 1/],
+        [{ seed: "new" }, /seed another.*current value is seed new/],
       ] satisfies [LaunchOptions, RegExp][]
     ) {
       await assert.rejects(again(options), { message });
