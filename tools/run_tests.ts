@@ -38,6 +38,8 @@ import {
 
 const TEST = ["test", "-A", "--no-check", "--cached-only", DEVELOPMENT_LOCK];
 const SANITIZERS = ["--sanitize-ops", "--sanitize-resources"];
+/** Simulations spend less time on collecting their short-lived garbage with it. */
+const LARGE_YOUNG_GENERATION = "--v8-flags=--max-semi-space-size=64";
 /** Lanes of each kind. More than this would gain little: the longest batch decides. */
 const LANES = Math.min(navigator.hardwareConcurrency, 4);
 const EXIT_STOPPED = 130;
@@ -75,7 +77,7 @@ function argumentsFor(batch: Batch, directory: string): readonly string[] {
   if (module === null) return batch;
   const path = join(directory, `${dirname(batch[0] as string).replaceAll("/", "-")}.js`);
   Deno.writeTextFileSync(path, module);
-  return ["--config=deno.json", "--v8-flags=--max-semi-space-size=64", path];
+  return ["--config=deno.json", path];
 }
 
 /** Takes batches from the queue until it is empty. A batch's output is printed when it ends. */
@@ -86,7 +88,8 @@ async function runLane(queue: Batch[], isComputing: boolean): Promise<Result[]> 
   const env = { TMPDIR, ...ports?.env };
   for (let batch = queue.shift(); batch !== undefined && !isStopped; batch = queue.shift()) {
     const pipes = { stdin: "null", stdout: "piped", stderr: "piped" } as const;
-    const child = startTests(argumentsFor(batch, TMPDIR), { env, ...pipes });
+    const heap = isComputing ? [LARGE_YOUNG_GENERATION] : [];
+    const child = startTests([...heap, ...argumentsFor(batch, TMPDIR)], { env, ...pipes });
     if (isComputing) lowerPriority(child.pid);
     const { success, stdout, stderr } = await child.output();
     const output = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes)).join("");

@@ -6,6 +6,8 @@ import {
   parseInitialConfigFile,
   reopenedConfig,
 } from "./cluster_config_file.ts";
+import { RING_SEED_VARIABLE } from "../system/ring_seed.ts";
+import { TEST_SEED } from "../../tests/seed.ts";
 
 const URLS = ["http://127.0.0.1:9100", "http://127.0.0.1:9101", "http://127.0.0.1:9102"];
 
@@ -36,7 +38,7 @@ Deno.test("members are n1, n2, … with URLs, weights and zones, and all have to
   assert.deepEqual(["n1", "n2", "n3"].map(held), [32, 64, 32]);
 });
 
-Deno.test("each seed gives its own ring, and no seed gives a random ring", () => {
+Deno.test("each seed gives its own ring, and no seed gives a random ring, except in tests", () => {
   // With equal partitions there are only six ways to assign them to three nodes.
   const config = { partitioning: "random-tokens" } as const;
   const ring = (seed?: number | string) =>
@@ -45,7 +47,13 @@ Deno.test("each seed gives its own ring, and no seed gives a random ring", () =>
     );
   assert.equal(ring(7), ring("7"));
   assert.notEqual(ring(7), ring(8));
-  assert.notEqual(ring(), ring());
+  assert.equal(ring(), ring(TEST_SEED));
+  Deno.env.delete(RING_SEED_VARIABLE);
+  try {
+    assert.notEqual(ring(), ring());
+  } finally {
+    Deno.env.set(RING_SEED_VARIABLE, `${TEST_SEED}`);
+  }
 });
 
 Deno.test("without a name the cluster gets a random one", () => {
