@@ -38,6 +38,7 @@ Deno.test("admin: inspects, repairs and changes a cluster", async (t) => {
         url: urlOf("n1"),
         state: "up",
         version: VERSION,
+        kvAccess: "open",
         warningCodes: [],
         ...counts,
       });
