@@ -1,15 +1,30 @@
 /** Waiting for a condition. */
 import assert from "node:assert/strict";
 
-const POLL_MS = 20;
+/** A look costs the nodes CPU time, so the pause is a share of the time waited so far. */
+const PAUSE_SHARE = 0.1;
+const PAUSE_MS_MAX = 250;
 /** The deadline only catches a hang. */
 export const PATIENCE_MS = 120_000;
 
 /** Waits until the condition holds; fails with `what` if it does not. */
 export async function until(what: string, holds: () => unknown): Promise<void> {
-  const deadline = performance.now() + PATIENCE_MS;
-  for (let polls = 1; !await holds(); polls++) {
-    assert.ok(performance.now() < deadline, `not within ${PATIENCE_MS} ms: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, Math.min(polls, POLL_MS)));
+  const begunAtMs = performance.now();
+  while (!await holds()) {
+    const waitedMs = performance.now() - begunAtMs;
+    assert.ok(waitedMs < PATIENCE_MS, `not within ${PATIENCE_MS} ms: ${what}`);
+    const pauseMs = Math.min(1 + waitedMs * PAUSE_SHARE, PAUSE_MS_MAX);
+    await new Promise((resolve) => setTimeout(resolve, pauseMs));
+  }
+}
+
+/** Blocks this thread, like a process that is stopped: for so long, and until the condition holds. */
+export function pause(ms: number, holds: () => boolean = () => true): void {
+  const begunAtMs = performance.now();
+  while (performance.now() < begunAtMs + ms || !holds()) {
+    assert.ok(
+      performance.now() < begunAtMs + PATIENCE_MS,
+      `not within ${PATIENCE_MS} ms: ${holds}`,
+    );
   }
 }

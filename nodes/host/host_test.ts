@@ -6,6 +6,7 @@ import type { CallAnswer, PeerCaller } from "../rpc/peer_caller.ts";
 import { type HostStore, StorageError } from "../storage/storage.ts";
 import { Host, type Stepper } from "./host.ts";
 import { until as untilHolds } from "../../tests/until.ts";
+import { pause } from "../../tests/until.ts";
 
 /** A replica that records its events and returns the effects that the test defines. */
 class ScriptedReplica implements Stepper {
@@ -171,7 +172,9 @@ Deno.test("a new timer replaces the old one", async () => {
 });
 
 Deno.test("after a pause of the process, answers that came meanwhile are read before a timer rings", async () => {
-  const peer = new Deno.Command("cat", { stdin: "piped", stdout: "piped" }).spawn();
+  const sent = await Deno.makeTempFile();
+  const args = ["-c", 'read question; echo answer; echo >"$0"', sent];
+  const peer = new Deno.Command("sh", { args, stdin: "piped", stdout: "piped" }).spawn();
   const answers = peer.stdout.getReader();
   const peers: PeerCaller = {
     call: async (_to, _request, _timeoutMs, answer) => {
@@ -196,14 +199,14 @@ Deno.test("after a pause of the process, answers that came meanwhile are read be
   const host = new Host(replica, storeWith({}), peers, fail, () => {}, () => 0);
   host.client({ method: "get", key: "k" }, () => {});
   const question = peer.stdin.getWriter();
-  await question.write(new Uint8Array(1));
-  const pausedUntil = performance.now() + 200;
-  while (performance.now() < pausedUntil);
+  await question.write(new TextEncoder().encode("\n"));
+  pause(200, () => Deno.statSync(sent).size > 0);
   await until(replica, "timer");
   deepEqual(replica.events.map(({ kind }) => kind), ["client", "reply", "timer"]);
   await question.close();
   await answers.cancel();
   await peer.status;
+  await Deno.remove(sent);
 });
 
 Deno.test("a pause is also noticed if a request replaces the overdue timer before it rings", async () => {
@@ -212,8 +215,7 @@ Deno.test("a pause is also noticed if a request replaces the overdue timer befor
   );
   const host = new Host(replica, storeWith({}), NO_PEERS, fail, () => {}, () => 0);
   host.client({ method: "get", key: "k" }, () => {});
-  const pausedUntil = performance.now() + 100;
-  while (performance.now() < pausedUntil);
+  pause(100);
   setTimeout(() => host.peer("n2", { method: "replica.get", key: "k" }, () => {}), 20);
   host.client({ method: "get", key: "k" }, () => {});
   await until(replica, "timer");

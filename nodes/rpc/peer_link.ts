@@ -219,14 +219,17 @@ export class PeerLink {
     this.finish(call, reply.answer);
   }
 
-  /** After a pause of the whole process, timers run before the answers that have arrived are read. */
+  /**
+   * After a pause of the whole process, timers run before the answers that have arrived are read. The
+   * time is taken first, because a pause can also come between the two turns.
+   */
   private sweepNextTurn(): void {
-    this.sweeper = setTimeout(() => this.sweep(), 0);
+    const now = performance.now();
+    this.sweeper = setTimeout(() => this.sweep(now), 0);
   }
 
   /** Fails late calls. It is coarse, because callers have timers of their own. */
-  private sweep(): void {
-    const now = performance.now();
+  private sweep(now: number): void {
     const { slowStep } = this.attempts;
     const reason = slowStep === null
       ? "the peer could not be reached in time"

@@ -11,6 +11,7 @@ import {
   SECRET,
   startPeer,
 } from "./testing/rpc_peer.ts";
+import { pause } from "../../tests/until.ts";
 
 interface Pair {
   readonly client: RpcClient;
@@ -242,16 +243,24 @@ async function withSilentPeer(use: (client: RpcClient) => Promise<void>): Promis
 
 Deno.test("an answer that comes in time counts, although this process was paused until later", async () => {
   const peer = new Worker(new URL("testing/peer_worker.ts", import.meta.url), { type: "module" });
-  const url = await new Promise<string>((resolve) => peer.onmessage = ({ data }) => resolve(data));
+  const { url, answers } = await new Promise((resolve) =>
+    peer.onmessage = ({ data }) => resolve(data)
+  );
   const client = clientOf(url);
   const ask = (timeoutMs: number) =>
     new Promise<CallAnswer>((resolve) => client.call("n2", get("k"), timeoutMs, resolve));
-  equal((await ask(5_000)).kind, "reply");
-  const answer = ask(100);
-  await new Promise((resolve) => setImmediate(resolve));
-  const pausedUntil = performance.now() + 300;
-  while (performance.now() < pausedUntil);
-  equal((await answer).kind, "reply");
+  equal((await ask(60_000)).kind, "reply");
+  for (const [i, isSweepDue] of [false, true].entries()) {
+    const answer = ask(100);
+    await new Promise((resolve) => setImmediate(resolve));
+    if (isSweepDue) {
+      const { link } = client["peers"].get("n2");
+      clearTimeout(link.sweeper);
+      link.sweepNextTurn();
+    }
+    pause(300, () => Atomics.load(answers, 0) === 2 + i);
+    equal((await answer).kind, "reply");
+  }
   client.close();
   peer.terminate();
 });
