@@ -21,7 +21,11 @@ import { denoBinary } from "../cli/dynamo/deno_binary.js";
 
 const LOCK = "tmp/build.lock";
 const PACKED_PREPARE = "prepare-in-clone";
+/** The build writes this file last. */
+const LAST_BUILT = "dist/THIRD_PARTY_LICENSES.txt";
 const { env } = process;
+/** For an install from Git. */
+const isTemporaryClone = basename(realpathSync(".")).startsWith("git-clone");
 
 /**
  * @param {string} program
@@ -49,7 +53,7 @@ function installDeno() {
  */
 function replaceLinkToTemporaryClone() {
   const clone = realpathSync(".");
-  const isLastStep = basename(clone).startsWith("git-clone") && !env._PACOTE_NO_PREPARE_;
+  const isLastStep = isTemporaryClone && !env._PACOTE_NO_PREPARE_;
   if (env.npm_config_global !== "true" || !isLastStep) return;
   const lib = process.platform === "win32" ? "" : "lib";
   const place = join(env.npm_config_global_prefix, lib, "node_modules", env.npm_package_name);
@@ -79,6 +83,12 @@ function renameScript(from, to) {
   writeFileSync("package.json", manifest.replace(`"${from}":`, `"${to}":`));
 }
 
+/** npm prepares a temporary clone twice, and `npm pack` runs `prepare` right after `prepack`. */
+function isJustBuilt() {
+  const isPacking = readFileSync("package.json", "utf8").includes(`"${PACKED_PREPARE}":`);
+  return (isTemporaryClone || isPacking) && existsSync(LAST_BUILT);
+}
+
 switch (env.npm_lifecycle_event) {
   case "prepack":
     build();
@@ -88,6 +98,6 @@ switch (env.npm_lifecycle_event) {
     renameScript(PACKED_PREPARE, "prepare");
     break;
   default:
-    build();
+    if (!isJustBuilt()) build();
     replaceLinkToTemporaryClone();
 }
