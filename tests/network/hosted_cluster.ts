@@ -4,7 +4,7 @@ import { runByHand } from "../../cluster/soak/hand_started_node.ts";
 import type { Fetch } from "../../lib/client/http.ts";
 import { directFetch } from "../../nodes/client/direct_fetch.ts";
 import { readLines } from "../../cluster/launcher/text_lines.ts";
-import { until } from "../until.ts";
+import { PATIENCE_MS, until } from "../until.ts";
 import { PROJECT } from "../sources.ts";
 import { Host, PORT, run } from "./hosts.ts";
 
@@ -106,12 +106,13 @@ export class HostedCluster {
     return until(`${id} has started`, () => isReady);
   }
 
-  /** Resolves with the exit code. */
-  async end(id: string, signal: "SIGTERM" | "SIGKILL"): Promise<number> {
+  /** Kills the node if it outlasts the signal by `graceMs`. Resolves with the exit code. */
+  async end(id: string, signal: "SIGTERM" | "SIGKILL", graceMs = PATIENCE_MS): Promise<number> {
     const child = this.running.get(id) as Deno.ChildProcess;
     this.running.delete(id);
     child.kill(signal);
-    return (await child.status).code;
+    const timer = setTimeout(() => child.kill("SIGKILL"), graceMs);
+    return (await child.status.finally(() => clearTimeout(timer))).code;
   }
 
   /** Sends SIGHUP, and waits until the node has taken over files that changed. */

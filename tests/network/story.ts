@@ -16,6 +16,8 @@ const [OLD_SECRET, NEW_SECRET] = ["the-old-secret", "the-new-secret"];
 const CONTEXT = "x-dynamo-context";
 const CLIENTS = 3;
 const KEYS = 64;
+/** That release waits two minutes for a TLS handshake that is under way when it is told to stop. */
+const RELEASED_STOP_MS = 5_000;
 const ADDRESSES = Array.from({ length: 9 }, (_, i) => `10.77.0.${i + 1}`);
 
 await makeBridge();
@@ -86,7 +88,7 @@ function startLoad(): () => Promise<void> {
 
 async function upgrade(): Promise<void> {
   for (const id of five.ids) {
-    assert.equal(await five.end(id, "SIGTERM"), 0);
+    await five.end(id, "SIGTERM", RELEASED_STOP_MS);
     await untilMoreWrites();
     await start(five, id);
     await five.untilWell();
