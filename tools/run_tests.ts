@@ -9,8 +9,9 @@
  * that they take the time that clusters and browsers leave. The last line is `N passed, N failed`.
  */
 import { constants, getPriority, setPriority } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
+import { HEAP_GROWTH_FLAG } from "../cluster/launcher/node_runtime.ts";
 import { plural } from "../lib/text/format.ts";
 import { bypassProxyForLoopback } from "../nodes/http/loopback_proxy.ts";
 import { TEST_SEED } from "../tests/seed.ts";
@@ -42,6 +43,8 @@ const SANITIZERS = ["--sanitize-ops", "--sanitize-resources"];
 const LARGE_YOUNG_GENERATION = "--v8-flags=--max-semi-space-size=64";
 /** Lanes of each kind. More than this would gain little: the longest batch decides. */
 const LANES = Math.min(navigator.hardwareConcurrency, 4);
+/** Of batches that compute. With much more they would stand still beside other programs. */
+const NICENESS = 5;
 const EXIT_STOPPED = 130;
 /** How much of a failed batch's errors is repeated at the end. */
 const REASON_LINES = 40;
@@ -67,16 +70,13 @@ function startTests(args: readonly string[], options: Deno.CommandOptions): Deno
 }
 
 function lowerPriority(pid: number): void {
-  const { PRIORITY_LOW } = constants.priority;
   // Higher numbers are lower priorities.
-  setPriority(pid, Math.min(getPriority() + PRIORITY_LOW, PRIORITY_LOW));
+  setPriority(pid, Math.min(getPriority() + NICENESS, constants.priority.PRIORITY_LOW));
 }
 
 function argumentsFor(batch: Batch, directory: string): readonly string[] {
-  const module = joined(batch);
-  if (module === null) return batch;
-  const path = join(directory, `${dirname(batch[0] as string).replaceAll("/", "-")}.js`);
-  Deno.writeTextFileSync(path, module);
+  const path = join(directory, `${batch[0]?.replaceAll(/\W/g, "-")}-and-others.js`);
+  Deno.writeTextFileSync(path, joined(batch));
   return ["--config=deno.json", path];
 }
 
@@ -137,6 +137,12 @@ async function main(): Promise<number> {
   await fetchPackages();
   await fetchBundler();
   Deno.env.set("DENO_NO_UPDATE_CHECK", "1");
+  // Deno caches compiled code for one value of this flag, so nodes and commands would discard each
+  // other's. That makes a start half as long again.
+  Deno.env.set(
+    "DENO_V8_FLAGS",
+    [HEAP_GROWTH_FLAG, Deno.env.get("DENO_V8_FLAGS") ?? []].flat().join(),
+  );
   const browser = suite === "outside" ? null : await chromium();
   if (browser !== null) Deno.env.set("CHROMIUM_PATH", browser);
   else if (suite === "long") fail(`The long tests need Chromium. ${CHROMIUM_ADVICE}`);

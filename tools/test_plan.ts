@@ -19,13 +19,11 @@ const COMPUTING = [
   "tests/house_rules_test.ts",
   "tests/structure_test.ts",
 ];
-/** Their tests change nothing outside themselves, so those of a batch can share their modules. */
-const PURE = /^(lib|islands|components|contract)\//;
-/** Each file in these places takes seconds, so it gets a process of its own. */
-const WHOLE_SYSTEM =
-  /^(tests|cli|cluster\/launcher|nodes\/process)\/[^/]+$|_(long|outside)_test\.ts$/;
+/** Each of these files takes seconds, so only a few share a batch. */
+const WHOLE_SYSTEM = /^(tests|cli|nodes\/process)\/[^/]+$|_(long|outside)_test\.ts$/;
+const WHOLE_SYSTEM_FILES_MAX = 4;
 
-/** The files of one `deno test`. */
+/** The files that share one `deno test`, and one isolate. */
 export type Batch = readonly string[];
 
 interface Plan {
@@ -53,26 +51,28 @@ export function projectFiles(folder = ""): string[] {
 
 /** Short batches come last, so that the lanes end at about the same time. */
 export function planOf(files: readonly string[]): Plan {
-  const alone = files.filter((file) => WHOLE_SYSTEM.test(file)).toReversed();
+  const computes = (file: string) => COMPUTING.some((place) => file.startsWith(place));
+  return {
+    waiting: batchesOf(files.filter((file) => !computes(file))),
+    computing: batchesOf(files.filter(computes)),
+  };
+}
+
+function batchesOf(files: readonly string[]): Batch[] {
+  const slow = files.filter((file) => WHOLE_SYSTEM.test(file)).toReversed();
+  const inTurn = Map.groupBy(slow, (_, i) => Math.floor(i / WHOLE_SYSTEM_FILES_MAX));
   const byRoom = Map.groupBy(
     files.filter((file) => !WHOLE_SYSTEM.test(file)),
     (file) => file.split("/").slice(0, -1).slice(0, 2).join("/"),
   );
-  const batches = [...alone.map((file) => [file]), ...byRoom.values()];
-  const computes = (batch: Batch) =>
-    batch.every((file) => COMPUTING.some((place) => file.startsWith(place)));
-  return {
-    waiting: batches.filter((batch) => !computes(batch)),
-    computing: batches.filter(computes),
-  };
+  return [...inTurn.values(), ...byRoom.values()];
 }
 
 /**
- * A module that imports the batch's files; null if each needs an isolate of its own, as Deno gives it.
- * In one isolate the core is loaded and compiled once, which saves a third of the time or more.
+ * A module that imports the batch's files. Deno would give each file an isolate, and load and compile
+ * the product again for each.
  */
-export function joined(batch: Batch): string | null {
-  if (batch.length === 1 || !batch.every((file) => PURE.test(file))) return null;
+export function joined(batch: Batch): string {
   return batch.map((file) => `import ${JSON.stringify(pathToFileURL(join(PROJECT, file)))};\n`)
     .join("");
 }
