@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { askRoute } from "../lib/client/node_requests.ts";
-import { checkPage, hydrated, inBrowser } from "./dashboard_session.ts";
+import { checkLightAndDark, hydrated, inBrowser } from "./dashboard_session.ts";
 
 interface Shown {
   readonly nodes: readonly { readonly url: string; readonly state: string }[];
@@ -114,27 +114,24 @@ Deno.test("a cluster is launched with settings of every group, copied, stopped, 
 Deno.test("errors are at their fields, and axe finds nothing, in light and dark, wide and narrow", async () => {
   await inBrowser(["--no-cluster"], async ({ open }) => {
     for (const width of [1_280, 390]) {
-      for (const colorScheme of ["light", "dark"] as const) {
-        const name = `${width} px, ${colorScheme}`;
-        const options = { viewport: { width, height: 900 }, colorScheme, bypassCSP: true };
-        const page = await open("/", options);
-        await hydrated(page);
-        for (const group of await page.locator("summary").all()) await group.click();
-        await checkPage(page, `all settings, ${name}`);
-        await page.fill("[name=weights]", "1,2");
-        await page.fill("[name=pr]", "4");
-        await page.click("text=Start the cluster");
-        // The server has answered with the same form: the groups with errors are open.
-        await page.waitForSelector("#weights-error");
-        await hydrated(page);
-        assert.match(await page.innerText("#weights-error"), /one for each of the 5 nodes/);
-        assert.match(await page.innerText("#pr-error"), /whole number from 0 to 3/);
-        assert.equal(await page.inputValue("[name=weights]"), "1,2");
-        const focused = await page.evaluate(() => document.activeElement?.getAttribute("name"));
-        assert.equal(focused, "weights");
-        await checkPage(page, `errors, ${name}`);
-        await page.context().close();
-      }
+      const name = `${width} px`;
+      const page = await open("/", { viewport: { width, height: 900 }, bypassCSP: true });
+      await hydrated(page);
+      for (const group of await page.locator("summary").all()) await group.click();
+      await checkLightAndDark(page, `all settings, ${name}`);
+      await page.fill("[name=weights]", "1,2");
+      await page.fill("[name=pr]", "4");
+      await page.click("text=Start the cluster");
+      // The server has answered with the same form: the groups with errors are open.
+      await page.waitForSelector("#weights-error");
+      await hydrated(page);
+      assert.match(await page.innerText("#weights-error"), /one for each of the 5 nodes/);
+      assert.match(await page.innerText("#pr-error"), /whole number from 0 to 3/);
+      assert.equal(await page.inputValue("[name=weights]"), "1,2");
+      const focused = await page.evaluate(() => document.activeElement?.getAttribute("name"));
+      assert.equal(focused, "weights");
+      await checkLightAndDark(page, `errors, ${name}`);
+      await page.context().close();
     }
   });
 });

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { jsonInit } from "../contract/ask_api.ts";
 import { TABS } from "../islands/cluster/cluster_model.ts";
 import {
-  checkPage,
+  checkLightAndDark,
   get,
   hydrated,
   inBrowser,
@@ -31,10 +31,8 @@ Deno.test("axe finds no violation, and no content is too wide, in light, dark an
     assert.equal(scaling.status, 200);
     await scaling.body?.cancel();
     const looks = [
-      { name: "light", colorScheme: "light" as const, viewport: { width: 1280, height: 720 } },
-      { name: "dark", colorScheme: "dark" as const, viewport: { width: 1440, height: 900 } },
-      { name: "narrow", colorScheme: "light" as const, viewport: { width: 390, height: 844 } },
-      { name: "narrow dark", colorScheme: "dark" as const, viewport: { width: 390, height: 844 } },
+      { name: "wide", viewport: { width: 1280, height: 720 } },
+      { name: "narrow", viewport: { width: 390, height: 844 } },
     ];
     for (const { name, ...look } of looks) {
       // The content security policy would block axe; its results do not depend on the policy.
@@ -43,43 +41,42 @@ Deno.test("axe finds no violation, and no content is too wide, in light, dark an
       await hydrated(front);
       await front.click("summary:text-is('Ring')");
       await front.fill("[name=r]", "1");
-      await checkPage(front, `front page, ${name}`);
+      await checkLightAndDark(front, `front page, ${name}`);
       await front.context().close();
 
       const page = await open("/clusters/demo", options);
       await hydrated(page);
-      const key = name.replace(" ", "-");
-      await put(page, key, "one");
+      await put(page, name, "one");
       await putSibling(page, "two");
       // With a node down, fallbacks take its writes, so a read may return both only in the end.
       await until("both siblings are read", async () => {
         await get(page);
         return await page.isVisible(".siblings");
       });
-      await checkPage(page, `siblings, ${name}`);
+      await checkLightAndDark(page, `siblings, ${name}`);
       await page.click("[aria-label='Close what is selected']");
       await openTab(page, "load");
-      await startLoad(page, { seconds: "1", name: key });
-      await loadEnded(page, key);
-      await checkPage(page, `results of a load, ${name}`, ".cockpit-load");
+      await startLoad(page, { seconds: "1", name });
+      await loadEnded(page, name);
+      await checkLightAndDark(page, `results of a load, ${name}`, ".cockpit-load");
       for (const tab of TABS) {
         await openTab(page, tab);
-        await checkPage(page, `tab ${tab}, ${name}`, `#${tab}`);
+        await checkLightAndDark(page, `tab ${tab}, ${name}`, `#${tab}`);
       }
       await page.context().close();
 
       const missing = await open("/clusters/nowhere", options);
-      await checkPage(missing, `error page, ${name}`);
+      await checkLightAndDark(missing, `error page, ${name}`);
       await missing.context().close();
 
       const style = await open("/style", options);
       await hydrated(style);
       await style.click("text=Network and repair");
-      await checkPage(style, `style page, ${name}`);
+      await checkLightAndDark(style, `style page, ${name}`);
       await style.context().close();
 
       const api = await open("/api/docs", options);
-      await checkPage(api, `API page, ${name}`);
+      await checkLightAndDark(api, `API page, ${name}`);
       await api.context().close();
     }
   });

@@ -112,14 +112,10 @@ export async function loadEnded(page: Page, name: string, state = "done"): Promi
   );
 }
 
-/**
- * Asserts that axe finds no violation, that the page is not too wide, and that neither commands nor, in a wide
- * window, a cluster's tables are cut off.
- * Where the rest of the page has been checked, `part` selects what axe looks at.
- */
-export async function checkPage(page: Page, name: string, part = "html"): Promise<void> {
+/** `rules` default to all of axe's. */
+async function violationsOf(page: Page, part: string, rules?: string[]): Promise<string[]> {
   if (!await page.evaluate(() => "axe" in globalThis)) await page.evaluate(axe.source);
-  const violations = await page.evaluate(async (part) => {
+  return await page.evaluate(async ({ part, rules }) => {
     const { axe } = globalThis as unknown as {
       axe: { run(part: string, options: object): Promise<{ violations: Found[] }> };
     };
@@ -128,12 +124,29 @@ export async function checkPage(page: Page, name: string, part = "html"): Promis
       readonly nodes: readonly { readonly html: string; readonly failureSummary?: string }[];
     }
     // Otherwise axe also describes every element that passes.
-    const found = await axe.run(part, { resultTypes: ["violations"] });
+    const found = await axe.run(part, { resultTypes: ["violations"], runOnly: rules });
     return found.violations.map(({ id, nodes }) =>
       `${id} ×${nodes.length}: ${nodes[0]?.html} ${nodes[0]?.failureSummary}`
     );
-  }, part);
-  assert.deepEqual(violations, [], name);
+  }, { part, rules });
+}
+
+/** Checks a light page, and then its dark colours: the scheme changes nothing else. */
+export async function checkLightAndDark(page: Page, name: string, part = "html"): Promise<void> {
+  await checkPage(page, name, part);
+  await page.emulateMedia({ colorScheme: "dark" });
+  const violations = await violationsOf(page, part, ["color-contrast", "link-in-text-block"]);
+  assert.deepEqual(violations, [], `${name}, dark`);
+  await page.emulateMedia({ colorScheme: "light" });
+}
+
+/**
+ * Asserts that axe finds no violation, that the page is not too wide, and that neither commands nor, in a wide
+ * window, a cluster's tables are cut off.
+ * Where the rest of the page has been checked, `part` selects what axe looks at.
+ */
+export async function checkPage(page: Page, name: string, part = "html"): Promise<void> {
+  assert.deepEqual(await violationsOf(page, part), [], name);
   // axe sees one instant, and a text whose colours fade can be unreadable at another.
   const fading = await page.evaluate(() =>
     [...document.querySelectorAll("body *")].filter((element) => {
