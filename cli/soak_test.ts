@@ -39,53 +39,10 @@ Deno.test("soak: acknowledged writes must exist, refused ones must not, the othe
   assert.deepEqual(ledger.compare("other", new Set()).lost, []);
 });
 
-/** Notes the acts, and ends the load when one more than `count` begins, however slow the machine is. */
-function endingAfter(count: number, acts: string[]) {
+Deno.test("soak: nothing is lost while nodes are killed, paused, cut off, join and leave", async () => {
+  const wanted = ["leave", "cut", "join", "kill", "pause"] as const;
+  const acts: string[] = [];
   const enough = new AbortController();
-  const onAct = (act: string) => {
-    if (acts.push(act) > count) enough.abort();
-  };
-  return { seconds: 600, roundSeconds: 600, signal: enough.signal, onAct };
-}
-
-Deno.test("soak: no acknowledged write is lost while nodes are killed, paused and cut off", async () => {
-  const acts: string[] = [];
-  const report = await runSoak({
-    launch: {
-      nodes: 5,
-      port: 0,
-      config: {
-        n: 3,
-        r: 2,
-        w: 2,
-        timeoutMs: 1_000,
-        gossipIntervalMs: 200,
-        handoffIntervalMs: 200,
-        antiEntropyIntervalMs: 200,
-      },
-    },
-    clients: 16,
-    keys: 64,
-    ...endingAfter(6, acts),
-    acts: ["kill", "pause", "cut"],
-    actMs: 700,
-    settleMs: 60_000,
-    seed: "soak test",
-  });
-  const told = JSON.stringify(report, null, 1);
-  assert.deepEqual(report.verdict.lost, [], told);
-  assert.deepEqual(report.verdict.surfaced, [], told);
-  assert.deepEqual(report.verdict.strangers, [], told);
-  assert.equal(report.convergence.converged, true, told);
-  assert.equal(report.ok, true);
-  assert.deepEqual(new Set(acts), new Set(["kill", "pause", "cut"]), "each has befallen them");
-  const { puts, acknowledged, failed, indeterminate } = report.operations;
-  assert.equal(acknowledged + failed + indeterminate, puts, "every write has an end");
-  assert.ok(acknowledged > 0, told);
-});
-
-Deno.test("soak: nothing is lost while a sixth node joins under load and leaves again", async () => {
-  const acts: string[] = [];
   const report = await runSoak({
     launch: {
       nodes: 5,
@@ -101,23 +58,33 @@ Deno.test("soak: nothing is lost while a sixth node joins under load and leaves 
         antiEntropyIntervalMs: 200,
       },
     },
-    clients: 8,
+    clients: 16,
     keys: 64,
-    ...endingAfter(8, acts),
-    acts: ["leave", "cut", "join", "kill"],
-    actMs: 500,
+    seconds: 600,
+    roundSeconds: 600,
+    signal: enough.signal,
+    // The load ends with the act after the last wanted one, however slow the machine is.
+    onAct: (act) => {
+      if (wanted.every((each) => acts.includes(each))) enough.abort();
+      acts.push(act);
+    },
+    acts: wanted,
+    actMs: 700,
     settleMs: 60_000,
     seed: "soak of a membership",
   });
   const told = JSON.stringify(report, null, 1);
-  assert.deepEqual(report.verdict.lost, [], told);
+  const { lost, surfaced, strangers } = report.verdict;
+  assert.deepEqual([lost, surfaced, strangers], [[], [], []], told);
   assert.equal(report.moves?.settled, true, told);
-  assert.equal(report.convergence.converged, true, told);
-  assert.equal(report.convergence.hintsLeft, 0);
+  assert.deepEqual([report.convergence.converged, report.convergence.hintsLeft], [true, 0], told);
   assert.equal(report.ok, true, told);
-  assert.ok(report.acts.join >= 1 && report.acts.leave >= 1, acts.join());
+  assert.deepEqual(wanted.filter((act) => report.acts[act] === 0), []);
   assert.ok(acts.indexOf("join") < acts.indexOf("leave"), acts.join());
   assert.equal(report.nodes, 5 + report.acts.join - report.acts.leave, told);
+  const { puts, acknowledged, failed, indeterminate } = report.operations;
+  assert.equal(acknowledged + failed + indeterminate, puts, "every write has an end");
+  assert.ok(acknowledged > 0, told);
 });
 
 Deno.test("soak: a wrong flag is rejected before anything starts", async () => {

@@ -1,6 +1,5 @@
 /** `cluster --autoscale` under a load that rises and falls: with Ctrl-C in changes, and with a dead node. */
 import assert from "node:assert/strict";
-import { setTimeout as delay } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { DynamoClient } from "../lib/client/client.ts";
 import { askRoute } from "../lib/client/node_requests.ts";
@@ -13,7 +12,6 @@ const PROGRAM = fileURLToPath(new URL("../cli/cluster.ts", import.meta.url));
 /** A node should take 4 requests a second, so 40 need more than 8 nodes, and 4 need fewer than 4. */
 const POLICY = "--autoscale 4..8 --capacity 8 --target 0.5 --load-window-ms 2s --down-window-ms 2s";
 const READERS = 8;
-const POLL_MS = 50;
 const [BUSY, QUIET] = [40, 4];
 
 async function start(args: readonly string[]) {
@@ -40,7 +38,6 @@ async function start(args: readonly string[]) {
       waitFor(`it says '${text}'`, () => said.some((line) => line.includes(text))),
     has: (count: number, ...wanted: MemberStatus[]) =>
       waitFor(`${count} nodes are ${wanted.join(" or ")}`, async () => {
-        await delay(POLL_MS);
         const { members } = await askRoute(url, "GET /status", { timeoutMs: 10_000 });
         return members.filter(({ memberStatus }) => wanted.includes(memberStatus)).length >= count;
       }),

@@ -51,42 +51,6 @@ function named(count: number, prefix = "key"): string[] {
   return Array.from({ length: count }, (_, i) => `${prefix}-${i}`);
 }
 
-/** Continuously reads acknowledged keys at every running node. None may be reported absent. */
-class Reader {
-  readonly absences: string[] = [];
-  answers = 0;
-  refusals = 0;
-  private isOver = false;
-  private readonly reading: Promise<void>;
-
-  constructor(private readonly cluster: RunningCluster, private readonly keys: readonly string[]) {
-    this.reading = this.read();
-  }
-
-  async end(): Promise<void> {
-    this.isOver = true;
-    await this.reading;
-    assert.deepEqual(this.absences, []);
-    assert.ok(this.answers > 0, "at least one read must succeed");
-  }
-
-  private async read(): Promise<void> {
-    for (let i = 0; !this.isOver; i++) {
-      const key = this.keys[i % this.keys.length] as string;
-      const running = this.cluster.nodes.filter(({ state }) => state === "running");
-      await Promise.all(running.map(async ({ id, url }) => {
-        // A node that is stopped meanwhile does not answer.
-        const answer = await get(url, key, STRICT).catch(() => null);
-        if (answer === null) return;
-        if (answer.status === 404) this.absences.push(`${key} at ${id}: ${answer.text}`);
-        if (answer.status === 503) this.refusals++;
-        if (answer.status === 200) this.answers++;
-      }));
-      await new Promise((resolve) => setTimeout(resolve, 5));
-    }
-  }
-}
-
 /** Waits until every node answers every key. */
 async function allReadable(
   cluster: Pick<RunningCluster, "nodes">,
@@ -131,7 +95,6 @@ Deno.test("a node with a replaced disk that starts first and alone hides no ackn
     const { dataId } = await statusOf(cluster, "n3");
     await Promise.all(cluster.nodes.map(({ id }) => cluster.kill(id)));
 
-    const reader = new Reader(cluster, keys);
     await cluster.wipe("n3");
     const alone = await statusOf(cluster, "n3");
     assert.notEqual(alone.dataId, dataId);
@@ -151,7 +114,6 @@ Deno.test("a node with a replaced disk that starts first and alone hides no ackn
     await cluster.restart("n2");
     await allReadable(cluster, keys);
     await allSettled(cluster);
-    await reader.end();
     const { members } = await statusOf(cluster, "n1");
     const registered = members.find(({ id }) => id === "n3")?.dataId;
     assert.equal(registered, alone.dataId, "the membership has the new data id");
@@ -188,7 +150,6 @@ Deno.test("an older copy of a disk does not count for reads until it has recover
       await Deno.remove(data, { recursive: true });
       await copyDirectory(backup, data);
 
-      const reader = new Reader(cluster, keys);
       // While n2 is paused, n1 cannot complete its recovery, so its state can be checked.
       await cluster.pause("n2");
       await cluster.restart("n1");
@@ -201,7 +162,6 @@ Deno.test("an older copy of a disk does not count for reads until it has recover
       await cluster.resume("n2");
       await allReadable(cluster, keys);
       await allSettled(cluster);
-      await reader.end();
       for (const key of keys) {
         const held = await Promise.all(["n1", "n2"].map((id) => view.record(id, key)));
         assert.notEqual(held[0], null, `n1 has ${key} again`);

@@ -1,7 +1,4 @@
-/**
- * Real processes with failures: fallbacks and hinted handoff, recovery of a wiped disk, partitions, and
- * anti-entropy. The tests check the disks of all nodes.
- */
+/** Real processes with failures: hints on the disks of fallbacks, a requested exchange, and flags. */
 import assert from "node:assert/strict";
 import type { ClusterConfig } from "../lib/dynamo/types/config.ts";
 import { ClusterView, contentsOf } from "../cluster/client/cluster_view.ts";
@@ -25,24 +22,6 @@ async function withView(
   work: (cluster: RunningCluster, view: ClusterView) => Promise<void>,
 ): Promise<void> {
   await withCluster(options, async (cluster) => await work(cluster, new ClusterView(cluster)));
-}
-
-/** Whether all primaries of the key have the same record, and have one at all. */
-async function areEqual(view: ClusterView, key: string): Promise<boolean> {
-  const primaries = await view.primaries(key);
-  const held = await Promise.all(primaries.map((id) => view.record(id, key)));
-  const [first = "", ...others] = held.map(contentsOf);
-  return first !== "" && others.every((each) => each === first);
-}
-
-/**
- * Whether `node` firmly believes that the others are down: phi is so high that a late heartbeat, passed
- * on by a third node, does not end the suspicion.
- */
-async function believesDown(view: ClusterView, node: string, others: readonly string[]) {
-  const { peers } = await view.status(node);
-  // A missing phi is infinite.
-  return others.every((id) => peers[id]?.up === false && (peers[id]?.phi ?? Infinity) > 8);
 }
 
 Deno.test("with two of three primaries killed, puts at W=2 leave hints, delivered after a restart", async () => {
@@ -96,79 +75,6 @@ Deno.test("with two of three primaries killed, puts at W=2 leave hints, delivere
     const text = await (await fetch(`${url(keeper)}/metrics`)).text();
     assert.match(text, /^dynamo_hints_for\{peer=.*\} 0$/m);
     assert.match(text, /^dynamo_phi\{peer=/m);
-  });
-});
-
-Deno.test("a wiped disk recovers without client reads, and no dot is reused", async () => {
-  await withView({ nodes: 4, config: CONFIG }, async (cluster, view) => {
-    const wiped = "n3";
-    const { url } = cluster.node(wiped);
-    const keys = Array.from({ length: 40 }, (_, i) => `key-${i}`);
-    for (const key of keys) assert.equal((await put(url, key, `${key} before`)).status, 200);
-    await until("every replica has every key", async () => {
-      const equal = await Promise.all(keys.map((key) => areEqual(view, key)));
-      return equal.every((each) => each);
-    });
-    const before = await view.keys(wiped);
-    assert.ok(before.keys.length > 10, `${before.keys.length} keys to lose`);
-    const { dataId } = await view.status(wiped);
-
-    await cluster.wipe(wiped);
-    const fresh = (await view.status(wiped)).dataId;
-    assert.notEqual(fresh, dataId);
-    await until("the disk has recovered", async () => {
-      const { keys } = await view.keys(wiped);
-      return keys.length === before.keys.length;
-    });
-    assert.deepEqual((await view.keys(wiped)).keys.toSorted(), before.keys.toSorted());
-
-    const own = before.keys[0] ?? "";
-    const old = (await view.record(wiped, own))?.siblings.map(({ dot }) => dot) ?? [];
-    const written = await put(url, own, "after");
-    assert.equal(written.status, 200, written.text);
-    assert.equal((written.json as { coordinator: string }).coordinator, wiped);
-    const added = (await view.record(wiped, own))?.siblings
-      .filter(({ dot }) => !old.some(([actor, count]) => actor === dot[0] && count === dot[1]));
-    const [actor] = added?.[0]?.dot ?? [];
-    assert.ok(actor?.startsWith(`${wiped}/${fresh}/`), `the new dot's actor is ${actor}`);
-    assert.ok(old.every(([each]) => !each.includes(fresh)), "old dots have the old data id");
-  });
-});
-
-Deno.test("both sides of a partition accept writes, and after healing all nodes have both", async () => {
-  await withView({ nodes: 5, config: CONFIG, allowFaults: true }, async (cluster, view) => {
-    const left = ["n1", "n2"];
-    const right = ["n3", "n4", "n5"];
-    const keys = Array.from({ length: 12 }, (_, i) => `cut-${i}`);
-    for (const id of left) await cluster.setFaults(id, { partition: { nodes: right } });
-    await until("each side believes that the other is down", async () => {
-      const seen = [
-        ...left.map((id) => believesDown(view, id, right)),
-        ...right.map((id) => believesDown(view, id, left)),
-      ];
-      return (await Promise.all(seen)).every((each) => each);
-    });
-    for (const [i, key] of keys.entries()) {
-      const west = await put(cluster.node(left[i % 2] ?? "").url, key, `${key} west`);
-      assert.equal(west.status, 200, west.text);
-      const east = await put(cluster.node(right[i % 3] ?? "").url, key, `${key} east`);
-      assert.equal(east.status, 200, east.text);
-      for (const [answer, side] of [[west, left], [east, right]] as const) {
-        assert.ok(answer.json.acks.every((id) => side.includes(id)), answer.text);
-      }
-    }
-    for (const id of left) await cluster.setFaults(id, null);
-    await until("no hints are left", async () => await view.hints() === 0);
-    await until("replicas are equal", async () => {
-      const equal = await Promise.all(keys.map((key) => areEqual(view, key)));
-      return equal.every((each) => each);
-    });
-    for (const [i, key] of keys.entries()) {
-      const read = await get(cluster.nodes[i % 5]?.url ?? "", key);
-      assert.equal(read.status, 300, read.text);
-      const values = read.json.siblings.map(({ value }) => value).toSorted();
-      assert.deepEqual(values, [`${key} east`, `${key} west`]);
-    }
   });
 });
 

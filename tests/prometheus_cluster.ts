@@ -15,7 +15,6 @@ import { PROJECT } from "./sources.ts";
 
 export const SECRET = "the-secret-of-the-nodes";
 const TOKEN = "the-token-of-the-clients";
-const POLL_MS = 100;
 const PROGRAM = await nodeProgram();
 const MANUAL = Deno.readTextFileSync(join(PROJECT, "docs/monitoring.md"));
 const [, EXAMPLE = ""] = /```yaml\n(rule_files:[^]*?)```/.exec(MANUAL) ?? [];
@@ -145,7 +144,6 @@ export class ScrapedCluster {
   untilSeries(query: string, count = 1, meanwhile?: () => Promise<unknown>): Promise<void> {
     return until(`${count} of ${query}`, async () => {
       await meanwhile?.();
-      await new Promise((resolve) => setTimeout(resolve, POLL_MS));
       return (await this.query(query))?.length === count;
     });
   }

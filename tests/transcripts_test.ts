@@ -2,7 +2,7 @@
  * Golden transcripts: the steps of the nodes in a few small scenarios (after etcd-io/raft's
  * `testdata`). A change of the protocol changes these texts, and is reviewed as a change of behaviour.
  *
- * `UPDATE_TRANSCRIPTS=1 deno test -A tests/transcripts_test.ts` rewrites them; then review the diff.
+ * `UPDATE_TRANSCRIPTS=1 deno task test tests/transcripts_test.ts` rewrites them; then review the diff.
  */
 import assert from "node:assert/strict";
 import type { ClientReply } from "../lib/dynamo/types/client_messages.ts";

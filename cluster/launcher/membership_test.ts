@@ -310,3 +310,18 @@ Deno.test("an impossible change is refused by the launcher, or with the node's o
     assert.equal(await statusOf(`${cluster.node("n3").url}/health`), 200);
   });
 });
+
+Deno.test("the plan of a join warns if no partition is left for the node, or its zone is odd", async () => {
+  await withCluster({ nodes: 1, config: { n: 1, r: 1, w: 1, partitions: 2 } }, async (cluster) => {
+    const { client } = cluster;
+    const [plan, warnings] = [client.plan.bind(client), []];
+    client.plan = (...args) => plan(...args).then((each) => (warnings.push(each.warnings), each));
+    await cluster.addNode({ zone: "a" });
+    await untilMoved(cluster);
+    await cluster.addNode();
+    await cluster.addNode({ zone: "A" });
+    assert.doesNotMatch(warnings[0].join(), /gets no keys|zone/);
+    assert.match(warnings[1].join(), /'n3' has no zone, and the members' are a.*'n3' gets no keys/);
+    assert.match(warnings[2].join(), /'n4' is the first in the zone 'A'/);
+  });
+});
