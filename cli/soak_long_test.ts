@@ -1,4 +1,4 @@
-/** A soak of several rounds with real processes. */
+/** Soaks with real processes. */
 import assert from "node:assert/strict";
 import { ClusterView } from "../cluster/client/cluster_view.ts";
 import { FURTHER_ACTS } from "../cluster/soak/acts.ts";
@@ -9,6 +9,54 @@ import { withCluster } from "../tests/live_cluster.ts";
 import { until } from "../tests/until.ts";
 import { describe } from "./soak/report.ts";
 import { runSoak } from "../cluster/soak/run.ts";
+
+Deno.test("soak: nothing is lost while nodes are killed, paused, cut off, join and leave", async () => {
+  const wanted = ["leave", "cut", "join", "kill", "pause"] as const;
+  const acts: string[] = [];
+  const enough = new AbortController();
+  const report = await runSoak({
+    launch: {
+      nodes: 5,
+      port: 0,
+      config: {
+        n: 3,
+        r: 2,
+        w: 2,
+        timeoutMs: 1_000,
+        partitions: 32,
+        gossipIntervalMs: 200,
+        handoffIntervalMs: 200,
+        antiEntropyIntervalMs: 200,
+      },
+    },
+    clients: 16,
+    keys: 64,
+    seconds: 600,
+    roundSeconds: 600,
+    signal: enough.signal,
+    // The load ends with the act after the last wanted one, however slow the machine is.
+    onAct: (act) => {
+      if (wanted.every((each) => acts.includes(each))) enough.abort();
+      acts.push(act);
+    },
+    acts: wanted,
+    actMs: 700,
+    settleMs: 60_000,
+    seed: "soak of a membership",
+  });
+  const told = JSON.stringify(report, null, 1);
+  const { lost, surfaced, strangers } = report.verdict;
+  assert.deepEqual([lost, surfaced, strangers], [[], [], []], told);
+  assert.equal(report.moves?.settled, true, told);
+  assert.deepEqual([report.convergence.converged, report.convergence.hintsLeft], [true, 0], told);
+  assert.equal(report.ok, true, told);
+  assert.deepEqual(wanted.filter((act) => report.acts[act] === 0), []);
+  assert.ok(acts.indexOf("join") < acts.indexOf("leave"), acts.join());
+  assert.equal(report.nodes, 5 + report.acts.join - report.acts.leave, told);
+  const { puts, acknowledged, failed, indeterminate } = report.operations;
+  assert.equal(acknowledged + failed + indeterminate, puts, "every write has an end");
+  assert.ok(acknowledged > 0, told);
+});
 
 Deno.test("soak: nothing is lost with wiped and restored disks and a stop of all nodes, in rounds", async () => {
   const entries: HistoryEntry[] = [];

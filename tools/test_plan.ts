@@ -15,7 +15,7 @@ const COMPUTING = [
   "tools/mutate/",
   "cli/bench/",
   "cli/pbs_test.ts",
-  "cli/simulate_test.ts",
+  "cli/simulate_long_test.ts",
   "tests/house_rules_test.ts",
   "tests/structure_test.ts",
 ];

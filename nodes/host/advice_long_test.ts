@@ -1,6 +1,6 @@
 /**
  * An operator who does what a warning says ends it, and keeps the data. The stories of claimed nodes,
- * settings and files that were set aside are in `identity_test.ts`; those of `tests/lost_ranges_test.ts`
+ * settings and files that were set aside are in `identity_long_test.ts`; those of `tests/lost_ranges_long_test.ts`
  * follow the advice on lost ranges.
  */
 import { deepEqual, equal, match } from "node:assert/strict";

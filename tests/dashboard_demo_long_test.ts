@@ -1,0 +1,135 @@
+/** The cluster that `deno task start` brings along, in a real browser. */
+import assert from "node:assert/strict";
+import { startDashboard } from "./dashboard_process.ts";
+import {
+  get,
+  hydrated,
+  loadEnded,
+  openTab,
+  put,
+  putSibling,
+  startLoad,
+  testInBrowser,
+} from "./dashboard_session.ts";
+import { until } from "./until.ts";
+
+testInBrowser("the demo cluster", [], {
+  "siblings are shown side by side with their history, and one write reconciles them": async (
+    { open, dashboard },
+  ) => {
+    await dashboard.ready("demo");
+    const page = await open("/clusters/demo");
+    await hydrated(page);
+    await put(page, "colour", "teal");
+    await putSibling(page, "orange");
+    // If a node is suspected for a moment, a fallback takes its writes. A sloppy quorum then does not
+    // guarantee that the next read returns both; it only does so in the end.
+    await until("both siblings are read", async () => {
+      await get(page);
+      return await page.isVisible("text=2 siblings of colour");
+    });
+    const values = await page.locator(".sibling pre.value").allInnerTexts();
+    assert.deepEqual(values.toSorted(), ["orange", "teal"]);
+    for (const clock of await page.locator(".sibling").allInnerTexts()) {
+      assert.match(clock, /write n\d′*:\d\s+clock empty/);
+    }
+    assert.match(await page.innerText(".clock-legend"), /^n\d′*:\d names a write/);
+    const versions = page.locator(".key-versions");
+    await versions.locator(".versions[aria-label='2 writes, 2 versions left']").waitFor();
+
+    await page.click("text=Keep all 2 lines");
+    await page.waitForSelector('.outcome h3:text-is("colour")');
+    const merged = await page.innerText(".outcome pre.value");
+    assert.deepEqual(merged.split("\n").toSorted(), ["orange", "teal"]);
+    await versions.locator(".versions[aria-label='3 writes, 1 version left']").waitFor();
+    assert.equal(await versions.locator(".version-edge").count(), 2, "one write replaced both");
+
+    // The feed has the requests too.
+    await page.waitForSelector(".feed-text:has-text('put colour: ok')");
+    await page.click("[aria-label='Close what is selected']");
+    await page.click(".feed button:text-is('replicas') >> nth=0");
+    await page.waitForSelector(".drawer svg.waterfall");
+
+    // The request is shown again on the ring, also with the keyboard alone.
+    const isDrawn = () =>
+      page.locator("canvas.request-layer").evaluate((element: HTMLCanvasElement) => {
+        const context = element.getContext("2d") as CanvasRenderingContext2D;
+        const { data } = context.getImageData(0, 0, element.width, element.height);
+        return data.some((value) => value > 0);
+      });
+    await page.focus(".replay input");
+    await page.keyboard.press("Home");
+    await page.waitForSelector(".replay button:text-is('Go on')");
+    await until("the client's message is drawn", isDrawn);
+    await page.click(".replay button");
+    await page.waitForSelector(".waterfall .replayed", { state: "attached" });
+    await page.waitForSelector(".replay button:text-is('Replay')");
+    await until("nothing is left on the ring", async () => !await isDrawn());
+  },
+
+  "times are typed with units, and a load's results take the centre": async (
+    { open, dashboard },
+  ) => {
+    await dashboard.ready("demo");
+    const page = await open("/clusters/demo#load");
+    await hydrated(page);
+    await startLoad(page, { seconds: "300 ms", rampUpSeconds: "10 ms", keyCount: "5", name: "u" });
+    await loadEnded(page, "u");
+    const { runs } = await (await fetch(`${dashboard.url}/api/clusters/demo/load`)).json();
+    assert.deepEqual([runs[0].plan.seconds, runs[0].plan.rampUpSeconds], [0.3, 0.01]);
+    assert.equal(await page.isVisible(".cockpit-load .load-tiles"), true);
+    assert.equal(await page.isVisible("svg.ring"), false);
+
+    await openTab(page, "faults");
+    await page.waitForSelector("svg.ring");
+    await page.selectOption(".fault-form [name=kind]", "delay");
+    await page.fill(".fault-form [name=ms]", "0.01 s");
+    await page.click(".fault-form button:text-is('Inject')");
+    await page.waitForSelector(".active-faults li:has-text('10 ms')");
+  },
+
+  "the pages work without scripts": async ({ open, dashboard }) => {
+    await dashboard.ready("demo");
+    const page = await open("/clusters/demo", { javaScriptEnabled: false });
+    await page.fill(".key-form [name=key]", "plain");
+    await page.fill(".key-form [name=value]", "old web");
+    await page.click(".key-form [value=put]");
+    assert.match(await page.innerText(".outcome h3"), /Stored: plain/);
+    await page.fill(".key-form [name=key]", "plain");
+    await page.click(".key-form [value=get]");
+    assert.equal(await page.innerText(".outcome pre.value"), "old web");
+    await page.evaluate(() => document.querySelector(".load-setup")?.setAttribute("open", ""));
+    await page.fill(".load-form [name=seconds]", "200 ms");
+    await page.click(".load-form button:text-is('Run')");
+    await page.waitForURL("**#load");
+    const { runs } = await (await fetch(`${dashboard.url}/api/clusters/demo/load`)).json();
+    assert.equal(runs.at(-1).plan.seconds, 0.2);
+    await page.click("button[aria-label='Kill n2']");
+    assert.match(await page.innerText("tr.is-killed"), /n2/);
+  },
+});
+
+Deno.test("the page answers while the cluster starts, a taken port is refused, a signal ends all", async () => {
+  await using dashboard = await startDashboard([]);
+  const page = await fetch(dashboard.url);
+  assert.equal(page.status, 200);
+  await page.body?.cancel();
+  await dashboard.ready("demo");
+  const { nodes } = await (await fetch(`${dashboard.url}/api/clusters/demo`)).json();
+  const port = new URL(dashboard.url).port;
+
+  const second = await new Deno.Command(Deno.execPath(), {
+    args: ["run", "-A", "main.ts", "--port", port],
+    stdout: "piped",
+    stderr: "piped",
+  }).output();
+  assert.equal(second.code, 2);
+  const message = new TextDecoder().decode(second.stderr);
+  assert.match(message, new RegExp(`port ${port} of 127.0.0.1: it is taken by pid \\d+`));
+
+  const { code } = await dashboard.end("SIGTERM");
+  assert.equal(code, 0);
+  for (const { pid } of nodes as { pid: number }[]) {
+    assert.throws(() => Deno.kill(pid, "SIGCONT"), Deno.errors.NotFound);
+  }
+});
