@@ -47,20 +47,20 @@ Deno.test("both sides of a partition accept writes, and after it every owner has
   }
 });
 
-Deno.test("a wiped disk is refilled without a read, and its node uses no dot again", () => {
-  const cutOff = (atMs: number) => (
-    { kind: "partition", atMs, forMs: 2_000, groups: [["n1", "n2"], ["n3"]], how: "drop" }
-  );
+Deno.test("a wiped disk is refilled without a read, and its node's next writes replace nothing", () => {
   const { operations } = operationsOf({
     nodes: 3,
     config: { ...CONFIG, antiEntropyIntervalMs: 0 },
-    faults: [{ kind: "wipe", atMs: 2_000, node: "n3", downMs: 100 }, cutOff(2_000), cutOff(9_000)],
+    faults: [
+      { kind: "wipe", atMs: 2_000, node: "n3", downMs: 100 },
+      { kind: "partition", atMs: 6_000, forMs: 2_000, groups: [["n1", "n2"], ["n3"]], how: "drop" },
+    ],
     workload: script(
       [500, "put", ["n3"]],
-      [2_500, "put", ["n3"], { w: 1 }],
-      [9_500, "get", ["n3"], { r: 1, sloppy: false }],
+      [5_000, "put", ["n3"]],
+      [6_500, "get", ["n3"], { r: 1, sloppy: false }],
     ),
-    durationMs: 12_000,
+    durationMs: 9_000,
   });
   const reads = operations.filter(({ kind }) => kind === "get");
   assert.deepEqual(reads.map(({ returned }) => returned.length), KEYS.map(() => 2));

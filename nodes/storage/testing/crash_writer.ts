@@ -1,6 +1,6 @@
 /**
  * A process that a test kills. It stores records as fast as it can, and prints a line for each one that
- * is acknowledged. `kv_storage_crash_test.ts` runs it with the permissions of a node.
+ * is acknowledged. `kv_storage_crash_long_test.ts` runs it with the permissions of a node.
  *
  *     testing/crash_writer.ts FILE ROUND
  */
