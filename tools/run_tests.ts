@@ -5,7 +5,7 @@
  * Other arguments go to one `deno test`: `deno task test lib/dynamo --filter merge`.
  *
  * Types are not checked. Without arguments, batches of files run side by side in lanes. Each lane
- * has ports and a temporary directory of its own. Batches that only compute run at a low priority, so
+ * has ports and a temporary directory of its own. Batches that only compute run at a lower priority, so
  * that they take the time that clusters and browsers leave. The last line is `N passed, N failed`.
  */
 import { constants, getPriority, setPriority } from "node:os";
@@ -31,6 +31,7 @@ import {
   countsOf,
   isTest,
   joined,
+  nameOf,
   NOT_SOURCE,
   planOf,
   projectFiles,
@@ -74,26 +75,22 @@ function lowerPriority(pid: number): void {
   setPriority(pid, Math.min(getPriority() + NICENESS, constants.priority.PRIORITY_LOW));
 }
 
-function argumentsFor(batch: Batch, directory: string): readonly string[] {
-  const path = join(directory, `${batch[0]?.replaceAll(/\W/g, "-")}-and-others.js`);
-  Deno.writeTextFileSync(path, joined(batch));
-  return ["--config=deno.json", path];
-}
-
 /** Takes batches from the queue until it is empty. A batch's output is printed when it ends. */
 async function runLane(queue: Batch[], isComputing: boolean): Promise<Result[]> {
   const results: Result[] = [];
   using ports = isComputing ? null : await claimPortShare(() => queue.length > 0 && !isStopped);
   const TMPDIR = await Deno.makeTempDir({ prefix: "t-" });
   const env = { TMPDIR, ...ports?.env };
+  const module = join(TMPDIR, "batch.js");
   for (let batch = queue.shift(); batch !== undefined && !isStopped; batch = queue.shift()) {
     const pipes = { stdin: "null", stdout: "piped", stderr: "piped" } as const;
     const heap = isComputing ? [LARGE_YOUNG_GENERATION] : [];
-    const child = startTests([...heap, ...argumentsFor(batch, TMPDIR)], { env, ...pipes });
+    await Deno.writeTextFile(module, joined(batch));
+    const child = startTests([...heap, "--config=deno.json", module], { env, ...pipes });
     if (isComputing) lowerPriority(child.pid);
     const { success, stdout, stderr } = await child.output();
     const output = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes)).join("");
-    console.log(output.trimEnd());
+    console.log(output.replace(/(?<= from )\S+batch\.js/, nameOf(batch)).trimEnd());
     results.push({ batch, output, ...countsOf(stripVTControlCharacters(output), success) });
   }
   await Deno.remove(TMPDIR, { recursive: true });

@@ -77,6 +77,11 @@ export function joined(batch: Batch): string {
     .join("");
 }
 
+export function nameOf(batch: Batch): string {
+  if (batch.length <= WHOLE_SYSTEM_FILES_MAX) return batch.join(", ");
+  return `${batch[0]} and ${batch.length - 1} more files`;
+}
+
 /** Ends the name of a test that is left out. */
 export const WITHOUT_BROWSER = "(needs Chromium)";
 

@@ -10,6 +10,18 @@ Deno.test("test plan: every test file is in exactly one batch", () => {
   assert.ok(computing.flat().includes("lib/simulation/regressions_test.ts"));
 });
 
+Deno.test("test plan: the README's command covers every room, a cluster of processes and a page", () => {
+  const files = projectFiles().filter(isTest);
+  const quick = files.filter((file) => suiteOf(file) === "quick");
+  // The benchmarks have only long tests.
+  const roomsOf = (some: string[]) =>
+    new Set(some.map((file) => file.split("/").slice(0, -1).slice(0, 2).join("/"))).add(
+      "cli/bench",
+    );
+  assert.deepEqual(roomsOf(quick), roomsOf(files));
+  assert.ok(quick.includes("tests/cluster_test.ts") && quick.includes("tests/dashboard_test.ts"));
+});
+
 Deno.test("test plan: the end of a file's name chooses its task", () => {
   const files = ["a_test.ts", "a_long_test.ts", "a_outside_test.ts", "long_run_test.ts"];
   assert.deepEqual(files.map(suiteOf), ["quick", "long", "outside", "quick"]);
