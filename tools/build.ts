@@ -27,8 +27,8 @@ async function build(options: Deno.bundle.Options, shebang = ""): Promise<void> 
   const { success, errors, outputFiles = [] } = await Deno.bundle({
     ...options,
     format: "esm",
-    // The maps only tell which libraries are in the bundles.
-    sourcemap: "external",
+    // The maps only tell which libraries are in the bundles. Unless it is minified, the code does.
+    ...options.minify ? { sourcemap: "external" } : {},
     write: false,
   });
   if (!success) throw new Error(errors.map((error) => error.text).join("; "));
@@ -43,7 +43,6 @@ async function build(options: Deno.bundle.Options, shebang = ""): Promise<void> 
 async function write(path: string, bundle: string): Promise<void> {
   check(path, bundle);
   const text = bundle.replace(LIBRARY_FILE, (file, cache) => {
-    // Fonts are in no map, and the exports have none.
     sources.push(resolve(file));
     return file.replace(cache, "npm:");
   });
