@@ -38,6 +38,7 @@ export async function makeClone(path: string): Promise<string> {
   await copyCheckout(PROJECT, path);
   const settings = ["user.name=test", "user.email=test@example.invalid", "commit.gpgsign=false"];
   await outputOf(path, "git", "init", "--quiet");
+  await outputOf(path, "git", "config", "core.compression", "0");
   await outputOf(path, "git", "add", "--all");
   await outputOf(path, "git", ...settings.flatMap((each) => ["-c", each]), "commit", "-qm", "test");
   return `git+${pathToFileURL(path)}`;

@@ -42,7 +42,7 @@ const TEST = ["test", "-A", "--no-check", "--cached-only", DEVELOPMENT_LOCK];
 const SANITIZERS = ["--sanitize-ops", "--sanitize-resources"];
 /** Simulations spend less time on collecting their short-lived garbage with it. */
 const LARGE_YOUNG_GENERATION = "--v8-flags=--max-semi-space-size=64";
-/** Lanes of each kind. More than this would gain little: the longest batch decides. */
+/** Lanes for batches that wait, beside one that only computes. More than this would gain little: the longest batch decides. */
 const LANES = Math.min(navigator.hardwareConcurrency, 4);
 /** Of batches that compute. With much more they would stand still beside other programs. */
 const NICENESS = 5;
@@ -100,11 +100,10 @@ async function runLane(queue: Batch[], isComputing: boolean): Promise<Result[]> 
 /** Resolves with the exit code. */
 async function runLanes(files: readonly string[]): Promise<number> {
   const { waiting, computing } = planOf(files);
-  const lanes = Array.from(
-    { length: LANES },
-    () => [runLane(waiting, false), runLane(computing, true)],
-  );
-  const results = (await Promise.all(lanes.flat())).flat();
+  const compute = () => runLane(computing, true);
+  const waitThenCompute = async () => [...await runLane(waiting, false), ...await compute()];
+  const lanes = [compute(), ...Array.from({ length: LANES }, waitThenCompute)];
+  const results = (await Promise.all(lanes)).flat();
   if (isStopped) return EXIT_STOPPED;
   for (const { batch, output } of results.filter(({ failed }) => failed > 0)) {
     const lines = stripVTControlCharacters(output).split("\n");

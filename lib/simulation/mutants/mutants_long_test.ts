@@ -8,9 +8,22 @@ import { mutantNamed, MUTANTS, scenarioFor } from "./mutants.ts";
 /** The check that reports exceptions. It is part of the run, not one of the checkers. */
 const EXCEPTIONS = "no-exceptions";
 
-/** The first seed for which the checker catches the mutant; undefined if no seed does. */
+/** Seeds that are tried first, to spare the search. One that no longer catches only costs time. */
+const LIKELY_SEEDS: Readonly<Record<string, number>> = {
+  "reused-dot": 50,
+  "new-version-only": 190,
+  "quorum-ignored": 23,
+  "late-means-absent": 23,
+  "delete-reads-one": 35,
+  "budget-starves-quorum": 58,
+  "doubt-forgotten": 40,
+};
+
+/** A seed for which the checker catches the mutant; undefined if no seed does. */
 function seedThatCatches(mutant: Mutant): number | undefined {
-  for (let seed = 1; seed <= mutant.seeds; seed++) {
+  const isLikely = (seed: number) => Number(seed === LIKELY_SEEDS[mutant.name]);
+  const seeds = Array.from({ length: mutant.seeds }, (_, i) => i + 1);
+  for (const seed of seeds.toSorted((a, b) => isLikely(b) - isLikely(a))) {
     const scenario = scenarioFor(mutant, seed);
     const { violations } = runScenario(scenario, { hook: mutant.createHook() });
     const found = violations.find((violation) => violation.checker === mutant.caughtBy);
