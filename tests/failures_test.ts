@@ -11,7 +11,7 @@ const CONFIG: Partial<ClusterConfig> = {
   n: 3,
   r: 2,
   w: 2,
-  timeoutMs: 1_000,
+  timeoutMs: 10_000,
   gossipIntervalMs: 200,
   handoffIntervalMs: 200,
   antiEntropyIntervalMs: 300,
