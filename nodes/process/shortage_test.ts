@@ -64,9 +64,11 @@ async function outlastShortage(url: URL): Promise<void> {
       .then((connection) => idle.push(connection), () => {});
   for (let i = 0; i < DESCRIPTORS; i++) await connect();
   await until("the node is out of descriptors", async () => {
-    await connect();
     // Without a descriptor the node cannot read its own size in /proc.
-    return JSON.parse((await early.ask("GET", "/status")).body).memory.rssBytes === 0;
+    if (JSON.parse((await early.ask("GET", "/status")).body).memory.rssBytes === 0) return true;
+    // Not before the look: a connection too many closes the listener, which frees one for a moment.
+    await connect();
+    return false;
   });
   equal((await early.ask("GET", "/metrics")).status, 503);
   // An operator's request loads no code, so it also works after an upgrade has replaced the files.
