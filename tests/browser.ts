@@ -52,5 +52,6 @@ export async function launchBrowser(): Promise<Browser> {
   if (executablePath === null) {
     throw new Error("Cannot find Chromium: set CHROMIUM_PATH, or add Chromium to PATH");
   }
-  return await chromium.launch({ executablePath, args: [...FLAGS] });
+  // Playwright would close the browser at SIGTERM, and let the tests go on.
+  return await chromium.launch({ executablePath, args: [...FLAGS], handleSIGTERM: false });
 }

@@ -15,6 +15,7 @@ import { HEAP_GROWTH_FLAG } from "../cluster/launcher/node_runtime.ts";
 import { plural } from "../lib/text/format.ts";
 import { bypassProxyForLoopback } from "../nodes/http/loopback_proxy.ts";
 import { TEST_SEED } from "../tests/seed.ts";
+import { terminateTree } from "./process_tree.ts";
 import { claimPortShare } from "./port_shares.ts";
 import {
   chromium,
@@ -49,6 +50,8 @@ const NICENESS = 5;
 const EXIT_STOPPED = 130;
 /** How much of a failed batch's errors is repeated at the end. */
 const REASON_LINES = 40;
+/** How Deno names the module that imports a batch. */
+const BATCH_MODULE = /[\w./\\:-]*t-\w+[/\\]batch\.js/g;
 const SEED_NOTE = `The seed was TEST_SEED=${TEST_SEED}.`;
 
 interface Result extends Counts {
@@ -89,8 +92,9 @@ async function runLane(queue: Batch[], isComputing: boolean): Promise<Result[]> 
     const child = startTests([...heap, "--config=deno.json", module], { env, ...pipes });
     if (isComputing) lowerPriority(child.pid);
     const { success, stdout, stderr } = await child.output();
-    const output = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes)).join("");
-    console.log(output.replace(/(?<= from )\S+batch\.js/, nameOf(batch)).trimEnd());
+    const output = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes)).join("")
+      .replaceAll(BATCH_MODULE, nameOf(batch));
+    console.log(output.trimEnd());
     results.push({ batch, output, ...countsOf(stripVTControlCharacters(output), success) });
   }
   await Deno.remove(TMPDIR, { recursive: true });
@@ -147,10 +151,12 @@ async function main(): Promise<number> {
   Deno.addSignalListener("SIGINT", () => isStopped = true);
   Deno.addSignalListener("SIGTERM", () => {
     isStopped = true;
-    running.forEach((child) => child.kill("SIGTERM"));
+    running.forEach(({ pid }) => terminateTree(pid));
   });
   if (given.length === 0) return runLanes(files.filter((file) => suiteOf(file) === suite));
-  const ignored = [...NOT_SOURCE, ...files.filter((file) => suiteOf(file) !== suite)];
+  const others = files.filter((file) => suiteOf(file) !== suite && !given.includes(file));
+  // The examples need the installed package.
+  const ignored = [...NOT_SOURCE, "examples", ...others];
   using ports = await claimPortShare(() => !isStopped);
   if (ports === null) return EXIT_STOPPED;
   const { code } = await startTests([`--ignore=${ignored}`, ...given], { env: ports.env }).status;

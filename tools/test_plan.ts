@@ -92,10 +92,14 @@ export interface Counts {
   readonly leftOut: number;
 }
 
-/** The counts of a run of `deno test`. One that ends badly without a failed test counts as one. */
+/**
+ * The counts of a run of `deno test`. One that ends badly without a failed test counts as one. So does
+ * one that has found no test: a file that exits as it loads takes the tests of the others with it.
+ */
 export function countsOf(output: string, success: boolean): Counts {
-  const [, passed = 0, failed = 0] =
-    [...output.matchAll(/^(?:ok|FAILED) \| (\d+) passed.*? \| (\d+) failed/gm)].at(-1) ?? [];
+  const summary = /^(?:ok|FAILED) \| (\d+) passed.*? \| (\d+) failed(.* ignored)?/gm;
+  const [, passed = 0, failed = 0, ignored] = [...output.matchAll(summary)].at(-1) ?? [];
+  const isSound = success && (Number(passed) > 0 || ignored !== undefined);
   const leftOut = output.split(`${WITHOUT_BROWSER} ... ignored`).length - 1;
-  return { passed: Number(passed), failed: Math.max(Number(failed), success ? 0 : 1), leftOut };
+  return { passed: Number(passed), failed: Math.max(Number(failed), isSound ? 0 : 1), leftOut };
 }

@@ -38,6 +38,8 @@ Deno.test("test plan: a run that ends badly is a failure, whatever it has printe
     failed: 1,
     leftOut: 0,
   });
+  assert.equal(countsOf("ok | 0 passed | 0 failed (2ms)\n", true).failed, 1, "it has run nothing");
+  assert.equal(countsOf("ok | 0 passed | 0 failed | 2 ignored (2ms)\n", true).failed, 0);
   const ignored = "a page (needs Chromium) ... ignored (0ms)\nLinux alone ... ignored (0ms)\n";
   assert.equal(countsOf(ignored + good, true).leftOut, 1);
 });
