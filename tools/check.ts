@@ -21,13 +21,12 @@ function lockErrors(): string[] {
 await fetchPackages();
 const source = projectFiles().filter((file) => !isTest(file) && !/^tests\/|\/testing\//.test(file));
 const errors = lockErrors();
-// A quiet formatter would not name the files.
-const checks = [["fmt", "--check"], ["lint", "--quiet"], [
-  "check",
-  "--quiet",
-  DEVELOPMENT_LOCK,
-  ...source,
-]];
+const checks = [
+  // A quiet formatter would not name the files.
+  ["fmt", "--check"],
+  ["lint", "--quiet"],
+  ["check", "--quiet", DEVELOPMENT_LOCK, ...source],
+];
 for (const args of checks) {
   const code = await run([Deno.execPath(), ...args]);
   if (code !== 0) errors.push(`deno ${args[0]} has found something: see above`);

@@ -15,8 +15,8 @@ import { HEAP_GROWTH_FLAG } from "../cluster/launcher/node_runtime.ts";
 import { plural } from "../lib/text/format.ts";
 import { bypassProxyForLoopback } from "../nodes/http/loopback_proxy.ts";
 import { TEST_SEED } from "../tests/seed.ts";
-import { terminateTree } from "./process_tree.ts";
 import { claimPortShare } from "./port_shares.ts";
+import { terminateTree } from "./process_tree.ts";
 import {
   chromium,
   CHROMIUM_ADVICE,
@@ -43,7 +43,7 @@ const TEST = ["test", "-A", "--no-check", "--cached-only", DEVELOPMENT_LOCK];
 const SANITIZERS = ["--sanitize-ops", "--sanitize-resources"];
 /** Simulations spend less time on collecting their short-lived garbage with it. */
 const LARGE_YOUNG_GENERATION = "--v8-flags=--max-semi-space-size=64";
-/** Lanes for batches that wait, beside one that only computes. More than this would gain little: the longest batch decides. */
+/** For batches that wait, beside one lane that only computes. More would gain little. */
 const LANES = Math.min(navigator.hardwareConcurrency, 4);
 /** Of batches that compute. With much more they would stand still beside other programs. */
 const NICENESS = 5;
@@ -139,10 +139,8 @@ async function main(): Promise<number> {
   Deno.env.set("DENO_NO_UPDATE_CHECK", "1");
   // Deno caches compiled code for one value of this flag, so nodes and commands would discard each
   // other's. That makes a start half as long again.
-  Deno.env.set(
-    "DENO_V8_FLAGS",
-    [HEAP_GROWTH_FLAG, Deno.env.get("DENO_V8_FLAGS") ?? []].flat().join(),
-  );
+  const v8Flags = [HEAP_GROWTH_FLAG, Deno.env.get("DENO_V8_FLAGS")].filter(Boolean);
+  Deno.env.set("DENO_V8_FLAGS", v8Flags.join());
   const browser = suite === "outside" ? null : await chromium();
   if (browser !== null) Deno.env.set("CHROMIUM_PATH", browser);
   else if (suite === "long") fail(`The long tests need Chromium. ${CHROMIUM_ADVICE}`);
