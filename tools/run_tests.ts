@@ -9,7 +9,7 @@
  * that they take the time that clusters and browsers leave. The last line is `N passed, N failed`.
  */
 import { constants, getPriority, setPriority } from "node:os";
-import { join } from "node:path";
+import { join, relative, resolve } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { HEAP_GROWTH_FLAG } from "../cluster/launcher/node_runtime.ts";
 import { plural } from "../lib/text/format.ts";
@@ -50,8 +50,6 @@ const NICENESS = 5;
 const EXIT_STOPPED = 130;
 /** How much of a failed batch's errors is repeated at the end. */
 const REASON_LINES = 40;
-/** How Deno names the module that imports a batch. */
-const BATCH_MODULE = /[\w./\\:-]*t-\w+[/\\]batch\.js/g;
 const SEED_NOTE = `The seed was TEST_SEED=${TEST_SEED}.`;
 
 interface Result extends Counts {
@@ -93,7 +91,7 @@ async function runLane(queue: Batch[], isComputing: boolean): Promise<Result[]> 
     if (isComputing) lowerPriority(child.pid);
     const { success, stdout, stderr } = await child.output();
     const output = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes)).join("")
-      .replaceAll(BATCH_MODULE, nameOf(batch));
+      .replaceAll(relative(PROJECT, module), nameOf(batch));
     console.log(output.trimEnd());
     results.push({ batch, output, ...countsOf(stripVTControlCharacters(output), success) });
   }
@@ -112,7 +110,9 @@ async function runLanes(files: readonly string[]): Promise<number> {
   for (const { batch, output } of results.filter(({ failed }) => failed > 0)) {
     const lines = stripVTControlCharacters(output).split("\n");
     const [errors, names] = [lines.indexOf(" ERRORS "), lines.indexOf(" FAILURES ")];
-    const reasons = errors < 0 ? batch : lines.slice(errors + 1, names).slice(0, REASON_LINES);
+    const reasons = errors < 0
+      ? ["These files ended badly, or ran no test:", ...batch]
+      : lines.slice(errors + 1, names).slice(0, REASON_LINES);
     console.log(
       ["\nFailed:", SEED_NOTE, ...reasons, ...lines.slice(names < 0 ? -REASON_LINES : names)].join(
         "\n",
@@ -152,7 +152,8 @@ async function main(): Promise<number> {
     running.forEach(({ pid }) => terminateTree(pid));
   });
   if (given.length === 0) return runLanes(files.filter((file) => suiteOf(file) === suite));
-  const others = files.filter((file) => suiteOf(file) !== suite && !given.includes(file));
+  const isGiven = (file: string) => given.some((path) => resolve(path) === resolve(file));
+  const others = files.filter((file) => suiteOf(file) !== suite && !isGiven(file));
   // The examples need the installed package.
   const ignored = [...NOT_SOURCE, "examples", ...others];
   using ports = await claimPortShare(() => !isStopped);
