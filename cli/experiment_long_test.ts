@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { readResult, type Result } from "../lib/experiments/report/result.ts";
+import { withDirectory } from "../tests/live_cluster.ts";
 import { until } from "../tests/until.ts";
 
 const PROJECT = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -43,15 +44,6 @@ async function experimentIn(cwd: string, ...args: string[]): Promise<Ended> {
   return { code, stdout: text(stdout), stderr: text(stderr) };
 }
 
-async function inTemporaryDirectory(work: (dir: string) => Promise<void>): Promise<void> {
-  const dir = await Deno.makeTempDir();
-  try {
-    await work(dir);
-  } finally {
-    await Deno.remove(dir, { recursive: true });
-  }
-}
-
 async function resultIn(dir: string): Promise<Result> {
   return readResult(JSON.parse(await Deno.readTextFile(join(dir, "result.json"))));
 }
@@ -64,7 +56,7 @@ Deno.test("experiment list names every experiment with its engines", async () =>
 });
 
 Deno.test("experiment run without --out uses a new directory, and names the file to open", async () => {
-  await inTemporaryDirectory(async (dir) => {
+  await withDirectory(async (dir) => {
     const { code, stdout, stderr } = await experimentIn(dir, ...BALANCE);
     assert.equal(code, 0, stderr);
     const [, report = ""] = /^Open (out\/load-balance-\d{8}-\d{6}\/report\.html)$/m.exec(stdout) ??
@@ -77,7 +69,7 @@ Deno.test("experiment run without --out uses a new directory, and names the file
 });
 
 Deno.test("experiment run writes all files, and two merged shards equal the whole run", async () => {
-  await inTemporaryDirectory(async (dir) => {
+  await withDirectory(async (dir) => {
     const at = (name: string) => join(dir, name);
     const whole = await experiment(...BALANCE, "--out", at("whole"));
     assert.equal(whole.code, 0, whole.stderr);
@@ -109,7 +101,7 @@ Deno.test("experiment run writes all files, and two merged shards equal the whol
 });
 
 Deno.test("experiment run continues where it was stopped", async () => {
-  await inTemporaryDirectory(async (dir) => {
+  await withDirectory(async (dir) => {
     const out = join(dir, "run");
     assert.equal((await experiment(...BALANCE, "--out", out)).code, 0);
     const whole = await resultIn(out);
@@ -132,7 +124,7 @@ Deno.test("experiment run continues where it was stopped", async () => {
 });
 
 Deno.test("experiment run takes a file that describes an experiment, and continues the same one only", async () => {
-  await inTemporaryDirectory(async (dir) => {
+  await withDirectory(async (dir) => {
     const file = join(dir, "mine.JSON");
     const out = join(dir, "run");
     const own = {
@@ -162,7 +154,7 @@ Deno.test("experiment run takes a file that describes an experiment, and continu
 });
 
 Deno.test("experiment rejects invalid input and says what is allowed", async () => {
-  await inTemporaryDirectory(async (dir) => {
+  await withDirectory(async (dir) => {
     const out = ["--out", join(dir, "never")];
     const wrong: [string[], RegExp][] = [
       [["run", "figure-8", ...out], /unknown experiment 'figure-8': there are table-1/],
@@ -187,7 +179,7 @@ Deno.test("experiment rejects invalid input and says what is allowed", async () 
 });
 
 Deno.test("experiment run stops at Ctrl-C, keeps its points and says how to continue", async () => {
-  await inTemporaryDirectory(async (dir) => {
+  await withDirectory(async (dir) => {
     const out = join(dir, "run");
     // One point is quick; the other would take forever.
     const args = ["run", "-A", "cli/experiment.ts", "run", "load-balance", "--workers", "1"];
@@ -220,7 +212,7 @@ Deno.test("experiment run stops at Ctrl-C, keeps its points and says how to cont
 });
 
 Deno.test("experiment run on the live engine measures real processes and leaves none behind", async () => {
-  await inTemporaryDirectory(async (dir) => {
+  await withDirectory(async (dir) => {
     const out = join(dir, "run");
     const sets = ["nodes=4", "quorums=3/1/2", "operations=60", "concurrency=4", "latency=2"];
     sets.push("liveScale=1", "warmUp=20");
@@ -242,7 +234,7 @@ Deno.test("experiment run on the live engine measures real processes and leaves 
 });
 
 Deno.test("experiment run reads a curve from a file, and keeps its points", async () => {
-  await inTemporaryDirectory(async (dir) => {
+  await withDirectory(async (dir) => {
     await Deno.writeTextFile(join(dir, "day.csv"), "time,load\n00:00,1\n12:00,8\n24:00,1\n");
     const settings = ["curve=day.csv", "patterns=zipfian", "peakRequests=100", "nodes=4"];
     const args = settings.flatMap((setting) => ["--set", setting]);
@@ -260,7 +252,7 @@ Deno.test("experiment run reads a curve from a file, and keeps its points", asyn
 });
 
 Deno.test("experiment run says if forwards took no time, and names all=", async () => {
-  await inTemporaryDirectory(async (dir) => {
+  await withDirectory(async (dir) => {
     const output = async (latency: string) => {
       const sets = ["quorums=1/1/1", "operations=200", "failures=none", `latency=${latency}`];
       const flags = [...sets.flatMap((set) => ["--set", set]), "--fresh", "--out", dir];

@@ -4,6 +4,7 @@ import { fileURLToPath } from "node:url";
 import { mutantNamed } from "../lib/simulation/mutants/mutants.ts";
 import { swarmScenario } from "../lib/simulation/scenario/swarm.ts";
 import { VERSION } from "../nodes/system/version.ts";
+import { withDirectory } from "../tests/live_cluster.ts";
 import { explain } from "./fuzz/explain.ts";
 
 const CLI = dirname(fileURLToPath(import.meta.url));
@@ -16,15 +17,6 @@ async function run(command: string, ...args: string[]) {
   return { code, out: text(stdout), err: text(stderr) };
 }
 
-async function inTempDir(body: (directory: string) => Promise<void>): Promise<void> {
-  const directory = await Deno.makeTempDir();
-  try {
-    await body(directory);
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
-}
-
 Deno.test("simulate: a run in which no write was acknowledged is not a success", async () => {
   const args = ["--ops", "30", "--timeout-ms", "5", "--latency", "20"];
   const { code, out } = await run("simulate", ...args);
@@ -33,7 +25,7 @@ Deno.test("simulate: a run in which no write was acknowledged is not a success",
 });
 
 Deno.test("simulate: invalid input exits with 2 and names field, value and what is allowed", async () => {
-  await inTempDir(async (directory) => {
+  await withDirectory(async (directory) => {
     const file = (name: string, scenario: unknown) => {
       const path = join(directory, name);
       Deno.writeTextFileSync(path, JSON.stringify(scenario));
@@ -96,7 +88,7 @@ Deno.test("simulate: an alias gives the same run as the kinds that it stands for
 });
 
 Deno.test("simulate: prints text, and writes a trace of every event and the scenario", async () => {
-  await inTempDir(async (directory) => {
+  await withDirectory(async (directory) => {
     const trace = join(directory, "trace.jsonl");
     const saved = join(directory, "scenario.json");
     const args = [
@@ -163,7 +155,7 @@ Deno.test("fuzz: two workers give the same results as one", async () => {
 });
 
 Deno.test("fuzz: a failing seed is shrunk, drawn, and written with the command that replays it", async () => {
-  await inTempDir(async (directory) => {
+  await withDirectory(async (directory) => {
     const mutant = mutantNamed("ack-before-store");
     assert.ok(mutant);
     const options = { checker: mutant.caughtBy, out: directory, triesMax: 200 };

@@ -1,20 +1,12 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { prepare } from "../../lib/experiments/catalogue/catalogue.ts";
+import { withDirectory } from "../../tests/live_cluster.ts";
 import { DirectoryError, mergeRuns, readRun, requireOwn } from "./directory.ts";
 import { runInto } from "./run.ts";
 
 const FLAGS = { seed: "3", set: { writes: "4" }, workers: 1 };
 const { signal } = new AbortController();
-
-async function inTemporaryDirectory(work: (dir: string) => Promise<void>): Promise<void> {
-  const dir = await Deno.makeTempDir();
-  try {
-    await work(dir);
-  } finally {
-    await Deno.remove(dir, { recursive: true });
-  }
-}
 
 /** Writes a run of two points to `dir` and returns the lines of its file. */
 async function runIn(dir: string, seed = FLAGS.seed, shard?: { i: number; n: number }) {
@@ -25,7 +17,7 @@ async function runIn(dir: string, seed = FLAGS.seed, shard?: { i: number; n: num
 }
 
 Deno.test("an invalid points.jsonl is rejected with the line and the reason", async () => {
-  await inTemporaryDirectory(async (dir) => {
+  await withDirectory(async (dir) => {
     const [head = "", first = "", second = ""] = await runIn(dir);
     const broken: [string[], RegExp][] = [
       [[], /line 1 is not the header/],
@@ -52,7 +44,7 @@ Deno.test("an invalid points.jsonl is rejected with the line and the reason", as
 });
 
 Deno.test("merge: a grid that the catalogue no longer has is rejected", async () => {
-  await inTemporaryDirectory(async (dir) => {
+  await withDirectory(async (dir) => {
     const [head = "", ...rest] = await runIn(dir);
     const text = [head.replace('"points":2', '"points":3'), ...rest].join("\n");
     await Deno.writeTextFile(join(dir, "points.jsonl"), text);
@@ -61,7 +53,7 @@ Deno.test("merge: a grid that the catalogue no longer has is rejected", async ()
 });
 
 Deno.test("merge: another run is not overwritten", async () => {
-  await inTemporaryDirectory(async (dir) => {
+  await withDirectory(async (dir) => {
     const at = (name: string) => join(dir, name);
     await runIn(at("one"), "3", { i: 1, n: 2 });
     await runIn(at("two"), "3", { i: 2, n: 2 });
@@ -82,7 +74,7 @@ Deno.test("merge: another run is not overwritten", async () => {
 });
 
 Deno.test("merge: a missing, cut, repeated or foreign shard is noticed", async () => {
-  await inTemporaryDirectory(async (dir) => {
+  await withDirectory(async (dir) => {
     const [one, two, whole] = [join(dir, "one"), join(dir, "two"), join(dir, "whole")];
     await runIn(one, "3", { i: 1, n: 2 });
     await runIn(whole);

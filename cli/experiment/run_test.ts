@@ -1,23 +1,15 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { prepare } from "../../lib/experiments/catalogue/catalogue.ts";
+import { withDirectory } from "../../tests/live_cluster.ts";
 import { readRun } from "./directory.ts";
 import { type Ended, engineFor, runAllInto, runInto } from "./run.ts";
 
 const FLAGS = { seed: "3", set: {}, workers: 1 };
 const { signal } = new AbortController();
 
-async function inTemporaryDirectory(work: (dir: string) => Promise<void>): Promise<void> {
-  const dir = await Deno.makeTempDir();
-  try {
-    await work(dir);
-  } finally {
-    await Deno.remove(dir, { recursive: true });
-  }
-}
-
 Deno.test("run --all: each experiment has its own directory, and an index page lists them", async () => {
-  await inTemporaryDirectory(async (dir) => {
+  await withDirectory(async (dir) => {
     const all = [
       prepare("sibling-explosion", "simulated", {}),
       prepare("availability", "model", {}),
@@ -46,7 +38,7 @@ Deno.test("run --all: each experiment has its own directory, and an index page l
 });
 
 Deno.test("run --resume does not start a run; --fresh starts again in any directory", async () => {
-  await inTemporaryDirectory(async (dir) => {
+  await withDirectory(async (dir) => {
     const prepared = prepare("sibling-explosion", "simulated", { writes: "6" });
     await assert.rejects(
       runInto(dir, prepared, { ...FLAGS, resume: true }, signal),
@@ -63,7 +55,7 @@ Deno.test("run --resume does not start a run; --fresh starts again in any direct
 });
 
 Deno.test("a failed point is reported with its number and reason, and other points are kept", async () => {
-  await inTemporaryDirectory(async (dir) => {
+  await withDirectory(async (dir) => {
     const sound = prepare("load-balance", "model", { tokens: "2,4,8", rings: "1", nodes: "5" });
     const ill = {
       ...sound,
