@@ -15,7 +15,7 @@ import {
   unlinkSync,
   writeFileSync,
 } from "node:fs";
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import process from "node:process";
 import { denoBinary } from "../cli/dynamo/deno_binary.js";
 
@@ -24,8 +24,8 @@ const PACKED_PREPARE = "prepare-in-clone";
 /** The build writes this file last. */
 const LAST_BUILT = "dist/THIRD_PARTY_LICENSES.txt";
 const { env } = process;
-/** For an install from Git. */
-const isTemporaryClone = basename(realpathSync(".")).startsWith("git-clone");
+/** For an install from Git, npm clones into the folder `tmp` of its cache. */
+const isTemporaryClone = /[\\/]tmp[\\/]git-clone\w{6}$/.test(realpathSync("."));
 
 /**
  * @param {string} program

@@ -138,7 +138,7 @@ async function main(): Promise<number> {
   await fetchBundler();
   Deno.env.set("DENO_NO_UPDATE_CHECK", "1");
   // Deno caches compiled code for one value of this flag, so nodes and commands would discard each
-  // other's. That makes a start half as long again.
+  // other's.
   const v8Flags = [HEAP_GROWTH_FLAG, Deno.env.get("DENO_V8_FLAGS")].filter(Boolean);
   Deno.env.set("DENO_V8_FLAGS", v8Flags.join());
   const browser = suite === "outside" ? null : await chromium();
