@@ -164,6 +164,10 @@ export class Conversations implements PeerView {
     return conversation?.coordinator instanceof type ? conversation as Conversation<C> : undefined;
   }
 
+  get all(): Conversation[] {
+    return Array.from(this.open.entries(), ([, conversation]) => conversation);
+  }
+
   /** Whether one of these coordinators is at work. */
   some(isMeant: (coordinator: Coordinator) => boolean): boolean {
     for (const [, { coordinator }] of this.open.entries()) if (isMeant(coordinator)) return true;

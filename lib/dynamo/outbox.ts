@@ -2,6 +2,7 @@
 import type { MembershipDocument } from "./membership/membership_state.ts";
 import type { Position } from "./ring/position.ts";
 import type { DiskState } from "./types/boot.ts";
+import type { RequestProgress } from "./types/client_messages.ts";
 import type { DynamoError } from "./types/errors.ts";
 import type { EffectSink, Reply } from "./types/events.ts";
 import type { Micros, NodeId } from "./types/ids.ts";
@@ -61,6 +62,11 @@ export class Outbox {
   /** True if somebody reads how each replica took part in a request. */
   get isWatched(): boolean {
     return this.effects.isWatched !== false;
+  }
+
+  /** `progress` is called only if the host wants to know. */
+  concluded(progress: () => RequestProgress): void {
+    this.effects.concluded?.(progress());
   }
 
   nextId(): number {

@@ -23,7 +23,7 @@ import type { Position } from "./ring/position.ts";
 import type { Ring } from "./ring/ring.ts";
 import { StorageCompletions } from "./storage_completions.ts";
 import type { Boot, RecoveryState } from "./types/boot.ts";
-import type { ClientRequest } from "./types/client_messages.ts";
+import type { ClientRequest, RequestProgress } from "./types/client_messages.ts";
 import type { ClusterConfig } from "./types/config.ts";
 import { refusal } from "./types/errors.ts";
 import type { EffectSink, Event } from "./types/events.ts";
@@ -182,6 +182,10 @@ export class Replica {
   /** The membership as the disk knows it: what may be told to others. */
   get durableMembership(): MembershipState {
     return this.node.registry.durable.state;
+  }
+
+  requestsUnderWay(now: Micros): RequestProgress[] {
+    return this.node.requests.underWay(now);
   }
 
   /** This start of the node, as peers are told of it. */

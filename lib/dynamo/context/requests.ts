@@ -1,16 +1,17 @@
 /** Admits the requests of clients, and sends each outcome to whoever asked. */
-import type { Conversation, Conversations } from "../conversations.ts";
+import type { Conversation, Conversations, Origin } from "../conversations.ts";
 import type { Counters } from "../counters.ts";
 import type { Removal } from "../membership/removal.ts";
 import { TransferShare } from "../membership/transfer_share.ts";
 import type { Outbox } from "../outbox.ts";
 import type { KnownForwards } from "../requests/forward_core.ts";
-import type { GetCoordinator } from "../requests/get_coordinator.ts";
-import type { PutCoordinator } from "../requests/put_coordinator.ts";
+import { GetCoordinator } from "../requests/get_coordinator.ts";
+import { PutCoordinator } from "../requests/put_coordinator.ts";
 import { whyFull } from "../requests/request_options.ts";
-import type { ClientReply, ClientRequest } from "../types/client_messages.ts";
+import type { ClientReply, ClientRequest, RequestProgress } from "../types/client_messages.ts";
 import type { ClusterConfig } from "../types/config.ts";
 import { type DynamoError, refusal } from "../types/errors.ts";
+import type { Micros } from "../types/ids.ts";
 import { assert } from "../util/assert.ts";
 
 interface Context {
@@ -75,21 +76,51 @@ export class Requests {
     }
   }
 
-  /** Emits an observation of how a request went, once no replica is waited for any more. */
+  /** The reads and writes of clients that this node is coordinating at `now`. */
+  underWay(now: Micros): RequestProgress[] {
+    return this.node.conversations.all.flatMap(({ coordinator, origin }) => {
+      const isAsked = coordinator instanceof PutCoordinator ||
+        (coordinator instanceof GetCoordinator && coordinator.purpose === "get");
+      return isAsked ? [progressOf(coordinator, origin, now)] : [];
+    });
+  }
+
+  /** Tells how a request went, once no replica is waited for. Its conversation must still be open. */
   report(
     coordinator: GetCoordinator | PutCoordinator,
     method: ClientRequest["method"],
     outcome: "ok" | "absent" | DynamoError["code"],
     needed: number,
   ): void {
-    this.node.out.emit({
+    const { conversations, out } = this.node;
+    out.concluded(() =>
+      progressOf(coordinator, conversations.get(coordinator.id)?.origin, out.now)
+    );
+    out.emit({
       type: "request",
       method,
       key: coordinator.key,
       outcome,
-      tookUs: (coordinator.repliedAt ?? this.node.out.now) - coordinator.startedAt,
+      tookUs: (coordinator.repliedAt ?? out.now) - coordinator.startedAt,
       needed,
-      replicas: this.node.out.isWatched ? coordinator.responses.traces() : [],
+      replicas: out.isWatched ? coordinator.responses.traces() : [],
     });
   }
+}
+
+function progressOf(
+  { startedAt, repliedAt, responses }: GetCoordinator | PutCoordinator,
+  origin: Origin = { kind: "self" },
+  now: Micros,
+): RequestProgress {
+  return {
+    request: origin.kind === "forward"
+      ? origin.requestId
+      : "request" in origin
+      ? origin.request
+      : "",
+    ageUs: now - startedAt,
+    tookUs: repliedAt === null ? null : repliedAt - startedAt,
+    replicas: responses.traces(),
+  };
 }

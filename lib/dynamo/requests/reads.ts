@@ -357,10 +357,11 @@ export class Reads {
     if (get.purpose !== "recover" && this.node.config.readRepair) {
       for (const node of get.stale()) this.repairs.repair(get, node);
     }
+    if (get.purpose === "get") {
+      const failure = get.isLost ? "range-lost" : "quorum-not-met";
+      const outcome = !get.enough ? failure : get.merged.length === 0 ? "absent" : "ok";
+      this.node.requests.report(get, "get", outcome, get.options.r);
+    }
     this.node.conversations.end(get.id);
-    if (get.purpose !== "get") return;
-    const failure = get.isLost ? "range-lost" : "quorum-not-met";
-    const outcome = !get.enough ? failure : get.merged.length === 0 ? "absent" : "ok";
-    this.node.requests.report(get, "get", outcome, get.options.r);
   }
 }

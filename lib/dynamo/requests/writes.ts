@@ -265,8 +265,8 @@ export class Writes {
     put: PutCoordinator,
     outcome: "ok" | DynamoError["code"] = put.enough ? "ok" : put.failure().code,
   ): void {
-    this.node.conversations.end(put.id);
     this.node.requests.report(put, put.request.method, outcome, put.options.w);
+    this.node.conversations.end(put.id);
   }
 }
 

@@ -59,6 +59,17 @@ export interface ReplicaTrace {
   readonly reason?: string;
 }
 
+/** How far a request has come at its coordinator. */
+export interface RequestProgress {
+  /** The id under which the request came in; for a forwarded write, its `requestId`. */
+  readonly request: number | string;
+  /** µs since the coordinator took the request on. */
+  readonly ageUs: number;
+  /** µs until it answered; null while it has not. */
+  readonly tookUs: number | null;
+  readonly replicas: readonly ReplicaTrace[];
+}
+
 export interface ReadReply {
   readonly status: "read";
   readonly key: string;

@@ -12,7 +12,7 @@ import type { MembershipDocument } from "../membership/membership_state.ts";
 import type { Position } from "../ring/position.ts";
 import type { AdminReply, AdminRequest } from "./admin.ts";
 import type { DiskState } from "./boot.ts";
-import type { ClientReply, ClientRequest } from "./client_messages.ts";
+import type { ClientReply, ClientRequest, RequestProgress } from "./client_messages.ts";
 import type { Micros, NodeId } from "./ids.ts";
 import type { Observation } from "./observations.ts";
 import type { PeerReply, PeerRequest } from "./peer_messages.ts";
@@ -143,4 +143,6 @@ export interface EffectSink {
   push(effect: Effect): unknown;
   /** False: nobody reads how each replica took part in a request, so observations leave it out. */
   readonly isWatched?: boolean;
+  /** Is told of each request at its end, by a host that ties requests to its own clients. */
+  concluded?(request: RequestProgress): void;
 }

@@ -55,11 +55,9 @@ function eventSentence(
   }
 }
 
-/** The request that a reply answers, if only disk accesses lie between the two. */
-function requestBehind({ sentBy, to }: RecordedMessage): Request | null {
-  let cause: RecordedStep["cause"] = sentBy;
-  while (cause !== null && !("sentBy" in cause)) cause = cause.cause;
-  return cause?.from === to && isRequest(cause.content) ? cause.content : null;
+/** The request that a node's reply answers. */
+function requestBehind({ about }: RecordedMessage): Request | null {
+  return typeof about === "object" ? about : null;
 }
 
 function isRequest(content: unknown): content is Request {

@@ -3,9 +3,9 @@
  * timer caused each step. So every message can be drawn, and everything that happened can be traced
  * back to its causes (Lamport, 1978).
  */
+import type { RequestProgress } from "../../dynamo/types/client_messages.ts";
 import type { Effect, Event } from "../../dynamo/types/events.ts";
 import type { Observation } from "../../dynamo/types/observations.ts";
-import type { MessageLeg } from "../../random/latency.ts";
 import { describeFault } from "../faults/fault_driver.ts";
 import type { Fault } from "../faults/faults.ts";
 import type { TracedMessage, Tracer } from "../world/tracer.ts";
@@ -22,13 +22,7 @@ export interface RecordedStep {
   readonly stores?: readonly { readonly key: string; readonly values: readonly string[] }[];
 }
 
-export interface RecordedMessage {
-  readonly id: number;
-  readonly from: string;
-  readonly to: string;
-  readonly leg: MessageLeg;
-  /** A request or a reply: `report/describe.ts` puts it into words. */
-  readonly content: unknown;
+export interface RecordedMessage extends TracedMessage {
   readonly sentAt: number;
   /** When it arrived or was lost; infinite while it is on its way. */
   endedAt: number;
@@ -43,12 +37,19 @@ export type RecordedNote =
   | { readonly at: number; readonly node: string; readonly observation: Observation }
   | { readonly at: number; readonly text: string; readonly fault: Fault | null };
 
+/** A request as its coordinator left it. */
+export interface RecordedRequest extends RequestProgress {
+  readonly node: string;
+  readonly at: number;
+}
+
 /** How much was recorded at some instant. */
 export interface RecordedUntil {
   readonly at: number;
   readonly steps: number;
   readonly messages: number;
   readonly notes: number;
+  readonly requests: number;
 }
 
 export class Recorder implements Tracer {
@@ -62,13 +63,14 @@ export class Recorder implements Tracer {
     /** In the order in which they were sent. */
     readonly messages: RecordedMessage[],
     readonly notes: RecordedNote[],
+    readonly requests: RecordedRequest[],
     /** The messages that brought events. */
     private readonly carriers: WeakMap<Event, RecordedMessage>,
     private readonly accessIds: WeakMap<RecordedStep, readonly number[]>,
   ) {}
 
   static empty(): Recorder {
-    return new Recorder([], [], [], new WeakMap(), new WeakMap());
+    return new Recorder([], [], [], [], new WeakMap(), new WeakMap());
   }
 
   get extent(): Omit<RecordedUntil, "at"> {
@@ -76,17 +78,19 @@ export class Recorder implements Tracer {
       steps: this.steps.length,
       messages: this.messages.length,
       notes: this.notes.length,
+      requests: this.requests.length,
     };
   }
 
   /** A copy of what was recorded until then, to go on from there. */
-  until({ at, steps, messages, notes }: RecordedUntil): Recorder {
+  until({ at, steps, messages, notes, requests }: RecordedUntil): Recorder {
     const copy = new Recorder(
       this.steps.slice(0, steps),
       this.messages.slice(0, messages).map((message) =>
         message.endedAt <= at ? message : { ...message, endedAt: Infinity, lost: null }
       ),
       this.notes.slice(0, notes),
+      this.requests.slice(0, requests),
       this.carriers,
       this.accessIds,
     );
@@ -97,13 +101,14 @@ export class Recorder implements Tracer {
     return copy;
   }
 
-  sent({ id, from, to, leg, content }: TracedMessage, at: number): void {
+  sent({ id, from, to, leg, content, about }: TracedMessage, at: number): void {
     const message: RecordedMessage = {
       id,
       from,
       to,
       leg,
       content,
+      about,
       sentAt: at,
       endedAt: Infinity,
       lost: null,
@@ -141,6 +146,10 @@ export class Recorder implements Tracer {
 
   observed(node: string, observation: Observation, at: number): void {
     this.notes.push({ at, node, observation });
+  }
+
+  concluded(node: string, request: RequestProgress, at: number): void {
+    this.requests.push({ ...request, node, at });
   }
 
   acted(at: number, text: string, fault: Fault | null): void {

@@ -16,6 +16,7 @@ import type { FaultHook } from "../world/fault_hook.ts";
 import { type Frame, frameOf } from "./frame.ts";
 import { type Mark, marksOf } from "./marks.ts";
 import { type RecordedUntil, Recorder } from "./recorder.ts";
+import { RequestRecords } from "./request_records.ts";
 import { Things } from "./things.ts";
 import type { Ring } from "../../dynamo/ring/ring.ts";
 
@@ -57,6 +58,7 @@ export class Timeline {
   private sinceSnapshot = 0;
   private ended: { readonly result: RunResult; readonly marks: readonly Mark[] } | null = null;
   private named: { readonly size: number; readonly things: Things } | null = null;
+  private records: RequestRecords | null = null;
   /** Where a viewer looked last: the next instant is often shortly after it. */
   private cursor: Run | null = null;
 
@@ -140,6 +142,11 @@ export class Timeline {
   /** The operations of the clients so far. */
   get operations(): readonly Operation[] {
     return this.run.driver.history.operations;
+  }
+
+  /** Who was asked for each operation of the finished run, and who answered. */
+  get requests(): RequestRecords {
+    return this.records ??= new RequestRecords(this.recorder, this.finished.driver);
   }
 
   /** The finished run, with its history. */

@@ -14,6 +14,7 @@ import type { InTransit } from "../faults/link_rules.ts";
 import type { Machine, Route } from "./machine.ts";
 import type { Network } from "./network.ts";
 import { ANY_BOOT, type ClientOutcome, type Delivery, type Packet } from "./tasks.ts";
+import type { TracedMessage } from "./tracer.ts";
 import type { World } from "./world.ts";
 
 export class MessageRouter {
@@ -45,7 +46,7 @@ export class MessageRouter {
     const delayUs = this.network.clientDelayUs(this.clientRandom);
     const boot = machine.isUp ? machine.boot : ANY_BOOT;
     const delivery = deliveryTo(machine, boot, event, { kind: "client", token }, id);
-    this.send(CLIENTS, machine.id, "other", request, delayUs, delivery);
+    this.send(CLIENTS, machine.id, "other", request, delayUs, delivery, token);
   }
 
   /** Sends a node's request to another node. */
@@ -136,12 +137,12 @@ export class MessageRouter {
     const delayUs = this.network.clientDelayUs(this.clientRandom);
     const content = outcome.kind === "reply" ? outcome.reply : outcome;
     const answer: Packet = { kind: "answer", token, outcome, message: ++this.exchanges };
-    this.send(machine.id, CLIENTS, "other", content, delayUs, answer);
+    this.send(machine.id, CLIENTS, "other", content, delayUs, answer, token);
   }
 
   private sendToCaller(
     callee: Machine,
-    { node, boot }: Route & { kind: "node" },
+    { node, boot, request }: Route & { kind: "node" },
     leg: MessageLeg,
     event: Event,
     content: unknown,
@@ -149,7 +150,7 @@ export class MessageRouter {
     const caller = this.world.machine(node);
     const delayUs = this.network.delayUs(leg, areNear(caller, callee), caller.networkRandom);
     const delivery = deliveryTo(caller, boot, event, null, ++this.exchanges);
-    this.send(callee.id, caller.id, leg, content, delayUs, delivery);
+    this.send(callee.id, caller.id, leg, content, delayUs, delivery, request);
   }
 
   private send(
@@ -159,11 +160,11 @@ export class MessageRouter {
     content: unknown,
     delayUs: number,
     packet: Packet,
+    about?: TracedMessage["about"],
   ): void {
     const { world, network } = this;
     network.counters.messages++;
-    const { tracer } = world;
-    if (tracer !== null) tracer.sent?.({ id: packet.message, from, to, leg, content }, world.now);
+    world.tracer?.sent?.({ id: packet.message, from, to, leg, content, about }, world.now);
     // Usually there are no rules, and then no description of the message is needed.
     if (network.hasRules) this.route({ from, to, leg, content }, delayUs, packet);
     else world.schedule(world.now + delayUs, packet);

@@ -60,6 +60,11 @@ export class Processes {
 
   /** Ends a process at once. Callers that wait for its answers see their connections break. */
   stop(machine: Machine, torn: number): void {
+    const { tracer, clock, now } = this.world;
+    if (tracer?.concluded !== undefined) {
+      const open = machine.replica?.requestsUnderWay(clock + machine.clockOffsetUs) ?? [];
+      for (const request of open) tracer.concluded(machine.id, request, now);
+    }
     for (const route of machine.stop()) {
       this.world.router.failCaller(machine, route, false, "connection reset");
     }
@@ -194,7 +199,10 @@ export class Processes {
       return;
     }
     const effects: Effect[] = [];
-    machine.replica.step(now, given, effects);
+    machine.replica.step(now, given, {
+      push: (effect) => effects.push(effect),
+      concluded: (request) => world.tracer?.concluded?.(machine.id, request, world.now),
+    });
     const more = hook?.effects?.(machine, effects) ?? [];
     world.tracer?.stepped?.(machine.id, given, effects, world.now);
     for (const effect of effects) this.execute(machine, effect);

@@ -1,6 +1,8 @@
 /** A tracer observes everything that happens in a simulation, without changing it. */
+import type { RequestProgress } from "../../dynamo/types/client_messages.ts";
 import type { Effect, Event } from "../../dynamo/types/events.ts";
 import type { Observation } from "../../dynamo/types/observations.ts";
+import type { PeerRequest } from "../../dynamo/types/peer_messages.ts";
 import type { MessageLeg } from "../../random/latency.ts";
 import type { Fault } from "../faults/faults.ts";
 import type { Operation } from "../workload/history.ts";
@@ -13,6 +15,8 @@ export interface TracedMessage {
   readonly leg: MessageLeg;
   /** A request or a reply (`lib/dynamo/types/events.ts`). */
   readonly content: unknown;
+  /** To or from a client: the id of its operation. For a node's answer: the request it answers. */
+  readonly about?: number | PeerRequest | undefined;
 }
 
 /** For transcripts, diagrams and the time machine. A clone of a simulation has no tracer. */
@@ -25,6 +29,8 @@ export interface Tracer {
   /** A replica took one step. */
   stepped?(node: string, event: Event, effects: readonly Effect[], at: number): void;
   observed?(node: string, observation: Observation, at: number): void;
+  /** A coordinator is done with a request, or its process ends. */
+  concluded?(node: string, request: RequestProgress, at: number): void;
   started?(operation: Operation, at: number): void;
   ended?(operation: Operation, at: number): void;
   /** A fault began or ended; a node was started. */

@@ -1,0 +1,157 @@
+/**
+ * The record of each client's request: who was asked, who answered, when, and with what. It is the
+ * coordinator's own account, tied to the operation and to the messages that belong to it.
+ */
+import type { ReplicaTrace } from "../../dynamo/types/client_messages.ts";
+import type { PeerRequest } from "../../dynamo/types/peer_messages.ts";
+import type { Dot } from "../../dynamo/versions/clock.ts";
+import type { RunDriver } from "../run_driver.ts";
+import type { Operation } from "../workload/history.ts";
+import type { RecordedMessage, RecordedRequest, RecordedStep, Recorder } from "./recorder.ts";
+
+/** Times are in virtual µs. */
+export interface AskedReplica {
+  readonly node: string;
+  /** Otherwise it stood in for an owner. */
+  readonly isOwner: boolean;
+  readonly askedAt: number;
+  /** When its answer or its failure reached the coordinator; infinite if it was silent. */
+  readonly endedAt: number;
+  /** `late`: it answered after the coordinator had. */
+  readonly outcome: "answered" | "late" | "failed" | "silent";
+  /** For a read that it answered: the put behind each of its versions, or 0 for another version. */
+  readonly writes: readonly number[] | null;
+}
+
+export interface RequestRecord {
+  readonly coordinator: string;
+  readonly begunAt: number;
+  /** When the coordinator answered; infinite if its process ended first. */
+  readonly answeredAt: number;
+  /** False if the request was forwarded, and the coordinator's answer did not come back in time. */
+  readonly isHeard: boolean;
+  /** In the order in which they were asked. */
+  readonly replicas: readonly AskedReplica[];
+}
+
+export class RequestRecords {
+  private readonly records = new Map<number, RequestRecord>();
+  /** The operation that each request between nodes serves. */
+  private readonly served = new Map<unknown, number>();
+  /** For each forwarded operation: the nodes that were tried, and the one whose answer came back. */
+  private readonly tried = new Map<number, string[]>();
+  private readonly heard = new Map<number, string>();
+  private readonly writers = new Map<string, number>();
+
+  constructor({ messages, requests }: Recorder, { history, record }: RunDriver) {
+    for (const [write, dot] of record.dotOf) {
+      const { key, kind } = history.get(write);
+      if (kind === "put") this.writers.set(versionName(key, dot), write);
+    }
+    const operations = this.followForwards(messages);
+    const calls = Map.groupBy(
+      messages.filter(({ content }) => isForClient(content as PeerRequest)),
+      ({ from, to, sentAt, content }) => `${from} ${to} ${sentAt} ${(content as Keyed).key}`,
+    );
+    for (const request of requests) {
+      const id = operations.get(request.request);
+      if (id === undefined) continue;
+      const operation = history.get(id);
+      const found = this.recordOf(request, operation);
+      // A read that is forwarded twice has two coordinators. The one whose answer came through counts.
+      if (!this.records.get(id)?.isHeard) this.records.set(id, found);
+      for (const { node, askedAt } of found.replicas) {
+        const call = calls.get(`${request.node} ${node} ${askedAt} ${operation.key}`)?.shift();
+        if (call !== undefined) this.served.set(call.content, id);
+      }
+    }
+  }
+
+  /** Null if no node began to coordinate the operation. */
+  of(operation: number): RequestRecord | null {
+    return this.records.get(operation) ?? null;
+  }
+
+  /** The nodes to which the operation was forwarded. */
+  forwardsOf(operation: number): readonly string[] {
+    return this.tried.get(operation) ?? [];
+  }
+
+  /** The operation that a message serves; 0 for background work. */
+  operationOf({ about, content }: RecordedMessage): number {
+    return typeof about === "number" ? about : this.served.get(about ?? content) ?? 0;
+  }
+
+  /** The operations by the ids under which their requests reached a node. */
+  private followForwards(messages: readonly RecordedMessage[]): Map<number | string, number> {
+    const operations = new Map<number | string, number>();
+    for (const message of messages) {
+      const request = message.content as PeerRequest;
+      if (typeof message.about === "number") {
+        operations.set(message.id, message.about);
+        const step = message.sentBy;
+        const isRelayed = step?.event.kind === "reply" && step.event.reply.status === "forwarded";
+        if (isRelayed && step.cause !== null && "from" in step.cause) {
+          this.heard.set(message.about, step.cause.from);
+        }
+      }
+      if (request.method !== "forward") continue;
+      // A timer may send a forward again, but the first one follows from the client's message.
+      const id = operations.get(request.requestId) ?? clientBehind(message);
+      if (id === undefined) continue;
+      operations.set(request.requestId, id).set(message.id, id);
+      this.served.set(request, id);
+      this.tried.set(id, [...this.forwardsOf(id), message.to]);
+    }
+    return operations;
+  }
+
+  private recordOf(request: RecordedRequest, operation: Operation): RequestRecord {
+    const { id, key, coordinator, acks } = operation;
+    const { node, at, ageUs, tookUs } = request;
+    const begunAt = at - ageUs;
+    // Answers of one instant are told apart by the client's own list.
+    const isInTime = (trace: ReplicaTrace) =>
+      node === coordinator
+        ? acks.includes(trace.node)
+        : (trace.answeredUs ?? Infinity) <= (tookUs ?? Infinity);
+    const replicas = request.replicas.map((trace): AskedReplica => ({
+      node: trace.node,
+      isOwner: trace.primary,
+      askedAt: begunAt + trace.sentUs,
+      endedAt: begunAt + (trace.answeredUs ?? Infinity),
+      outcome: trace.outcome === "pending"
+        ? "silent"
+        : trace.outcome === "failed" || isInTime(trace)
+        ? trace.outcome
+        : "late",
+      writes: trace.dots?.map((dot) => this.writers.get(versionName(key, dot)) ?? 0) ?? null,
+    }));
+    const answeredAt = begunAt + (tookUs ?? Infinity);
+    const isHeard = node === (coordinator ?? this.heard.get(id) ?? operation.node);
+    return { coordinator: node, begunAt, answeredAt, isHeard, replicas };
+  }
+}
+
+interface Keyed {
+  readonly key: string;
+}
+
+function versionName(key: string, [actor, counter]: Dot): string {
+  return `${actor}:${counter} ${key}`;
+}
+
+function isForClient(request: PeerRequest): boolean {
+  return (request.method === "replica.get" && request.purpose === undefined) ||
+    (request.method === "replica.put" && request.purpose === "replicate");
+}
+
+function clientBehind(message: RecordedMessage): number | undefined {
+  let cause: RecordedStep["cause"] = message;
+  while (cause !== null) {
+    if (!("sentBy" in cause)) cause = cause.cause;
+    else if (typeof cause.about === "number") return cause.about;
+    else cause = cause.sentBy;
+  }
+  return undefined;
+}
