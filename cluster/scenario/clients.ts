@@ -100,8 +100,8 @@ export class ScenarioClients {
     const read = await this.send(client, planned, "get", undefined);
     if (!isUpdate) return;
     this.putsToCome--;
-    if (read.outcome === "ok" && !this.over) {
-      const hasSeen = read.seen !== null;
+    if ((read.outcome === "ok" || planned.putsAnyway) && !this.over) {
+      const hasSeen = read.seen !== null || read.outcome !== "ok";
       const context = hasSeen ? this.seen[client]?.get(key) : undefined;
       await this.send(client, { ...planned, node: read.node }, "put", context);
     }

@@ -277,8 +277,10 @@ export class RunDriver implements Driver {
       this.send(world, client, again, operation.kind, known, then);
       return;
     }
-    if (then !== null && operation.outcome === "ok" && this.phase === "safety") {
-      this.send(world, client, { ...then, node: operation.node }, "put", knowledge, null);
+    const isRead = operation.outcome === "ok";
+    if (then !== null && (isRead || then.putsAnyway) && this.phase === "safety") {
+      const seen = isRead ? knowledge : this.clients.knowledge(client, then);
+      this.send(world, client, { ...then, node: operation.node }, "put", seen, null);
       return;
     }
     const hasWaited = this.scenario.workload.kind === "mix" && !this.clients.isOpenLoop;

@@ -7,7 +7,7 @@ import type { Scenario } from "./scenario.ts";
 export function withScript(scenario: Scenario, operations: readonly Operation[]): Scenario {
   // The history does not have all that such operations say.
   const saysMore = (each: ScriptedOperation) =>
-    (each.waitMs ?? each.value ?? each.valueBase64) !== undefined;
+    (each.waitMs ?? each.value ?? each.valueBase64 ?? each.putsAnyway) !== undefined;
   if (operationsOf(scenario).some(saysMore)) return scenario;
   const { clients, valueBytes, graceMs } = scenario.workload;
   const script = operations

@@ -85,6 +85,8 @@ export interface ScriptedOperation {
   readonly removes?: string;
   /** How the client of a get combines the siblings. It is only shown too. */
   readonly merge?: CartRule;
+  /** An update whose get fails sends its put all the same, with the client's last context. */
+  readonly putsAnyway?: true;
   /** What a write stores, as text or else as bytes. Without both it stores `valueBytes` bytes. */
   readonly value?: string;
   readonly valueBase64?: string;
@@ -234,10 +236,14 @@ export function readScripted(
     ...(fields.has("item") ? { item: fields.text("item", ITEM, ITEM_DESCRIPTION) } : {}),
     ...(fields.has("removes") ? { removes: fields.text("removes", ITEM, ITEM_DESCRIPTION) } : {}),
     ...(fields.has("merge") ? { merge: fields.oneOf("merge", CART_RULES) } : {}),
+    ...fields.boolean("putsAnyway", false) && { putsAnyway: true as const },
     ...readRecorded(fields),
   };
   if (operation.removes !== undefined && operation.act !== "update") {
     fields.fail("removes", "left out, as only an update removes an item");
+  }
+  if (operation.putsAnyway && operation.act !== "update") {
+    fields.fail("putsAnyway", "left out, as only an update has a get before its put");
   }
   if (operation.merge !== undefined && operation.act !== "get") {
     fields.fail("merge", "left out, as only a get has a rule for its siblings");
