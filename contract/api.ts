@@ -205,6 +205,8 @@ export interface FaultOrder {
   /** A link fault of a scenario that is no {@link FaultKind} has the scenario's fields too. */
   readonly kind: FaultKind | LinkFault["kind"];
   readonly node: NodeId;
+  /** `cut`: further nodes that are at this end, with `node`. */
+  readonly side?: readonly NodeId[] | undefined;
   /** The other end of the link; undefined: every other node. */
   readonly peer?: NodeId | undefined;
   /** Of a link; default: both. */

@@ -1,7 +1,9 @@
 /** Faults in words, for the list of active faults, the marks on the plots, and messages. */
 import type { Fault } from "../../lib/simulation/faults/faults.ts";
 import { faultSentence } from "../../lib/simulation/timeline/fault_sentence.ts";
+import { listed, wordFor } from "../../lib/text/format.ts";
 import type { FaultOrder } from "../api.ts";
+import { ownSide } from "./splits.ts";
 
 /** "n1 and n4 are cut off from each other", "every disk access of n3 takes 50 ms longer". */
 export function describeFault(fault: FaultOrder): string {
@@ -26,15 +28,22 @@ export function describeFault(fault: FaultOrder): string {
   }
 }
 
-function describeCut({ node, peer, direction = "both" }: FaultOrder): string {
-  if (direction === "in") return `${node} gets no messages from ${peer ?? "any other node"}`;
+function describeCut(fault: FaultOrder): string {
+  const { peer, direction = "both" } = fault;
+  const own = ownSide(fault);
+  const node = listed(own);
+  if (direction === "in") {
+    return `${node} ${wordFor(own.length, "gets", "get")} no messages from ${
+      peer ?? "any other node"
+    }`;
+  }
   if (direction === "out") {
     return `${peer ?? "no other node"} gets ${
       peer === undefined ? "" : "no "
     }messages from ${node}`;
   }
-  return peer === undefined
-    ? `${node} is cut off from all other nodes`
+  return peer === undefined || own.length > 1
+    ? `${node} ${wordFor(own.length, "is", "are")} cut off from ${peer ?? "all other nodes"}`
     : `${node} and ${peer} are cut off from each other`;
 }
 

@@ -78,7 +78,14 @@ export function whyNoOrder(name: unknown): string | null {
 }
 
 export const FaultBody = z.discriminatedUnion("kind", [
-  z.strictObject({ kind: named("cut"), ...link }),
+  z.strictObject({
+    kind: named("cut"),
+    ...link,
+    side: z.array(text("side", 64), { error: "side must be a list of nodes" }).optional().openapi({
+      description: "Further nodes that are cut off together with `node`: a split into two sides",
+      example: ["n2"],
+    }),
+  }),
   z.strictObject({
     kind: z.literal("partition-oneway").transform(() => "cut" as const),
     ...link,

@@ -6,6 +6,7 @@ import { FaultApplier } from "../../cluster/faults/fault_applier.ts";
 import type { ProcessFault } from "../../cluster/faults/fault_request.ts";
 import type { ActiveFault, FaultOrder } from "../../contract/api.ts";
 import { describeFault } from "../../contract/cluster/fault_words.ts";
+import { ownSide } from "../../contract/cluster/splits.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import type { LaunchedCluster } from "./launched_cluster.ts";
 
@@ -79,16 +80,20 @@ export class InjectedFaults {
     await this.apply();
   }
 
-  private requireNodes({ node, peer }: FaultOrder): void {
+  private requireNodes({ node, side = [], peer }: FaultOrder): void {
     const ids = this.cluster.nodes.map(({ id }) => id);
-    const others = ids.filter((id) => id !== node);
+    const others = ids.filter((id) => id !== node && !side.includes(id));
     const errors = [
       { field: "node", given: node, allowed: ids },
+      ...side.map((given) => ({ field: "side", given, allowed: ids })),
       ...peer === undefined ? [] : [{ field: "peer", given: peer, allowed: others }],
     ].filter(({ given, allowed }) => !allowed.includes(given)).map(({ field, given, allowed }) => ({
       field,
       message: `${field} must be one of ${allowed.join(", ")}: it is '${given}'`,
     }));
+    if (side.length > 0 && others.length === 0) {
+      errors.push({ field: "side", message: "side must leave a node for the other side" });
+    }
     if (errors.length === 0) return;
     throw new ProblemError("invalid", errors.map(({ message }) => message).join("; "), { errors });
   }
@@ -103,16 +108,18 @@ export class InjectedFaults {
 
 /** The order as the scenario's faults. A link has one for each direction. */
 function faultsOf(order: ActiveFault, ids: readonly string[]): ProcessFault[] {
-  const { id: _id, since: _since, node, peer, direction = "both", ms = 0, ...fields } = order;
+  const { id: _id, since: _since, side: _side, node, peer, direction = "both", ms = 0, ...fields } =
+    order;
   const { kind, probability = 0 } = fields;
   if (kind === "slow-disk") return [{ kind: "disk-slow", node, ms }];
   if (kind === "full-disk") return [{ kind: "disk-full", node }];
   if (kind === "failing-disk") {
     return [{ kind: "disk-failing", node, probability, operations: "both" }];
   }
-  const others = peer === undefined ? ids.filter((id) => id !== node) : [peer];
-  const out = { from: [node], to: others };
-  const back = { from: others, to: [node] };
+  const own = ownSide(order).filter((id) => ids.includes(id));
+  const others = peer === undefined ? ids.filter((id) => !own.includes(id)) : [peer];
+  const out = { from: own, to: others };
+  const back = { from: others, to: own };
   return { out: [out], in: [back], both: [out, back] }[direction].map((ends) => {
     if (kind === "cut") return { kind: "partition-oneway", ...ends, how: "drop" };
     if (kind === "delay") return { kind, ...ends, latency: `${ms}` };

@@ -6,7 +6,7 @@ import { FaultItem } from "./faults_tab.tsx";
 interface QuickFault {
   readonly label: string;
   readonly why: string;
-  readonly order: Omit<FaultOrder, "node">;
+  readonly order: Pick<FaultOrder, "kind" | "ms">;
 }
 
 const QUICK: readonly QuickFault[] = [

@@ -55,6 +55,16 @@ Deno.test("every node is told of the faults of links, and a node of those of its
   assert.deepEqual(await active(), []);
 });
 
+Deno.test("a cut with a side splits the cluster in two", async () => {
+  const { cluster, begin } = await withCluster();
+  const split = await begin({ kind: "cut", node: "n3", side: ["n4"] });
+  assert.equal(describeFault(split), "n3 and n4 are cut off from all other nodes");
+  assert.deepEqual(cluster.faults.get("n1")?.links, [
+    { kind: "partition-oneway", from: ["n3", "n4"], to: ["n1", "n2"], how: "drop" },
+    { kind: "partition-oneway", from: ["n1", "n2"], to: ["n3", "n4"], how: "drop" },
+  ]);
+});
+
 Deno.test("the scenario's names are orders too", async () => {
   const { cluster, begin, active, post } = await withCluster();
   await begin({ kind: "disk-slow", node: "n1", ms: 20 });
@@ -136,6 +146,8 @@ for (
     [{ kind: "cut", node: "n9" }, "node", /^node must be one of n1, n2, n3, n4: it is 'n9'$/],
     [{ kind: "cut", node: "n1", peer: "n1" }, "peer", /^peer must be one of n2, n3, n4/],
     [{ kind: "cut", node: "n1", direction: "up" }, "direction", /one of both, out, in: it is "up"/],
+    [{ kind: "cut", node: "n1", side: ["n9"] }, "side", /^side must be one of n1, .*: it is 'n9'$/],
+    [{ kind: "cut", node: "n1", side: ["n2", "n3", "n4"] }, "side", /must leave a node/],
     [{ kind: "cut", node: "n1", ms: 5 }, "ms", /there is no field 'ms'/],
     [{ kind: "delay", node: "n1" }, "ms", /^ms must be a number from 1 to 60000: it is missing$/],
     [{ kind: "loss", node: "n1", probability: 2 }, "probability", /from 0 to 1: it is 2$/],
