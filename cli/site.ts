@@ -1,6 +1,6 @@
 /**
- * `deno task site`: the pages that need no server, as static files: lessons, exercises, the time
- * machine, staleness, experiments that run in the browser, and reports. Any file host can serve them, also below a path, so
+ * `deno task site`: the pages that need no server, as static files: the stage, lessons,
+ * exercises, staleness, experiments that run in the browser, and reports. Any file host can serve them, also below a path, so
  * that a class needs no installation.
  *
  * The pages come from the dashboard itself. Their links are made relative, and what needs a server is
@@ -17,6 +17,7 @@ import { ClusterRegistry } from "../server/clusters/registry.ts";
 import { createDashboard } from "../server/dashboard.ts";
 import { Laboratory } from "../server/runs/laboratory.ts";
 import { EXERCISES, LESSONS, WORKED_EXERCISES } from "../server/pages/lessons.ts";
+import { MANUAL_PAGES } from "../server/pages/manual.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { EXIT_REFUSED, fail, readArguments, writeAll } from "./options.ts";
 import { relativePage, reportInSite, siteFiles } from "./site/static_page.ts";
@@ -29,14 +30,15 @@ interface Flags {
 const HOST = "127.0.0.1";
 const REPORT = "report.html";
 
-/** The pages of the site. Its front page is the first one, below the three doors. */
 const PAGES: readonly string[] = [
+  "/",
   "/learn",
   ...[...LESSONS, ...WORKED_EXERCISES].map(({ id }) => `/learn/${id}`),
   "/learn/own",
   "/learn/bugs",
   ...EXERCISES.map(({ id }) => `/learn/bugs/${id}`),
   "/simulate",
+  ...Object.keys(MANUAL_PAGES).map((name) => `/docs/${name}`),
   "/choose",
   "/pbs",
   "/experiments",
@@ -122,9 +124,6 @@ async function main(): Promise<void> {
     for (const path of PAGES) {
       await write(join(out, path, "index.html"), relativePage(await read(path), path, pages));
     }
-    const [doors = ""] = /<section class="doors".*?<\/section>/s.exec(await read("/")) ?? [];
-    const front = (await read("/learn")).replace(/<main.*?>/, (main) => main + doors);
-    await write(join(out, "index.html"), relativePage(front, "/", pages));
     for (const { id } of [...LESSONS, ...WORKED_EXERCISES]) {
       await write(join(out, "learn", `${id}.json`), await read(`/learn/${id}.json`));
     }

@@ -8,13 +8,14 @@ interface Section {
 }
 
 const SECTIONS: readonly Section[] = [
-  { title: "Clusters", href: "/", paths: ["/clusters"] },
-  { title: "Learn", href: "/learn", paths: ["/learn"] },
-  { title: "Sandbox", href: "/simulate", paths: [] },
-  { title: "Choose", href: "/choose", paths: [] },
-  { title: "Experiments", href: "/experiments", paths: ["/experiments", "/runs"] },
-  { title: "Staleness", href: "/pbs", paths: [] },
-  { title: "API", href: "/api/docs", paths: ["/api"] },
+  { title: "Explore", href: "/", paths: ["/simulate"] },
+  { title: "Lessons", href: "/learn", paths: ["/learn"] },
+  {
+    title: "Experiments",
+    href: "/experiments",
+    paths: ["/experiments", "/runs", "/choose", "/pbs"],
+  },
+  { title: "Real clusters", href: "/clusters", paths: ["/clusters", "/api"] },
 ];
 
 export function SiteHeader({ path }: { readonly path: string }) {

@@ -3,7 +3,6 @@
  * and below them plots and events. There is one model and one event stream. The server renders the same
  * tree first, so the page is useful before scripts load, and without them.
  */
-import { useComputed } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo } from "preact/hooks";
 import { FailureText } from "../components/failure_text.tsx";
@@ -18,7 +17,7 @@ import { FeedPanel } from "./cluster/requests/feed_panel.tsx";
 import { GossipTab } from "./cluster/nodes/gossip_tab.tsx";
 import { KeysPanel } from "./cluster/keys/keys_panel.tsx";
 import { LivePlots } from "./cluster/live_plots.tsx";
-import { CentredLoad, LoadPanel } from "./cluster/load/load_panel.tsx";
+import { LoadPanel } from "./cluster/load/load_panel.tsx";
 import { OtherLoads } from "./cluster/load/other_loads.tsx";
 import { PresetLoadNote } from "./cluster/load/preset_load_note.tsx";
 import { NodeTable } from "./cluster/nodes/node_table.tsx";
@@ -86,17 +85,15 @@ export default function ClusterPage(props: ClusterPageProps) {
 }
 
 function Views({ model }: { readonly model: ClusterModel }) {
-  const isLoadCentred = useComputed(() => model.centredLoad.value !== null).value;
   return (
     <>
-      <div class={`cockpit-views ${isLoadCentred ? "cockpit-loading" : ""}`}>
+      <div class={`cockpit-views ${model.isLoadWide.value ? "cockpit-loading" : ""}`}>
         <div class="cockpit-tabs">
           <ClusterTabs model={model} />
         </div>
         <div class="cockpit-ring">
           <RingFigure model={model} />
         </div>
-        <CentredLoad model={model} />
         <Drawer model={model} />
       </div>
       <div class="cockpit-live">

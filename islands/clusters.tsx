@@ -1,4 +1,4 @@
-/** The front page: where to begin, the running clusters, and the form that starts a new one. */
+/** The running clusters, and the form that starts a new one. */
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { ClusterActs } from "../components/cluster_acts.tsx";
@@ -7,7 +7,6 @@ import { formatRanges, plural } from "../lib/text/format.ts";
 import { LaunchForm } from "./clusters/launch_form.tsx";
 import type { ClusterSummary, Problem } from "../contract/api.ts";
 import type { FieldValues } from "../contract/forms/fields.ts";
-import { Doors } from "../components/doors.tsx";
 
 export interface ClustersPageProps {
   readonly clusters: readonly ClusterSummary[];
@@ -31,13 +30,13 @@ export default function ClustersPage(props: ClustersPageProps) {
   }, []);
   return (
     <>
-      <Doors />
       <header class="lede">
-        <h1>Clusters</h1>
+        <h1>Real clusters</h1>
         <p>
           A cluster is a working Dynamo store: real processes on this machine that partition,
           replicate and version your keys as Amazon’s Dynamo paper describes. Start one, put it
-          under load, break it, and watch what happens.
+          under load, break it, and watch what happens. Programs can do the same through the{" "}
+          <a href="/api/docs">API</a>.
         </p>
       </header>
       <div class="front">

@@ -52,7 +52,8 @@ export default function ExperimentsPage(
             : keepsRuns
             ? "Nothing has been run yet."
             : "They run in your browser."} ·{" "}
-          <a href="/experiments/own">Describe your own experiment</a>
+          <a href="/experiments/own">Describe your own experiment</a> ·{" "}
+          <a href="/choose">Choose N, R and W</a> · <a href="/pbs">Staleness and latency</a>
         </p>
       </header>
       {open.length > 0 && <OpenRuns runs={open} />}

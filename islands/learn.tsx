@@ -80,7 +80,6 @@ export default function LearnPage({ kind, chapters }: LearnPageProps) {
             </a>
           )}
           <a href={other.href}>{other.text}</a>
-          <a href="/simulate">Sandbox</a>
           {kind === "lessons" && <a href="#programming">Programming exercises</a>}
           <a href="#hand-in" class="js-only">Hand in your work</a>
         </p>

@@ -46,7 +46,7 @@ export default function OwnExperimentPage({ start, runs, scripts }: OwnExperimen
         <h1>Your own experiment</h1>
         <p>
           Describe the cluster, the load and the faults, say what to vary and what to plot. This
-          example partitions the network and varies N, R and W.
+          example splits the network and varies N, R and W.
         </p>
       </header>
       <div class="experiment own-experiment">

@@ -1,106 +1,131 @@
 /**
- * The sandbox, and the time machine as its debugger: the protocol in slow motion, in both directions.
- * The simulator runs in a worker of this page, with the same code as the real nodes.
+ * The stage, at `/` and at `/simulate`: a simulated cluster with one cart and two shoppers, or any other
+ * run. The simulator runs in a worker of this page, with the same code as the real nodes.
  */
-import { useSignal, useSignalEffect } from "@preact/signals";
+import { useSignal } from "@preact/signals";
 import { useEffect, useMemo } from "preact/hooks";
+import { FailureText } from "../components/failure_text.tsx";
 import { EmptyState, LoadingState } from "../components/states.tsx";
 import { commandLine } from "../lib/text/command.ts";
-import { type Example, EXAMPLES } from "./simulate/timeline/examples.ts";
-import { LinkError, readLink } from "./simulate/timeline/link.ts";
-import { SPEED_FIRST, type TimeMachine } from "./simulate/timeline/session.ts";
+import { Address } from "./simulate/cart/address.ts";
+import { CartStage } from "./simulate/cart/cart_stage.ts";
+import { CartView } from "./simulate/cart/cart_view.tsx";
 import { createMachine, everyFrame, MachineView } from "./simulate/machine_view.tsx";
-import { Sandbox } from "./simulate/sandbox/sandbox.ts";
-import { SandboxView } from "./simulate/sandbox/sandbox_view.tsx";
+import { EXAMPLES } from "./simulate/timeline/examples.ts";
 
 export interface SimulatePageProps {
   /** The address of the worker's script; null without scripts. */
   readonly script: string | null;
+  readonly isDrawerOpen: boolean;
+  /** A real cluster of this dashboard, with the URL of a node that runs, or why it did not start. */
+  readonly cluster: {
+    readonly id: string;
+    readonly url: string | null;
+    readonly failure: string | null;
+  } | null;
 }
 
-export default function SimulatePage({ script }: SimulatePageProps) {
-  const machine = useMemo(() => createMachine(script), []);
-  const sandbox = useMemo(() => machine && new Sandbox(machine, prefersStillness()), []);
-  const isDebugging = useSignal(false);
-  const debug = () => {
-    if (machine === null) return;
-    isDebugging.value = true;
-    machine.playing.value = false;
-    machine.speed.value = SPEED_FIRST;
-  };
-  const play = () => {
-    isDebugging.value = false;
-    sandbox?.enter();
-  };
-  const open = (chosen: Example) => {
-    debug();
-    machine?.open(chosen.scenario);
-  };
-  useEffect(() => {
-    if (machine === null) return;
-    void openLink(machine).then((isLinked) => isLinked ? debug() : play());
-    return everyFrame((ms) => machine.tick(ms));
+export default function SimulatePage({ script, isDrawerOpen, cluster }: SimulatePageProps) {
+  const address = useMemo(() => {
+    const machine = createMachine(script);
+    return machine && new Address(new CartStage(machine, prefersStillness()));
   }, []);
-  // Only the debugger shows two runs, or a single message.
-  useSignalEffect(() => {
-    if ((machine?.other.value ?? machine?.message.value) && !isDebugging.peek()) debug();
-  });
-  const run = machine?.main.value ?? null;
+  const isOpen = useSignal(isDrawerOpen);
+  useEffect(() => address?.follow(), []);
+  useEffect(() => address ? everyFrame((ms) => address.stage.machine.tick(ms)) : undefined, []);
+  const run = address?.stage.machine.main.value ?? null;
+  const onward = cluster && <RealCluster {...cluster} />;
+  if (address === null || run === null) {
+    return (
+      <div class="cart">
+        <Head />
+        <Waiting address={address} />
+        <div class="cart-knobs">{onward}</div>
+      </div>
+    );
+  }
+  const { stage, stage: { machine } } = address;
   // A file or a link may have replaced the example that was chosen last.
-  const example = EXAMPLES.find(({ scenario }) => scenario.name === run?.scenario.name);
-  const [title, about, other] = isDebugging.value
-    ? [
-      "Time machine",
-      "Step through the messages, go back, and change one thing.",
-      "To the sandbox",
-    ]
-    : ["Sandbox", "Dynamo’s real code in slow motion. Break it.", "Open the debugger"];
+  const example = EXAMPLES.find(({ scenario }) => scenario.name === run.scenario.name);
+  const examples = (
+    <ul class="presets examples" aria-label="Examples">
+      {EXAMPLES.map((each) => (
+        <li key={each.id}>
+          <button
+            type="button"
+            class="quiet"
+            aria-pressed={example === each}
+            onClick={() => address.go(`?example=${each.id}`)}
+          >
+            {each.title}
+          </button>
+        </li>
+      ))}
+    </ul>
+  );
+  if (stage.isOwn.value) {
+    return (
+      <CartView
+        stage={stage}
+        run={run}
+        isOpen={isOpen}
+        head={<Head />}
+        onward={onward}
+        examples={examples}
+      />
+    );
+  }
   return (
     <div class="simulate">
       <header class="lede">
-        <h1>{title}</h1>
-        <p>{about}</p>
-        <button
-          type="button"
-          class="secondary js-only"
-          onClick={isDebugging.value ? play : debug}
-        >
-          {other}
+        <h1>Time machine</h1>
+        <p>Step through the messages, go back, and change one thing.</p>
+        <button type="button" class="secondary" onClick={() => address.backToCart()}>
+          Back to the cart
         </button>
       </header>
-      <ul class="presets" aria-label="Examples">
-        {EXAMPLES.map((each) => (
-          <li key={each.id}>
-            <button
-              type="button"
-              class="quiet js-only"
-              aria-pressed={example === each}
-              onClick={() => open(each)}
-            >
-              {each.title}
-            </button>
-            <span class="no-js-only">
-              <strong>{each.title}.</strong> {each.about}
-            </span>
-          </li>
-        ))}
-      </ul>
-      {sandbox === null || run === null
-        ? <Waiting machine={machine} />
-        : isDebugging.value
-        ? <MachineView machine={sandbox.machine} run={run} about={example?.about ?? null} />
-        : <SandboxView sandbox={sandbox} run={run} />}
+      {examples}
+      {example !== undefined && <p class="time-about">{example.about}</p>}
+      <MachineView machine={machine} run={run} onCloseWhy={() => stage.closeWhy()} />
     </div>
   );
 }
 
-function Waiting({ machine }: { readonly machine: TimeMachine | null }) {
-  const refusal = machine?.refusal.value ?? null;
-  if (refusal !== null) return <p class="problem" role="alert">{refusal}</p>;
+function Head() {
   return (
-    <>
+    <header class="cart-head">
+      <h1>One cart, two shoppers</h1>
+      <p>Amazon’s Dynamo, simulated. Click a node.</p>
+    </header>
+  );
+}
+
+function RealCluster({ id, url, failure }: NonNullable<SimulatePageProps["cluster"]>) {
+  return (
+    <div class="cart-real">
+      <a href={`/clusters/${id}`}>Real cluster: {id}</a>
+      {url !== null && <p class="curl">curl -X PUT -d milk {url}/kv/cart</p>}
+      {failure !== null && (
+        <div class="problem">
+          <strong>It did not start</strong>
+          <FailureText text={failure} />
+        </div>
+      )}
+    </div>
+  );
+}
+
+function Waiting({ address }: { readonly address: Address | null }) {
+  const refusal = address?.stage.machine.refusal.value ?? null;
+  return (
+    <figure>
+      {refusal !== null && (
+        <p class="problem" role="alert">
+          {refusal} <a href="/">Start with the cart</a>
+        </p>
+      )}
       <div class="js-only">
-        <LoadingState>Running the simulation</LoadingState>
+        {refusal === null && <LoadingState>Running the simulation</LoadingState>}
       </div>
       <div class="no-js-only">
         <EmptyState title="This page needs scripts">
@@ -108,23 +133,10 @@ function Waiting({ machine }: { readonly machine: TimeMachine | null }) {
           <code>{commandLine("simulate")}</code>.
         </EmptyState>
       </div>
-    </>
+    </figure>
   );
 }
 
 function prefersStillness(): boolean {
   return matchMedia("(prefers-reduced-motion: reduce)").matches;
-}
-
-/** Opens the run of the page's link. Resolves with whether the address has one, even a broken one. */
-async function openLink(machine: TimeMachine): Promise<boolean> {
-  try {
-    const linked = await readLink(location.hash);
-    if (linked !== null) machine.open(linked.scenario, linked);
-    return linked !== null;
-  } catch (error) {
-    if (!(error instanceof LinkError)) throw error;
-    machine.refusal.value = error.message;
-    return true;
-  }
 }

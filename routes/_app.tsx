@@ -30,6 +30,9 @@ export default define.page(async function App({ Component, state, url }) {
             <Component />
           </div>
         </main>
+        <footer class="site small">
+          <a href="/docs/concepts">Concepts</a> <a href="/docs/glossary">Glossary</a>
+        </footer>
         {island !== null && (
           <script
             type="application/json"

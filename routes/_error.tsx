@@ -33,7 +33,7 @@ export default define.page<typeof handler>(({ data: { title, problem } }) => (
     </header>
     <ProblemNote problem={{ ...problem, title: `Error ${problem.status}` }} />
     <p>
-      <a href="/">All clusters</a>
+      <a href="/clusters">All clusters</a>
     </p>
   </>
 ));

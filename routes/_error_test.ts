@@ -39,7 +39,7 @@ Deno.test("a page that only responds to a form is 405 for other methods", async 
   const { ask, post, errors } = dashboardFixture();
   await post("/api/clusters", { name: "a" });
   const forms = ["accept-loss", "commit", "kv", "plan"].map((name) => `/clusters/a/${name}`);
-  for (const path of ["/clusters", ...forms]) {
+  for (const path of forms) {
     for (const method of ["GET", "HEAD", "PUT", "PATCH"]) {
       const page = await ask(path, { ...HTML, method });
       assert.equal(page.status, 405, `${method} ${path}`);

@@ -1,11 +1,12 @@
-import { presetValues } from "../contract/forms/presets.ts";
 import { define } from "../server/define.ts";
-import { ClustersView, clustersView } from "../server/pages/clusters_view.tsx";
+import { StageView, stageView } from "../server/pages/stage_view.tsx";
 
 export const handler = define.handlers({
   GET(ctx) {
-    return clustersView(ctx, presetValues(ctx.url.searchParams.get("preset") ?? undefined), null);
+    // A preset fills in the form that starts a cluster.
+    if (ctx.url.searchParams.has("preset")) return ctx.redirect(`/clusters${ctx.url.search}`, 302);
+    return stageView(ctx, false);
   },
 });
 
-export default define.page<typeof handler>(ClustersView);
+export default define.page<typeof handler>(StageView);

@@ -53,6 +53,7 @@ import * as clusters from "./clusters/index.tsx";
 import * as experiment from "./experiments/[name].tsx";
 import * as experiments from "./experiments/index.tsx";
 import * as ownExperiment from "./experiments/own.tsx";
+import * as manual from "./docs/[page].tsx";
 import * as icon from "./icon.svg.ts";
 import * as front from "./index.tsx";
 import * as learn from "./learn/index.tsx";
@@ -120,6 +121,7 @@ export const manifest: RouteFiles = {
   "./experiments/[name].tsx": experiment,
   "./experiments/index.tsx": experiments,
   "./experiments/own.tsx": ownExperiment,
+  "./docs/[page].tsx": manual,
   "./icon.svg.ts": icon,
   "./index.tsx": front,
   "./learn/[lesson].tsx": lesson,

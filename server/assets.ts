@@ -19,15 +19,15 @@ import { IS_PACKAGE, ownPath, SCRIPTS_FOLDER } from "../nodes/system/installatio
 import experiments from "../static/experiments.css" with { type: "text" };
 import app from "../static/app.css" with { type: "text" };
 import cluster from "../static/cluster.css" with { type: "text" };
-import doors from "../static/doors.css" with { type: "text" };
+import cart from "../static/cart.css" with { type: "text" };
 import icon from "../static/icon.svg" with { type: "text" };
 import parts from "../static/parts.css" with { type: "text" };
 import load from "../static/load.css" with { type: "text" };
 import learn from "../static/learn.css" with { type: "text" };
 import pbs from "../static/pbs.css" with { type: "text" };
 import pictures from "../static/pictures.css" with { type: "text" };
-import sandbox from "../static/sandbox.css" with { type: "text" };
 import simulate from "../static/simulate.css" with { type: "text" };
+import stage from "../static/stage.css" with { type: "text" };
 import { type Bundles, cachedBundles } from "./bundle_cache.ts";
 import { HttpError } from "./fresh/fresh.ts";
 
@@ -78,13 +78,13 @@ const STYLES = {
   pico,
   app,
   parts,
-  doors,
+  stage,
   cluster,
   load,
   experiments,
   pbs,
   simulate,
-  sandbox,
+  cart,
   learn,
   pictures,
 };

@@ -90,7 +90,7 @@ browserTest(
         await hydrated(page);
         const untilRunning = (count: number) =>
           page.waitForFunction(
-            (count) => document.querySelectorAll(".ring-node.is-running").length === count,
+            (count) => document.querySelectorAll(".stage-node.is-running").length === count,
             count,
           );
 
@@ -132,7 +132,7 @@ browserTest(
           await startNode("c", ["--join", url]);
           await untilRunning(3);
           await b.end("SIGKILL");
-          await page.waitForSelector(".ring-node.is-unreachable");
+          await page.waitForSelector(".disc[aria-label*=', no reply']");
           await openTab(page, "membership");
           const client = new ClusterClient({ secret: SECRET, fetch: send });
           // The dashboard may notice the death before the member does, which then refuses the removal.

@@ -51,12 +51,7 @@ testInBrowser("the demo cluster", [], {
     await page.waitForSelector(".drawer svg.waterfall");
 
     // The request is shown again on the ring, also with the keyboard alone.
-    const isDrawn = () =>
-      page.locator("canvas.request-layer").evaluate((element: HTMLCanvasElement) => {
-        const context = element.getContext("2d") as CanvasRenderingContext2D;
-        const { data } = context.getImageData(0, 0, element.width, element.height);
-        return data.some((value) => value > 0);
-      });
+    const isDrawn = async () => await page.locator(".flight").count() > 0;
     await page.focus(".replay input");
     await page.keyboard.press("Home");
     await page.waitForSelector(".replay button:text-is('Go on')");
@@ -67,7 +62,7 @@ testInBrowser("the demo cluster", [], {
     await until("nothing is left on the ring", async () => !await isDrawn());
   },
 
-  "times are typed with units, and a load's results take the centre": async (
+  "times are typed with units, and a load's results stand beside the ring": async (
     { open, dashboard },
   ) => {
     await dashboard.ready("demo");
@@ -77,11 +72,11 @@ testInBrowser("the demo cluster", [], {
     await loadEnded(page, "u");
     const { runs } = await (await fetch(`${dashboard.url}/api/clusters/demo/load`)).json();
     assert.deepEqual([runs[0].plan.seconds, runs[0].plan.rampUpSeconds], [0.3, 0.01]);
-    assert.equal(await page.isVisible(".cockpit-load .load-tiles"), true);
-    assert.equal(await page.isVisible("svg.ring"), false);
+    assert.equal(await page.isVisible("#load .load-tiles"), true);
+    assert.equal(await page.isVisible(".stage"), true);
 
     await openTab(page, "faults");
-    await page.waitForSelector("svg.ring");
+    await page.waitForSelector(".stage");
     await page.selectOption(".fault-form [name=kind]", "delay");
     await page.fill(".fault-form [name=ms]", "0.01 s");
     await page.click(".fault-form button:text-is('Inject')");

@@ -40,7 +40,7 @@ async function statusOf(url: string) {
 
 Deno.test("a cluster is launched with settings of every group, copied, stopped, restarted and deleted", async () => {
   await inBrowser(["--no-cluster"], async ({ open, dashboard }) => {
-    const page = await open("/");
+    const page = await open("/clusters");
     await hydrated(page);
     const show = async (id: string) =>
       await (await fetch(`${dashboard.url}/api/clusters/${id}`)).json() as Shown;
@@ -86,7 +86,7 @@ Deno.test("a cluster is launched with settings of every group, copied, stopped, 
     const copyStatus = await statusOf(copy.nodes[0].url);
     assert.deepEqual(copyStatus, { ...status, config: { ...status.config, cluster: "copy" } });
 
-    const plain = await open("/", { javaScriptEnabled: false });
+    const plain = await open("/clusters", { javaScriptEnabled: false });
     assert.equal(await plain.locator(".clusters > li").count(), 2);
     await plain.click("button[aria-label='Stop mine']");
     await plain.waitForURL("**/clusters/mine");
@@ -106,7 +106,7 @@ Deno.test("a cluster is launched with settings of every group, copied, stopped, 
     assert.equal(await destroy.isVisible(), false);
     await plain.click("summary[aria-label='Delete mine …']");
     await destroy.click();
-    await plain.waitForURL(`${dashboard.url}/`);
+    await plain.waitForURL(`${dashboard.url}/clusters`);
     assert.deepEqual(await plain.locator(".clusters > li > a").allInnerTexts(), ["copy"]);
   });
 });
@@ -115,7 +115,7 @@ Deno.test("errors are at their fields, and axe finds nothing, in light and dark,
   await inBrowser(["--no-cluster"], async ({ open }) => {
     for (const width of [1_280, 390]) {
       const name = `${width} px`;
-      const page = await open("/", { viewport: { width, height: 900 }, bypassCSP: true });
+      const page = await open("/clusters", { viewport: { width, height: 900 }, bypassCSP: true });
       await hydrated(page);
       for (const group of await page.locator("summary").all()) await group.click();
       await checkLightAndDark(page, `all settings, ${name}`);

@@ -37,7 +37,7 @@ Deno.test("axe finds no violation, and no content is too wide, in light, dark an
     for (const { name, ...look } of looks) {
       // The content security policy would block axe; its results do not depend on the policy.
       const options = { ...look, bypassCSP: true };
-      const front = await open("/", options);
+      const front = await open("/clusters", options);
       await hydrated(front);
       await front.click("summary:text-is('Ring')");
       await front.fill("[name=r]", "1");
@@ -58,7 +58,7 @@ Deno.test("axe finds no violation, and no content is too wide, in light, dark an
       await openTab(page, "load");
       await startLoad(page, { seconds: "1", name });
       await loadEnded(page, name);
-      await checkLightAndDark(page, `results of a load, ${name}`, ".cockpit-load");
+      await checkLightAndDark(page, `results of a load, ${name}`, "#load");
       for (const tab of TABS) {
         await openTab(page, tab);
         await checkLightAndDark(page, `tab ${tab}, ${name}`, `#${tab}`);

@@ -8,9 +8,9 @@ import { checkPage, get, hydrated, inBrowser, openTab } from "./dashboard_sessio
 import { until } from "./until.ts";
 
 async function act(page: Page, label: string, id: string, state: string): Promise<void> {
-  await page.click(`.ring-node[aria-label^='${id}, ']`);
+  await page.click(`.disc[aria-label^='${id}, ']`);
   await page.click(`button[aria-label='${label} ${id}']`);
-  await page.waitForSelector(`.ring-node.is-${state}[aria-label^='${id}, ']`);
+  await page.waitForSelector(`.disc[aria-label^='${id}, ${state}']`);
 }
 
 /** The ranges that only these nodes own, as the page words them, and a key of one of them. */
@@ -29,7 +29,7 @@ async function ownedBy(api: string, ids: string[]): Promise<{ extent: string; ke
 /** The nodes with arcs in the ring's drawing, by their fill. */
 async function ownersOf(page: Page): Promise<ReadonlySet<string | null>> {
   return new Set(
-    await page.locator(".ring .arc").evaluateAll((arcs) =>
+    await page.locator(".stage .arc").evaluateAll((arcs) =>
       arcs.map((arc) => arc.getAttribute("fill"))
     ),
   );
@@ -43,7 +43,7 @@ Deno.test("a node is planned, added and shown with its partitions, and another o
     await page.waitForSelector(".connection-live");
     assert.equal(await page.locator(".nodes tbody tr").count(), 5);
     assert.equal((await ownersOf(page)).size, 5);
-    assert.equal(await page.locator(".ring .ghost").count(), 0);
+    assert.equal(await page.locator(".stage .ghost").count(), 0);
 
     await openTab(page, "membership");
     // By keyboard: the plan gets the focus when it appears.
@@ -58,13 +58,13 @@ Deno.test("a node is planned, added and shown with its partitions, and another o
     // A join evens out the replicas. How many tokens that takes depends on the ring, which is random.
     assert.ok(Math.abs(replicas - 64) <= 6, `3 × 128 replicas on 6 nodes: ${row}`);
     assert.equal(await page.locator(".nodes tbody tr").count(), 5, "a plan changes nothing yet");
-    assert.ok(await page.locator(".ring .ghost").count() > 30, "the ring shows what would move");
+    assert.ok(await page.locator(".stage .ghost").count() > 30, "the ring shows what would move");
     await checkPage(page, "the plan");
 
     await page.keyboard.press("Tab");
     await page.keyboard.press("Enter");
     await page.waitForSelector(".nodes tbody tr:nth-child(6) .state-running");
-    await page.waitForSelector(".ring-node[aria-label^='n6, running']");
+    await page.waitForSelector(".disc[aria-label^='n6, up']");
     await page.waitForSelector(".change :text('Done: n6 joins')");
     await page.waitForFunction(
       (wanted) =>
@@ -74,7 +74,7 @@ Deno.test("a node is planned, added and shown with its partitions, and another o
       share,
     );
     assert.equal((await ownersOf(page)).size, 6);
-    assert.equal(await page.locator(".ring .ghost").count(), 0);
+    assert.equal(await page.locator(".stage .ghost").count(), 0);
     await page.waitForSelector(".feed-text:has-text('n6 is a member')");
     await page.waitForSelector(".kind-membership .feed-text:has-text('→ n6')");
 
@@ -89,7 +89,7 @@ Deno.test("a node is planned, added and shown with its partitions, and another o
     // The drawing is updated within a second. Until then arcs can show the fill of a former member.
     await page.waitForFunction(() =>
       document.querySelectorAll(
-        ".ring .arc[fill='url(#owner-1)'], .ring .arc[fill='url(#owner-gone)']",
+        ".stage .arc[fill='url(#owner-1)'], .stage .arc[fill='url(#owner-gone)']",
       ).length === 0
     );
     assert.equal(await page.locator(".nodes tbody tr").count(), 5);
@@ -108,7 +108,7 @@ Deno.test("a dead node is removed, and another one replaced, each after its plan
     await page.click("button[aria-label='Remove n1']");
     await page.waitForSelector("#plan-title:text-is('If n1 is removed')");
     assert.match(await page.innerText(".plan"), /n1 is dead, .* copy from the other replicas/);
-    assert.ok(await page.locator(".ring .ghost").count() > 30, "the ring shows what would move");
+    assert.ok(await page.locator(".stage .ghost").count() > 30, "the ring shows what would move");
     await page.click("button:has-text('Commit: n1 is removed')");
     await page.waitForSelector(".change :text('Done: n1 is removed')");
 
@@ -129,11 +129,11 @@ Deno.test("a dead node is removed, and another one replaced, each after its plan
         assert.match((await (await accept("plan=true")).json()).detail, /no range is lost/);
         for (const id of ["n3", "n4", "n5"]) await kill(id);
         for (const id of ["n3", "n4"]) {
-          await act(page, "Wipe", id, "running");
+          await act(page, "Wipe", id, "up");
           await page.waitForSelector(`button[aria-label='Wipe ${id}'][aria-busy=false]`);
         }
         assert.equal(await page.locator(".lost").count(), 0, "n5 still has its disk");
-        await page.click(".ring-node[aria-label^='n5, ']");
+        await page.click(".disc[aria-label^='n5, ']");
         await page.click(".drawer summary:text-is('Wipe …')");
         await page.waitForSelector(`.drawer .confirm :text-is('This loses ${extent}.')`);
         await checkPage(page, "before a wipe that loses ranges", "#drawer");
@@ -151,7 +151,9 @@ Deno.test("a dead node is removed, and another one replaced, each after its plan
         await page.waitForSelector('.drawer .problem:has-text("range is lost")');
         await page.click(".lost summary");
         await checkPage(page, "lost ranges");
-        assert.ok((await (await fetch(dashboard.url)).text()).includes(`Lost: ${extent}`));
+        assert.ok(
+          (await (await fetch(`${dashboard.url}/clusters`)).text()).includes(`Lost: ${extent}`),
+        );
 
         const plan = await (await accept("plan=true")).json();
         assert.equal(formatRanges(plan), extent);

@@ -31,7 +31,7 @@ Deno.test("a dashboard is killed and started again under an open page", async ()
     assert.equal(started.status, 201, await started.text());
     await page.waitForSelector(".trouble:has-text('This is a new cluster of the same name')");
     await page.waitForSelector(".connection-live");
-    assert.equal(await page.locator(".ring-node").count(), 3);
+    assert.equal(await page.locator(".stage-node").count(), 3);
     // What was typed is still there.
     await page.click(".key-form [value=put]");
     await page.waitForSelector(".outcome h3:text-is('Stored: kept')");
@@ -46,7 +46,7 @@ Deno.test("all nodes are stopped and restarted; one that cannot start says why",
     await page.waitForSelector(".connection-live");
     await page.click("[aria-label='Stop demo']");
     await page.waitForSelector(".trouble:has-text('No node is running')");
-    assert.equal(await page.locator(".ring-node.is-stopped").count(), 5);
+    assert.equal(await page.locator(".disc[aria-label*=', stopped']").count(), 5);
     assert.equal(await page.innerText(".connection"), "stopped");
     await checkPage(page, "no node is running");
 
@@ -56,9 +56,9 @@ Deno.test("all nodes are stopped and restarted; one that cannot start says why",
     await page.click(".trouble button:text-is('Restart all')");
     await page.waitForSelector(".trouble .problem:has-text('n1')");
     await page.waitForFunction(() =>
-      document.querySelectorAll(".ring-node.is-running").length === 4
+      document.querySelectorAll(".stage-node.is-running").length === 4
     );
-    await page.click(".ring-node[aria-label^='n1, ']");
+    await page.click(".disc[aria-label^='n1, ']");
     await page.click("button[aria-label='Restart n1']");
     await page.waitForSelector(".drawer .problem:has-text('port')");
     await checkPage(page, "a node that does not start", "#drawer");

@@ -10,7 +10,7 @@ browserTest(
   "a cluster is launched, a key is stored and shown on the ring, and survives a killed node",
   async () => {
     await inBrowser(["--no-cluster"], async ({ open }) => {
-      const page = await open("/");
+      const page = await open("/clusters");
       await hydrated(page);
       await page.click("text=Write-heavy");
       assert.equal(await page.inputValue("[name=w]"), "1");
@@ -25,8 +25,8 @@ browserTest(
 
       await page.waitForURL("**/clusters/mine");
       await hydrated(page);
-      await page.waitForSelector("svg.ring");
-      const fills = await page.locator(".ring .arc").evaluateAll((arcs) =>
+      await page.waitForSelector(".stage");
+      const fills = await page.locator(".stage .arc").evaluateAll((arcs) =>
         arcs.map((arc) => arc.getAttribute("fill"))
       );
       assert.equal(new Set(fills).size, 5);
@@ -36,16 +36,18 @@ browserTest(
       const list = await page.locator("#key-place li.primary").allInnerTexts();
       assert.equal(list.length, 3);
       const first = (list[0] as string).trim().split(/\s+/).at(-1) as string;
-      // The drawing shows the same list, with lines to three numbered nodes.
-      assert.equal(await page.locator(".ring .walk").count(), 3);
-      const disc = page.locator(`.ring-node[aria-label^="${first}, running, number 1"]`);
-      assert.equal(await disc.count(), 1);
+      // The stage shows the same list, and where the put has stored its version.
+      assert.equal(await page.locator(".stage-node.is-owner").count(), 3);
+      const disc = page.locator(".disc").first();
+      await page.waitForSelector(`.disc[aria-label="${first}, up, owner, holds hello"]`);
+      assert.match(await disc.getAttribute("aria-label"), RegExp(`^${first},`));
+      await page.waitForSelector(".tray.is-served[aria-label*='2 of 2 answers']");
       await page.waitForSelector("svg.waterfall .bar-answered");
 
       await disc.focus();
       await page.keyboard.press("Enter");
-      await page.click(`button[aria-label="Kill ${first}"]`);
-      await page.waitForSelector(`.ring-node.is-killed[aria-label^="${first}, killed"]`);
+      await page.click(".node-menu >> text=Crash");
+      await page.waitForSelector(`.disc[aria-label^="${first}, killed"]`);
       await openTab(page, "membership");
       await page.waitForSelector("tr.is-killed .state-killed");
       // The other nodes come to believe that it is down, by phi or by failed calls.
@@ -56,16 +58,24 @@ browserTest(
       await get(page);
       assert.equal(await page.innerText(".outcome pre.value"), "hello");
       await put(page, "greeting", "hello again");
-      await page.waitForSelector(`.hint-mark:has-text("1 hint for ${first}")`);
+      await page.waitForSelector(`.disc[aria-label$="keeps 1 hint for ${first}"]`);
       assert.match(await page.innerText(".cockpit-ring figcaption"), RegExp(`; ${first} is down`));
-      assert.equal(await page.locator(".ring .walk-down").count(), 1);
-      await page.click(`.ring-node[aria-label^="${first}, killed"]`);
+      await page.click(`.disc[aria-label^="${first}, killed"]`);
       await page.click(`button[aria-label="Restart ${first}"]`);
-      await page.waitForSelector(`.ring-node.is-running[aria-label^="${first}, running"]`);
+      await page.waitForSelector(`.disc[aria-label^="${first}, up"]`);
       await page.waitForSelector(`.kind-hint:has-text("delivered greeting to ${first}")`);
-      await page.waitForSelector(".hint-mark", { state: "detached" });
+      await page.waitForSelector(".hint-way", { state: "detached" });
       await page.waitForSelector(".feed-omitted:has-text('found no difference')");
       assert.doesNotMatch(await page.innerText(".feed"), /no difference|\b0 differences/);
+
+      await openTab(page, "faults");
+      await page.click("text=Split the network");
+      await page.waitForSelector(".active-faults:has-text('n4 and n5 are cut off from all other')");
+      await page.click(".disc[aria-label^='n1, ']");
+      await page.click(".node-menu >> text=Move across the split");
+      await page.waitForSelector("[aria-label='A wall separates n2, n3 from n1, n4, n5']");
+      await page.click("text=Heal the network");
+      await page.waitForSelector(".walls", { state: "detached" });
     });
   },
 );

@@ -13,7 +13,7 @@ const button = (page: Page, name: string | RegExp) =>
   page.getByRole("button", { name, exact: true });
 
 testInBrowser("the page /learn", ["--no-cluster"], {
-  "it leads to the lessons, the sandbox and the programming exercises": async ({ open }) => {
+  "it leads to the lessons, the stage and the programming exercises": async ({ open }) => {
     const page = await open("/learn", { colorScheme: "dark" });
     await hydrated(page);
     await checkPage(page, "learn");
@@ -24,8 +24,8 @@ testInBrowser("the page /learn", ["--no-cluster"], {
       LADDER.map(({ name }) => `${name}.ts`),
     );
     assert.match(await page.innerText("main"), /deno task exercise --start/);
-    await page.click("main >> text=Sandbox");
-    await page.waitForURL("**/simulate*");
+    await page.click("nav >> text=Explore");
+    await page.waitForSelector(".stage");
   },
 
   "grade reads the file that a student saves": async ({ open }) => {
@@ -47,7 +47,7 @@ testInBrowser("the page /learn", ["--no-cluster"], {
     await page.waitForSelector("text=Your solution is kept");
     await button(page, /^Send get .*n1$/).first().click();
     await page.waitForSelector(".lesson-task .run-verdict");
-    await page.click("header >> text=Learn");
+    await page.click("header >> text=Lessons");
     await page.waitForSelector("text=✗ surprised · ✓ task solved");
     await page.getByLabel("Your name").fill(" Zoë O'Neil/2 ");
     const [download] = await Promise.all([

@@ -12,7 +12,7 @@ import { PROJECT } from "./sources.ts";
 
 /** A page that shows each island. */
 const PAGES: Readonly<Record<typeof ISLANDS[number], string>> = {
-  clusters: "/",
+  clusters: "/clusters",
   cluster: "/clusters/a",
   experiments: "/experiments",
   experiment: "/experiments/load-balance",

@@ -81,6 +81,7 @@ const TURNS: Readonly<Record<string, (page: Page) => Promise<void>>> = {
     await says(page, "The walk from <b>list meets");
   },
   async quorums(page) {
+    await page.click("text=Try other sizes");
     await knob(page, "R").press("ArrowLeft");
     await says(page, "R + W = 3 ≤ N = 3: the sets can miss each other.");
     await knob(page, "W").press("End");
@@ -137,7 +138,7 @@ testInBrowser("the lessons' pictures", ["--no-cluster"], {
     ) {
       await show(page, name, scenario, 10);
       await says(page, `The picture “${name}” needs ${lack}`);
-      assert.ok(await page.isVisible(".time-ring"), name);
+      assert.ok(await page.isVisible(".stage-picture"), name);
     }
   },
 });

@@ -97,7 +97,7 @@ testInBrowser("the lessons", ["--no-cluster"], {
     const onward = await page.locator(".lesson-onward a").all();
     assert.deepEqual(
       await Promise.all(onward.map((link) => link.getAttribute("href"))),
-      ["/simulate", "/learn/bugs", "/learn#programming", "/choose"],
+      ["/", "/learn/bugs", "/learn#programming", "/choose"],
     );
     await checkPage(page, "last lesson");
     await page.click("text=All lessons");
@@ -135,8 +135,9 @@ testInBrowser("the lessons", ["--no-cluster"], {
     await checkPage(page, "lesson, verdict");
     await page.click("#marks-tab");
     await page.click("button[aria-label^='Why?'] >> nth=0");
-    await button(page, "Check that").click();
-    await page.waitForSelector(".run-verdict:has-text('✓ Confirmed.')");
+    await button(page, "Show that run").click();
+    await page.waitForSelector("figcaption:has-text('As it happened')");
+    await page.waitForSelector(".time-now:not(:has([aria-busy]))");
     await page.click("#run-tab");
     const hash = await page.innerText("[data-trace-hash]");
     await button(page, "Link to this").click();
@@ -155,7 +156,7 @@ testInBrowser("the lessons", ["--no-cluster"], {
     await button(page, "Now you").click();
     for (const node of ["n2", "n4"]) {
       await button(page, `Crash ${node}`).click();
-      await page.waitForSelector(`.ring-node[aria-label^='${node}, down']`);
+      await page.waitForSelector(`.disc[aria-label^='${node}, down']`);
     }
     await button(page, "Send get to n1").click();
     await page.waitForSelector(".lesson-task .run-verdict.is-met");
@@ -245,10 +246,10 @@ testInBrowser("the lessons", ["--no-cluster"], {
     const { pathname, hash } = new URL(page.url());
     const student = await open(pathname + hash, { ...STILL, viewport: { ...SCREEN, width: 390 } });
     await student.waitForSelector("h1:text-is('My own lesson')");
-    await student.waitForSelector(".time-ring");
+    await student.waitForSelector(".stage-picture");
     await student.click(".lesson-answers button");
     // On a phone, the legend below the ring may need scrolling.
-    assert.match((await watch(student, readLesson(plain), ".time-ring")).join(), /2 siblings/);
+    assert.match((await watch(student, readLesson(plain), ".stage-picture")).join(), /2 siblings/);
     await student.waitForSelector(".time-machine");
     await checkPage(student, "own lesson, narrow");
   },

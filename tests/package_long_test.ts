@@ -54,6 +54,7 @@ async function whileRunning(task: Task, work: (task: Task) => Promise<void>): Pr
 function withDashboard(user: Installed, work: (node: string) => Promise<void>): Promise<void> {
   return whileRunning(user.start("start", "--port", "0"), async (task) => {
     const [url] = await task.untilOutput(/http:\/\/127\.0\.0\.1:\d+(?=\/)/);
+    assert.match(await textAt(`${url}/docs/concepts`), /<img src="data:image\/png/);
     const script = /src="(\/assets\/[^"]+\.js)"/.exec(await textAt(`${url}/`))?.[1];
     assert.ok((await textAt(url + script)).length > 1_000);
     assert.match(await textAt(`${url}/simulate`), /<code>dynamo simulate<\/code>/);

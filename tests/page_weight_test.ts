@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { gzipSync } from "node:zlib";
 import { startDashboard } from "./dashboard_process.ts";
 
-const PAGES = ["", "clusters/demo", "experiments", "learn", "learn/siblings", "pbs", "simulate"];
+const PAGES = ["", "clusters", "clusters/demo", "experiments", "learn", "learn/siblings", "pbs"];
 /** Of a page's scripts together, compressed. */
 const MAX_SCRIPT_BYTES = 150_000;
 

@@ -44,14 +44,14 @@ Deno.test("two nodes are cut off from each other, come to believe it, and find e
     const text = "n1 and n4 are cut off from each other";
     // By keyboard: the last tab, and in its form the fourth field, the other node.
     await page.focus("#keys-tab");
-    await press(page, ["End", "Tab", "Tab", "Tab", "Tab"]);
+    await press(page, ["End", "Tab", "Tab", "Tab", "Tab", "Tab"]);
     await page.keyboard.type("n4");
     await page.locator("p", { hasText: `Effect: ${text}.` }).waitFor();
     await press(page, ["Tab", "Enter"]);
     const end = page.locator(`button[aria-label="End: ${text}"]`);
     await end.waitFor();
     await page.locator(".time-named .mark-fault", { hasText: text }).waitFor();
-    assert.equal(await page.locator(".ring .fault-line").count(), 1);
+    assert.equal(await page.locator(".stage .fault-line").count(), 1);
     await checkLooks(page, "a fault");
 
     // A belief needs three unanswered calls. Gossip picks its peers at random, and may take long to make them.
@@ -72,7 +72,7 @@ Deno.test("two nodes are cut off from each other, come to believe it, and find e
     await page.keyboard.press("Enter");
     await page.locator("text=Nothing: all nodes are running").waitFor();
     await page.locator(".time-named .mark-healed", { hasText: text }).waitFor();
-    assert.equal(await page.locator(".ring .fault-line").count(), 0);
+    assert.equal(await page.locator(".stage .fault-line").count(), 0);
     await page.click("#gossip-tab");
     await page.waitForSelector(`${belief(1, 4)}.belief-up`);
     await page.waitForSelector(`${belief(4, 1)}.belief-up`);

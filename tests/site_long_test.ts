@@ -102,18 +102,21 @@ Deno.test("the static site works below any path: a lesson, the time machine, a r
     await hydrated(page);
     assert.equal(await page.isVisible("text=opened from a file"), false);
     await checkLinks(page, base);
-    assert.equal(await page.locator(".doors a").count(), 3);
-    await page.click(".doors a:has-text('Play')");
-    await page.waitForSelector("[data-figure=Served] .is-now:not(:text-is('0'))");
-    await page.goBack();
-    await hydrated(page);
+    await page.click("text=Split the network");
+    await page.waitForURL(`${base}?acts=*.split`);
+    await page.waitForSelector("[aria-label^='A wall']");
     assert.deepEqual(await page.locator("nav li").allInnerTexts(), [
-      "Learn",
-      "Sandbox",
-      "Choose",
+      "Explore",
+      "Lessons",
       "Experiments",
-      "Staleness",
     ]);
+    await page.click("footer >> text=Glossary");
+    await page.click("main >> text=Concepts >> nth=0");
+    await page.waitForSelector(".manual img");
+    await checkLinks(page, base);
+    await page.click("nav >> text=Lessons");
+    await page.waitForURL(`${base}learn/`);
+    await hydrated(page);
     await page.getByLabel("Your name").fill("Ada");
     const [work] = await Promise.all([
       page.waitForEvent("download"),
@@ -132,7 +135,8 @@ Deno.test("the static site works below any path: a lesson, the time machine, a r
     // This link was made by a script.
     await page.click("text=Next: Vector clocks");
     await page.waitForURL(`${base}learn/vector-clocks/`);
-    await page.click("nav >> text=Staleness");
+    await page.click("nav >> text=Experiments");
+    await page.click("text=Staleness and latency");
     await page.waitForSelector("text=2,000,000 trials");
     assert.equal(await page.isVisible("text=Start this cluster"), false);
     await checkLinks(page, base);

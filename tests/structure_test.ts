@@ -69,6 +69,8 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   "tools": [
     "tools",
     "tests/survey",
+    "tests/browser.ts",
+    "tests/dashboard_process.ts",
     "tests/live_cluster.ts",
     "tests/seed.ts",
     "tests/until.ts",

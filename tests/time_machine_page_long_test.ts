@@ -15,6 +15,7 @@ const hashOf = async (page: Page) =>
 async function show(page: Page, example: string): Promise<void> {
   await hydrated(page);
   await page.click(`text=${example}`);
+  await page.waitForSelector(`.examples [aria-pressed=true]:text-is('${example}')`);
   await page.waitForSelector(".time-now:not(:has([aria-busy]))");
 }
 
@@ -43,10 +44,10 @@ testInBrowser("the time machine", ["--no-cluster"], {
     await page.check("text=Keep this run beside the changed one");
     await page.selectOption(".change-run select >> nth=0", "n3");
     await page.click("button:text-is('Crash')");
-    await page.waitForSelector("figcaption:has-text('Without it')");
+    await page.waitForSelector("figcaption:has-text('The run with your change')");
     await page.waitForSelector(".time-now:has-text('ms')");
     await page.click("[aria-label='To the next mark']");
-    await page.waitForSelector(".time-ring [aria-label*='differs from the other run']");
+    await page.waitForSelector(".stage-picture [aria-label*='differs from the other run']");
     await checkPage(page, "time machine, forked");
 
     await page.click("#run-tab");
@@ -87,12 +88,12 @@ testInBrowser("the time machine", ["--no-cluster"], {
   "ring and diagram are in sight, and show values, hints and requests": async ({ open }) => {
     const page = await open("/simulate", { viewport: { width: 1280, height: 720 } });
     await show(page, "Two clients write at once");
-    for (const drawing of [".time-ring", ".space-time"]) {
+    for (const drawing of [".stage-picture", ".space-time"]) {
       const box = await page.locator(drawing).boundingBox();
       assert.ok(box !== null && box.y + box.height <= 720, `${drawing}: ${JSON.stringify(box)}`);
     }
     await page.click(".marks button:has-text('2 siblings: “milk” and “bread”') >> nth=0");
-    await page.waitForSelector(".holding[data-node=n1]:has-text('milk'):has-text('bread')");
+    await page.waitForSelector("[aria-label^='n1, up, owner, holds 2 siblings: milk and bread']");
     await page.waitForSelector(".client-log li:has-text('reads cart via n2: 2 siblings')");
     assert.doesNotMatch(await page.innerText(".client-log"), /eggs/);
     assert.match(
@@ -109,7 +110,7 @@ testInBrowser("the time machine", ["--no-cluster"], {
     assert.match(await page.inputValue(".ring-key select"), /^k\d$/);
     await page.click("#marks-tab");
     await page.click(".marks button:has-text('n5 keeps k0') >> nth=0");
-    await page.waitForSelector(".holding[data-node=n5]:has-text('hint for n2')");
+    await page.waitForSelector(".copy[data-node=n5]:has-text('for n2')");
     await page.waitForSelector("[aria-label^='n5, up'][aria-label*='as a hint for n2']");
     await page.waitForSelector(".marks li:has-text('n5 has delivered its hint of k0')");
     await page.setViewportSize({ width: 390, height: 800 });
@@ -128,9 +129,8 @@ testInBrowser("the time machine", ["--no-cluster"], {
     await show(page, "A stale read");
     await page.click("button[aria-label^='Why?'] >> nth=0");
     await checkPage(page, "time machine, asked why");
-    await page.click("text=Check that");
-    await page.waitForSelector("figcaption:has-text('Without it')");
-    await page.waitForSelector(".run-verdict:has-text('✓ Confirmed.')");
+    await page.click("text=Show that run");
+    await page.waitForSelector("figcaption:has-text('The run in which the read waits for')");
     await checkPage(page, "time machine, with an explanation");
 
     await page.click("#run-tab");
@@ -148,7 +148,6 @@ testInBrowser("the time machine", ["--no-cluster"], {
     const { file, seed, faults } = await fuzz({}, expectsOneCart).catch((error) => error);
     const page = await open("/simulate");
     await hydrated(page);
-    await page.click("text=Open the debugger");
     await page.click("#run-tab");
     await page.setInputFiles("[type=file]", file);
     await page.waitForSelector(".marks li:has-text('<b>crème</b>')", { state: "attached" });

@@ -107,7 +107,7 @@ ${iconLink("../")}
 <ul>
 ${list}
 </ul>
-<p><a href="../">Lessons</a></p>
+<p><a href="../learn/">Lessons</a></p>
 </html>
 `,
   };

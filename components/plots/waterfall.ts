@@ -13,6 +13,8 @@ export interface WaterfallBar {
   readonly fromMs: number;
   /** Null: no answer before the request ended. */
   readonly toMs: number | null;
+  /** Of a read that it answered: the versions that it had. */
+  readonly dots?: ReplicaTrace["dots"];
   /** A description of this bar for people. */
   readonly note: string;
 }
@@ -88,6 +90,7 @@ function barOf(trace: ReplicaTrace, coordinator: string, servedMs: number): Wate
     outcome: trace.outcome,
     fromMs: trace.sentUs / 1000,
     toMs,
+    ...trace.dots !== undefined && { dots: trace.dots },
     note: noteOf(trace, coordinator, toMs, servedMs),
   };
 }

@@ -1,9 +1,6 @@
 /**
  * The geometry of the ring's drawing. Positions are measured in turns, 0 … 1 clockwise from the top,
  * for hash values from 0 to 2^128.
- *
- * The outer circle is the hash space, with a track for each replica (`track_geometry.ts`). The inner
- * circle shows the nodes.
  */
 import { type Position, positionOf } from "../../lib/dynamo/ring/position.ts";
 import { Ring } from "../../lib/dynamo/ring/ring.ts";
@@ -17,7 +14,7 @@ export interface Point {
 }
 
 /** A node in a key's preference list. */
-export interface RankedNode {
+interface RankedNode {
   readonly id: NodeId;
   /** 1 for the first of the list. */
   readonly rank: number;
@@ -86,11 +83,6 @@ export function placeOf(ring: Ring, key: string): KeyOnRing {
     primary: primaries.includes(id),
   }));
   return { key, position, turn: turnOf(position), partition, preferenceList };
-}
-
-/** The places of the nodes on the inner circle: evenly spaced, the first at the top. */
-export function nodeTurns(ids: readonly NodeId[]): Map<NodeId, number> {
-  return new Map(ids.map((id, i) => [id, i / ids.length]));
 }
 
 export function pointAt(turn: number, radius: number, centre: number): Point {

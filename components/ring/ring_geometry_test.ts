@@ -5,7 +5,6 @@ import { SeededRandom } from "../../lib/random/seeded.ts";
 import {
   bandPath,
   nodesOnRing,
-  nodeTurns,
   placeOf,
   pointAt,
   ringOf,
@@ -59,7 +58,6 @@ Deno.test("members that the launcher did not start are on the ring too, each wit
 Deno.test("points go clockwise from the top, and a band of a full turn can be drawn", () => {
   assert.deepEqual(pointAt(0, 10, 100), { x: 100, y: 90 });
   assert.deepEqual(pointAt(0.25, 10, 100), { x: 110, y: 100 });
-  assert.deepEqual([...nodeTurns(["a", "b"]).values()], [0, 0.5]);
   assert.doesNotMatch(bandPath({ fromTurn: 0, toTurn: 1 }, 50, 60, 100), /NaN/);
   assert.match(bandPath({ fromTurn: 0, toTurn: 0.7 }, 50, 60, 100), /A60 60 0 1 1/);
 });

@@ -1,5 +1,5 @@
 /**
- * The tracks of a ring, one for each replica: on cluster pages and in the time machine. The page
+ * The tracks of a ring, one for each replica: around the stage, and from near. The page
  * needs an `OwnerPatterns` with the same marks.
  */
 import { useMemo, useRef } from "preact/hooks";
@@ -22,12 +22,10 @@ interface RingTracksProps {
   readonly room: TrackRoom;
   /** The node whose arcs stand out; null if all are equal. */
   readonly selected: string | null;
-  /** Whether all arcs step back behind something else. */
-  readonly isDimmed?: boolean;
 }
 
 /** Arcs that the ring did not have a moment ago appear slowly, so that the eye finds the change. */
-export function RingTracks({ arcs, markOf, room, selected, isDimmed = false }: RingTracksProps) {
+export function RingTracks({ arcs, markOf, room, selected }: RingTracksProps) {
   const shown = useRef<ReadonlySet<string> | null>(null);
   const changed = useMemo(() => {
     const keys = new Set(arcs.map(arcKey));
@@ -36,7 +34,7 @@ export function RingTracks({ arcs, markOf, room, selected, isDimmed = false }: R
     return new Set([...keys].filter((key) => !before.has(key)));
   }, [arcs]);
   return (
-    <g class={isDimmed || selected !== null ? "tracks-dimmed" : ""} aria-hidden="true">
+    <g class={selected !== null ? "tracks-dimmed" : ""} aria-hidden="true">
       {arcs.map((arc) => {
         const key = arcKey(arc);
         const lit = arc.owner === selected ? "arc-lit" : "";

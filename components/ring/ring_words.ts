@@ -16,12 +16,9 @@ export function describeOwners(
 ): string {
   const owners = preferenceList.filter(({ primary }) => primary).map(({ id }) => id);
   const down = nodes.filter((node) => owners.includes(node.id) && isDown(node)).map(({ id }) => id);
-  const lines = owners.length === 1
-    ? "A line leads to its owner"
-    : `Lines lead to its ${owners.length} owners`;
   const verb = wordFor(down.length, "is", "are");
   const but = down.length === 0 ? "" : `; ${listed(down)} ${verb} down`;
-  return `The triangle marks “${shorten(key, 20)}”. ${lines}${but}.`;
+  return `“${shorten(key, 20)}” belongs to ${listed(owners)}${but}.`;
 }
 
 /** Who keeps hints for whom, of all keys; null if nobody does. */
@@ -38,7 +35,7 @@ export function describeHolders(hints: HeldHints): string | null {
   return `${who} ${what} to hand to ${listed(targets)} when ${when} back.`;
 }
 
-/** The label at a node's disc; null if it keeps no hint. */
+/** `4 hints for n2`; null if it keeps no hint. */
 export function hintLabel(hints: HeldHints, id: string): string | null {
   const own = hints.filter(({ holder }) => holder === id);
   if (own.length === 0) return null;

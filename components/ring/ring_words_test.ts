@@ -11,7 +11,7 @@ Deno.test("owners that do not run are named, and no node is said to hold the key
   };
   const words = (...states: RingNode["state"][]) =>
     describeOwners(place, states.map((state, i) => ({ id: `n${i + 1}`, state, mark: i })));
-  const start = "The triangle marks “cart”. Lines lead to its 3 owners";
+  const start = "“cart” belongs to n1, n2 and n3";
   assert.equal(words("running", "running", "elsewhere", "killed"), `${start}.`);
   assert.equal(words("running", "killed", "running"), `${start}; n2 is down.`);
   assert.equal(words("paused", "killed", "running"), `${start}; n1 and n2 are down.`);

@@ -5,7 +5,7 @@
  */
 import type { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
-import { type Point, pointAt, turnOf } from "./ring_geometry.ts";
+import { turnOf } from "./ring_geometry.ts";
 
 /** The maximum number of places. A ring of more ranges is sampled: thinner arcs would not be visible. */
 const PLACES_MAX = 1_024;
@@ -88,61 +88,6 @@ export function isWithinSpan(turn: number, { fromTurn, toTurn }: Span): boolean 
 /** Names an arc: two drawings of a ring have the same arc where nothing has changed. */
 export function arcKey({ track, owner, fromTurn, toTurn }: TrackArc): string {
   return `${track} ${owner} ${fromTurn} ${toTurn}`;
-}
-
-// Lines from a key to its replicas ----------------------------------------------------------------
-
-/** A node that a line leads to, and where it is. */
-interface LineEnd {
-  readonly id: NodeId;
-  readonly turn: number;
-}
-
-interface LineRoom {
-  /** Radii: the tracks' inner edge, the outermost lane, and the edge of the nodes. */
-  readonly from: number;
-  readonly lane: number;
-  readonly to: number;
-  readonly centre: number;
-}
-
-const LANE_WIDTH = 5;
-/** Turns between the beginnings of neighbouring lines. */
-const LINE_GAP = 0.005;
-
-/**
- * The lines from a place on the ring to nodes, as SVG paths. They run in lanes along the tracks' inner
- * edge, not through other nodes, and do not cross: those that go farther have the outer lanes.
- */
-export function linesFrom(
-  turn: number,
-  ends: readonly LineEnd[],
-  room: LineRoom,
-): Map<NodeId, string> {
-  const ways = ends.map((end) => ({ ...end, way: shortestWay(turn, end.turn) }))
-    .toSorted((a, b) => a.way - b.way);
-  const paths = new Map<NodeId, string>();
-  ways.forEach(({ id, turn: at, way }, i) => {
-    const farther = way < 0 ? i : ways.length - 1 - i;
-    const lane = room.lane - LANE_WIDTH * farther;
-    const start = turn + (i - (ways.length - 1) / 2) * LINE_GAP;
-    const points = [
-      pointAt(start, room.from, room.centre),
-      pointAt(start, lane, room.centre),
-      pointAt(at, lane, room.centre),
-      pointAt(at, room.to, room.centre),
-    ].map(({ x, y }: Point) => `${x} ${y}`);
-    paths.set(
-      id,
-      `M${points[0]}L${points[1]}A${lane} ${lane} 0 0 ${way < 0 ? 0 : 1} ${points[2]}L${points[3]}`,
-    );
-  });
-  return paths;
-}
-
-/** Turns from one place to another, in -0.5 … 0.5; clockwise is positive. */
-function shortestWay(from: number, to: number): number {
-  return ((to - from) % 1 + 1.5) % 1 - 0.5;
 }
 
 // Zoom --------------------------------------------------------------------------------------------

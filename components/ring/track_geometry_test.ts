@@ -6,7 +6,6 @@ import { SeededRandom } from "../../lib/random/seeded.ts";
 import {
   arcKey,
   isWithinSpan,
-  linesFrom,
   moved,
   rangesInView,
   spanOf,
@@ -68,15 +67,6 @@ Deno.test("tracks: one changed owner changes the arcs around it only", () => {
   const changed = after.filter((arc) => !known.has(arcKey(arc)));
   assert.ok(changed.length > 0);
   assert.ok(changed.length < after.length / 2, `${changed.length} of ${after.length}`);
-});
-
-Deno.test("lines: those that go farther have the outer lanes, on both sides", () => {
-  const ends = [{ id: "near", turn: 0.1 }, { id: "far", turn: 0.3 }, { id: "back", turn: 0.8 }];
-  const lines = linesFrom(0, ends, { from: 200, lane: 194, to: 170, centre: 300 });
-  const laneOf = (id: string) => Number(/A(\d+) /.exec(lines.get(id) ?? "")?.[1]);
-  assert.equal(laneOf("far"), 194);
-  assert.equal(laneOf("near"), 189);
-  assert.equal(laneOf("back"), 194);
 });
 
 Deno.test("zoom: in steps to a place and back, along the ring, with the ranges in view", () => {

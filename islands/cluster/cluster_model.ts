@@ -12,7 +12,6 @@ import type {
   ClusterAct,
   ClusterDetail,
   LiveMessage,
-  LoadRunView,
   NodeAct,
   NodeState,
   NodeView,
@@ -63,9 +62,9 @@ export class ClusterModel {
   readonly liveness: ReadonlySignal<Liveness> = computed(() =>
     this.connection.value === "live" ? livenessOf(this.cluster.value) : this.connection.value
   );
-  /** The load whose results take the ring's place. A replay needs the ring. */
-  readonly centredLoad: ReadonlySignal<LoadRunView | null> = computed(() =>
-    this.tab.value === "load" && this.replay.value === null ? this.load.shown.value : null
+  /** Whether a load's results take the room of the drawer, which then has nothing selected. */
+  readonly isLoadWide: ReadonlySignal<boolean> = computed(() =>
+    this.tab.value === "load" && this.selection.value === null && this.load.shown.value !== null
   );
   readonly tab: Signal<TabId>;
   readonly selection: Signal<Selection | null>;
@@ -240,7 +239,7 @@ export class ClusterModel {
     this.actProblem.value = null;
   }
 
-  /** A key is being typed. The ring shows its place instead of a selected node or range. */
+  /** A key is being typed. A selected node or range gives way to it. */
   typeKey(key: string): void {
     this.keys.key.value = key;
     const kind = this.selection.peek()?.kind;

@@ -129,14 +129,14 @@ Deno.test("a cluster is live only while a node runs", async () => {
   assert.equal(model.liveness.value, "lost");
 });
 
-Deno.test("a load has the centre while its tab is open", () => {
+Deno.test("a load has the drawer's room while its tab is open", () => {
   const { model } = modelOf(detail, () => Response.json({}));
   model.tab.value = "load";
-  assert.equal(model.centredLoad.peek(), null);
+  assert.equal(model.isLoadWide.peek(), false);
   model.apply({ event: "load", data: runOf(1, "get", [1]) });
-  assert.equal(model.centredLoad.peek()?.run, 1);
+  assert.equal(model.isLoadWide.peek(), true);
   model.tab.value = "faults";
-  assert.equal(model.centredLoad.peek(), null);
+  assert.equal(model.isLoadWide.peek(), false);
 });
 
 Deno.test("failed calls to a node that the caller believes is down stay out of the feed", () => {

@@ -1,99 +1,113 @@
 /**
- * The ring in its frame. It highlights the selected node, the key that is typed in the form, and what
- * a planned change would move. One can look at a part of it from near.
+ * The stage in its frame. It shows the key that is typed in the form with its latest request, the
+ * selected node, and what a planned change would move. One can look at a part of the ring from near.
  */
-import { useComputed } from "@preact/signals";
-import { useMemo, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { PlotFrame } from "../../components/plots/plot_frame.tsx";
-import { type GhostArc, RingDrawing } from "../../components/ring/ring_drawing.tsx";
-import type { ChangePlan } from "../../contract/api.ts";
-import { movesLeft } from "./change_model.ts";
-import type { ClusterModel } from "./cluster_model.ts";
-import { nodesOnRing, placeOf, sharesOf, turnOf } from "../../components/ring/ring_geometry.ts";
+import { NearRanges } from "../../components/ring/near_ranges.tsx";
+import { nodesOnRing, placeOf, sharesOf } from "../../components/ring/ring_geometry.ts";
+import { describeHolders, describeOwners } from "../../components/ring/ring_words.ts";
 import {
   moved,
   positionAt,
   rangesInView,
   type RingZoom,
   spanOf,
-  tracksOf,
   WHOLE_RING,
   zoomed,
 } from "../../components/ring/track_geometry.ts";
-import { describeHolders, describeOwners } from "../../components/ring/ring_words.ts";
-import { RequestLayer } from "./requests/request_layer.tsx";
+import { movesLeft } from "./change_model.ts";
+import type { ClusterModel } from "./cluster_model.ts";
+import type { ShownRequest } from "./live_scene.ts";
+import { LiveStage } from "./live_stage.tsx";
 
 export function RingFigure({ model }: { readonly model: ClusterModel }) {
   const ring = model.ring.value;
-  const arcs = useMemo(() => ring === null ? [] : tracksOf(ring), [ring]);
   const [zoom, setZoom] = useState(WHOLE_RING);
-  const ghosts = useMemo(() => {
+  const moves = useMemo(() => {
     const plan = model.change.planned.value?.plan ?? model.change.committed.value;
-    return ring === null || plan === null ? [] : ghostsOf(movesLeft(plan, ring));
+    return ring === null || plan === null
+      ? []
+      : movesLeft(plan, ring).filter(({ to }) => to !== null);
   }, [ring, model.change.planned.value, model.change.committed.value]);
-  const isReplaying = useComputed(() => model.replay.value !== null).value;
+  const isReplaying = model.replay.value !== null;
+  const frame = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    // In a narrow window the ring may be under the sheet from which the replay is started.
+    if (isReplaying) frame.current?.scrollIntoView({ block: "start" });
+  }, [isReplaying]);
   if (ring === null) return null;
   const selection = model.selection.value;
-  const key = model.keys.key.value;
-  // What was chosen last is what stands out: a node or a range instead of the key.
-  const isKeyShown = key !== "" && selection?.kind !== "node" && selection?.kind !== "range";
-  const place = isKeyShown ? placeOf(ring, key) : null;
+  const request = requestOf(model);
+  const key = request?.waterfall.key ?? model.keys.key.value;
+  const place = key === "" ? null : placeOf(ring, key);
   const shares = sharesOf(ring);
   const nodes = nodesOnRing(ring, model.cluster.value.nodes);
-  const selected = model.selected.value;
-  const named = rangesInView(ring, zoom);
-  const interesting = place?.turn ?? arcs.find(({ owner }) => owner === selected)?.fromTurn ?? 0;
+  const range = selection?.kind === "range" ? selection.range : place?.partition ?? Infinity;
+  const parts = {
+    ring,
+    marks: new Map(nodes.map(({ id, mark }) => [id, mark])),
+    marked: range < ring.rangeCount ? spanOf(ring, range) : null,
+    onSelectTurn: (turn: number) =>
+      model.selection.value = { kind: "range", range: ring.rangeAt(positionAt(turn)) },
+  };
+  const found = request === null
+    ? ""
+    : ` The chips are what ${isReplaying ? "this" : "your last"} ${request.waterfall.method} ${
+      request.waterfall.method === "get" ? "found" : "stored"
+    }.`;
   return (
     <PlotFrame
       title="The ring"
       level={2}
       fileName={`${model.cluster.value.id}-ring`}
-      caption={isReplaying
-        ? "Full dots are requests, hollow ones are answers. The client is in the middle."
-        : captionOf(
-          place === null ? null : describeOwners(place, nodes),
-          describeHolders(model.hints.value),
-          ghosts.length > 0,
-          model.change.planned.value === null,
-          ring.n,
-        )}
+      caption={captionOf(
+        place === null ? null : describeOwners(place, nodes) + found,
+        describeHolders(model.hints.value),
+        moves.length > 0,
+        model.change.planned.value === null,
+        ring.n,
+      )}
       columns={["node", "partitions", "share of the ring, %"]}
       rows={nodes.map(({ id }) => {
         const entry = shares.get(id);
         return [id, entry?.ranges ?? 0, Number(((entry?.share ?? 0) * 100).toFixed(2))];
       })}
     >
-      <div class="ring-stage">
-        <RingDrawing
-          arcs={arcs}
-          nodes={nodes}
-          n={ring.n}
-          partitions={ring.rangeCount}
-          selected={selected}
-          place={place}
-          placeSpan={place === null ? null : spanOf(ring, place.partition)}
-          marked={selection?.kind === "range" && selection.range < ring.rangeCount
-            ? spanOf(ring, selection.range)
-            : null}
-          ghosts={ghosts}
-          faults={model.cluster.value.faults}
-          hints={model.hints.value}
-          zoom={zoom}
-          named={named}
-          onSelect={(id) => model.select(id)}
-          onSelectTurn={(turn) =>
-            model.selection.value = { kind: "range", range: ring.rangeAt(positionAt(turn)) }}
-        />
-        <RequestLayer model={model} ids={nodes.map(({ id }) => id)} n={ring.n} zoom={zoom} />
+      <div class="ring-stage" ref={frame}>
+        {zoom.factor > 1 && !isReplaying
+          ? <NearRanges {...parts} zoom={zoom} selected={model.selected.value} />
+          : (
+            <LiveStage
+              {...parts}
+              model={model}
+              nodes={nodes}
+              place={place}
+              request={request}
+              moves={moves}
+            />
+          )}
       </div>
       <ZoomButtons
         zoom={zoom}
-        place={interesting}
-        areNamed={named.length > 0}
+        place={parts.marked?.fromTurn ?? 0}
+        areNamed={rangesInView(ring, zoom).length > 0}
         onChange={setZoom}
       />
     </PlotFrame>
   );
+}
+
+/** The request that is replayed, or else the page's own last one, while its key is in the form. */
+function requestOf({ replay: { value: replay }, keys }: ClusterModel): ShownRequest | null {
+  const own = keys.waterfall.value;
+  const waterfall = replay?.waterfall ?? (own?.key === keys.key.value ? own : null);
+  if (waterfall === null) return null;
+  const versions = keys.history.of(waterfall.key);
+  const isWritten = waterfall === own && keys.outcome.value?.kind === "written" &&
+    keys.busy.value === null;
+  const written = isWritten ? versions.at(-1) : undefined;
+  return { waterfall, atMs: replay?.atMs ?? Infinity, versions, written };
 }
 
 function captionOf(
@@ -109,16 +123,9 @@ function captionOf(
     }, in the colour of their new owner.`;
   }
   if (owners !== null || holders !== null) return [owners, holders].join(" ").trim();
-  return `Clockwise from 0 to 2¹²⁸. ${
+  return `Outside: the hashes, clockwise from 0 to 2¹²⁸. ${
     n === 1 ? "The track shows" : "Each track shows one replica and"
   } who owns it.`;
-}
-
-function ghostsOf(moves: ChangePlan["moves"]): GhostArc[] {
-  return moves.flatMap(({ start, share, to }) => {
-    const fromTurn = turnOf(start);
-    return to === null ? [] : [{ to, fromTurn, toTurn: fromTurn + share }];
-  });
 }
 
 function ZoomButtons(

@@ -41,7 +41,8 @@ function WorstTrouble({ model }: { readonly model: ClusterModel }) {
         <Note title={`The dashboard has no cluster ${id} any more`}>
           {isAttached
             ? "Its nodes were left running."
-            : "Its nodes have ended, and their data is deleted."} <a href="/">All clusters</a>
+            : "Its nodes have ended, and their data is deleted."}{" "}
+          <a href="/clusters">All clusters</a>
         </Note>
       );
   }

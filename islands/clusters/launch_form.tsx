@@ -85,7 +85,7 @@ function Presets({ onPick }: { readonly onPick: (id: string) => void }) {
       {PRESETS.map((preset) => (
         <li key={preset.id}>
           <a
-            href={`/?preset=${preset.id}#start`}
+            href={`/clusters?preset=${preset.id}#start`}
             onClick={(event) => {
               event.preventDefault();
               onPick(preset.id);

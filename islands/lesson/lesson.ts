@@ -37,7 +37,7 @@ export interface Lesson extends StopPlan {
   readonly intro: string;
   /** Checked when the lesson is read. */
   readonly scenario: ScenarioInput;
-  /** What is drawn of the run. Without one, the ring of the time machine. */
+  /** What is drawn of the run. Without one, the stage with its partitions. */
   readonly picture: typeof PICTURES[number] | null;
   /** The bug that the nodes have: a name in `mutants.ts`. */
   readonly mutant: string | null;

@@ -13,6 +13,7 @@ import { ClientLog } from "../simulate/client_log.tsx";
 import { Instant } from "../simulate/controls.tsx";
 import { MachineView } from "../simulate/machine_view.tsx";
 import { MessageKinds } from "../simulate/message_kinds.tsx";
+import { timedActs } from "../simulate/node_acts.ts";
 import { isStillPicture, Picture } from "./pictures/picture.tsx";
 
 /** More would draw the eye away from the ring. */
@@ -33,20 +34,23 @@ export function LessonRun({ player, lesson, hidesFindings }: LessonRunProps) {
       : <p class="problem" role="alert">{refusal}</p>;
   }
   const stage = player.stage.value;
-  const picture = <Picture name={lesson.picture} machine={player.machine} run={run} />;
+  const allows = stage === "task" ? controlsOf(lesson) : null;
+  const isAllowed = (act: string, id: string) =>
+    stage !== "ask" && stage !== "watch" &&
+    (allows?.some((each) => each.act === act && each.nodes.includes(id)) ?? true);
+  const acts = timedActs(player.machine, run, isAllowed);
+  const picture = <Picture name={lesson.picture} machine={player.machine} run={run} acts={acts} />;
   if (isStillPicture(lesson.picture) && lesson.task?.kind !== "edit") return picture;
   if (stage === "ask" || stage === "watch") {
     return <Scene machine={player.machine} run={run} picture={picture} />;
   }
   const isEditing = stage === "task" && lesson.task?.kind === "edit";
-  const allows = stage === "task" ? controlsOf(lesson) : null;
   const panel = allows && <TaskPanel allows={allows} run={run} machine={player.machine} />;
   return (
     <MachineView
       key={stage}
       machine={player.machine}
       run={run}
-      about={null}
       lesson={{
         hidesFindings,
         picture,

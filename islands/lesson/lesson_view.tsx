@@ -6,7 +6,7 @@ import type { Lesson } from "./lesson.ts";
 import { LessonPlayer } from "./player.ts";
 import { BROWSER, keepAnswer } from "./progress.ts";
 import { createMachine, everyFrame } from "../simulate/machine_view.tsx";
-import { Verdict } from "../simulate/verdict.tsx";
+import { Verdict } from "./verdict.tsx";
 import { LessonRun } from "./lesson_run.tsx";
 import { Narration } from "./narration.tsx";
 import { NowYou, Onward } from "./now_you.tsx";

@@ -5,7 +5,7 @@ import { useEffect } from "preact/hooks";
 import { BROWSER, isSolved, keepAttempt } from "./progress.ts";
 import type { LessonPlayer } from "./player.ts";
 import { judge, type Task } from "./task.ts";
-import { Verdict } from "../simulate/verdict.tsx";
+import { Verdict } from "./verdict.tsx";
 import { Question } from "./question.tsx";
 
 interface NowYouProps {
@@ -69,7 +69,7 @@ export function NowYou({ task, player, nextLink }: NowYouProps) {
 export function Onward({ isInBugs }: { readonly isInBugs: boolean }) {
   return (
     <nav class="lesson-onward" aria-label="What comes next">
-      <a href="/simulate">Play in the sandbox</a>
+      <a href="/">Explore a cluster of your own</a>
       {!isInBugs && <a href="/learn/bugs">Find the bugs of broken nodes</a>}
       <a href="/learn#programming">Program a part of Dynamo</a>
       <a href="/choose">Choose N, R and W for a service</a>

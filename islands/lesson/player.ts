@@ -102,7 +102,7 @@ export class LessonPlayer {
     const isChanged = machine.past.value.length > 0;
     if (!isChanged) this.stops.value = stopsIn(lesson, run);
     machine.pace.value = paceOf(
-      run.messages,
+      run,
       [...this.stops.value.map(({ atUs }) => Math.min(atUs, run.shownUntil)), run.shownUntil],
       lesson.minutes * 60_000 * PLAYING_SHARE,
     );

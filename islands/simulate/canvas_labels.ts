@@ -6,7 +6,7 @@ const HEIGHT = 14;
 const CHARACTERS_MAX = 40;
 
 /** A rectangle, by its centre. */
-export interface Box extends Point {
+interface Box extends Point {
   readonly width: number;
   readonly height: number;
 }

@@ -25,7 +25,7 @@ export function ClientLog(
     }
     return last;
   }).value;
-  const { lines, earlier } = requestLines(run.operations, lastChange, linesMax);
+  const { lines, earlier } = requestLines(run, lastChange, linesMax);
   const box = useRef<HTMLDivElement>(null);
   useEffect(() => box.current?.scrollTo(0, box.current.scrollHeight), [lastChange, run]);
   return (

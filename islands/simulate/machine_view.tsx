@@ -11,11 +11,11 @@ import { ChangePanel, MessagePanel } from "./change_panel.tsx";
 import { ClientLog } from "./client_log.tsx";
 import { Controls, Instant } from "./controls.tsx";
 import { MessageKinds } from "./message_kinds.tsx";
+import { lastingActs } from "./node_acts.ts";
+import { RunStage } from "./run_stage.tsx";
 import { BeliefsPanel, KeysPanel, MarksPanel } from "./panels.tsx";
 import { type InLesson, RunPanel } from "./run_panel.tsx";
 import { SpaceTime } from "./space_time.tsx";
-import { TimeRing } from "./time_ring.tsx";
-import { Verdict } from "./verdict.tsx";
 import { WhyPanel } from "./why_panel.tsx";
 
 const SPANS_MS: readonly number[] = [2, 5, 10, 20, 50, 100, 200, 500, 1_000, 5_000];
@@ -44,22 +44,24 @@ export function everyFrame(tick: (ms: number) => void): () => void {
 interface MachineProps {
   readonly machine: TimeMachine;
   readonly run: RunView;
-  readonly about: string | null;
   /** Given on a lesson's page. */
   readonly lesson?: InLesson;
+  /** The page has the picture and the explanation elsewhere. */
+  readonly isDrawer?: boolean;
+  readonly onCloseWhy?: () => void;
 }
 
 /**
  * Reads no signal that changes with each frame: only the parts that show time are drawn again while
  * it passes.
  */
-export function MachineView({ machine, run, about, lesson }: MachineProps) {
+export function MachineView({ machine, run, lesson, isDrawer = false, onCloseWhy }: MachineProps) {
   const tab = useSignal(lesson?.firstTab ?? "marks");
   const other = machine.other.value;
-  useKeys(machine);
+  useKeys(machine, !isDrawer);
   const sides = [
-    { side: "main", view: run, title: "With your change" },
-    ...(other === null ? [] : [{ side: "other", view: other, title: "Without it" }] as const),
+    { side: "main", view: run, title: `The run ${machine.difference.value}` },
+    ...(other === null ? [] : [{ side: "other", view: other, title: "As it happened" }] as const),
   ] as const;
   const panel = (id: string, title: string, content: ComponentChildren) => ({
     id,
@@ -68,9 +70,9 @@ export function MachineView({ machine, run, about, lesson }: MachineProps) {
   });
   return (
     <div class={`time-machine ${other === null ? "is-single" : ""}`}>
-      {about !== null && <p class="time-about">{about}</p>}
-      {machine.refusal.value !== null && <p class="problem" role="alert">{machine.refusal.value}
-      </p>}
+      {machine.refusal.value !== null && !isDrawer && (
+        <p class="problem" role="alert">{machine.refusal.value}</p>
+      )}
       {machine.differs.value && (
         <p class="problem" role="status">
           This run differs from the one that was linked: another version of this program made it.
@@ -82,7 +84,7 @@ export function MachineView({ machine, run, about, lesson }: MachineProps) {
       <Controls machine={machine} run={run} isPlain={lesson?.panel !== undefined} />
       {lesson?.panel === undefined && <Happened machine={machine} />}
       <div class={`time-views ${other === null ? "" : "is-forked"}`}>
-        {sides.map(({ side, view, title }) => (
+        {!isDrawer && sides.map(({ side, view, title }) => (
           <figure key={side}>
             {other !== null && (
               <figcaption>
@@ -98,12 +100,21 @@ export function MachineView({ machine, run, about, lesson }: MachineProps) {
               </figcaption>
             )}
             {(other === null ? lesson?.picture : null) ??
-              <TimeRing machine={machine} side={side} run={view} />}
+              (
+                <RunStage
+                  machine={machine}
+                  side={side}
+                  run={view}
+                  layer="partitions"
+                  acts={lesson === undefined && side === "main"
+                    ? lastingActs(machine, view)
+                    : undefined}
+                />
+              )}
           </figure>
         ))}
         <div class="time-side">
-          <WhyPanel machine={machine} />
-          <Verdict verdict={machine.verdict.value} />
+          {!isDrawer && <WhyPanel machine={machine} onClose={onCloseWhy} />}
           <MessagePanel machine={machine} run={run} />
           {lesson?.panel ?? (
             <Tabs
@@ -218,8 +229,9 @@ const KEYS: Readonly<Record<string, (machine: TimeMachine) => void>> = {
 };
 
 /** Keys work on the whole page, except where a field needs them itself. */
-export function useKeys(machine: TimeMachine): void {
+export function useKeys(machine: TimeMachine, areUsed = true): void {
   useEffect(() => {
+    if (!areUsed) return;
     const onKey = (event: KeyboardEvent) => {
       const isArrow = event.key.startsWith("Arrow");
       const act = KEYS[isArrow && event.shiftKey ? `Shift+${event.key}` : event.key];

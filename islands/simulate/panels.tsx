@@ -3,13 +3,12 @@ import { useComputed } from "@preact/signals";
 import { DataTable } from "../../components/data_table.tsx";
 import { EmptyState } from "../../components/states.tsx";
 import { VersionDrawing } from "../../components/plots/version_drawing.tsx";
-import type { Version } from "../../lib/dynamo/versions/versions.ts";
-import { describeContext, describeDot } from "../../lib/simulation/report/describe.ts";
 import { type CopyFrame, type KeyFrame, NO_BELIEF } from "../../lib/simulation/timeline/frame.ts";
 import type { Mark, MarkKind } from "../../lib/simulation/timeline/marks.ts";
 import { quotedValues } from "../../lib/simulation/timeline/things.ts";
 import { formatMs, plural } from "../../lib/text/format.ts";
 import type { OperationView, RunView } from "./timeline/protocol.ts";
+import { clockOf } from "./timeline/scene.ts";
 import type { TimeMachine } from "./timeline/session.ts";
 import {
   type GraphWrite,
@@ -61,10 +60,7 @@ export function MarksPanel(
                 type="button"
                 class="quiet mark-why"
                 aria-label={`Why? ${mark.text}`}
-                onClick={() => {
-                  show(mark);
-                  machine.askWhy(mark);
-                }}
+                onClick={() => machine.askWhy(mark)}
               >
                 Why?
               </button>
@@ -182,16 +178,6 @@ function Versions(
       {hintFor.length > 0 && <em>as a hint for {hintFor.join(", ")}</em>}
     </div>
   );
-}
-
-function clockOf(version: Version, mode: Mode): string {
-  if (mode === "lww") {
-    return `stamped ${new Date(version.stampUs / 1_000).toISOString().slice(11, -1)}`;
-  }
-  if (mode === "vector-clock") return describeContext(version);
-  const isFirst = version.clock.length === 0 && version.dots === undefined;
-  const seen = isFirst ? "nothing" : describeContext(version).replace(/^\{\} \+ /, "");
-  return `${describeDot(version.dot)}, saw ${seen}`;
 }
 
 function ClockLegend({ mode }: { readonly mode: Mode }) {

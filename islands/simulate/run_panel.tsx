@@ -33,7 +33,7 @@ interface RunPanelProps {
 }
 
 /** Puts the run and its instant into the page's address. A lesson's address always opens the lesson. */
-export function LinkButton(
+function LinkButton(
   { machine, isInLesson = false }: { readonly machine: TimeMachine; readonly isInLesson?: boolean },
 ) {
   const said = useSignal<ComponentChildren>(null);
@@ -48,7 +48,7 @@ export function LinkButton(
     } else if (isInLesson) {
       said.value = <a href={`/simulate${fragment}`}>This run and instant in the time machine</a>;
     } else {
-      history.replaceState(null, "", fragment);
+      history.replaceState(null, "", location.pathname + fragment);
       said.value = "The address of this page now holds the run and this instant. Copy it.";
     }
   };

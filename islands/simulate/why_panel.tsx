@@ -1,10 +1,10 @@
-/** Why something happened, told from the run itself, with a way to check the explanation. */
+/** Why something happened, told from the run itself, and the run that has confirmed its cause. */
 import { formatMs } from "../../lib/text/format.ts";
 import type { TimeMachine } from "./timeline/session.ts";
 
 interface WhyProps {
   readonly machine: TimeMachine;
-  readonly onClose?: () => void;
+  readonly onClose?: (() => void) | undefined;
 }
 
 export function WhyPanel({ machine, onClose = () => machine.askWhy(null) }: WhyProps) {
@@ -12,8 +12,8 @@ export function WhyPanel({ machine, onClose = () => machine.askWhy(null) }: WhyP
   if (asked === null) return null;
   const { title, explanation } = asked;
   return (
-    <section class="message-story" aria-label="Why did this happen?">
-      <h2>Why? {title}</h2>
+    <section class="message-story is-why" aria-label="Why did this happen?">
+      <h2>{title}</h2>
       {explanation === null ? <p aria-busy="true">Looking back</p> : (
         <>
           {explanation.sentences.map(({ text, at }, i) => (
@@ -24,21 +24,11 @@ export function WhyPanel({ machine, onClose = () => machine.askWhy(null) }: WhyP
               </button>
             </p>
           ))}
-          {explanation.messages.map((message, i) => (
-            <button
-              key={message}
-              type="button"
-              class="quiet"
-              onClick={() => machine.selectMessage("main", message)}
-            >
-              {explanation.messages.length > 1 ? `Message ${i + 1}` : "The message"}
-            </button>
-          ))}
           {explanation.remedy !== null && (
             <p>
-              It would not have happened {explanation.remedy.text}.{" "}
-              <button type="button" class="secondary" onClick={() => machine.tryRemedy()}>
-                Check that
+              It does not happen in a run {explanation.remedy.text}.{" "}
+              <button type="button" class="secondary" onClick={() => machine.showRemedy()}>
+                Show that run
               </button>
             </p>
           )}

@@ -3,14 +3,14 @@ import { dashboardFixture, HOST } from "../../tests/dashboard_fixture.ts";
 
 const HTML = { headers: { Accept: "text/html" } };
 
-Deno.test("the front page shows the form, the presets and the clusters, without inline code", async () => {
+Deno.test("/clusters shows the form, the presets and the clusters, without inline code", async () => {
   await using fixture = dashboardFixture();
   const { ask, post } = fixture;
   await post("/api/clusters", { name: "first" });
-  const page = await (await ask("/")).text();
+  const page = await (await ask("/clusters")).text();
   assert.match(page, /^<!doctype html><html lang="en">/);
   assert.match(page, /<a href="\/clusters\/first">first<\/a>/);
-  assert.match(page, /href="\/\?preset=read-heavy#start"/);
+  assert.match(page, /href="\/clusters\?preset=read-heavy#start"/);
   assert.match(page, /R \+ W = 4 (>|&gt;) N = 3/);
   assert.doesNotMatch(page, / style=| on[a-z]+="/);
   const navigation = /<nav.*?<\/nav>/.exec(page)?.[0] ?? "";
@@ -22,9 +22,18 @@ Deno.test("the front page shows the form, the presets and the clusters, without 
   assert.doesNotMatch(page, /<script(?![^>]*(src=|application\/json))/);
 });
 
+Deno.test("the front page leads to a real cluster once there is one", async () => {
+  const { ask, post } = dashboardFixture();
+  assert.doesNotMatch(await (await ask("/")).text(), /curl/);
+  await post("/api/clusters", { name: "first" });
+  const page = await (await ask("/")).text();
+  assert.match(page, /<a href="\/clusters\/first">.*curl -X PUT -d milk http:\S+\/kv\/cart/);
+});
+
 Deno.test("a preset fills the form without scripts", async () => {
   const { ask } = dashboardFixture();
-  const page = await (await ask("/?preset=original-writes")).text();
+  const released = await ask("/?preset=original-writes");
+  const page = await (await ask(released.headers.get("location"))).text();
   assert.match(page, /name="nodes"[^>]*value="8"/);
   assert.match(page, /name="latency"[^>]*value="W=uniform\(0,20\);A=0;R=uniform\(0,20\);S=0;/);
   assert.match(page, /href="\/experiments\/table-1"/);
@@ -77,7 +86,7 @@ Deno.test("the server renders the cluster page with ring, nodes and forms", asyn
   await post("/api/clusters/a/nodes/n2/kill");
   const page = await (await ask("/clusters/a")).text();
   const owners = [...page.matchAll(/class="arc [^>]* fill="([^"]+)"/g)].map(([, fill]) => fill);
-  assert.equal(new Set(owners).size, page.match(/class="ring-node /g)?.length);
+  assert.equal(new Set(owners).size, page.match(/class="stage-node /g)?.length);
   assert.match(page, /aria-label="n2, killed"/);
   assert.match(page, /action="\/clusters\/a\/nodes\/n2\/restart"/);
   assert.match(page, /action="\/clusters\/a\/load"/);
@@ -189,7 +198,7 @@ Deno.test("stored text cannot inject markup into the page", async () => {
 
 Deno.test("files have a hash of their content in the path and may be cached forever", async () => {
   const { ask } = dashboardFixture();
-  const page = await (await ask("/")).text();
+  const page = await (await ask("/clusters")).text();
   const [style] = /\/assets\/[0-9a-f]{16}\/app\.css/.exec(page) ?? [];
   const css = await ask(style ?? "");
   assert.equal(css.status, 200);

@@ -12,7 +12,7 @@ export function clustersView(
 ): PageResponse<ClustersPageProps> {
   const clusters = state.clusters.list().map(({ live }) => live.summary());
   const props = { clusters, values, problem };
-  state.document = { title: "Clusters", island: { name: "clusters", props } };
+  state.document = { title: "Real clusters", island: { name: "clusters", props } };
   return page(props, { status: problem?.status ?? 200 });
 }
 

@@ -60,7 +60,7 @@ export async function surveyDashboard(checkout: Checkout, names: Names): Promise
 }
 
 /** Addresses that must answer although no list leads to them. */
-const UNLINKED = ["/learn/original-bug", "/learn/tombstones"];
+const UNLINKED = ["/api/docs", "/simulate", "/learn/original-bug", "/learn/tombstones"];
 
 async function addPages(api: Caller, names: Names): Promise<void> {
   for (const index of INDEXES) {

@@ -1,8 +1,9 @@
 /** Faults on a cluster's page: the one that is being composed, and the requests that begin and end them. */
 import { batch, computed, type ReadonlySignal, signal } from "@preact/signals";
 import type { NodeId } from "../../../lib/dynamo/types/ids.ts";
-import type { FaultKind, FaultOrder, Problem } from "../../../contract/api.ts";
+import type { ActiveFault, FaultKind, FaultOrder, Problem } from "../../../contract/api.ts";
 import type { Answer } from "../../../contract/ask_api.ts";
+import { isSplit, ownSide } from "../../../contract/cluster/splits.ts";
 import type { ClusterApi } from "../cluster_api.ts";
 
 type Direction = NonNullable<FaultOrder["direction"]>;
@@ -52,7 +53,10 @@ export class FaultsModel {
   readonly #chosen = signal(FIRST_DRAFT);
 
   /** `nodes` may change: a node that is gone is not chosen any more. */
-  constructor(private readonly api: ClusterApi, nodes: ReadonlySignal<readonly NodeId[]>) {
+  constructor(
+    private readonly api: ClusterApi,
+    private readonly nodes: ReadonlySignal<readonly NodeId[]>,
+  ) {
     this.draft = computed(() => {
       const chosen = this.#chosen.value;
       const ids = nodes.value;
@@ -70,6 +74,31 @@ export class FaultsModel {
 
   begin(order = this.order.value): Promise<void> {
     return this.#call(() => this.api.beginFault(order));
+  }
+
+  /** Cuts the smaller half of the nodes off, or heals the network if it is split. */
+  toggleSplit(active: readonly ActiveFault[]): Promise<void> {
+    const ids = this.nodes.value;
+    return this.#splitOff(active.some(isSplit) ? [] : ids.slice(Math.ceil(ids.length / 2)), active);
+  }
+
+  /** Moves a node to the other side of the split, or cuts it off alone. */
+  move(id: NodeId, active: readonly ActiveFault[]): Promise<void> {
+    const far = active.filter(isSplit).flatMap(ownSide);
+    return this.#splitOff(
+      this.nodes.value.filter((each) => far.includes(each) !== (each === id)),
+      active,
+    );
+  }
+
+  /** The new split begins before the old ones end, so that no message slips through between them. */
+  async #splitOff(far: readonly NodeId[], active: readonly ActiveFault[]): Promise<void> {
+    const [node, ...side] = far;
+    if (node !== undefined && far.length < this.nodes.value.length) {
+      await this.begin({ kind: "cut", node, side });
+      if (this.problem.value !== null) return;
+    }
+    for (const { id } of active.filter(isSplit)) await this.end(id);
   }
 
   /** Ends one fault, or all. */

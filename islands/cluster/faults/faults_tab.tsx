@@ -4,6 +4,7 @@ import type { ActiveFault, NodeAct, NodeView } from "../../../contract/api.ts";
 import { formatShare } from "../../../lib/text/format.ts";
 import type { ClusterModel } from "../cluster_model.ts";
 import { describeFault } from "../../../contract/cluster/fault_words.ts";
+import { isSplit } from "../../../contract/cluster/splits.ts";
 import { Acting } from "../acting.tsx";
 import { FaultForm } from "./fault_form.tsx";
 
@@ -47,6 +48,17 @@ export function FaultsTab({ model }: { readonly model: ClusterModel }) {
         </p>
       )}
       <h3>Inject a fault</h3>
+      <p class="js-only">
+        <button
+          type="button"
+          class="secondary"
+          disabled={nodes.length < 2}
+          aria-busy={model.faults.isBusy.value}
+          onClick={() => void model.faults.toggleSplit(faults)}
+        >
+          {faults.some(isSplit) ? "Heal the network" : "Split the network"}
+        </button>
+      </p>
       <FaultForm model={model} />
       <ProblemNote problem={model.faults.problem.value} />
     </Acting>

@@ -23,7 +23,7 @@ const KEYS_MAX = 50;
 const VERSIONS_MAX = 100;
 const NOTHING: SeenVersions = { clock: [] };
 
-function covers({ clock, dots }: SeenVersions, [actor, counter]: Dot): boolean {
+export function covers({ clock, dots }: SeenVersions, [actor, counter]: Dot): boolean {
   return clock.some(([other, upTo]) => other === actor && upTo >= counter) ||
     (dots ?? []).some(([other, one]) => other === actor && one === counter);
 }

@@ -1,6 +1,5 @@
 /** Load: put many requests on the cluster, watch them, and compare what they measured. */
 import type { ClusterModel } from "../cluster_model.ts";
-import { Acting } from "../acting.tsx";
 import { LoadForm } from "./load_form.tsx";
 import { LoadResults } from "./load_results.tsx";
 import { LoadRunTable } from "./load_run_table.tsx";
@@ -30,24 +29,8 @@ export function LoadPanel({ model }: { readonly model: ClusterModel }) {
       {run === null && (
         <p class="empty">Run a load. Its latencies, throughput and errors appear while it runs.</p>
       )}
-      {/* Without scripts there are no tabs, and the ring keeps the centre. */}
-      {run !== null && model.centredLoad.value === null && (
-        <LoadResults load={load} run={run} clusterId={model.cluster.value.id} />
-      )}
+      {run !== null && <LoadResults load={load} run={run} clusterId={model.cluster.value.id} />}
       {load.runs.value.length > 1 && <LoadRunTable load={load} />}
-    </div>
-  );
-}
-
-/** The results in the middle of the page, while the load's tab is open. */
-export function CentredLoad({ model }: { readonly model: ClusterModel }) {
-  const run = model.centredLoad.value;
-  if (run === null) return null;
-  return (
-    <div class="cockpit-load load-panel">
-      <Acting model={model}>
-        <LoadResults load={model.load} run={run} clusterId={model.cluster.value.id} />
-      </Acting>
     </div>
   );
 }

@@ -20,7 +20,7 @@ export function OtherLoads({ model }: { readonly model: ClusterModel }) {
     return (
       <p class="small js-only">
         To compare clusters, keep this one running and run a load on{" "}
-        <a href="/#start">another one</a>.
+        <a href="/clusters#start">another one</a>.
       </p>
     );
   }

@@ -29,7 +29,7 @@ interface RequestMotion {
 }
 
 /** A message at an instant. */
-export interface MovingMessage extends RequestMessage {
+interface MovingMessage extends RequestMessage {
   readonly kind: "get" | "put";
   /** The part of the way that it has come, 0 … 1. */
   readonly share: number;

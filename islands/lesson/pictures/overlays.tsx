@@ -1,57 +1,17 @@
-/** What lessons draw over the plain ring of nodes: the way of hints, beliefs, and ranges that move. */
+/** What lessons draw over the stage: beliefs, and ranges that move. */
 import { useMemo } from "preact/hooks";
 import { ownerClass } from "../../../components/owner.tsx";
-import { bandPath, type Point, pointAt } from "../../../components/ring/ring_geometry.ts";
+import { bandPath, pointAt } from "../../../components/ring/ring_geometry.ts";
 import { spanOf } from "../../../components/ring/track_geometry.ts";
 import { Ring } from "../../../lib/dynamo/ring/ring.ts";
 import { initialConfigOf } from "../../../lib/simulation/world/cluster.ts";
 import { NO_BELIEF } from "../../../lib/simulation/timeline/frame.ts";
 import { plural } from "../../../lib/text/format.ts";
-import {
-  messagePath,
-  nodeRadius,
-  processPoint,
-  RING_SIZE,
-} from "../../simulate/timeline/run_geometry.ts";
-import { Arrow, type Instant } from "./parts.tsx";
+import { CENTRE, type Layout } from "../../../components/stage/layout.ts";
+import { BAND, Band, degreesOf } from "../../../components/stage/partitions.tsx";
+import type { Instant } from "./parts.tsx";
 
-const BOX = `0 0 ${RING_SIZE} ${RING_SIZE}`;
-const CENTRE = RING_SIZE / 2;
-
-/** A node's card hangs below it, so a line to a node much further down begins below the card. */
-function belowCard({ x, y }: Point, other: Point): Point {
-  return { x, y: other.y - y > 120 ? y + 44 : y };
-}
-
-/** An arrow from each stand-in to the owner that it keeps a hint for. */
-export function HintWays({ frame: { nodes } }: Instant) {
-  const point = (id: string) =>
-    processPoint(nodes.findIndex((node) => node.id === id) + 1, nodes.length);
-  const ways = nodes.flatMap(({ id, hints }) => hints.map(({ target }) => ({ id, target })));
-  const words = ways.map(({ id, target }) => `${id} keeps a hint for ${target}.`).join(" ");
-  return ways.length === 0
-    ? null
-    : (
-      <svg class="picture-overlay is-hints" viewBox={BOX} role="img" aria-label={words}>
-        {ways.map(({ id, target }) => {
-          const [from, to] = [point(id), point(target)];
-          const [a, b, c] = messagePath(
-            belowCard(from, to),
-            belowCard(to, from),
-            nodeRadius(nodes.length) + 8,
-          );
-          return (
-            <Arrow
-              key={`${id} ${target}`}
-              d={`M${a.x} ${a.y}Q${b.x} ${b.y} ${c.x} ${c.y}`}
-              from={b}
-              to={c}
-            />
-          );
-        })}
-      </svg>
-    );
-}
+const LINE = 24;
 
 /** What each running node believes of one node: the chosen one, or the first that a fault hits. */
 export function beliefsOf({ run, frame: { nodes } }: Instant, chosen: string | null) {
@@ -64,7 +24,6 @@ export function beliefsOf({ run, frame: { nodes } }: Instant, chosen: string | n
     const belief = up[of] === NO_BELIEF ? "unknown" : up[of] === 1 ? "up" : "down";
     return [{
       id,
-      index,
       belief: index === of ? null : `${nodes[of]?.id} is ${belief}`,
       isDown: belief === "down",
       heartbeat: heartbeat[of] ?? 0,
@@ -74,30 +33,44 @@ export function beliefsOf({ run, frame: { nodes } }: Instant, chosen: string | n
   });
 }
 
-export function Beliefs({ chosen, ...instant }: Instant & { readonly chosen: string | null }) {
-  const count = instant.frame.nodes.length;
+interface BeliefsProps extends Instant {
+  readonly layout: Layout;
+  readonly chosen: string | null;
+}
+
+export function Beliefs({ layout, chosen, ...instant }: BeliefsProps) {
   return (
-    <div class="picture-overlay" role="list" aria-label="What the nodes believe">
-      {beliefsOf(instant, chosen).map(({ id, index, belief, isDown, heartbeat, isLatest, phi }) => {
-        const { x, y } = processPoint(index + 1, count);
-        const [left, top] = [x, y + nodeRadius(count) - 4].map((at) => `${100 * at / RING_SIZE}%`);
+    <g role="list" aria-label="What the nodes believe">
+      {beliefsOf(instant, chosen).map(({ id, belief, isDown, heartbeat, isLatest, phi }) => {
+        const { x, y } = layout.pointOf(id);
+        const lines = [
+          ...belief === null ? [] : [belief],
+          ...Number.isNaN(phi) ? [] : [`phi ${phi > 99 ? "> 99" : phi.toFixed(1)}`],
+          `${belief === null ? "own " : ""}heartbeat ${heartbeat}`,
+        ];
         return (
-          <div
+          <g
             key={id}
             role="listitem"
             aria-label={id}
-            class={`holding ${isDown ? "is-bad" : ""}`}
-            style={{ left, top }}
+            class={`belief ${isDown ? "is-bad" : ""}`}
+            transform={`translate(${x} ${y + layout.radius - 6})`}
           >
-            {belief !== null && <b>{belief}</b>}
-            {!Number.isNaN(phi) && <span>phi {phi > 99 ? "> 99" : phi.toFixed(1)}</span>}
-            <span class={isLatest ? "is-latest" : ""}>
-              {belief === null ? "own " : ""}heartbeat {heartbeat}
-            </span>
-          </div>
+            <rect x="-84" width="168" height={LINE * lines.length} rx="5" />
+            {isLatest && (
+              <rect
+                class="is-latest"
+                x="-83"
+                y={LINE * (lines.length - 1)}
+                width="166"
+                height={LINE - 1}
+              />
+            )}
+            {lines.map((line, i) => <text key={i} y={LINE * (i + 0.5)}>{line}</text>)}
+          </g>
         );
       })}
-    </div>
+    </g>
   );
 }
 
@@ -121,38 +94,33 @@ export function movesOf({ run, frame, item }: Instant) {
   });
 }
 
+export function describeMoves(instant: Instant): string {
+  const ranges = movesOf(instant);
+  const moving = ranges.filter(({ to }) => to !== undefined);
+  return `${moving.length} of ${plural(ranges.length, "range")} change an owner. ` +
+    `Handed over (filled): ${moving.filter(({ isDone }) => isDone).length}.`;
+}
+
 export function Ranges(instant: Instant) {
   const { run, frame, item } = instant;
-  return useMemo(() => {
-    const ranges = movesOf(instant);
-    const moving = ranges.filter(({ to }) => to !== undefined);
-    const words = `${moving.length} of ${
-      plural(ranges.length, "range")
-    } change an owner. Handed over (filled): ${moving.filter(({ isDone }) => isDone).length}.`;
-    return (
-      <>
-        <svg class="picture-overlay is-ranges" viewBox={BOX} role="img" aria-label={words}>
-          {ranges.map(({ from, to, isDone, hasKey, ...arc }, i) => {
-            const turn = (arc.fromTurn + arc.toTurn) / 2;
-            const { x, y } = pointAt(turn, CENTRE - 22, CENTRE);
-            const tone = to === undefined
-              ? ""
-              : `${ownerClass(run.processes.indexOf(to) - 1)} ${isDone ? "is-done" : "is-moving"}`;
-            return (
-              <g key={i} class={tone}>
-                <path d={bandPath(arc, CENTRE - 42, CENTRE - 2, CENTRE)} />
-                <text
-                  transform={`translate(${x} ${y}) rotate(${360 * turn + (y > CENTRE ? 180 : 0)})`}
-                >
-                  {hasKey && `${item} `}
-                  {to !== undefined && arc.toTurn - arc.fromTurn > 0.05 && `${from ?? ""}→${to}`}
-                </text>
-              </g>
-            );
-          })}
-        </svg>
-        <p>{words}</p>
-      </>
-    );
-  }, [run, frame.ring.version, item]);
+  return useMemo(() => (
+    <Band name={item}>
+      {movesOf(instant).map(({ from, to, isDone, ...arc }, i) => {
+        const turn = (arc.fromTurn + arc.toTurn) / 2;
+        const { x, y } = pointAt(turn, (BAND[0] + BAND[1]) / 2, CENTRE);
+        const isBelow = Math.cos(2 * Math.PI * (turn + degreesOf(item) / 360)) < 0;
+        const tone = to === undefined
+          ? ""
+          : `${ownerClass(run.processes.indexOf(to) - 1)} ${isDone ? "is-done" : "is-moving"}`;
+        return (
+          <g key={i} class={`range ${tone}`}>
+            <path d={bandPath(arc, ...BAND, CENTRE)} />
+            <text transform={`translate(${x} ${y}) rotate(${360 * turn + (isBelow ? 180 : 0)})`}>
+              {to !== undefined && arc.toTurn - arc.fromTurn > 0.05 && `${from ?? ""}→${to}`}
+            </text>
+          </g>
+        );
+      })}
+    </Band>
+  ), [run, frame.ring.version, item]);
 }

@@ -1,15 +1,17 @@
 /** Draws the picture that a lesson names, from the run at the instant that is shown. */
 import { useMemo } from "preact/hooks";
-import { TimeRing } from "../../simulate/time_ring.tsx";
-import { keysToShow } from "../../simulate/timeline/holdings.ts";
+import type { Layout } from "../../../components/stage/layout.ts";
+import type { NodeActs } from "../../../components/stage/node_menu.tsx";
+import { RunStage } from "../../simulate/run_stage.tsx";
+import { keysToShow } from "../../simulate/timeline/scene.ts";
 import type { RunView } from "../../simulate/timeline/protocol.ts";
 import type { TimeMachine } from "../../simulate/timeline/session.ts";
 import type { Lesson } from "../lesson.ts";
 import { Hashing } from "./hashing.tsx";
 import { Merkle } from "./merkle.tsx";
-import { Beliefs, HintWays, Ranges } from "./overlays.tsx";
+import { Beliefs, describeMoves, Ranges } from "./overlays.tsx";
 import { DISCS_MAX } from "./parts.tsx";
-import { Quorums } from "./quorums.tsx";
+import { Quorums, quorumsOf } from "./quorums.tsx";
 import { Tokens } from "./tokens.tsx";
 import { Versions } from "./versions.tsx";
 import { Walk } from "./walk.tsx";
@@ -21,7 +23,6 @@ const DRAWINGS = {
   hashing: Hashing,
   tokens: Tokens,
   walk: Walk,
-  quorums: Quorums,
   versions: Versions,
   merkle: Merkle,
 };
@@ -51,10 +52,11 @@ interface PictureProps {
   readonly name: Name;
   readonly machine: TimeMachine;
   readonly run: RunView;
+  readonly acts?: NodeActs;
 }
 
-/** Without a name, or where the run does not suit it, the ring of the time machine. */
-export function Picture({ name: wanted, machine, run }: PictureProps) {
+/** Without a name, or where the run does not suit it, the stage with its partitions. */
+export function Picture({ name: wanted, machine, run, acts }: PictureProps) {
   const frame = machine.frames.main.value;
   const keys = useMemo(() => keysToShow(run), [run]);
   const lack = lackOf(wanted, run);
@@ -67,16 +69,26 @@ export function Picture({ name: wanted, machine, run }: PictureProps) {
   const nodes = isStillPicture(name)
     ? `${frame?.ring.state.members.length} ${frame?.nodes.map(({ state }) => state)}`
     : "";
+  const chosen = machine.node.value;
+  const layer = (layout: Layout) =>
+    instant &&
+    (name === "gossip"
+      ? <Beliefs {...instant} layout={layout} chosen={chosen} />
+      : name === "ranges" && <Ranges {...instant} />);
   return (
     <div class={`lesson-picture ${Drawn === null ? "" : "is-drawing"}`} data-picture={name}>
       {Drawn !== null ? instant && <Drawn key={nodes} {...instant} /> : (
-        <>
-          <TimeRing machine={machine} side="main" run={run} plain={name !== null} />
-          {instant && name === "nodes" && <HintWays {...instant} />}
-          {instant && name === "gossip" && <Beliefs {...instant} chosen={machine.node.value} />}
-          {instant && name === "ranges" && <Ranges {...instant} />}
-        </>
+        <RunStage
+          machine={machine}
+          run={run}
+          acts={acts}
+          requests={instant && name === "quorums" ? quorumsOf(instant).requests : undefined}
+          layer={name === null ? "partitions" : layer}
+          hasBand={name === null || name === "ranges"}
+        />
       )}
+      {instant && name === "quorums" && <Quorums {...instant} />}
+      {instant && name === "ranges" && <p>{describeMoves(instant)}</p>}
       {name === "gossip" && (
         <p class="small">
           The newest heartbeat is shaded. Choose a node to see what is believed of it.

@@ -1,3 +1,5 @@
+import { CartStage } from "../cart/cart_stage.ts";
+import { readPlot } from "../cart/plot.ts";
 import type { FromWorker, ToWorker } from "../timeline/protocol.ts";
 import { type TimelineScope, TimelineServer } from "../timeline/server.ts";
 import { type TimelinePort, TimeMachine } from "../timeline/session.ts";
@@ -23,4 +25,13 @@ export function timeMachine() {
     await new Promise((resolve) => setTimeout(resolve, 1));
   };
   return { machine, settled };
+}
+
+/** The front page at that address, without a browser. With `isStill`, as with reduced motion. */
+export async function staged(query = "", isStill = true) {
+  const { machine, settled } = timeMachine();
+  const stage = new CartStage(machine, isStill);
+  stage.show(readPlot(query));
+  await settled();
+  return { stage, machine, settled };
 }

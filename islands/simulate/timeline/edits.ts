@@ -10,11 +10,11 @@ import { operationsOf } from "../../../lib/simulation/scenario/script.ts";
 import { withRoomFor } from "../../../lib/simulation/timeline/room.ts";
 import type { ScriptedOperation } from "../../../lib/simulation/workload/workload_plan.ts";
 
-type NodeAct = "crash" | "pause" | "wipe" | "cut" | "clock";
+type TimedAct = "crash" | "pause" | "wipe" | "cut" | "clock";
 
 /** The acts on a node, each with its title and what it does. */
 export const NODE_ACTS: readonly {
-  readonly act: NodeAct;
+  readonly act: TimedAct;
   readonly title: string;
   readonly why: string;
 }[] = [
@@ -31,7 +31,7 @@ const CLOCK_MS = 60_000;
 
 /** The fault of an act on a node, from `atMs` for `forMs`. */
 export function nodeFault(
-  act: NodeAct,
+  act: TimedAct,
   node: string,
   nodes: readonly string[],
   atMs: number,

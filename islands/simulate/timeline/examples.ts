@@ -1,7 +1,7 @@
 /** Short runs to begin with. Each shows one idea of the paper. */
 import type { ScenarioInput } from "../../../lib/simulation/scenario/scenario.ts";
 
-export interface Example {
+interface Example {
   readonly id: string;
   readonly title: string;
   /** What to look for. */
@@ -119,14 +119,14 @@ export const EXAMPLES: readonly Example[] = [
     },
   },
   {
-    id: "partition",
-    title: "A partition heals",
+    id: "split",
+    title: "A split heals",
     about:
       "Two groups of nodes cannot reach each other, and both go on taking writes. Afterwards " +
       "their versions meet again as siblings.",
     scenario: {
       ...BASE,
-      name: "a partition heals",
+      name: "a split heals",
       seed: 3,
       durationMs: 2_500,
       config: AWAKE,

@@ -108,6 +108,27 @@ export function messageAt(columns: MessageColumns, index: number): MessageView {
   };
 }
 
+/** The median time of a message between two nodes, virtual µs. */
+export function typicalUsOf({ sentAt, endedAt, from, to }: MessageColumns): number {
+  const times = endedAt.map((at, i) => from[i] && to[i] ? at - (sentAt[i] as number) : 0)
+    .filter((us) => us > 0 && Number.isFinite(us)).sort();
+  return times[times.length >> 1] ?? 1_000;
+}
+
+/** The network drops a message as it is sent. To be seen, it gets the time of a typical one. */
+export function asDrawn(message: MessageView, typicalUs: number): MessageView {
+  const isDropped = message.isLost && message.endedAt === message.sentAt;
+  return isDropped ? { ...message, endedAt: message.sentAt + typicalUs } : message;
+}
+
+/** How far a message has come at an instant, 0 … 1. One that never ends stops half way. */
+export function progressOf({ sentAt, endedAt, isLost }: MessageView, at: number): number {
+  if (!Number.isFinite(endedAt)) return 0.5;
+  const share = endedAt === sentAt ? 1 : (at - sentAt) / (endedAt - sentAt);
+  // A lost message does not reach its receiver.
+  return Math.min(1, Math.max(0, share)) * (isLost ? 0.6 : 1);
+}
+
 /** The first message that was sent after `at`. */
 export function firstSentAfter({ sentAt }: MessageColumns, at: number): number {
   let low = 0;

@@ -3,11 +3,16 @@
  * followed by eye, but most of a run is waiting, or traffic like the traffic before it. So waiting
  * is cut short, and a long stretch is fast-forwarded until shortly before the stop that ends it.
  */
-import { messageAt, type MessageColumns, type MessageView } from "./messages.ts";
+import { asDrawn, messageAt, type MessageView } from "./messages.ts";
+import type { Cargo, RunView } from "./protocol.ts";
 
 /** Real time for a typical message between two nodes, and for the longest wait, ms. */
 const MESSAGE_MS = 1_200;
 const WAIT_MS = 350;
+/** Real time for a typical message of a request that is followed, ms. */
+const FOLLOWED_MS = 650;
+/** Virtual seconds in a real second. */
+const LIVELY_SPEED = 0.2;
 /** Real time from one stop to the next, and the share of it for fast-forwarding. */
 const STRETCH_MS_MAX = 12_000;
 const FORWARD_SHARE = 0.2;
@@ -25,20 +30,52 @@ interface Span {
 export type Pace = readonly Span[];
 
 /** `stops`: virtual µs, in order, the last one where playing ends. It takes at most `totalMs`. */
-export function paceOf(columns: MessageColumns, stops: readonly number[], totalMs: number): Pace {
-  const messages = Array.from(columns.sentAt, (_, i) => messageAt(columns, i))
-    .filter(({ endedAt }) => Number.isFinite(endedAt));
-  const times = messages.filter(({ kind }) => kind !== "request")
-    .map(({ sentAt, endedAt }) => endedAt - sentAt).filter((us) => us > 0).sort((a, b) => a - b);
-  const msPerUs = MESSAGE_MS / (times[times.length >> 1] ?? 1_000);
+export function paceOf(run: RunView, stops: readonly number[], totalMs: number): Pace {
+  const messages = drawnMessages(run, () => true);
+  const msOf: Tempo = (us, isBusy) =>
+    Math.min(us * MESSAGE_MS / run.typicalUs, isBusy ? MESSAGE_MS : WAIT_MS);
   const budgetMs = Math.min(STRETCH_MS_MAX, totalMs / stops.length);
   return stops.flatMap((to, i) =>
-    shortened(spansOf(messages, stops[i - 1] ?? 0, to, msPerUs), budgetMs)
+    shortened(spansOf(messages, stops[i - 1] ?? 0, to, msOf), budgetMs)
   );
 }
 
+/**
+ * The pace at which only some messages are followed by eye, and all other time is skipped. After a stop
+ * of which `isLively` holds, that time passes at a steady speed instead.
+ */
+export function paceFollowing(
+  run: RunView,
+  isFollowed: (cargo: Cargo) => boolean,
+  stops: readonly number[],
+  isLively: (at: number) => boolean = () => false,
+): Pace {
+  const messages = drawnMessages(run, (cargo) => cargo !== null && isFollowed(cargo));
+  return stops.flatMap((to, i) => {
+    const from = stops[i - 1] ?? 0;
+    return spansOf(
+      messages,
+      from,
+      to,
+      (us, isBusy) =>
+        !isBusy && isLively(from)
+          ? us / 1_000 / LIVELY_SPEED
+          : Math.min(us * FOLLOWED_MS / run.typicalUs, isBusy ? MESSAGE_MS : WAIT_MS),
+    );
+  });
+}
+
+function drawnMessages(run: RunView, isChosen: (cargo: Cargo | null) => boolean): MessageView[] {
+  return Array.from(run.messages.sentAt.keys()).filter((i) => isChosen(run.cargo[i] ?? null))
+    .map((i) => asDrawn(messageAt(run.messages, i), run.typicalUs))
+    .filter(({ endedAt }) => Number.isFinite(endedAt));
+}
+
+/** The real time for so much virtual time, with or without a message on its way. */
+type Tempo = (us: number, isBusy: boolean) => number;
+
 /** A span from each sending or arrival to the next one. */
-function spansOf(all: readonly MessageView[], from: number, to: number, msPerUs: number): Span[] {
+function spansOf(all: readonly MessageView[], from: number, to: number, msOf: Tempo): Span[] {
   const messages = all.filter(({ sentAt, endedAt }) => sentAt < to && endedAt > from);
   const changes = messages.flatMap(({ sentAt, endedAt }) => [
     { at: Math.max(from, sentAt), inFlight: 1 },
@@ -49,7 +86,7 @@ function spansOf(all: readonly MessageView[], from: number, to: number, msPerUs:
   let inFlight = 0;
   for (const change of [...changes, { at: to, inFlight: 0 }]) {
     if (change.at > last) {
-      const ms = Math.min((change.at - last) * msPerUs, inFlight > 0 ? MESSAGE_MS : WAIT_MS);
+      const ms = msOf(change.at - last, inFlight > 0);
       spans.push({ from: last, to: change.at, ms, isForwarded: false });
     }
     last = change.at;

@@ -5,8 +5,10 @@ import type { Scenario } from "../../../lib/simulation/scenario/scenario.ts";
 import type { Frame } from "../../../lib/simulation/timeline/frame.ts";
 import type { Mark } from "../../../lib/simulation/timeline/marks.ts";
 import type { Replication } from "../../../lib/simulation/timeline/replication.ts";
+import type { RequestRecord } from "../../../lib/simulation/timeline/request_records.ts";
 import type { Explanation } from "../../../lib/simulation/timeline/why.ts";
 import type {
+  Act,
   CartRule,
   ScriptedOperation,
 } from "../../../lib/simulation/workload/workload_plan.ts";
@@ -66,6 +68,10 @@ export interface RunView {
   readonly messages: MessageColumns;
   /** A few words for each message, by its index. A long run has them only for its beginning. */
   readonly labels: readonly string[];
+  /** Likewise what each message is about; null if that is no key. */
+  readonly cargo: readonly (Cargo | null)[];
+  /** The median time of a message between two nodes, virtual µs. */
+  readonly typicalUs: number;
   /** When anything happens at all, virtual µs, in order. */
   readonly instants: Float64Array<ArrayBuffer>;
   readonly traceHash: string;
@@ -76,9 +82,18 @@ export interface RunView {
   readonly replication: Replication;
 }
 
+export interface Cargo {
+  readonly key: string;
+  /** The client's request that it serves; 0 for repairs and handoffs. */
+  readonly operation: number;
+  /** The puts whose versions it carries; 0 for a tombstone. */
+  readonly writes: readonly number[];
+}
+
 /** A client's request, as the space-time diagram names it. */
 export interface OperationView {
   readonly id: number;
+  readonly act: Act;
   readonly kind: "get" | "put" | "delete";
   readonly key: string;
   /** For writes: the writes that its client had seen. */
@@ -99,6 +114,9 @@ export interface OperationView {
   /** Nodes that acknowledged a write, or answered a read. */
   readonly acks: readonly string[];
   readonly reason: string | null;
+  /** Its R or W. */
+  readonly needed: number;
+  readonly record: RequestRecord | null;
 }
 
 /** One message in words. */

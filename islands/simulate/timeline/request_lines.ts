@@ -1,6 +1,7 @@
 /** The requests of the clients in words, as far as they have come at an instant. */
 import { quotedValues } from "../../../lib/simulation/timeline/things.ts";
-import type { OperationView } from "./protocol.ts";
+import { clientName } from "./client_names.ts";
+import type { OperationView, RunView } from "./protocol.ts";
 
 const RULES = { latest: "last writer wins", union: "the union", set: "the set" } as const;
 
@@ -16,7 +17,7 @@ interface RequestLine {
 
 /** The latest `most` requests that had begun at `at` (virtual µs), and how many came before them. */
 export function requestLines(
-  operations: readonly OperationView[],
+  { operations, scenario }: Pick<RunView, "operations" | "scenario">,
   at: number,
   most: number,
 ): { readonly lines: readonly RequestLine[]; readonly earlier: number } {
@@ -25,18 +26,25 @@ export function requestLines(
     const { id, key, startedAt, endedAt, outcome } = operation;
     const state = endedAt > at ? "waiting" : outcome === "ok" ? "ok" : "failed";
     const result = state === "waiting" ? "waiting …" : resultOf(operation);
-    return { id, key, at: startedAt, request: requestOf(operation), result, state };
+    return {
+      id,
+      key,
+      at: startedAt,
+      request: requestOf(operation, clientName(scenario, operation.client)),
+      result,
+      state,
+    };
   });
   return { lines, earlier: begun.length - lines.length };
 }
 
-function requestOf({ id, client, kind, key, node, values }: OperationView): string {
+function requestOf({ id, kind, key, node, values }: OperationView, client: string): string {
   const what = kind === "put"
     ? `writes ${quotedValues(values)} to`
     : kind === "get"
     ? "reads"
     : "deletes";
-  return `#${id} Client ${client + 1} ${what} ${key} via ${node}:`;
+  return `#${id} ${client} ${what} ${key} via ${node}:`;
 }
 
 function resultOf({ kind, outcome, values, merged, acks, reason }: OperationView): string {

@@ -22,10 +22,12 @@ import { replicationOf } from "../../../lib/simulation/timeline/replication.ts";
 import { withRoomFor } from "../../../lib/simulation/timeline/room.ts";
 import type { Things } from "../../../lib/simulation/timeline/things.ts";
 import { editable, Timeline, TimelineError } from "../../../lib/simulation/timeline/timeline.ts";
-import { explain } from "../../../lib/simulation/timeline/why.ts";
+import { Why } from "../../../lib/simulation/timeline/why.ts";
 import type { FaultHook } from "../../../lib/simulation/world/fault_hook.ts";
 import type { Operation } from "../../../lib/simulation/workload/history.ts";
-import { buffersOf, columnsOf } from "./messages.ts";
+import { cargoOf } from "./cargo.ts";
+import { shoppersOf } from "./client_names.ts";
+import { buffersOf, columnsOf, typicalUsOf } from "./messages.ts";
 import type {
   FromWorker,
   MessageStory,
@@ -34,7 +36,6 @@ import type {
   Side,
   ToWorker,
 } from "./protocol.ts";
-import { whyServed } from "../../../lib/simulation/timeline/why_served.ts";
 
 /** Events between two looks at the messages of the page. */
 const EVENTS_AT_ONCE = 20_000;
@@ -96,12 +97,12 @@ export class TimelineServer {
       case "explain": {
         const { main } = this;
         const mark = main?.marks[message.mark];
-        const explanation = main === null || mark === undefined ? null : explain(main, mark);
+        const explanation = main === null || mark === undefined ? null : whyOf(main).explain(mark);
         this.scope.postMessage({ kind: "explained", request: message.request, explanation });
         break;
       }
       case "explain-served": {
-        const explanation = this.main && whyServed(this.main, message.operation);
+        const explanation = this.main && whyOf(this.main).served(message.operation);
         this.scope.postMessage({ kind: "explained", request: message.request, explanation });
         break;
       }
@@ -164,6 +165,10 @@ export class TimelineServer {
   }
 }
 
+function whyOf(timeline: Timeline): Why {
+  return new Why(timeline, shoppersOf(timeline.scenario));
+}
+
 /** The options for nodes with that bug; null for correct nodes. */
 function bugOf(name: string | null): { readonly createHook?: () => FaultHook } {
   if (name === null) return {};
@@ -196,30 +201,35 @@ function scenarioOf(
 function viewOf(timeline: Timeline): RunView {
   const { scenario, recorder, finished, marks, endAt, healedAt, result, things } = timeline;
   const processes = ["clients", ...finished.simulation.machines.map(({ id }) => id)];
+  const messages = columnsOf(recorder.messages, processes);
+  const labelled = recorder.messages.slice(0, LABELS_MAX);
   return {
     scenario,
     processes,
     shownUntil: healedAt ?? endAt,
     marks,
-    messages: columnsOf(recorder.messages, processes),
-    labels: recorder.messages.slice(0, LABELS_MAX).map((each) => messageLabel(each, things)),
+    messages,
+    labels: labelled.map((each) => messageLabel(each, things)),
+    cargo: labelled.map((each) => cargoOf(each, timeline)),
+    typicalUs: typicalUsOf(messages),
     instants: instantsOf(recorder),
     replication: replicationOf(timeline),
     traceHash: result?.traceHash ?? "",
     events: result?.events ?? 0,
     violations: (result?.violations ?? []).map(({ checker, message }) => `${checker}: ${message}`),
     operations: finished.driver.history.operations.slice(0, OPERATIONS_MAX).map((each) =>
-      operationView(each, things)
+      operationView(each, timeline)
     ),
   };
 }
 
-function operationView(operation: Operation, things: Things): OperationView {
+function operationView(operation: Operation, { things, requests }: Timeline): OperationView {
   const { id, kind, key, parents, returned, node, startedAt, endedAt, outcome } = operation;
-  const { client, acks, reason, merge: rule } = operation;
+  const { act, client, acks, reason, options, merge: rule } = operation;
   const writes = kind === "get" ? operation.returned : [id];
   return {
     id,
+    act,
     kind,
     key,
     parents,
@@ -234,6 +244,8 @@ function operationView(operation: Operation, things: Things): OperationView {
     ...(rule === undefined ? {} : { merged: { rule, value: things.merged(returned, rule) } }),
     acks,
     reason,
+    needed: kind === "get" ? options.r : options.w,
+    record: requests.of(id),
   };
 }
 

@@ -26,8 +26,6 @@ import type {
   Side,
   ToWorker,
 } from "./protocol.ts";
-import { type RemedyVerdict, remedyVerdict } from "./remedy_verdict.ts";
-import { formatMs } from "../../../lib/text/format.ts";
 
 /** Virtual seconds in a real second. */
 export const SPEEDS: readonly number[] = [
@@ -49,7 +47,6 @@ export const SPEEDS: readonly number[] = [
 ];
 /** In place of a speed: the run is played at its pace. */
 export const AUTOMATIC = 0;
-export const SPEED_FIRST = 0.005;
 const US_PER_MS = 1_000;
 export const UNCHANGED = {
   faults: [],
@@ -58,6 +55,13 @@ export const UNCHANGED = {
   traceHash: "",
   mutant: null,
 } as const;
+const QUESTIONS: Partial<Record<Mark["kind"], string>> = {
+  stale: "Why is this read stale?",
+  siblings: "Why are there siblings?",
+  refused: "Why did this request fail?",
+  lost: "Why is this write lost?",
+};
+const BY_HAND = "with your change";
 /** A longer pause of the page does not make the run jump. */
 const TICK_MS_MAX = 100;
 
@@ -72,8 +76,8 @@ interface Selected {
 interface Asked {
   readonly request: number;
   readonly title: string;
-  /** Null for a request that was served. */
-  readonly mark: Mark | null;
+  /** When it happened, virtual µs. */
+  readonly at: number;
   /** Null until the worker has answered. */
   readonly explanation: Explanation | null;
 }
@@ -98,13 +102,14 @@ export class TimeMachine {
   readonly at = signal(0);
   /** What happened at the instant of the main frame, in words. */
   readonly happened = signal<readonly string[]>([]);
-  readonly speed = signal(SPEED_FIRST);
+  readonly speed = signal(AUTOMATIC);
   /** Null where no automatic speed is offered. */
   readonly pace = signal<Pace | null>(null);
   /** Playing ends here, virtual µs. */
   haltAt = Infinity;
   /** Is told of each run that is ready. */
   onRun: ((run: RunView) => void) | null = null;
+  onExplained: (() => void) | null = null;
   readonly playing = signal(false);
   /** How far a run has come that is being executed, virtual µs; null if none is. */
   readonly progress = signal<number | null>(null);
@@ -114,9 +119,10 @@ export class TimeMachine {
   readonly key = signal<string | null>(null);
   readonly message = signal<Selected | null>(null);
   readonly why = signal<Asked | null>(null);
-  /** The outcome of "Check that", until the run is changed again. */
-  readonly verdict = signal<RemedyVerdict | null>(null);
-  private judge: ((changed: RunView) => RemedyVerdict) | null = null;
+  /** What sets the main run apart from the other one, to complete "the run …". */
+  readonly difference = signal(BY_HAND);
+  /** The scenario as it was last given to {@link open}. */
+  readonly source = signal<unknown>(null);
   /** The scenarios before each change by hand, for undoing. */
   readonly past = signal<readonly Scenario[]>([]);
   /** Whether the next change keeps the run so far, to compare the two. */
@@ -125,13 +131,8 @@ export class TimeMachine {
   readonly differs = signal(false);
   /** Says that another release saved the file that was opened; otherwise null. */
   readonly releaseNote = signal<string | null>(null);
-  /** The scenario as it was opened, and how many faults and operations it had without changes. */
-  private opened = {
-    scenario: null as unknown,
-    mutant: null as string | null,
-    faults: 0,
-    operations: 0,
-  };
+  /** The bug of the opened scenario, and how many faults and operations it had without changes. */
+  private opened = { mutant: null as string | null, faults: 0, operations: 0 };
   private added = { faults: 0, operations: 0 };
   private expected = "";
   /** Who waits for a trace, by request. */
@@ -161,7 +162,8 @@ export class TimeMachine {
     this.past.value = [];
     this.key.value = null;
     this.other.value = null;
-    this.opened = { scenario, mutant, faults: 0, operations: 0 };
+    this.source.value = scenario;
+    this.opened = { mutant, faults: 0, operations: 0 };
     this.expected = traceHash;
     this.added = { faults: faults.length, operations: operations.length };
     this.goal = at;
@@ -172,11 +174,11 @@ export class TimeMachine {
   get linked(): LinkedRun | null {
     const run = this.main.value;
     if (run === null) return null;
-    const { scenario, mutant, faults, operations } = this.opened;
+    const { mutant, faults, operations } = this.opened;
     // A remedy changes or removes what was there, so its link needs the whole scenario.
     const isExtended = onlyAdds(this.past.value[0] ?? run.scenario, run.scenario);
     return {
-      scenario: isExtended ? scenario : run.scenario,
+      scenario: isExtended ? this.source.value : run.scenario,
       mutant,
       faults: isExtended ? run.scenario.faults.slice(faults) : [],
       operations: isExtended ? operationsOf(run.scenario).slice(operations) : [],
@@ -204,14 +206,16 @@ export class TimeMachine {
     return new Promise((resolve) => this.traces.set(request, resolve));
   }
 
-  /** Runs the scenario without the named cause beside this one. */
-  tryRemedy(): void {
-    const [asked, run] = [this.why.value, this.main.value];
-    const [mark, remedy] = [asked?.mark, asked?.explanation?.remedy];
-    if (!mark || !run || !remedy) return;
+  /** Shows the run that has confirmed the explanation beside this one. */
+  showRemedy(): void {
+    const asked = this.why.value;
+    const remedy = asked?.explanation?.remedy;
+    if (!remedy) return;
+    this.playing.value = false;
+    this.goTo(asked.at);
     this.forking.value = true;
     this.edit(() => remedy.scenario);
-    this.judge = (changed) => remedyVerdict(mark, remedy.text, run, changed);
+    this.difference.value = remedy.text;
   }
 
   undo(): void {
@@ -229,10 +233,12 @@ export class TimeMachine {
     this.port.postMessage({ kind: "join" });
   }
 
-  private edit(change: (scenario: Scenario) => Scenario): void {
+  /** Changes the scenario. The change can be undone. */
+  edit(change: (scenario: Scenario) => Scenario): void {
     const run = this.main.value;
     if (run === null) return;
     const fork = this.forking.value;
+    this.difference.value = BY_HAND;
     if (fork) {
       this.other.value = run;
       this.forking.value = false;
@@ -244,7 +250,6 @@ export class TimeMachine {
   private start(message: ToWorker): void {
     this.refusal.value = null;
     this.progress.value = 0;
-    this.verdict.value = this.judge = null;
     this.message.value = null;
     this.why.value = null;
     this.port.postMessage(message);
@@ -280,6 +285,7 @@ export class TimeMachine {
         const asked = this.why.value;
         if (asked?.request !== message.request) return;
         this.why.value = { ...asked, explanation: message.explanation };
+        this.onExplained?.();
         break;
       }
       case "described": {
@@ -299,12 +305,11 @@ export class TimeMachine {
       };
       this.differs.value = this.expected !== "" && this.expected !== view.traceHash;
       // Only a file is a text. A link to it has the trace hash, which tells for certain.
-      const { scenario } = this.opened;
+      const scenario = this.source.value;
       this.releaseNote.value = typeof scenario === "string" && this.expected === ""
         ? releaseNote(parseJsonText(scenario, "the scenario file"))
         : null;
     }
-    this.verdict.value = this.judge?.(view) ?? null;
     this.main.value = view;
   }
 
@@ -398,10 +403,6 @@ export class TimeMachine {
 
   // Selecting -------------------------------------------------------------------------------------
 
-  selectNode(node: string | null): void {
-    this.node.value = this.node.value === node ? null : node;
-  }
-
   /** Goes to the mark and asks why it happened. */
   askWhy(mark: Mark | null): void {
     const index = mark === null ? -1 : this.main.value?.marks.indexOf(mark) ?? -1;
@@ -409,19 +410,26 @@ export class TimeMachine {
       this.why.value = null;
       return;
     }
-    this.goTo(mark.at);
-    const request = ++this.requests;
-    this.why.value = { request, title: mark.text, mark, explanation: null };
+    const request = this.ask(QUESTIONS[mark.kind] ?? `Why? ${mark.text}`, mark.at, mark.key);
     this.port.postMessage({ kind: "explain", request, mark: index });
   }
 
   /** Goes to the end of a request that was served, and asks what took the time. */
-  askWhyServed({ id, text, startedAt, endedAt }: OperationView): void {
-    this.goTo(endedAt);
-    const request = ++this.requests;
-    const title = `${text} was served in ${formatMs((endedAt - startedAt) / US_PER_MS)}`;
-    this.why.value = { request, title, mark: null, explanation: null };
+  askWhyServed({ id, key, kind, endedAt }: OperationView): void {
+    const request = this.ask(
+      `Why did this ${kind === "get" ? "read" : "write"} succeed?`,
+      endedAt,
+      key,
+    );
     this.port.postMessage({ kind: "explain-served", request, operation: id });
+  }
+
+  private ask(title: string, at: number, key: string | undefined): number {
+    this.playing.value = false;
+    if (key !== undefined) this.key.value = key;
+    this.goTo(at);
+    this.why.value = { request: ++this.requests, title, at, explanation: null };
+    return this.requests;
   }
 
   selectMessage(side: Side, message: number | null): void {

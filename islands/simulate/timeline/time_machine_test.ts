@@ -5,7 +5,6 @@ import { nodeFault } from "./edits.ts";
 import { EXAMPLES } from "./examples.ts";
 import { LINK_CHARACTERS_MAX, LinkError, linkTo, readLink } from "./link.ts";
 import { firstSentAfter, messagesWithin, neighbouringInstant } from "./messages.ts";
-import { remedyVerdict } from "./remedy_verdict.ts";
 import { requestLines } from "./request_lines.ts";
 import { timeMachine } from "../testing/time_machine.ts";
 
@@ -24,7 +23,7 @@ Deno.test("examples: each shows what it promises, and breaks no guarantee", asyn
     siblings: ["siblings"],
     stale: ["stale"],
     hints: ["fault", "suspicion"],
-    partition: ["fault", "siblings"],
+    split: ["fault", "siblings"],
   };
   assert.deepEqual(EXAMPLES.map(({ id }) => id), Object.keys(promised));
   for (const [id, kinds] of Object.entries(promised)) {
@@ -62,7 +61,7 @@ Deno.test("time machine: a change by hand is the same run as its scenario from a
 });
 
 Deno.test("time machine: a link opens the same run at the same instant", async () => {
-  const { machine, settled, run } = await opened("partition");
+  const { machine, settled, run } = await opened("split");
   machine.goTo(500_000);
   machine.addFault(nodeFault("pause", "n5", run.processes.slice(1), 500.001, 100));
   await settled();
@@ -98,7 +97,7 @@ Deno.test("time machine: only a file of another release gets the note on its tra
   const old = JSON.stringify(run.scenario);
   assert.match(await noteOf(old) ?? "", /saved by an earlier release/);
   assert.equal(await noteOf(old, machine.linked), null, "a link compares the trace hashes");
-  assert.equal(await noteOf(run.scenario), null, "the sandbox opens whole scenarios");
+  assert.equal(await noteOf(run.scenario), null, "the stage opens whole scenarios");
   assert.equal(await noteOf(formatScenario(run.scenario)), null);
 });
 
@@ -188,20 +187,16 @@ Deno.test("time machine: a run grows for what is added at its end, also through 
   assert.equal(second.machine.main.value?.traceHash, linked.traceHash);
 });
 
-Deno.test("check that: each remedy is confirmed, and a change without effect is not", async () => {
+Deno.test("why: the run that confirms a cause is shown beside the one that was explained", async () => {
   for (const id of ["siblings", "stale", "hints"]) {
     const { machine, settled, run } = await opened(id);
-    const mark = run.marks.find(({ kind }) => kind !== "fault");
-    assert.ok(mark !== undefined);
-    machine.askWhy(mark);
+    machine.askWhy(run.marks.find(({ kind }) => kind !== "fault"));
     await settled();
-    machine.tryRemedy();
+    const { remedy } = machine.why.value.explanation;
+    machine.showRemedy();
     await settled();
-    assert.match(machine.verdict.value?.text ?? "", /^Confirmed\./, id);
-    assert.equal(remedyVerdict(mark, "without a change", run, run).met, false, id);
-    machine.undo();
-    await settled();
-    assert.equal(machine.verdict.value, null);
+    assert.deepEqual(machine.main.value.scenario, remedy.scenario, id);
+    assert.deepEqual([machine.difference.value, machine.other.value], [remedy.text, run]);
   }
 });
 
@@ -209,7 +204,7 @@ Deno.test("time machine: a link opens the run that a remedy has made", async () 
   const { machine, settled, run } = await opened("siblings");
   machine.askWhy(run.marks.find(({ kind }) => kind === "siblings") ?? null);
   await settled();
-  machine.tryRemedy();
+  machine.showRemedy();
   await settled();
   const { linked } = machine;
   assert.ok(linked !== null);
@@ -242,7 +237,7 @@ Deno.test("time machine: a get in a lost range fails, and finds nothing once the
   await settled();
   const run = machine.main.value;
   assert.ok(run !== null, machine.refusal.value ?? "");
-  const [lost, absent] = requestLines(run.operations, Infinity, 2).lines;
+  const [lost, absent] = requestLines(run, Infinity, 2).lines;
   assert.match(lost?.result ?? "", /^failed .* range is lost/);
   assert.match(absent?.result ?? "", /^nothing from/);
   const faults = run.marks.filter(({ kind }) => kind === "fault");

@@ -1,11 +1,12 @@
 /**
- * Finds the smallest cause of a mark by experiment: the run is repeated without some of its faults.
- * A fault that was merely active at the same time is thus not blamed.
+ * Causes are found by experiment: the run is repeated with one thing changed. A change counts only if
+ * the anomaly is then gone, so nothing that merely happened at the same time is blamed.
  */
 import { ConfigError } from "../../dynamo/types/config.ts";
-import { CLIENTS, endOf, type Fault } from "../faults/faults.ts";
+import { CLIENTS, endOf, type Fault, FAULTS } from "../faults/faults.ts";
 import { ScenarioError } from "../scenario/fields.ts";
 import { parseScenario, type Scenario } from "../scenario/scenario.ts";
+import { operationsOf } from "../scenario/script.ts";
 import type { Operation } from "../workload/history.ts";
 import { AFTERMATH_US } from "./marks.ts";
 import { type Timeline, TimelineError } from "./timeline.ts";
@@ -15,118 +16,128 @@ const TRIES_MAX = 40;
 const EVENTS_MAX = 1_000_000;
 const EVENTS_AT_ONCE = 500;
 
-interface Question {
-  /** When the anomaly began and when it was complete, virtual µs. */
+export interface Anomaly {
+  /** When it began and when it was complete, virtual µs. */
   readonly from: number;
   readonly to: number;
-  /** The nodes that it concerns. Their faults are tried first. */
+  /** The nodes that it concerns. */
   readonly nodes: readonly string[];
-  /** Whether the anomaly does not happen in this other run. */
+  /** Whether it does not happen in this other run. */
   readonly isGone: (other: Timeline) => boolean;
   /** Whether the other run has come far enough to tell. Default: only at its end. */
   readonly canTell?: (other: Timeline) => boolean;
 }
 
-export interface Cause {
-  /** In the order of the scenario. Empty if the anomaly also happens without faults. */
-  readonly faults: readonly Fault[];
-  /** The run without them; null if none was made, so that they are only suspects. */
-  readonly other: Timeline | null;
-}
+/** The experiments for one question. */
+export class Experiments {
+  private triesLeft: number;
+  readonly isTooLong: boolean;
 
-/** The fewest faults found without which the anomaly does not happen. */
-export function smallestCause(timeline: Timeline, question: Question): Cause {
-  const { scenario } = timeline;
-  const suspects = suspectsOf(scenario, question);
-  let triesLeft = triesFor(timeline);
-  const tryWithout = (faults: readonly Fault[]): Cause | null => {
-    triesLeft--;
-    const other = rerun(timeline, withoutFaults(scenario, faults), question.canTell);
-    if (other === null || !question.isGone(other)) return null;
-    return { faults: scenario.faults.filter((fault) => faults.includes(fault)), other };
-  };
-  if (triesLeft === 0) return { faults: suspects.slice(0, 1), other: null };
-  // Half of the tries are kept for a cause of several faults.
-  for (const fault of suspects.slice(0, Math.floor(triesLeft / 2))) {
-    const cause = tryWithout([fault]);
-    if (cause !== null) return cause;
+  constructor(private readonly timeline: Timeline, private readonly anomaly: Anomaly) {
+    this.triesLeft = Math.min(TRIES_MAX, Math.floor(EVENTS_MAX / timeline.recorder.steps.length));
+    this.isTooLong = this.triesLeft === 0;
   }
-  let cause = suspects.length === 0 ? null : tryWithout(suspects);
-  if (cause === null) return { faults: [], other: null };
-  // Faults are put back, the least suspect first, in smaller and smaller groups.
-  for (let size = suspects.length >> 1; size >= 1; size >>= 1) {
-    for (let end = suspects.length; end > 0 && triesLeft > 0; end -= size) {
-      const group = suspects.slice(Math.max(0, end - size), end);
-      const rest: readonly Fault[] = cause.faults.filter((fault) => !group.includes(fault));
-      if (rest.length > 0 && rest.length < cause.faults.length) cause = tryWithout(rest) ?? cause;
+
+  /** The run of another scenario; null without a try left, or if a fault needs one that is gone. */
+  run(scenario: Scenario): Timeline | null {
+    if (this.triesLeft === 0) return null;
+    this.triesLeft--;
+    try {
+      const other = this.timeline.edited(parseScenario(scenario));
+      while (!other.advance(EVENTS_AT_ONCE) && !this.anomaly.canTell?.(other));
+      return other;
+    } catch (error) {
+      const isRefused = error instanceof ScenarioError || error instanceof ConfigError ||
+        error instanceof TimelineError;
+      if (isRefused) return null;
+      throw error;
     }
   }
-  return cause;
+
+  confirms(scenario: Scenario): boolean {
+    const other = this.run(scenario);
+    return other !== null && this.anomaly.isGone(other);
+  }
+
+  /** The fewest faults found without which the anomaly does not happen, in the scenario's order. */
+  fewestFaults(): readonly Fault[] {
+    const { scenario } = this.timeline;
+    const suspects = suspectsOf(scenario, this.anomaly);
+    const helps = (faults: readonly Fault[]) => this.confirms(withoutFaults(scenario, faults));
+    // Half of the tries are kept for a cause of several faults.
+    const alone = suspects.slice(0, this.triesLeft >> 1).find((fault) => helps([fault]));
+    if (alone !== undefined) return [alone];
+    if (suspects.length === 0 || !helps(suspects)) return [];
+    let cause = suspects;
+    // Faults are put back, the least suspect first, in smaller and smaller groups.
+    for (let size = suspects.length >> 1; size >= 1; size >>= 1) {
+      for (let end = suspects.length; end > 0; end -= size) {
+        const group = suspects.slice(Math.max(0, end - size), end);
+        const rest = cause.filter((fault) => !group.includes(fault));
+        if (rest.length > 0 && rest.length < cause.length && helps(rest)) cause = rest;
+      }
+    }
+    return scenario.faults.filter((fault) => cause.includes(fault));
+  }
 }
 
-/** How often the run may be repeated for one question. */
-export function triesFor({ recorder }: Timeline): number {
-  return Math.min(TRIES_MAX, Math.floor(EVENTS_MAX / recorder.steps.length));
-}
-
-/** All faults that had begun, the most suspect first. */
-function suspectsOf({ faults }: Scenario, { from, to, nodes }: Question): readonly Fault[] {
+/**
+ * The faults that had begun and touch the anomaly's nodes, the most suspect first. Any other one could
+ * seem to be the cause by luck, because a run without it draws other latencies.
+ */
+function suspectsOf({ faults }: Scenario, { from, to, nodes }: Anomaly): readonly Fault[] {
   const weightOf = (fault: Fault) => {
     const isForGood = fault.kind === "remove" || fault.kind === "replace" || fault.kind === "leave";
     const endedAt = isForGood ? Infinity : endOf(fault) * 1_000;
-    const isNear = "node" in fault ? nodes.includes(fault.node) : endsOf(fault).includes(CLIENTS) ||
-      endsOf(fault).some((id) => nodes.includes(id));
-    return (endedAt >= from ? 4 : endedAt >= from - AFTERMATH_US ? 2 : 0) + (isNear ? 1 : 0) +
-      (isNear && "node" in fault ? 0.5 : 0);
+    return (endedAt >= from ? 4 : endedAt >= from - AFTERMATH_US ? 2 : 0) + Number("node" in fault);
   };
-  return faults.filter(({ atMs }) => atMs * 1_000 <= to)
+  return faults.filter((fault) => fault.atMs * 1_000 <= to && touches(fault, nodes))
     .toSorted((a, b) => weightOf(b) - weightOf(a) || b.atMs - a.atMs);
 }
 
-function endsOf(fault: Exclude<Fault, { readonly node: string }>): readonly string[] {
-  if (fault.kind === "accept-loss") return [];
-  return fault.kind === "partition"
-    ? fault.groups.flat()
-    : [...fault.from ?? [], ...fault.to ?? []];
+function touches(fault: Fault, nodes: readonly string[]): boolean {
+  if (FAULTS[fault.kind].group === "membership" || fault.kind === "accept-loss") return true;
+  if ("node" in fault) return nodes.includes(fault.node);
+  const ends = fault.kind === "partition" ? [fault.groups.flat()] : [fault.from, fault.to];
+  return ends.every((ids) => ids?.some((id) => id === CLIENTS || nodes.includes(id)) ?? true);
 }
 
 export function withoutFaults(scenario: Scenario, faults: readonly Fault[]): Scenario {
   return { ...scenario, faults: scenario.faults.filter((fault) => !faults.includes(fault)) };
 }
 
-/** The run of another scenario; null if it cannot run, as when a fault needs another. */
-export function rerun(
-  timeline: Timeline,
-  scenario: Scenario,
-  canTell: Question["canTell"] = () => false,
-): Timeline | null {
-  try {
-    const other = timeline.edited(parseScenario(scenario));
-    while (!other.advance(EVENTS_AT_ONCE) && !canTell(other));
-    return other;
-  } catch (error) {
-    const isRefused = error instanceof ScenarioError || error instanceof ConfigError ||
-      error instanceof TimelineError;
-    if (isRefused) return null;
-    throw error;
-  }
+/** The get of an update's put; any other operation itself. */
+export function firstHalfOf(operation: Operation, { operations }: Timeline): Operation {
+  const { act, kind, client, key, startedAt } = operation;
+  if (act !== "update" || kind !== "put") return operation;
+  return operations.find((each) =>
+    each.act === act && each.kind === "get" && each.client === client && each.key === key &&
+    each.endedAt === startedAt
+  ) ?? operation;
 }
 
-/** The same operation in another run, where it may have another number. */
+/** The place of the operation in the scenario's script; -1 if the scenario draws its operations. */
+export function placeOf(operation: Operation, timeline: Timeline): number {
+  const { startedAt, client, key, act } = firstHalfOf(operation, timeline);
+  return operationsOf(timeline.scenario).findIndex((each) =>
+    each.atUs === startedAt && each.client === client && each.key === key && each.act === act
+  );
+}
+
+/** The same operation in another run, where its number and its time may differ. */
 export function counterpartOf(
   operation: Operation,
   from: Timeline,
   to: Timeline,
 ): Operation | undefined {
-  const { client, key, act, kind } = operation;
-  const alike = ({ operations }: Timeline, wanted: Operation["kind"]) =>
-    operations.filter((each) =>
-      each.client === client && each.key === key && each.act === act && each.kind === wanted
+  const { client, key, kind } = operation;
+  const first = firstHalfOf(operation, from);
+  const { atUs: at = first.startedAt, act = first.act } =
+    operationsOf(to.scenario)[placeOf(first, from)] ?? {};
+  const begunAt = (wanted: Operation["kind"], time: number | undefined) =>
+    to.operations.find((each) =>
+      each.startedAt === time && each.client === client && each.key === key && each.act === act &&
+      each.kind === wanted
     );
-  // The put of an update begins when its read ends, and that may be at another time.
-  const read = act === "update" && kind === "put"
-    ? alike(from, "get").find(({ endedAt }) => endedAt === operation.startedAt)
-    : undefined;
-  const at = read === undefined ? operation.startedAt : counterpartOf(read, from, to)?.endedAt;
-  return alike(to, kind).find(({ startedAt }) => startedAt === at);
+  return begunAt(kind, act === "update" && kind === "put" ? begunAt("get", at)?.endedAt : at);
 }

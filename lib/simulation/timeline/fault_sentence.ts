@@ -1,7 +1,13 @@
 /** A fault as a sentence, for people who have not read the fields of a scenario file. */
 import type { MessageLeg } from "../../random/latency.ts";
 import { formatSpan, listed } from "../../text/format.ts";
-import { CLIENTS, type CutMode, type Fault, type Links } from "../faults/faults.ts";
+import {
+  CLIENTS,
+  type CutMode,
+  DURATION_MS_MAX,
+  type Fault,
+  type Links,
+} from "../faults/faults.ts";
 
 const LEG_NAMES: Readonly<Record<MessageLeg, string>> = {
   W: "writes",
@@ -19,13 +25,18 @@ const CUTS: Readonly<Record<CutMode, string>> = {
 
 /** In the present tense and without a full stop, like the text of every mark. */
 export function faultSentence(fault: Fault): string {
-  const lasting = "forMs" in fault ? `For ${formatSpan(fault.forMs)}, ` : "";
-  return lasting + whatHappens(fault);
+  if (!("forMs" in fault)) return whatHappens(fault);
+  // No run is longer, so such a fault has no end to tell of.
+  if (fault.forMs === DURATION_MS_MAX) return capitalized(fault, whatHappens(fault));
+  return `For ${formatSpan(fault.forMs)}, ${whatHappens(fault)}`;
 }
 
 /** The end of a fault that lasts for some time, in the same form. */
 export function faultEndSentence(fault: Fault): string {
-  const text = whatEnds(fault);
+  return capitalized(fault, whatEnds(fault));
+}
+
+function capitalized(fault: Fault, text: string): string {
   return "node" in fault && text.startsWith(fault.node)
     ? text
     : text.charAt(0).toUpperCase() + text.slice(1);
@@ -97,7 +108,9 @@ function whatHappens(fault: Fault): string {
       return `${messages(fault)} ${CUTS[fault.how]} during ${formatSpan(fault.downMs)} of every ` +
         formatSpan(fault.periodMs);
     case "crash":
-      return `${fault.node} crashes and is down for ${formatSpan(fault.downMs)}`;
+      return fault.downMs === DURATION_MS_MAX
+        ? `${fault.node} crashes`
+        : `${fault.node} crashes and is down for ${formatSpan(fault.downMs)}`;
     case "kill":
       return `${fault.node} loses power and is down for ${formatSpan(fault.downMs)}`;
     case "restart":

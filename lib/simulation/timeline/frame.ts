@@ -47,6 +47,8 @@ export interface CopyFrame {
   readonly siblings: Siblings | null;
   /** The name of each sibling's value; null for a tombstone. */
   readonly values: readonly (string | null)[];
+  /** The put that made each sibling; 0 for a tombstone, or a value of no put. */
+  readonly writes: readonly number[];
   /** Nodes that the copy is a hint for. */
   readonly hintFor: readonly string[];
 }
@@ -146,7 +148,8 @@ function copiesOf(
     if (record === undefined) return [];
     const hintFor = record?.hintFor?.map(({ node }) => node) ?? [];
     const values = record?.siblings.map(({ value }) => things.nameOf(value)) ?? [];
-    return [{ node: id, siblings: record?.siblings ?? null, values, hintFor }];
+    const writes = record?.siblings.map(({ value }) => things.writerOf(value)) ?? [];
+    return [{ node: id, siblings: record?.siblings ?? null, values, writes, hintFor }];
   });
   const rank = ({ node }: CopyFrame) =>
     owners.includes(node) ? owners.indexOf(node) : owners.length;

@@ -21,6 +21,8 @@ export function withRoomFor(scenario: Scenario, added: Fault | ScriptedOperation
 }
 
 function feltUntilMs(fault: Fault): number {
+  // A fault that lasts until it is undone needs room only for its beginning.
+  if (endOf(fault) >= DURATION_MS_MAX) return fault.atMs;
   return endOf(fault) + (fault.kind === "delay" ? Number(fault.latency) || 0 : 0);
 }
 

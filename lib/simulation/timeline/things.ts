@@ -99,10 +99,15 @@ export class Things {
     return writes.flatMap((write) => this.carts.get(write) ?? []);
   }
 
+  /** The put that wrote the value; 0 for a tombstone, or if no put of this run did. */
+  writerOf(value: string | null): number {
+    return this.history.writerOf(value ?? "") ?? 0;
+  }
+
   /** The name of a value as the nodes store it; null for a tombstone. */
   nameOf(value: string | null): string | null {
     if (value === null) return null;
-    return this.writtenBy(this.history.writerOf(value) ?? 0) ?? describeValue(value);
+    return this.writtenBy(this.writerOf(value)) ?? describeValue(value);
   }
 
   /** `“milk” and “bread”` */

@@ -6,7 +6,7 @@ import { faultsFor, swarmScenario } from "../scenario/swarm.ts";
 import { faultEndSentence } from "./fault_sentence.ts";
 import { messageLabel, messageSentence, stepSentence } from "./message_words.ts";
 import { editable, Timeline } from "./timeline.ts";
-import { explain } from "./why.ts";
+import { Why } from "./why.ts";
 
 type Request = readonly [atMs: number, act: string, item?: string];
 
@@ -61,11 +61,13 @@ Deno.test("things: marks, explanations, messages and steps name no stored value"
     "get #3 of cart returned 2 siblings: “tea” and “$& é”",
   ]);
   const texts = [
-    ...marks.flatMap((mark) => explain(timeline, mark)?.sentences ?? []).map(({ text }) => text),
+    ...marks.flatMap((mark) => new Why(timeline).explain(mark)?.sentences ?? []).map(({ text }) =>
+      text
+    ),
     ...messages.flatMap((each) => [messageLabel(each, things), messageSentence(each, things)]),
     ...steps.map((step) => stepSentence(step, things)),
   ];
-  assert.match(texts[0] ?? "", /returned both “tea” \(put #1\) and “\$& é” \(put #2\)/);
+  assert.match(texts[0] ?? "", /returned “tea” and “\$& é”/);
   assert.doesNotMatch(texts.join("\n"), /\bw\d| over \{/);
 });
 

@@ -5,7 +5,7 @@ import { swarmScenario } from "../scenario/swarm.ts";
 import type { Operation } from "../workload/history.ts";
 import type { Mark, MarkKind } from "./marks.ts";
 import { editable, Timeline } from "./timeline.ts";
-import { explain } from "./why.ts";
+import { Why } from "./why.ts";
 
 const SEEDS = 24;
 const KINDS: readonly MarkKind[] = ["stale", "siblings", "refused", "lost"];
@@ -75,7 +75,7 @@ Deno.test("why: without the named cause, nine anomalies out of ten do not happen
     for (const kind of KINDS) {
       const mark = timeline.marks.find((each) => each.kind === kind);
       if (mark === undefined) continue;
-      const why = explain(timeline, mark);
+      const why = new Why(timeline).explain(mark);
       assert.ok(why !== null && why.sentences.length > 0, mark.text);
       kinds.add(kind);
       found.all++;

@@ -5,7 +5,7 @@ import { faultsFor, swarmScenario } from "../scenario/swarm.ts";
 import { faultSentence } from "./fault_sentence.ts";
 import type { MarkKind } from "./marks.ts";
 import { Timeline } from "./timeline.ts";
-import { explain } from "./why.ts";
+import { Why } from "./why.ts";
 
 const crash = (node: string, atMs = 10) => ({ kind: "crash", node, atMs, downMs: 200 });
 const SKEW = { kind: "clock-skew", node: "n1", atMs: 20, forMs: 200, byMs: 5 };
@@ -33,7 +33,7 @@ function played(faults: readonly object[], config: object = {}): Timeline {
 function why(timeline: Timeline, kind: MarkKind = "refused") {
   const mark = timeline.marks.find((each) => each.kind === kind);
   assert.ok(mark !== undefined, `no mark '${kind}'`);
-  const { sentences = [], remedy = null } = explain(timeline, mark) ?? {};
+  const { sentences = [], remedy = null } = new Why(timeline).explain(mark) ?? {};
   return { texts: sentences.map(({ text }) => text), remedy };
 }
 
@@ -41,22 +41,25 @@ Deno.test("why: a get sent to a dead node blames that crash, and neither R nor o
   const { texts, remedy } = why(played([crash("n1"), crash("n2", 15), SKEW]));
   assert.deepEqual(texts, [
     "get #2 of k never reached n1: the connection was refused.",
-    "The cause: n1 crashes and is down for 200 ms.",
+    "A cause: n1 crashes and is down for 200 ms.",
   ]);
   assert.equal(remedy?.text, "without this fault");
   assert.deepEqual(remedy.scenario.faults, [crash("n2", 15), SKEW]);
 });
 
-Deno.test("why: a request that would have failed anyway says so", () => {
-  const { texts } = why(played([crash("n1"), crash("n2"), crash("n3")]));
-  assert.equal(texts[1], "The cause: n1 crashes and is down for 200 ms.");
-  assert.match(texts[2] ?? "", /^Without that, it would have failed for another reason/);
+Deno.test("why: a request that needs two nodes back blames two crashes", () => {
+  const { texts, remedy } = why(played([crash("n1"), crash("n2"), crash("n3")]));
+  assert.equal(texts[1], "One of the causes: n1 crashes and is down for 200 ms.");
+  assert.equal(remedy?.text, "without these 2 faults");
 });
 
 Deno.test("why: a missed quorum blames as few faults as it takes", () => {
   const faults = [crash("n2"), SKEW, crash("n3")];
   const one = why(played(faults));
-  assert.match(one.texts[0] ?? "", /reached n1 with R = 2/);
+  assert.equal(
+    one.texts[0],
+    "get #2 of k needed R = 2, and failed at n1: n1 had “milk”; n2 and n3 could not serve it.",
+  );
   assert.equal(one.remedy?.text, "without this fault");
   assert.ok(one.remedy.scenario.faults.some(({ kind }) => kind === "clock-skew"));
   assert.deepEqual(why(played(faults, { r: 3 })).remedy?.scenario.faults, [SKEW]);
@@ -65,7 +68,7 @@ Deno.test("why: a missed quorum blames as few faults as it takes", () => {
 Deno.test("why: a suspicion blames the fault of the suspected node, not the latest one", () => {
   const pause = { kind: "pause", node: "n3", atMs: 10, forMs: 1_900 };
   const { texts, remedy } = why(played([pause, SKEW], { gossipIntervalMs: 50 }), "suspicion");
-  assert.equal(texts[1], "The cause: for 1.9 s, n3 is paused.");
+  assert.equal(texts[0], "A cause: for 1.9 s, n3 is paused.");
   assert.deepEqual(remedy?.scenario.faults, [SKEW]);
 });
 
@@ -87,17 +90,24 @@ Deno.test("marks: a write is lost once, at the wipe of its last copy, also where
     30e3,
   ]);
   assert.match(
-    why(timeline, "lost").texts[0],
-    /^With W = 2, .* n1, n2 and n3 had a copy, and lost it/,
+    why(timeline, "lost").texts[1],
+    /^It reached the disks of n1, n2 and n3, and is gone/,
   );
   assert.ok(!played([wipe("n1", 10), wipe("n2", 20)]).marks.some(({ kind }) => kind === "lost"));
 });
 
-Deno.test("why: a failure that would only change its reason has no remedy", () => {
-  assert.equal(why(played([crash("n1"), crash("n2"), crash("n3")])).remedy, null);
-});
-
 Deno.test("why: a request that fails without a fault names its timeout", () => {
   const { texts } = why(played([], { timeoutMs: 2 }));
-  assert.match(texts.join(" "), /too few nodes answered.* Its timeout of 2 ms ran out\. No fault/);
+  assert.match(texts.join(" "), /did not answer\. Its timeout of 2 ms ran out\. No run with/);
+});
+
+Deno.test("records: a request keeps its record if its coordinator crashes, also in an edited run", () => {
+  const timeline = played([crash("n1", 2)]);
+  const { coordinator, answeredAt, replicas } = timeline.requests.of(1);
+  assert.deepEqual([coordinator, answeredAt], ["n1", Infinity]);
+  assert.deepEqual(replicas.map(({ outcome }) => outcome), ["answered", "silent", "silent"]);
+  const edited = timeline.edited({ ...timeline.scenario, faults: [] });
+  edited.advance(Infinity);
+  assert.deepEqual(edited.requests.of(1), played([]).requests.of(1));
+  assert.deepEqual(edited.requests.of(2).replicas.map(({ writes }) => writes), [[1], [1], [1]]);
 });

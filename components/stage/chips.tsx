@@ -1,0 +1,148 @@
+/** Versions as things: a chip has a colour and a number, wherever it is. */
+import { ownerClass } from "../owner.tsx";
+import type { Point } from "../ring/ring_geometry.ts";
+import { at, type Layout, RING_RADIUS, rowAround } from "./layout.ts";
+import type { Chip, SceneNode } from "./scene.ts";
+
+const CHIP_SIZE = 40;
+const CHIPS_MAX = 3;
+/** In a large cluster the copies of neighbours rather touch than become unreadable. */
+const SCALE_MIN = 0.4;
+const TAG = { height: 48, letter: 10.5 };
+
+export function chipClass({ mark }: Pick<Chip, "mark">): string {
+  return mark <= 0 ? "is-tombstone" : ownerClass(mark);
+}
+
+interface ChipProps extends Point {
+  readonly chip: Pick<Chip, "mark" | "parents">;
+  readonly size?: number;
+}
+
+/** A merge stands on the colours of the siblings that it has joined. */
+export function ChipShape({ chip, x, y, size = CHIP_SIZE }: ChipProps) {
+  const { mark, parents } = chip;
+  const joined = parents.length > 1 ? parents.slice(-CHIPS_MAX) : [];
+  const width = CHIP_SIZE / joined.length;
+  return (
+    <g
+      class={`chip ${chipClass(chip)}`}
+      transform={`translate(${x} ${y}) scale(${size / CHIP_SIZE})`}
+    >
+      <rect x="-20" y="-20" width="40" height="40" rx="7" />
+      {joined.map((parent, i) => (
+        <rect
+          key={parent}
+          class={`chip-parent ${chipClass({ mark: parent })}`}
+          x={i * width - 20}
+          y="10"
+          width={width}
+          height="10"
+        />
+      ))}
+      <text y={joined.length > 0 ? -5 : 0} class={mark > 99 ? "is-long" : ""}>
+        {mark < 0 ? "?" : mark || "✕"}
+      </text>
+    </g>
+  );
+}
+
+/** A chip in a line of text. */
+export function InlineChip({ chip }: Pick<ChipProps, "chip">) {
+  return (
+    <svg class="inline-chip" viewBox="-21 -21 42 42" role="img" aria-label={`version ${chip.mark}`}>
+      <ChipShape chip={chip} x={0} y={0} />
+    </svg>
+  );
+}
+
+interface CopyProps {
+  readonly node: SceneNode;
+  readonly layout: Layout;
+}
+
+/** A node's copy, outside the ring: a chip for each sibling, and a word if it is stale or a hint. */
+export function CopyChips({ node: { id, copy, hintsFor }, layout }: CopyProps) {
+  const { versions = [], isStale = false, isUnreadable = false } = copy ?? {};
+  const chips = versions.slice(-CHIPS_MAX);
+  const tags = [
+    ...versions.length > chips.length ? [`+${versions.length - chips.length}`] : [],
+    ...isUnreadable ? ["damaged"] : isStale ? ["stale"] : hintsFor.length > 0 ? ["hint"] : [],
+  ];
+  const turn = layout.turnOf(id);
+  // The row runs along the ring. Squares need most room where it is slanted, and words where it is level.
+  const slant = Math.abs((turn + 0.125) % 0.25 - 0.125) * 2 * Math.PI;
+  const chipRoom = 1.08 * CHIP_SIZE / Math.cos(Math.min(Math.PI / 4, slant + 0.2));
+  const level = Math.abs(Math.cos(2 * Math.PI * turn));
+  const places = copy === null ? 0 : Math.max(1, chips.length);
+  const lengths = [
+    ...Array.from({ length: places }, () => chipRoom),
+    ...tags.map(({ length }) =>
+      Math.hypot(level * (length + 1) * TAG.letter, TAG.height) + 30 * slant
+    ),
+  ];
+  const radius = RING_RADIUS + layout.radius + 33;
+  const room = 2 * Math.PI * radius * layout.step;
+  const scale = Math.max(
+    SCALE_MIN,
+    Math.min(1, room / lengths.reduce((sum, each) => sum + each, 1)),
+  );
+  const points = rowAround(turn, radius, lengths.map((length) => length * scale))
+    .map((each) => at(each, radius));
+  const [first] = points as [Point];
+  const size = CHIP_SIZE * scale;
+  return (
+    <g class={`copy ${isStale ? "is-stale" : ""}`} data-node={id}>
+      {chips.map((chip, i) => (
+        <ChipShape
+          key={i}
+          chip={chip}
+          size={size}
+          {...points[i] as Point}
+        />
+      ))}
+      {places > chips.length && (
+        <rect
+          class="chip-place"
+          x={first.x - size / 2}
+          y={first.y - size / 2}
+          width={size}
+          height={size}
+          rx="7"
+        />
+      )}
+      {tags.map((tag, i) => (
+        <text key={tag} class={`copy-tag is-${tag}`} font-size={22 * scale} {...points[places + i]}>
+          {tag !== "hint" ? tag : (
+            <>
+              <tspan dy="-0.45em">hint</tspan>
+              <tspan x={points[places + i]?.x} dy="1em" font-size="0.8em">
+                for {hintsFor.length > 1 ? `${hintsFor.length} nodes` : hintsFor[0]}
+              </tspan>
+            </>
+          )}
+        </text>
+      ))}
+    </g>
+  );
+}
+
+/** What the chips stand for. */
+export function ChipList({ chips }: { readonly chips: readonly Chip[] }) {
+  return (
+    <ul class="chip-list" aria-label="Versions">
+      {chips.map((chip) => (
+        <li key={chip.mark}>
+          <InlineChip chip={chip} /> <b>{chip.text}</b>
+          {chip.mark > 0 && (
+            <small>
+              {` by ${chip.writer}`}
+              {chip.parents.length > 0 && ", who saw "}
+              {chip.parents.map((mark) => <InlineChip key={mark} chip={{ mark, parents: [] }} />)}
+            </small>
+          )}
+        </li>
+      ))}
+    </ul>
+  );
+}

@@ -1,0 +1,108 @@
+/** What lies between the nodes: the walls of a split, the way home of hints, and messages in flight. */
+import { ChipShape } from "./chips.tsx";
+import { along, arcPath, at, CENTRE, CLIENT_RADIUS, type Layout, wayPath } from "./layout.ts";
+import type { Flight, Scene } from "./scene.ts";
+
+/** The clients in the middle reach every side. */
+const WALL_FROM = 2 * CLIENT_RADIUS + 10;
+const FLYING_CHIP = 28;
+
+interface NetworkProps {
+  readonly scene: Scene;
+  readonly layout: Layout;
+}
+
+/** A wall between neighbours that cannot reach each other, and a shade on every second side. */
+export function Walls({ scene: { sides }, layout }: NetworkProps) {
+  if (sides.length === 0) return null;
+  const sideOf = layout.ids.map((id) => sides.findIndex((side) => side.includes(id)));
+  const turns = layout.ids.map((id) => layout.turnOf(id));
+  /** Half way to the next node, but not through the key's label. */
+  const after = (i: number) =>
+    i === -1
+      ? 0
+      : i === turns.length - 1
+      ? 1
+      : ((turns[i] as number) + (turns[i + 1] as number)) / 2;
+  const point = (turn: number, radius: number) => Object.values(at(turn, radius)).join(" ");
+  const shades = sideOf.map((side, i) =>
+    side % 2 === 1 ? arcPath(after(i - 1), after(i), (WALL_FROM + CENTRE) / 2) : ""
+  );
+  // A node that is on no side reaches all, so it stands behind no wall of its own.
+  const walls = sideOf.map((side, i) => {
+    const next = [...sideOf.slice(i + 1), ...sideOf].find((each) => each !== -1);
+    if (side === -1 || side === next) return "";
+    return `M${point(after(i), WALL_FROM)}L${point(after(i), CENTRE)}`;
+  });
+  const words = sides.map((side) => side.filter((id) => layout.ids.includes(id)).join(", "));
+  return (
+    <g class="walls" role="img" aria-label={`A wall separates ${words.join(" from ")}`}>
+      <path class="wall-side" d={shades.join("")} stroke-width={CENTRE - WALL_FROM} />
+      <path class="wall" d={walls.join("")} />
+    </g>
+  );
+}
+
+/** An arrow from each stand-in to the owner that it keeps a hint for. */
+export function HintWays({ scene: { nodes }, layout }: NetworkProps) {
+  const ways = nodes.flatMap(({ id, hintsFor }) =>
+    hintsFor.filter((owner) => layout.ids.includes(owner) && owner !== id)
+      .map((owner) => ({ id, owner, way: layout.way(id, owner) }))
+  );
+  return (
+    <>
+      {ways.map(({ id, owner, way }) => {
+        const [, from, to] = way;
+        const angle = Math.atan2(to.y - from.y, to.x - from.x) * 180 / Math.PI;
+        return (
+          <g
+            key={`${id} ${owner}`}
+            class="hint-way"
+            role="img"
+            aria-label={`${id} keeps a hint for ${owner}.`}
+          >
+            <path d={wayPath(way)} />
+            <polygon
+              points="3,0 -14,-8 -14,8"
+              transform={`translate(${to.x} ${to.y}) rotate(${angle})`}
+            />
+          </g>
+        );
+      })}
+    </>
+  );
+}
+
+export function Flights({ scene: { flights }, layout }: NetworkProps) {
+  return (
+    <>
+      {flights.map((flight) => <FlightShape key={flight.id} flight={flight} layout={layout} />)}
+    </>
+  );
+}
+
+/** A message with versions is their chips. Any other is a dot, hollow if it is an answer. */
+function FlightShape({ flight, layout }: { readonly flight: Flight; readonly layout: Layout }) {
+  const { from, to, share, kind, isReply, isLost, chips, isFaint } = flight;
+  const way = layout.way(from, to);
+  const { x, y } = along(way, share);
+  const shown = chips.slice(-3);
+  return (
+    <g class={`flight ink-${kind} ${isReply ? "is-reply" : ""} ${isFaint ? "is-faint" : ""}`}>
+      {!isFaint && <path class="flight-way" d={wayPath(way)} />}
+      {shown.length === 0 && <circle cx={x} cy={y} r={isFaint ? 4 : 8} />}
+      {shown.map((chip, i) => (
+        <ChipShape
+          key={i}
+          chip={chip}
+          size={FLYING_CHIP}
+          x={x + (i - (shown.length - 1) / 2) * FLYING_CHIP}
+          y={y}
+        />
+      ))}
+      {isLost && !isFaint && share > 0.35 && (
+        <path class="flight-lost" d={`M${x - 13} ${y - 13}l26 26m0 -26l-26 26`} />
+      )}
+    </g>
+  );
+}

@@ -1,0 +1,40 @@
+/** How the slots of a request fill, from its coordinator's account. Times are in any one unit. */
+import type { Answer, Quorum } from "./scene.ts";
+
+interface Arrival extends Answer {
+  readonly isOwner: boolean;
+  readonly at: number;
+  /** It came after the coordinator had answered. */
+  readonly isLate: boolean;
+}
+
+interface Account extends Pick<Quorum, "kind" | "coordinator" | "client"> {
+  readonly needed: number;
+  readonly isServed: boolean;
+  /** When it was served, or had failed. */
+  readonly endedAt: number;
+  readonly arrivals: readonly Arrival[];
+}
+
+/**
+ * The last slot fills exactly when the request is served, and never if it fails. A coordinator may have R
+ * or W answers and still wait: for its own disk, or for an owner where a stand-in has nothing.
+ */
+export function quorumAt(account: Account, at: number): Quorum {
+  const { kind, coordinator, client, needed, isServed, endedAt } = account;
+  const arrivals = account.arrivals.toSorted((a, b) => a.at - b.at);
+  const weightOf = ({ node, isOwner, chips }: Arrival) =>
+    Number(kind === "W" ? node === coordinator : isOwner || chips.length > 0);
+  const best = arrivals.filter(({ isLate }) => !isLate)
+    .toSorted((a, b) => weightOf(b) - weightOf(a)).slice(0, isServed ? needed : needed - 1);
+  const counted = arrivals.filter((each) => best.includes(each));
+  const slots = Array.from({ length: needed }, (_, i) => {
+    const arrival = counted[i];
+    return arrival !== undefined && (i === needed - 1 ? endedAt : arrival.at) <= at
+      ? arrival
+      : null;
+  });
+  const others = arrivals.filter((each) => each.at <= at && !best.includes(each));
+  const state = at < endedAt ? "waiting" : isServed ? "served" : "failed";
+  return { kind, coordinator, client, slots, others, state };
+}

@@ -1,0 +1,84 @@
+/** A request's quorum: a tray of R or W slots at its coordinator, which answers fill as they arrive. */
+import type { Point } from "../ring/ring_geometry.ts";
+import { chipClass } from "./chips.tsx";
+import { arcPath, at, type Layout, rowAround } from "./layout.ts";
+import { type Answer, describeQuorum, type Quorum } from "./scene.ts";
+
+/** The radius of the trays, and that of a second one which would cover the first. */
+const LANES = [138, 91] as const;
+const SLOT_RADIUS = 18;
+const STEP = 39;
+const OTHERS_MAX = 3;
+
+interface TraysProps {
+  readonly quorums: readonly Quorum[];
+  readonly layout: Layout;
+}
+
+export function Trays({ quorums, layout }: TraysProps) {
+  const [one, two] = quorums.map((quorum) => ({
+    turn: layout.turnOf(quorum.coordinator),
+    reach: lengthsOf(quorum).reduce((sum, length) => sum + length, 8) / (4 * Math.PI * LANES[0]),
+  }));
+  const apart = one && two ? Math.abs(one.turn - two.turn) : 1;
+  const areNear = Math.min(apart, 1 - apart) < (one?.reach ?? 0) + (two?.reach ?? 0);
+  return (
+    <>
+      {quorums.map((quorum, i) => (
+        <Tray key={i} quorum={quorum} layout={layout} radius={LANES[areNear ? i : 0] as number} />
+      ))}
+    </>
+  );
+}
+
+/** The letter, the slots, and the answers beside the tray. */
+function lengthsOf({ slots, others }: Quorum): number[] {
+  return [
+    STEP - 8,
+    ...slots.map(() => STEP),
+    ...others.slice(0, OTHERS_MAX).map((_, i) => i === 0 ? STEP + 16 : STEP),
+  ];
+}
+
+function Tray({ quorum, layout, radius }: { quorum: Quorum; layout: Layout; radius: number }) {
+  const { kind, coordinator, client, slots, others, state } = quorum;
+  const turn = layout.turnOf(coordinator);
+  const turns = rowAround(turn, radius, lengthsOf(quorum));
+  const inTray = turns.slice(0, slots.length + 1);
+  const tray = arcPath(Math.min(...inTray), Math.max(...inTray), radius);
+  const point = (i: number) => at(turns[i] as number, radius);
+  const [from, to] = [layout.pointOf(client ?? coordinator), layout.pointOf(coordinator)];
+  return (
+    <g class={`tray is-${state}`} role="img" aria-label={describeQuorum(quorum)}>
+      <path class="tray-line" d={`M${from.x} ${from.y}L${to.x} ${to.y}`} />
+      <path class="tray-rim" d={tray} />
+      <path class="tray-floor" d={tray} />
+      <text class="tray-letter" {...point(0)}>{kind}</text>
+      {slots.map((answer, i) => <Slot key={i} answer={answer} {...point(1 + i)} />)}
+      {others.slice(0, OTHERS_MAX).map((answer, i) => (
+        <Slot
+          key={answer.node}
+          answer={answer}
+          word={answer.isLate ? "late" : "extra"}
+          {...point(1 + slots.length + i)}
+        />
+      ))}
+    </g>
+  );
+}
+
+function Slot({ answer, word, x, y }: Point & { answer: Answer | null; word?: string }) {
+  if (answer === null) return <circle class="slot-empty" cx={x} cy={y} r={SLOT_RADIUS - 1} />;
+  const [first, last] = [answer.chips[0], answer.chips.at(-1)];
+  const tone = first === undefined ? "is-tombstone" : chipClass(first);
+  return (
+    <g class={`slot ${tone} ${word ? "is-beside" : ""}`} transform={`translate(${x} ${y})`}>
+      <circle r={SLOT_RADIUS} />
+      {last !== undefined && last !== first && word === undefined && (
+        <path class={chipClass(last)} d={`M0 -18A18 18 0 0 1 0 18Z`} />
+      )}
+      <text y={word ? -8 : 0} class={answer.node.length > 3 ? "is-long" : ""}>{answer.node}</text>
+      {word && <text class="slot-word" y="10">{word}</text>}
+    </g>
+  );
+}

@@ -1,0 +1,115 @@
+/**
+ * A real cluster as the stage draws it. The page cannot look into the nodes, so their copies are those
+ * that one request has found or stored.
+ */
+import type { Waterfall, WaterfallBar } from "../../components/plots/waterfall.ts";
+import type { KeyOnRing, RingNode } from "../../components/ring/ring_geometry.ts";
+import { type HeldHints, hintLabel, isDown } from "../../components/ring/ring_words.ts";
+import { quorumAt } from "../../components/stage/quorum.ts";
+import type { Chip, Copy, Scene } from "../../components/stage/scene.ts";
+import type { FaultOrder } from "../../contract/api.ts";
+import { sidesOf } from "../../contract/cluster/splits.ts";
+import type { Dot } from "../../lib/dynamo/versions/clock.ts";
+import { sameDot } from "../../lib/dynamo/versions/versions.ts";
+import { shorten } from "../../lib/text/format.ts";
+import { covers, type KnownVersion, writesOf } from "./keys/key_history.ts";
+
+const TEXT_MAX = 24;
+const UNKNOWN = { mark: -1, text: "not read here", parents: [], writer: "", clock: "" };
+
+export interface ShownRequest {
+  readonly waterfall: Waterfall;
+  readonly atMs: number;
+  /** The versions of its key that the page knows, and for a write the one that it made. */
+  readonly versions: readonly KnownVersion[];
+  readonly written: KnownVersion | undefined;
+}
+
+interface LiveState {
+  readonly nodes: readonly RingNode[];
+  readonly place: KeyOnRing | null;
+  readonly hints: HeldHints;
+  readonly faults: readonly FaultOrder[];
+  readonly request: ShownRequest | null;
+}
+
+/** Without its messages. */
+export function liveScene({ nodes, place, hints, faults, request }: LiveState): Scene {
+  const list = place?.preferenceList ?? [];
+  const rankOf = ({ id }: RingNode) => list.find((each) => each.id === id)?.rank ?? Infinity;
+  const bars = request?.waterfall.bars ?? [];
+  return {
+    key: place?.key ?? null,
+    nodes: nodes.toSorted((a, b) => rankOf(a) - rankOf(b) || 0).map((node) => {
+      const { id, state } = node;
+      const bar = bars.find((each) => each.node === id);
+      const label = hintLabel(hints, id);
+      return {
+        id,
+        state: state === "running" ? "up" : state === "unreachable" ? "no reply" : state,
+        isRunning: !isDown(node),
+        role: list.some((each) => each.id === id && each.primary)
+          ? "owner"
+          : bar === undefined
+          ? null
+          : "stand-in",
+        copy: request !== null && bar !== undefined ? copyOf(bar, request) : null,
+        hintsFor: hints.filter(({ holder }) => holder === id).map(({ target }) => target),
+        notes: label === null ? [] : [`keeps ${label}`],
+        isMarked: false,
+      };
+    }),
+    clients: ["clients"],
+    sides: sidesOf(faults, nodes.map(({ id }) => id)),
+    quorums: request === null || request.atMs < 0 ? [] : [quorumOf(request)],
+    flights: [],
+  };
+}
+
+function quorumOf(request: ShownRequest) {
+  const { method, coordinator, needed, outcome, servedMs, bars } = request.waterfall;
+  const arrivals = bars.filter((bar) => bar.outcome === "answered").map((bar) => ({
+    node: bar.node,
+    isOwner: bar.primary,
+    at: bar.toMs ?? Infinity,
+    isLate: (bar.toMs ?? Infinity) > servedMs,
+    chips: chipsOf(bar, request),
+  }));
+  const kind = method === "get" ? "R" : "W";
+  const isServed = outcome === "ok" || outcome === "absent";
+  const account = { coordinator, client: 0, needed, isServed, endedAt: servedMs, arrivals };
+  return quorumAt({ kind, ...account }, request.atMs);
+}
+
+function copyOf(bar: WaterfallBar, request: ShownRequest): Copy | null {
+  const { waterfall: { bars }, atMs, versions } = request;
+  const hasAnswered = ({ outcome, toMs }: WaterfallBar) =>
+    outcome === "answered" && (toMs ?? Infinity) <= atMs;
+  const own = bar.dots ?? [];
+  if (!hasAnswered(bar) || (!bar.primary && bar.dots?.length === 0)) return null;
+  const includes = (dots: readonly Dot[], dot: Dot) =>
+    dots.some((each) => sameDot(each, dot)) ||
+    versions.some((each) => dots.some((one) => sameDot(one, each.dot)) && covers(each.seen, dot));
+  const isAhead = ({ dots = [] }: WaterfallBar) =>
+    own.every((dot) => includes(dots, dot)) && dots.some((dot) => !includes(own, dot));
+  return {
+    versions: chipsOf(bar, request),
+    isStale: bar.primary && bars.filter(hasAnswered).some(isAhead),
+    isUnreadable: false,
+    hintFor: [],
+  };
+}
+
+function chipsOf({ dots }: WaterfallBar, request: ShownRequest): (Chip & { clock: string })[] {
+  const { versions, written } = request;
+  const known = dots?.map((dot) => versions.find((each) => sameDot(each.dot, dot))) ?? [written];
+  return known.map((version) =>
+    version === undefined ? UNKNOWN : {
+      mark: version.text === null ? 0 : version.id,
+      text: shorten(version.text ?? "(deleted)", TEXT_MAX),
+      parents: writesOf(versions).find(({ id }) => id === version.id)?.parents ?? [],
+      writer: version.isOwn ? "you" : "a client",
+      clock: version.dot.join(":"),
+    }
+  );
+}

@@ -1,0 +1,128 @@
+/** A real cluster on the stage. Its layers are the partitions, a planned change, and injected faults. */
+import { useSignal } from "@preact/signals";
+import { useEffect, useMemo } from "preact/hooks";
+import { ownerClass } from "../../components/owner.tsx";
+import { type KeyOnRing, type RingNode, turnOf } from "../../components/ring/ring_geometry.ts";
+import { trackPath } from "../../components/ring/ring_tracks.tsx";
+import type { Span } from "../../components/ring/track_geometry.ts";
+import { CENTRE, type Layout } from "../../components/stage/layout.ts";
+import type { NodeAct, NodeActs } from "../../components/stage/node_menu.tsx";
+import { BAND, Partitions } from "../../components/stage/partitions.tsx";
+import { Stage } from "../../components/stage/stage.tsx";
+import type { ChangePlan } from "../../contract/api.ts";
+import { allowedActs } from "../../contract/cluster/allowed_acts.ts";
+import { lossByWipe } from "../../contract/cluster/losses.ts";
+import type { Ring } from "../../lib/dynamo/ring/ring.ts";
+import { CHANGES, type ClusterModel } from "./cluster_model.ts";
+import { FaultLayer } from "./faults/fault_layer.tsx";
+import { liveScene, type ShownRequest } from "./live_scene.ts";
+import { movingAt } from "./requests/request_motion.ts";
+
+/** Smooth enough for dots this slow, at a third of the work of drawing every frame of the screen. */
+const FRAME_MS = 50;
+
+interface LiveStageProps {
+  readonly model: ClusterModel;
+  readonly ring: Ring;
+  readonly nodes: readonly RingNode[];
+  readonly marks: ReadonlyMap<string, number>;
+  readonly place: KeyOnRing | null;
+  readonly request: ShownRequest | null;
+  readonly marked: Span | null;
+  readonly moves: ChangePlan["moves"];
+  readonly onSelectTurn: (turn: number) => void;
+}
+
+export function LiveStage(props: LiveStageProps) {
+  const { model, ring, nodes, marks, place, request, marked, moves, onSelectTurn } = props;
+  const { faults } = model.cluster.value;
+  const hints = model.hints.value;
+  const scene = useMemo(() => liveScene({ nodes, place, hints, faults, request }), [
+    props,
+    faults,
+    hints,
+  ]);
+  const replay = model.replay.value;
+  const now = useMotion(model.requests.isMoving.value && replay === null);
+  const moving = replay !== null
+    ? movingAt(replay.motion, replay.atMs)
+    : now === null
+    ? []
+    : model.requests.at(now);
+  const flights = moving.map(({ from, to, ...message }, id) => (
+    { ...message, id, from: from ?? 0, to: to ?? 0, chips: [], isFaint: false }
+  ));
+  const selected = model.selected.value;
+  const layer = (layout: Layout) => (
+    <>
+      <Partitions
+        layout={layout}
+        ring={ring}
+        marks={marks}
+        name={scene.key}
+        selected={selected}
+        marked={marked}
+        onSelectTurn={onSelectTurn}
+      >
+        {moves.map(({ start, share, to }) => {
+          const span = { fromTurn: turnOf(start), toTurn: turnOf(start) + share };
+          const mark = marks.get(to ?? "") ?? Math.max(-1, ...marks.values()) + 1;
+          const d = trackPath(span, 0, { outer: BAND[1] + 12, width: 12, centre: CENTRE });
+          return <path key={`${to} ${start}`} class={`ghost ${ownerClass(mark)}`} d={d} />;
+        })}
+      </Partitions>
+      <FaultLayer faults={faults} layout={layout} />
+    </>
+  );
+  return (
+    <Stage
+      scene={{ ...scene, flights }}
+      acts={actsOf(model, ring)}
+      onSelect={(id) => model.select(id)}
+      layer={layer}
+      hasBand
+    />
+  );
+}
+
+/** The present while requests move, ms; otherwise, and with reduced motion, null. */
+function useMotion(isMoving: boolean): number | null {
+  const now = useSignal<number | null>(null);
+  useEffect(() => {
+    if (!isMoving || matchMedia("(prefers-reduced-motion: reduce)").matches) return undefined;
+    const drawing = setInterval(() => now.value = performance.now(), FRAME_MS);
+    return () => {
+      clearInterval(drawing);
+      now.value = null;
+    };
+  }, [isMoving]);
+  return now.value;
+}
+
+/** A wipe that would lose data is left to the node's panel, which asks first. A removal shows its plan. */
+function actsOf(model: ClusterModel, ring: Ring): NodeActs {
+  const { nodes, faults } = model.cluster.value;
+  const ids = nodes.filter(({ isLaunched }) => isLaunched).map(({ id }) => id);
+  return {
+    offered(id) {
+      const state = nodes.find((node) => node.id === id)?.state;
+      if (state === undefined || !ids.includes(id) || !model.canAct.value) return [];
+      const allowed = allowedActs(state);
+      const offers: Partial<Record<NodeAct, boolean>> = {
+        crash: allowed.includes("kill"),
+        restart: allowed.includes("restart") && !allowed.includes("kill"),
+        pause: allowed.includes("pause"),
+        resume: allowed.includes("resume"),
+        move: ids.length > 1,
+        wipe: allowed.includes("wipe") && lossByWipe(ring, nodes, id) === null,
+        remove: CHANGES.some(({ kind, states }) => kind === "remove" && states.includes(state)),
+      };
+      return (Object.keys(offers) as NodeAct[]).filter((act) => offers[act]);
+    },
+    apply(act, id) {
+      if (act === "move") void model.faults.move(id, faults);
+      else if (act === "remove") model.plan({ kind: "remove", node: id });
+      else if (act !== "cut" && act !== "clock") void model.act(id, act === "crash" ? "kill" : act);
+    },
+  };
+}

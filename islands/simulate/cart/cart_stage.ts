@@ -1,0 +1,210 @@
+/**
+ * The front page's state: a plot, and the time machine that runs it. An act adds to the plot and runs it
+ * again; then time passes until all is at rest. The same machine also shows other runs.
+ */
+import { batch, computed, signal } from "@preact/signals";
+import type { Mark } from "../../../lib/simulation/timeline/marks.ts";
+import { SHOPPERS } from "../timeline/client_names.ts";
+import { paceFollowing, paceOf } from "../timeline/pace.ts";
+import type { OperationView, RunView } from "../timeline/protocol.ts";
+import { type TimeMachine, UNCHANGED } from "../timeline/session.ts";
+import {
+  type Act,
+  ACTS_MAX,
+  AT_MS_MAX,
+  FIRST_PLOT,
+  type Knobs,
+  type Plot,
+  turned,
+} from "./plot.ts";
+import { CART, REST_MS, Staging } from "./scenario.ts";
+
+/** Another run is played to its first faults and anomalies, and to its end, within this time. */
+const OTHER_RUN_MS = 40_000;
+
+export class CartStage {
+  readonly plot = signal(FIRST_PLOT);
+  readonly staging = computed(() => new Staging(this.plot.value));
+  /** False while the machine shows another run, or this one with changes from the debugger. */
+  readonly isOwn = computed(() =>
+    this.machine.source.value === this.staging.value.scenario &&
+    this.machine.past.value.length === 0
+  );
+  /** The run before the last turn of a knob, while no act has followed. */
+  readonly previous = signal<{ readonly run: RunView; readonly knobs: Knobs } | null>(null);
+  /** Why the last act was not done. */
+  readonly notice = signal<string | null>(null);
+  /** Is told of each plot that a person has made. */
+  onPlot: ((plot: Plot) => void) | null = null;
+  /** The instant that was left for an explanation, virtual µs. */
+  private left: number | null = null;
+  /** What was asked for while a run was being executed. */
+  private readonly waiting: (() => void)[] = [];
+
+  /** With `isStill`, time jumps where it would pass. */
+  constructor(readonly machine: TimeMachine, private readonly isStill: boolean) {
+    machine.onRun = (run) => this.onRun(run);
+    machine.onExplained = () => this.replay();
+    // Play goes on from where time has halted.
+    machine.playing.subscribe((isPlaying) => {
+      if (!isPlaying) machine.haltAt = Infinity;
+    });
+  }
+
+  /** Shows the plot at rest. A fresh one plays its first write. */
+  show(plot: Plot): void {
+    this.previous.value = null;
+    const isFresh = plot.acts === FIRST_PLOT.acts;
+    this.open(plot, isFresh ? lastActAt(plot) : restOf(plot));
+  }
+
+  /** With the same knobs. */
+  startAgain(): void {
+    this.show({ ...this.plot.value, acts: FIRST_PLOT.acts });
+    this.onPlot?.(this.plot.value);
+  }
+
+  /** The same acts happen with other knobs. If the last one is a shopper's, it is played again. */
+  turn(turn: Partial<Knobs>): void {
+    this.whenReady((run) => {
+      const { knobs, acts } = this.plot.value;
+      this.previous.value = { run, knobs };
+      const plot = { knobs: turned(knobs, turn), acts };
+      const isRequest = SHOPPERS.some((name) => name === acts.at(-1)?.of);
+      const isCounted = this.staging.value.traffic.length > 0;
+      this.open(plot, isRequest && !isCounted ? lastActAt(plot) : this.now);
+      this.onPlot?.(plot);
+    });
+  }
+
+  /** Acts that lie ahead of the present are dropped. */
+  act(kind: Act["kind"], of = ""): void {
+    this.whenReady((run) => {
+      const atMs = Math.floor(this.timeFor(of, run) / 1_000) + 1;
+      const { knobs, acts: all } = this.plot.value;
+      const acts = [...all.filter((act) => act.atMs < atMs), { atMs, kind, of }];
+      if (acts.length > ACTS_MAX || atMs > AT_MS_MAX) {
+        this.notice.value = "This run is as long as it can be. Start again.";
+        return;
+      }
+      // Counts are compared to show what a knob does, and an act would get the knob blamed.
+      this.previous.value = null;
+      this.open({ knobs, acts }, atMs * 1_000);
+      this.onPlot?.(this.plot.value);
+    });
+  }
+
+  /** The present, virtual µs. What is explained lies in the past, and is only visited. */
+  get now(): number {
+    const { why, at } = this.machine;
+    return why.value === null ? at.value : Math.max(this.left ?? 0, at.value);
+  }
+
+  ask(example: Mark | OperationView): void {
+    const { machine } = this;
+    this.left = machine.playing.value && machine.why.value === null && !this.hasTraffic
+      ? restOf(this.plot.value)
+      : this.now;
+    if ("outcome" in example) machine.askWhyServed(example);
+    else machine.askWhy(example);
+  }
+
+  closeWhy(): void {
+    const { machine, now } = this;
+    machine.askWhy(null);
+    machine.playing.value = false;
+    machine.goTo(now);
+    this.left = null;
+    if (this.isOwn.value) machine.key.value = CART;
+    this.onRun(machine.main.value as RunView);
+  }
+
+  private get hasTraffic(): boolean {
+    return this.staging.value.hasTraffic(this.now / 1_000);
+  }
+
+  /**
+   * Idle time is being skipped anyway, so an act waits for its end. It comes at once only where it can
+   * meet something: traffic, or a request of somebody else. While time stands still, it comes then.
+   */
+  private timeFor(actor: string, { operations }: RunView): number {
+    const { now, machine } = this;
+    const open = operations.filter(({ key, startedAt, endedAt }) =>
+      key === CART && startedAt <= now && now < endedAt
+    ).map(({ client }) => SHOPPERS[client]);
+    const isBusy = open.some((name) => name === actor);
+    const isSkipping = machine.playing.value && machine.why.value === null && !this.hasTraffic;
+    return isBusy || (isSkipping && open.length === 0)
+      ? Math.max(now, restOf(this.plot.value))
+      : now;
+  }
+
+  private whenReady(act: (run: RunView) => void): void {
+    const run = this.machine.main.value;
+    if (run !== null && this.machine.progress.value === null) act(run);
+    else this.waiting.push(() => this.whenReady(act));
+  }
+
+  private open(plot: Plot, at: number): void {
+    const { machine } = this;
+    batch(() => {
+      this.plot.value = plot;
+      this.notice.value = this.left = null;
+      machine.playing.value = false;
+      machine.open(this.staging.value.scenario, { ...UNCHANGED, at });
+      machine.key.value = CART;
+    });
+  }
+
+  private onRun(run: RunView): void {
+    const { machine } = this;
+    if (this.isOwn.value) {
+      const staging = this.staging.value;
+      const edges = staging.traffic.flatMap(({ fromMs, toMs }) => [fromMs * 1_000, toMs * 1_000]);
+      const rest = restOf(this.plot.value);
+      const stops = [...edges, rest, run.shownUntil].toSorted((a, b) => a - b);
+      const isLively = (at: number) => staging.hasTraffic(at / 1_000);
+      machine.pace.value = paceFollowing(run, ({ key }) => key === CART, stops, isLively);
+      this.playTo(this.isStill ? rest : Math.max(rest, ...edges));
+    } else {
+      const firsts = Map.groupBy(run.marks, ({ kind }) => kind).values().map(([first]) =>
+        first?.at
+      );
+      const stops = [...firsts].filter((at) => at !== undefined).filter((at) =>
+        at < run.shownUntil
+      );
+      machine.pace.value = paceOf(run, [...stops, run.shownUntil], OTHER_RUN_MS);
+    }
+    for (const act of this.waiting.splice(0)) act();
+  }
+
+  /** Plays the requests that an explanation speaks of, and nothing else. */
+  private replay(): void {
+    const { machine } = this;
+    const [asked, run] = [machine.why.value, machine.main.value];
+    const ids = asked?.explanation?.operations ?? [];
+    const first = run?.operations[(ids[0] ?? 0) - 1];
+    if (!asked || !run || first === undefined || this.isStill) return;
+    const isFollowed = ({ operation }: { operation: number }) => ids.includes(operation);
+    machine.pace.value = paceFollowing(run, isFollowed, [asked.at, run.shownUntil]);
+    machine.goTo(first.startedAt);
+    this.playTo(asked.at);
+  }
+
+  private playTo(at: number): void {
+    const { machine } = this;
+    if (machine.at.value >= at) return;
+    if (this.isStill) return machine.goTo(at);
+    machine.playing.value = true;
+    machine.haltAt = at;
+  }
+}
+
+function lastActAt({ acts }: Plot): number {
+  return (acts.at(-1)?.atMs ?? 0) * 1_000;
+}
+
+/** When the last act has played out, virtual µs. The next act then comes on a round number. */
+function restOf(plot: Plot): number {
+  return lastActAt(plot) + REST_MS * 1_000 - 1;
+}

@@ -1,0 +1,88 @@
+/** One cart and two shoppers: knobs, the picture, the shoppers, and a drawer with all the rest. */
+import type { Signal } from "@preact/signals";
+import type { ComponentChildren } from "preact";
+import { useRef } from "preact/hooks";
+import type { NodeActs } from "../../../components/stage/node_menu.tsx";
+import { MachineView, useKeys } from "../machine_view.tsx";
+import { RunStage } from "../run_stage.tsx";
+import type { RunView } from "../timeline/protocol.ts";
+import { WhyPanel } from "../why_panel.tsx";
+import type { CartStage } from "./cart_stage.ts";
+import { Counts } from "./counts.tsx";
+import { Knobs, MoreKnobs } from "./knobs.tsx";
+import type { Act } from "./plot.ts";
+import { CART } from "./scenario.ts";
+import { Shoppers } from "./shoppers.tsx";
+
+interface CartViewProps {
+  readonly stage: CartStage;
+  readonly run: RunView;
+  readonly isOpen: Signal<boolean>;
+  readonly head: ComponentChildren;
+  /** The line that leads to a real cluster. */
+  readonly onward: ComponentChildren;
+  readonly examples: ComponentChildren;
+}
+
+export function CartView({ stage, run, isOpen, head, onward, examples }: CartViewProps) {
+  const { machine } = stage;
+  const staging = stage.staging.value;
+  const asker = useRef<Element | null>(null);
+  useKeys(machine);
+  const acts: NodeActs = {
+    offered: (id) => staging.at(stage.now / 1_000).offered(id, stage.plot.value.knobs.n),
+    apply: (act, id) => stage.act(act as Act["kind"], id),
+  };
+  const isExplaining = machine.why.value !== null;
+  const close = () => {
+    stage.closeWhy();
+    // The button is hidden until the page is drawn again.
+    requestAnimationFrame(() => (asker.current as HTMLElement | null)?.focus());
+  };
+  const problem = machine.refusal.value ?? stage.notice.value;
+  return (
+    <div class={`cart ${isOpen.value ? "is-open" : ""} ${isExplaining ? "is-explaining" : ""}`}>
+      {head}
+      <figure>
+        <RunStage machine={machine} run={run} acts={acts} told={staging.happenings} about={CART} />
+      </figure>
+      <div
+        class="cart-people"
+        onClickCapture={({ target }) =>
+          !isExplaining && (asker.current = target as Element)}
+      >
+        {problem !== null && <p class="problem" role="alert">{problem}</p>}
+        <Shoppers stage={stage} run={run} />
+        <WhyPanel machine={machine} onClose={close} />
+        {staging.traffic.length > 0 && <Counts stage={stage} run={run} />}
+      </div>
+      <div class="cart-knobs">
+        <Knobs stage={stage} />
+        <p class="cart-more">
+          <button
+            type="button"
+            class="quiet"
+            onClick={() => stage.startAgain()}
+          >
+            Start again
+          </button>
+          <button
+            type="button"
+            class="quiet"
+            aria-expanded={isOpen.value}
+            onClick={() => isOpen.value = !isOpen.value}
+          >
+            {isOpen.value ? "Close drawer" : "Open drawer"}
+          </button>
+        </p>
+        {isOpen.value ? <MoreKnobs stage={stage} /> : onward}
+      </div>
+      {isOpen.value && (
+        <section class="cart-drawer" aria-label="The drawer">
+          <MachineView machine={machine} run={run} isDrawer />
+          {examples}
+        </section>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,56 @@
+/** What all clients have met so far, beside what they met with the knobs as they were before. */
+import { useComputed } from "@preact/signals";
+import type { RunView } from "../timeline/protocol.ts";
+import type { CartStage } from "./cart_stage.ts";
+import { figuresOf } from "./figures.ts";
+import { describeKnobs } from "./plot.ts";
+
+/** While time passes, they are counted again after this much of it, virtual µs. */
+const COUNT_US = 20_000;
+
+export function Counts({ stage, run }: { readonly stage: CartStage; readonly run: RunView }) {
+  const at = useComputed(() => {
+    const { now } = stage;
+    return stage.machine.playing.value ? now - now % COUNT_US : now;
+  }).value;
+  const previous = stage.previous.value;
+  const before = previous === null ? null : figuresOf(previous.run, at);
+  return (
+    <table class="counts">
+      <caption class={previous === null ? "unseen" : ""}>
+        {previous === null ? "Counts" : `Before: ${describeKnobs(previous.knobs)}`}
+      </caption>
+      <thead>
+        <tr>
+          <th scope="col">So far</th>
+          {before !== null && <th scope="col">Before</th>}
+          <th scope="col">Now</th>
+          <td />
+        </tr>
+      </thead>
+      <tbody>
+        {figuresOf(run, at).map(({ name, about, text, example }, i) => (
+          <tr key={name} data-figure={name}>
+            <th scope="row">
+              {name} <small>{about}</small>
+            </th>
+            {before !== null && <td class="is-before">{before[i]?.text}</td>}
+            <td class="is-now">{text}</td>
+            <td>
+              <button
+                type="button"
+                class="quiet"
+                aria-label={`Why? ${name}`}
+                disabled={example === undefined}
+                onClick={() =>
+                  example && stage.ask(example)}
+              >
+                Why?
+              </button>
+            </td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  );
+}

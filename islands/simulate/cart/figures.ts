@@ -1,0 +1,46 @@
+/** What the clients of a run have met up to an instant, each with the latest example. */
+import { quantileOf } from "../../../lib/experiments/choose/intervals.ts";
+import type { Mark, MarkKind } from "../../../lib/simulation/timeline/marks.ts";
+import { formatCount, formatMs } from "../../../lib/text/format.ts";
+import type { OperationView, RunView } from "../timeline/protocol.ts";
+
+interface Figure {
+  readonly name: string;
+  readonly about: string;
+  readonly text: string;
+  readonly example: Mark | OperationView | undefined;
+}
+
+const COUNTED: readonly (readonly [kind: MarkKind, name: string, about: string])[] = [
+  ["refused", "Refused", "requests that failed"],
+  ["stale", "Stale", "reads that missed an acknowledged write"],
+  ["siblings", "Siblings", "reads that returned several versions"],
+  ["lost", "Lost", "acknowledged writes that are gone"],
+];
+
+/** `at` is in virtual µs. */
+export function figuresOf({ operations, marks }: RunView, at: number): readonly Figure[] {
+  const served = operations
+    .filter(({ client, outcome, endedAt }) => client >= 0 && outcome === "ok" && endedAt <= at);
+  const times = served.map(({ startedAt, endedAt }) => endedAt - startedAt);
+  const p99 = quantileOf(times, 0.99).measured;
+  const counted = COUNTED.map(([kind, name, about]) => {
+    const found = marks.filter((mark) => mark.kind === kind && mark.at <= at);
+    return { name, about, text: formatCount(found.length), example: found.at(-1) };
+  });
+  return [
+    {
+      name: "Served",
+      about: "gets and puts that succeeded",
+      text: formatCount(served.length),
+      example: served.at(-1),
+    },
+    ...counted,
+    {
+      name: "p99",
+      about: "99% of the served took at most",
+      text: formatMs(p99 / 1_000),
+      example: served[times.indexOf(p99)],
+    },
+  ];
+}

@@ -1,0 +1,117 @@
+/** The knobs of the stage, and the acts that are not those of a shopper or a node. */
+import { useComputed } from "@preact/signals";
+import type { CartStage } from "./cart_stage.ts";
+import { KNOBS_MAX } from "./plot.ts";
+import { MACHINES_MAX } from "./scenario.ts";
+
+interface KnobProps {
+  readonly stage: CartStage;
+}
+
+const STEPPERS = {
+  n: ["N", "copies"],
+  r: ["R", "read quorum"],
+  w: ["W", "write quorum"],
+  nodes: ["Nodes", ""],
+  latency: ["Latency", "ms"],
+} as const;
+
+export function Knobs({ stage }: KnobProps) {
+  const now = () => stage.now / 1_000;
+  const isSplit = useComputed(() => stage.staging.value.at(now()).farSide.length > 0).value;
+  const isAlone = useComputed(() => stage.staging.value.at(now()).members.length < 2).value;
+  const hasTraffic = useComputed(() => stage.staging.value.hasTraffic(now())).value;
+  return (
+    <div class="knobs">
+      <Stepper stage={stage} field="n" />
+      <Stepper stage={stage} field="r" />
+      <Stepper stage={stage} field="w" />
+      <button
+        type="button"
+        class="secondary"
+        disabled={isAlone}
+        onClick={() => stage.act(isSplit ? "heal" : "split")}
+      >
+        {isSplit ? "Heal the network" : "Split the network"}
+      </button>
+      <Switch
+        name="Background traffic"
+        isOn={hasTraffic}
+        onTurn={() => stage.act(hasTraffic ? "quiet" : "traffic")}
+      />
+    </div>
+  );
+}
+
+export function MoreKnobs({ stage }: KnobProps) {
+  const { sloppy } = stage.plot.value.knobs;
+  return (
+    <div class="knobs">
+      <Stepper stage={stage} field="nodes" />
+      <Stepper stage={stage} field="latency" />
+      <Switch name="Sloppy" isOn={sloppy} onTurn={() => stage.turn({ sloppy: !sloppy })}>
+        stand-ins count too
+      </Switch>
+      <button
+        type="button"
+        class="secondary"
+        disabled={stage.staging.value.ids.length >= MACHINES_MAX}
+        onClick={() => stage.act("join")}
+      >
+        Add a node
+      </button>
+    </div>
+  );
+}
+
+/** A number field whose spin buttons are large enough for a finger. Keys use the field's arrows. */
+function Stepper({ stage, field }: KnobProps & { readonly field: keyof typeof STEPPERS }) {
+  const [name, about] = STEPPERS[field];
+  const value = stage.plot.value.knobs[field];
+  const isValid = (to: number) => Number.isInteger(to) && to >= 1 && to <= KNOBS_MAX[field];
+  const set = (to: number) => isValid(to) && to !== value && stage.turn({ [field]: to });
+  const spin = (by: number) => (
+    <span
+      class={`spin ${by > 0 ? "is-up" : "is-down"} ${isValid(value + by) ? "" : "is-off"}`}
+      aria-hidden="true"
+      onClick={() => set(value + by)}
+    />
+  );
+  return (
+    <div class="stepper">
+      <label for={`knob-${field}`}>{name}</label>
+      <small id={`about-${field}`}>{about}</small>
+      {spin(-1)}
+      <input
+        id={`knob-${field}`}
+        type="number"
+        min={1}
+        max={KNOBS_MAX[field]}
+        value={value}
+        aria-describedby={`about-${field}`}
+        onInput={({ currentTarget }) => set(currentTarget.valueAsNumber)}
+        onBlur={({ currentTarget }) => currentTarget.value = `${value}`}
+      />
+      {spin(1)}
+    </div>
+  );
+}
+
+interface SwitchProps {
+  readonly name: string;
+  readonly isOn: boolean;
+  readonly onTurn: () => void;
+  readonly children?: string;
+}
+
+function Switch({ name, isOn, onTurn, children }: SwitchProps) {
+  return (
+    <div class="stepper">
+      <label>
+        <input type="checkbox" role="switch" checked={isOn} onChange={onTurn} />
+        {name}
+      </label>
+      <small>{children}</small>
+    </div>
+  );
+}

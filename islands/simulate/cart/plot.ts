@@ -1,0 +1,113 @@
+/** What has been done on the stage: its knobs, and its acts in the order of time. The address holds both. */
+import { plural } from "../../../lib/text/format.ts";
+import { SHOPPERS } from "../timeline/client_names.ts";
+
+export interface Knobs {
+  readonly nodes: number;
+  readonly n: number;
+  readonly r: number;
+  readonly w: number;
+  readonly sloppy: boolean;
+  /** The mean time of a message between nodes, ms. */
+  readonly latency: number;
+}
+
+const OF_SHOPPERS = ["add", "read"] as const;
+const OF_NODES = ["crash", "restart", "pause", "resume", "move", "wipe", "remove"] as const;
+const OTHERS = ["split", "heal", "join", "traffic", "quiet"] as const;
+
+export interface Act {
+  /** Whole virtual ms. */
+  readonly atMs: number;
+  readonly kind: (typeof OF_SHOPPERS | typeof OF_NODES | typeof OTHERS)[number];
+  /** The shopper's name or the node's id; otherwise empty. */
+  readonly of: string;
+}
+
+export interface Plot {
+  readonly knobs: Knobs;
+  readonly acts: readonly Act[];
+}
+
+/** The nodes have found each other by the time of the first write. */
+export const FIRST_PLOT: Plot = {
+  knobs: { nodes: 5, n: 3, r: 2, w: 2, sloppy: true, latency: 10 },
+  acts: [{ atMs: 300, kind: "add", of: "Ann" }],
+};
+export const KNOBS_MAX = { nodes: 9, n: 9, r: 9, w: 9, latency: 50 } as const;
+/** Each act runs all earlier ones again, and somebody waits for that. */
+export const ACTS_MAX = 100;
+export const AT_MS_MAX = 600_000;
+
+export class PlotError extends Error {
+  override name = "PlotError";
+}
+
+/** The knobs after a turn. The others give way, so that R and W are at most N, and N at most the nodes. */
+export function turned(knobs: Knobs, turn: Partial<Knobs>): Knobs {
+  const n = Math.min(
+    turn.n ?? Math.max(knobs.n, turn.r ?? 0, turn.w ?? 0),
+    turn.nodes ?? Infinity,
+  );
+  const { nodes, r, w } = { ...knobs, ...turn };
+  return { ...knobs, ...turn, nodes: Math.max(nodes, n), n, r: Math.min(r, n), w: Math.min(w, n) };
+}
+
+export function describeKnobs({ nodes, n, r, w, sloppy, latency }: Knobs): string {
+  const quorum = sloppy ? "sloppy" : "strict";
+  return `${plural(nodes, "node")}, N ${n}, R ${r}, W ${w}, ${quorum}, ${latency} ms`;
+}
+
+/** `?w=3&acts=200.add.Ann_2200.split`. What is as on a fresh page is left out. */
+export function queryOf(plot: Plot): string {
+  const entriesOf = ({ knobs, acts }: Plot) => ({
+    ...knobs,
+    acts: acts.map(({ atMs, kind, of }) => [atMs, kind, of].filter((each) => each !== "").join("."))
+      .join("_"),
+  });
+  const first: Readonly<Record<string, unknown>> = entriesOf(FIRST_PLOT);
+  const changed = Object.entries(entriesOf(plot)).filter(([name, value]) => value !== first[name]);
+  return changed.length === 0 ? "" : `?${changed.map((entry) => entry.join("=")).join("&")}`;
+}
+
+/** Throws {@link PlotError}, which names the part that is wrong. */
+export function readPlot(query: string): Plot {
+  const given = new URLSearchParams(query);
+  const turn: Record<string, number | boolean> = {};
+  for (const [name, max] of Object.entries(KNOBS_MAX)) {
+    const text = given.get(name);
+    if (text === null) continue;
+    if (!/^[1-9]\d?$/.test(text) || Number(text) > max) {
+      throw wrong(name, `a whole number from 1 to ${max}`, text);
+    }
+    turn[name] = Number(text);
+  }
+  const sloppy = given.get("sloppy") ?? "true";
+  if (sloppy !== "true" && sloppy !== "false") throw wrong("sloppy", "true or false", sloppy);
+  const acts = given.get("acts")?.split("_").filter((text) => text !== "").map(readAct);
+  if (acts !== undefined && acts.length > ACTS_MAX) {
+    throw wrong("acts", `at most ${ACTS_MAX}`, `${acts.length}`);
+  }
+  return {
+    knobs: turned(FIRST_PLOT.knobs, { ...turn, sloppy: sloppy === "true" }),
+    acts: acts?.toSorted((a, b) => a.atMs - b.atMs) ?? FIRST_PLOT.acts,
+  };
+}
+
+function readAct(text: string): Act {
+  const [, atMs = "", kind = "", of = ""] = /^(\d+)\.(\w+)(?:\.(\w+))?$/.exec(text) ?? [];
+  const isIn = (list: readonly string[], word: string) => list.includes(word);
+  const isKnown = isIn(OF_SHOPPERS, kind)
+    ? isIn(SHOPPERS, of)
+    : isIn(OF_NODES, kind)
+    ? /^[ns]\d$/.test(of)
+    : isIn(OTHERS, kind) && of === "";
+  if (!isKnown || Number(atMs) > AT_MS_MAX) {
+    throw wrong("each act", `like 200.add.Ann or 900.crash.n2, by ${AT_MS_MAX} ms`, text);
+  }
+  return { atMs: Number(atMs), kind: kind as Act["kind"], of };
+}
+
+function wrong(name: string, allowed: string, text: string): PlotError {
+  return new PlotError(`In this page’s address, ${name} must be ${allowed}: it is '${text}'.`);
+}

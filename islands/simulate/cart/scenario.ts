@@ -1,0 +1,181 @@
+/** The scenario that a plot stands for. The same plot always gives the same run. */
+import type { NodeAct } from "../../../components/stage/node_menu.tsx";
+import { SeededRandom } from "../../../lib/random/seeded.ts";
+import type { Fault } from "../../../lib/simulation/faults/faults.ts";
+import type { ScenarioInput } from "../../../lib/simulation/scenario/scenario.ts";
+import type { ScriptedOperation } from "../../../lib/simulation/workload/workload_plan.ts";
+import { listed } from "../../../lib/text/format.ts";
+import { CART_SCENARIO, SHOPPERS } from "../timeline/client_names.ts";
+import { LastingFaults } from "../timeline/lasting_faults.ts";
+import type { Happening } from "../timeline/story.ts";
+import type { Act, Knobs, Plot } from "./plot.ts";
+
+export const CART = "cart";
+export const MACHINES_MAX = 12;
+/** After an act, requests have timed out and failures have been noticed within this time, ms. */
+export const REST_MS = 2_000;
+/** With this seed, the one token of each of n1 to n9 follows the cart in that order, as in Figure 2. */
+const SEED = 190_204;
+const ITEMS = "milk bread eggs tea rice jam figs salt oats nuts corn peas soup oil".split(" ");
+/** Background clients have few keys, so that their requests meet. */
+const TRAFFIC = { forMs: 8_000, clients: 6, keys: 4, perSecond: 75, updates: 0.2 };
+
+const TOLD: Partial<Readonly<Record<Act["kind"], string>>> = {
+  crash: "has crashed; its disk stays",
+  restart: "starts again",
+  pause: "is paused: it answers nobody, and forgets nothing",
+  resume: "goes on",
+  wipe: "has lost its disk",
+  remove: "is being removed",
+  join: "joins the ring",
+};
+
+export class Staging {
+  readonly ids: readonly string[];
+  /** The acts in words, without those of the shoppers. */
+  readonly happenings: Happening[] = [];
+  /** When background clients are at work, ms. */
+  readonly traffic: { fromMs: number; toMs: number }[] = [];
+  readonly scenario: ScenarioInput;
+  private faults: readonly Fault[] = [];
+  private readonly requests: ScriptedOperation[] = [];
+  private readonly knobs: Knobs;
+
+  constructor({ knobs, acts }: Plot) {
+    this.knobs = knobs;
+    const joins = acts.filter(({ kind }) => kind === "join").slice(0, MACHINES_MAX - knobs.nodes);
+    const spares = joins.map((_, i) => `s${i + 1}`);
+    this.ids = [...Array.from({ length: knobs.nodes }, (_, i) => `n${i + 1}`), ...spares];
+    this.faults = joins.map(({ atMs }, i) => ({ kind: "join", node: `s${i + 1}`, atMs }));
+    for (const act of acts) this.apply(act);
+    const lastMs = Math.max(acts.at(-1)?.atMs ?? 0, ...this.traffic.map(({ toMs }) => toMs));
+    this.scenario = this.scenarioUntil(lastMs + 2 * REST_MS, spares);
+  }
+
+  at(atMs: number): LastingFaults {
+    return new LastingFaults(this.faults, this.ids, atMs);
+  }
+
+  hasTraffic(atMs: number): boolean {
+    return this.traffic.some(({ fromMs, toMs }) => fromMs <= atMs && atMs < toMs);
+  }
+
+  /**
+   * The node that a shopper asks. Ann begins at the first owner and Bob at the last, and each takes the
+   * next node that runs. A split has Ann on its near side and Bob on its far one.
+   */
+  nodeOf(shopper: string, atMs: number): string {
+    const { running, farSide } = this.at(atMs);
+    const isBob = shopper === SHOPPERS[1];
+    const first = isBob ? this.knobs.n - 1 : 0;
+    const inOrder = [...this.ids.slice(first), ...this.ids.slice(0, first)];
+    const usable = inOrder.filter((id) => running.includes(id));
+    return usable.find((id) => farSide.includes(id) === isBob) ?? usable[0] ?? inOrder[0] as string;
+  }
+
+  /** An act that a turned knob has made impossible is left out. */
+  private apply({ atMs, kind, of }: Act): void {
+    const now = this.at(atMs);
+    const tell = (text: string) => this.happenings.push({ at: atMs * 1_000, text });
+    if (kind === "add" || kind === "read") return this.request(kind, of, atMs);
+    if (kind === "traffic" || kind === "quiet") {
+      const last = this.traffic.at(-1);
+      if (last !== undefined) last.toMs = Math.min(last.toMs, atMs);
+      if (kind === "traffic") this.traffic.push({ fromMs: atMs, toMs: atMs + TRAFFIC.forMs });
+      tell(`Other clients ${kind === "traffic" ? "use" : "stop using"} four other keys.`);
+    } else if (kind === "join") {
+      const join = this.faults.find((fault) => fault.kind === "join" && fault.atMs === atMs);
+      if (join?.kind === "join") tell(`${join.node} ${TOLD.join}.`);
+    } else if (kind === "split" || kind === "heal") {
+      this.faults = now.splitOff(kind === "split" ? this.smallerHalf(now.members) : []);
+      tell(this.networkAt(atMs));
+    } else if (now.offered(of, this.knobs.n).includes(kind as NodeAct)) {
+      this.faults = now.after(kind, of);
+      tell(kind === "move" ? this.networkAt(atMs) : `${of} ${TOLD[kind]}.`);
+    }
+  }
+
+  /** It begins at the last owner, so that both sides have a copy of the cart where that can be. */
+  private smallerHalf(members: readonly string[]): string[] {
+    const size = members.length >> 1;
+    const first = Math.min(Math.max(1, this.knobs.n - 1), members.length - size);
+    return members.slice(first, first + size);
+  }
+
+  private networkAt(atMs: number): string {
+    const { farSide } = this.at(atMs);
+    return farSide.length === 0
+      ? "The network is whole."
+      : `The network is split: ${listed(farSide)} cannot reach the others.`;
+  }
+
+  private request(kind: "add" | "read", shopper: string, atMs: number): void {
+    const added = this.requests.filter(({ act }) => act === "update").length;
+    const round = Math.floor(added / ITEMS.length);
+    const item = `${ITEMS[added % ITEMS.length]}${round === 0 ? "" : ` ${round + 1}`}`;
+    this.requests.push({
+      atUs: atMs * 1_000,
+      client: SHOPPERS.findIndex((name) => name === shopper),
+      key: CART,
+      node: this.nodeOf(shopper, atMs),
+      options: {},
+      ...kind === "read" ? { act: "get" } : { act: "update", item, putsAnyway: true },
+    });
+  }
+
+  /** They come at random, whatever the answers, and a balancer sends each to a node that runs. */
+  private background(): ScriptedOperation[] {
+    return this.traffic.flatMap(({ fromMs, toMs }) => {
+      const random = SeededRandom.from("traffic");
+      const pick = (count: number) => Math.floor(random.float() * count);
+      const gapMs = () => -Math.log(1 - random.float()) * 1_000 / TRAFFIC.perSecond;
+      const operations: ScriptedOperation[] = [];
+      for (let atMs = fromMs + gapMs(); atMs < toMs; atMs += gapMs()) {
+        const { running } = this.at(atMs);
+        operations.push({
+          atUs: Math.round(atMs * 1_000),
+          client: SHOPPERS.length + pick(TRAFFIC.clients),
+          act: random.float() < TRAFFIC.updates ? "update" : "get",
+          key: `k${pick(TRAFFIC.keys)}`,
+          node: running[pick(running.length)] ?? "n1",
+          options: {},
+        });
+      }
+      return operations;
+    });
+  }
+
+  private scenarioUntil(durationMs: number, spares: readonly string[]): ScenarioInput {
+    const { nodes, n, r, w, sloppy, latency } = this.knobs;
+    return {
+      name: CART_SCENARIO,
+      seed: SEED,
+      nodes,
+      spares: spares.map((id) => ({ id })),
+      config: {
+        n,
+        r,
+        w,
+        sloppy,
+        partitioning: "random-tokens",
+        tokensPerNode: 1,
+        hintedHandoff: true,
+        timeoutMs: 400,
+        gossipIntervalMs: 100,
+        handoffIntervalMs: 200,
+        antiEntropyIntervalMs: 1_000,
+      },
+      network: { latency: `all=uniform(${3 * latency / 10},${17 * latency / 10})`, clients: "4" },
+      disk: { store: "exp(0.15)" },
+      workload: {
+        kind: "script",
+        // One more, for requests by hand in the debugger.
+        clients: SHOPPERS.length + TRAFFIC.clients + 1,
+        operations: [...this.requests, ...this.background()],
+      },
+      durationMs,
+      endWhenIdle: false,
+      faults: this.faults,
+    };
+  }
+}

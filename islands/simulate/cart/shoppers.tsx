@@ -1,0 +1,90 @@
+/** The two shoppers: what each has last written or read, and what each can do. */
+import { useComputed } from "@preact/signals";
+import { useMemo } from "preact/hooks";
+import { InlineChip } from "../../../components/stage/chips.tsx";
+import { SHOPPERS } from "../timeline/client_names.ts";
+import type { RunView } from "../timeline/protocol.ts";
+import { Scenes } from "../timeline/scene.ts";
+import { troubleOf } from "../timeline/story.ts";
+import type { CartStage } from "./cart_stage.ts";
+import { CART } from "./scenario.ts";
+
+interface ShopperProps {
+  readonly stage: CartStage;
+  readonly run: RunView;
+}
+
+export function Shoppers({ stage, run }: ShopperProps) {
+  return (
+    <div class="shoppers">
+      {SHOPPERS.map((name, client) => (
+        <section key={name} class="shopper" aria-label={name}>
+          <h2>{name}</h2>
+          <LastRequest stage={stage} run={run} client={client} />
+          <div class="buttons">
+            <button
+              type="button"
+              aria-label={`Add an item, ${name}`}
+              onClick={() => stage.act("add", name)}
+            >
+              Add an item
+            </button>
+            <button
+              type="button"
+              class="secondary"
+              aria-label={`Read, ${name}`}
+              onClick={() => stage.act("read", name)}
+            >
+              Read
+            </button>
+          </div>
+        </section>
+      ))}
+    </div>
+  );
+}
+
+function LastRequest({ stage, run, client }: ShopperProps & { readonly client: number }) {
+  const scenes = useMemo(() => new Scenes(run, CART), [run]);
+  const last = useComputed(() =>
+    stage.machine.main.value?.operations
+      .findLast((each) => each.client === client && each.startedAt <= stage.now)
+  );
+  const isOver = useComputed(() => (last.value?.endedAt ?? Infinity) <= stage.now).value;
+  const request = last.value;
+  if (request === undefined || !isOver) {
+    return <div class="shopper-cart">{request !== undefined && <p class="small">waiting</p>}</div>;
+  }
+  const { id, kind, outcome, returned } = request;
+  const trouble = troubleOf(request, run);
+  const chips = (kind !== "get" ? [id] : returned).map((write) => scenes.chipOf(write));
+  const word = outcome !== "ok"
+    ? `${kind === "get" ? "read" : "write"} failed`
+    : trouble?.kind === "stale"
+    ? "stale read"
+    : chips.length > 1
+    ? `read ${chips.length} carts`
+    : kind !== "get"
+    ? "wrote"
+    : `read${chips.length === 0 ? " nothing" : ""}`;
+  return (
+    <div class="shopper-cart">
+      <p class={`shopper-result ${trouble === null ? "" : "is-trouble"}`}>
+        {word}{" "}
+        <button
+          type="button"
+          class="quiet"
+          aria-label={`Why? ${SHOPPERS[client]}: ${word}`}
+          onClick={() => stage.ask(trouble ?? request)}
+        >
+          Why?
+        </button>
+      </p>
+      {chips.map((chip) => (
+        <p key={chip.mark}>
+          <InlineChip chip={chip} /> {chip.text}
+        </p>
+      ))}
+    </div>
+  );
+}

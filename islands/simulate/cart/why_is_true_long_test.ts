@@ -1,0 +1,333 @@
+/**
+ * Every sentence of "Why?" is held against random runs of the stage. The evidence is the raw messages,
+ * the disks, the clients' history, and runs from the start: never the records that the sentences are
+ * made from.
+ */
+import assert from "node:assert/strict";
+import { SeededRandom } from "../../../lib/random/seeded.ts";
+import { hadSeen } from "../../../lib/simulation/checkers/causality.ts";
+import { parseScenario } from "../../../lib/simulation/scenario/scenario.ts";
+import { faultSentence } from "../../../lib/simulation/timeline/fault_sentence.ts";
+import { Timeline } from "../../../lib/simulation/timeline/timeline.ts";
+import { Why } from "../../../lib/simulation/timeline/why.ts";
+import { listed } from "../../../lib/text/format.ts";
+import { TEST_SEED } from "../../../tests/seed.ts";
+import { SHOPPERS } from "../timeline/client_names.ts";
+import { quorumOf } from "../timeline/quorum.ts";
+import { FIRST_PLOT, type Plot, queryOf, turned } from "./plot.ts";
+import { Staging } from "./scenario.ts";
+
+const RUNS = 200;
+const KINDS =
+  "add add add add read read read split split heal crash crash restart pause resume move wipe remove join"
+    .split(" ");
+
+function randomPlot(random: SeededRandom): Plot {
+  const pick = (items) => items[random.uint32() % items.length];
+  const knobs = turned(FIRST_PLOT.knobs, {
+    nodes: pick([3, 4, 5, 5, 5, 7]),
+    n: pick([2, 3, 3, 3]),
+    r: pick([1, 2, 2, 3]),
+    w: pick([1, 2, 2, 3]),
+    sloppy: pick([true, true, false]),
+    latency: pick([2, 10, 10, 50]),
+  });
+  let atMs = 300;
+  const acts = Array.from({ length: 9 }, () => {
+    const kind = pick(KINDS);
+    const isOfNode = !["split", "heal", "join"].includes(kind);
+    const node = isOfNode ? `n${1 + random.uint32() % knobs.nodes}` : "";
+    atMs += pick([5, 30, 150, 500, 900]);
+    return { atMs, kind, of: kind === "add" || kind === "read" ? pick(SHOPPERS) : node };
+  });
+  const { atMs: trafficMs } = pick(acts);
+  const traffic = ["traffic", "quiet"].map((kind, i) => ({
+    atMs: trafficMs + 400 * i,
+    kind,
+    of: "",
+  }));
+  const wipes = [1, 2, 3].map((i) => ({ atMs: trafficMs + i, kind: "wipe", of: `n${i}` }));
+  const all = [...FIRST_PLOT.acts, ...acts, ...pick([[], [], [], traffic, traffic, wipes])];
+  return { knobs, acts: all.toSorted((a, b) => a.atMs - b.atMs) };
+}
+
+function finished(scenario: unknown): Timeline {
+  const timeline = Timeline.start(parseScenario(scenario));
+  timeline.advance(Infinity);
+  return timeline;
+}
+
+/** The same request in a run whose script has the same entries: the nth of its client and key. */
+function sameIn(other: Timeline, timeline: Timeline, operation) {
+  const isFirstHalf = ({ act, kind }) => act !== "update" || kind === "get";
+  const first = isFirstHalf(operation)
+    ? operation
+    : timeline.operations.find((each) =>
+      each.client === operation.client && each.endedAt === operation.startedAt &&
+      each.act === "update" && each.kind === "get"
+    );
+  const place = timeline.scenario.workload.operations
+    .findIndex(({ atUs, client }) => atUs === first.startedAt && client === first.client);
+  const { atUs } = other.scenario.workload.operations[place];
+  const begun = (at: number, kind: string) =>
+    other.operations.find((each) =>
+      each.startedAt === at && each.client === first.client && each.kind === kind
+    );
+  const found = begun(atUs, first.kind);
+  return first === operation ? found : begun(found.endedAt, "put");
+}
+
+const isStale = (run: Timeline, read) =>
+  run.marks.some(({ kind, operations }) => kind === "stale" && operations[0] === read.id);
+
+/** Checks what one sentence says of one replica. */
+function checkDeed(timeline: Timeline, operation, at: string, name: string, deed: string): void {
+  const { recorder, things, finished: { driver, simulation } } = timeline;
+  const { id, key, kind, startedAt, endedAt, outcome, acks } = operation;
+  const node = name.replace("stand-in ", "");
+  const isInTime = deed === "stored it" || deed.startsWith("had ");
+  if (outcome === "ok") assert.equal(acks.includes(node), isInTime, name);
+  const isSettled = !timeline.scenario.faults.some(({ kind }) =>
+    ["join", "leave", "remove", "wipe"].includes(kind)
+  );
+  const owners = timeline.ringAt(startedAt).primariesOfKey(key);
+  if (isSettled && node !== at) assert.equal(name === node, owners.includes(node), name);
+  if (node === at) {
+    const index = simulation.machines.findIndex((machine) => machine.id === node);
+    if (deed === "stored it") assert.ok(driver.record.committedAt(id, index) <= endedAt, name);
+    if (!deed.startsWith("had ")) return;
+    const instants = recorder.steps.filter((step) =>
+      step.node === node && step.at >= startedAt && step.at <= endedAt
+    );
+    const held = instants.map((step) =>
+      timeline.frameAt(step.at).keys.find((each) => each.key === key)?.copies
+        .find((copy) => copy.node === node)?.siblings ?? []
+    );
+    assert.ok(held.some((siblings) => deed === `had ${things.inWords(siblings)}`), name);
+    return;
+  }
+  const answers = recorder.messages.filter(({ from, to, sentAt, content }) =>
+    from === at && to === node && sentAt >= startedAt && content.key === key &&
+    (kind === "get"
+      ? content.method === "replica.get"
+      : content.siblings?.some(({ value }) => value === operation.value))
+  ).map((call) =>
+    recorder.messages.find(({ about, lost, content }) =>
+      about === call.content && lost === null && ["stored", "record"].includes(content.status)
+    )
+  );
+  const fits = (answer) =>
+    isInTime
+      ? answer?.endedAt <= endedAt &&
+        (kind !== "get" || deed === `had ${things.inWords(answer.content.siblings)}`)
+      : deed === "answered later"
+      ? answer !== undefined
+      : answer === undefined || answer.endedAt > endedAt - 10_000 ||
+        timeline.frameAt(answer.endedAt).nodes.some(({ id, state }) => id === at && state !== "up");
+  assert.ok(answers.some(fits), `${name} ${deed}`);
+}
+
+/** What each form of sentence claims. A sentence of any other form fails the test. */
+function claimsOf(timeline: Timeline, explanation, sentence) {
+  const { things, scenario, operations, finished: { driver: { history } } } = timeline;
+  const labelOf = (each) =>
+    SHOPPERS[each.client] === undefined
+      ? things.labelOf(each)
+      : `${SHOPPERS[each.client]}’s ${
+        each.kind === "get" ? "read" : `write of ${things.inWords([each])}`
+      }`;
+  const named = (label: string) => {
+    const found = operations.find((each) =>
+      labelOf(each) === label && [each.startedAt, each.endedAt].includes(sentence.at)
+    );
+    assert.ok(found, label);
+    return found;
+  };
+  const [first, last] = [0, -1].map((i) => history.get(explanation.operations.at(i)));
+  const shared = last.acks.filter((node) => first.acks.includes(node));
+  const owners = timeline.ringAt(first.startedAt).primariesOfKey(first.key);
+  const sentTo = ({ key, startedAt, endedAt, node }, to: string, method: string) =>
+    timeline.recorder.messages.some((each) =>
+      each.from === node && each.to === to && each.sentAt >= startedAt && each.sentAt <= endedAt &&
+      each.content.method === method && each.content.request.key === key
+    );
+  return new Map([
+    [
+      /^(.+) needed ([RW]) = (\d), and (succeeded|failed) at (\w+): (.+)\.$/,
+      (label, letter, needed, end, at, deeds) => {
+        const operation = named(label);
+        assert.equal(letter, operation.kind === "get" ? "R" : "W");
+        assert.equal(Number(needed), operation.options[letter.toLowerCase()]);
+        assert.equal(end === "succeeded", operation.outcome === "ok");
+        assert.equal(at, operation.coordinator ?? at);
+        for (const node of operation.acks) assert.match(deeds, RegExp(`\\b${node}\\b`));
+        for (const part of deeds.split("; ")) {
+          const [, names, deed] = /^(.+?) ((?:stored|had|did|could|answered) .+)$/.exec(part);
+          for (const name of names.split(/, | and /)) {
+            checkDeed(timeline, operation, at, name, deed);
+          }
+        }
+      },
+    ],
+    [
+      /^(.+) failed at (\w+)(?:, which passed it on to (.+) in vain)?\.$/,
+      (label, at, tried = "") => {
+        const operation = named(label);
+        assert.deepEqual([operation.outcome === "ok", operation.node], [false, at]);
+        for (const to of tried.match(/\w\d/g) ?? []) assert.ok(sentTo(operation, to, "forward"));
+      },
+    ],
+    [/^(.+) never reached (\w+): the connection was refused\.$/, (label, at) => {
+      assert.deepEqual([named(label).reason, named(label).node], ["refused", at]);
+    }],
+    [
+      /^(.+) got no answer(: the connection to| from) (\w+) (?:broke|in time)\.$/,
+      (label, how, at) => {
+        const reason = how === " from" ? "no answer" : "reset";
+        assert.deepEqual([named(label).reason, named(label).node], [reason, at]);
+      },
+    ],
+    [/^No node is in both quorums; R \+ W = (\d), and N = (\d)\.$/, (sum, n) => {
+      assert.deepEqual([shared, +sum, +n], [
+        [],
+        last.options.r + first.options.w,
+        scenario.config.n,
+      ]);
+    }],
+    [/^Both quorums have (.+)\.$/, (nodes) => assert.equal(nodes, listed(shared))],
+    [/^In a run with strict quorums, without stand-ins, the (.+)\.$/, (outcome) => {
+      const other = finished({ ...scenario, config: { ...scenario.config, sloppy: false } });
+      const [write, read] = [first, last].map((each) => sameIn(other, timeline, each));
+      assert.equal(outcome === "write is not acknowledged", write?.outcome !== "ok");
+      if (outcome === "read is refused") {
+        assert.notEqual(read.outcome, "ok");
+      }
+      if (outcome === "read is not stale") {
+        assert.ok(read.outcome === "ok" && !isStale(other, read));
+      }
+    }],
+    [/^(.+) returned (“.+”)\.$/, (label, values) => {
+      assert.equal(values, things.inWords(named(label).returned.map((id) => history.get(id))));
+    }],
+    [/^(.+) had not seen (“.+”)\.$/, (label, value) => {
+      assert.deepEqual([named(label), value], [last, things.inWords([first])]);
+      assert.ok(!hadSeen(history, last.id, first.id));
+    }],
+    [/^No owner answered, and stand-ins alone/, () => {
+      const told = explanation.sentences[0].text;
+      assert.doesNotMatch(told, /had “/);
+      const isMoved = scenario.faults.some(({ kind }) =>
+        ["join", "leave", "remove"].includes(kind)
+      );
+      const answered = /: (.+) had nothing/.exec(told)[1].match(/\w\d/g);
+      assert.ok(isMoved || !answered.some((node) => owners.includes(node)));
+    }],
+    [/^No owner has a disk that was ever complete/, () => assert.equal(first.reason, "range-lost")],
+    [
+      /^Its timeout of 400 ms ran out\.$/,
+      () => assert.ok(first.endedAt - first.startedAt >= 400e3),
+    ],
+    [/^The error was (.+)\.$/, (reason) => assert.equal(reason, first.reason)],
+    [/^It reached the disks of (.+), and is gone in the end\.$/, (nodes) => {
+      const stored = timeline.recorder.steps
+        .filter(({ stores }) => stores?.some(({ values }) => values.includes(first.value)));
+      for (const id of nodes.match(/\w\d/g)) assert.ok(stored.some(({ node }) => node === id));
+      const copies = timeline.frameAt(timeline.endAt).keys.flatMap(({ copies }) => copies);
+      assert.ok(!copies.some(({ writes }) => writes.includes(first.id)));
+    }],
+    [
+      /^It took ([\d.]+) ms\. The last answer in time came from (\w+), which was asked/,
+      (ms, node) => {
+        assert.ok(Math.abs(ms * 1_000 - (first.endedAt - first.startedAt)) <= 500);
+        assert.equal(node, first.acks.at(-1));
+      },
+    ],
+    [/^(?:A cause|One of the causes): (.+)\.$/, (fault) => {
+      const left = scenario.faults.filter((each) =>
+        !explanation.remedy.scenario.faults.includes(each)
+      );
+      assert.ok(left.some((each) => faultSentence(each).toLowerCase() === fault.toLowerCase()));
+    }],
+    [/^No run with a change confirmed a cause\.$/, () => assert.equal(explanation.remedy, null)],
+  ]);
+}
+
+/** A run of the remedy from its start does not have what was explained. */
+function checkRemedy(timeline: Timeline, kind: string, { operations, remedy }): void {
+  const other = finished(remedy.scenario);
+  const { history } = timeline.finished.driver;
+  const all = operations.map((id) => sameIn(other, timeline, history.get(id)));
+  for (const [i, id] of operations.entries()) {
+    if (kind === "refused" || history.get(id).outcome === "ok") assert.equal(all[i].outcome, "ok");
+  }
+  const [low, high] = all.map(({ id }) => id).toSorted((a, b) => a - b);
+  if (kind === "stale") assert.ok(!isStale(other, all[1]));
+  if (kind === "siblings") assert.ok(hadSeen(other.finished.driver.history, high, low));
+  if (kind === "lost") {
+    assert.ok(!other.marks.some((m) => m.kind === kind && m.operations[0] === low));
+  }
+}
+
+/** The slots of a request that was served are full from its answer on, and never before. */
+function checkSlots(timeline: Timeline, operation): void {
+  const record = timeline.requests.of(operation.id);
+  if (operation.outcome === "ok") assert.ok(record?.isHeard);
+  if (!record?.isHeard) return;
+  const needed = operation.options[operation.kind === "get" ? "r" : "w"];
+  const filled = (at: number) =>
+    quorumOf({ ...operation, needed, record }, at, 0, () => null).slots.filter(Boolean);
+  const isAnswered = operation.outcome === "ok";
+  const sent = timeline.recorder.messages.findLast((each) =>
+    each.from === record.coordinator && (each.about === operation.id ||
+      (each.content.status === "forwarded" && each.sentAt === record.answeredAt))
+  );
+  if (isAnswered) assert.ok(filled(sent.sentAt - 1).length < needed);
+  assert.equal(filled(isAnswered ? sent.sentAt : Infinity).length === needed, isAnswered);
+  if (isAnswered) assert.ok(filled(Infinity).every(({ node }) => operation.acks.includes(node)));
+}
+
+Deno.test("why: every sentence, remedy and slot is true of its run", () => {
+  const random = SeededRandom.from(`why ${TEST_SEED}`);
+  const found = new Map<string, { all: number; confirmed: number }>();
+  for (let run = 0; run < RUNS; run++) {
+    const plot = randomPlot(random);
+    const timeline = finished(new Staging(plot).scenario);
+    const why = new Why(timeline, SHOPPERS);
+    const served = timeline.operations.findLast(({ outcome }) => outcome === "ok");
+    const explained = ["stale", "siblings", "refused", "lost"].flatMap((kind) => {
+      const mark = timeline.marks.findLast((each) => each.kind === kind);
+      return mark === undefined ? [] : [[kind, why.explain(mark)]];
+    });
+    let checking = "the slots";
+    try {
+      for (const operation of timeline.operations) checkSlots(timeline, operation);
+      for (
+        const [kind, explanation] of [
+          ...explained,
+          ...served ? [["served", why.served(served.id)]] : [],
+        ]
+      ) {
+        for (const sentence of explanation.sentences) {
+          checking = sentence.text;
+          const claim = [...claimsOf(timeline, explanation, sentence)]
+            .find(([form]) => form.test(sentence.text));
+          assert.ok(claim, "no check knows this sentence");
+          claim[1](...claim[0].exec(sentence.text).slice(1));
+        }
+        checking = `the run ${explanation.remedy?.text}`;
+        if (explanation.remedy !== null) checkRemedy(timeline, kind, explanation);
+        const { all = 0, confirmed = 0 } = found.get(kind) ?? {};
+        found.set(kind, {
+          all: all + 1,
+          confirmed: confirmed + Number(explanation.remedy !== null),
+        });
+      }
+    } catch (cause) {
+      throw new Error(`/${queryOf(plot)}: ${checking}`, { cause });
+    }
+  }
+  for (const kind of ["stale", "siblings", "refused", "lost"]) {
+    const { all, confirmed } = found.get(kind);
+    assert.ok(all >= 8 && confirmed >= 0.8 * all, `${kind}: ${confirmed} of ${all} have a cause`);
+  }
+});

@@ -1,0 +1,41 @@
+/** What a node's menu does to a run that is not the front page's own. Each act edits its scenario. */
+import type { NodeActs } from "../../components/stage/node_menu.tsx";
+import { withRoomFor } from "../../lib/simulation/timeline/room.ts";
+import { FAULT_MS, NODE_ACTS, nodeFault } from "./timeline/edits.ts";
+import { LastingFaults } from "./timeline/lasting_faults.ts";
+import type { RunView } from "./timeline/protocol.ts";
+import type { TimeMachine } from "./timeline/session.ts";
+
+/** The next whole µs, in ms: the shown instant has happened. */
+const nextMs = (machine: TimeMachine) => (Math.round(machine.at.peek()) + 1) / 1_000;
+
+/** Faults that last until they are undone. */
+export function lastingActs(machine: TimeMachine, { scenario, processes }: RunView): NodeActs {
+  const now = () => new LastingFaults(scenario.faults, processes.slice(1), nextMs(machine));
+  return {
+    offered: (id) => now().offered(id, scenario.config.n),
+    apply(act, id) {
+      const faults = now().after(act, id);
+      const added = faults.filter((fault) => !scenario.faults.includes(fault));
+      machine.edit((edited) => added.reduce(withRoomFor, { ...edited, faults }));
+      machine.goTo(nextMs(machine) * 1_000);
+    },
+  };
+}
+
+/** Short faults, as a lesson's judge expects them. `isAllowed` is asked for each act and node. */
+export function timedActs(
+  machine: TimeMachine,
+  { processes }: RunView,
+  isAllowed: (act: string, id: string) => boolean,
+): NodeActs {
+  const all = NODE_ACTS.map(({ act }) => act);
+  return {
+    offered: (id) => all.filter((act) => isAllowed(act, id)),
+    apply(chosen, id) {
+      const act = all.find((each) => each === chosen);
+      if (act === undefined) return;
+      machine.addFault(nodeFault(act, id, processes.slice(1), nextMs(machine), FAULT_MS));
+    },
+  };
+}

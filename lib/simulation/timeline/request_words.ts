@@ -1,0 +1,115 @@
+/** A request's record in words. These sentences state what happened, and never why. */
+import { formatMs, formatSpan, listed } from "../../text/format.ts";
+import type { Operation } from "../workload/history.ts";
+import type { AskedReplica, RequestRecord } from "./request_records.ts";
+import { quotedValues } from "./things.ts";
+import type { Timeline } from "./timeline.ts";
+
+export interface Sentence {
+  readonly text: string;
+  /** The instant that it speaks of, virtual µs. */
+  readonly at: number;
+}
+
+/** Failures in which the client heard nothing from the node that it asked. */
+const UNANSWERED: Readonly<Record<string, (node: string) => string>> = {
+  "refused": (node) => `never reached ${node}: the connection was refused`,
+  "reset": (node) => `got no answer: the connection to ${node} broke`,
+  "no answer": (node) => `got no answer from ${node} in time`,
+  "gave up": (node) => `got no answer from ${node} before its client gave up`,
+};
+
+export class RequestWords {
+  /** `clients`: the names of the first clients. The requests of others go by their numbers. */
+  constructor(private readonly timeline: Timeline, private readonly clients: readonly string[]) {}
+
+  /** `Ann’s write of “milk”`, or `put #1 of cart (“milk”)` */
+  label(operation: Operation): string {
+    const { things } = this.timeline;
+    const name = this.clients[operation.client];
+    if (name === undefined || operation.kind === "delete") return things.labelOf(operation);
+    return `${name}’s ${
+      operation.kind === "get" ? "read" : `write of ${this.values([operation.id])}`
+    }`;
+  }
+
+  writer({ client, id }: Operation): string {
+    return this.clients[client] ?? `the client of put #${id}`;
+  }
+
+  values(writes: readonly number[]): string {
+    return quotedValues(writes.map((id) => this.timeline.things.writtenBy(id)));
+  }
+
+  /** How the request ended, and what each replica that was asked did. */
+  told(operation: Operation): Sentence[] {
+    const { kind, node, options, outcome, reason, endedAt: at } = operation;
+    const record = this.timeline.requests.of(operation.id);
+    const label = this.label(operation);
+    const unanswered = UNANSWERED[reason ?? ""];
+    if (unanswered !== undefined) return [{ text: `${label} ${unanswered(node)}.`, at }];
+    if (!record?.isHeard) {
+      const tried = this.timeline.requests.forwardsOf(operation.id);
+      const how = tried.length === 0 ? "" : `, which passed it on to ${listed(tried)} in vain`;
+      return [{
+        text: `${label} ${outcome === "ok" ? "succeeded" : "failed"} at ${node}${how}.`,
+        at,
+      }];
+    }
+    const needed = kind === "get" ? `R = ${options.r}` : `W = ${options.w}`;
+    const end = outcome === "ok" ? "succeeded" : "failed";
+    const head = `${label} needed ${needed}, and ${end} at ${record.coordinator}`;
+    return [{ text: `${head}: ${this.answers(record).join("; ")}.`, at }];
+  }
+
+  /** Replicas that did the same are named together, and those that answered in time come first. */
+  private answers({ replicas }: RequestRecord): string[] {
+    const deed = ({ outcome, writes }: AskedReplica) => {
+      if (outcome === "silent") return "did not answer";
+      if (outcome === "failed") return "could not serve it";
+      if (outcome === "late") return "answered later";
+      return writes === null ? "stored it" : `had ${this.values(writes)}`;
+    };
+    const inOrder = replicas.toSorted((a, b) =>
+      Number(b.outcome === "answered") - Number(a.outcome === "answered")
+    );
+    return [...Map.groupBy(inOrder, deed)].map(([did, nodes]) =>
+      `${listed(nodes.map(({ node, isOwner }) => isOwner ? node : `stand-in ${node}`))} ${did}`
+    );
+  }
+
+  /** What else the record says of a request that failed. */
+  failure(operation: Operation): Sentence[] {
+    const { kind, options, reason, startedAt, endedAt: at } = operation;
+    if (reason === null || reason in UNANSWERED) return [];
+    const record = this.timeline.requests.of(operation.id);
+    const answers = (record?.isHeard ? record.replicas : [])
+      .filter(({ outcome }) => outcome === "answered");
+    const isOfStandIns = kind === "get" && answers.length >= options.r &&
+      answers.every(({ isOwner, writes }) => !isOwner && writes?.length === 0);
+    const text = reason === "range-lost"
+      ? "No owner has a disk that was ever complete, so none can say that the key is absent."
+      : isOfStandIns
+      ? "No owner answered, and stand-ins alone cannot say that a key is absent."
+      : at - startedAt >= options.timeoutMs * 1_000
+      ? `Its timeout of ${formatSpan(options.timeoutMs)} ran out.`
+      : reason === "quorum-not-met"
+      ? null
+      : `The error was ${reason}.`;
+    return text === null ? [] : [{ text, at }];
+  }
+
+  /** Where the time of a served request went. */
+  timing(operation: Operation): Sentence[] {
+    const { id, startedAt, endedAt } = operation;
+    const [last] = this.timeline.requests.of(id)?.replicas
+      .filter(({ outcome }) => outcome === "answered").toSorted((a, b) => b.endedAt - a.endedAt) ??
+      [];
+    if (last === undefined) return [];
+    const span = (from: number, to: number) => formatMs((to - from) / 1_000);
+    const text = `It took ${span(startedAt, endedAt)}. The last answer in time came from ` +
+      `${last.node}, which was asked after ${span(startedAt, last.askedAt)} and took ` +
+      `${span(last.askedAt, last.endedAt)}.`;
+    return [{ text, at: last.endedAt }];
+  }
+}

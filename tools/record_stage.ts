@@ -1,0 +1,90 @@
+/**
+ * Records the stage for the README, and takes the manual's pictures of the time machine and the cockpit:
+ * `deno run -A --lock=tools/deno.lock tools/record_stage.ts`. It needs Chromium and ffmpeg.
+ */
+import { join } from "node:path";
+import type { Page } from "playwright-core";
+import { launchBrowser } from "../tests/browser.ts";
+import { startDashboard } from "../tests/dashboard_process.ts";
+import { fail, PROJECT, run } from "./set_up.ts";
+
+const VIEWPORT = { width: 1280, height: 720 };
+/** A frame of the film, and the page's time between two of them: the film is half as fast again. */
+const [FRAME_MS, PAGE_MS] = [100, 150];
+/** How many frames follow each click, which is longer than it plays. */
+const CLICKS: readonly (readonly [button: string | null, frames: number])[] = [
+  [null, 42],
+  ["Split the network", 10],
+  ["Add an item, Ann", 44],
+  ["Add an item, Bob", 48],
+  ["Heal the network", 30],
+  ["Read, Ann", 40],
+];
+
+const docs = (file: string) => join(PROJECT, "docs", file);
+
+async function film(page: Page, url: string, folder: string): Promise<void> {
+  // The page's time passes only from frame to frame, so the film is smooth on any machine.
+  await page.clock.install({ time: 0 });
+  await page.clock.pauseAt(1_000);
+  await page.goto(url);
+  let count = 0;
+  for (const [name, frames] of CLICKS) {
+    if (name !== null) await page.getByRole("button", { name }).dispatchEvent("click");
+    for (let i = 0; i < frames; i++) {
+      await page.clock.runFor(PAGE_MS);
+      if (await page.locator(".stage").count() === 0) i--;
+      else await page.screenshot({ path: join(folder, `${count++}.png`) });
+    }
+  }
+  const filters = "scale=960:-1,split[a][b];[a]palettegen=96[p];[b][p]paletteuse=dither=none";
+  const input = ["-framerate", `${1_000 / FRAME_MS}`, "-i", join(folder, "%d.png")];
+  const code = await run([
+    "ffmpeg",
+    "-v",
+    "error",
+    "-y",
+    ...input,
+    "-vf",
+    filters,
+    docs("stage.gif"),
+  ]);
+  if (code !== 0) fail("ffmpeg could not make the film.");
+}
+
+async function timeMachine(page: Page, url: string): Promise<void> {
+  await page.goto(`${url}/simulate?example=siblings`);
+  await page.click(".mark-why");
+  await page.getByRole("button", { name: "Show that run" }).waitFor();
+  await page.screenshot({ path: docs("time-machine.png") });
+}
+
+async function cockpit(page: Page, url: string): Promise<void> {
+  await page.goto(`${url}/clusters/demo`);
+  await page.waitForSelector("#island[data-live]", { state: "attached" });
+  await page.fill(".key-form [name=key]", "cart");
+  await page.locator(".stage-node .disc").nth(1).click();
+  await page.click(".node-menu >> text=Crash");
+  await page.waitForSelector(".stage-node.is-still");
+  for (const [value, button] of [["milk", "put"], ["bread", "sibling"]] as const) {
+    await page.fill(".key-form [name=value]", value);
+    await page.click(`.key-form [value=${button}]`);
+    await page.waitForSelector(".hint-way", { state: "attached" });
+  }
+  await page.waitForSelector(".siblings");
+  await page.screenshot({ path: docs("dashboard.png") });
+}
+
+await using dashboard = await startDashboard([]);
+await dashboard.ready("demo");
+const browser = await launchBrowser();
+const folder = await Deno.makeTempDir();
+try {
+  const still = { viewport: VIEWPORT, reducedMotion: "reduce" } as const;
+  await film(await browser.newPage({ viewport: VIEWPORT }), dashboard.url, folder);
+  await timeMachine(await browser.newPage(still), dashboard.url);
+  await cockpit(await browser.newPage(still), dashboard.url);
+} finally {
+  await browser.close();
+  await Deno.remove(folder, { recursive: true });
+}
