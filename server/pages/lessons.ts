@@ -10,8 +10,10 @@ import reusedName from "../../static/bugs/reused-name.json" with { type: "json" 
 import tombstones from "../../static/bugs/tombstones.json" with { type: "json" };
 import vectorClockPerNode from "../../static/bugs/vector-clock-per-node.json" with { type: "json" };
 import zombie from "../../static/bugs/zombie.json" with { type: "json" };
+import alwaysWriteable from "../../static/lessons/always-writeable.json" with { type: "json" };
 import cart from "../../static/lessons/cart.json" with { type: "json" };
 import clocks from "../../static/lessons/clocks.json" with { type: "json" };
+import equalPartitions from "../../static/lessons/equal-partitions.json" with { type: "json" };
 import gossip from "../../static/lessons/gossip.json" with { type: "json" };
 import hashing from "../../static/lessons/hashing.json" with { type: "json" };
 import hints from "../../static/lessons/hints.json" with { type: "json" };
@@ -29,11 +31,12 @@ import vectorClocks from "../../static/lessons/vector-clocks.json" with { type: 
 import virtualNodes from "../../static/lessons/virtual-nodes.json" with { type: "json" };
 
 /**
- * The problems of the paper's Table 1, in its order. Each lesson uses only the terms that it explains
+ * The goal, and then the problems of the paper's Table 1. Each lesson uses only the terms that it explains
  * itself, or that an earlier one explained.
  */
 export const CHAPTERS: readonly { title: string; lessons: readonly Lesson[] }[] = Object.entries({
-  "Partitioning": [hashing, virtualNodes, preferenceList, ring],
+  "Why Dynamo": [alwaysWriteable],
+  "Partitioning": [hashing, virtualNodes, equalPartitions, preferenceList, ring],
   "High availability for writes": [siblings, vectorClocks, clocks, lastWriter, cart],
   "Handling temporary failures": [stale, overlap, hints, sloppyQuorum, partition],
   "Recovering from permanent failures": [merkle],

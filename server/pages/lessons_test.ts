@@ -89,6 +89,8 @@ Deno.test("now you: the right answers to questions about the run are true", asyn
   };
   const merkle = await instantsOf(LESSONS.find(({ id }) => id === "merkle")?.scenario);
   const found: Record<string, (timeline: Timeline) => string | undefined> = {
+    "always-writeable": (run) => `${holders(run, 89, 3).split(" ").length}`,
+    "equal-partitions": (run) => `${run.ringAt(299_000).rangesOf("n1").length}`,
     "partition": (run) => holders(run, 200, 5),
     "original-bug": (run) => holders(run, 10.3, 1),
     "join": (run) => `${holders(run, 200, 1).split(" ").length}`,
@@ -113,13 +115,13 @@ Deno.test("lessons: no term is used before the lesson that explains it", () => {
   const explainedIn: [RegExp, string][] = [
     [/\bring\b|\bhash|\brange/i, "hashing"],
     [/token|virtual node/i, "virtual-nodes"],
+    [/partition/i, "equal-partitions"],
     [/replica|owner|stand-in|preference list|\bN =/i, "preference-list"],
     [/coordinator|\b[RW] =/i, "ring"],
     [/sibling|context|\bupdate\b/i, "siblings"],
     [/vector|clock(?!wise)/i, "vector-clocks"],
     [/\bdot\b/i, "clocks"],
     [/timestamp/i, "last-writer"],
-    [/partition\b/i, "cart"],
     [/stale/i, "stale"],
     [/quorum/i, "overlap"],
     [/\bhint|sloppy/i, "hints"],
