@@ -21,6 +21,7 @@ import { CART, REST_MS, Staging } from "./scenario.ts";
 
 /** Another run is played to its first faults and anomalies, and to its end, within this time. */
 const OTHER_RUN_MS = 40_000;
+const ROUND_US = 100_000;
 
 export class CartStage {
   readonly plot = signal(FIRST_PLOT);
@@ -103,7 +104,7 @@ export class CartStage {
   ask(example: Mark | OperationView): void {
     const { machine } = this;
     this.left = machine.playing.value && machine.why.value === null && !this.hasTraffic
-      ? restOf(this.plot.value)
+      ? this.rest
       : this.now;
     if ("outcome" in example) machine.askWhyServed(example);
     else machine.askWhy(example);
@@ -117,6 +118,14 @@ export class CartStage {
     this.left = null;
     if (this.isOwn.value) machine.key.value = CART;
     this.onRun(machine.main.value as RunView);
+  }
+
+  /** A client waits longer than {@link REST_MS} for a node that is paused. */
+  private get rest(): number {
+    const ends = (this.machine.main.value?.operations ?? [])
+      .filter(({ key, client }) => key === CART && client >= 0)
+      .map(({ endedAt }) => (Math.floor(endedAt / ROUND_US) + 1) * ROUND_US - 1);
+    return Math.max(restOf(this.plot.value), ...ends.filter(Number.isFinite));
   }
 
   private get hasTraffic(): boolean {
@@ -134,9 +143,7 @@ export class CartStage {
     ).map(({ client }) => SHOPPERS[client]);
     const isBusy = open.some((name) => name === actor);
     const isSkipping = machine.playing.value && machine.why.value === null && !this.hasTraffic;
-    return isBusy || (isSkipping && open.length === 0)
-      ? Math.max(now, restOf(this.plot.value))
-      : now;
+    return isBusy || (isSkipping && open.length === 0) ? Math.max(now, this.rest) : now;
   }
 
   private whenReady(act: (run: RunView) => void): void {
@@ -161,7 +168,7 @@ export class CartStage {
     if (this.isOwn.value) {
       const staging = this.staging.value;
       const edges = staging.traffic.flatMap(({ fromMs, toMs }) => [fromMs * 1_000, toMs * 1_000]);
-      const rest = restOf(this.plot.value);
+      const { rest } = this;
       const stops = [...edges, rest, run.shownUntil].toSorted((a, b) => a - b);
       const isLively = (at: number) => staging.hasTraffic(at / 1_000);
       machine.pace.value = paceFollowing(run, ({ key }) => key === CART, stops, isLively);

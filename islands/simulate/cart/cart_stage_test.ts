@@ -148,6 +148,44 @@ Deno.test("stage: the cart takes a write while all its owners are down, and hint
   assert.doesNotMatch(nodes().join(), /hint|stale/);
 });
 
+Deno.test("stage: scenes that have drawn the run before a knob was turned draw the new owners", async () => {
+  const { stage, machine, settled } = await after("");
+  const before = machine.frames.main.value;
+  stage.turn({ n: 2 });
+  await settled();
+  const scenes = new Scenes(machine.main.value, "cart");
+  const owners = (frame) => scenes.sceneOf(frame, 0).nodes.filter(({ role }) => role === "owner");
+  assert.deepEqual([before, machine.frames.main.value].map((each) => owners(each).length), [3, 2]);
+});
+
+Deno.test("stage: a request to a node that is paused is played until its client gives up", async () => {
+  const { stage, click, sentence } = await after(
+    "",
+    "?acts=300.add.Ann_2300.add.Bob_2312.pause.n3",
+  );
+  assert.equal(sentence(), "Bob’s write got no answer from n3 in time.");
+  await click("read.Bob");
+  assert.equal(stage.plot.value.acts.at(-1).atMs, 6_000);
+  assert.match(sentence(), /^Bob reads “milk”/);
+});
+
+Deno.test("stage: a write after a read that failed says so, and so does the explanation", async () => {
+  const { stage, click, sentence, why } = await after("crash.n1 crash.n2 crash.n3 add.Bob");
+  assert.match(sentence(), /^Bob’s read failed, but the write succeeded: /);
+  assert.match(
+    await why(),
+    /^Bob’s read needed R = 2, and failed .* Bob’s write of “bread” needed/,
+  );
+  stage.closeWhy();
+  await click("restart.n1 restart.n2 restart.n3 read.Ann");
+  assert.match(await why(), /Bob’s read needed R = 2, and failed .* had not seen “milk”/);
+});
+
+Deno.test("stage: routine news does not bury a loss", async () => {
+  assert.match((await after("wipe.n1", "?n=1")).sentence(), /\(“milk”\) is lost/);
+  assert.match((await after("wipe.n1")).sentence(), /^The disk of n1 has all/);
+});
+
 Deno.test("stage: a knob runs the same acts again, and counts are compared until the next act", async () => {
   const { stage, machine, settled, click, sentence } = await after("split add.Ann read.Bob");
   const run = machine.main.value;

@@ -80,6 +80,17 @@ function sameIn(other: Timeline, timeline: Timeline, operation) {
 const isStale = (run: Timeline, read) =>
   run.marks.some(({ kind, operations }) => kind === "stale" && operations[0] === read.id);
 
+/** What the coordinator has sent to a replica for this request, or for a later one of its key. */
+function callsOf({ recorder }: Timeline, operation, at: string, node: string) {
+  const { key, kind, startedAt } = operation;
+  return recorder.messages.filter(({ from, to, sentAt, content }) =>
+    from === at && to === node && sentAt >= startedAt && content.key === key &&
+    (kind === "get"
+      ? content.method === "replica.get"
+      : content.siblings?.some(({ value }) => value === operation.value))
+  );
+}
+
 /** Checks what one sentence says of one replica. */
 function checkDeed(timeline: Timeline, operation, at: string, name: string, deed: string): void {
   const { recorder, things, finished: { driver, simulation } } = timeline;
@@ -106,12 +117,7 @@ function checkDeed(timeline: Timeline, operation, at: string, name: string, deed
     assert.ok(held.some((siblings) => deed === `had ${things.inWords(siblings)}`), name);
     return;
   }
-  const answers = recorder.messages.filter(({ from, to, sentAt, content }) =>
-    from === at && to === node && sentAt >= startedAt && content.key === key &&
-    (kind === "get"
-      ? content.method === "replica.get"
-      : content.siblings?.some(({ value }) => value === operation.value))
-  ).map((call) =>
+  const answers = callsOf(timeline, operation, at, node).map((call) =>
     recorder.messages.find(({ about, lost, content }) =>
       about === call.content && lost === null && ["stored", "record"].includes(content.status)
     )
@@ -162,6 +168,20 @@ function claimsOf(timeline: Timeline, explanation, sentence) {
         assert.equal(at, operation.coordinator ?? at);
         for (const node of operation.acks) assert.match(deeds, RegExp(`\\b${node}\\b`));
         for (const part of deeds.split("; ")) {
+          if (part.startsWith(`${at} did not ask `)) {
+            for (const node of part.match(/\w\d/g).slice(1)) {
+              const calls = callsOf(timeline, operation, at, node).filter(({ sentAt, content }) =>
+                sentAt <= operation.endedAt && [undefined, "replicate"].includes(content.purpose)
+              );
+              // A get looks like any other of its key.
+              const others = operations.filter((each) =>
+                each !== operation && each.key === operation.key && each.kind === operation.kind &&
+                each.startedAt <= operation.endedAt && each.endedAt >= operation.startedAt
+              );
+              assert.ok(calls.length <= others.length && !operation.acks.includes(node), part);
+            }
+            continue;
+          }
           const [, names, deed] = /^(.+?) ((?:stored|had|did|could|answered) .+)$/.exec(part);
           for (const name of names.split(/, | and /)) {
             checkDeed(timeline, operation, at, name, deed);
@@ -273,6 +293,7 @@ function checkSlots(timeline: Timeline, operation): void {
   const record = timeline.requests.of(operation.id);
   if (operation.outcome === "ok") assert.ok(record?.isHeard);
   if (!record?.isHeard) return;
+  assert.ok(record.answeredAt <= operation.endedAt, "the client has heard the coordinator");
   const needed = operation.options[operation.kind === "get" ? "r" : "w"];
   const filled = (at: number) =>
     quorumOf({ ...operation, needed, record }, at, 0, () => null).slots.filter(Boolean);

@@ -1,4 +1,5 @@
 /** One sentence for each thing that happens to a key, to stand below the stage. */
+import { silenceOf } from "../../../lib/simulation/timeline/request_records.ts";
 import { quotedValues } from "../../../lib/simulation/timeline/things.ts";
 import { listed } from "../../../lib/text/format.ts";
 import { clientName } from "./client_names.ts";
@@ -10,7 +11,9 @@ export interface Happening {
   readonly text: string;
 }
 
-const TOLD = ["fault", "change", "handoff", "repair", "lost", "returned"];
+const FAULTS = ["fault", "change"];
+const ROUTINE = ["handoff", "repair"];
+const LOSSES = ["lost", "returned"];
 
 /** In the order of time. `acts` are told in place of the run's faults. */
 export function storyOf(
@@ -19,14 +22,23 @@ export function storyOf(
   acts?: readonly Happening[],
 ): Happening[] {
   const isAlone = run.operations.every((each) => each.key === key);
-  const marks = run.marks.filter((mark) => TOLD.includes(mark.kind)).filter((mark) =>
-    mark.kind === "fault" || mark.kind === "change"
-      ? acts === undefined
-      : mark.key === key || (mark.key === undefined && isAlone)
-  ).map(({ at, text }) => ({ at, text: `${text}.` }));
+  const marks = run.marks.filter((mark) =>
+    FAULTS.includes(mark.kind) ? acts === undefined : [...ROUTINE, ...LOSSES].includes(mark.kind) &&
+      (mark.key === key || (mark.key === undefined && isAlone))
+  ).map(({ at, text, kind }) => ({ at, text: `${text}.`, kind }));
   const requests = run.operations.filter((each) => each.key === key && each.client >= 0);
-  return [...acts ?? [], ...marks, ...requests.flatMap((each) => toldOf(each, run))]
-    .toSorted((a, b) => a.at - b.at);
+  const all: (Happening & { readonly kind?: string })[] = [
+    ...acts ?? [],
+    ...marks,
+    ...requests.flatMap((each) => toldOf(each, run)),
+  ];
+  // A loss stays the news until something else than routine happens.
+  let isAfterLoss = false;
+  return all.toSorted((a, b) => a.at - b.at).filter(({ kind = "" }) => {
+    if (ROUTINE.includes(kind)) return !isAfterLoss;
+    isAfterLoss = LOSSES.includes(kind);
+    return true;
+  });
 }
 
 /** What a client would want to know of an ended request; null if all is as it should be. */
@@ -45,7 +57,7 @@ function toldOf(operation: OperationView, run: RunView): Happening[] {
     : kind === "delete"
     ? `${name} asks ${node} to delete “${key}”.`
     : `${name} asks ${node} for “${key}”${act === "update" ? ", to change it" : ""}.`;
-  const end = endOf(operation, name, troubleOf(operation, run)?.kind === "stale");
+  const end = endOf(operation, name, run);
   const late = (record?.isHeard ? record.replicas : []).filter(({ outcome }) => outcome === "late")
     .toSorted((a, b) => a.endedAt - b.endedAt);
   // The get of an update is followed by its put, which is the news by then.
@@ -57,13 +69,11 @@ function toldOf(operation: OperationView, run: RunView): Happening[] {
   return [{ at: startedAt, text: start }, { at: endedAt, text: `${end}.` }, ...lates];
 }
 
-function endOf(operation: OperationView, name: string, isStale: boolean): string {
+function endOf(operation: OperationView, name: string, run: RunView): string {
   const { kind, node, outcome, values, acks, needed, record } = operation;
   const [what, quorum] = kind === "get" ? ["read", `R = ${needed}`] : ["write", `W = ${needed}`];
   if (outcome !== "ok") {
-    if (!record?.isHeard || !Number.isFinite(record.answeredAt)) {
-      return `${name}’s ${what} failed at ${node}`;
-    }
+    if (!record?.isHeard) return `${name}’s ${what} ${silenceOf(operation) ?? `failed at ${node}`}`;
     const answered = record.replicas.filter((each) => each.outcome === "answered");
     const who = listed(answered.map((each) => each.node));
     const how = answered.length === 0
@@ -73,8 +83,20 @@ function endOf(operation: OperationView, name: string, isStale: boolean): string
       : `the answers of ${who} were not enough`;
     return `${name}’s ${what} failed: ${quorum}, and ${how}`;
   }
-  if (kind !== "get") return `${name}’s write succeeded: ${listed(acks)} stored it (${quorum})`;
+  if (kind !== "get") {
+    const lead = isAfterFailedRead(operation, run) ? "read failed, but the " : "";
+    return `${name}’s ${lead}write succeeded: ${listed(acks)} stored it (${quorum})`;
+  }
+  const isStale = troubleOf(operation, run)?.kind === "stale";
   const siblings = values.length > 1 ? `${values.length} siblings, ` : "";
   return `${name} reads ${siblings}${quotedValues(values)} from ${listed(acks)}` +
     (isStale ? ", and misses a write that had succeeded" : "");
+}
+
+function isAfterFailedRead({ act, client, startedAt }: OperationView, run: RunView): boolean {
+  return act === "update" &&
+    run.operations.some((each) =>
+      each.kind === "get" && each.client === client && each.endedAt === startedAt &&
+      each.outcome !== "ok"
+    );
 }

@@ -66,7 +66,7 @@ export interface Frame {
   /** Virtual µs. */
   readonly at: number;
   readonly ring: {
-    /** Equal in two frames exactly when their rings are. */
+    /** Equal in two frames exactly when their rings and their N are, also in different runs. */
     readonly version: string;
     readonly state: RingState;
     readonly n: number;
@@ -98,7 +98,7 @@ export function frameOf({ simulation, driver }: Run, at: number, things: Things)
   const shown = keys.toSorted((a, b) => Number(a.isEqual) - Number(b.isEqual)).slice(0, KEYS_MAX);
   return {
     at,
-    ring: { version: ring.version, state: ring.state, n: ring.n },
+    ring: { version: `${ring.n} ${ring.version}`, state: ring.state, n: ring.n },
     phase: driver.phase,
     nodes: simulation.machines.map((machine) => nodeFrameOf(machine, ids)),
     faults: faults.map(faultSentence),

@@ -28,7 +28,7 @@ export interface RequestRecord {
   readonly begunAt: number;
   /** When the coordinator answered; infinite if its process ended first. */
   readonly answeredAt: number;
-  /** False if the request was forwarded, and the coordinator's answer did not come back in time. */
+  /** Whether the coordinator's answer has reached the client in time. */
   readonly isHeard: boolean;
   /** In the order in which they were asked. */
   readonly replicas: readonly AskedReplica[];
@@ -128,8 +128,25 @@ export class RequestRecords {
       writes: trace.dots?.map((dot) => this.writers.get(versionName(key, dot)) ?? 0) ?? null,
     }));
     const answeredAt = begunAt + (tookUs ?? Infinity);
-    const isHeard = node === (coordinator ?? this.heard.get(id) ?? operation.node);
+    const isHeard = silenceOf(operation) === null &&
+      node === (coordinator ?? this.heard.get(id) ?? operation.node);
     return { coordinator: node, begunAt, answeredAt, isHeard, replicas };
+  }
+}
+
+/** How it went if the client heard nothing from the node that it asked; otherwise null. */
+export function silenceOf({ reason, node }: Pick<Operation, "reason" | "node">): string | null {
+  switch (reason) {
+    case "refused":
+      return `never reached ${node}: the connection was refused`;
+    case "reset":
+      return `got no answer: the connection to ${node} broke`;
+    case "no answer":
+      return `got no answer from ${node} in time`;
+    case "gave up":
+      return `got no answer from ${node} before its client gave up`;
+    default:
+      return null;
   }
 }
 

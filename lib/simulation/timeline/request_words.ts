@@ -1,7 +1,8 @@
 /** A request's record in words. These sentences state what happened, and never why. */
 import { formatMs, formatSpan, listed } from "../../text/format.ts";
 import type { Operation } from "../workload/history.ts";
-import type { AskedReplica, RequestRecord } from "./request_records.ts";
+import { firstHalfOf } from "./cause.ts";
+import { type AskedReplica, type RequestRecord, silenceOf } from "./request_records.ts";
 import { quotedValues } from "./things.ts";
 import type { Timeline } from "./timeline.ts";
 
@@ -10,14 +11,6 @@ export interface Sentence {
   /** The instant that it speaks of, virtual µs. */
   readonly at: number;
 }
-
-/** Failures in which the client heard nothing from the node that it asked. */
-const UNANSWERED: Readonly<Record<string, (node: string) => string>> = {
-  "refused": (node) => `never reached ${node}: the connection was refused`,
-  "reset": (node) => `got no answer: the connection to ${node} broke`,
-  "no answer": (node) => `got no answer from ${node} in time`,
-  "gave up": (node) => `got no answer from ${node} before its client gave up`,
-};
 
 export class RequestWords {
   /** `clients`: the names of the first clients. The requests of others go by their numbers. */
@@ -43,11 +36,11 @@ export class RequestWords {
 
   /** How the request ended, and what each replica that was asked did. */
   told(operation: Operation): Sentence[] {
-    const { kind, node, options, outcome, reason, endedAt: at } = operation;
+    const { kind, node, options, outcome, endedAt: at } = operation;
     const record = this.timeline.requests.of(operation.id);
     const label = this.label(operation);
-    const unanswered = UNANSWERED[reason ?? ""];
-    if (unanswered !== undefined) return [{ text: `${label} ${unanswered(node)}.`, at }];
+    const silence = silenceOf(operation);
+    if (silence !== null) return [{ text: `${label} ${silence}.`, at }];
     if (!record?.isHeard) {
       const tried = this.timeline.requests.forwardsOf(operation.id);
       const how = tried.length === 0 ? "" : `, which passed it on to ${listed(tried)} in vain`;
@@ -59,7 +52,19 @@ export class RequestWords {
     const needed = kind === "get" ? `R = ${options.r}` : `W = ${options.w}`;
     const end = outcome === "ok" ? "succeeded" : "failed";
     const head = `${label} needed ${needed}, and ${end} at ${record.coordinator}`;
-    return [{ text: `${head}: ${this.answers(record).join("; ")}.`, at }];
+    const skipped = this.timeline.ringAt(record.begunAt).primariesOfKey(operation.key)
+      .filter((owner) => !record.replicas.some((replica) => replica.node === owner));
+    const parts = [
+      ...this.answers(record),
+      ...skipped.length === 0 ? [] : [`${record.coordinator} did not ask ${listed(skipped)}`],
+    ];
+    return [{ text: `${head}: ${parts.join("; ")}.`, at }];
+  }
+
+  /** For the put of an update whose get had failed: how that went. */
+  failedRead(write: Operation): Sentence[] {
+    const read = firstHalfOf(write, this.timeline);
+    return read === write || read.outcome === "ok" ? [] : this.told(read);
   }
 
   /** Replicas that did the same are named together, and those that answered in time come first. */
@@ -81,7 +86,7 @@ export class RequestWords {
   /** What else the record says of a request that failed. */
   failure(operation: Operation): Sentence[] {
     const { kind, options, reason, startedAt, endedAt: at } = operation;
-    if (reason === null || reason in UNANSWERED) return [];
+    if (reason === null || silenceOf(operation) !== null) return [];
     const record = this.timeline.requests.of(operation.id);
     const answers = (record?.isHeard ? record.replicas : [])
       .filter(({ outcome }) => outcome === "answered");

@@ -58,8 +58,13 @@ export class Why {
 
   /** How a request was served, and what took the time. */
   served(id: number): Explanation {
+    const { words } = this;
     const operation = this.operation(id);
-    const sentences = [...this.words.told(operation), ...this.words.timing(operation)];
+    const sentences = [
+      ...words.failedRead(operation),
+      ...words.told(operation),
+      ...words.timing(operation),
+    ];
     return { sentences, operations: [id], remedy: null };
   }
 
@@ -120,6 +125,7 @@ export class Why {
       { text: `${words.label(read)} returned ${words.values(read.returned)}.`, at: read.endedAt },
       ...words.told(earlier),
       ...source?.kind === "get" ? words.told(source) : [],
+      ...words.failedRead(later),
       {
         text: `${words.label(later)} ${knew} seen ${words.values([earlier.id])}.`,
         at: later.startedAt,
