@@ -10,6 +10,7 @@ const STYLES = [
   "stroke-width",
   "stroke-dasharray",
   "stroke-opacity",
+  "stroke-linecap",
   "stroke-linejoin",
   "paint-order",
   "opacity",

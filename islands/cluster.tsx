@@ -62,7 +62,7 @@ export default function ClusterPage(props: ClusterPageProps) {
   }, []);
   const cluster = model.cluster.value;
   const isStale = !model.canAct.value;
-  const isSheetOpen = model.selection.value !== null;
+  const isSheetOpen = model.selection.value !== null && model.selection.value.kind !== "node";
   return (
     <div class={`cockpit ${isStale ? "cockpit-stale" : ""} ${isSheetOpen ? "cockpit-sheet" : ""}`}>
       <ClusterHead model={model} />

@@ -161,7 +161,7 @@ function Programming() {
       <h2 id="programming">Programming exercises</h2>
       <p>
         Write four parts of Dynamo in TypeScript. Your function replaces the real one in 200 random
-        clusters with crashes and partitions. If it fails, you get the smallest run that shows why.
+        clusters with crashes and splits. If it fails, you get the smallest run that shows why.
       </p>
       <ol>
         {Object.entries(PROGRAMMING).map(([name, about]) => (

@@ -2,7 +2,6 @@
  * The stage, at `/` and at `/simulate`: a simulated cluster with one cart and two shoppers, or any other
  * run. The simulator runs in a worker of this page, with the same code as the real nodes.
  */
-import { useSignal } from "@preact/signals";
 import { useEffect, useMemo } from "preact/hooks";
 import { FailureText } from "../components/failure_text.tsx";
 import { EmptyState, LoadingState } from "../components/states.tsx";
@@ -28,9 +27,8 @@ export interface SimulatePageProps {
 export default function SimulatePage({ script, isDrawerOpen, cluster }: SimulatePageProps) {
   const address = useMemo(() => {
     const machine = createMachine(script);
-    return machine && new Address(new CartStage(machine, prefersStillness()));
+    return machine && new Address(new CartStage(machine, prefersStillness()), isDrawerOpen);
   }, []);
-  const isOpen = useSignal(isDrawerOpen);
   useEffect(() => address?.follow(), []);
   useEffect(() => address ? everyFrame((ms) => address.stage.machine.tick(ms)) : undefined, []);
   const run = address?.stage.machine.main.value ?? null;
@@ -68,7 +66,8 @@ export default function SimulatePage({ script, isDrawerOpen, cluster }: Simulate
       <CartView
         stage={stage}
         run={run}
-        isOpen={isOpen}
+        isOpen={address.isDrawerOpen.value}
+        onToggle={() => address.toggleDrawer()}
         head={<Head />}
         onward={onward}
         examples={examples}

@@ -99,7 +99,7 @@ testInBrowser("the demo cluster", [], {
     await page.waitForURL("**#load");
     const { runs } = await (await fetch(`${dashboard.url}/api/clusters/demo/load`)).json();
     assert.equal(runs.at(-1).plan.seconds, 0.2);
-    await page.click("button[aria-label='Kill n2']");
+    await page.click("form[aria-label='Acts on n2'] >> text=Crash");
     assert.match(await page.innerText("tr.is-killed"), /n2/);
   },
 });

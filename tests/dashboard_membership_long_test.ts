@@ -7,9 +7,11 @@ import { formatRanges } from "../lib/text/format.ts";
 import { checkPage, get, hydrated, inBrowser, openTab } from "./dashboard_session.ts";
 import { until } from "./until.ts";
 
+const inMenu = (label: string) => `.node-menu button:text-is('${label}')`;
+
 async function act(page: Page, label: string, id: string, state: string): Promise<void> {
   await page.click(`.disc[aria-label^='${id}, ']`);
-  await page.click(`button[aria-label='${label} ${id}']`);
+  await page.click(inMenu(label));
   await page.waitForSelector(`.disc[aria-label^='${id}, ${state}']`);
 }
 
@@ -78,11 +80,11 @@ Deno.test("a node is planned, added and shown with its partitions, and another o
     await page.waitForSelector(".feed-text:has-text('n6 is a member')");
     await page.waitForSelector(".kind-membership .feed-text:has-text('→ n6')");
 
-    // A running node can leave. It can be neither removed nor replaced.
+    // A running node hands its data over. It cannot be replaced.
     await page.click(".nodes .node-name:has-text('n2')");
-    assert.equal(await page.isDisabled("button[aria-label='Remove n2']"), true);
-    assert.equal(await page.isDisabled("button[aria-label='Replace n2']"), true);
-    await page.click("button[aria-label='Leave n2']");
+    await page.waitForSelector(inMenu("Remove"));
+    assert.equal(await page.locator(inMenu("Replace")).count(), 0);
+    await page.click(inMenu("Remove"));
     await page.waitForSelector("#plan-title:has-text('If n2 leaves')");
     await page.click("button:has-text('Commit: n2 leaves')");
     await page.waitForSelector(".nodes tbody tr:has-text('n2')", { state: "detached" });
@@ -103,9 +105,9 @@ Deno.test("a dead node is removed, and another one replaced, each after its plan
     await dashboard.ready("demo");
     const page = await open("/clusters/demo", { bypassCSP: true });
     await hydrated(page);
-    const kill = (id: string) => act(page, "Kill", id, "killed");
+    const kill = (id: string) => act(page, "Crash", id, "killed");
     await kill("n1");
-    await page.click("button[aria-label='Remove n1']");
+    await act(page, "Remove", "n1", "killed");
     await page.waitForSelector("#plan-title:text-is('If n1 is removed')");
     assert.match(await page.innerText(".plan"), /n1 is dead, .* copy from the other replicas/);
     assert.ok(await page.locator(".stage .ghost").count() > 30, "the ring shows what would move");
@@ -113,7 +115,7 @@ Deno.test("a dead node is removed, and another one replaced, each after its plan
     await page.waitForSelector(".change :text('Done: n1 is removed')");
 
     await kill("n2");
-    await page.click("button[aria-label='Replace n2']");
+    await act(page, "Replace", "n2", "killed");
     await page.waitForSelector("#plan-title:text-is('If n6 replaces n2')");
     await page.click("button:has-text('Commit: n6 replaces n2')");
     await page.waitForSelector(".change :text('Done: n6 replaces n2')");
@@ -128,16 +130,14 @@ Deno.test("a dead node is removed, and another one replaced, each after its plan
         const accept = (query: string) => fetch(`${api}/accept-loss?${query}`, { method: "POST" });
         assert.match((await (await accept("plan=true")).json()).detail, /no range is lost/);
         for (const id of ["n3", "n4", "n5"]) await kill(id);
-        for (const id of ["n3", "n4"]) {
-          await act(page, "Wipe", id, "up");
-          await page.waitForSelector(`button[aria-label='Wipe ${id}'][aria-busy=false]`);
-        }
-        assert.equal(await page.locator(".lost").count(), 0, "n5 still has its disk");
+        for (const id of ["n3", "n4"]) await act(page, "Wipe", id, "up");
         await page.click(".disc[aria-label^='n5, ']");
-        await page.click(".drawer summary:text-is('Wipe …')");
-        await page.waitForSelector(`.drawer .confirm :text-is('This loses ${extent}.')`);
-        await checkPage(page, "before a wipe that loses ranges", "#drawer");
-        await page.click("button[aria-label='Wipe n5']");
+        await page.waitForSelector(`${inMenu("Restart")}:enabled`);
+        assert.equal(await page.locator(".lost").count(), 0, "n5 still has its disk");
+        await page.click(".node-menu summary:text-is('Wipe …')");
+        await page.waitForSelector(`.node-menu .confirm :text('This loses ${extent}.')`);
+        await checkPage(page, "before a wipe that loses ranges", ".node-menu");
+        await page.click(inMenu("Wipe"));
         await page.waitForSelector(`.lost :text-is('Lost: ${extent}.')`);
         assert.match(await page.innerText(".lost"), /waits for earlier disks of n3, n4, n5\./);
         await until("the owners have copied from each other", async () => {
@@ -183,7 +183,7 @@ Deno.test("a refusal and a cancelled plan leave the cluster as it is", async (t)
     assert.equal(await page.locator(".nodes tbody tr").count(), 5);
 
     await page.click(".nodes .node-name:has-text('n3')");
-    await page.click("button[aria-label='Pause n3']");
+    await page.click(inMenu("Pause"));
     await page.waitForSelector("tr.is-paused");
     const refused = await fetch(`${dashboard.url}/api/clusters/demo/nodes/n3`, {
       method: "DELETE",
@@ -196,7 +196,7 @@ Deno.test("a refusal and a cancelled plan leave the cluster as it is", async (t)
       async () => {
         const api = `${dashboard.url}/api/clusters/demo`;
         const { extent } = await ownedBy(api, ["n1", "n2", "n3"]);
-        for (const id of ["n1", "n2", "n3"]) await act(page, "Kill", id, "killed");
+        for (const id of ["n1", "n2", "n3"]) await act(page, "Crash", id, "killed");
         for (const id of ["n1", "n2"]) {
           await act(page, "Remove", id, "killed");
           await page.click(`button:text-is('Commit: ${id} is removed')`);

@@ -59,7 +59,7 @@ Deno.test("all nodes are stopped and restarted; one that cannot start says why",
       document.querySelectorAll(".stage-node.is-running").length === 4
     );
     await page.click(".disc[aria-label^='n1, ']");
-    await page.click("button[aria-label='Restart n1']");
+    await page.click(".node-menu >> text=Restart");
     await page.waitForSelector(".drawer .problem:has-text('port')");
     await checkPage(page, "a node that does not start", "#drawer");
   });

@@ -61,10 +61,11 @@ browserTest(
       await page.waitForSelector(`.disc[aria-label$="keeps 1 hint for ${first}"]`);
       assert.match(await page.innerText(".cockpit-ring figcaption"), RegExp(`; ${first} is down`));
       await page.click(`.disc[aria-label^="${first}, killed"]`);
-      await page.click(`button[aria-label="Restart ${first}"]`);
+      await page.click(".node-menu >> text=Restart");
       await page.waitForSelector(`.disc[aria-label^="${first}, up"]`);
       await page.waitForSelector(`.kind-hint:has-text("delivered greeting to ${first}")`);
       await page.waitForSelector(".hint-way", { state: "detached" });
+      await page.waitForSelector(`.disc[aria-label="${first}, up, owner, holds hello again"]`);
       await page.waitForSelector(".feed-omitted:has-text('found no difference')");
       assert.doesNotMatch(await page.innerText(".feed"), /no difference|\b0 differences/);
 

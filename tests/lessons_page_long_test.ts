@@ -4,7 +4,8 @@ import { Buffer } from "node:buffer";
 import type { Page } from "playwright-core";
 import { type Lesson, readLesson } from "../islands/lesson/lesson.ts";
 import type { Step, Task } from "../islands/lesson/task.ts";
-import { FAULT_MS, NODE_ACTS } from "../islands/simulate/timeline/edits.ts";
+import { MENU_ACTS } from "../components/stage/node_acts.ts";
+import { FAULT_MS } from "../islands/simulate/timeline/edits.ts";
 import { EXERCISES, LESSONS, WORKED_EXERCISES } from "../server/pages/lessons.ts";
 import { checkPage, hydrated, testInBrowser } from "./dashboard_session.ts";
 
@@ -41,7 +42,7 @@ async function watch(page: Page, lesson: Lesson, picture = ".lesson-picture"): P
 async function change(page: Page, step: Step): Promise<void> {
   const form = page.locator(".change-run");
   await form.getByLabel("At, ms").fill(`${step.atMs}`);
-  const title = NODE_ACTS.find(({ act }) => act === step.act)?.title ?? `Send ${step.act} `;
+  const title = MENU_ACTS[step.act]?.title ?? `Send ${step.act} `;
   const row = form.getByRole("group", { name: title });
   if ("key" in step) {
     const quorum = step.r ?? step.w;

@@ -87,7 +87,11 @@ testInBrowser("the stage", ["--no-cluster"], {
     await page.waitForSelector("figcaption:has-text('The run without this fault')");
     await page.waitForFunction(() => document.querySelectorAll(".walls").length === 1);
     assert.match(await page.innerText(withWall), /^As it happened/);
-    await button(page, "Back to the cart").click();
+    await page.waitForURL(/#run=/);
+    await page.goBack();
+    await button(page, "Open drawer").click();
+    await page.reload();
+    await button(page, "Close drawer").waitFor();
     await button(page, "Why? Bob: stale read").waitFor();
   },
 
@@ -98,13 +102,17 @@ testInBrowser("the stage", ["--no-cluster"], {
     await says(page, "answered late");
     await knob(page, "W").press("ArrowUp");
     await says(page, "(W = 3)");
+    await knob(page, "N").press("ArrowUp");
+    await page.waitForSelector(node("n4, up, owner"));
+    await page.goBack();
+    await page.waitForSelector(node("n4, up, owner"), { state: "detached" });
     await page.press(node("n2, up"), "Enter");
     await page.waitForSelector(".node-menu:has-text('milk n1:1, saw nothing')");
     await checkPage(page, "a node's menu");
     await page.keyboard.press("Enter");
     await page.waitForSelector(`${node("n2, down")}:focus`);
     await page.press(node("n4, up"), "Space");
-    await button(page, "Move across the split").press("Enter");
+    await button(page, "Cut off").press("Enter");
     await says(page, "n4 cannot reach the others");
     const { search } = new URL(page.url());
     assert.equal(search, "?w=3&acts=300.add.Ann_2300.crash.n2_4300.move.n4");

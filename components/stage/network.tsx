@@ -1,6 +1,7 @@
 /** What lies between the nodes: the walls of a split, the way home of hints, and messages in flight. */
 import { ChipShape } from "./chips.tsx";
 import { along, arcPath, at, CENTRE, CLIENT_RADIUS, type Layout, wayPath } from "./layout.ts";
+import { reaches, TRAYS_END } from "./quorums.tsx";
 import type { Flight, Scene } from "./scene.ts";
 
 /** The clients in the middle reach every side. */
@@ -13,7 +14,7 @@ interface NetworkProps {
 }
 
 /** A wall between neighbours that cannot reach each other, and a shade on every second side. */
-export function Walls({ scene: { sides }, layout }: NetworkProps) {
+export function Walls({ scene: { sides, quorums }, layout }: NetworkProps) {
   if (sides.length === 0) return null;
   const sideOf = layout.ids.map((id) => sides.findIndex((side) => side.includes(id)));
   const turns = layout.ids.map((id) => layout.turnOf(id));
@@ -32,7 +33,8 @@ export function Walls({ scene: { sides }, layout }: NetworkProps) {
   const walls = sideOf.map((side, i) => {
     const next = [...sideOf.slice(i + 1), ...sideOf].find((each) => each !== -1);
     if (side === -1 || side === next) return "";
-    return `M${point(after(i), WALL_FROM)}L${point(after(i), CENTRE)}`;
+    const isAtTray = quorums.some((quorum) => reaches(quorum, after(i), layout));
+    return `M${point(after(i), isAtTray ? TRAYS_END : WALL_FROM)}L${point(after(i), CENTRE)}`;
   });
   const words = sides.map((side) => side.filter((id) => layout.ids.includes(id)).join(", "));
   return (

@@ -1,28 +1,10 @@
 /** The menu of a node, the same on every page: what the node holds, and what can be done to it. */
+import type { ButtonHTMLAttributes } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { listed } from "../../lib/text/format.ts";
 import { InlineChip } from "./chips.tsx";
+import { MENU_ACTS, type NodeAct, type NodeActs } from "./node_acts.ts";
 import type { SceneNode } from "./scene.ts";
-
-/** In the order of the menu. A page offers those that it allows, and that suit the node's state. */
-const TITLES = {
-  crash: "Crash",
-  restart: "Restart",
-  pause: "Pause",
-  resume: "Resume",
-  cut: "Cut off",
-  move: "Move across the split",
-  clock: "Clock +1 min",
-  wipe: "Wipe its disk",
-  remove: "Remove",
-} as const;
-
-export type NodeAct = keyof typeof TITLES;
-
-export interface NodeActs {
-  readonly offered: (id: string) => readonly NodeAct[];
-  readonly apply: (act: NodeAct, id: string) => void;
-}
 
 interface NodeMenuProps {
   readonly node: SceneNode;
@@ -35,15 +17,22 @@ interface NodeMenuProps {
 export function NodeMenu({ node, acts, onClose, onLeave }: NodeMenuProps) {
   const { id, state, role, copy, notes } = node;
   const menu = useRef<HTMLDivElement>(null);
-  useEffect(() => menu.current?.querySelector("button")?.focus({ preventScroll: true }), [id]);
+  useEffect(() => menu.current?.querySelector<HTMLElement>("button:enabled")?.focus(), [id]);
   useEffect(() => {
     // A node opens and closes its menu by itself.
     const leave = ({ target }: Event) =>
       target instanceof Element && target.closest(".node-menu, .stage-node") === null && onLeave();
-    for (const type of ["click", "focusin"]) addEventListener(type, leave);
-    return () => ["click", "focusin"].forEach((type) => removeEventListener(type, leave));
+    // Captured, so that the same click can open the menu of another node.
+    for (const type of ["click", "focusin"]) addEventListener(type, leave, true);
+    return () => ["click", "focusin"].forEach((type) => removeEventListener(type, leave, true));
   }, []);
-  const offered = state === "gone" ? [] : acts?.offered(id) ?? [];
+  const buttonOf = (act: NodeAct): ButtonHTMLAttributes => ({
+    type: "button",
+    onClick() {
+      acts?.apply(act, id);
+      onClose();
+    },
+  });
   const facts = [
     state,
     ...role === null ? [] : [role],
@@ -68,21 +57,37 @@ export function NodeMenu({ node, acts, onClose, onLeave }: NodeMenuProps) {
         </p>
       ))}
       <div class="buttons">
-        {(Object.keys(TITLES) as NodeAct[]).filter((act) => offered.includes(act)).map((act) => (
-          <button
-            key={act}
-            type="button"
-            class="secondary"
-            onClick={() => {
-              acts?.apply(act, id);
-              onClose();
-            }}
-          >
-            {TITLES[act]}
-          </button>
-        ))}
+        {acts !== undefined && state !== "gone" && (
+          <ActButtons id={id} acts={acts} buttonOf={buttonOf} />
+        )}
         <button type="button" class="quiet" onClick={onClose}>Close</button>
       </div>
     </div>
   );
+}
+
+interface ActButtonsProps {
+  readonly id: string;
+  readonly acts: NodeActs;
+  readonly buttonOf: (act: NodeAct) => ButtonHTMLAttributes;
+}
+
+export function ActButtons({ id, acts, buttonOf }: ActButtonsProps) {
+  const offered = acts.offered(id);
+  return (Object.keys(MENU_ACTS) as NodeAct[]).filter((act) => offered.includes(act)).map((act) => {
+    const { title, why } = MENU_ACTS[act];
+    const loss = acts.lossBy?.(act, id) ?? null;
+    const button = (
+      <button key={act} class="secondary" title={why} disabled={acts.isBusy} {...buttonOf(act)}>
+        {title}
+      </button>
+    );
+    return loss === null ? button : (
+      <details key={`${act} ${id}`} class="confirm">
+        <summary>{title} …</summary>
+        <p class="problem">{loss}</p>
+        {button}
+      </details>
+    );
+  });
 }

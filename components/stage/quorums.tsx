@@ -7,6 +7,7 @@ import { type Answer, describeQuorum, type Quorum } from "./scene.ts";
 /** The radius of the trays, and that of a second one which would cover the first. */
 const LANES = [138, 91] as const;
 const SLOT_RADIUS = 18;
+export const TRAYS_END = LANES[0] + SLOT_RADIUS + 10;
 const STEP = 39;
 const OTHERS_MAX = 3;
 
@@ -16,12 +17,9 @@ interface TraysProps {
 }
 
 export function Trays({ quorums, layout }: TraysProps) {
-  const [one, two] = quorums.map((quorum) => ({
-    turn: layout.turnOf(quorum.coordinator),
-    reach: lengthsOf(quorum).reduce((sum, length) => sum + length, 8) / (4 * Math.PI * LANES[0]),
-  }));
-  const apart = one && two ? Math.abs(one.turn - two.turn) : 1;
-  const areNear = Math.min(apart, 1 - apart) < (one?.reach ?? 0) + (two?.reach ?? 0);
+  const [one, two] = quorums;
+  const areNear = one !== undefined && two !== undefined &&
+    reaches(one, layout.turnOf(two.coordinator), layout, reachOf(two));
   return (
     <>
       {quorums.map((quorum, i) => (
@@ -29,6 +27,17 @@ export function Trays({ quorums, layout }: TraysProps) {
       ))}
     </>
   );
+}
+
+/** Whether the tray comes within `margin` of that turn. */
+export function reaches(quorum: Quorum, turn: number, layout: Layout, margin: number = 0): boolean {
+  const apart = Math.abs(layout.turnOf(quorum.coordinator) - turn);
+  return Math.min(apart, 1 - apart) < reachOf(quorum) + margin;
+}
+
+/** Half of the tray's length, in turns. */
+function reachOf(quorum: Quorum): number {
+  return lengthsOf(quorum).reduce((sum, length) => sum + length, 8) / (4 * Math.PI * LANES[0]);
 }
 
 /** The letter, the slots, and the answers beside the tray. */

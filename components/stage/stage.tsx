@@ -2,14 +2,15 @@
  * The stage: a cluster as in Figure 2 of the paper. The key has its place at the top of the ring, and
  * the walk from there meets its owners and their stand-ins.
  */
-import { useSignal } from "@preact/signals";
+import { type Signal, useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useMemo, useRef } from "preact/hooks";
 import { plural, shorten } from "../../lib/text/format.ts";
 import { ChipList, CopyChips } from "./chips.tsx";
 import { arcPath, CENTRE, CLIENT_RADIUS, Layout, RING_RADIUS, SIZE } from "./layout.ts";
 import { Flights, HintWays, Walls } from "./network.tsx";
-import { type NodeActs, NodeMenu } from "./node_menu.tsx";
+import type { NodeActs } from "./node_acts.ts";
+import { NodeMenu } from "./node_menu.tsx";
 import { Trays } from "./quorums.tsx";
 import { chipsIn, describeNode, type Scene, type SceneNode } from "./scene.ts";
 
@@ -20,6 +21,8 @@ const BAND_MARGIN = 54;
 interface StageProps {
   readonly scene: Scene;
   readonly acts?: NodeActs | undefined;
+  /** The node whose menu is open, for a page that also opens it from elsewhere. */
+  readonly menu?: Signal<string | null>;
   /** Is told of the node whose menu opens. */
   readonly onSelect?: (id: string) => void;
   /** Leaves room around the picture, for a band of the layer. */
@@ -28,18 +31,20 @@ interface StageProps {
   readonly layer?: ((layout: Layout) => ComponentChildren) | undefined;
 }
 
-export function Stage({ scene, acts, onSelect, layer, hasBand = false }: StageProps) {
+export function Stage({ scene, acts, menu, onSelect, layer, hasBand = false }: StageProps) {
   const margin = hasBand ? BAND_MARGIN : 0;
   const viewBox = `${-margin} ${-margin} ${SIZE + 2 * margin} ${SIZE + 2 * margin}`;
   const { key, nodes, clients, quorums } = scene;
   const ids = nodes.map(({ id }) => id);
   const layout = useMemo(() => new Layout(ids, clients.length), [ids.join(), clients.length]);
-  const opened = useSignal<string | null>(null);
+  const ownMenu = useSignal<string | null>(null);
+  const opened = menu ?? ownMenu;
   const picture = useRef<SVGSVGElement>(null);
   const inMenu = nodes.find(({ id }) => id === opened.value);
   const open = (id: string) => {
-    opened.value = opened.value === id ? null : id;
+    const isOpen = opened.value === id;
     onSelect?.(id);
+    opened.value = isOpen ? null : id;
   };
   const close = () => {
     picture.current?.querySelector<SVGElement>("[aria-expanded=true]")?.focus();

@@ -157,7 +157,7 @@ function Plan(
           planId={plan.planId}
           onSubmit={() => void change.cancel()}
         >
-          <button type="submit" class="act" disabled={committing}>Cancel</button>
+          <button type="submit" class="secondary" disabled={committing}>Cancel</button>
         </PostForm>
       </div>
       <BalanceTable model={model} rows={balanceRows(plan)} />

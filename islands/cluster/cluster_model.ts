@@ -70,6 +70,8 @@ export class ClusterModel {
   readonly selection: Signal<Selection | null>;
   /** The id of the selected node; null if none is, or if it is no member any more. */
   readonly selected: ReadonlySignal<NodeId | null>;
+  /** The node whose menu is open on the stage. */
+  readonly menu = signal<NodeId | null>(null);
   /** The action in progress, as `n1:kill` or `all:restart`. */
   readonly busy = signal<string | null>(null);
   readonly actProblem = signal<Problem | null>(null);
@@ -200,6 +202,7 @@ export class ClusterModel {
         break;
       case "protocol":
         if (!this.#isExpectedFailure(message.data)) this.feed.add(message.data);
+        if (message.data.type === "hint-delivered") this.keys.observeHandoff(message.data);
         if (message.data.type === "request") {
           this.keys.observe(message.data);
           this.requests.add(message.data, performance.now());
@@ -236,6 +239,7 @@ export class ClusterModel {
 
   select(id: NodeId): void {
     this.selection.value = { kind: "node", id };
+    this.menu.value = id;
     this.actProblem.value = null;
   }
 
@@ -306,50 +310,3 @@ function livenessOf({ state, nodes }: ClusterDetail): Liveness {
   if (nodes.every((node) => node.state === "unreachable")) return "unreachable";
   return has("paused") ? "paused" : "stopped";
 }
-
-interface ActMeaning {
-  readonly act: NodeAct;
-  readonly label: string;
-  readonly why: string;
-}
-
-/** Every action with its explanation, in the order of the buttons. */
-export const ACTS: readonly ActMeaning[] = [
-  { act: "kill", label: "Kill", why: "ends it at once, as a crash does" },
-  { act: "stop", label: "Stop", why: "finishes its requests, then ends" },
-  { act: "pause", label: "Pause", why: "stays connected, answers nothing" },
-  { act: "resume", label: "Resume", why: "goes on where it was paused" },
-  { act: "restart", label: "Restart", why: "starts again on its data" },
-  { act: "wipe", label: "Wipe", why: "starts again with an empty disk" },
-];
-
-interface ChangeMeaning {
-  readonly kind: "remove" | "replace";
-  readonly label: string;
-  readonly why: string;
-  readonly states: readonly NodeState[];
-}
-
-const DEAD: readonly NodeState[] = ["stopped", "killed", "crashed"];
-
-/** The membership changes of a node, each with its explanation and the states that allow it. */
-export const CHANGES: readonly ChangeMeaning[] = [
-  {
-    kind: "remove",
-    label: "Leave",
-    why: "hands its data over, then ends",
-    states: ["running"],
-  },
-  {
-    kind: "remove",
-    label: "Remove",
-    why: "a dead node for good: others take over",
-    states: DEAD,
-  },
-  {
-    kind: "replace",
-    label: "Replace",
-    why: "a new node takes a dead one’s place",
-    states: DEAD,
-  },
-];

@@ -4,7 +4,8 @@ import { clusterDetail, nodeView, requestEvent, runOf } from "../../tests/page_e
 import type { ClusterDetail, NodeState, NodeStatus, ProtocolEvent } from "../../contract/api.ts";
 import { ClusterApi } from "./cluster_api.ts";
 import { allowedActs } from "../../contract/cluster/allowed_acts.ts";
-import { ACTS, ClusterModel } from "./cluster_model.ts";
+import { NODE_ACTS } from "../../contract/api.ts";
+import { ClusterModel } from "./cluster_model.ts";
 import { KeysModel } from "./keys/keys_model.ts";
 import { LoadModel } from "./load/load_model.ts";
 
@@ -105,7 +106,7 @@ Deno.test("protocol events go to the feed, and the end of the cluster is shown",
 
 Deno.test("every action is allowed in some state, and none where it makes no sense", () => {
   const states = ["starting", "running", "paused", "stopped", "killed", "crashed"] as const;
-  for (const { act } of ACTS) {
+  for (const act of NODE_ACTS) {
     assert.ok(states.some((state) => allowedActs(state).includes(act)), act);
   }
   assert.ok(!allowedActs("running").includes("resume"));

@@ -1,12 +1,13 @@
 /**
  * What is selected: a node, a key, a range of the ring, or a request. With nothing selected it lists
- * the nodes, so it is never empty. On narrow windows it is a sheet that comes up from below.
+ * the nodes, so it is never empty. On narrow windows it is a sheet that comes up from below, except for a
+ * node, whose menu it would cover.
  */
 import type { ComponentChildren } from "preact";
 import { Swatch } from "../../components/owner.tsx";
 import type { ClusterModel, Selection } from "./cluster_model.ts";
 import { KeyDetails } from "./keys/key_details.tsx";
-import { NodeActs, NodeDetails } from "./nodes/node_panel.tsx";
+import { NodeDetails, NodeForm } from "./nodes/node_panel.tsx";
 import { NodeList } from "./nodes/node_list.tsx";
 import { RangeDetails } from "./range_details.tsx";
 import { RequestFigure } from "./requests/request_figure.tsx";
@@ -17,7 +18,7 @@ export function Drawer({ model }: { readonly model: ClusterModel }) {
   const { nodes } = model.cluster.value;
   return (
     <aside
-      class={`drawer ${selection === null ? "drawer-closed" : ""}`}
+      class={`drawer drawer-${selection?.kind ?? "closed"}`}
       id="drawer"
       aria-label="What is selected"
     >
@@ -34,7 +35,7 @@ export function Drawer({ model }: { readonly model: ClusterModel }) {
         : <Selected model={model} selection={selection} />}
       {model.connection.value === "static" && (
         <div class="no-js-only">
-          {nodes.map((node) => <NodeActs key={node.id} model={model} node={node} />)}
+          {nodes.map((node) => <NodeForm key={node.id} model={model} node={node} />)}
         </div>
       )}
     </aside>

@@ -6,16 +6,14 @@ import { type KeyOnRing, type RingNode, turnOf } from "../../components/ring/rin
 import { trackPath } from "../../components/ring/ring_tracks.tsx";
 import type { Span } from "../../components/ring/track_geometry.ts";
 import { CENTRE, type Layout } from "../../components/stage/layout.ts";
-import type { NodeAct, NodeActs } from "../../components/stage/node_menu.tsx";
 import { BAND, Partitions } from "../../components/stage/partitions.tsx";
 import { Stage } from "../../components/stage/stage.tsx";
 import type { ChangePlan } from "../../contract/api.ts";
-import { allowedActs } from "../../contract/cluster/allowed_acts.ts";
-import { lossByWipe } from "../../contract/cluster/losses.ts";
 import type { Ring } from "../../lib/dynamo/ring/ring.ts";
-import { CHANGES, type ClusterModel } from "./cluster_model.ts";
+import type { ClusterModel } from "./cluster_model.ts";
 import { FaultLayer } from "./faults/fault_layer.tsx";
 import { liveScene, type ShownRequest } from "./live_scene.ts";
+import { liveActs } from "./nodes/live_acts.ts";
 import { movingAt } from "./requests/request_motion.ts";
 
 /** Smooth enough for dots this slow, at a third of the work of drawing every frame of the screen. */
@@ -77,7 +75,8 @@ export function LiveStage(props: LiveStageProps) {
   return (
     <Stage
       scene={{ ...scene, flights }}
-      acts={actsOf(model, ring)}
+      acts={liveActs(model)}
+      menu={model.menu}
       onSelect={(id) => model.select(id)}
       layer={layer}
       hasBand
@@ -97,32 +96,4 @@ function useMotion(isMoving: boolean): number | null {
     };
   }, [isMoving]);
   return now.value;
-}
-
-/** A wipe that would lose data is left to the node's panel, which asks first. A removal shows its plan. */
-function actsOf(model: ClusterModel, ring: Ring): NodeActs {
-  const { nodes, faults } = model.cluster.value;
-  const ids = nodes.filter(({ isLaunched }) => isLaunched).map(({ id }) => id);
-  return {
-    offered(id) {
-      const state = nodes.find((node) => node.id === id)?.state;
-      if (state === undefined || !ids.includes(id) || !model.canAct.value) return [];
-      const allowed = allowedActs(state);
-      const offers: Partial<Record<NodeAct, boolean>> = {
-        crash: allowed.includes("kill"),
-        restart: allowed.includes("restart") && !allowed.includes("kill"),
-        pause: allowed.includes("pause"),
-        resume: allowed.includes("resume"),
-        move: ids.length > 1,
-        wipe: allowed.includes("wipe") && lossByWipe(ring, nodes, id) === null,
-        remove: CHANGES.some(({ kind, states }) => kind === "remove" && states.includes(state)),
-      };
-      return (Object.keys(offers) as NodeAct[]).filter((act) => offers[act]);
-    },
-    apply(act, id) {
-      if (act === "move") void model.faults.move(id, faults);
-      else if (act === "remove") model.plan({ kind: "remove", node: id });
-      else if (act !== "cut" && act !== "clock") void model.act(id, act === "crash" ? "kill" : act);
-    },
-  };
 }

@@ -51,6 +51,10 @@ export function RingFigure({ model }: { readonly model: ClusterModel }) {
     onSelectTurn: (turn: number) =>
       model.selection.value = { kind: "range", range: ring.rangeAt(positionAt(turn)) },
   };
+  const isNear = zoom.factor > 1 && !isReplaying && model.menu.value === null;
+  const near = `${zoom.factor} times nearer${
+    rangesInView(ring, zoom).length > 0 ? ", with the owners of each partition" : ""
+  }.`;
   const found = request === null
     ? ""
     : ` The chips are what ${isReplaying ? "this" : "your last"} ${request.waterfall.method} ${
@@ -61,7 +65,7 @@ export function RingFigure({ model }: { readonly model: ClusterModel }) {
       title="The ring"
       level={2}
       fileName={`${model.cluster.value.id}-ring`}
-      caption={captionOf(
+      caption={isNear ? near : captionOf(
         place === null ? null : describeOwners(place, nodes) + found,
         describeHolders(model.hints.value),
         moves.length > 0,
@@ -75,23 +79,20 @@ export function RingFigure({ model }: { readonly model: ClusterModel }) {
       })}
     >
       <div class="ring-stage" ref={frame}>
-        {zoom.factor > 1 && !isReplaying
-          ? <NearRanges {...parts} zoom={zoom} selected={model.selected.value} />
-          : (
-            <LiveStage
-              {...parts}
-              model={model}
-              nodes={nodes}
-              place={place}
-              request={request}
-              moves={moves}
-            />
-          )}
+        {isNear ? <NearRanges {...parts} zoom={zoom} selected={model.selected.value} /> : (
+          <LiveStage
+            {...parts}
+            model={model}
+            nodes={nodes}
+            place={place}
+            request={request}
+            moves={moves}
+          />
+        )}
       </div>
       <ZoomButtons
         zoom={zoom}
         place={parts.marked?.fromTurn ?? 0}
-        areNamed={rangesInView(ring, zoom).length > 0}
         onChange={setZoom}
       />
     </PlotFrame>
@@ -107,7 +108,8 @@ function requestOf({ replay: { value: replay }, keys }: ClusterModel): ShownRequ
   const isWritten = waterfall === own && keys.outcome.value?.kind === "written" &&
     keys.busy.value === null;
   const written = isWritten ? versions.at(-1) : undefined;
-  return { waterfall, atMs: replay?.atMs ?? Infinity, versions, written };
+  const handoffs = replay === null ? keys.handoffs.value : [];
+  return { waterfall, atMs: replay?.atMs ?? Infinity, versions, written, handoffs };
 }
 
 function captionOf(
@@ -129,12 +131,10 @@ function captionOf(
 }
 
 function ZoomButtons(
-  { zoom, place, areNamed, onChange }: {
+  { zoom, place, onChange }: {
     readonly zoom: RingZoom;
     /** Where the first step goes, in turns. */
     readonly place: number;
-    /** Whether the partitions are far enough apart to be named. */
-    readonly areNamed: boolean;
     readonly onChange: (zoom: RingZoom) => void;
   },
 ) {
@@ -160,11 +160,6 @@ function ZoomButtons(
           {sign}
         </button>
       ))}
-      {!isWhole && (
-        <span class="small">
-          {zoom.factor} times nearer{areNamed && ", with the owners of each partition"}
-        </span>
-      )}
     </div>
   );
 }

@@ -10,10 +10,10 @@ import {
   ITEM_DESCRIPTION,
   type ScriptedOperation,
 } from "../../lib/simulation/workload/workload_plan.ts";
-import { FAULT_MS, NODE_ACTS, nodeFault } from "../simulate/timeline/edits.ts";
+import { FAULT_MS, nodeFault, TIMED_ACTS } from "../simulate/timeline/edits.ts";
 import { isGiven } from "./parts.ts";
 
-export const ALL_ACTS = [...ACTS, ...NODE_ACTS.map(({ act }) => act)];
+export const ALL_ACTS = [...ACTS, ...TIMED_ACTS];
 
 export interface Control {
   readonly act: typeof ALL_ACTS[number];
@@ -30,7 +30,7 @@ export type Given = Readonly<Record<"faults" | "operations", number>>;
 export function controlOf(fields: Fields, scenario: Scenario): Control {
   const act = fields.oneOf("act", ALL_ACTS);
   const nodes = scenario.nodes.map(({ id }) => id);
-  const isFault = NODE_ACTS.some((each) => each.act === act);
+  const isFault = TIMED_ACTS.some((each) => each === act);
   const numbers = isFault ? ["forMs"] as const : ["r", "w"] as const;
   if (isGiven(fields, "item") && !ACTS_WITH_VALUE.some((each) => each === act)) {
     fields.fail("item", "left out, except for a write of a value");
@@ -63,7 +63,7 @@ export function forbiddenIn(
 }
 
 function makesFault(control: Control, fault: Fault, scenario: Scenario): boolean {
-  const act = NODE_ACTS.find((each) => each.act === control.act)?.act;
+  const act = TIMED_ACTS.find((each) => each === control.act);
   const all = [...scenario.nodes, ...scenario.spares].map(({ id }) => id);
   const chosen = control.sets === null ? ["atMs"] : ["atMs", "forMs", "downMs"];
   const shapeOf = (each: Fault) =>

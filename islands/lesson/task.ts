@@ -7,7 +7,7 @@ import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
 import { operationsOf } from "../../lib/simulation/scenario/script.ts";
 import { MARK_KINDS } from "../../lib/simulation/timeline/marks.ts";
 import type { Act } from "../../lib/simulation/workload/workload_plan.ts";
-import { NODE_ACTS } from "../simulate/timeline/edits.ts";
+import { TIMED_ACTS } from "../simulate/timeline/edits.ts";
 import type { OperationView, RunView } from "../simulate/timeline/protocol.ts";
 import { ALL_ACTS, type Control, controlOf, forbiddenIn, type Given } from "./controls.ts";
 import { type Choice, choiceOf, isGiven, MS_MAX, sentenceOf, textsOf } from "./parts.ts";
@@ -54,7 +54,7 @@ export type Step =
       readonly r?: number;
       readonly w?: number;
     }
-    | { readonly act: typeof NODE_ACTS[number]["act"]; readonly forMs: number }
+    | { readonly act: typeof TIMED_ACTS[number]; readonly forMs: number }
   );
 
 export type Task =
@@ -209,9 +209,8 @@ function conditionOf(fields: Fields): Condition {
 
 function stepOf(fields: Fields): Step {
   const place = { atMs: fields.number("atMs", 0, MS_MAX), node: sentenceOf(fields, "node") };
-  const nodeActs = NODE_ACTS.map(({ act }) => act);
   const act = fields.oneOf("act", ALL_ACTS);
-  const nodeAct = nodeActs.find((each) => each === act);
+  const nodeAct = TIMED_ACTS.find((each) => each === act);
   if (nodeAct !== undefined) {
     return { ...place, act: nodeAct, forMs: fields.number("forMs", 0, MS_MAX) };
   }

@@ -1,8 +1,10 @@
 /** The controls that a task allows: a row for each act, with a button for each node. */
 import { useSignal } from "@preact/signals";
 import { DurationInput } from "../../components/fields.tsx";
+import { MENU_ACTS } from "../../components/stage/node_acts.ts";
 import { TimeField } from "../simulate/change_panel.tsx";
-import { FAULT_MS, NODE_ACTS, nodeFault } from "../simulate/timeline/edits.ts";
+import { timedActs } from "../simulate/node_acts.ts";
+import { FAULT_MS, TIMED_ACTS } from "../simulate/timeline/edits.ts";
 import type { RunView } from "../simulate/timeline/protocol.ts";
 import type { TimeMachine } from "../simulate/timeline/session.ts";
 import { ACTS } from "../../lib/simulation/workload/workload_plan.ts";
@@ -28,13 +30,14 @@ function ControlRow({ control, machine, run }: PanelProps & { readonly control: 
   const { act, nodes, item, sets } = control;
   const { config } = run.scenario;
   const value = useSignal(sets === "r" || sets === "w" ? config[sets] : FAULT_MS);
-  const fault = NODE_ACTS.find((each) => each.act === act);
+  const fault = TIMED_ACTS.find((each) => each === act);
   const request = ACTS.find((each) => each === act);
-  const title = fault?.title ?? `Send ${act}${item === null ? "" : ` “${item}”`} to`;
+  const title = fault !== undefined
+    ? MENU_ACTS[fault].title
+    : `Send ${act}${item === null ? "" : ` “${item}”`} to`;
   const apply = (node: string) => {
-    const atMs = (Math.round(machine.at.value) + 1) / 1_000;
     if (fault !== undefined) {
-      machine.addFault(nodeFault(fault.act, node, run.processes.slice(1), atMs, value.value));
+      timedActs(machine, run, () => true, value.value).apply(fault, node);
     } else if (request !== undefined) {
       const options = sets === null ? {} : { [sets]: value.value };
       machine.addRequest(request, keyOf(run.scenario), node, item ?? "", options);

@@ -1,8 +1,10 @@
 /** Changes by hand at the shown instant. Each is an edit of the scenario, and can be taken back. */
 import { useSignal } from "@preact/signals";
 import { DurationInput } from "../../components/fields.tsx";
+import { ActButtons } from "../../components/stage/node_menu.tsx";
 import { formatMs } from "../../lib/text/format.ts";
-import { delayMessage, dropMessage, FAULT_MS, NODE_ACTS, nodeFault } from "./timeline/edits.ts";
+import { timedActs } from "./node_acts.ts";
+import { delayMessage, dropMessage, FAULT_MS } from "./timeline/edits.ts";
 import { messageAt } from "./timeline/messages.ts";
 import type { RunView } from "./timeline/protocol.ts";
 import type { TimeMachine } from "./timeline/session.ts";
@@ -26,7 +28,7 @@ export function ChangePanel({ machine, run }: PanelProps) {
         <NodeField machine={machine} run={run} />
       </div>
       <RequestForm machine={machine} run={run} />
-      <NodeActs machine={machine} run={run} />
+      <Disturb machine={machine} run={run} />
       <label class="check">
         <input
           type="checkbox"
@@ -85,10 +87,10 @@ function NodeField({ machine, run }: PanelProps) {
   );
 }
 
-function NodeActs({ machine, run }: PanelProps) {
+function Disturb({ machine, run }: PanelProps) {
   const duration = useSignal(FAULT_MS);
-  const nodes = run.processes.slice(1);
-  const node = machine.node.value ?? nodes[0] ?? "";
+  const node = machine.node.value ?? run.processes[1] ?? "";
+  const acts = timedActs(machine, run, () => true, duration.value);
   return (
     <fieldset>
       <legend>Disturb {node}</legend>
@@ -103,20 +105,11 @@ function NodeActs({ machine, run }: PanelProps) {
         </label>
       </div>
       <div class="buttons">
-        {NODE_ACTS.map(({ act, title, why }) => (
-          <button
-            key={act}
-            type="button"
-            class="secondary"
-            title={why}
-            onClick={() => {
-              const atMs = (Math.round(machine.at.value) + 1) / 1_000;
-              machine.addFault(nodeFault(act, node, nodes, atMs, duration.value));
-            }}
-          >
-            {title}
-          </button>
-        ))}
+        <ActButtons
+          id={node}
+          acts={acts}
+          buttonOf={(act) => ({ type: "button", onClick: () => acts.apply(act, node) })}
+        />
       </div>
     </fieldset>
   );

@@ -1,7 +1,7 @@
 /** What a node's menu does to a run that is not the front page's own. Each act edits its scenario. */
-import type { NodeActs } from "../../components/stage/node_menu.tsx";
+import type { NodeActs } from "../../components/stage/node_acts.ts";
 import { withRoomFor } from "../../lib/simulation/timeline/room.ts";
-import { FAULT_MS, NODE_ACTS, nodeFault } from "./timeline/edits.ts";
+import { FAULT_MS, nodeFault, TIMED_ACTS } from "./timeline/edits.ts";
 import { LastingFaults } from "./timeline/lasting_faults.ts";
 import type { RunView } from "./timeline/protocol.ts";
 import type { TimeMachine } from "./timeline/session.ts";
@@ -28,14 +28,14 @@ export function timedActs(
   machine: TimeMachine,
   { processes }: RunView,
   isAllowed: (act: string, id: string) => boolean,
+  forMs: number = FAULT_MS,
 ): NodeActs {
-  const all = NODE_ACTS.map(({ act }) => act);
   return {
-    offered: (id) => all.filter((act) => isAllowed(act, id)),
+    offered: (id) => TIMED_ACTS.filter((act) => isAllowed(act, id)),
     apply(chosen, id) {
-      const act = all.find((each) => each === chosen);
+      const act = TIMED_ACTS.find((each) => each === chosen);
       if (act === undefined) return;
-      machine.addFault(nodeFault(act, id, processes.slice(1), nextMs(machine), FAULT_MS));
+      machine.addFault(nodeFault(act, id, processes.slice(1), nextMs(machine), forMs));
     },
   };
 }

@@ -3,7 +3,7 @@ import type { ComponentChildren } from "preact";
 import { useMemo } from "preact/hooks";
 import { spanOf } from "../../components/ring/track_geometry.ts";
 import type { Layout } from "../../components/stage/layout.ts";
-import type { NodeActs } from "../../components/stage/node_menu.tsx";
+import type { NodeActs } from "../../components/stage/node_acts.ts";
 import { Partitions } from "../../components/stage/partitions.tsx";
 import { Stage } from "../../components/stage/stage.tsx";
 import { Ring } from "../../lib/dynamo/ring/ring.ts";

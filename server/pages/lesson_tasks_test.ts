@@ -3,7 +3,7 @@ import type { LinkedRun } from "../../islands/simulate/timeline/link.ts";
 import { type Lesson, readLesson } from "../../islands/lesson/lesson.ts";
 import { stopsOf } from "../../islands/lesson/stops.ts";
 import { judge, type Step, type Task } from "../../islands/lesson/task.ts";
-import { FAULT_MS, NODE_ACTS, nodeFault } from "../../islands/simulate/timeline/edits.ts";
+import { FAULT_MS, nodeFault, TIMED_ACTS } from "../../islands/simulate/timeline/edits.ts";
 import type { RunView } from "../../islands/simulate/timeline/protocol.ts";
 import { type TimelineScope, TimelineServer } from "../../islands/simulate/timeline/server.ts";
 import {
@@ -64,7 +64,7 @@ const EDITS = ALL.flatMap((lesson) =>
 /** A step from its act, node and time, and perhaps an item or a duration: "put n1 40 tea". */
 function stepOf(text: string): Step {
   const [act, node, at, more] = text.split(" ");
-  const rest = NODE_ACTS.some((each) => each.act === act)
+  const rest = TIMED_ACTS.includes(act)
     ? { forMs: Number(more ?? FAULT_MS) }
     : { key: "cart", ...(more?.startsWith("r=") ? { r: Number(more.slice(2)) } : { item: more }) };
   return { act, node, atMs: Number(at), ...rest } as Step;

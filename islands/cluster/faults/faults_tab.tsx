@@ -65,7 +65,7 @@ export function FaultsTab({ model }: { readonly model: ClusterModel }) {
   );
 }
 
-export function FaultItem(
+function FaultItem(
   { model, fault }: { readonly model: ClusterModel; readonly fault: ActiveFault },
 ) {
   const text = describeFault(fault);

@@ -1,214 +1,112 @@
-/** The selected node: its figures, and the acts on it. Without scripts the acts of every node are shown. */
+/** The selected node's figures and troubles. Its acts are in its menu, or without scripts in a form. */
 import { FailureText } from "../../../components/failure_text.tsx";
 import { Swatch } from "../../../components/owner.tsx";
 import { ProblemNote } from "../../../components/problem_note.tsx";
+import { ActButtons } from "../../../components/stage/node_menu.tsx";
 import type { NodeView } from "../../../contract/api.ts";
-import { allowedActs } from "../../../contract/cluster/allowed_acts.ts";
-import { lossByWipe } from "../../../contract/cluster/losses.ts";
-import { formatRanges } from "../../../lib/text/format.ts";
-import { ACTS, CHANGES, type ClusterModel } from "../cluster_model.ts";
+import { describeFault } from "../../../contract/cluster/fault_words.ts";
+import { ownSide } from "../../../contract/cluster/splits.ts";
 import {
   describeHints,
   describeSuspicion,
   suspicionOf,
 } from "../../../contract/cluster/suspicion.ts";
-import { Acting } from "../acting.tsx";
-import { NodeFaults } from "../faults/node_faults.tsx";
+import type { ClusterModel } from "../cluster_model.ts";
+import { formPathOf, liveActs } from "./live_acts.ts";
 import { NODE_FIGURES, nodeRows, StateMark } from "./node_figures.tsx";
 
-export function NodeDetails(
-  { model, node }: { readonly model: ClusterModel; readonly node: NodeView },
-) {
+interface NodeProps {
+  readonly model: ClusterModel;
+  readonly node: NodeView;
+}
+
+export function NodeDetails({ model, node }: NodeProps) {
+  const row = nodeRows(model).find((each) => each.node.id === node.id);
   return (
     <>
-      <ProblemNote problem={model.actProblem.value} />
-      <NodeFacts model={model} node={node} />
-      {!node.isLaunched && <PeerFacts node={node} nodes={model.cluster.value.nodes} />}
-      <Acting model={model}>
-        {node.isLaunched ? <Acts model={model} node={node} /> : <StartedByHand node={node} />}
-      </Acting>
+      <ProblemNote problem={model.actProblem.value ?? model.faults.problem.value} />
+      <dl class="node-facts">
+        {row !== undefined && NODE_FIGURES.map(({ name, why, cell }) => (
+          <div key={name} title={why}>
+            <dt>{name}</dt>
+            <dd>{cell(row)}</dd>
+          </div>
+        ))}
+      </dl>
+      <Condition model={model} node={node} />
     </>
   );
 }
 
-/** For pages without scripts, where no node can be selected. */
-export function NodeActs(
-  { model, node }: { readonly model: ClusterModel; readonly node: NodeView },
-) {
+/** For pages without scripts, where no menu opens. A split needs scripts to be changed. */
+export function NodeForm({ model, node }: NodeProps) {
+  const acts = liveActs(model);
+  const offered = (id: string) => acts.offered(id).map((act) => act === "move" ? "cut" : act);
   return (
     <>
       <h3>
         <Swatch index={node.mark} /> {node.id} <StateMark node={node} />
       </h3>
-      {node.isLaunched ? <Acts model={model} node={node} /> : <StartedByHand node={node} />}
+      <Condition model={model} node={node} />
+      <form method="post" class="buttons" aria-label={`Acts on ${node.id}`}>
+        <input type="hidden" name="node" value={node.id} />
+        <ActButtons
+          id={node.id}
+          acts={{ ...acts, offered }}
+          buttonOf={(act) => ({
+            name: "kind",
+            value: act,
+            formAction: `/clusters/${model.cluster.value.id}/${formPathOf(act, node.id)}`,
+          })}
+        />
+      </form>
     </>
   );
 }
 
-function StartedByHand({ node }: { readonly node: NodeView }) {
+/** Its process, what the others believe about it, and what is wrong with it. */
+function Condition({ model, node }: NodeProps) {
+  const { id, url, pid, state, status, exit } = node;
+  const { nodes, faults, transfers } = model.cluster.value;
+  const suspected = describeSuspicion(suspicionOf(nodes, id));
+  const hints = state === "running" ? describeHints(status?.hints ?? {}) : null;
+  const troubles = [
+    ...faults.filter((fault) => ownSide(fault).includes(id) || fault.peer === id).map(
+      describeFault,
+    ),
+    ...status?.warnings ?? [],
+  ];
   return (
     <>
       <p class="small">
-        <a href={node.url} rel="noreferrer">{node.url}</a>{" "}
-        was not started by the dashboard, so end or restart its process where it runs. To{" "}
-        {node.state === "running" ? "let it leave" : "remove it for good"}, send{" "}
-        <code>POST /membership/{node.state === "running" ? "leave" : "remove"}</code>{" "}
-        to another node.
+        <a href={url} rel="noreferrer">{url}</a>
+        {node.isLaunched ? pid !== null && `, process ${pid}` : <StartedByHand node={node} />}
       </p>
-      <Warnings node={node} />
-    </>
-  );
-}
-
-function NodeFacts(
-  { model, node }: { readonly model: ClusterModel; readonly node: NodeView },
-) {
-  const row = nodeRows(model).find((each) => each.node.id === node.id);
-  if (row === undefined) return null;
-  return (
-    <dl class="node-facts">
-      {NODE_FIGURES.map(({ name, why, cell }) => (
-        <div key={name} title={why}>
-          <dt>{name}</dt>
-          <dd>{cell(row)}</dd>
-        </div>
-      ))}
-    </dl>
-  );
-}
-
-/** What the other nodes believe about this node, and the hints that it keeps for them. */
-function PeerFacts(
-  { node, nodes }: { readonly node: NodeView; readonly nodes: readonly NodeView[] },
-) {
-  const suspected = describeSuspicion(suspicionOf(nodes, node.id));
-  const hints = node.state === "running" ? describeHints(node.status?.hints ?? {}) : null;
-  return (
-    <>
-      {suspected !== null && <p class="small suspected">Suspected: {suspected}.</p>}
-      {hints !== null && <p class="small">Keeps {hints}.</p>}
-    </>
-  );
-}
-
-function Acts(
-  { model, node }: { readonly model: ClusterModel; readonly node: NodeView },
-) {
-  return (
-    <>
-      <p class="small">
-        <a href={node.url} rel="noreferrer">{node.url}</a>
-        {node.pid !== null && <>, process {node.pid}</>}
-      </p>
-      {node.state === "crashed" && node.exit !== null && (
+      {state === "crashed" && exit !== null && (
         <div class="problem">
-          <strong>It ended by itself, with code {node.exit.code}</strong>
-          <FailureText text={node.exit.stderrTail} />
+          <strong>It ended by itself, with code {exit.code}</strong>
+          <FailureText text={exit.stderrTail} />
         </div>
       )}
-      <PeerFacts node={node} nodes={model.cluster.value.nodes} />
-      <div class="acts">
-        {ACTS.map((meaning) => <Act key={meaning.act} model={model} node={node} {...meaning} />)}
-      </div>
-      <NodeFaults model={model} node={node} />
-      <MembershipActs model={model} node={node} />
-      <Warnings node={node} />
+      {suspected !== null && <p class="small suspected">Suspected: {suspected}.</p>}
+      {hints !== null && <p class="small">Keeps {hints}.</p>}
+      {transfers.leaving.includes(id) && (
+        <p class="small">It is leaving. Its process ends when the other nodes hold all its data.</p>
+      )}
+      {troubles.length > 0 && (
+        <ul class="warnings">{troubles.map((text) => <li key={text}>{text}</li>)}</ul>
+      )}
     </>
   );
 }
 
-/** A wipe that would lose ranges says so, and has to be confirmed. */
-function Act(
-  { model, node, act, label, why }: typeof ACTS[number] & {
-    readonly model: ClusterModel;
-    readonly node: NodeView;
-  },
-) {
-  const { id, nodes } = model.cluster.value;
-  const [busy, ring] = [model.busy.value, model.ring.value];
-  const loss = act === "wipe" && ring !== null ? lossByWipe(ring, nodes, node.id) : null;
-  const form = (
-    <form
-      method="post"
-      action={`/clusters/${id}/nodes/${node.id}/${act}`}
-      onSubmit={(event) => {
-        event.preventDefault();
-        void model.act(node.id, act);
-      }}
-    >
-      <button
-        type="submit"
-        class={act === "kill" || act === "wipe" ? "act act-hard" : "act"}
-        disabled={!allowedActs(node.state).includes(act) || busy !== null}
-        aria-busy={busy === `${node.id}:${act}`}
-        aria-label={`${label} ${node.id}`}
-      >
-        {label}
-      </button>
-      <span>{why}</span>
-    </form>
-  );
-  if (loss === null) return form;
-  return (
-    <details class="confirm" key={node.id}>
-      <summary>Wipe …</summary>
-      <p class="problem">
-        <strong>This loses {formatRanges(loss)}.</strong> Only {node.id} has their complete data.
-      </p>
-      {form}
-    </details>
-  );
-}
-
-function Warnings({ node: { status } }: { readonly node: NodeView }) {
-  if (status === null || status.warnings.length === 0) return null;
-  return (
-    <ul class="warnings">
-      {status.warnings.map((warning) => <li key={warning}>{warning}</li>)}
-    </ul>
-  );
-}
-
-/** Changes of the membership. Unlike actions on the process they move data, so each shows a plan first. */
-function MembershipActs(
-  { model, node }: { readonly model: ClusterModel; readonly node: NodeView },
-) {
-  const { change } = model;
-  const { id } = model.cluster.value;
-  const isLeaving = model.cluster.value.transfers.leaving.includes(node.id);
+function StartedByHand({ node }: Pick<NodeProps, "node">) {
+  const isRunning = node.state === "running";
   return (
     <>
-      <p class="small acts-title">
-        {isLeaving
-          ? "It is leaving. Its process ends when the other nodes hold all its data."
-          : "Change its membership. Each button first shows which data would move:"}
-      </p>
-      <div class="acts">
-        {CHANGES.map(({ kind, label, why, states }) => (
-          <form
-            key={label}
-            method="post"
-            action={`/clusters/${id}/plan`}
-            onSubmit={(event) => {
-              event.preventDefault();
-              model.plan({ kind, node: node.id });
-            }}
-          >
-            <input type="hidden" name="kind" value={kind} />
-            <input type="hidden" name="node" value={node.id} />
-            <button
-              type="submit"
-              class={label === "Remove" ? "act act-hard" : "act"}
-              disabled={!states.includes(node.state) || change.busy.value !== null ||
-                (isLeaving && label === "Leave")}
-              aria-label={`${label} ${node.id}`}
-            >
-              {label}
-            </button>
-            <span>{why}</span>
-          </form>
-        ))}
-      </div>
+      {" "}was not started by the dashboard, so end or restart its process where it runs. To{" "}
+      {isRunning ? "let it leave" : "remove it for good"}, send{" "}
+      <code>POST /membership/{isRunning ? "leave" : "remove"}</code> to another node.
     </>
   );
 }

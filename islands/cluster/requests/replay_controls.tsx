@@ -29,7 +29,7 @@ export function ReplayControls(
     <div class="replay js-only">
       <button
         type="button"
-        class="act"
+        class="secondary"
         onClick={() =>
           replay.value = current === null
             ? replayOf(waterfall)

@@ -1,7 +1,7 @@
 /** Draws the picture that a lesson names, from the run at the instant that is shown. */
 import { useMemo } from "preact/hooks";
 import type { Layout } from "../../../components/stage/layout.ts";
-import type { NodeActs } from "../../../components/stage/node_menu.tsx";
+import type { NodeActs } from "../../../components/stage/node_acts.ts";
 import { RunStage } from "../../simulate/run_stage.tsx";
 import { keysToShow } from "../../simulate/timeline/scene.ts";
 import type { RunView } from "../../simulate/timeline/protocol.ts";

@@ -1,15 +1,25 @@
 /** The page's address says what is on the stage: a plot, an example, or the run of a link. */
+import { signal } from "@preact/signals";
 import { EXAMPLES } from "../timeline/examples.ts";
-import { LinkError, readLink } from "../timeline/link.ts";
+import { LinkError, linkTo, readLink } from "../timeline/link.ts";
 import type { CartStage } from "./cart_stage.ts";
 import { PlotError, queryOf, readPlot } from "./plot.ts";
 
 export class Address {
+  readonly isDrawerOpen = signal(false);
   /** The address of what is shown. A jump within the page changes the address, but not this. */
   private shown: string | null = null;
 
-  constructor(readonly stage: CartStage) {
-    stage.onPlot = (plot) => this.push(queryOf(plot));
+  /** `hasDrawerOpen`: this page's drawer is open unless the address says otherwise. */
+  constructor(readonly stage: CartStage, private readonly hasDrawerOpen: boolean) {
+    stage.onPlot = (plot) => this.push(this.withDrawer(queryOf(plot)));
+    stage.onChanged = () => void this.pushLink();
+  }
+
+  toggleDrawer(): void {
+    this.isDrawerOpen.value = !this.isDrawerOpen.value;
+    this.shown = this.withDrawer(queryOf(this.stage.plot.value));
+    history.replaceState(null, "", location.pathname + this.shown);
   }
 
   /** Shows what the address says, also after Back and Forward. Returns what ends that. */
@@ -27,7 +37,20 @@ export class Address {
   }
 
   backToCart(): void {
-    this.go(queryOf(this.stage.plot.value));
+    this.go(this.withDrawer(queryOf(this.stage.plot.value)));
+  }
+
+  private withDrawer(query: string): string {
+    const isOpen = this.isDrawerOpen.value;
+    return isOpen === this.hasDrawerOpen ? query : `${query ? `${query}&` : "?"}drawer=${isOpen}`;
+  }
+
+  /** A run that is too large for a link still gets its step in the history. */
+  private async pushLink(): Promise<void> {
+    const { linked } = this.stage.machine;
+    const fragment = linked && await linkTo(linked);
+    history.pushState(null, "", location.pathname + (fragment ?? location.search));
+    this.shown = fragment;
   }
 
   private push(query: string): void {
@@ -36,12 +59,17 @@ export class Address {
   }
 
   private async show(): Promise<void> {
-    // The form that starts a cluster had this address.
-    if (location.hash === "#start") return location.replace("clusters#start");
+    // Links to the form that starts a cluster. A static site has none.
+    const launcher = document.querySelector<HTMLAnchorElement>("nav a[href$='/clusters']");
+    if (location.hash === "#start" && launcher !== null) {
+      return location.replace(`${launcher.href}#start`);
+    }
     if (present() === this.shown) return;
     this.shown = present();
     const { stage, stage: { machine } } = this;
-    const id = new URLSearchParams(location.search).get("example");
+    const given = new URLSearchParams(location.search);
+    this.isDrawerOpen.value = (given.get("drawer") ?? `${this.hasDrawerOpen}`) === "true";
+    const id = given.get("example");
     const example = EXAMPLES.find((each) => each.id === id);
     try {
       const linked = await readLink(location.hash);

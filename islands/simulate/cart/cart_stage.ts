@@ -37,6 +37,8 @@ export class CartStage {
   readonly notice = signal<string | null>(null);
   /** Is told of each plot that a person has made. */
   onPlot: ((plot: Plot) => void) | null = null;
+  /** Is told of each run that the debugger or an explanation has changed. */
+  onChanged: (() => void) | null = null;
   /** The instant that was left for an explanation, virtual µs. */
   private left: number | null = null;
   /** What was asked for while a run was being executed. */
@@ -44,7 +46,10 @@ export class CartStage {
 
   /** With `isStill`, time jumps where it would pass. */
   constructor(readonly machine: TimeMachine, private readonly isStill: boolean) {
-    machine.onRun = (run) => this.onRun(run);
+    machine.onRun = (run) => {
+      if (machine.past.value.length > 0) this.onChanged?.();
+      this.onRun(run);
+    };
     machine.onExplained = () => this.replay();
     // Play goes on from where time has halted.
     machine.playing.subscribe((isPlaying) => {

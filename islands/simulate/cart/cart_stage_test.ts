@@ -228,7 +228,7 @@ Deno.test("stage: nodes join and go, but N of them stay", async () => {
   assert.equal(states, "n1 gone,n2 gone,n3 gone,n4 up,n5 up,s1 up");
   assert.deepEqual(last().values, ["milk"]);
   const offered = (id: string) => stage.staging.value.at(stage.now / 1_000).offered(id, 3);
-  assert.deepEqual(offered("n4"), ["crash", "pause", "move", "wipe"]);
+  assert.deepEqual(offered("n4"), ["crash", "pause", "cut", "wipe"]);
   assert.deepEqual(offered("n2"), []);
 });
 

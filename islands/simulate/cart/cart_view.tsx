@@ -1,8 +1,7 @@
 /** One cart and two shoppers: knobs, the picture, the shoppers, and a drawer with all the rest. */
-import type { Signal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
-import type { NodeActs } from "../../../components/stage/node_menu.tsx";
+import type { NodeActs } from "../../../components/stage/node_acts.ts";
 import { MachineView, useKeys } from "../machine_view.tsx";
 import { RunStage } from "../run_stage.tsx";
 import type { RunView } from "../timeline/protocol.ts";
@@ -10,28 +9,29 @@ import { WhyPanel } from "../why_panel.tsx";
 import type { CartStage } from "./cart_stage.ts";
 import { Counts } from "./counts.tsx";
 import { Knobs, MoreKnobs } from "./knobs.tsx";
-import type { Act } from "./plot.ts";
-import { CART } from "./scenario.ts";
+import { actOf, CART } from "./scenario.ts";
 import { Shoppers } from "./shoppers.tsx";
 
 interface CartViewProps {
   readonly stage: CartStage;
   readonly run: RunView;
-  readonly isOpen: Signal<boolean>;
+  /** Of the drawer. */
+  readonly isOpen: boolean;
+  readonly onToggle: () => void;
   readonly head: ComponentChildren;
   /** The line that leads to a real cluster. */
   readonly onward: ComponentChildren;
   readonly examples: ComponentChildren;
 }
 
-export function CartView({ stage, run, isOpen, head, onward, examples }: CartViewProps) {
+export function CartView({ stage, run, isOpen, onToggle, head, onward, examples }: CartViewProps) {
   const { machine } = stage;
   const staging = stage.staging.value;
   const asker = useRef<Element | null>(null);
   useKeys(machine);
   const acts: NodeActs = {
     offered: (id) => staging.at(stage.now / 1_000).offered(id, stage.plot.value.knobs.n),
-    apply: (act, id) => stage.act(act as Act["kind"], id),
+    apply: (act, id) => stage.act(actOf(act), id),
   };
   const isExplaining = machine.why.value !== null;
   const close = () => {
@@ -41,15 +41,14 @@ export function CartView({ stage, run, isOpen, head, onward, examples }: CartVie
   };
   const problem = machine.refusal.value ?? stage.notice.value;
   return (
-    <div class={`cart ${isOpen.value ? "is-open" : ""} ${isExplaining ? "is-explaining" : ""}`}>
+    <div class={`cart ${isOpen ? "is-open" : ""} ${isExplaining ? "is-explaining" : ""}`}>
       {head}
       <figure>
         <RunStage machine={machine} run={run} acts={acts} told={staging.happenings} about={CART} />
       </figure>
       <div
         class="cart-people"
-        onClickCapture={({ target }) =>
-          !isExplaining && (asker.current = target as Element)}
+        onClickCapture={({ target }) => !isExplaining && (asker.current = target as Element)}
       >
         {problem !== null && <p class="problem" role="alert">{problem}</p>}
         <Shoppers stage={stage} run={run} />
@@ -69,15 +68,15 @@ export function CartView({ stage, run, isOpen, head, onward, examples }: CartVie
           <button
             type="button"
             class="quiet"
-            aria-expanded={isOpen.value}
-            onClick={() => isOpen.value = !isOpen.value}
+            aria-expanded={isOpen}
+            onClick={onToggle}
           >
-            {isOpen.value ? "Close drawer" : "Open drawer"}
+            {isOpen ? "Close drawer" : "Open drawer"}
           </button>
         </p>
-        {isOpen.value ? <MoreKnobs stage={stage} /> : onward}
+        {isOpen ? <MoreKnobs stage={stage} /> : onward}
       </div>
-      {isOpen.value && (
+      {isOpen && (
         <section class="cart-drawer" aria-label="The drawer">
           <MachineView machine={machine} run={run} isDrawer />
           {examples}

@@ -1,5 +1,5 @@
 /** The scenario that a plot stands for. The same plot always gives the same run. */
-import type { NodeAct } from "../../../components/stage/node_menu.tsx";
+import type { NodeAct } from "../../../components/stage/node_acts.ts";
 import { SeededRandom } from "../../../lib/random/seeded.ts";
 import type { Fault } from "../../../lib/simulation/faults/faults.ts";
 import type { ScenarioInput } from "../../../lib/simulation/scenario/scenario.ts";
@@ -89,7 +89,7 @@ export class Staging {
     } else if (kind === "split" || kind === "heal") {
       this.faults = now.splitOff(kind === "split" ? this.smallerHalf(now.members) : []);
       tell(this.networkAt(atMs));
-    } else if (now.offered(of, this.knobs.n).includes(kind as NodeAct)) {
+    } else if (now.offered(of, this.knobs.n).map(actOf).includes(kind)) {
       this.faults = now.after(kind, of);
       tell(kind === "move" ? this.networkAt(atMs) : `${of} ${TOLD[kind]}.`);
     }
@@ -178,4 +178,9 @@ export class Staging {
       faults: this.faults,
     };
   }
+}
+
+/** To cut a node off is to move it across a split that is not there yet. */
+export function actOf(act: NodeAct): Act["kind"] {
+  return act === "cut" ? "move" : act as Act["kind"];
 }

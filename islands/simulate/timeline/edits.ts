@@ -10,20 +10,9 @@ import { operationsOf } from "../../../lib/simulation/scenario/script.ts";
 import { withRoomFor } from "../../../lib/simulation/timeline/room.ts";
 import type { ScriptedOperation } from "../../../lib/simulation/workload/workload_plan.ts";
 
-type TimedAct = "crash" | "pause" | "wipe" | "cut" | "clock";
-
-/** The acts on a node, each with its title and what it does. */
-export const NODE_ACTS: readonly {
-  readonly act: TimedAct;
-  readonly title: string;
-  readonly why: string;
-}[] = [
-  { act: "crash", title: "Crash", why: "The process ends, and is started again afterwards" },
-  { act: "pause", title: "Pause", why: "The process stops, like in a long garbage collection" },
-  { act: "cut", title: "Cut off", why: "No message from or to other nodes arrives" },
-  { act: "wipe", title: "Wipe", why: "The node is killed and comes back with an empty disk" },
-  { act: "clock", title: "Clock +1 min", why: "The node’s clock is ahead for a while" },
-];
+/** The acts on a node that end by themselves, after a time. */
+export const TIMED_ACTS = ["crash", "pause", "cut", "wipe", "clock"] as const;
+type TimedAct = typeof TIMED_ACTS[number];
 
 /** How long an act on a node lasts, unless a person chooses another time. */
 export const FAULT_MS = 200;

@@ -1,5 +1,5 @@
 /** The acts of a node's menu and of the split's button, as faults that last until an act undoes them. */
-import type { NodeAct } from "../../../components/stage/node_menu.tsx";
+import type { NodeAct } from "../../../components/stage/node_acts.ts";
 import {
   DURATION_MS_MAX,
   endOf,
@@ -52,7 +52,7 @@ export class LastingFaults {
       (members.includes(node) || isDown);
     return [
       ...isDown ? ["restart"] as const : ["crash", isPaused ? "resume" : "pause"] as const,
-      ...members.length > 1 ? ["move"] as const : [],
+      ...members.length < 2 ? [] : [this.farSide.length === 0 ? "cut" : "move"] as const,
       "wipe",
       ...mayGo ? ["remove"] as const : [],
     ];
