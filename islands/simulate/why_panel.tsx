@@ -1,4 +1,5 @@
 /** Why something happened, told from the run itself, and the run that has confirmed its cause. */
+import { useEffect, useRef } from "preact/hooks";
 import { formatMs } from "../../lib/text/format.ts";
 import type { TimeMachine } from "./timeline/session.ts";
 
@@ -9,10 +10,13 @@ interface WhyProps {
 
 export function WhyPanel({ machine, onClose = () => machine.askWhy(null) }: WhyProps) {
   const asked = machine.why.value;
+  const panel = useRef<HTMLElement>(null);
+  // In a narrow window it opens below the fold.
+  useEffect(() => void panel.current?.scrollIntoView({ block: "nearest" }), [asked?.request]);
   if (asked === null) return null;
   const { title, explanation } = asked;
   return (
-    <section class="message-story is-why" aria-label="Why did this happen?">
+    <section ref={panel} class="message-story is-why" aria-label="Why did this happen?">
       <h2>{title}</h2>
       {explanation === null ? <p aria-busy="true">Looking back</p> : (
         <>
