@@ -3,8 +3,7 @@
  * for hash values from 0 to 2^128.
  */
 import { type Position, positionOf } from "../../lib/dynamo/ring/position.ts";
-import { Ring } from "../../lib/dynamo/ring/ring.ts";
-import type { RingState } from "../../lib/dynamo/ring/ring_state.ts";
+import type { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { NodeState } from "../../contract/api.ts";
 
@@ -109,11 +108,6 @@ export function bandPath(
   const d = pointAt(arc.fromTurn, inner, centre);
   return `M${a.x} ${a.y}A${outer} ${outer} 0 ${large} 1 ${b.x} ${b.y}` +
     `L${c.x} ${c.y}A${inner} ${inner} 0 ${large} 0 ${d.x} ${d.y}Z`;
-}
-
-/** The ring of a state that was received as JSON. */
-export function ringOf(state: RingState, n: number): Ring {
-  return new Ring(state, n);
 }
 
 function round(value: number): number {

@@ -1,21 +1,14 @@
 import assert from "node:assert/strict";
 import { makeInitialRing } from "../../lib/dynamo/ring/initial_ring.ts";
+import { Ring } from "../../lib/dynamo/ring/ring.ts";
 import { type Partitioning, PARTITIONINGS } from "../../lib/dynamo/ring/ring_state.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
-import {
-  bandPath,
-  nodesOnRing,
-  placeOf,
-  pointAt,
-  ringOf,
-  sharesOf,
-  turnOf,
-} from "./ring_geometry.ts";
+import { bandPath, nodesOnRing, placeOf, pointAt, sharesOf, turnOf } from "./ring_geometry.ts";
 
 function ring(partitioning: Partitioning, nodes = 5, partitions = 16, tokensPerNode = 4) {
   const members = Array.from({ length: nodes }, (_, i) => ({ id: `n${i + 1}`, weight: 1 }));
   const plan = { partitioning, partitions, tokensPerNode, n: 3 };
-  return ringOf(makeInitialRing(members, plan, SeededRandom.from(1)), 3);
+  return new Ring(makeInitialRing(members, plan, SeededRandom.from(1)), 3);
 }
 
 Deno.test("positions are turns: the middle of the hash space is half a turn", () => {

@@ -22,7 +22,7 @@ interface Place extends Span {
 }
 
 /** Neighbouring ranges with one owner on one track. */
-export interface TrackArc extends Span {
+interface TrackArc extends Span {
   /** 0 is the outermost. */
   readonly track: number;
   readonly owner: NodeId;

@@ -53,7 +53,7 @@ export class Layout {
   }
 }
 
-type Way = readonly [Point, Point, Point];
+export type Way = readonly [Point, Point, Point];
 
 export function at(turn: number, radius: number): Point {
   return pointAt(turn, radius, CENTRE);

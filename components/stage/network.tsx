@@ -1,4 +1,5 @@
 /** What lies between the nodes: the walls of a split, the way home of hints, and messages in flight. */
+import { Arrowhead } from "./arrowhead.tsx";
 import { ChipShape } from "./chips.tsx";
 import { along, arcPath, at, CENTRE, CLIENT_RADIUS, type Layout, wayPath } from "./layout.ts";
 import { reaches, TRAYS_END } from "./quorums.tsx";
@@ -53,24 +54,17 @@ export function HintWays({ scene: { nodes }, layout }: NetworkProps) {
   );
   return (
     <>
-      {ways.map(({ id, owner, way }) => {
-        const [, from, to] = way;
-        const angle = Math.atan2(to.y - from.y, to.x - from.x) * 180 / Math.PI;
-        return (
-          <g
-            key={`${id} ${owner}`}
-            class="hint-way"
-            role="img"
-            aria-label={`${id} keeps a hint for ${owner}.`}
-          >
-            <path d={wayPath(way)} />
-            <polygon
-              points="3,0 -14,-8 -14,8"
-              transform={`translate(${to.x} ${to.y}) rotate(${angle})`}
-            />
-          </g>
-        );
-      })}
+      {ways.map(({ id, owner, way }) => (
+        <g
+          key={`${id} ${owner}`}
+          class="hint-way"
+          role="img"
+          aria-label={`${id} keeps a hint for ${owner}.`}
+        >
+          <path d={wayPath(way)} />
+          <Arrowhead from={way[1]} to={way[2]} size={17} />
+        </g>
+      ))}
     </>
   );
 }

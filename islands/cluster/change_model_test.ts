@@ -13,7 +13,7 @@ import {
   rangesTouched,
 } from "./change_model.ts";
 import { ClusterApi } from "./cluster_api.ts";
-import { ringOf } from "../../components/ring/ring_geometry.ts";
+import { Ring } from "../../lib/dynamo/ring/ring.ts";
 
 const plan: ChangePlan = {
   planId: "n1-1-1",
@@ -38,7 +38,7 @@ const plan: ChangePlan = {
 
 Deno.test("what a change has still to move shrinks as ranges get their new owners", () => {
   const state = clusterDetail().ring as RingState;
-  const before = ringOf(state, 3);
+  const before = new Ring(state, 3);
   const moves = [3, 7].map((range) => ({
     range,
     start: before.range(range).start,
@@ -48,7 +48,7 @@ Deno.test("what a change has still to move shrinks as ranges get their new owner
   }));
   const join = { ...plan, moves: [...moves, { ...moves[0] as RangeMove, to: null }] };
   const ringWith = (taken: readonly number[]) =>
-    ringOf({
+    new Ring({
       ...state,
       segments: Array.from({ length: before.rangeCount }, (_, range) => ({
         start: before.range(range).start,

@@ -5,7 +5,7 @@
 import { batch, computed, type ReadonlySignal, type Signal, signal } from "@preact/signals";
 import type { AutoscaleSettings } from "../../lib/autoscale/live_settings.ts";
 import type { Answer } from "../../contract/ask_api.ts";
-import type { Ring } from "../../lib/dynamo/ring/ring.ts";
+import { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { RingState } from "../../lib/dynamo/ring/ring_state.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type {
@@ -27,7 +27,6 @@ import { KeysModel } from "./keys/keys_model.ts";
 import { LoadModel } from "./load/load_model.ts";
 import { type HintQueue, hintQueues } from "../../contract/cluster/repairs.ts";
 import { type Replay, RequestsInMotion } from "./requests/request_motion.ts";
-import { ringOf } from "../../components/ring/ring_geometry.ts";
 import type { Waterfall } from "../../components/plots/waterfall.ts";
 
 /**
@@ -113,7 +112,7 @@ export class ClusterModel {
     // The ring changes only while a membership change moves ranges, so it has a signal of its own.
     const ringState = computed(() => this.cluster.value.ring);
     this.ring = computed(() =>
-      ringState.value === null ? null : ringOf(ringState.value, this.cluster.peek().config.n)
+      ringState.value === null ? null : new Ring(ringState.value, this.cluster.peek().config.n)
     );
     this.tab = signal(
       change.planned === null && change.problem === null ? "keys" : "membership",

@@ -2,14 +2,16 @@
 import { useSignal } from "@preact/signals";
 import { useEffect, useMemo } from "preact/hooks";
 import { ownerClass } from "../../components/owner.tsx";
-import { type KeyOnRing, type RingNode, turnOf } from "../../components/ring/ring_geometry.ts";
-import { trackPath } from "../../components/ring/ring_tracks.tsx";
-import type { Span } from "../../components/ring/track_geometry.ts";
+import {
+  bandPath,
+  type KeyOnRing,
+  type RingNode,
+  turnOf,
+} from "../../components/ring/ring_geometry.ts";
 import { CENTRE, type Layout } from "../../components/stage/layout.ts";
-import { BAND, Partitions } from "../../components/stage/partitions.tsx";
+import { BAND, Partitions, type TracksProps } from "../../components/stage/partitions.tsx";
 import { Stage } from "../../components/stage/stage.tsx";
 import type { ChangePlan } from "../../contract/api.ts";
-import type { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { ClusterModel } from "./cluster_model.ts";
 import { FaultLayer } from "./faults/fault_layer.tsx";
 import { liveScene, type ShownRequest } from "./live_scene.ts";
@@ -21,18 +23,15 @@ const FRAME_MS = 50;
 
 interface LiveStageProps {
   readonly model: ClusterModel;
-  readonly ring: Ring;
+  readonly tracks: TracksProps;
   readonly nodes: readonly RingNode[];
-  readonly marks: ReadonlyMap<string, number>;
   readonly place: KeyOnRing | null;
   readonly request: ShownRequest | null;
-  readonly marked: Span | null;
   readonly moves: ChangePlan["moves"];
-  readonly onSelectTurn: (turn: number) => void;
 }
 
 export function LiveStage(props: LiveStageProps) {
-  const { model, ring, nodes, marks, place, request, marked, moves, onSelectTurn } = props;
+  const { model, tracks, tracks: { marks }, nodes, place, request, moves } = props;
   const { faults } = model.cluster.value;
   const hints = model.hints.value;
   const scene = useMemo(() => liveScene({ nodes, place, hints, faults, request }), [
@@ -50,22 +49,13 @@ export function LiveStage(props: LiveStageProps) {
   const flights = moving.map(({ from, to, ...message }, id) => (
     { ...message, id, from: from ?? 0, to: to ?? 0, chips: [], isFaint: false }
   ));
-  const selected = model.selected.value;
   const layer = (layout: Layout) => (
     <>
-      <Partitions
-        layout={layout}
-        ring={ring}
-        marks={marks}
-        name={scene.key}
-        selected={selected}
-        marked={marked}
-        onSelectTurn={onSelectTurn}
-      >
+      <Partitions {...tracks} layout={layout} name={scene.key}>
         {moves.map(({ start, share, to }) => {
           const span = { fromTurn: turnOf(start), toTurn: turnOf(start) + share };
           const mark = marks.get(to ?? "") ?? Math.max(-1, ...marks.values()) + 1;
-          const d = trackPath(span, 0, { outer: BAND[1] + 12, width: 12, centre: CENTRE });
+          const d = bandPath(span, BAND[1] + 2, BAND[1] + 12, CENTRE);
           return <path key={`${to} ${start}`} class={`ghost ${ownerClass(mark)}`} d={d} />;
         })}
       </Partitions>

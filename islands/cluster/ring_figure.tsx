@@ -44,8 +44,9 @@ export function RingFigure({ model }: { readonly model: ClusterModel }) {
   const shares = sharesOf(ring);
   const nodes = nodesOnRing(ring, model.cluster.value.nodes);
   const range = selection?.kind === "range" ? selection.range : place?.partition ?? Infinity;
-  const parts = {
+  const tracks = {
     ring,
+    selected: model.selected.value,
     marks: new Map(nodes.map(({ id, mark }) => [id, mark])),
     marked: range < ring.rangeCount ? spanOf(ring, range) : null,
     onSelectTurn: (turn: number) =>
@@ -79,9 +80,9 @@ export function RingFigure({ model }: { readonly model: ClusterModel }) {
       })}
     >
       <div class="ring-stage" ref={frame}>
-        {isNear ? <NearRanges {...parts} zoom={zoom} selected={model.selected.value} /> : (
+        {isNear ? <NearRanges {...tracks} zoom={zoom} /> : (
           <LiveStage
-            {...parts}
+            tracks={tracks}
             model={model}
             nodes={nodes}
             place={place}
@@ -92,7 +93,7 @@ export function RingFigure({ model }: { readonly model: ClusterModel }) {
       </div>
       <ZoomButtons
         zoom={zoom}
-        place={parts.marked?.fromTurn ?? 0}
+        place={tracks.marked?.fromTurn ?? 0}
         onChange={setZoom}
       />
     </PlotFrame>

@@ -1,4 +1,5 @@
 /** The form that injects a fault. It says what the fault does before it is injected. */
+import { ActForm } from "../../../components/act_form.tsx";
 import { DurationInput } from "../../../components/fields.tsx";
 import type { ClusterModel } from "../cluster_model.ts";
 import { describeFault } from "../../../contract/cluster/fault_words.ts";
@@ -31,14 +32,10 @@ export function FaultForm({ model }: { readonly model: ClusterModel }) {
     </label>
   );
   return (
-    <form
+    <ActForm
       class="fault-form"
-      method="post"
       action={`/clusters/${id}/faults`}
-      onSubmit={(event) => {
-        event.preventDefault();
-        void faults.begin();
-      }}
+      onAct={() => void faults.begin()}
     >
       {choice("kind", "Fault", FAULT_KINDS.map(({ kind, label }) => [kind, label]))}
       <div class="fields">
@@ -81,6 +78,6 @@ export function FaultForm({ model }: { readonly model: ClusterModel }) {
       </div>
       <p class="small js-only">Effect: {describeFault(faults.order.value)}.</p>
       <button type="submit" aria-busy={faults.isBusy.value}>Inject</button>
-    </form>
+    </ActForm>
   );
 }

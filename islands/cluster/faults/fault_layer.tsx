@@ -1,13 +1,12 @@
 /** Injected faults on the stage: dashed lines between nodes that lose or delay messages, and bad disks. */
-import type { Point } from "../../../components/ring/ring_geometry.ts";
-import type { Layout } from "../../../components/stage/layout.ts";
+import { Arrowhead } from "../../../components/stage/arrowhead.tsx";
+import { along, type Layout, type Way, wayPath } from "../../../components/stage/layout.ts";
 import type { FaultOrder } from "../../../contract/api.ts";
 import { shortFault } from "../../../contract/cluster/fault_words.ts";
 import { isSplit, ownSide } from "../../../contract/cluster/splits.ts";
 
-const ARROW = 11;
 /** The word is nearer to the first node, because the clients are in the middle. */
-const WORD_AT = 0.35;
+const WORD_AT = 0.3;
 
 const isOfDisk = ({ kind }: FaultOrder) => kind.endsWith("-disk");
 
@@ -27,13 +26,7 @@ export function FaultLayer({ faults, layout }: { faults: readonly FaultOrder[]; 
         );
         return own.flatMap((from) =>
           ends.map((to) => (
-            <Link
-              key={`${i} ${from} ${to}`}
-              fault={fault}
-              from={layout.pointOf(from)}
-              to={layout.pointOf(to)}
-              radius={radius}
-            />
+            <Link key={`${i} ${from} ${to}`} fault={fault} way={layout.way(from, to)} />
           ))
         );
       })}
@@ -41,40 +34,15 @@ export function FaultLayer({ faults, layout }: { faults: readonly FaultOrder[]; 
   );
 }
 
-interface LinkProps {
-  readonly fault: FaultOrder;
-  readonly from: Point;
-  readonly to: Point;
-  readonly radius: number;
-}
-
-function Link({ fault, from, to, radius }: LinkProps) {
+function Link({ fault, way }: { readonly fault: FaultOrder; readonly way: Way }) {
   const { direction = "both" } = fault;
-  const length = Math.hypot(to.x - from.x, to.y - from.y);
-  const [x, y] = [(to.x - from.x) / length, (to.y - from.y) / length];
-  /** A point at a distance from the first disc's middle, and from the line. */
-  const point = (along: number, beside = 0) =>
-    `${(from.x + along * x - beside * y).toFixed(1)} ${
-      (from.y + along * y + beside * x).toFixed(1)
-    }`;
-  const [start, end] = [radius + 4, length - radius - 4];
-  const [tip, back] = direction === "in" ? [start, start + ARROW] : [end, end - ARROW];
   return (
-    <>
-      <path class="fault-line" d={`M${point(start)}L${point(end)}`} />
+    <g class="fault-link">
+      <path class="fault-line" d={wayPath(way)} />
       {direction !== "both" && (
-        <path
-          class="fault-arrow"
-          d={`M${point(tip)}L${point(back, ARROW / 2)}L${point(back, -ARROW / 2)}Z`}
-        />
+        <Arrowhead from={way[1]} to={way[direction === "in" ? 0 : 2]} size={14} />
       )}
-      <text
-        class="fault-word"
-        x={from.x + WORD_AT * (to.x - from.x)}
-        y={from.y + WORD_AT * (to.y - from.y)}
-      >
-        {shortFault(fault)}
-      </text>
-    </>
+      <text class="fault-word" {...along(way, WORD_AT)}>{shortFault(fault)}</text>
+    </g>
   );
 }

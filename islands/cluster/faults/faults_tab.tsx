@@ -1,33 +1,29 @@
 /** What is out of order on purpose, each with a way to end it, and a form to inject more. */
+import { ActForm } from "../../../components/act_form.tsx";
 import { ProblemNote } from "../../../components/problem_note.tsx";
 import type { ActiveFault, NodeAct, NodeView } from "../../../contract/api.ts";
 import { formatShare } from "../../../lib/text/format.ts";
 import type { ClusterModel } from "../cluster_model.ts";
 import { describeFault } from "../../../contract/cluster/fault_words.ts";
 import { isSplit } from "../../../contract/cluster/splits.ts";
-import { Acting } from "../acting.tsx";
 import { FaultForm } from "./fault_form.tsx";
 
 export function FaultsTab({ model }: { readonly model: ClusterModel }) {
   const { id, nodes, faults, latency, loss } = model.cluster.value;
   const out = nodes.filter(({ state }) => state in DOWN);
   return (
-    <Acting model={model}>
+    <>
       <div class="active-head">
         <h3>Active now</h3>
         {faults.length + out.length > 1 && (
-          <form
-            method="post"
+          <ActForm
             action={`/clusters/${id}/faults/end`}
-            onSubmit={(event) => {
-              event.preventDefault();
-              void model.endAllFaults();
-            }}
+            onAct={() => void model.endAllFaults()}
           >
             <button type="submit" class="secondary" aria-busy={model.faults.isBusy.value}>
               End all faults
             </button>
-          </form>
+          </ActForm>
         )}
       </div>
       {faults.length + out.length === 0
@@ -61,7 +57,7 @@ export function FaultsTab({ model }: { readonly model: ClusterModel }) {
       </p>
       <FaultForm model={model} />
       <ProblemNote problem={model.faults.problem.value} />
-    </Acting>
+    </>
   );
 }
 
@@ -72,17 +68,13 @@ function FaultItem(
   return (
     <li>
       <span>{text}</span>
-      <form
-        method="post"
+      <ActForm
         action={`/clusters/${model.cluster.value.id}/faults/end`}
-        onSubmit={(event) => {
-          event.preventDefault();
-          void model.faults.end(fault.id);
-        }}
+        fields={{ fault: fault.id }}
+        onAct={() => void model.faults.end(fault.id)}
       >
-        <input type="hidden" name="fault" value={fault.id} />
         <button type="submit" class="secondary" aria-label={`End: ${text}`}>End</button>
-      </form>
+      </ActForm>
     </li>
   );
 }
@@ -100,13 +92,9 @@ function NodeItem({ model, node }: { readonly model: ClusterModel; readonly node
   return (
     <li>
       <span>{node.id} {DOWN[node.state]}</span>
-      <form
-        method="post"
+      <ActForm
         action={`/clusters/${model.cluster.value.id}/nodes/${node.id}/${act}`}
-        onSubmit={(event) => {
-          event.preventDefault();
-          void model.act(node.id, act);
-        }}
+        onAct={() => void model.act(node.id, act)}
       >
         <button
           type="submit"
@@ -116,7 +104,7 @@ function NodeItem({ model, node }: { readonly model: ClusterModel; readonly node
         >
           {act === "resume" ? "Resume" : "Restart"}
         </button>
-      </form>
+      </ActForm>
     </li>
   );
 }

@@ -3,6 +3,7 @@ import type { ComponentChildren } from "preact";
 import { ownerClass } from "../../../components/owner.tsx";
 import { bandPath, type Point, pointAt, turnOf } from "../../../components/ring/ring_geometry.ts";
 import { spanOf } from "../../../components/ring/track_geometry.ts";
+import { Arrowhead } from "../../../components/stage/arrowhead.tsx";
 import { Ring } from "../../../lib/dynamo/ring/ring.ts";
 import type { Token } from "../../../lib/dynamo/ring/ring_state.ts";
 import type { Frame } from "../../../lib/simulation/timeline/frame.ts";
@@ -71,14 +72,10 @@ export function Disc(props: Point & { id: string; mark: number; isDown?: boolean
 
 /** A line that ends in an arrowhead at `to`, coming from the direction of `from`. */
 export function Arrow({ d, from, to }: { d: string; from: Point; to: Point }) {
-  const angle = Math.atan2(to.y - from.y, to.x - from.x) * 180 / Math.PI;
   return (
     <g class="picture-arrow">
       <path d={d} />
-      <polygon
-        points="2,0 -10,-6 -10,6"
-        transform={`translate(${to.x} ${to.y}) rotate(${angle})`}
-      />
+      <Arrowhead from={from} to={to} size={12} />
     </g>
   );
 }
