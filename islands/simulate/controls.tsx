@@ -1,5 +1,5 @@
 /** Play, pause, step, speed, and the bar that shows where in the run one is. */
-import { useMemo } from "preact/hooks";
+import { useEffect, useMemo } from "preact/hooks";
 import { formatMs } from "../../lib/text/format.ts";
 import type { RunView } from "./timeline/protocol.ts";
 import { AUTOMATIC, SPEEDS, type TimeMachine } from "./timeline/session.ts";
@@ -25,30 +25,39 @@ export function Instant({ machine }: { readonly machine: TimeMachine }) {
   return <>{formatMs(machine.at.value / 1_000)}</>;
 }
 
+/** Each pair has the way back first. */
+interface Move {
+  readonly move: (machine: TimeMachine, direction: 1 | -1) => void;
+  readonly keys: readonly [string, string];
+  readonly names: readonly [string, string];
+  readonly path: string;
+  readonly about: string;
+}
+
 /** The buttons before Play. Those after it are their mirror images. */
-const STEPS = [
+const STEPS: readonly Move[] = [
   {
-    move: "leap",
+    move: (machine, direction) => machine.leap(direction),
     keys: ["Shift + ←", "Shift + →"],
     path: "M3 3V13M13 3L5 8L13 13Z",
     names: ["To the last mark", "To the next mark"],
     about: "an event worth a look",
   },
   {
-    move: "step",
+    move: (machine, direction) => machine.step(direction),
     keys: ["←", "→"],
     path: "M12 3L4 8L12 13Z",
     names: ["Back by one message", "Forward by one message"],
     about: "when it is sent or arrives",
   },
   {
-    move: "stepEvent",
+    move: (machine, direction) => machine.step(direction, "event"),
     keys: [",", "."],
     path: "M9 5L6 8L9 11Z",
     names: ["Back by one event", "Forward by one event"],
     about: "a message, a disk access or a timer",
   },
-] as const;
+];
 
 interface ControlsProps {
   readonly machine: TimeMachine;
@@ -67,7 +76,7 @@ export function Controls({ machine, run, isPlain = false }: ControlsProps) {
         class="secondary"
         title={`${names[way]}: ${about} (${keys[way]})`}
         aria-label={names[way]}
-        onClick={() => machine[move](way === 0 ? -1 : 1)}
+        onClick={() => move(machine, way === 0 ? -1 : 1)}
       >
         <svg class="icon" viewBox="0 0 16 16" width="16" height="16" aria-hidden="true">
           <path d={path} transform={way === 0 ? undefined : "matrix(-1 0 0 1 16 0)"} />
@@ -106,6 +115,29 @@ export function Controls({ machine, run, isPlain = false }: ControlsProps) {
       </output>
     </div>
   );
+}
+
+const KEY_SIGNS: Readonly<Record<string, string>> = { ArrowLeft: "←", ArrowRight: "→" };
+
+/** Keys work on the whole page, except where a field needs them itself. */
+export function useKeys(machine: TimeMachine, areUsed = true): void {
+  useEffect(() => {
+    if (!areUsed) return;
+    const onKey = (event: KeyboardEvent) => {
+      const sign = KEY_SIGNS[event.key];
+      const key = sign === undefined ? event.key : `${event.shiftKey ? "Shift + " : ""}${sign}`;
+      const step = STEPS.find(({ keys }) => keys.includes(key));
+      if ((!step && key !== " ") || event.ctrlKey || event.metaKey || event.altKey) return;
+      // Space presses a button, and arrows move in fields and lists of tabs.
+      const own = `input, select, textarea, [role=tab]${key === " " ? ", button, summary" : ""}`;
+      if (event.target instanceof Element && event.target.closest(own) !== null) return;
+      event.preventDefault();
+      if (step === undefined) machine.toggle();
+      else step.move(machine, key === step.keys[0] ? -1 : 1);
+    };
+    addEventListener("keydown", onKey);
+    return () => removeEventListener("keydown", onKey);
+  }, []);
 }
 
 const ARROWS: Readonly<Record<string, number>> = {

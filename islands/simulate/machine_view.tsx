@@ -1,7 +1,6 @@
 /** A run with everything to look at it: controls, ring, panels, space-time diagram. */
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import { useEffect } from "preact/hooks";
 import { Tabs } from "../../components/tabs.tsx";
 import { formatMs } from "../../lib/text/format.ts";
 import { messagesWithin } from "./timeline/messages.ts";
@@ -9,7 +8,7 @@ import type { RunView } from "./timeline/protocol.ts";
 import { TimeMachine } from "./timeline/session.ts";
 import { ChangePanel, MessagePanel } from "./change_panel.tsx";
 import { ClientLog } from "./client_log.tsx";
-import { Controls, Instant } from "./controls.tsx";
+import { Controls, Instant, useKeys } from "./controls.tsx";
 import { MessageKinds } from "./message_kinds.tsx";
 import { lastingActs } from "./node_acts.ts";
 import { RunStage } from "./run_stage.tsx";
@@ -215,36 +214,4 @@ function InFlight({ machine, run }: { readonly machine: TimeMachine; readonly ru
       ))}
     </ul>
   );
-}
-
-/** What a key does. */
-const KEYS: Readonly<Record<string, (machine: TimeMachine) => void>> = {
-  " ": (machine) => machine.toggle(),
-  "ArrowRight": (machine) => machine.step(1),
-  "ArrowLeft": (machine) => machine.step(-1),
-  "Shift+ArrowRight": (machine) => machine.leap(1),
-  "Shift+ArrowLeft": (machine) => machine.leap(-1),
-  ".": (machine) => machine.stepEvent(1),
-  ",": (machine) => machine.stepEvent(-1),
-};
-
-/** Keys work on the whole page, except where a field needs them itself. */
-export function useKeys(machine: TimeMachine, areUsed = true): void {
-  useEffect(() => {
-    if (!areUsed) return;
-    const onKey = (event: KeyboardEvent) => {
-      const isArrow = event.key.startsWith("Arrow");
-      const act = KEYS[isArrow && event.shiftKey ? `Shift+${event.key}` : event.key];
-      if (act === undefined || event.ctrlKey || event.metaKey || event.altKey) return;
-      // Space presses a button, and arrows move in fields and lists of tabs.
-      const own = `input, select, textarea, [role=tab]${
-        event.key === " " ? ", button, summary" : ""
-      }`;
-      if (event.target instanceof Element && event.target.closest(own) !== null) return;
-      event.preventDefault();
-      act(machine);
-    };
-    addEventListener("keydown", onKey);
-    return () => removeEventListener("keydown", onKey);
-  }, []);
 }

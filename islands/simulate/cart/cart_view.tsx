@@ -2,7 +2,8 @@
 import type { ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
 import type { NodeActs } from "../../../components/stage/node_acts.ts";
-import { MachineView, useKeys } from "../machine_view.tsx";
+import { useKeys } from "../controls.tsx";
+import { MachineView } from "../machine_view.tsx";
 import { RunStage } from "../run_stage.tsx";
 import type { RunView } from "../timeline/protocol.ts";
 import { WhyPanel } from "../why_panel.tsx";

@@ -6,26 +6,26 @@ import type { Things } from "../../../lib/simulation/timeline/things.ts";
 /** What one instant is told to have in it, at most. */
 const HAPPENED_MAX = 5;
 
-/** All of them, virtual µs, each once and in order. */
-export function instantsOf({ steps, messages, notes }: Recorder): Float64Array<ArrayBuffer> {
-  const all = new Float64Array(steps.length + 2 * messages.length + notes.length);
-  let count = 0;
-  for (const { at } of steps) all[count++] = at;
-  for (const { at } of notes) all[count++] = at;
-  for (const { sentAt, endedAt } of messages) {
-    all[count++] = sentAt;
-    if (endedAt !== Infinity) all[count++] = endedAt;
-  }
-  const sorted = all.subarray(0, count).sort();
-  return Float64Array.from(sorted.filter((at, i) => at !== sorted[i - 1]));
+/** How far one step through a run goes. */
+export type Step = "message" | "event";
+
+/** Virtual µs, each once and in order. */
+export type Instants = Float64Array<ArrayBuffer>;
+
+/** When a message is sent or arrives, and when anything happens at all. */
+export function instantsOf({ steps, messages, notes }: Recorder): Record<Step, Instants> {
+  const ofMessages = messages.flatMap(({ sentAt, endedAt }) => [sentAt, endedAt]);
+  const others = [...steps, ...notes].map(({ at }) => at);
+  return { message: inOrder(ofMessages), event: inOrder(ofMessages.concat(others)) };
+}
+
+function inOrder(instants: readonly number[]): Instants {
+  const sorted = new Float64Array(instants).sort();
+  return sorted.filter((at, i) => at !== sorted[i - 1] && at !== Infinity);
 }
 
 /** The next instant after `at`, or the last one before it; null if there is none. */
-export function neighbourOf(
-  instants: Float64Array,
-  at: number,
-  direction: 1 | -1,
-): number | null {
+export function neighbourOf(instants: Instants, at: number, direction: 1 | -1): number | null {
   const first = firstFrom(instants.length, (i) => instants[i] as number, at);
   if (direction === -1) return instants[first - 1] ?? null;
   return instants[instants[first] === at ? first + 1 : first] ?? null;
@@ -47,7 +47,7 @@ export function happenedAt({ steps, notes }: Recorder, at: number, things: Thing
 }
 
 /** The first index whose time is not before `at`, in a list that is ordered by time. */
-function firstFrom(length: number, timeOf: (index: number) => number, at: number): number {
+export function firstFrom(length: number, timeOf: (index: number) => number, at: number): number {
   let low = 0;
   let high = length;
   while (low < high) {

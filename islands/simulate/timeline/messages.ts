@@ -3,6 +3,7 @@
  * columns are posted between threads without copying, and searched while the run is played.
  */
 import type { RecordedMessage } from "../../../lib/simulation/timeline/recorder.ts";
+import { firstFrom } from "./instants.ts";
 
 /** What a message is about, for its colour and its letter. */
 const MESSAGE_KINDS = ["request", "get", "put", "repair", "gossip", "other"] as const;
@@ -131,14 +132,7 @@ export function progressOf({ sentAt, endedAt, isLost }: MessageView, at: number)
 
 /** The first message that was sent after `at`. */
 export function firstSentAfter({ sentAt }: MessageColumns, at: number): number {
-  let low = 0;
-  let high = sentAt.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((sentAt[middle] as number) > at) high = middle;
-    else low = middle + 1;
-  }
-  return low;
+  return firstFrom(sentAt.length, (i) => sentAt[i] as number, Math.floor(at) + 1);
 }
 
 /** The kinds of the messages that were sent before `until` (virtual µs). */
@@ -164,29 +158,4 @@ export function messagesWithin(
     if ((columns.endedAt[i] as number) >= from) found.push(messageAt(columns, i));
   }
   return found;
-}
-
-/** The next or the last instant at which a message was sent or ended, seen from `at`. */
-export function neighbouringInstant(
-  columns: MessageColumns,
-  at: number,
-  direction: 1 | -1,
-): number | null {
-  const { sentAt, endedAt } = columns;
-  const first = firstSentAfter(columns, at);
-  let best: number | null = null;
-  const consider = (instant: number | undefined) => {
-    if (instant === undefined || !Number.isFinite(instant)) return;
-    if (direction === 1 ? instant <= at : instant >= at) return;
-    if (best === null || (direction === 1 ? instant < best : instant > best)) best = instant;
-  };
-  if (direction === 1) consider(sentAt[first]);
-  for (let i = first - 1; i >= 0; i--) {
-    if (direction === 1 && (columns.latestEnd[i] as number) <= at) break;
-    consider(sentAt[i]);
-    consider(endedAt[i]);
-    // Earlier messages cannot end later than this.
-    if (direction === -1 && best !== null && (columns.latestEnd[i] as number) <= best) break;
-  }
-  return best;
 }

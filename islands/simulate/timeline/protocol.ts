@@ -12,6 +12,7 @@ import type {
   CartRule,
   ScriptedOperation,
 } from "../../../lib/simulation/workload/workload_plan.ts";
+import type { Instants, Step } from "./instants.ts";
 import type { MessageColumns } from "./messages.ts";
 
 /**
@@ -72,8 +73,7 @@ export interface RunView {
   readonly cargo: readonly (Cargo | null)[];
   /** The median time of a message between two nodes, virtual µs. */
   readonly typicalUs: number;
-  /** When anything happens at all, virtual µs, in order. */
-  readonly instants: Float64Array<ArrayBuffer>;
+  readonly instants: Readonly<Record<Step, Instants>>;
   readonly traceHash: string;
   readonly events: number;
   /** The asserted checks that failed, in words. */
@@ -90,7 +90,7 @@ export interface Cargo {
   readonly writes: readonly number[];
 }
 
-/** A client's request, as the space-time diagram names it. */
+/** A client's request. */
 export interface OperationView {
   readonly id: number;
   readonly act: Act;
@@ -103,7 +103,6 @@ export interface OperationView {
   readonly startedAt: number;
   readonly endedAt: number;
   readonly node: string;
-  readonly text: string;
   readonly outcome: string;
   /** Negative for the simulator's own reads after the end of the faults. */
   readonly client: number;

@@ -146,7 +146,7 @@ export class TimelineServer {
           const view = viewOf(timeline);
           scope.postMessage(
             { kind: "ready", run, side: "main", view },
-            [...buffersOf(view.messages), view.instants.buffer],
+            [...buffersOf(view.messages), view.instants.message.buffer, view.instants.event.buffer],
           );
           return;
         }
@@ -237,7 +237,6 @@ function operationView(operation: Operation, { things, requests }: Timeline): Op
     startedAt,
     endedAt,
     node,
-    text: `${kind} #${id} of ${key}`,
     outcome,
     client,
     values: [...writes.flatMap((write) => things.writtenBy(write) ?? []), ...operation.foreign],

@@ -14,9 +14,8 @@ import type { Mark } from "../../../lib/simulation/timeline/marks.ts";
 import type { Explanation } from "../../../lib/simulation/timeline/why.ts";
 import type { Act } from "../../../lib/simulation/workload/workload_plan.ts";
 import { onlyAdds, withFault, withRequest } from "./edits.ts";
-import { neighbourOf } from "./instants.ts";
+import { neighbourOf, type Step } from "./instants.ts";
 import type { LinkedRun } from "./link.ts";
-import { neighbouringInstant } from "./messages.ts";
 import { advanced, type Pace } from "./pace.ts";
 import type {
   FromWorker,
@@ -344,21 +343,12 @@ export class TimeMachine {
     });
   }
 
-  /** To the next instant at which a message is sent or arrives, or back to the last one. */
-  step(direction: 1 | -1): void {
+  /** To the next instant with a message or with any event, or back to the last one. */
+  step(direction: 1 | -1, by: Step = "message"): void {
     const run = this.main.value;
     if (run === null) return;
     this.playing.value = false;
-    const at = neighbouringInstant(run.messages, this.at.value, direction);
-    if (at !== null) this.goTo(at);
-  }
-
-  /** To the next instant at which anything happens, or back to the last one. */
-  stepEvent(direction: 1 | -1): void {
-    const run = this.main.value;
-    if (run === null) return;
-    this.playing.value = false;
-    const at = neighbourOf(run.instants, this.at.value, direction);
+    const at = neighbourOf(run.instants[by], this.at.value, direction);
     if (at !== null) this.goTo(at);
   }
 

@@ -4,7 +4,8 @@ import { formatScenario } from "../../../lib/simulation/scenario/scenario.ts";
 import { nodeFault } from "./edits.ts";
 import { EXAMPLES } from "./examples.ts";
 import { LINK_CHARACTERS_MAX, LinkError, linkTo, readLink } from "./link.ts";
-import { firstSentAfter, messagesWithin, neighbouringInstant } from "./messages.ts";
+import { neighbourOf } from "./instants.ts";
+import { firstSentAfter, messagesWithin } from "./messages.ts";
 import { requestLines } from "./request_lines.ts";
 import { timeMachine } from "../testing/time_machine.ts";
 
@@ -112,7 +113,7 @@ Deno.test("time machine: a scenario that cannot be read is refused with its reas
 });
 
 Deno.test("messages: a window has all that overlap it, and steps visit every instant", async () => {
-  const { run: { messages } } = await opened("first");
+  const { run, run: { messages } } = await opened("first");
   const count = messages.sentAt.length;
   const all = Array.from({ length: count }, (_, i) => i);
   for (const at of [0, 5_600, 7_000, 9_000, 35_000]) {
@@ -133,7 +134,7 @@ Deno.test("messages: a window has all that overlap it, and steps visit every ins
   const walk = (start: number, direction: 1 | -1) => {
     const visited: number[] = [];
     for (let at: number | null = start; at !== null;) {
-      at = neighbouringInstant(messages, at, direction);
+      at = neighbourOf(run.instants.message, at, direction);
       if (at !== null && at > 0) visited.push(at);
       if (at === 0) break;
     }
@@ -149,16 +150,16 @@ Deno.test("time machine: steps go from event to event, and each is told", async 
   const visited: number[] = [];
   const told: string[] = [];
   for (let i = 0; i < STEPS; i++) {
-    machine.stepEvent(1);
+    machine.step(1, "event");
     await settled();
     visited.push(machine.at.value);
     told.push(...machine.happened.value);
   }
-  assert.deepEqual(visited, [...run.instants.filter((at) => at > 0).slice(0, STEPS)]);
+  assert.deepEqual(visited, [...run.instants.event.filter((at) => at > 0).slice(0, STEPS)]);
   assert.ok(told.some((text) => /^n\d: loaded/.test(text)), told.join("\n"));
   const at = machine.at.value;
-  machine.stepEvent(-1);
-  machine.stepEvent(1);
+  machine.step(-1, "event");
+  machine.step(1, "event");
   assert.equal(machine.at.value, at);
 });
 
