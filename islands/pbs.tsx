@@ -3,6 +3,7 @@
  * and how long requests take. Works without scripts: the server answers then.
  */
 import { useEffect, useMemo } from "preact/hooks";
+import { HiddenFields } from "../components/act_form.tsx";
 import { type Curve, CurveDrawing } from "../components/plots/curve_drawing.tsx";
 import { DeclaredFields } from "../components/declared_field.tsx";
 import { PlotFrame } from "../components/plots/plot_frame.tsx";
@@ -176,9 +177,7 @@ function StartForm(
   const fields = { nodes: nodesFor(n), n, r, w, latency: forAllMessages(latency) };
   return (
     <form method="post" action="/clusters">
-      {Object.entries(fields).map(([name, value]) => (
-        <input key={name} type="hidden" name={name} value={value} />
-      ))}
+      <HiddenFields fields={fields} />
       <button type="submit">Start this cluster</button>
     </form>
   );

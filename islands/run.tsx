@@ -1,6 +1,7 @@
 /** One run: its progress, its report, and what can be done with it. */
 import { useSignal } from "@preact/signals";
 import { useEffect, useMemo } from "preact/hooks";
+import { ActForm } from "../components/act_form.tsx";
 import { ProblemNote } from "../components/problem_note.tsx";
 import { Report } from "../components/runs/report.tsx";
 import { RunProgress, RunSettings, RunStateMark, Verdict } from "../components/runs/run_parts.tsx";
@@ -82,29 +83,23 @@ function NoReport({ run }: { readonly run: RunView }) {
 function RunActions({ model }: { readonly model: RunModel }) {
   const run = model.run.value;
   const busy = model.busy.value;
-  const on = (act: () => Promise<void>) => (event: Event) => {
-    event.preventDefault();
-    void act();
-  };
   return (
     <div class="run-actions">
       {isOpen(run.state) && (
-        <form
-          method="post"
+        <ActForm
           action={`/runs/${run.id}/stop`}
-          onSubmit={on(() => model.stop())}
+          onAct={() => void model.stop()}
         >
           <button type="submit" class="secondary" aria-busy={busy}>Stop</button>
-        </form>
+        </ActForm>
       )}
       {(run.state === "stopped" || run.state === "failed") && (
-        <form
-          method="post"
+        <ActForm
           action={`/runs/${run.id}/resume`}
-          onSubmit={on(() => model.resume())}
+          onAct={() => void model.resume()}
         >
           <button type="submit" aria-busy={busy}>Resume</button>
-        </form>
+        </ActForm>
       )}
       <a role="button" class="secondary" href={formUrlOf(run)}>
         Change and run again

@@ -11,7 +11,7 @@ import { turnOf } from "../../components/ring/ring_geometry.ts";
 import { positionAt } from "../../components/ring/track_geometry.ts";
 
 /** A change with its plan. */
-export interface PlannedChange {
+interface PlannedChange {
   readonly change: WantedChange;
   readonly plan: ChangePlan;
 }

@@ -2,10 +2,11 @@
  * Membership changes: a form that adds a node, the plan of the requested change with buttons to commit
  * or cancel it, and the progress of the moves. Without scripts the same forms post to the server.
  */
-import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
+import { ActForm } from "../../components/act_form.tsx";
 import { Swatch } from "../../components/owner.tsx";
 import { ProblemNote } from "../../components/problem_note.tsx";
+import type { ChangePlan } from "../../contract/api.ts";
 import { commandLine } from "../../lib/text/command.ts";
 import { formatBytes, formatCount, formatRanges, plural, wordFor } from "../../lib/text/format.ts";
 import {
@@ -13,7 +14,6 @@ import {
   balanceRows,
   describeChange,
   describeSource,
-  type PlannedChange,
   progressOf,
   rangesTouched,
 } from "./change_model.ts";
@@ -44,7 +44,7 @@ export function ChangePanel({ model }: { readonly model: ClusterModel }) {
           </span>
         </p>
       )}
-      {planned.value !== null && <Plan model={model} planned={planned.value} />}
+      {planned.value !== null && <Plan model={model} plan={planned.value.plan} />}
       <ProblemNote problem={problem.value} />
       {planned.value === null && <AddForm model={model} />}
     </div>
@@ -53,23 +53,13 @@ export function ChangePanel({ model }: { readonly model: ClusterModel }) {
 
 function AddForm({ model }: { readonly model: ClusterModel }) {
   const { change } = model;
+  const plan = (form: FormData) => {
+    const zone = String(form.get("zone") ?? "").trim() || undefined;
+    void change.plan({ kind: "add", weight: Number(form.get("weight")), zone });
+  };
+  const action = `/clusters/${model.cluster.value.id}/plan`;
   return (
-    <form
-      class="add-node"
-      method="post"
-      action={`/clusters/${model.cluster.value.id}/plan`}
-      onSubmit={(event) => {
-        event.preventDefault();
-        const form = new FormData(event.currentTarget);
-        const zone = String(form.get("zone") ?? "").trim();
-        void change.plan({
-          kind: "add",
-          weight: Number(form.get("weight")),
-          zone: zone === "" ? undefined : zone,
-        });
-      }}
-    >
-      <input type="hidden" name="kind" value="add" />
+    <ActForm class="add-node" action={action} fields={{ kind: "add" }} onAct={plan}>
       <p>
         <button type="submit" disabled={change.busy.value !== null}>Add a node</button>
         <span class="small">
@@ -101,19 +91,17 @@ function AddForm({ model }: { readonly model: ClusterModel }) {
           </label>
         </div>
       </details>
-    </form>
+    </ActForm>
   );
 }
 
 /** The effects of the planned change, with buttons to commit or cancel it. */
-function Plan(
-  { model, planned }: { readonly model: ClusterModel; readonly planned: PlannedChange },
-) {
-  const { plan } = planned;
+function Plan({ model, plan }: { readonly model: ClusterModel; readonly plan: ChangePlan }) {
+  const { planId } = plan;
   const { change } = model;
   const title = useRef<HTMLHeadingElement>(null);
   // Moves the focus to the new plan, for people who use a keyboard or a screen reader.
-  useEffect(() => title.current?.focus(), [plan.planId]);
+  useEffect(() => title.current?.focus(), [planId]);
   const base = `/clusters/${model.cluster.value.id}`;
   const committing = change.busy.value === "commit";
   const description = describeChange(plan);
@@ -137,11 +125,7 @@ function Plan(
         </p>
       )}
       <div class="plan-ways">
-        <PostForm
-          action={`${base}/commit`}
-          planId={plan.planId}
-          onSubmit={() => void change.commit()}
-        >
+        <ActForm action={`${base}/commit`} fields={{ planId }} onAct={() => void change.commit()}>
           <button
             type="submit"
             class={plan.lost && "act-hard"}
@@ -151,40 +135,13 @@ function Plan(
             Commit: {description}
             {plan.lost && " by force"}
           </button>
-        </PostForm>
-        <PostForm
-          action={`${base}/discard`}
-          planId={plan.planId}
-          onSubmit={() => void change.cancel()}
-        >
+        </ActForm>
+        <ActForm action={`${base}/discard`} fields={{ planId }} onAct={() => void change.cancel()}>
           <button type="submit" class="secondary" disabled={committing}>Cancel</button>
-        </PostForm>
+        </ActForm>
       </div>
       <BalanceTable model={model} rows={balanceRows(plan)} />
     </section>
-  );
-}
-
-export function PostForm(
-  { action, planId, onSubmit, children }: {
-    readonly action: string;
-    readonly planId: string;
-    readonly onSubmit: () => void;
-    readonly children: ComponentChildren;
-  },
-) {
-  return (
-    <form
-      method="post"
-      action={action}
-      onSubmit={(event) => {
-        event.preventDefault();
-        onSubmit();
-      }}
-    >
-      <input type="hidden" name="planId" value={planId} />
-      {children}
-    </form>
   );
 }
 

@@ -1,8 +1,8 @@
 /** The lost ranges, and the way to accept their loss: it is shown first, and then confirmed. */
+import { ActForm } from "../../components/act_form.tsx";
 import { commandLine } from "../../lib/text/command.ts";
 import { formatRanges } from "../../lib/text/format.ts";
 import { Acting } from "./acting.tsx";
-import { PostForm } from "./change_panel.tsx";
 import type { ClusterModel } from "./cluster_model.ts";
 
 export function LostNote({ model }: { readonly model: ClusterModel }) {
@@ -29,10 +29,10 @@ export function LostNote({ model }: { readonly model: ClusterModel }) {
         <details class="confirm" key={planId}>
           <summary>Accept the loss …</summary>
           <Acting model={model}>
-            <PostForm
+            <ActForm
               action={`/clusters/${id}/accept-loss`}
-              planId={planId}
-              onSubmit={() => void model.acceptLoss(planId)}
+              fields={{ planId }}
+              onAct={() => void model.acceptLoss(planId)}
             >
               <p>
                 What the owners hold of {formatRanges(lost)}{" "}
@@ -47,7 +47,7 @@ export function LostNote({ model }: { readonly model: ClusterModel }) {
               >
                 Give up the missing keys
               </button>
-            </PostForm>
+            </ActForm>
           </Acting>
         </details>
       )}

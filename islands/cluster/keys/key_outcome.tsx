@@ -1,4 +1,5 @@
 /** The result of the last request: a value, siblings to reconcile, an acknowledgement, or a problem. */
+import { ActForm, HiddenFields } from "../../../components/act_form.tsx";
 import { ProblemNote } from "../../../components/problem_note.tsx";
 import { formatBytes, plural } from "../../../lib/text/format.ts";
 import type { ClusterModel } from "../cluster_model.ts";
@@ -74,6 +75,8 @@ interface VersionProps {
 /** Concurrent versions side by side. Keeping one, or writing a merged value, replaces them all. */
 function Siblings({ model, read }: { readonly model: ClusterModel; readonly read: ReadResult }) {
   const action = `/clusters/${model.cluster.value.id}/kv`;
+  const replacing = { key: read.key, context: read.context ?? "", useContext: "on" };
+  const keep = (value: string) => void model.keys.reconcile(value);
   const union = unionOf(read.siblings);
   const clocks = clockTexts(read.siblings);
   return (
@@ -85,15 +88,11 @@ function Siblings({ model, read }: { readonly model: ClusterModel; readonly read
       </p>
       <div class="siblings">
         {read.siblings.map((card, i) => (
-          <form
+          <ActForm
             key={i}
             class="sibling"
-            method="post"
             action={action}
-            onSubmit={(event) => {
-              event.preventDefault();
-              void model.keys.reconcile(card.text);
-            }}
+            onAct={() => keep(card.text)}
           >
             <Version model={model} read={read} card={card} />
             <p class="small sibling-clock">
@@ -101,45 +100,34 @@ function Siblings({ model, read }: { readonly model: ClusterModel; readonly read
               <br />
               clock <code>{clocks[i]?.clock}</code>
             </p>
-            <HiddenFields read={read} />
-            <input type="hidden" name="value" value={card.text} />
+            <HiddenFields fields={{ ...replacing, value: card.text }} />
             {card.isText && (
               <button type="submit" name="op" value="put" class="secondary">
                 Keep this one
               </button>
             )}
-          </form>
+          </ActForm>
         ))}
       </div>
       <ClockLegend clocks={clocks} isDotted={model.cluster.value.config.mode === "dvv"} />
       {union !== null && (
         <>
-          <form
+          <ActForm
             class="merge"
-            method="post"
             action={action}
-            onSubmit={(event) => {
-              event.preventDefault();
-              void model.keys.reconcile(union.text);
-            }}
+            fields={{ ...replacing, value: union.text }}
+            onAct={() => keep(union.text)}
           >
-            <HiddenFields read={read} />
-            <input type="hidden" name="value" value={union.text} />
             <button type="submit" name="op" value="put" class="secondary">
               Keep all {union.count} {union.of}
             </button>
-          </form>
-          <form
+          </ActForm>
+          <ActForm
             class="merge"
-            method="post"
             action={action}
-            onSubmit={(event) => {
-              event.preventDefault();
-              const form = new FormData(event.currentTarget);
-              void model.keys.reconcile(String(form.get("value") ?? ""));
-            }}
+            fields={replacing}
+            onAct={(form) => keep(String(form.get("value") ?? ""))}
           >
-            <HiddenFields read={read} />
             <label>
               Or merge them by hand
               <textarea
@@ -149,7 +137,7 @@ function Siblings({ model, read }: { readonly model: ClusterModel; readonly read
               />
             </label>
             <button type="submit" name="op" value="put">Write the merged value</button>
-          </form>
+          </ActForm>
         </>
       )}
     </div>
@@ -168,16 +156,6 @@ function ClockLegend(
         : "A clock lists the writes that the coordinator knew of. Siblings can share one."}
       {hasPrimes && " A prime (′) marks another counter of the same node, as after a restart."}
     </p>
-  );
-}
-
-function HiddenFields({ read }: { readonly read: ReadResult }) {
-  return (
-    <>
-      <input type="hidden" name="key" value={read.key} />
-      <input type="hidden" name="context" value={read.context ?? ""} />
-      <input type="hidden" name="useContext" value="on" />
-    </>
   );
 }
 

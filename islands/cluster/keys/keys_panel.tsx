@@ -1,27 +1,22 @@
 /** Put, get and delete one key. The drawer shows the result, replica by replica. */
+import { ActForm, HiddenFields } from "../../../components/act_form.tsx";
 import { countOptions, SelectField } from "../../../components/fields.tsx";
 import type { ClusterModel } from "../cluster_model.ts";
 import { KeyPlace } from "./key_place.tsx";
 
 export function KeysPanel({ model }: { readonly model: ClusterModel }) {
   const { keys } = model;
-  const { isAttached, warnings } = model.cluster.value;
-  const submit = (event: SubmitEvent) => {
-    event.preventDefault();
+  const { id, isAttached, warnings } = model.cluster.value;
+  const submit = (form: FormData) => {
     model.selection.value = { kind: "key", key: keys.key.value };
-    const button = event.submitter as HTMLButtonElement | null;
-    if (button?.value === "put") void keys.put();
-    else if (button?.value === "sibling") void keys.putSibling();
-    else if (button?.value === "delete") void keys.remove();
+    const op = form.get("op");
+    if (op === "put") void keys.put();
+    else if (op === "sibling") void keys.putSibling();
+    else if (op === "delete") void keys.remove();
     else void keys.get();
   };
   return (
-    <form
-      class="key-form"
-      method="post"
-      action={`/clusters/${model.cluster.value.id}/kv`}
-      onSubmit={submit}
-    >
+    <ActForm class="key-form" action={`/clusters/${id}/kv`} onAct={submit}>
       {isAttached && (
         <p class="small suspected">
           This cluster is attached: a put or a delete changes its real data. {warnings.join(" ")}
@@ -67,7 +62,7 @@ export function KeysPanel({ model }: { readonly model: ClusterModel }) {
       </div>
       <ContextNote model={model} />
       <KeyOptions model={model} />
-    </form>
+    </ActForm>
   );
 }
 
@@ -123,8 +118,7 @@ function ContextNote({ model }: { readonly model: ClusterModel }) {
   return (
     <>
       <p class="small context-note">{meaning}</p>
-      <input type="hidden" name="useContext" value="on" />
-      <input type="hidden" name="context" value={held?.context ?? ""} />
+      <HiddenFields fields={{ useContext: "on", context: held?.context ?? "" }} />
     </>
   );
 }

@@ -1,4 +1,5 @@
 /** The form that starts a load. What is rarely changed is folded. */
+import { ActForm } from "../../../components/act_form.tsx";
 import {
   countOptions,
   DurationInput,
@@ -26,16 +27,9 @@ const KEYS: Record<KeyChoice, readonly [label: string, why: string]> = {
 
 export function LoadForm({ model }: { readonly model: ClusterModel }) {
   const { load } = model;
+  const action = `/clusters/${model.cluster.value.id}/load`;
   return (
-    <form
-      class="load-form"
-      method="post"
-      action={`/clusters/${model.cluster.value.id}/load`}
-      onSubmit={(event) => {
-        event.preventDefault();
-        void load.start();
-      }}
-    >
+    <ActForm class="load-form" action={action} onAct={() => void load.start()}>
       <MainFields model={model} />
       <details class="load-more">
         <summary>More settings</summary>
@@ -45,7 +39,7 @@ export function LoadForm({ model }: { readonly model: ClusterModel }) {
         <button type="submit" aria-busy={load.busy.value}>Run</button>
       </div>
       <ProblemNote problem={load.problem.value} />
-    </form>
+    </ActForm>
   );
 }
 
