@@ -2,7 +2,7 @@
  * An experiment: its question, the form that runs it, and its runs so far. The form is made from the
  * declarations of the parameters and works without scripts.
  */
-import { useEffect, useMemo } from "preact/hooks";
+import { useMemo } from "preact/hooks";
 import { DeclaredFields, FoldedFields } from "../components/declared_field.tsx";
 import { ExperimentPicture } from "../components/runs/experiment_picture.tsx";
 import { OutlookNote } from "../components/runs/outlook_note.tsx";
@@ -12,6 +12,7 @@ import type { Engine } from "../lib/experiments/experiment.ts";
 import type { Picture } from "../lib/experiments/report/picture.ts";
 import type { ExperimentView, RunView } from "../contract/run_api.ts";
 import { formatAbout } from "../lib/text/format.ts";
+import { submitRun, useCheck } from "./experiments/run_form.ts";
 import { RunFormModel, type RunFormStart } from "./experiments/run_form_model.ts";
 import { RunsApi } from "./experiments/runs_api.ts";
 import { createPageRuns, PageRunView, type RunScripts } from "./experiments/page_runs/page_run.tsx";
@@ -46,10 +47,7 @@ export default function ExperimentPage(
   { experiment, picture, start, runs, scripts }: ExperimentPageProps,
 ) {
   const pageRuns = useMemo(() => createPageRuns(scripts), []);
-  const model = useMemo(
-    () => new RunFormModel(experiment, start, pageRuns ?? new RunsApi()),
-    [],
-  );
+  const model = useMemo(() => new RunFormModel(experiment, start, pageRuns ?? new RunsApi()), []);
   return (
     <>
       <header class="lede lede-wide">
@@ -85,17 +83,7 @@ export default function ExperimentPage(
 
 function RunForm({ model }: { readonly model: RunFormModel }) {
   const { experiment, fields } = model;
-  const request = model.request.value;
-  const isFirst = useMemo(() => ({ current: true }), []);
-  useEffect(() => {
-    // The server has checked what the page shows at first.
-    if (isFirst.current) {
-      isFirst.current = false;
-      return;
-    }
-    const timer = setTimeout(() => void model.check(), CHECK_AFTER_MS);
-    return () => clearTimeout(timer);
-  }, [request]);
+  useCheck(model, model.request.value, CHECK_AFTER_MS);
   const shared = {
     values: model.values.value,
     errors: model.errors.value,
@@ -108,11 +96,7 @@ function RunForm({ model }: { readonly model: RunFormModel }) {
       method="post"
       action={`/experiments/${experiment.name}`}
       noValidate
-      onSubmit={async (event) => {
-        event.preventDefault();
-        const run = await model.start();
-        if (run !== null) location.assign(`/runs/${run.id}`);
-      }}
+      onSubmit={(event) => submitRun(event, model)}
     >
       <ProblemNote problem={generalProblem(model)} />
       <EngineChoice model={model} />

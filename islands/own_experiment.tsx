@@ -1,11 +1,12 @@
 /** The page on which people describe an experiment of their own. The form works without scripts. */
-import { useEffect, useMemo, useRef } from "preact/hooks";
+import { useMemo } from "preact/hooks";
 import { OutlookNote } from "../components/runs/outlook_note.tsx";
 import { ProblemNote } from "../components/problem_note.tsx";
 import { RunTable } from "../components/runs/run_table.tsx";
 import { UnusedSettingsNote } from "../components/unused_settings_note.tsx";
 import { OwnExperimentModel, type OwnExperimentStart } from "./experiments/own_experiment_model.ts";
 import type { RunView } from "../contract/run_api.ts";
+import { submitRun, useCheck } from "./experiments/run_form.ts";
 import { RunsApi } from "./experiments/runs_api.ts";
 import { createPageRuns, PageRunView, type RunScripts } from "./experiments/page_runs/page_run.tsx";
 
@@ -33,10 +34,7 @@ const FIELDS: readonly (readonly [name: string, meaning: string])[] = [
 
 export default function OwnExperimentPage({ start, runs, scripts }: OwnExperimentPageProps) {
   const pageRuns = useMemo(() => createPageRuns(scripts), []);
-  const model = useMemo(
-    () => new OwnExperimentModel(start, pageRuns ?? new RunsApi()),
-    [],
-  );
+  const model = useMemo(() => new OwnExperimentModel(start, pageRuns ?? new RunsApi()), []);
   return (
     <>
       <header class="lede lede-wide">
@@ -82,24 +80,13 @@ export default function OwnExperimentPage({ start, runs, scripts }: OwnExperimen
 
 function OwnForm({ model }: { readonly model: OwnExperimentModel }) {
   const text = model.text.value;
-  const checked = useRef(text);
-  useEffect(() => {
-    // The server has checked what the page shows at first.
-    if (checked.current === text) return;
-    checked.current = text;
-    const timer = setTimeout(() => void model.check(), CHECK_AFTER_MS);
-    return () => clearTimeout(timer);
-  }, [text]);
+  useCheck(model, text, CHECK_AFTER_MS);
   return (
     <form
       class="run-form"
       method="post"
       action="/experiments/own"
-      onSubmit={async (event) => {
-        event.preventDefault();
-        const run = await model.start();
-        if (run !== null) location.assign(`/runs/${run.id}`);
-      }}
+      onSubmit={(event) => submitRun(event, model)}
     >
       <label>
         Description, JSON

@@ -5,15 +5,11 @@ import { ParameterError } from "../../lib/experiments/parameters.ts";
 import { ScenarioError } from "../../lib/simulation/scenario/fields.ts";
 import { parseJsonText } from "../../lib/simulation/scenario/json_text.ts";
 import type { Answer } from "../../contract/ask_api.ts";
-import type { Problem } from "../../contract/api.ts";
-import type { RunOutlook } from "../../contract/run_api.ts";
-import { RunQuestion } from "./run_question.ts";
+import { type KnownAnswer, RunQuestion } from "./run_question.ts";
 import type { RunRequest, RunStarter } from "./runs_api.ts";
 
-export interface OwnExperimentStart {
+export interface OwnExperimentStart extends KnownAnswer {
   readonly text: string;
-  readonly outlook: RunOutlook | null;
-  readonly problem: Problem | null;
 }
 
 export class OwnExperimentModel extends RunQuestion {

@@ -1,7 +1,6 @@
 /** The form that runs an experiment: its values, their errors, and what the run would do. */
 import { computed, type ReadonlySignal, signal } from "@preact/signals";
 import type { Engine } from "../../lib/experiments/experiment.ts";
-import type { Problem } from "../../contract/api.ts";
 import {
   errorsByField,
   type FieldDeclaration,
@@ -9,18 +8,16 @@ import {
 } from "../../contract/forms/fields.ts";
 import { fieldsOf, settingsOf } from "../../contract/forms/run_fields.ts";
 import type { Answer } from "../../contract/ask_api.ts";
-import type { ExperimentView, RunOutlook } from "../../contract/run_api.ts";
-import { RunQuestion } from "./run_question.ts";
+import type { ExperimentView } from "../../contract/run_api.ts";
+import { type KnownAnswer, RunQuestion } from "./run_question.ts";
 import type { RunRequest, RunStarter } from "./runs_api.ts";
 
 /** What the form shows first. */
-export interface RunFormStart {
+export interface RunFormStart extends KnownAnswer {
   readonly engine: Engine;
   readonly seed: string;
   /** By field. */
   readonly values: FieldValues;
-  readonly outlook: RunOutlook | null;
-  readonly problem: Problem | null;
 }
 
 export class RunFormModel extends RunQuestion {

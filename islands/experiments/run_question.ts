@@ -6,7 +6,7 @@ import type { RunOutlook, RunView } from "../../contract/run_api.ts";
 import type { RunRequest, RunStarter } from "./runs_api.ts";
 
 /** What the server has found out before the form is shown. */
-interface KnownAnswer {
+export interface KnownAnswer {
   readonly outlook: RunOutlook | null;
   readonly problem: Problem | null;
 }

@@ -4,6 +4,7 @@ import { valuesOf } from "../../contract/forms/fields.ts";
 import { fieldsOf, settingsOf } from "../../contract/forms/run_fields.ts";
 import type { ExperimentView, RunOutlook } from "../../contract/run_api.ts";
 import type { ExperimentPageProps } from "../../islands/experiment.tsx";
+import type { KnownAnswer } from "../../islands/experiments/run_question.ts";
 import type { OwnExperimentPageProps } from "../../islands/own_experiment.tsx";
 import type { RunPageProps } from "../../islands/run.tsx";
 import type { Engine } from "../../lib/experiments/experiment.ts";
@@ -93,7 +94,7 @@ export function bodyOfText(text: string): RunBody {
 async function outlookOrProblem(
   ask: () => Promise<RunOutlook>,
   problem: Problem | null,
-): Promise<{ outlook: RunOutlook | null; problem: Problem | null }> {
+): Promise<KnownAnswer> {
   try {
     return { outlook: await ask(), problem };
   } catch (error) {
