@@ -48,6 +48,8 @@ function DeclaredField(props: DeclaredFieldProps) {
   );
 }
 
+const YES_OR_NO = [["true", "yes"], ["false", "no"]];
+
 function Control(props: DeclaredFieldProps) {
   const { field: { name, input, unit }, value, error, onValue } = props;
   const common = {
@@ -70,43 +72,31 @@ function Control(props: DeclaredFieldProps) {
       />
     );
   }
-  switch (input.kind) {
-    case "choice":
-      return (
-        <select
-          {...common}
-          value={value}
-          onChange={(event) => onValue(event.currentTarget.value)}
-        >
-          {input.options.map((option) => (
-            <option key={option} value={option} selected={option === value}>{option}</option>
-          ))}
-        </select>
-      );
-    case "flag":
-      return (
-        <select
-          {...common}
-          value={value}
-          onChange={(event) => onValue(event.currentTarget.value)}
-        >
-          <option value="true" selected={value === "true"}>yes</option>
-          <option value="false" selected={value === "false"}>no</option>
-        </select>
-      );
-    default:
-      return (
-        <input
-          {...common}
-          type="text"
-          autoComplete="off"
-          autoCapitalize="off"
-          spellcheck={false}
-          value={value}
-          onInput={(event) => onValue(event.currentTarget.value)}
-        />
-      );
+  if (input.kind === "choice" || input.kind === "flag") {
+    const options = input.kind === "choice" ? input.options.map((each) => [each, each]) : YES_OR_NO;
+    return (
+      <select
+        {...common}
+        value={value}
+        onChange={(event) => onValue(event.currentTarget.value)}
+      >
+        {options.map(([option, text]) => (
+          <option key={option} value={option} selected={option === value}>{text}</option>
+        ))}
+      </select>
+    );
   }
+  return (
+    <input
+      {...common}
+      type="text"
+      autoComplete="off"
+      autoCapitalize="off"
+      spellcheck={false}
+      value={value}
+      onInput={(event) => onValue(event.currentTarget.value)}
+    />
+  );
 }
 
 function CheckBoxes(

@@ -2,18 +2,18 @@
 import { useState } from "preact/hooks";
 import { durationMs, inMs } from "../lib/random/duration.ts";
 
-interface NumberFieldProps {
+export interface FieldProps<Value> {
   readonly name: string;
   readonly label: string;
   readonly why: string;
-  readonly value: number;
-  readonly min?: number;
-  readonly max: number;
-  readonly onValue: (value: number) => void;
+  readonly value: Value;
+  readonly onValue: (value: Value) => void;
 }
 
 /** A whole number. */
-export function NumberField(props: NumberFieldProps) {
+export function NumberField(
+  props: FieldProps<number> & { readonly min?: number; readonly max: number },
+) {
   return (
     <label>
       {props.label}
@@ -69,14 +69,9 @@ export function DurationInput(props: DurationInputProps) {
   );
 }
 
-interface SelectFieldProps {
-  readonly name: string;
-  readonly label: string;
-  readonly why: string;
-  readonly value: string;
+interface SelectFieldProps extends FieldProps<string> {
   /** Each value with its visible text. */
   readonly options: readonly (readonly [value: string, text: string])[];
-  readonly onValue: (value: string) => void;
 }
 
 export function SelectField(props: SelectFieldProps) {

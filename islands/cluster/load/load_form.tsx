@@ -3,6 +3,7 @@ import { ActForm } from "../../../components/act_form.tsx";
 import {
   countOptions,
   DurationInput,
+  type FieldProps,
   NumberField,
   SelectField,
 } from "../../../components/fields.tsx";
@@ -13,6 +14,7 @@ import { inMs } from "../../../lib/random/duration.ts";
 import { KEY_CHOICES, type KeyChoice } from "../../../contract/api.ts";
 import type { ClusterModel } from "../cluster_model.ts";
 import type { LoadFields } from "../../../contract/forms/load_fields.ts";
+import type { LoadModel } from "./load_model.ts";
 
 const KEYS: Record<KeyChoice, readonly [label: string, why: string]> = {
   "uniform": ["uniform", "every key is equally popular"],
@@ -23,6 +25,11 @@ const KEYS: Record<KeyChoice, readonly [label: string, why: string]> = {
     "YCSB's: the hottest key gets about 4% of the requests",
   ],
   "latest": ["latest", "the newest keys are the most popular"],
+};
+
+const LOOPS = {
+  closed: "closed loop: a slow store is asked less often",
+  open: "open loop: delays count from the intended start",
 };
 
 export function LoadForm({ model }: { readonly model: ClusterModel }) {
@@ -43,84 +50,64 @@ export function LoadForm({ model }: { readonly model: ClusterModel }) {
   );
 }
 
+/** The props of the control for one of the model's fields. */
+function fieldOf<Name extends keyof LoadFields>(
+  load: LoadModel,
+  name: Name,
+  label: string,
+  why: string,
+) {
+  const onValue = (value: string | number) => load.change({ [name]: value });
+  return { name, label, why, value: load.fields.value[name], onValue };
+}
+
 function MainFields({ model: { load } }: { readonly model: ClusterModel }) {
-  const fields = load.fields.value;
-  const { workload, loop, ends } = fields;
-  const set = (name: keyof LoadFields) => (value: string | number) =>
-    load.change({ [name]: value });
+  const { workload, loop, ends } = load.fields.value;
+  const aboutWorkload = WORKLOADS.find(({ name }) => name === workload)?.about ?? "";
   return (
     <div class="fields">
       <SelectField
-        name="workload"
-        label="Workload"
-        why={WORKLOADS.find(({ name }) => name === workload)?.about ?? ""}
-        value={workload}
+        {...fieldOf(load, "workload", "Workload", aboutWorkload)}
         options={WORKLOADS.map(({ name }) => [name, isYcsb(name) ? `YCSB ${name}` : name])}
-        onValue={set("workload")}
       />
       <SelectField
+        {...fieldOf(load, "loop", "Requests come", LOOPS[loop])}
         name=""
-        label="Requests come"
-        why={loop === "closed"
-          ? "closed loop: a slow store is asked less often"
-          : "open loop: delays count from the intended start"}
-        value={loop}
         options={[["closed", "after an answer"], ["open", "at a fixed rate"]]}
-        onValue={set("loop")}
       />
       {loop === "closed"
         ? (
           <NumberField
             key="concurrency"
-            name="concurrency"
-            label="Clients"
-            why="each has one request in flight"
+            {...fieldOf(load, "concurrency", "Clients", "each has one request in flight")}
             max={512}
-            value={fields.concurrency}
-            onValue={set("concurrency")}
           />
         )
         : (
           <NumberField
             key="ratePerSecond"
-            name="ratePerSecond"
-            label="Requests a second"
-            why="on average; they arrive at random"
+            {...fieldOf(
+              load,
+              "ratePerSecond",
+              "Requests a second",
+              "on average; they arrive at random",
+            )}
             max={100_000}
-            value={fields.ratePerSecond}
-            onValue={set("ratePerSecond")}
           />
         )}
       <SelectField
+        {...fieldOf(load, "ends", "It ends after", "or when you stop it")}
         name=""
-        label="It ends after"
-        why="or when you stop it"
-        value={ends}
         options={[["seconds", "a time"], ["count", "a number of requests"]]}
-        onValue={set("ends")}
       />
       {ends === "seconds"
         ? (
           <SecondsField
-            name="seconds"
-            label="Time, s"
-            why="such as 30 or 2 min; without the ramp-up"
+            {...fieldOf(load, "seconds", "Time, s", "such as 30 or 2 min; without the ramp-up")}
             min={0.1}
-            value={fields.seconds}
-            onValue={set("seconds")}
           />
         )
-        : (
-          <NumberField
-            key="count"
-            name="count"
-            label="Requests"
-            why="in all"
-            max={1_000_000}
-            value={fields.count}
-            onValue={set("count")}
-          />
-        )}
+        : <NumberField {...fieldOf(load, "count", "Requests", "in all")} max={1_000_000} />}
     </div>
   );
 }
@@ -132,107 +119,58 @@ function isYcsb(workload: string): boolean {
 function MoreFields({ model }: { readonly model: ClusterModel }) {
   const { load } = model;
   const { nodes, config } = model.cluster.value;
-  const fields = load.fields.value;
-  const { keys } = fields;
-  const set = (name: keyof LoadFields) => (value: string | number) =>
-    load.change({ [name]: value });
-  const own: readonly [string, string] = ["", "the cluster's own"];
+  const { keys } = load.fields.value;
+  const aboutKeys = keys === "" ? "as the workload defines it" : KEYS[keys][1];
+  const quorums = [["", "the cluster's own"] as const, ...countOptions(config.n)];
   return (
     <div class="fields">
       <SecondsField
-        name="rampUpSeconds"
-        label="Ramp-up, s"
-        why="to grow to the full load; not measured"
+        {...fieldOf(load, "rampUpSeconds", "Ramp-up, s", "to grow to the full load; not measured")}
         min={0}
-        value={fields.rampUpSeconds}
-        onValue={set("rampUpSeconds")}
       />
       <SelectField
-        name="keys"
-        label="Keys"
-        why={keys === "" ? "as the workload defines it" : KEYS[keys][1]}
-        value={keys}
+        {...fieldOf(load, "keys", "Keys", aboutKeys)}
         options={[
           ["", "the workload's own"],
           ...KEY_CHOICES.map((choice) => [choice, KEYS[choice][0]] as const),
         ]}
-        onValue={set("keys")}
       />
       <NumberField
-        name="keyCount"
-        label="Different keys"
-        why="each is written once first"
+        {...fieldOf(load, "keyCount", "Different keys", "each is written once first")}
         max={1_000_000}
-        value={fields.keyCount}
-        onValue={set("keyCount")}
       />
       <NumberField
-        name="valueBytes"
-        label="Value size, bytes"
-        why="of each put"
+        {...fieldOf(load, "valueBytes", "Value size, bytes", "of each put")}
         min={0}
         max={1_048_576}
-        value={fields.valueBytes}
-        onValue={set("valueBytes")}
       />
       <SelectField
-        name="r"
-        label="R"
-        why="replicas that must answer a get"
-        value={fields.r}
-        options={[own, ...countOptions(config.n)]}
-        onValue={set("r")}
+        {...fieldOf(load, "r", "R", "replicas that must answer a get")}
+        options={quorums}
       />
       <SelectField
-        name="w"
-        label="W"
-        why="replicas that must commit a put"
-        value={fields.w}
-        options={[own, ...countOptions(config.n)]}
-        onValue={set("w")}
+        {...fieldOf(load, "w", "W", "replicas that must commit a put")}
+        options={quorums}
       />
       <SelectField
-        name="to"
-        label="Send to"
-        why="asking a replica of the key saves one hop"
-        value={fields.to}
+        {...fieldOf(load, "to", "Send to", "asking a replica of the key saves one hop")}
         options={[
           ["any", "any node"],
           ["partition-aware", "a replica of the key"],
           ...nodes.map(({ id }) => [id, id] as const),
         ]}
-        onValue={set("to")}
       />
-      <TextField
-        name="name"
-        label="Name"
-        why="to find the load again"
-        value={fields.name}
-        onValue={set("name")}
-      />
-      <TextField
-        name="thresholds"
-        label="Thresholds"
-        why="such as p99<50ms, errors<0.1%"
-        value={fields.thresholds}
-        onValue={set("thresholds")}
-      />
+      <TextField {...fieldOf(load, "name", "Name", "to find the load again")} />
+      <TextField {...fieldOf(load, "thresholds", "Thresholds", "such as p99<50ms, errors<0.1%")} />
     </div>
   );
 }
 
-interface SecondsFieldProps {
-  readonly name: string;
-  readonly label: string;
-  readonly why: string;
-  readonly min: number;
-  readonly value: number;
-  readonly onValue: (seconds: number) => void;
-}
-
 const DAY_MS = 86_400_000;
 
-function SecondsField({ name, label, why, min, value, onValue }: SecondsFieldProps) {
+function SecondsField(
+  { name, label, why, min, value, onValue }: FieldProps<number> & { readonly min: number },
+) {
   return (
     <label>
       {label}
@@ -249,15 +187,7 @@ function SecondsField({ name, label, why, min, value, onValue }: SecondsFieldPro
   );
 }
 
-interface TextFieldProps {
-  readonly name: string;
-  readonly label: string;
-  readonly why: string;
-  readonly value: string;
-  readonly onValue: (value: string) => void;
-}
-
-function TextField({ name, label, why, value, onValue }: TextFieldProps) {
+function TextField({ name, label, why, value, onValue }: FieldProps<string>) {
   return (
     <label>
       {label}
