@@ -1,4 +1,5 @@
 /** A table of rows that scrolls in its own frame. Columns of numbers are set to the right. */
+import { TableHead } from "./table.tsx";
 
 type TableCell = string | number | boolean | null;
 
@@ -14,16 +15,11 @@ interface DataTableProps {
 export function DataTable({ label, columns, rows, abouts = [] }: DataTableProps) {
   const isNumeric = columns.map((_, i) => rows.every((row) => typeof (row[i] ?? 0) === "number"));
   const kind = (i: number) => isNumeric[i] === true ? "number" : undefined;
+  const heads = columns.map((title, i) => ({ title, class: kind(i), about: abouts[i] }));
   return (
     <div class="table-scroll data-table" tabIndex={0} role="region" aria-label={label}>
       <table>
-        <thead>
-          <tr>
-            {columns.map((column, i) => (
-              <th key={i} scope="col" class={kind(i)} title={abouts[i]}>{column}</th>
-            ))}
-          </tr>
-        </thead>
+        <TableHead columns={heads} />
         <tbody>
           {rows.map((row, i) => (
             <tr key={i}>

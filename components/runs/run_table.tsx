@@ -1,6 +1,7 @@
 /** Runs as a table. Two of them can be chosen and compared; that is a plain form. */
 import type { RunView } from "../../contract/run_api.ts";
 import { formatAbout } from "../../lib/text/format.ts";
+import { numberColumn, Table } from "../table.tsx";
 import { RunSettings, RunStateMark, Verdict } from "./run_parts.tsx";
 
 interface RunTableProps {
@@ -10,59 +11,46 @@ interface RunTableProps {
 }
 
 export function RunTable({ runs, isMixed = false }: RunTableProps) {
+  const names = isMixed ? ["Run", "Experiment"] : ["Run"];
+  const columns = [...names, "State", "Checks", "Settings", numberColumn("Duration"), "Started"];
   return (
     <form method="get" action="/runs/compare">
-      <div class="table-scroll" tabIndex={0} role="region" aria-label="Runs">
-        <table class="run-table">
-          <thead>
-            <tr>
-              <th scope="col">Run</th>
-              {isMixed && <th scope="col">Experiment</th>}
-              <th scope="col">State</th>
-              <th scope="col">Checks</th>
-              <th scope="col">Settings</th>
-              <th scope="col" class="number">Duration</th>
-              <th scope="col">Started</th>
-            </tr>
-          </thead>
-          <tbody>
-            {runs.map((run) => (
-              <tr key={run.id}>
-                <th scope="row">
-                  <span class="run-choice">
-                    <input
-                      type="checkbox"
-                      name="run"
-                      value={run.id}
-                      aria-label={`Compare run ${run.id}`}
-                      disabled={run.links.result === undefined}
-                    />
-                    <a href={`/runs/${run.id}`}>run {run.id}</a>
-                  </span>
-                </th>
-                {isMixed && (
-                  <td>
-                    <a href={run.links.experiment}>{run.experiment}</a>
-                  </td>
-                )}
-                <td>
-                  <RunStateMark state={run.state} />
-                  {run.state === "running" &&
-                    ` ${Math.floor(100 * run.progress.done / run.progress.total)}%`}
-                </td>
-                <td>
-                  <Verdict of={run} />
-                </td>
-                <td class="how">
-                  <RunSettings run={run} />
-                </td>
-                <td class="number">{run.startedAt === null ? "–" : formatAbout(run.durationMs)}</td>
-                <td>{run.startedAt === null ? "–" : startOf(run.startedAt)}</td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      </div>
+      <Table label="Runs" class="run-table" columns={columns}>
+        {runs.map((run) => (
+          <tr key={run.id}>
+            <th scope="row">
+              <span class="run-choice">
+                <input
+                  type="checkbox"
+                  name="run"
+                  value={run.id}
+                  aria-label={`Compare run ${run.id}`}
+                  disabled={run.links.result === undefined}
+                />
+                <a href={`/runs/${run.id}`}>run {run.id}</a>
+              </span>
+            </th>
+            {isMixed && (
+              <td>
+                <a href={run.links.experiment}>{run.experiment}</a>
+              </td>
+            )}
+            <td>
+              <RunStateMark state={run.state} />
+              {run.state === "running" &&
+                ` ${Math.floor(100 * run.progress.done / run.progress.total)}%`}
+            </td>
+            <td>
+              <Verdict of={run} />
+            </td>
+            <td class="how">
+              <RunSettings run={run} />
+            </td>
+            <td class="number">{run.startedAt === null ? "–" : formatAbout(run.durationMs)}</td>
+            <td>{run.startedAt === null ? "–" : startOf(run.startedAt)}</td>
+          </tr>
+        ))}
+      </Table>
       <p class="compare-line">
         <button type="submit" class="secondary">Compare two</button>{" "}
         <small>

@@ -6,6 +6,7 @@ import { useEffect, useRef } from "preact/hooks";
 import { ActForm } from "../../components/act_form.tsx";
 import { Swatch } from "../../components/owner.tsx";
 import { ProblemNote } from "../../components/problem_note.tsx";
+import { numberColumn, Table } from "../../components/table.tsx";
 import type { ChangePlan } from "../../contract/api.ts";
 import { commandLine } from "../../lib/text/command.ts";
 import { formatBytes, formatCount, formatRanges, plural, wordFor } from "../../lib/text/format.ts";
@@ -145,41 +146,35 @@ function Plan({ model, plan }: { readonly model: ClusterModel; readonly plan: Ch
   );
 }
 
+const BALANCE_CAPTION = "Number of partitions of each node, before and after. “First”: the node " +
+  "leads the preference list. “Replicas”: the node stores one of the N replicas.";
+
 function BalanceTable(
   { model, rows }: { readonly model: ClusterModel; readonly rows: readonly BalanceRow[] },
 ) {
   const marks = new Map(model.cluster.value.nodes.map((node) => [node.id, node.mark]));
+  const columns = ["Node", numberColumn("First"), numberColumn("Replicas")];
   return (
-    <div class="table-scroll" tabIndex={0} role="region" aria-label="Partitions of each node">
-      <table class="balance">
-        <caption class="small">
-          Number of partitions of each node, before and after. “First”: the node leads the
-          preference list. “Replicas”: the node stores one of the N replicas.
-        </caption>
-        <thead>
-          <tr>
-            <th scope="col">Node</th>
-            <th scope="col" class="number">First</th>
-            <th scope="col" class="number">Replicas</th>
-          </tr>
-        </thead>
-        <tbody>
-          {rows.map(({ id, first, replicas }) => (
-            <tr key={id}>
-              <th scope="row">
-                {marks.has(id) && <Swatch index={marks.get(id) ?? -1} />} {id}
-              </th>
-              <td class="number">
-                <Change of={first} />
-              </td>
-              <td class="number">
-                <Change of={replicas} />
-              </td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </div>
+    <Table
+      label="Partitions of each node"
+      class="balance"
+      caption={BALANCE_CAPTION}
+      columns={columns}
+    >
+      {rows.map(({ id, first, replicas }) => (
+        <tr key={id}>
+          <th scope="row">
+            {marks.has(id) && <Swatch index={marks.get(id) ?? -1} />} {id}
+          </th>
+          <td class="number">
+            <Change of={first} />
+          </td>
+          <td class="number">
+            <Change of={replicas} />
+          </td>
+        </tr>
+      ))}
+    </Table>
   );
 }
 

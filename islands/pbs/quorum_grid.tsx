@@ -1,4 +1,5 @@
 /** All R and W of one N, each with its figures and whether it meets the target. */
+import { Table } from "../../components/table.tsx";
 import type { QuorumFigures, Target } from "../../lib/experiments/wars/quorum_choice.ts";
 import type { Quorum } from "../../lib/experiments/wars/wars.ts";
 import { formatMs } from "../../lib/text/format.ts";
@@ -17,34 +18,28 @@ export function QuorumGrid({ answer, target, addressOf, onChoose }: QuorumGridPr
   const n = Math.round(Math.sqrt(quorums.length));
   const counts = Array.from({ length: n }, (_, i) => i + 1);
   return (
-    <div class="table-scroll" tabIndex={0} role="region" aria-label="All R and W">
-      <table class="quorum-grid">
-        <thead>
-          <tr>
-            <td />
-            {counts.map((w) => <th key={w} scope="col">W = {w}</th>)}
-          </tr>
-        </thead>
-        <tbody>
-          {counts.map((r) => (
-            <tr key={r}>
-              <th scope="row">R = {r}</th>
-              {quorums.slice((r - 1) * n, r * n).map((figures) => (
-                <Cell
-                  key={figures.w}
-                  figures={figures}
-                  afterMs={target.afterMs}
-                  isSuggested={figures.r === suggested.r && figures.w === suggested.w}
-                  isChosen={figures.r === detail.r && figures.w === detail.w}
-                  address={addressOf(figures)}
-                  onChoose={() => onChoose({ r: figures.r, w: figures.w })}
-                />
-              ))}
-            </tr>
+    <Table
+      label="All R and W"
+      class="quorum-grid"
+      columns={[null, ...counts.map((w) => `W = ${w}`)]}
+    >
+      {counts.map((r) => (
+        <tr key={r}>
+          <th scope="row">R = {r}</th>
+          {quorums.slice((r - 1) * n, r * n).map((figures) => (
+            <Cell
+              key={figures.w}
+              figures={figures}
+              afterMs={target.afterMs}
+              isSuggested={figures.r === suggested.r && figures.w === suggested.w}
+              isChosen={figures.r === detail.r && figures.w === detail.w}
+              address={addressOf(figures)}
+              onChoose={() => onChoose({ r: figures.r, w: figures.w })}
+            />
           ))}
-        </tbody>
-      </table>
-    </div>
+        </tr>
+      ))}
+    </Table>
   );
 }
 

@@ -1,4 +1,5 @@
 /** Two loads side by side: what each measured, then its figures. */
+import { numberColumn, TableHead } from "../../../components/table.tsx";
 import type { LoadFindings } from "../../../lib/experiments/load/load_run.ts";
 import { describeQuorums } from "../../../lib/experiments/load/loaded_cluster.ts";
 import type { LoadRunView } from "../../../contract/api.ts";
@@ -74,17 +75,11 @@ function figuresOf(findings: readonly (LoadFindings | null)[]): Figure[] {
 
 export function LoadComparison({ run, compared }: ComparisonProps) {
   const both = [run.findings, compared.findings] as const;
+  const heads = [run.name, compared.name, "ratio"].map((title) => numberColumn(title));
   return (
     <div class="table-scroll" tabIndex={0} role="region" aria-label="Comparison">
       <table class="load-comparison">
-        <thead>
-          <tr>
-            <td></td>
-            <th scope="col" class="number">{run.name}</th>
-            <th scope="col" class="number">{compared.name}</th>
-            <th scope="col" class="number">ratio</th>
-          </tr>
-        </thead>
+        <TableHead columns={[null, ...heads]} />
         <tbody class="load-settings">
           {SETTINGS.map(([name, of]) => (
             <tr key={name}>

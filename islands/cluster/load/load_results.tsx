@@ -1,6 +1,7 @@
 /** What a load has measured so far: figures, plots over time, the histogram, and errors by kind. */
 import { HistogramDrawing, seriesClass } from "../../../components/plots/histogram_drawing.tsx";
 import { PlotFrame } from "../../../components/plots/plot_frame.tsx";
+import { numberColumn, Table } from "../../../components/table.tsx";
 import type { LoadFindings } from "../../../lib/experiments/load/load_run.ts";
 import { describeCluster } from "../../../lib/experiments/load/loaded_cluster.ts";
 import { measuredText } from "../../../lib/experiments/load/text.ts";
@@ -140,27 +141,18 @@ function LatencyTable({ findings: { operations } }: { readonly findings: LoadFin
     ["99.9th", "p999Ms"],
     ["largest", "maxMs"],
   ] as const;
+  const heads = ["latency, ms", ...columns.map(([title]) => numberColumn(title))];
   return (
-    <div class="table-scroll" tabIndex={0} role="region" aria-label="Latencies">
-      <table class="load-latencies">
-        <thead>
-          <tr>
-            <th scope="col">latency, ms</th>
-            {columns.map(([title]) => <th key={title} scope="col" class="number">{title}</th>)}
-          </tr>
-        </thead>
-        <tbody>
-          {operations.map((figures) => (
-            <tr key={figures.operation}>
-              <th scope="row">{figures.operation}</th>
-              {columns.map(([title, field]) => (
-                <td key={title} class="number">{plainMs(figures[field])}</td>
-              ))}
-            </tr>
+    <Table label="Latencies" class="load-latencies" columns={heads}>
+      {operations.map((figures) => (
+        <tr key={figures.operation}>
+          <th scope="row">{figures.operation}</th>
+          {columns.map(([title, field]) => (
+            <td key={title} class="number">{plainMs(figures[field])}</td>
           ))}
-        </tbody>
-      </table>
-    </div>
+        </tr>
+      ))}
+    </Table>
   );
 }
 

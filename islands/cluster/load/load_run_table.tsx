@@ -1,30 +1,24 @@
 /** The last loads. One is shown; another can be drawn beside it. */
+import { numberColumn, Table } from "../../../components/table.tsx";
 import { describeCluster, describeQuorums } from "../../../lib/experiments/load/loaded_cluster.ts";
 import type { LoadRunView } from "../../../contract/api.ts";
 import { formatCount, formatMs } from "../../../lib/text/format.ts";
 import type { LoadModel } from "./load_model.ts";
+
+const COLUMNS = [
+  "Load",
+  ...["requests a second", "99th percentile", "errors"].map((title) => numberColumn(title)),
+  { title: "compare", class: "js-only" },
+];
 
 export function LoadRunTable({ load }: { readonly load: LoadModel }) {
   const hasOthers = load.finished.value.some(({ kept }) => !kept);
   return (
     <div class="load-runs">
       <h3>Loads</h3>
-      <div class="table-scroll" tabIndex={0} role="region" aria-label="Loads">
-        <table>
-          <thead>
-            <tr>
-              <th scope="col">Load</th>
-              <th scope="col" class="number">requests a second</th>
-              <th scope="col" class="number">99th percentile</th>
-              <th scope="col" class="number">errors</th>
-              <th scope="col" class="js-only">compare</th>
-            </tr>
-          </thead>
-          <tbody>
-            {load.runs.value.toReversed().map((run) => <Row key={run.run} load={load} run={run} />)}
-          </tbody>
-        </table>
-      </div>
+      <Table label="Loads" columns={COLUMNS}>
+        {load.runs.value.toReversed().map((run) => <Row key={run.run} load={load} run={run} />)}
+      </Table>
       {hasOthers && (
         <p class="js-only">
           <button type="button" class="quiet" onClick={() => void load.clear()}>

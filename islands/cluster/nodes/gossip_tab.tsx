@@ -1,4 +1,5 @@
 /** What the nodes believe of each other, and how they bring replicas up to date. */
+import { numberColumn, Table, TableHead } from "../../../components/table.tsx";
 import { formatPhi } from "../../../lib/dynamo/gossip/down_cause.ts";
 import type { NodeView } from "../../../contract/api.ts";
 import {
@@ -38,30 +39,24 @@ function Beliefs(
     const suspicion = describeSuspicion(suspicionOf(nodes, id));
     return suspicion === null ? [] : [{ id, suspicion }];
   });
+  const columns = [{ title: <span class="unseen">node</span> }, ...nodes.map(({ id }) => id)];
   return (
     <>
-      <div class="table-scroll" tabIndex={0} role="region" aria-label="Who believes what of whom">
-        <table class="beliefs">
-          <thead>
-            <tr>
-              <th scope="col">
-                <span class="unseen">node</span>
-              </th>
-              {nodes.map(({ id }) => <th key={id} scope="col">{id}</th>)}
-            </tr>
-          </thead>
-          <tbody>
-            {nodes.map((node) => (
-              <tr key={node.id}>
-                <th scope="row">{node.id}</th>
-                {nodes.map(({ id }) => (
-                  <Belief key={id} node={node} about={id} threshold={threshold} />
-                ))}
-              </tr>
+      <Table label="Who believes what of whom" class="beliefs" columns={columns}>
+        {nodes.map((node) => (
+          <tr key={node.id}>
+            <th scope="row">{node.id}</th>
+            {nodes.map(({ id }) => (
+              <Belief
+                key={id}
+                node={node}
+                about={id}
+                threshold={threshold}
+              />
             ))}
-          </tbody>
-        </table>
-      </div>
+          </tr>
+        ))}
+      </Table>
       {down.map(({ id, suspicion }) => (
         <p key={id} class="small">
           <strong class="suspected">{id}</strong>: {suspicion}.
@@ -114,15 +109,9 @@ function Hints({ model }: { readonly model: ClusterModel }) {
   }
   return (
     <table class="hint-queues">
-      <thead>
-        <tr>
-          <th scope="col">Held by</th>
-          <th scope="col">For</th>
-          <th scope="col" class="number">Hints</th>
-          <th scope="col" class="number">Change</th>
-          <th scope="col">Of the most</th>
-        </tr>
-      </thead>
+      <TableHead
+        columns={["Held by", "For", numberColumn("Hints"), numberColumn("Change"), "Of the most"]}
+      />
       <tbody>
         {queues.map(({ holder, target, count, peak, change }) => (
           <tr key={`${holder} ${target}`}>

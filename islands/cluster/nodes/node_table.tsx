@@ -1,36 +1,18 @@
 /** The nodes as a table: state, data, and what the other nodes believe about each. */
 import { Swatch } from "../../../components/owner.tsx";
+import { numberColumn, Table } from "../../../components/table.tsx";
 import type { ClusterModel } from "../cluster_model.ts";
 import { NODE_FIGURES, type NodeRow, nodeRows, StateMark } from "./node_figures.tsx";
 
 const COLUMNS = NODE_FIGURES.filter(({ inTable }) => inTable === true);
+const HEADS = ["Node", "State", ...COLUMNS.map(({ name, why }) => numberColumn(name, why))];
 
 export function NodeTable({ model }: { readonly model: ClusterModel }) {
   return (
     <>
-      <div class="table-scroll" tabIndex={0} role="region" aria-label="Table of nodes">
-        <table class="nodes">
-          <thead>
-            <tr>
-              <th scope="col">Node</th>
-              <th scope="col">State</th>
-              {COLUMNS.map(({ name, why }) => (
-                <th key={name} scope="col" class="number" title={why}>{name}</th>
-              ))}
-            </tr>
-          </thead>
-          <tbody>
-            {nodeRows(model).map((row) => (
-              <TableRow
-                key={row.node.id}
-                row={row}
-                selected={model.selected.value === row.node.id}
-                onSelect={() => model.select(row.node.id)}
-              />
-            ))}
-          </tbody>
-        </table>
-      </div>
+      <Table label="Table of nodes" class="nodes" columns={HEADS}>
+        {nodeRows(model).map((row) => <TableRow key={row.node.id} model={model} row={row} />)}
+      </Table>
       <details class="legend-of-columns">
         <summary>What the columns mean</summary>
         <dl>
@@ -46,18 +28,14 @@ export function NodeTable({ model }: { readonly model: ClusterModel }) {
   );
 }
 
-function TableRow(
-  { row, selected, onSelect }: {
-    readonly row: NodeRow;
-    readonly selected: boolean;
-    readonly onSelect: () => void;
-  },
-) {
+function TableRow({ model, row }: { readonly model: ClusterModel; readonly row: NodeRow }) {
   const { node } = row;
+  const selected = model.selected.value === node.id;
+  const select = () => model.select(node.id);
   return (
     <tr class={`is-${node.state} ${selected ? "is-selected" : ""}`}>
       <th scope="row">
-        <button type="button" class="node-name" aria-pressed={selected} onClick={onSelect}>
+        <button type="button" class="node-name" aria-pressed={selected} onClick={select}>
           <Swatch index={node.mark} /> {node.id}
         </button>
       </th>
