@@ -4,13 +4,14 @@
  */
 import { useEffect, useMemo } from "preact/hooks";
 import { HiddenFields } from "../components/act_form.tsx";
+import { formatTickMs, linearAxis } from "../components/plots/axes.ts";
 import { type Curve, CurveDrawing } from "../components/plots/curve_drawing.tsx";
 import { DeclaredFields } from "../components/declared_field.tsx";
 import { PlotFrame } from "../components/plots/plot_frame.tsx";
 import { ProgressState } from "../components/states.tsx";
 import { caveats, PATHS } from "../lib/experiments/wars/advice.ts";
 import { forAllMessages } from "../lib/random/latency.ts";
-import { formatCount, formatMs } from "../lib/text/format.ts";
+import { formatCount } from "../lib/text/format.ts";
 import { MeasuredLatencies } from "./pbs/measured_latencies.tsx";
 import type { FieldValues } from "../contract/forms/fields.ts";
 import {
@@ -27,7 +28,6 @@ import {
   verdictOf,
 } from "./pbs/pbs_model.ts";
 import { nodesFor, PbsSession } from "./pbs/pbs_session.ts";
-import { axisTicks } from "../components/plots/waterfall.ts";
 import { QuorumGrid } from "./pbs/quorum_grid.tsx";
 
 export interface PbsPageProps {
@@ -230,13 +230,8 @@ function StalenessPlot(
       <CurveDrawing
         label={`Share of consistent reads over time for R ${detail.r}, W ${detail.w}`}
         curves={curves}
-        x={{
-          title: "time after the write",
-          place: (t) => t / end,
-          ticks: axisTicks(end, 5).map((t) => ({ value: t, text: t === 0 ? "0" : formatMs(t) })),
-        }}
+        x={{ title: "time after the write", ...linearAxis(end, 5, formatTickMs) }}
         y={{
-          title: "consistent reads",
           place: (share) => (share - start) / (1 - start),
           ticks: levels.map((share) => ({ value: share, text: percent(Number(share.toFixed(1))) })),
         }}
@@ -273,14 +268,7 @@ function LatencyPlot({ detail: { r, w, reads, writes } }: { readonly detail: Quo
           place: nines,
           ticks: PERCENTILES.map((share) => ({ value: share, text: `${100 * share}%` })),
         }}
-        y={{
-          title: "latency",
-          place: (ms) => ms / end,
-          ticks: axisTicks(end, 4).map((ms) => ({
-            value: ms,
-            text: ms === 0 ? "0" : formatMs(ms),
-          })),
-        }}
+        y={linearAxis(end, 4, formatTickMs)}
       />
     </PlotFrame>
   );

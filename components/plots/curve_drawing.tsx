@@ -2,7 +2,7 @@
  * Curves over a common pair of axes. Curves differ by dashes as well as by colour. The drawing is as
  * wide as its place: only text and strokes keep their size.
  */
-import type { ComponentChildren } from "preact";
+import { type Axis, tickClass } from "./axes.ts";
 
 export interface Curve {
   readonly label: string;
@@ -14,18 +14,11 @@ export interface Curve {
   readonly points: readonly { readonly x: number; readonly y: number | null }[];
 }
 
-interface Axis {
-  readonly title: string;
-  /** Where a value is, from 0 at the start of the axis to 1 at its end. */
-  readonly place: (value: number) => number;
-  readonly ticks: readonly { readonly value: number; readonly text: string }[];
-}
-
 interface CurveDrawingProps {
   /** Describes the drawing to people who do not see it. */
   readonly label: string;
   readonly curves: readonly Curve[];
-  readonly x: Axis;
+  readonly x: Axis & { readonly title: string };
   readonly y: Axis;
   /** Values of x to mark, with their names. */
   readonly marks?: readonly { readonly value: number; readonly text: string }[];
@@ -89,12 +82,7 @@ export function CurveDrawing(props: CurveDrawingProps) {
         ))}
         <line class="axis" x1="0" x2="100%" y1={base} y2={base} />
         {x.ticks.map(({ value, text }) => (
-          <text
-            key={text}
-            class={`axis-text ${sideOf(x.place(value))}`}
-            x={across(value)}
-            y={base + 16}
-          >
+          <text key={text} class={tickClass(x.place(value))} x={across(value)} y={base + 16}>
             {text}
           </text>
         ))}
@@ -105,21 +93,18 @@ export function CurveDrawing(props: CurveDrawingProps) {
 }
 
 function Legend({ curves }: { readonly curves: readonly Curve[] }) {
-  const item = (curve: Curve, sample: ComponentChildren) => (
-    <li key={curve.label}>
-      <svg width="26" height="10" aria-hidden="true">{sample}</svg> {curve.label}
-    </li>
-  );
   return (
     <ul class="legend">
-      {curves.map((curve) =>
-        item(
-          curve,
-          curve.kind === "dots"
-            ? <circle class="curve-dot" cx="13" cy="5" r="4" />
-            : <path class={classOf(curve)} d="M0 5H26" />,
-        )
-      )}
+      {curves.map((curve) => (
+        <li key={curve.label}>
+          <svg width="26" height="10" aria-hidden="true">
+            {curve.kind === "dots"
+              ? <circle class="curve-dot" cx="13" cy="5" r="4" />
+              : <path class={classOf(curve)} d="M0 5H26" />}
+          </svg>{" "}
+          {curve.label}
+        </li>
+      ))}
     </ul>
   );
 }
@@ -141,4 +126,3 @@ function pathOf(points: Curve["points"], x: Axis, y: Axis): string {
 }
 
 const within = (place: number) => Math.min(1, Math.max(0, place));
-const sideOf = (place: number) => place < 0.04 ? "at-start" : place > 0.94 ? "at-end" : "";

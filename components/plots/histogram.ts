@@ -89,7 +89,7 @@ function redistribute(result: Result, bins: readonly OverlayBin[], binMs: number
 }
 
 /** The smallest 1, 2 or 5 times a power of ten that is at least `min`. */
-function niceStep(min: number): number {
+export function niceStep(min: number): number {
   const power = 10 ** Math.floor(Math.log10(min));
   const step = [1, 2, 5, 10].find((candidate) => candidate * power >= min * (1 - 1e-9)) ?? 10;
   return round(step * power);

@@ -2,7 +2,8 @@
  * Overlaid latency histograms. Gets are solid, puts are hatched and outlined: both stay visible where
  * they overlap, and can be distinguished without colour. Of a second load only the outlines are drawn.
  */
-import { formatMs, formatShare } from "../../lib/text/format.ts";
+import { formatShare } from "../../lib/text/format.ts";
+import { formatTickMs, tickClass } from "./axes.ts";
 import type { Overlay } from "./histogram.ts";
 import { axisTicks } from "./waterfall.ts";
 
@@ -54,13 +55,8 @@ export function HistogramDrawing({ overlay }: { readonly overlay: Overlay }) {
       ))}
       <line class="axis" x1="0" x2="100%" y1={BASE} y2={BASE} />
       {axisTicks(endMs, 4).map((tick) => (
-        <text
-          key={`x${tick}`}
-          class={`axis-text ${tick === 0 ? "at-start" : tick > endMs * 0.94 ? "at-end" : ""}`}
-          x={across(tick)}
-          y={BASE + 16}
-        >
-          {tick === 0 ? "0" : formatMs(tick)}
+        <text key={`x${tick}`} class={tickClass(tick / endMs)} x={across(tick)} y={BASE + 16}>
+          {formatTickMs(tick)}
         </text>
       ))}
       <text class="axis-text at-end axis-title" x="100%" y={HEIGHT - 6}>latency</text>

@@ -1,16 +1,9 @@
-/** The curves of a load over time, for the drawings. */
+/** The curves of a load over time, for the drawings. x is the middle of an interval, in seconds. */
 import type { LoadMoment } from "../../lib/experiments/load/report.ts";
 import type { LoadPoint } from "../../lib/experiments/load/timeline.ts";
 import type { Operation } from "../../lib/experiments/workload/mixes.ts";
 import type { LoadRunView } from "../../contract/api.ts";
-
-export interface TimeCurve {
-  readonly label: string;
-  readonly kind: "get" | "put" | "error";
-  readonly isFaint: boolean;
-  /** x is the middle of an interval, in seconds; y is null where nothing was measured. */
-  readonly points: readonly { readonly x: number; readonly y: number | null }[];
-}
+import type { Curve } from "./curve_drawing.tsx";
 
 /** Kinds of errors that are drawn; the others are in the list of errors. */
 const ERROR_CURVES_MAX = 3;
@@ -21,7 +14,7 @@ export function sideOf(operation: Operation): "get" | "put" {
 }
 
 /** Percentiles of each second: p50 faint and p99, or of two loads p99, that of the second faint. */
-export function latencyCurves(run: LoadRunView, compared: LoadRunView | null): TimeCurve[] {
+export function latencyCurves(run: LoadRunView, compared: LoadRunView | null): Curve[] {
   if (compared === null) {
     return [
       ...curvesOf(run, " p99", false, (one) => one.p99Ms),
@@ -34,7 +27,7 @@ export function latencyCurves(run: LoadRunView, compared: LoadRunView | null): T
 }
 
 /** Acknowledged requests a second. */
-export function rateCurves(run: LoadRunView, compared: LoadRunView | null): TimeCurve[] {
+export function rateCurves(run: LoadRunView, compared: LoadRunView | null): Curve[] {
   return [run, ...(compared === null ? [] : [compared])].flatMap((each) =>
     curvesOf(
       each,
@@ -46,7 +39,7 @@ export function rateCurves(run: LoadRunView, compared: LoadRunView | null): Time
 }
 
 /** Errors a second, of the most frequent kinds. */
-export function errorCurves(run: LoadRunView): TimeCurve[] {
+export function errorCurves(run: LoadRunView): Curve[] {
   const points = wholePoints(run);
   const counts = new Map<string, number>();
   for (const { code, count } of points.flatMap((point) => point.errors)) {
@@ -71,7 +64,7 @@ function curvesOf(
   what: string,
   isFaint: boolean,
   figure: (one: OperationPoint, point: LoadPoint) => number | null,
-): TimeCurve[] {
+): Curve[] {
   const points = wholePoints(run);
   return (run.findings?.operations ?? []).map(({ operation }) => ({
     label: operation + what,

@@ -9,6 +9,7 @@ import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import type { Marker } from "../../contract/api.ts";
 import { formatClock, formatSpan } from "../../lib/text/format.ts";
+import { niceStep } from "./histogram.ts";
 
 /** One line. Its values belong to the times of the plots; null where there is none. */
 interface TimeLine {
@@ -155,7 +156,7 @@ interface LinesProps {
 function Lines({ plot, times, first, share }: LinesProps) {
   const { lines, format, isLog = false, topMin = 1 } = plot;
   const values = lines.flatMap((line) => line.values.slice(first)).filter((each) => each !== null);
-  const top = roundUp(values.reduce((most, each) => Math.max(most, each), topMin));
+  const top = niceStep(values.reduce((most, each) => Math.max(most, each), topMin));
   const least = values.reduce((least, each) => Math.min(least, each), top / 10);
   const height = (value: number) =>
     isLog ? Math.log(value / least) / Math.log(top / least) : value / top;
@@ -229,13 +230,6 @@ function inWords(
     plot.lines.map((line) => `${line.label} ${valueOf(plot, line, index)}`)
   );
   return [formatClock(at).slice(0, 8), ...values, ...named.map(({ text }) => text)].join(", ");
-}
-
-/** The next of 1, 2 or 5 times a power of ten. */
-function roundUp(value: number): number {
-  const power = 10 ** Math.floor(Math.log10(value));
-  const step = [1, 2, 5].find((each) => each * power >= value * (1 - 1e-9)) ?? 10;
-  return Number((step * power).toPrecision(3));
 }
 
 const percent = (share: number) => `${(100 * share).toFixed(2)}%`;

@@ -2,7 +2,7 @@
  * One request, with a line for each replica. Positions are percentages, so text keeps its size on a
  * narrow page.
  */
-import { formatMs } from "../../lib/text/format.ts";
+import { formatTickMs, tickClass } from "./axes.ts";
 import { axisTicks, describeAnswer, type Waterfall, type WaterfallBar } from "./waterfall.ts";
 import { ownerClass } from "../owner.tsx";
 
@@ -35,12 +35,8 @@ export function WaterfallDrawing(
       {axisTicks(endMs, 4).map((tick) => (
         <g key={tick}>
           <line class="grid" x1={across(tick)} x2={across(tick)} y1={TOP} y2={height - 22} />
-          <text
-            class={`axis-text ${tick === 0 ? "at-start" : tick > endMs * 0.94 ? "at-end" : ""}`}
-            x={across(tick)}
-            y={height - 10}
-          >
-            {tick === 0 ? "0" : formatMs(tick)}
+          <text class={tickClass(tick / endMs)} x={across(tick)} y={height - 10}>
+            {formatTickMs(tick)}
           </text>
         </g>
       ))}

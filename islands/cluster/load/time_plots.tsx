@@ -1,5 +1,6 @@
 /** A load over time: latencies, throughput and errors on one axis, with what happened meanwhile. */
-import { CurveDrawing } from "../../../components/plots/curve_drawing.tsx";
+import { type Axis, linearAxis } from "../../../components/plots/axes.ts";
+import { type Curve, CurveDrawing } from "../../../components/plots/curve_drawing.tsx";
 import { PlotFrame } from "../../../components/plots/plot_frame.tsx";
 import type { LoadRunView } from "../../../contract/api.ts";
 import {
@@ -8,9 +9,7 @@ import {
   latencyCurves,
   marksOf,
   rateCurves,
-  type TimeCurve,
 } from "../../../components/plots/load_curves.ts";
-import { axisTicks } from "../../../components/plots/waterfall.ts";
 import { formatCount, formatSpan } from "../../../lib/text/format.ts";
 
 interface TimePlotsProps {
@@ -21,7 +20,6 @@ interface TimePlotsProps {
 }
 
 export function TimePlots({ run, compared, clusterId }: TimePlotsProps) {
-  const latencies = latencyCurves(run, compared);
   const errors = errorCurves(run);
   const common = { run, clusterId, endSeconds: endOf([run, compared]) };
   if (common.endSeconds === 0) return null;
@@ -33,8 +31,8 @@ export function TimePlots({ run, compared, clusterId }: TimePlotsProps) {
         file="latencies"
         caption="of the requests that ended in each interval, failed ones included"
         unit="ms"
-        curves={latencies}
-        y={logarithmic(latencies)}
+        curves={latencyCurves(run, compared)}
+        axisOf={logarithmic}
       />
       <TimePlot
         {...common}
@@ -43,7 +41,7 @@ export function TimePlots({ run, compared, clusterId }: TimePlotsProps) {
         caption="acknowledged requests a second"
         unit="requests/s"
         curves={rateCurves(run, compared)}
-        y={linear(rateCurves(run, compared))}
+        axisOf={linear}
       />
       {errors.length > 0 && (
         <TimePlot
@@ -53,16 +51,11 @@ export function TimePlots({ run, compared, clusterId }: TimePlotsProps) {
           caption="a second, of the most frequent kinds"
           unit="errors/s"
           curves={errors}
-          y={linear(errors)}
+          axisOf={linear}
         />
       )}
     </>
   );
-}
-
-interface Scale {
-  readonly place: (value: number) => number;
-  readonly ticks: readonly { readonly value: number; readonly text: string }[];
 }
 
 interface TimePlotProps extends Omit<TimePlotsProps, "compared"> {
@@ -70,15 +63,15 @@ interface TimePlotProps extends Omit<TimePlotsProps, "compared"> {
   readonly file: string;
   readonly caption: string;
   readonly unit: string;
-  readonly curves: readonly TimeCurve[];
+  readonly curves: readonly Curve[];
   readonly endSeconds: number;
-  readonly y: Scale;
+  readonly axisOf: (curves: readonly Curve[]) => Axis;
 }
 
 const HEIGHT = 190;
 
 function TimePlot(props: TimePlotProps) {
-  const { run, clusterId, title, file, caption, unit, curves, endSeconds, y } = props;
+  const { run, clusterId, title, file, caption, unit, curves, endSeconds, axisOf } = props;
   const isLive = run.state === "running";
   return (
     <PlotFrame
@@ -98,32 +91,24 @@ function TimePlot(props: TimePlotProps) {
         label={`${title} over time`}
         curves={curves}
         height={HEIGHT}
-        x={{
-          title: "time since the beginning",
-          place: (seconds) => seconds / endSeconds,
-          ticks: axisTicks(endSeconds, 5).map((value) => ({ value, text: `${value} s` })),
-        }}
-        y={{ title: unit, ...y }}
+        x={{ title: "time since the beginning", ...linearAxis(endSeconds, 5, (at) => `${at} s`) }}
+        y={axisOf(curves)}
         marks={marksOf(run)}
       />
     </PlotFrame>
   );
 }
 
-function valuesOf(curves: readonly TimeCurve[]): number[] {
+function valuesOf(curves: readonly Curve[]): number[] {
   return curves.flatMap(({ points }) => points.flatMap(({ y }) => y === null ? [] : [y]));
 }
 
-function linear(curves: readonly TimeCurve[]): Scale {
-  const end = 1.1 * Math.max(1, ...valuesOf(curves));
-  return {
-    place: (value) => value / end,
-    ticks: axisTicks(end, 3).map((value) => ({ value, text: formatCount(value) })),
-  };
+function linear(curves: readonly Curve[]): Axis {
+  return linearAxis(1.1 * Math.max(1, ...valuesOf(curves)), 3, formatCount);
 }
 
 /** From a power of ten to another, because a fault can raise latencies a thousandfold. */
-function logarithmic(curves: readonly TimeCurve[]): Scale {
+function logarithmic(curves: readonly Curve[]): Axis {
   const values = valuesOf(curves).filter((value) => value > 0);
   const least = Math.floor(Math.log10(Math.min(...values, 1_000)));
   const most = Math.max(least + 1, Math.ceil(Math.log10(Math.max(...values, 0.001))));
