@@ -2,7 +2,7 @@
  * The live feed: protocol events as sentences, newest first. It is bounded and updates the page in
  * batches, because a loaded cluster emits thousands of events per second and a page shows dozens.
  */
-import { type ReadonlySignal, signal } from "@preact/signals";
+import { signal } from "@preact/signals";
 import { DEPRECATED_EVENTS } from "../../../lib/deprecated_names.ts";
 import { describeDownCause } from "../../../lib/dynamo/gossip/down_cause.ts";
 import type { ProtocolEvent } from "../../../contract/api.ts";
@@ -12,20 +12,7 @@ import { formatMs, plural } from "../../../lib/text/format.ts";
 /** A join in a small cluster emits 100 to 200 events; the feed should still show that it began. */
 export const FEED_MAX = 300;
 
-type FeedKind =
-  | "request"
-  | "routing"
-  | "hint"
-  | "repair"
-  | "conflict"
-  | "node"
-  | "membership"
-  | "trouble";
-export const FEED_KINDS: readonly {
-  readonly kind: FeedKind;
-  readonly label: string;
-  readonly why: string;
-}[] = [
+export const FEED_KINDS = [
   {
     kind: "request",
     label: "requests",
@@ -62,7 +49,9 @@ export const FEED_KINDS: readonly {
     label: "trouble",
     why: "replicas that do not answer, failed calls, failed requests, disk errors",
   },
-];
+] as const;
+
+type FeedKind = typeof FEED_KINDS[number]["kind"];
 
 export interface FeedEntry {
   /** Increases with each event; the key for rendering. */
@@ -80,15 +69,7 @@ export interface FeedEntry {
  * Of these kinds a loaded cluster emits more than anybody can read. Of each the feed takes a burst, then
  * a few for each flush, so that what is rare stays in sight.
  */
-const SAMPLED: ReadonlySet<FeedKind> = new Set([
-  "request",
-  "routing",
-  "hint",
-  "repair",
-  "conflict",
-  "trouble",
-  "membership",
-]);
+const SAMPLED = FEED_KINDS.map(({ kind }) => kind).filter((kind) => kind !== "node");
 export const BURST_MAX = 12;
 export const SAMPLE_MAX = 3;
 /** A node that is down is called several times a second. The feed has each cause once in this time. */
@@ -97,37 +78,21 @@ const SAME_FAILURE_MS = 10_000;
 const DEPRECATED_TYPES = new Set(Object.values(DEPRECATED_EVENTS));
 
 export class FeedModel {
-  readonly #entries = signal<readonly FeedEntry[]>([]);
-  readonly #dropped = signal(0);
-  readonly #idle = signal(0);
-  readonly #paused = signal(false);
-  readonly #hidden = signal<ReadonlySet<FeedKind>>(new Set());
+  readonly entries = signal<readonly FeedEntry[]>([]);
+  /** Number of events that were never shown, because there were too many. */
+  readonly dropped = signal(0);
+  /** Number of comparisons that found no difference. As lines they would push all else out of sight. */
+  readonly idle = signal(0);
+  readonly paused = signal(false);
+  readonly hidden = signal<ReadonlySet<FeedKind>>(new Set());
   #pending: FeedEntry[] = [];
   #pendingDropped = 0;
   #pendingIdle = 0;
   #serial = 0;
   /** How many more events of each sampled kind are taken before the next flush. */
-  readonly #room = new Map([...SAMPLED].map((kind) => [kind, BURST_MAX]));
+  readonly #room = new Map<FeedKind, number>(SAMPLED.map((kind) => [kind, BURST_MAX]));
   /** When the feed last had a failed call, by both nodes and the reason. Without a reason: a suspicion. */
   readonly #failures = new Map<string, number>();
-
-  get entries(): ReadonlySignal<readonly FeedEntry[]> {
-    return this.#entries;
-  }
-  /** Number of events that were never shown, because there were too many. */
-  get dropped(): ReadonlySignal<number> {
-    return this.#dropped;
-  }
-  /** Number of comparisons that found no difference. As lines they would push all else out of sight. */
-  get idle(): ReadonlySignal<number> {
-    return this.#idle;
-  }
-  get paused(): ReadonlySignal<boolean> {
-    return this.#paused;
-  }
-  get hidden(): ReadonlySignal<ReadonlySet<FeedKind>> {
-    return this.#hidden;
-  }
 
   add(event: ProtocolEvent): void {
     // The same event also arrives under its current type.
@@ -144,9 +109,9 @@ export class FeedModel {
       return;
     }
     const { kind, text } = describe(event);
+    const room = this.#room.get(kind);
     // Ranges change owners by the hundred; that a node joins or leaves is said once.
-    if (SAMPLED.has(kind) && event.type !== "member") {
-      const room = this.#room.get(kind) ?? 0;
+    if (room !== undefined && event.type !== "member") {
       if (room === 0) {
         this.#pendingDropped++;
         return;
@@ -186,35 +151,33 @@ export class FeedModel {
     for (const [kind, room] of this.#room) {
       this.#room.set(kind, Math.min(BURST_MAX, room + SAMPLE_MAX));
     }
-    if (this.#paused.value) return;
+    if (this.paused.value) return;
     if (this.#pending.length > 0) {
-      this.#entries.value = this.#pending.reduce(withEntry, this.#entries.value).slice(0, FEED_MAX);
+      this.entries.value = this.#pending.reduce(withEntry, this.entries.value).slice(0, FEED_MAX);
       this.#pending = [];
     }
-    this.#idle.value += this.#pendingIdle;
+    this.idle.value += this.#pendingIdle;
     this.#pendingIdle = 0;
-    if (this.#pendingDropped > 0) {
-      this.#dropped.value += this.#pendingDropped;
-      this.#pendingDropped = 0;
-    }
+    this.dropped.value += this.#pendingDropped;
+    this.#pendingDropped = 0;
   }
 
   togglePause(): void {
-    this.#paused.value = !this.#paused.value;
+    this.paused.value = !this.paused.value;
     this.flush();
   }
 
   toggleKind(kind: FeedKind): void {
-    const hidden = new Set(this.#hidden.value);
+    const hidden = new Set(this.hidden.value);
     if (!hidden.delete(kind)) hidden.add(kind);
-    this.#hidden.value = hidden;
+    this.hidden.value = hidden;
   }
 
   clear(): void {
     this.#failures.clear();
-    this.#entries.value = [];
-    this.#dropped.value = 0;
-    this.#idle.value = 0;
+    this.entries.value = [];
+    this.dropped.value = 0;
+    this.idle.value = 0;
     this.#pendingIdle = 0;
     this.#pending = [];
     this.#pendingDropped = 0;
