@@ -1,7 +1,11 @@
 /** Requests for a key from a page without scripts: gets by its query, writes by a form. */
 import type { Problem, ReadEnvelope, WriteEnvelope } from "../../contract/api.ts";
 import type { Answer } from "../../contract/ask_api.ts";
-import { getResult, type KeyRequestResult } from "../../islands/cluster/keys/keys_model.ts";
+import {
+  getResult,
+  type KeyRequestResult,
+  writeResult,
+} from "../../islands/cluster/keys/keys_model.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import { askNode, type NodeRequest } from "../actions/node_proxy.ts";
 import type { Registered } from "../clusters/registry.ts";
@@ -47,9 +51,7 @@ export async function writeForPage(
     // Browsers send line breaks in forms as CR LF.
     body: new TextEncoder().encode((form.get("value") ?? "").replaceAll("\r\n", "\n")),
   });
-  return answer.ok
-    ? { kind: "written", method, written: answer.value }
-    : { kind: "problem", method, problem: answer.problem };
+  return writeResult(method, answer);
 }
 
 /** The node's answer or a problem, in the form that the page's scripts get from the API. */

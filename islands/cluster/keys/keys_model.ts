@@ -88,10 +88,10 @@ export class KeysModel {
       if (this.#awaited !== null) this.waterfall.value = null;
       return;
     }
-    const { key, context, seen } = outcome.kind === "read" ? outcome.read : outcome.written;
+    const result = outcome.kind === "read" ? outcome.read : outcome.written;
+    const { key, context, seen, coordinator, replicas } = result;
     this.held.value = context === null ? null : { key, context, seen: seen ?? null };
     if (outcome.kind === "read") this.#noteRead(outcome.read);
-    const { coordinator, replicas } = outcome.kind === "read" ? outcome.read : outcome.written;
     const method = outcome.kind === "read" ? "get" : outcome.method;
     // The event stream may have reported the complete request already.
     const known = this.waterfall.value !== null && this.#awaited === null;
@@ -124,7 +124,7 @@ export class KeysModel {
     const key = this.key.value;
     if (!this.#begin("get", key)) return;
     const answer = await this.#api.get(key, {
-      node: optionalText(this.node.value),
+      node: this.node.value || undefined,
       r: optionalNumber(this.r.value),
     });
     batch(() => {
@@ -166,7 +166,7 @@ export class KeysModel {
     const key = this.key.value;
     if (!this.#begin(method, key)) return;
     const options = {
-      node: optionalText(this.node.value),
+      node: this.node.value || undefined,
       w: optionalNumber(this.w.value),
       context: held?.context,
     };
@@ -176,11 +176,7 @@ export class KeysModel {
     batch(() => {
       this.busy.value = null;
       if (answer.ok) this.#noteWritten(method, value, held, answer.value);
-      this.#take(
-        answer.ok
-          ? { kind: "written", method, written: answer.value }
-          : { kind: "problem", method, problem: answer.problem },
-      );
+      this.#take(writeResult(method, answer));
     });
   }
 
@@ -222,44 +218,28 @@ export class KeysModel {
 
 /** The result of a get. Absence is a valid result, not a problem. */
 export function getResult(key: string, answer: Answer<ReadEnvelope>): KeyRequestResult {
-  if (answer.ok) return { kind: "read", read: readResult(key, answer.value) };
-  const read = absentRead(key, answer.problem);
-  return read === null
-    ? { kind: "problem", method: "get", problem: answer.problem }
-    : { kind: "read", read };
+  if (answer.ok) {
+    const { context, coordinator = null, replicas = [] } = answer.value;
+    const siblings = siblingCards(answer.value.siblings);
+    const seen = seenWith(siblings);
+    return { kind: "read", read: { key, siblings, context, coordinator, replicas, seen } };
+  }
+  // The problem of an absent key may have a tombstone's context.
+  const problem: Problem & Partial<ReadResult> = answer.problem;
+  if (problem.status !== 404 || !problem.type.endsWith(":absent")) {
+    return { kind: "problem", method: "get", problem };
+  }
+  const { context = null, coordinator = null, replicas = [], seen = null } = problem;
+  return { kind: "read", read: { key, siblings: [], context, coordinator, replicas, seen } };
 }
 
-function readResult(key: string, envelope: ReadEnvelope): ReadResult {
-  return {
-    key,
-    siblings: siblingCards(envelope.siblings),
-    context: envelope.context,
-    coordinator: envelope.coordinator ?? null,
-    replicas: envelope.replicas ?? [],
-    seen: seenWith(siblingCards(envelope.siblings)),
-  };
-}
-
-/** The result for an absent key (404), perhaps with a tombstone's context. Null for other problems. */
-function absentRead(
-  key: string,
-  problem: Problem & Partial<Pick<ReadEnvelope, "context" | "coordinator" | "replicas">> & {
-    readonly seen?: SeenVersions;
-  },
-): ReadResult | null {
-  if (problem.status !== 404 || !problem.type.endsWith(":absent")) return null;
-  return {
-    key,
-    siblings: [],
-    context: problem.context ?? null,
-    coordinator: problem.coordinator ?? null,
-    replicas: problem.replicas ?? [],
-    seen: problem.seen ?? null,
-  };
-}
-
-function optionalText(text: string): string | undefined {
-  return text === "" ? undefined : text;
+export function writeResult(
+  method: "put" | "delete",
+  answer: Answer<WriteEnvelope>,
+): KeyRequestResult {
+  return answer.ok
+    ? { kind: "written", method, written: answer.value }
+    : { kind: "problem", method, problem: answer.problem };
 }
 
 function optionalNumber(text: string): number | undefined {
