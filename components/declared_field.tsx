@@ -3,7 +3,11 @@
  * at the field. Fields that are rarely needed are folded by theme.
  */
 import type { ComponentChildren } from "preact";
-import type { FieldDeclaration, FieldValues } from "../contract/forms/fields.ts";
+import {
+  changedValues,
+  type FieldDeclaration,
+  type FieldValues,
+} from "../contract/forms/fields.ts";
 import { formatCount, plural } from "../lib/text/format.ts";
 
 interface DeclaredFieldProps {
@@ -162,14 +166,13 @@ export function FoldedFields(
   props: FieldsProps & { readonly title: string; readonly children?: ComponentChildren },
 ) {
   const { title, fields, values, errors, children } = props;
-  const changed = fields.filter(({ name, default: usual }) => (values[name] ?? usual) !== usual);
+  const changed = Object.keys(changedValues(fields, values)).length;
   const hasError = fields.some(({ name }) => errors[name] !== undefined);
   return (
     <details class="more" open={hasError || undefined}>
       <summary>
         {title}
-        {changed.length > 0 && <span class="small">{` · ${plural(changed.length, "change")}`}
-        </span>}
+        {changed > 0 && <span class="small">{` · ${plural(changed, "change")}`}</span>}
       </summary>
       {children}
       <DeclaredFields {...props} />

@@ -3,6 +3,7 @@ import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { ClusterActs } from "../components/cluster_acts.tsx";
 import { FailureText } from "../components/failure_text.tsx";
+import { askApi } from "../contract/ask_api.ts";
 import { formatRanges, plural } from "../lib/text/format.ts";
 import { LaunchForm } from "./clusters/launch_form.tsx";
 import type { ClusterSummary, Problem } from "../contract/api.ts";
@@ -19,12 +20,11 @@ const REFRESH_MS = 1_500;
 
 export default function ClustersPage(props: ClustersPageProps) {
   const clusters = useSignal(props.clusters);
-  const values = useSignal(props.values);
-  const busy = useSignal(false);
   useEffect(() => {
     const timer = setInterval(async () => {
-      const list = await listClusters();
-      if (list !== null) clusters.value = list;
+      const answer = await askApi<{ clusters: ClusterSummary[] }>(fetch, "/api/clusters");
+      // While the server does not answer, the page keeps showing the last list.
+      if (answer.ok) clusters.value = answer.value.clusters;
     }, REFRESH_MS);
     return () => clearInterval(timer);
   }, []);
@@ -46,18 +46,13 @@ export default function ClustersPage(props: ClustersPageProps) {
             ? <p class="empty">No cluster is running. Start one with the form.</p>
             : (
               <ul class="clusters">
-                {clusters.value.map((cluster) => (
-                  <ClusterItem
-                    key={cluster.id}
-                    cluster={cluster}
-                  />
-                ))}
+                {clusters.value.map((each) => <ClusterItem key={each.id} cluster={each} />)}
               </ul>
             )}
         </section>
         <section id="start" aria-labelledby="start-title">
           <h2 id="start-title">Start a cluster</h2>
-          <LaunchForm values={values} checked={props.values} problem={props.problem} busy={busy} />
+          <LaunchForm checked={props.values} problem={props.problem} />
         </section>
       </div>
     </>
@@ -104,14 +99,4 @@ function ClusterItem({ cluster }: { readonly cluster: ClusterSummary }) {
       <ClusterActs cluster={cluster} />
     </li>
   );
-}
-
-/** Null while the server does not answer; the page then keeps showing the last list. */
-async function listClusters(): Promise<readonly ClusterSummary[] | null> {
-  try {
-    const response = await fetch("/api/clusters");
-    return (await response.json() as { clusters: ClusterSummary[] }).clusters;
-  } catch {
-    return null;
-  }
 }

@@ -2,7 +2,7 @@
  * The form that starts a cluster. It is a plain HTML form, so it works without scripts. With scripts,
  * presets fill it in place, and what the settings mean together follows as they are typed.
  */
-import type { Signal } from "@preact/signals";
+import { useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import { DeclaredFields, FoldedFields } from "../../components/declared_field.tsx";
 import { ProblemNote } from "../../components/problem_note.tsx";
@@ -21,14 +21,14 @@ import { PRESETS, presetValues } from "../../contract/forms/presets.ts";
 import { explainQuorum } from "../../components/quorum.ts";
 
 interface LaunchFormProps {
-  readonly values: Signal<FieldValues>;
   /** What the server has checked, and what it found. */
   readonly checked: FieldValues;
   readonly problem: Problem | null;
-  readonly busy: Signal<boolean>;
 }
 
-export function LaunchForm({ values, checked, problem, busy }: LaunchFormProps) {
+export function LaunchForm({ checked, problem }: LaunchFormProps) {
+  const values = useSignal(checked);
+  const busy = useSignal(false);
   const current = values.value;
   const form = useRef<HTMLFormElement>(null);
   useEffect(() => {

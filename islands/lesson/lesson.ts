@@ -6,7 +6,7 @@
 import { Fields, ScenarioError } from "../../lib/simulation/scenario/fields.ts";
 import { parseScenario, type ScenarioInput } from "../../lib/simulation/scenario/scenario.ts";
 import { MARK_KINDS } from "../../lib/simulation/timeline/marks.ts";
-import { type Choice, choiceOf, LONG, MS_MAX, sentenceOf, textsOf } from "./parts.ts";
+import { type Choice, choiceOf, isGiven, LONG, MS_MAX, sentenceOf, textsOf } from "./parts.ts";
 import type { StopPlan } from "./stops.ts";
 import { readTask, type Task } from "./task.ts";
 
@@ -58,7 +58,7 @@ export function readLesson(input: unknown): Lesson {
   fields.oneOf("format", [LESSON_FORMAT]);
   fields.integer("version", LESSON_VERSION, LESSON_VERSION, LESSON_VERSION);
   const question = fields.object("question");
-  const mutant = fields.has("mutant") && fields.raw("mutant") !== null
+  const mutant = isGiven(fields, "mutant")
     ? fields.text("mutant", ID, "the name of a deliberate bug, such as plain-vector-clock")
     : null;
   const lesson: Lesson = {
@@ -70,7 +70,7 @@ export function readLesson(input: unknown): Lesson {
     paper: paperOf(fields),
     intro: fields.text("intro", LONG, "at most 2000 characters"),
     scenario: scenarioOf(fields),
-    picture: (fields.raw("picture") ?? null) === null ? null : fields.oneOf("picture", PICTURES),
+    picture: isGiven(fields, "picture") ? fields.oneOf("picture", PICTURES) : null,
     mutant,
     question: {
       text: question.text("text", SHORT, "1 to 200 characters"),
@@ -80,9 +80,7 @@ export function readLesson(input: unknown): Lesson {
     hints: textsOf(fields, "hints"),
     explanation: fields.text("explanation", LONG, "at most 2000 characters", ""),
     change: fields.text("change", LONG, "at most 2000 characters", ""),
-    task: (fields.raw("task") ?? null) === null
-      ? null
-      : readTask(fields.object("task"), fields.raw("scenario")),
+    task: isGiven(fields, "task") ? readTask(fields.object("task"), fields.raw("scenario")) : null,
     shows: fields.has("shows") ? fields.listOf("shows", MARK_KINDS, 0) : [],
   };
   question.refuseOthers();
@@ -91,7 +89,7 @@ export function readLesson(input: unknown): Lesson {
 }
 
 function paperOf(fields: Fields): Lesson["paper"] {
-  if (!fields.has("paper") || fields.raw("paper") === null) return null;
+  if (!isGiven(fields, "paper")) return null;
   const paper = fields.object("paper");
   const found = {
     text: paper.text("text", LONG, "at most 2000 characters"),

@@ -21,7 +21,7 @@ import {
 import { durationMs } from "../../lib/random/duration.ts";
 import { type Legs, parseLegs, PROFILES, SpecError } from "../../lib/random/latency.ts";
 import {
-  defaultsOf,
+  changedValues,
   type FieldDeclaration,
   type FieldValues,
 } from "../../contract/forms/fields.ts";
@@ -131,10 +131,7 @@ export function pbsState(query: URLSearchParams): PbsState {
 
 /** The address of a state, relative to the page. Fields at their defaults are left out. */
 export function pbsAddress({ values, chosen }: PbsState): string {
-  const usual = defaultsOf(PBS_FIELDS);
-  const query = new URLSearchParams(
-    Object.entries(values).filter(([name, value]) => value !== usual[name]),
-  );
+  const query = new URLSearchParams(changedValues(PBS_FIELDS, values));
   if (chosen !== null) {
     query.set("r", `${chosen.r}`);
     query.set("w", `${chosen.w}`);

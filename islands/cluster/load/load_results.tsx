@@ -60,35 +60,29 @@ export function LoadResults({ load, run, clusterId }: ResultsProps) {
 const STATES = { running: "running", done: "done", stopped: "stopped early", failed: "failed" };
 
 function RunProgress({ run }: { readonly run: LoadRunView }) {
-  const { plan, filled, findings, done } = run;
-  const label = `Progress of ${run.name}`;
-  if (filled !== null) {
-    return (
-      <p class="run-progress">
-        <progress value={filled} max={plan.keyCount} aria-label={label} />
-        <span class="small">
-          writing the keys: {formatCount(filled)} of {formatCount(plan.keyCount)}
-        </span>
-      </p>
-    );
-  }
-  const last = findings?.points.at(-1);
-  const atSeconds = last === undefined ? 0 : Math.round(last.atSeconds + last.seconds);
-  const seconds = plan.seconds === undefined ? undefined : plan.seconds + plan.rampUpSeconds;
+  const { value, max, text } = progressOf(run);
   return (
     <p class="run-progress">
-      <progress
-        value={seconds === undefined ? done : atSeconds}
-        max={seconds ?? plan.count ?? 1}
-        aria-label={label}
-      />
-      <span class="small">
-        {seconds === undefined
-          ? `${formatCount(done)} of ${formatCount(plan.count ?? 0)} requests`
-          : `${atSeconds} of ${seconds} s`}
-      </span>
+      <progress value={value} max={max} aria-label={`Progress of ${run.name}`} />
+      <span class="small">{text}</span>
     </p>
   );
+}
+
+function progressOf(run: LoadRunView): { value: number; max: number; text: string } {
+  const { plan, filled, findings, done } = run;
+  if (filled !== null) {
+    const text = `writing the keys: ${formatCount(filled)} of ${formatCount(plan.keyCount)}`;
+    return { value: filled, max: plan.keyCount, text };
+  }
+  if (plan.seconds === undefined) {
+    const text = `${formatCount(done)} of ${formatCount(plan.count ?? 0)} requests`;
+    return { value: done, max: plan.count ?? 1, text };
+  }
+  const last = findings?.points.at(-1);
+  const value = last === undefined ? 0 : Math.round(last.atSeconds + last.seconds);
+  const max = plan.seconds + plan.rampUpSeconds;
+  return { value, max, text: `${value} of ${max} s` };
 }
 
 /** While it runs, the figures of the last second. */
