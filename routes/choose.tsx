@@ -2,7 +2,7 @@ import { valuesOf } from "../contract/forms/fields.ts";
 import ChoosePage, { type ChoosePageProps } from "../islands/choose.tsx";
 import { choiceView, FIELDS } from "../islands/choose/choice_view.ts";
 import { define } from "../server/define.ts";
-import { page } from "../server/fresh/fresh.ts";
+import { islandPage } from "../server/pages/island_page.ts";
 import { pageRunScripts } from "../server/pages/page_runs.ts";
 
 export const handler = define.handlers({
@@ -12,8 +12,7 @@ export const handler = define.handlers({
     // The simulation is short and is not kept, so it runs in the page with a dashboard too.
     const scripts = await pageRunScripts({ ...state, isStatic: true });
     const props: ChoosePageProps = { values, view, scripts };
-    state.document = { title: "Choose a cluster", island: { name: "choose", props } };
-    return page(props, { status: "errors" in view ? 400 : 200 });
+    return islandPage(state, "choose", "Choose a cluster", props, "errors" in view ? 400 : 200);
   },
 });
 

@@ -11,8 +11,9 @@ import {
 import { runWars } from "../lib/experiments/wars/wars.ts";
 import { SeededRandom } from "../lib/random/seeded.ts";
 import { define, type RouteContext } from "../server/define.ts";
-import { page, type PageResponse } from "../server/fresh/fresh.ts";
+import type { PageResponse } from "../server/fresh/fresh.ts";
 import { readForm } from "../server/pages/forms.ts";
+import { islandPage } from "../server/pages/island_page.ts";
 
 async function view(
   { state: server, url }: RouteContext,
@@ -34,8 +35,8 @@ async function view(
     ),
     scripts: trials === null || simulation === null ? null : { trials, simulation },
   };
-  server.document = { title: "Staleness", island: { name: "pbs", props } };
-  return page(props, { status: samplesError === null && "question" in asked ? 200 : 400 });
+  const status = samplesError === null && "question" in asked ? 200 : 400;
+  return islandPage(server, "pbs", "Staleness", props, status);
 }
 
 export const handler = define.handlers({

@@ -1,6 +1,6 @@
 import ExperimentsPage from "../../islands/experiments.tsx";
 import { define } from "../../server/define.ts";
-import { page } from "../../server/fresh/fresh.ts";
+import { islandPage } from "../../server/pages/island_page.ts";
 
 export const handler = define.handlers({
   async GET({ state }) {
@@ -10,8 +10,7 @@ export const handler = define.handlers({
       runs: laboratory.runs.list(),
       keepsRuns: !state.isStatic,
     };
-    state.document = { title: "Experiments", island: { name: "experiments", props } };
-    return page(props);
+    return islandPage(state, "experiments", "Experiments", props);
   },
 });
 

@@ -1,12 +1,6 @@
-import OwnExperimentPage, { type OwnExperimentPageProps } from "../../islands/own_experiment.tsx";
-import { define, type RouteContext } from "../../server/define.ts";
-import { page } from "../../server/fresh/fresh.ts";
-import {
-  bodyOfText,
-  type OwnExperimentContent,
-  ownExperimentContent,
-} from "../../server/pages/experiment_pages.ts";
-import { pageRunScripts } from "../../server/pages/page_runs.ts";
+import OwnExperimentPage from "../../islands/own_experiment.tsx";
+import { define } from "../../server/define.ts";
+import { bodyOfText, ownExperimentView } from "../../server/pages/experiment_pages.ts";
 import { readForm } from "../../server/pages/forms.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 
@@ -15,7 +9,7 @@ export const handler = define.handlers({
   async GET(ctx) {
     const laboratory = await ctx.state.laboratory();
     const run = ctx.url.searchParams.get("run");
-    return view(ctx, await ownExperimentContent(laboratory, laboratory.descriptionOf(run), null));
+    return ownExperimentView(ctx, laboratory.descriptionOf(run), null);
   },
 
   async POST(ctx) {
@@ -26,15 +20,9 @@ export const handler = define.handlers({
       return ctx.redirect(`/runs/${run.id}`, 303);
     } catch (error) {
       if (!(error instanceof ProblemError)) throw error;
-      return view(ctx, await ownExperimentContent(laboratory, text, error.problem));
+      return ownExperimentView(ctx, text, error.problem);
     }
   },
 });
 
 export default define.page<typeof handler>(({ data }) => <OwnExperimentPage {...data} />);
-
-async function view({ state }: RouteContext, content: OwnExperimentContent) {
-  const props: OwnExperimentPageProps = { ...content, scripts: await pageRunScripts(state) };
-  state.document = { title: "Your own experiment", island: { name: "own_experiment", props } };
-  return page(props, { status: props.start.problem?.status ?? 200 });
-}

@@ -7,25 +7,30 @@ import { ProblemError } from "../../nodes/http/problems.ts";
 import { parse } from "../api/input.ts";
 import { NewNode } from "../api/schemas_membership.ts";
 import type { Registered } from "../clusters/registry.ts";
-import type { RouteContext } from "../define.ts";
+import { clusterOf, type RouteContext } from "../define.ts";
 import type { PageResponse } from "../fresh/fresh.ts";
+import { postOnly } from "../fresh/methods.ts";
 import { clusterView } from "./cluster_view.tsx";
-import { formObject } from "./forms.ts";
+import { formObject, readForm } from "./forms.ts";
 
-/** Runs `answer`. If it throws a {@link ProblemError}, the cluster's page shows the problem. */
-export async function withProblemPage<Answer>(
-  ctx: RouteContext,
-  registered: Registered,
-  answer: () => Promise<Answer>,
-): Promise<Answer | PageResponse<ClusterPageProps>> {
-  try {
-    return await answer();
-  } catch (error) {
-    if (!(error instanceof ProblemError)) throw error;
-    const { problem } = error;
-    const change = { planned: null, problem };
-    return await clusterView(ctx, registered, { change, status: problem.status });
-  }
+type FormAnswer = Response | PageResponse<ClusterPageProps>;
+
+/** The handler of a form. If `answer` throws a {@link ProblemError}, the cluster's page shows it. */
+export function withProblemPage(
+  answer: (ctx: RouteContext, registered: Registered, form: URLSearchParams) => Promise<FormAnswer>,
+) {
+  return postOnly(async (ctx: RouteContext): Promise<FormAnswer> => {
+    const registered = clusterOf(ctx);
+    const form = await readForm(ctx.req);
+    try {
+      return await answer(ctx, registered, form);
+    } catch (error) {
+      if (!(error instanceof ProblemError)) throw error;
+      const { problem } = error;
+      const change = { planned: null, problem };
+      return await clusterView(ctx, registered, { change, status: problem.status });
+    }
+  });
 }
 
 /** The change that a form describes. Throws a 400 {@link ProblemError} that names the field. */

@@ -4,7 +4,8 @@ import { type ChangeStart, NO_CHANGE } from "../../islands/cluster/change_model.
 import type { KeysStart } from "../../islands/cluster/keys/keys_model.ts";
 import type { Registered } from "../clusters/registry.ts";
 import type { RouteContext } from "../define.ts";
-import { page, type PageResponse } from "../fresh/fresh.ts";
+import type { PageResponse } from "../fresh/fresh.ts";
+import { islandPage } from "./island_page.ts";
 
 const NO_KEY: KeysStart = { key: "", outcome: null };
 
@@ -21,8 +22,7 @@ export async function clusterView(
 ): Promise<PageResponse<ClusterPageProps>> {
   await live.refresh();
   const props = { cluster: live.detail(), runs: loads.list(), keys, change };
-  state.document = { title: live.id, island: { name: "cluster", props } };
-  return page(props, { status });
+  return islandPage(state, "cluster", live.id, props, status);
 }
 
 export function ClusterView({ data }: { readonly data: ClusterPageProps }) {

@@ -3,7 +3,8 @@ import ClustersPage, { type ClustersPageProps } from "../../islands/clusters.tsx
 import type { Problem } from "../../contract/api.ts";
 import type { FieldValues } from "../../contract/forms/fields.ts";
 import type { RouteContext } from "../define.ts";
-import { page, type PageResponse } from "../fresh/fresh.ts";
+import type { PageResponse } from "../fresh/fresh.ts";
+import { islandPage } from "./island_page.ts";
 
 export function clustersView(
   { state }: RouteContext,
@@ -12,8 +13,7 @@ export function clustersView(
 ): PageResponse<ClustersPageProps> {
   const clusters = state.clusters.list().map(({ live }) => live.summary());
   const props = { clusters, values, problem };
-  state.document = { title: "Real clusters", island: { name: "clusters", props } };
-  return page(props, { status: problem?.status ?? 200 });
+  return islandPage(state, "clusters", "Real clusters", props, problem?.status);
 }
 
 export function ClustersView({ data }: { readonly data: ClustersPageProps }) {

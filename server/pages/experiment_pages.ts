@@ -13,25 +13,25 @@ import { parseJsonText } from "../../lib/simulation/scenario/json_text.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import { parse } from "../api/input.ts";
 import { RunBody } from "../api/schemas_runs.ts";
+import type { RouteContext } from "../define.ts";
+import type { PageResponse } from "../fresh/fresh.ts";
 import type { Laboratory } from "../runs/laboratory.ts";
-
-/** What a page of an experiment shows, apart from the scripts that it needs. */
-export type ExperimentContent = Omit<ExperimentPageProps, "scripts">;
-export type OwnExperimentContent = Omit<OwnExperimentPageProps, "scripts">;
+import { islandPage } from "./island_page.ts";
+import { pageRunScripts } from "./page_runs.ts";
 
 /**
  * An experiment with its form, which `given` fills: a query or a submitted form. Throws a 404
  * {@link ProblemError}.
  */
-export async function experimentContent(
-  laboratory: Laboratory,
-  name: string,
+export async function experimentView(
+  { state, params: { name = "" } }: RouteContext,
   given: URLSearchParams,
   problem: Problem | null = null,
-): Promise<ExperimentContent> {
+): Promise<PageResponse<ExperimentPageProps>> {
+  const laboratory = await state.laboratory();
   const experiment = laboratory.experiment(name);
   const body = bodyOfForm(experiment, given);
-  return {
+  const props = {
     experiment,
     picture: laboratory.pictureOf(name),
     start: {
@@ -41,19 +41,22 @@ export async function experimentContent(
       ...await outlookOrProblem(() => laboratory.outlook(body), problem),
     },
     runs: laboratory.runs.list().filter((run) => run.experiment === name),
+    scripts: await pageRunScripts(state),
   };
+  return islandPage(state, "experiment", experiment.title, props, props.start.problem?.status);
 }
 
 /** The page for an own experiment with this description. */
-export async function ownExperimentContent(
-  laboratory: Laboratory,
+export async function ownExperimentView(
+  { state }: RouteContext,
   text: string,
   problem: Problem | null,
-): Promise<OwnExperimentContent> {
-  return {
-    start: { text, ...await outlookOrProblem(() => laboratory.outlook(bodyOfText(text)), problem) },
-    runs: laboratory.ownRuns(),
-  };
+): Promise<PageResponse<OwnExperimentPageProps>> {
+  const laboratory = await state.laboratory();
+  const known = await outlookOrProblem(() => laboratory.outlook(bodyOfText(text)), problem);
+  const scripts = await pageRunScripts(state);
+  const props = { start: { text, ...known }, runs: laboratory.ownRuns(), scripts };
+  return islandPage(state, "own_experiment", "Your own experiment", props, known.problem?.status);
 }
 
 export async function runContent(laboratory: Laboratory, id: string): Promise<RunPageProps> {

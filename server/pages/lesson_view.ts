@@ -3,7 +3,8 @@ import type { LearnPageProps } from "../../islands/learn.tsx";
 import type { LessonPageProps } from "../../islands/lesson.tsx";
 import type { Lesson } from "../../islands/lesson/lesson.ts";
 import type { RouteContext } from "../define.ts";
-import { HttpError, page, type PageResponse } from "../fresh/fresh.ts";
+import { HttpError, type PageResponse } from "../fresh/fresh.ts";
+import { islandPage } from "./island_page.ts";
 
 export function lessonsView(
   { state }: RouteContext,
@@ -15,11 +16,7 @@ export function lessonsView(
     lessons: lessons.map(({ id, title, minutes, intro }) => ({ id, title, minutes, intro })),
   }));
   const props = { kind, chapters };
-  state.document = {
-    title: kind === "lessons" ? "Learn" : "Find the bug",
-    island: { name: "learn", props },
-  };
-  return page(props);
+  return islandPage(state, "learn", kind === "lessons" ? "Learn" : "Find the bug", props);
 }
 
 /** The lesson named in the URL, or with `null` a page that opens any. Throws a 404. */
@@ -39,9 +36,5 @@ export async function lessonView(
     next: next === undefined ? null : { href: `${list}/${next.id}`, title: next.title },
     script: scriptOf("timeline_worker"),
   };
-  state.document = {
-    title: lesson?.title ?? "A lesson of your own",
-    island: { name: "lesson", props },
-  };
-  return page(props);
+  return islandPage(state, "lesson", lesson?.title ?? "A lesson of your own", props);
 }

@@ -1,7 +1,8 @@
 /** The stage, for both routes that respond with it. */
 import SimulatePage, { type SimulatePageProps } from "../../islands/simulate.tsx";
 import type { RouteContext } from "../define.ts";
-import { page, type PageResponse } from "../fresh/fresh.ts";
+import type { PageResponse } from "../fresh/fresh.ts";
+import { islandPage } from "./island_page.ts";
 
 export async function stageView(
   { state }: RouteContext,
@@ -16,8 +17,7 @@ export async function stageView(
     ? null
     : { id: real.id, url: node?.url ?? null, failure: real.failure };
   const props = { script: scriptOf("timeline_worker"), isDrawerOpen, cluster };
-  state.document = { title: "Explore", island: { name: "simulate", props } };
-  return page(props);
+  return islandPage(state, "simulate", "Explore", props);
 }
 
 export function StageView({ data }: { readonly data: SimulatePageProps }) {

@@ -1,18 +1,12 @@
 import { acceptLoss } from "../../../server/actions/membership_acts.ts";
-import { clusterOf, define, type RouteContext } from "../../../server/define.ts";
-import { postOnly } from "../../../server/fresh/methods.ts";
+import { define } from "../../../server/define.ts";
 import { withProblemPage } from "../../../server/pages/change_forms.ts";
 import { ClusterView } from "../../../server/pages/cluster_view.tsx";
-import { readForm } from "../../../server/pages/forms.ts";
 
 /** Accepts the loss that the cluster's page has shown. */
-export const handler = postOnly(async (ctx: RouteContext) => {
-  const registered = clusterOf(ctx);
-  const form = await readForm(ctx.req);
-  return withProblemPage(ctx, registered, async () => {
-    await acceptLoss(registered, form.get("planId") ?? "");
-    return ctx.redirect(`/clusters/${registered.live.id}`, 303);
-  });
+export const handler = withProblemPage(async (ctx, registered, form) => {
+  await acceptLoss(registered, form.get("planId") ?? "");
+  return ctx.redirect(`/clusters/${registered.live.id}`, 303);
 });
 
 export default define.page<typeof handler>(ClusterView);
