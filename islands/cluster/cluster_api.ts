@@ -29,6 +29,7 @@ interface WriteOptions {
 
 /** With this header a node also reports how each replica answered. */
 const ACCEPT_JSON = { Accept: "application/json" };
+const PLAIN_TEXT = { "Content-Type": "text/plain; charset=utf-8" };
 
 /** A requested change of the membership. */
 export interface WantedChange {
@@ -103,21 +104,14 @@ export class ClusterApi {
   }
 
   /** Reads a key. For a key that is absent the problem (404) may carry a tombstone's context. */
-  get(key: string, options: ReadOptions): Promise<Answer<ReadEnvelope>> {
-    return this.#call(kvPath(key, { node: options.node, r: options.r }), {
-      headers: ACCEPT_JSON,
-    });
+  get(key: string, { node, r }: ReadOptions): Promise<Answer<ReadEnvelope>> {
+    return this.#call(kvPath(key, { node, r }), { headers: ACCEPT_JSON });
   }
 
-  put(
-    key: string,
-    value: string,
-    contentType: string,
-    options: WriteOptions,
-  ): Promise<Answer<WriteEnvelope>> {
+  put(key: string, value: string, options: WriteOptions): Promise<Answer<WriteEnvelope>> {
     return this.#call(kvPath(key, { node: options.node, w: options.w }), {
       method: "PUT",
-      headers: { ...ACCEPT_JSON, "Content-Type": contentType, ...contextHeader(options.context) },
+      headers: { ...ACCEPT_JSON, ...PLAIN_TEXT, ...contextHeader(options.context) },
       body: value,
     });
   }

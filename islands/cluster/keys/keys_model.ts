@@ -59,7 +59,6 @@ export type Handoff = Extract<ProtocolEvent, { type: "hint-delivered" }>;
 export class KeysModel {
   readonly key = signal("");
   readonly value = signal("");
-  readonly contentType = signal("text/plain; charset=utf-8");
   /** Empty: the cluster's default. */
   readonly r = signal("");
   readonly w = signal("");
@@ -171,7 +170,7 @@ export class KeysModel {
       context: held?.context,
     };
     const answer = method === "put"
-      ? await this.#api.put(key, value, this.contentType.value, options)
+      ? await this.#api.put(key, value, options)
       : await this.#api.remove(key, options);
     batch(() => {
       this.busy.value = null;
