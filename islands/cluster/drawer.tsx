@@ -26,7 +26,7 @@ export function Drawer({ model }: { readonly model: ClusterModel }) {
         ? (
           <>
             <h2>Nodes</h2>
-            <NodeList model={model} nodes={nodes} />
+            <NodeList model={model} />
             <p class="small js-only">
               Select a node, a part of the ring, a key or a request to see more of it here.
             </p>

@@ -2,7 +2,7 @@
 import type { MessageKind } from "./timeline/messages.ts";
 
 export type Ink = Readonly<
-  Record<MessageKind | "paper" | "text" | "faint" | "line" | "accent" | "bad" | "good", string>
+  Record<MessageKind | "paper" | "text" | "faint" | "line" | "accent" | "bad", string>
 >;
 
 const VARIABLES: Readonly<Record<keyof Ink, string>> = {
@@ -18,7 +18,6 @@ const VARIABLES: Readonly<Record<keyof Ink, string>> = {
   line: "--line",
   accent: "--accent",
   bad: "--bad",
-  good: "--good",
 };
 
 /** Read for every drawing: the system's theme may change at any time. */

@@ -23,7 +23,6 @@ export function drawLabels(
   ink: Ink,
   labels: readonly Label[],
   { left, right }: { readonly left: number; readonly right: number },
-  occupied: readonly Box[] = [],
 ): void {
   context.save();
   context.font = `12px ${getComputedStyle(context.canvas).fontFamily}`;
@@ -33,9 +32,8 @@ export function drawLabels(
   context.lineWidth = 4;
   context.strokeStyle = ink.paper;
   context.fillStyle = ink.text;
-  const taken = [...occupied];
+  const taken: Box[] = [];
   for (const { text: whole, places } of labels) {
-    if (whole === "") continue;
     const text = whole.length > CHARACTERS_MAX ? `${whole.slice(0, CHARACTERS_MAX)}…` : whole;
     const width = context.measureText(text).width + 6;
     const inside = (x: number) => Math.max(left + width / 2, Math.min(right - width / 2, x));

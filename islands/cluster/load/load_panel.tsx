@@ -22,7 +22,7 @@ export function LoadPanel({ model }: { readonly model: ClusterModel }) {
       )}
       {load.current.value !== null && (
         <p class="empty">
-          One load runs at a time. Kill a node or inject a fault meanwhile: the plots mark the
+          One load runs at a time. Crash a node or inject a fault meanwhile: the plots mark the
           moment.
         </p>
       )}

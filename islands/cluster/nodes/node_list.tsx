@@ -6,10 +6,8 @@ import type { ClusterModel } from "../cluster_model.ts";
 import { describeSuspicion, hintsHeld, suspicionOf } from "../../../contract/cluster/suspicion.ts";
 import { StateMark } from "./node_figures.tsx";
 
-export function NodeList(
-  { model, nodes }: { readonly model: ClusterModel; readonly nodes: readonly NodeView[] },
-) {
-  const all = model.cluster.value.nodes;
+export function NodeList({ model }: { readonly model: ClusterModel }) {
+  const { nodes } = model.cluster.value;
   return (
     <ul class="node-list">
       {nodes.map((node) => (
@@ -18,7 +16,7 @@ export function NodeList(
             <Swatch index={node.mark} /> {node.id}
           </button>
           <StateMark node={node} />
-          <span class="small">{inShort(node, all)}</span>
+          <span class="small">{inShort(node, nodes)}</span>
         </li>
       ))}
     </ul>

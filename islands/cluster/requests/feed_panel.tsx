@@ -83,7 +83,7 @@ function EmptyFeed({ filtered }: { readonly filtered: boolean }) {
   return (
     <div class="empty">
       <p>
-        No events yet. Get or put a key, run a load, or kill a node. The feed will show:
+        No events yet. Get or put a key, run a load, or crash a node. The feed will show:
       </p>
       <dl class="feed-kinds">
         {FEED_KINDS.map(({ kind, label, why }) => (
