@@ -86,6 +86,7 @@ testInBrowser("the demo cluster", [], {
   "the pages work without scripts": async ({ open, dashboard }) => {
     await dashboard.ready("demo");
     const page = await open("/clusters/demo", { javaScriptEnabled: false });
+    assert.deepEqual(await page.locator(".js-only:visible").allInnerTexts(), []);
     await page.fill(".key-form [name=key]", "plain");
     await page.fill(".key-form [name=value]", "old web");
     await page.click(".key-form [value=put]");
