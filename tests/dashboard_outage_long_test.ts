@@ -23,6 +23,8 @@ Deno.test("a dashboard is killed and started again under an open page", async ()
     // Its scripts are bundled while it starts; ending it before that would be another test.
     await (await fetch(second.url)).text();
     await page.waitForSelector(".trouble:has-text('has no cluster demo any more')");
+    const colourOf = (part: string) => page.$eval(part, (each) => getComputedStyle(each).color);
+    assert.equal(await colourOf(".connection-gone"), await colourOf(".trouble strong"));
     const started = await fetch(`${second.url}/api/clusters`, {
       method: "POST",
       headers: { "Content-Type": "application/json" },
