@@ -86,8 +86,8 @@ export default function StylePage() {
         <ul class="colours">
           {COLOURS.map(([name, meaning]) => (
             <li key={name}>
-              <svg class={`colour colour-${name}`} width="100%" height="36" aria-hidden="true">
-                <rect width="100%" height="36" />
+              <svg class="colour" width="100%" height="36" aria-hidden="true">
+                <rect width="100%" height="36" fill={`var(--${name})`} />
               </svg>
               <code>{name}</code> <small>{meaning}</small>
             </li>
