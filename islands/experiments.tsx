@@ -33,7 +33,7 @@ export default function ExperimentsPage(
   const sections = chapters.map(({ title, experiments }, i) => (
     <section key={title} class="chapter" aria-labelledby={`chapter-${i}`}>
       <h2 id={`chapter-${i}`}>{title}</h2>
-      <ul class="cards">
+      <ul class="plain cards">
         {experiments.map((each) => <Card key={each.name} experiment={each} />)}
       </ul>
     </section>
@@ -89,7 +89,7 @@ function OpenRuns({ runs }: { readonly runs: readonly RunView[] }) {
   return (
     <section class="open-runs" aria-labelledby="open-runs-title">
       <h2 id="open-runs-title">Running now</h2>
-      <ul>
+      <ul class="plain">
         {runs.toReversed().map((run) => (
           <li key={run.id}>
             <p>

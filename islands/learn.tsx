@@ -88,7 +88,7 @@ export default function LearnPage({ kind, chapters }: LearnPageProps) {
         {chapters.map((chapter) => (
           <section key={chapter.title}>
             <h2>{chapter.title}</h2>
-            <ol class="lessons">
+            <ol class="plain lessons">
               {chapter.lessons.map(({ id, title, minutes, intro }) => {
                 const answered = firstAnswer(answers.value, id);
                 return (

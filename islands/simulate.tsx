@@ -46,7 +46,7 @@ export default function SimulatePage({ script, isDrawerOpen, cluster }: Simulate
   // A file or a link may have replaced the example that was chosen last.
   const example = EXAMPLES.find(({ scenario }) => scenario.name === run.scenario.name);
   const examples = (
-    <ul class="presets examples" aria-label="Examples">
+    <ul class="plain presets examples" aria-label="Examples">
       {EXAMPLES.map((each) => (
         <li key={each.id}>
           <button

@@ -83,7 +83,7 @@ export default function StylePage() {
         </p>
       </header>
       <Part title="Colours">
-        <ul class="colours">
+        <ul class="plain colours">
           {COLOURS.map(([name, meaning]) => (
             <li key={name}>
               <svg class="colour" width="100%" height="36" aria-hidden="true">

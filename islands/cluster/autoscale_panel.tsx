@@ -104,7 +104,7 @@ function Settings({ shown, change }: SettingsProps) {
 
 function Decisions({ decisions }: { readonly decisions: readonly LiveDecision[] }) {
   return (
-    <ol class="decisions" tabIndex={0} aria-label="Decisions, newest first">
+    <ol class="plain decisions" tabIndex={0} aria-label="Decisions, newest first">
       {decisions.toReversed().map(({ at, nodes, wish, reason, dryRun }) => (
         <li key={`${at} ${reason}`}>
           <time>{formatClock(at).slice(0, 8)}</time>

@@ -20,7 +20,7 @@ export function RangeDetails(
         {" "}
         up to <code>{end.slice(0, 8)}…</code>. Its owners, in the order in which they are asked:
       </p>
-      <ol class="owners">
+      <ol class="plain owners">
         {ring.primaries(range).map((id) => (
           <li key={id}>
             <button type="button" class="node-name" onClick={() => model.select(id)}>

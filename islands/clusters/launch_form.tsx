@@ -81,7 +81,7 @@ export function LaunchForm({ checked, problem }: LaunchFormProps) {
 /** Presets are links, so they work without scripts. */
 function Presets({ onPick }: { readonly onPick: (id: string) => void }) {
   return (
-    <ul class="presets" aria-label="Presets">
+    <ul class="plain presets" aria-label="Presets">
       {PRESETS.map((preset) => (
         <li key={preset.id}>
           <a

@@ -38,7 +38,7 @@ export function ClientLog(
     >
       {lines.length === 0 && <p class="small">No client has sent a request yet.</p>}
       {earlier > 0 && <p class="small">{plural(earlier, "earlier request")}</p>}
-      <ol>
+      <ol class="plain">
         {lines.map(({ id, key, at, request, result, state }) => (
           <li key={id} class={`is-${state}`}>
             <button

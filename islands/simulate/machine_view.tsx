@@ -198,7 +198,7 @@ function InFlight({ machine, run }: { readonly machine: TimeMachine; readonly ru
   if (machine.playing.value) return <p class="in-flight">Pause to choose a message from a list.</p>;
   const at = machine.at.value;
   return (
-    <ul class="in-flight" aria-label="Messages on their way">
+    <ul class="plain in-flight" aria-label="Messages on their way">
       {messagesWithin(run.messages, at, at, IN_FLIGHT_MAX).map(({ index, from, to, kind }) => (
         <li key={index}>
           <button

@@ -50,7 +50,7 @@ export function MarksPanel(
     );
   }
   return (
-    <ol class="marks">
+    <ol class="plain marks">
       {marks.slice(from, from + MARKS_SHOWN_MAX).map((mark, i) => {
         const [sign, name] = MARK_SIGNS[mark.kind];
         return (
@@ -148,7 +148,7 @@ function KeyItem({ item: { key, owners, copies, isEqual }, graph, mode, isOnly }
         <code>{key}</code> <span class="small">{isEqual ? "equal" : "differs"}</span>
       </summary>
       <VersionDrawing graph={graph} />
-      <ul>
+      <ul class="plain">
         {owners.filter((owner) => !copies.some(({ node }) => node === owner)).map((owner) => (
           <li key={owner}>
             <strong>{owner}</strong> nothing

@@ -29,7 +29,7 @@ export function FaultsTab({ model }: { readonly model: ClusterModel }) {
       {faults.length + out.length === 0
         ? <p class="small">Nothing: all nodes are running and reach each other.</p>
         : (
-          <ul class="active-faults">
+          <ul class="plain active-faults">
             {faults.map((fault) => <FaultItem key={fault.id} model={model} fault={fault} />)}
             {out.map((node) => <NodeItem key={node.id} model={model} node={node} />)}
           </ul>

@@ -18,7 +18,7 @@ export function KeyPlace({ model }: { readonly model: ClusterModel }) {
       <p>
         Position <code>{place.position.slice(0, 16)}…</code>, partition {place.partition}.
       </p>
-      <ol aria-label="Preference list">
+      <ol class="plain" aria-label="Preference list">
         {place.preferenceList.map((entry) => (
           <li key={entry.id} class={entry.primary ? "primary" : "fallback"}>
             <Swatch index={markOf(nodes, entry.id)} /> {entry.id}

@@ -18,7 +18,7 @@ export function KeyVersions(
     <section class="key-versions" aria-labelledby="versions-title">
       <h3 id="versions-title">{plural(versions.length, "version")} seen on this page</h3>
       <VersionDrawing graph={graph} />
-      <ol>
+      <ol class="plain">
         {versions.toReversed().map((version) => (
           <li key={version.id} class={current.has(version.id) ? "is-current" : ""}>
             <span class="version-id">{version.id}</span> <Content version={version} />{" "}

@@ -116,7 +116,7 @@ function Tiles(
 function Thresholds({ findings: { thresholds } }: { readonly findings: LoadFindings }) {
   if (thresholds.length === 0) return null;
   return (
-    <ul class="load-thresholds">
+    <ul class="plain load-thresholds">
       {thresholds.map((each) => (
         <li key={each.text} class={each.passed ? "threshold-ok" : "threshold-bad"}>
           {each.passed ? "✓" : "✗"} <code>{each.text}</code> {measuredText(each)}
@@ -179,7 +179,7 @@ function LatencyHistogram(
         ...overlay.series.map((one) => Number(((one.shares[i] ?? 0) * 100).toFixed(3))),
       ])}
     >
-      <ul class="legend">
+      <ul class="plain legend">
         {overlay.series.map((one) => (
           <li key={one.label}>
             <svg width="18" height="12" aria-hidden="true">
@@ -204,7 +204,7 @@ function Errors({ findings }: { readonly findings: LoadFindings }) {
       {errors.length > 0 && (
         <>
           <h4>Errors by kind</h4>
-          <ul class="load-errors">
+          <ul class="plain load-errors">
             {errors.map(({ code, count, example }) => (
               <li key={code}>
                 <strong>{formatCount(count)}</strong> {code}

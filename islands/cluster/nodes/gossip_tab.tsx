@@ -163,7 +163,7 @@ function AntiEntropy({ model }: { readonly model: ClusterModel }) {
           <dd>{formatBytes(copiedBytes)}</dd>
         </div>
       </dl>
-      <ol class="exchanges" aria-label="The last comparisons, newest first">
+      <ol class="plain exchanges" aria-label="The last comparisons, newest first">
         {exchanges.map((exchange) => (
           <li key={`${exchange.node} ${exchange.peer}`}>
             <time>{formatClock(exchange.startedAt / 1_000).slice(0, 8)}</time>{" "}

@@ -9,7 +9,7 @@ import { StateMark } from "./node_figures.tsx";
 export function NodeList({ model }: { readonly model: ClusterModel }) {
   const { nodes } = model.cluster.value;
   return (
-    <ul class="node-list">
+    <ul class="plain node-list">
       {nodes.map((node) => (
         <li key={node.id}>
           <button type="button" class="node-name" onClick={() => model.select(node.id)}>

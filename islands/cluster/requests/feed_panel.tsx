@@ -50,7 +50,7 @@ export function FeedPanel({ model }: { readonly model: ClusterModel }) {
         {entries.length === 0
           ? <EmptyFeed filtered={feed.entries.value.length > 0} />
           : (
-            <ol class="feed">
+            <ol class="plain feed">
               {entries.map((entry) => <FeedLine key={entry.serial} entry={entry} model={model} />)}
             </ol>
           )}
