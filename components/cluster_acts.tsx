@@ -22,7 +22,7 @@ export function ClusterActs({ cluster, onAct }: ClusterActsProps) {
   const path = `/clusters/${id}`;
   if (cluster.isAttached) {
     return (
-      <div class="cluster-acts">
+      <div class="row cluster-acts">
         <details class="end">
           <summary aria-label={`Detach from ${id} …`}>Detach …</summary>
           <form method="post" action={`${path}/end`}>
@@ -40,7 +40,7 @@ export function ClusterActs({ cluster, onAct }: ClusterActsProps) {
   };
   const isAnyUp = nodes.some((node) => ["starting", "running", "paused"].includes(node.state));
   return (
-    <div class="cluster-acts">
+    <div class="row cluster-acts">
       {state === "running" && (
         <>
           <form method="post" action={`${path}/stop`} onSubmit={submit("stop")}>

@@ -73,7 +73,7 @@ export default function LearnPage({ kind, chapters }: LearnPageProps) {
       <header class="lede">
         <h1>{title}</h1>
         <p>{about} {begin}</p>
-        <p class="begin-links">
+        <p class="row begin-links">
           {next !== undefined && (
             <a role="button" href={`${base}/${next.id}`}>
               {done === 0 ? "Start here" : "Continue"}

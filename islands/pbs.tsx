@@ -155,7 +155,7 @@ function Answer({ session, answer, question }: AnswerProps) {
       </section>
       <section aria-labelledby="detail">
         <h2 id="detail">R = {detail.r}, W = {detail.w}</h2>
-        <div class="pbs-acts">
+        <div class="row pbs-acts">
           <StartForm question={question} detail={detail} />
           <CheckButton session={session} />
         </div>

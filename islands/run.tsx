@@ -84,7 +84,7 @@ function RunActions({ model }: { readonly model: RunModel }) {
   const run = model.run.value;
   const busy = model.busy.value;
   return (
-    <div class="run-actions">
+    <div class="row run-actions">
       {isOpen(run.state) && (
         <ActForm
           action={`/runs/${run.id}/stop`}
@@ -128,7 +128,7 @@ function CompareForm(
   { run, others }: { readonly run: RunView; readonly others: readonly RunView[] },
 ) {
   return (
-    <form class="compare-form" method="get" action="/runs/compare">
+    <form class="row compare-form" method="get" action="/runs/compare">
       <input type="hidden" name="run" value={run.id} />
       <label>
         Compare with an earlier or later run

@@ -39,7 +39,7 @@ export function PlotFrame(props: PlotFrameProps) {
       </figcaption>
       {children}
       {!isLive && (
-        <div class="plot-tools">
+        <div class="row plot-tools">
           <details>
             <summary>Table of this data</summary>
             <DataTable label={`${title}: its data`} columns={columns} rows={rows} />

@@ -160,7 +160,7 @@ export function PlotFigure({ plot, table, files }: PlotFigureProps) {
       <div class="plot-wide" dangerouslySetInnerHTML={{ __html: svg }} />
       <div class="plot-narrow" dangerouslySetInnerHTML={{ __html: narrowSvg }} />
       {files !== undefined && (
-        <div class="plot-tools">
+        <div class="row plot-tools">
           {table === undefined ? <span /> : (
             <details>
               <summary>Table of this data</summary>

@@ -51,7 +51,7 @@ export function RunTable({ runs, isMixed = false }: RunTableProps) {
           </tr>
         ))}
       </Table>
-      <p class="compare-line">
+      <p class="row compare-line">
         <button type="submit" class="secondary">Compare two</button>{" "}
         <small>
           Choose two runs of the same experiment: their plots are drawn over each other.

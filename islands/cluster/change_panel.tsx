@@ -61,7 +61,7 @@ function AddForm({ model }: { readonly model: ClusterModel }) {
   const action = `/clusters/${model.cluster.value.id}/plan`;
   return (
     <ActForm class="add-node" action={action} fields={{ kind: "add" }} onAct={plan}>
-      <p>
+      <p class="row">
         <button type="submit" disabled={change.busy.value !== null}>Add a node</button>
         <span class="small">
           Starts a node and shows which data would move to it. Nothing moves until you commit.

@@ -9,7 +9,7 @@ export function ClusterHead({ model }: { readonly model: ClusterModel }) {
   const cluster = model.cluster.value;
   const { n, r, w } = cluster.config;
   return (
-    <header class="cluster-head">
+    <header class="row cluster-head">
       <h1>{cluster.id}</h1>
       <ConnectionMark model={model} />
       <details class="fold">

@@ -147,7 +147,7 @@ function ZoomButtons(
     ["↻", "On along the ring", moved(zoom, true)],
   ];
   return (
-    <div class="ring-zoom">
+    <div class="row ring-zoom">
       {buttons.map(([sign, name, next], i) => (
         <button
           key={name}

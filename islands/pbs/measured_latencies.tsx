@@ -97,7 +97,7 @@ export function MeasuredLatencies(
           request), S (its response). The output of ping, wrk, k6, hey, curl and fio works too, up
           to 128 MiB. Paste them, drop a file here, or choose one.
         </small>
-        <div class="measured-acts">
+        <div class="row measured-acts">
           {choice("unit", "Unit", UNITS)}
           <label>
             Column

@@ -84,7 +84,7 @@ export function Controls({ machine, run, isPlain = false }: ControlsProps) {
       </button>
     ));
   return (
-    <div class={`time-controls ${isPlain ? "is-plain" : ""}`}>
+    <div class={`row time-controls ${isPlain ? "is-plain" : ""}`}>
       <div class="time-buttons" role="group" aria-label="Move through the run">
         {steps(0)}
         <button

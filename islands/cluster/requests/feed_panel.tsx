@@ -16,7 +16,7 @@ export function FeedPanel({ model }: { readonly model: ClusterModel }) {
   return (
     <section id="events" class="events" aria-labelledby="events-title">
       <p class="no-js-only">The live feed needs JavaScript.</p>
-      <div class="feed-tools js-only" role="toolbar" aria-label="Kinds of events to show">
+      <div class="row feed-tools js-only" role="toolbar" aria-label="Kinds of events to show">
         <h2 id="events-title" title="What the nodes do, newest first. Times are in UTC">Events</h2>
         {FEED_KINDS.map(({ kind, label, why }) => (
           <button
