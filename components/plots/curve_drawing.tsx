@@ -94,7 +94,7 @@ export function CurveDrawing(props: CurveDrawingProps) {
 
 function Legend({ curves }: { readonly curves: readonly Curve[] }) {
   return (
-    <ul class="plain legend">
+    <ul class="small plain legend">
       {curves.map((curve) => (
         <li key={curve.label}>
           <svg width="26" height="10" aria-hidden="true">

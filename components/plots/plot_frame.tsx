@@ -35,7 +35,7 @@ export function PlotFrame(props: PlotFrameProps) {
     <figure class="plot-frame" ref={figure}>
       <figcaption>
         <Heading>{title}</Heading>
-        <p>{caption}</p>
+        <p class="small">{caption}</p>
       </figcaption>
       {children}
       {!isLive && (

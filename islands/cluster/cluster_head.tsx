@@ -45,5 +45,5 @@ function ConnectionMark({ model }: { readonly model: ClusterModel }) {
     unreachable: "unreachable",
   };
   const liveness = model.liveness.value;
-  return <p class={`connection connection-${liveness}`} role="status">{labels[liveness]}</p>;
+  return <p class={`small connection connection-${liveness}`} role="status">{labels[liveness]}</p>;
 }

@@ -175,7 +175,7 @@ function Review({ lesson, player, isRight, children }: ReviewProps) {
         {children}
       </div>
       {paper !== null && (
-        <blockquote>
+        <blockquote class="small">
           {paper.text}
           <footer>
             <cite>DeCandia et al., SOSP 2007, section {paper.section}</cite>

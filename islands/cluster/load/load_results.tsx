@@ -25,7 +25,7 @@ export function LoadResults({ load, run, clusterId }: ResultsProps) {
   return (
     <section class="load-results" aria-label={`Load ${run.name}`}>
       <h3>
-        {run.name} <span class="load-state">{STATES[state]}</span>
+        {run.name} <span class="small load-state">{STATES[state]}</span>
       </h3>
       <p class="small">{describeCluster(run.cluster)}</p>
       {state === "running" && (
@@ -179,7 +179,7 @@ function LatencyHistogram(
         ...overlay.series.map((one) => Number(((one.shares[i] ?? 0) * 100).toFixed(3))),
       ])}
     >
-      <ul class="plain legend">
+      <ul class="small plain legend">
         {overlay.series.map((one) => (
           <li key={one.label}>
             <svg width="18" height="12" aria-hidden="true">
