@@ -171,7 +171,7 @@ function RequestForm({ machine, run }: PanelProps) {
 /** The selected message in words, what caused it, and what can be done to it. */
 export function MessagePanel({ machine, run }: PanelProps) {
   const selected = machine.message.value;
-  if (selected === null || selected.side !== "main") return null;
+  if (selected === null) return null;
   const message = messageAt(run.messages, selected.message);
   const [from, to] = [run.processes[message.from] ?? "", run.processes[message.to] ?? ""];
   const { story } = selected;
@@ -224,7 +224,7 @@ export function MessagePanel({ machine, run }: PanelProps) {
         >
           Delay it by {DELAY_MS} ms
         </button>
-        <button type="button" class="quiet" onClick={() => machine.selectMessage("main", null)}>
+        <button type="button" class="quiet" onClick={() => machine.selectMessage(null)}>
           Close
         </button>
       </div>

@@ -205,7 +205,7 @@ function InFlight({ machine, run }: { readonly machine: TimeMachine; readonly ru
             type="button"
             class="quiet"
             onClick={() =>
-              machine.selectMessage("main", index)}
+              machine.selectMessage(index)}
           >
             {run.processes[from]} → {run.processes[to]}{" "}
             <span class="small">{run.labels[index] || kind}</span>

@@ -51,7 +51,7 @@ export function SpaceTime({ machine, run, spanUs }: SpaceTimeProps) {
     const scale = { from, spanUs, width, lane };
     const messages = messagesWithin(run.messages, from, from + spanUs, MESSAGES_SHOWN_MAX);
     const found = nearest(messages, place, scale);
-    machine.selectMessage("main", found);
+    machine.selectMessage(found);
     if (found === null) machine.goTo(timeAt(place.x, scale));
   };
   return (

@@ -48,12 +48,8 @@ export type ToWorker =
   | { readonly kind: "explain"; readonly request: number; readonly mark: number }
   /** Asks how one of its requests was served, and what took the time. */
   | { readonly kind: "explain-served"; readonly request: number; readonly operation: number }
-  | {
-    readonly kind: "describe";
-    readonly request: number;
-    readonly side: Side;
-    readonly message: number;
-  };
+  /** Asks for one of its messages in words. */
+  | { readonly kind: "describe"; readonly request: number; readonly message: number };
 
 /** A finished run. */
 export interface RunView {
@@ -128,7 +124,7 @@ export interface MessageStory {
 
 export type FromWorker =
   | { readonly kind: "progress"; readonly run: number; readonly at: number }
-  | { readonly kind: "ready"; readonly run: number; readonly side: Side; readonly view: RunView }
+  | { readonly kind: "ready"; readonly run: number; readonly view: RunView }
   /** The scenario was refused, or could not be run. */
   | { readonly kind: "refused"; readonly run: number; readonly reason: string }
   | {

@@ -28,14 +28,7 @@ import type { Operation } from "../../../lib/simulation/workload/history.ts";
 import { cargoOf } from "./cargo.ts";
 import { shoppersOf } from "./client_names.ts";
 import { buffersOf, columnsOf, typicalUsOf } from "./messages.ts";
-import type {
-  FromWorker,
-  MessageStory,
-  OperationView,
-  RunView,
-  Side,
-  ToWorker,
-} from "./protocol.ts";
+import type { FromWorker, MessageStory, OperationView, RunView, ToWorker } from "./protocol.ts";
 
 /** Events between two looks at the messages of the page. */
 const EVENTS_AT_ONCE = 20_000;
@@ -73,7 +66,7 @@ export class TimelineServer {
         this.other = null;
         break;
       case "frame": {
-        const timeline = this.timeline(message.side);
+        const timeline = this[message.side];
         if (timeline === null) return;
         // The last instant shows the faults of the run, not the healing that follows it.
         const at = message.at === timeline.healedAt ? message.at - 1 : message.at;
@@ -107,18 +100,14 @@ export class TimelineServer {
         break;
       }
       case "describe": {
-        const timeline = this.timeline(message.side);
-        const described = timeline?.recorder.messages[message.message];
-        if (timeline === null || described === undefined) return;
-        const story = storyOf(described, timeline.things);
+        const { main } = this;
+        const described = main?.recorder.messages[message.message];
+        if (main === null || described === undefined) return;
+        const story = storyOf(described, main.things);
         this.scope.postMessage({ kind: "described", request: message.request, story });
         break;
       }
     }
-  }
-
-  private timeline(side: Side): Timeline | null {
-    return side === "main" ? this.main : this.other;
   }
 
   private edited(scenario: Scenario, fork: boolean): Timeline {
@@ -145,7 +134,7 @@ export class TimelineServer {
           this.main = timeline;
           const view = viewOf(timeline);
           scope.postMessage(
-            { kind: "ready", run, side: "main", view },
+            { kind: "ready", run, view },
             [...buffersOf(view.messages), view.instants.message.buffer, view.instants.event.buffer],
           );
           return;

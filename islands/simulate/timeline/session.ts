@@ -66,7 +66,6 @@ const TICK_MS_MAX = 100;
 
 interface Selected {
   readonly request: number;
-  readonly side: Side;
   readonly message: number;
   /** Null until the worker has described it. */
   readonly story: MessageStory | null;
@@ -422,13 +421,13 @@ export class TimeMachine {
     return this.requests;
   }
 
-  selectMessage(side: Side, message: number | null): void {
+  selectMessage(message: number | null): void {
     if (message === null) {
       this.message.value = null;
       return;
     }
     const request = ++this.requests;
-    this.message.value = { request, side, message, story: null };
-    this.port.postMessage({ kind: "describe", request, side, message });
+    this.message.value = { request, message, story: null };
+    this.port.postMessage({ kind: "describe", request, message });
   }
 }
