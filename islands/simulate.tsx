@@ -3,13 +3,14 @@
  * run. The simulator runs in a worker of this page, with the same code as the real nodes.
  */
 import { useEffect, useMemo } from "preact/hooks";
+import { everyFrame, prefersStillness } from "../components/motion.ts";
 import { FailureText } from "../components/failure_text.tsx";
 import { EmptyState, LoadingState } from "../components/states.tsx";
 import { commandLine } from "../lib/text/command.ts";
 import { Address } from "./simulate/cart/address.ts";
 import { CartStage } from "./simulate/cart/cart_stage.ts";
 import { CartView } from "./simulate/cart/cart_view.tsx";
-import { createMachine, everyFrame, MachineView } from "./simulate/machine_view.tsx";
+import { createMachine, MachineView } from "./simulate/machine_view.tsx";
 import { EXAMPLES } from "./simulate/timeline/examples.ts";
 
 export interface SimulatePageProps {
@@ -134,8 +135,4 @@ function Waiting({ address }: { readonly address: Address | null }) {
       </div>
     </figure>
   );
-}
-
-function prefersStillness(): boolean {
-  return matchMedia("(prefers-reduced-motion: reduce)").matches;
 }

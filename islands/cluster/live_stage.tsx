@@ -1,6 +1,7 @@
 /** A real cluster on the stage. Its layers are the partitions, a planned change, and injected faults. */
 import { useSignal } from "@preact/signals";
 import { useEffect, useMemo } from "preact/hooks";
+import { prefersStillness } from "../../components/motion.ts";
 import { ownerClass } from "../../components/owner.tsx";
 import {
   bandPath,
@@ -78,7 +79,7 @@ export function LiveStage(props: LiveStageProps) {
 function useMotion(isMoving: boolean): number | null {
   const now = useSignal<number | null>(null);
   useEffect(() => {
-    if (!isMoving || matchMedia("(prefers-reduced-motion: reduce)").matches) return undefined;
+    if (!isMoving || prefersStillness()) return undefined;
     const drawing = setInterval(() => now.value = performance.now(), FRAME_MS);
     return () => {
       clearInterval(drawing);

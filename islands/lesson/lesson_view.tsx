@@ -2,10 +2,11 @@
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef } from "preact/hooks";
+import { everyFrame, prefersStillness } from "../../components/motion.ts";
 import type { Lesson } from "./lesson.ts";
 import { LessonPlayer } from "./player.ts";
 import { BROWSER, keepAnswer } from "./progress.ts";
-import { createMachine, everyFrame } from "../simulate/machine_view.tsx";
+import { createMachine } from "../simulate/machine_view.tsx";
 import { Verdict } from "./verdict.tsx";
 import { LessonRun } from "./lesson_run.tsx";
 import { Narration } from "./narration.tsx";
@@ -113,8 +114,7 @@ const TRY_AGAIN = { met: false, text: "Not quite. Look at the run, and try anoth
 function usePlayer(lesson: Lesson, script: string | null): LessonPlayer | null {
   const player = useMemo(() => {
     const machine = createMachine(script);
-    const isStill = () =>
-      isStillPicture(lesson.picture) || matchMedia("(prefers-reduced-motion: reduce)").matches;
+    const isStill = () => isStillPicture(lesson.picture) || prefersStillness();
     return machine === null ? null : new LessonPlayer(machine, lesson, isStill);
   }, []);
   useEffect(() => player === null ? undefined : everyFrame((ms) => player.machine.tick(ms)), []);

@@ -29,17 +29,6 @@ export function createMachine(script: string | null): TimeMachine | null {
   return new TimeMachine(new Worker(script, { type: "module" }));
 }
 
-/** Calls back for each frame of the screen, with the time since the last one, ms. */
-export function everyFrame(tick: (ms: number) => void): () => void {
-  let last = performance.now();
-  let id = requestAnimationFrame(function next(now) {
-    tick(now - last);
-    last = now;
-    id = requestAnimationFrame(next);
-  });
-  return () => cancelAnimationFrame(id);
-}
-
 interface MachineProps {
   readonly machine: TimeMachine;
   readonly run: RunView;

@@ -1,5 +1,6 @@
 /** Shows a request again on the ring, slowly enough to be followed, or at one instant. */
 import { useEffect } from "preact/hooks";
+import { everyFrame } from "../../../components/motion.ts";
 import { formatMs } from "../../../lib/text/format.ts";
 import type { ClusterModel } from "../cluster_model.ts";
 import { motionOf, playedOn, replayOf } from "./request_motion.ts";
@@ -16,14 +17,10 @@ export function ReplayControls(
   useEffect(() => () => void (replay.value = null), [waterfall]);
   useEffect(() => {
     if (!isPlaying) return;
-    let last = performance.now();
-    let frame = requestAnimationFrame(function next(now) {
+    return everyFrame((ms) => {
       const shown = replay.peek();
-      if (shown !== null) replay.value = playedOn(shown, Math.max(0, now - last));
-      last = now;
-      frame = requestAnimationFrame(next);
+      if (shown !== null) replay.value = playedOn(shown, Math.max(0, ms));
     });
-    return () => cancelAnimationFrame(frame);
   }, [isPlaying]);
   return (
     <div class="replay js-only">
