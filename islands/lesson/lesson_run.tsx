@@ -7,8 +7,7 @@ import type { Lesson } from "./lesson.ts";
 import type { LessonPlayer } from "./player.ts";
 import { TaskPanel } from "./task_panel.tsx";
 import { isForwarded } from "../simulate/timeline/pace.ts";
-import type { RunView } from "../simulate/timeline/protocol.ts";
-import type { TimeMachine } from "../simulate/timeline/session.ts";
+import type { RunProps } from "../simulate/timeline/session.ts";
 import { ClientLog } from "../simulate/client_log.tsx";
 import { Instant } from "../simulate/controls.tsx";
 import { MachineView } from "../simulate/machine_view.tsx";
@@ -67,9 +66,7 @@ function controlsOf({ task }: Lesson): readonly Control[] | null {
   return task === null || task.atMs === null ? null : [];
 }
 
-interface SceneProps {
-  readonly machine: TimeMachine;
-  readonly run: RunView;
+interface SceneProps extends RunProps {
   readonly picture: ComponentChildren;
 }
 

@@ -5,17 +5,11 @@ import { MENU_ACTS } from "../../components/stage/node_acts.ts";
 import { TimeField } from "../simulate/change_panel.tsx";
 import { timedActs } from "../simulate/node_acts.ts";
 import { FAULT_MS, TIMED_ACTS } from "../simulate/timeline/edits.ts";
-import type { RunView } from "../simulate/timeline/protocol.ts";
-import type { TimeMachine } from "../simulate/timeline/session.ts";
+import type { RunProps } from "../simulate/timeline/session.ts";
 import { ACTS } from "../../lib/simulation/workload/workload_plan.ts";
 import { type Control, keyOf } from "./controls.ts";
 
-interface PanelProps {
-  readonly machine: TimeMachine;
-  readonly run: RunView;
-}
-
-export function TaskPanel({ allows, ...props }: PanelProps & { allows: readonly Control[] }) {
+export function TaskPanel({ allows, ...props }: RunProps & { allows: readonly Control[] }) {
   return (
     <div class="change-run">
       <div class="change-fields">
@@ -26,7 +20,7 @@ export function TaskPanel({ allows, ...props }: PanelProps & { allows: readonly 
   );
 }
 
-function ControlRow({ control, machine, run }: PanelProps & { readonly control: Control }) {
+function ControlRow({ control, machine, run }: RunProps & { readonly control: Control }) {
   const { act, nodes, item, sets } = control;
   const { config } = run.scenario;
   const value = useSignal(sets === "r" || sets === "w" ? config[sets] : FAULT_MS);

@@ -6,20 +6,14 @@ import { formatMs } from "../../lib/text/format.ts";
 import { timedActs } from "./node_acts.ts";
 import { delayMessage, dropMessage, FAULT_MS } from "./timeline/edits.ts";
 import { messageAt } from "./timeline/messages.ts";
-import type { RunView } from "./timeline/protocol.ts";
-import type { TimeMachine } from "./timeline/session.ts";
+import type { RunProps } from "./timeline/session.ts";
 import type { MessageLeg } from "../../lib/random/latency.ts";
 import { durationMs } from "../../lib/random/duration.ts";
 import { type Act, ACTS, ACTS_WITH_VALUE } from "../../lib/simulation/workload/workload_plan.ts";
 
 const DELAY_MS = 50;
 
-interface PanelProps {
-  readonly machine: TimeMachine;
-  readonly run: RunView;
-}
-
-export function ChangePanel({ machine, run }: PanelProps) {
+export function ChangePanel({ machine, run }: RunProps) {
   const past = machine.past.value;
   return (
     <div class="change-run">
@@ -47,7 +41,7 @@ export function ChangePanel({ machine, run }: PanelProps) {
 }
 
 /** The shown instant, which can be typed. */
-export function TimeField({ machine, run }: PanelProps) {
+export function TimeField({ machine, run }: RunProps) {
   const typed = useSignal<string | null>(null);
   const endMs = run.shownUntil / 1_000;
   const isValid = (text: string) => durationMs(text) >= 0 && durationMs(text) <= endMs;
@@ -72,7 +66,7 @@ export function TimeField({ machine, run }: PanelProps) {
   );
 }
 
-function NodeField({ machine, run }: PanelProps) {
+function NodeField({ machine, run }: RunProps) {
   const nodes = run.processes.slice(1);
   return (
     <label>
@@ -87,7 +81,7 @@ function NodeField({ machine, run }: PanelProps) {
   );
 }
 
-function Disturb({ machine, run }: PanelProps) {
+function Disturb({ machine, run }: RunProps) {
   const duration = useSignal(FAULT_MS);
   const node = machine.node.value ?? run.processes[1] ?? "";
   const acts = timedActs(machine, run, () => true, duration.value);
@@ -115,7 +109,7 @@ function Disturb({ machine, run }: PanelProps) {
   );
 }
 
-function RequestForm({ machine, run }: PanelProps) {
+function RequestForm({ machine, run }: RunProps) {
   const act = useSignal<Act>("put");
   const key = useSignal("cart");
   const item = useSignal("");
@@ -169,7 +163,7 @@ function RequestForm({ machine, run }: PanelProps) {
 }
 
 /** The selected message in words, what caused it, and what can be done to it. */
-export function MessagePanel({ machine, run }: PanelProps) {
+export function MessagePanel({ machine, run }: RunProps) {
   const selected = machine.message.value;
   if (selected === null) return null;
   const message = messageAt(run.messages, selected.message);

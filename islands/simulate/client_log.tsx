@@ -2,18 +2,13 @@
 import { useComputed } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import { formatMs, plural } from "../../lib/text/format.ts";
-import type { RunView } from "./timeline/protocol.ts";
 import { requestLines } from "./timeline/request_lines.ts";
-import type { TimeMachine } from "./timeline/session.ts";
+import type { RunProps } from "./timeline/session.ts";
 
 const LINES_MAX = 50;
 
 export function ClientLog(
-  { machine, run, linesMax = LINES_MAX }: {
-    readonly machine: TimeMachine;
-    readonly run: RunView;
-    readonly linesMax?: number;
-  },
+  { machine, run, linesMax = LINES_MAX }: RunProps & { readonly linesMax?: number },
 ) {
   // The list is drawn again only when a request begins or ends, not for every frame.
   const lastChange = useComputed(() => {

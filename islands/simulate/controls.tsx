@@ -1,8 +1,7 @@
 /** Play, pause, step, speed, and the bar that shows where in the run one is. */
 import { useEffect, useMemo } from "preact/hooks";
 import { formatMs } from "../../lib/text/format.ts";
-import type { RunView } from "./timeline/protocol.ts";
-import { AUTOMATIC, SPEEDS, type TimeMachine } from "./timeline/session.ts";
+import { AUTOMATIC, type RunProps, SPEEDS, type TimeMachine } from "./timeline/session.ts";
 import type { MarkKind } from "../../lib/simulation/timeline/marks.ts";
 
 /** The sign and the name of each kind of mark. */
@@ -59,9 +58,7 @@ const STEPS: readonly Move[] = [
   },
 ];
 
-interface ControlsProps {
-  readonly machine: TimeMachine;
-  readonly run: RunView;
+interface ControlsProps extends RunProps {
   /** Without the buttons that step. */
   readonly isPlain?: boolean;
 }
@@ -147,7 +144,7 @@ const ARROWS: Readonly<Record<string, number>> = {
   ArrowUp: 1,
 };
 
-function Scrubber({ machine, run }: { readonly machine: TimeMachine; readonly run: RunView }) {
+function Scrubber({ machine, run }: RunProps) {
   const { shownUntil, marks } = run;
   const lines = useMemo(() => {
     const across = (at: number) => `${(100 * Math.min(1, at / shownUntil)).toFixed(2)}%`;

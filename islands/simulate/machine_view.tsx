@@ -4,8 +4,7 @@ import type { ComponentChildren } from "preact";
 import { Tabs } from "../../components/tabs.tsx";
 import { formatMs } from "../../lib/text/format.ts";
 import { messagesWithin } from "./timeline/messages.ts";
-import type { RunView } from "./timeline/protocol.ts";
-import { TimeMachine } from "./timeline/session.ts";
+import { type RunProps, TimeMachine } from "./timeline/session.ts";
 import { ChangePanel, MessagePanel } from "./change_panel.tsx";
 import { ClientLog } from "./client_log.tsx";
 import { Controls, Instant, useKeys } from "./controls.tsx";
@@ -29,9 +28,7 @@ export function createMachine(script: string | null): TimeMachine | null {
   return new TimeMachine(new Worker(script, { type: "module" }));
 }
 
-interface MachineProps {
-  readonly machine: TimeMachine;
-  readonly run: RunView;
+interface MachineProps extends RunProps {
   /** Given on a lesson's page. */
   readonly lesson?: InLesson;
   /** The page has the picture and the explanation elsewhere. */
@@ -141,7 +138,7 @@ export function MachineView({ machine, run, lesson, isDrawer = false, onCloseWhy
   );
 }
 
-function Diagram({ machine, run }: Pick<MachineProps, "machine" | "run">) {
+function Diagram({ machine, run }: RunProps) {
   const spanMs = useSignal(SPAN_MS);
   return (
     <div class="time-diagram">
@@ -183,7 +180,7 @@ const IN_FLIGHT_MAX = 24;
  * The messages of this instant as buttons, for those who cannot click a line. While time passes nobody
  * can click them either.
  */
-function InFlight({ machine, run }: { readonly machine: TimeMachine; readonly run: RunView }) {
+function InFlight({ machine, run }: RunProps) {
   if (machine.playing.value) return <p class="in-flight">Pause to choose a message from a list.</p>;
   const at = machine.at.value;
   return (

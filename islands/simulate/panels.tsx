@@ -9,7 +9,7 @@ import { quotedValues } from "../../lib/simulation/timeline/things.ts";
 import { formatMs, plural } from "../../lib/text/format.ts";
 import type { OperationView, RunView } from "./timeline/protocol.ts";
 import { clockOf } from "./timeline/scene.ts";
-import type { TimeMachine } from "./timeline/session.ts";
+import type { RunProps, TimeMachine } from "./timeline/session.ts";
 import {
   type GraphWrite,
   type VersionGraph,
@@ -23,9 +23,7 @@ const MARKS_SHOWN_MAX = 200;
 const SELF_EXPLAINING: readonly MarkKind[] = ["fault", "change", "hint", "handoff", "repair"];
 
 /** Everything worth a look, each with a button that goes there. */
-export function MarksPanel(
-  { machine, run }: { readonly machine: TimeMachine; readonly run: RunView },
-) {
+export function MarksPanel({ machine, run }: RunProps) {
   const { marks } = run;
   // The last marks before this instant, and the next ones.
   const past = useComputed(() => marks.filter(({ at }) => at <= machine.at.value).length);
@@ -84,9 +82,7 @@ export function MarksPanel(
   );
 }
 
-export function KeysPanel(
-  { machine, run }: { readonly machine: TimeMachine; readonly run: RunView },
-) {
+export function KeysPanel({ machine, run }: RunProps) {
   const frame = machine.frames.main.value;
   if (frame === null) return null;
   const { keyCount, divergentCount, keys } = frame;

@@ -9,8 +9,7 @@ import { formatScenario } from "../../lib/simulation/scenario/scenario.ts";
 import { commandLine } from "../../lib/text/command.ts";
 import { formatCount } from "../../lib/text/format.ts";
 import { linkTo } from "./timeline/link.ts";
-import type { RunView } from "./timeline/protocol.ts";
-import type { TimeMachine } from "./timeline/session.ts";
+import type { RunProps, TimeMachine } from "./timeline/session.ts";
 import { useEffect } from "preact/hooks";
 
 const FILE = "run.json";
@@ -26,9 +25,7 @@ export interface InLesson {
   readonly panel?: ComponentChildren;
 }
 
-interface RunPanelProps {
-  readonly machine: TimeMachine;
-  readonly run: RunView;
+interface RunPanelProps extends RunProps {
   readonly lesson: InLesson | undefined;
 }
 

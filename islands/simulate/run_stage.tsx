@@ -7,14 +7,12 @@ import type { NodeActs } from "../../components/stage/node_acts.ts";
 import { Partitions } from "../../components/stage/partitions.tsx";
 import { Stage } from "../../components/stage/stage.tsx";
 import { Ring } from "../../lib/dynamo/ring/ring.ts";
-import type { RunView, Side } from "./timeline/protocol.ts";
+import type { Side } from "./timeline/protocol.ts";
 import { differingNodes, keysToShow, Scenes } from "./timeline/scene.ts";
-import type { TimeMachine } from "./timeline/session.ts";
+import type { RunProps, TimeMachine } from "./timeline/session.ts";
 import { type Happening, storyOf } from "./timeline/story.ts";
 
-interface RunStageProps {
-  readonly machine: TimeMachine;
-  readonly run: RunView;
+interface RunStageProps extends RunProps {
   readonly side?: Side;
   readonly acts?: NodeActs | undefined;
   /** `partitions` draws the hash space around the nodes. */

@@ -8,7 +8,7 @@ import { inkOf } from "./canvas_ink.ts";
 import { drawLabels, type Label } from "./canvas_labels.ts";
 import { messagesWithin, type MessageView } from "./timeline/messages.ts";
 import type { RunView } from "./timeline/protocol.ts";
-import type { TimeMachine } from "./timeline/session.ts";
+import type { RunProps } from "./timeline/session.ts";
 import { axisTicks } from "../../components/plots/waterfall.ts";
 
 const LANE_HEIGHT_MAX = 36;
@@ -20,9 +20,7 @@ const LABELLED_MAX = 24;
 const MESSAGES_SHOWN_MAX = 3_000;
 const HIT_DISTANCE = 9;
 
-interface SpaceTimeProps {
-  readonly machine: TimeMachine;
-  readonly run: RunView;
+interface SpaceTimeProps extends RunProps {
   /** The time that the drawing spans, µs. */
   readonly spanUs: number;
 }

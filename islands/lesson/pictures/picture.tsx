@@ -5,7 +5,7 @@ import type { NodeActs } from "../../../components/stage/node_acts.ts";
 import { RunStage } from "../../simulate/run_stage.tsx";
 import { keysToShow } from "../../simulate/timeline/scene.ts";
 import type { RunView } from "../../simulate/timeline/protocol.ts";
-import type { TimeMachine } from "../../simulate/timeline/session.ts";
+import type { RunProps } from "../../simulate/timeline/session.ts";
 import type { Lesson } from "../lesson.ts";
 import { Hashing } from "./hashing.tsx";
 import { Merkle } from "./merkle.tsx";
@@ -48,10 +48,8 @@ function lackOf(
   return name !== "gossip" && operations.length === 0 ? "a request for a key" : null;
 }
 
-interface PictureProps {
+interface PictureProps extends RunProps {
   readonly name: Name;
-  readonly machine: TimeMachine;
-  readonly run: RunView;
   readonly acts?: NodeActs;
 }
 

@@ -88,6 +88,12 @@ export interface TimelinePort {
   postMessage(message: ToWorker): void;
 }
 
+/** What most parts of the page are given: the time machine, and the run that they show. */
+export interface RunProps {
+  readonly machine: TimeMachine;
+  readonly run: RunView;
+}
+
 export class TimeMachine {
   readonly main = signal<RunView | null>(null);
   /** After a fork: the run without the latest changes. */
