@@ -69,28 +69,38 @@ export function DurationInput(props: DurationInputProps) {
   );
 }
 
-interface SelectFieldProps extends FieldProps<string> {
-  /** Each value with its visible text. */
-  readonly options: readonly (readonly [value: string, text: string])[];
+/** A value that is its own text, or a value with its text. */
+export type Option<Value> = Value | readonly [value: Value, text: string];
+
+interface SelectFieldProps<Value> {
+  readonly name?: string;
+  readonly label: string;
+  readonly why?: string;
+  readonly value: Value;
+  readonly options: readonly Option<Value>[];
+  readonly onValue: (value: Value) => void;
 }
 
-export function SelectField(props: SelectFieldProps) {
+export function SelectField<Value extends string>(props: SelectFieldProps<Value>) {
   return (
     <label>
       {props.label}
       <select
         name={props.name}
         value={props.value}
-        onChange={(event) => props.onValue(event.currentTarget.value)}
+        onChange={(event) => props.onValue(event.currentTarget.value as Value)}
       >
-        {props.options.map(([value, text]) => <option key={value} value={value}>{text}</option>)}
+        {props.options.map((option) => {
+          const [value, text] = typeof option === "string" ? [option, option] : option;
+          return <option key={value} value={value}>{text}</option>;
+        })}
       </select>
-      <small>{props.why}</small>
+      {props.why !== undefined && <small>{props.why}</small>}
     </label>
   );
 }
 
 /** The options 1 … max. */
-export function countOptions(max: number): (readonly [string, string])[] {
-  return Array.from({ length: max }, (_, i) => [String(i + 1), String(i + 1)]);
+export function countOptions(max: number): string[] {
+  return Array.from({ length: max }, (_, i) => String(i + 1));
 }

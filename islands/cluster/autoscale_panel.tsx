@@ -1,5 +1,6 @@
 /** The autoscaler: its switch, its settings, and its decisions with their reasons, newest first. */
 import { useSignal } from "@preact/signals";
+import { SelectField } from "../../components/fields.tsx";
 import { ProblemNote } from "../../components/problem_note.tsx";
 import type { Problem } from "../../contract/api.ts";
 import {
@@ -75,16 +76,13 @@ function Settings({ shown, change }: SettingsProps) {
     <div class="fields">
       {number("nodesMin", "Fewest nodes")}
       {number("nodesMax", "Most nodes")}
-      <label>
-        Policy
-        <select
-          name="policy"
-          value={shown.kind}
-          onChange={(event) => change({ kind: event.currentTarget.value as typeof shown.kind })}
-        >
-          {POLICY_KINDS.map((kind) => <option key={kind}>{kind}</option>)}
-        </select>
-      </label>
+      <SelectField
+        name="policy"
+        label="Policy"
+        value={shown.kind}
+        options={POLICY_KINDS}
+        onValue={(kind) => change({ kind })}
+      />
       <label class="check">
         <input
           type="checkbox"

@@ -1,6 +1,6 @@
 /** The controls that a task allows: a row for each act, with a button for each node. */
 import { useSignal } from "@preact/signals";
-import { DurationInput } from "../../components/fields.tsx";
+import { countOptions, DurationInput, SelectField } from "../../components/fields.tsx";
 import { MENU_ACTS } from "../../components/stage/node_acts.ts";
 import { TimeField } from "../simulate/change_panel.tsx";
 import { timedActs } from "../simulate/node_acts.ts";
@@ -52,18 +52,12 @@ function ControlRow({ control, machine, run }: RunProps & { readonly control: Co
           </label>
         )}
         {(sets === "r" || sets === "w") && (
-          <label>
-            {sets.toUpperCase()}
-            <select
-              value={value.value}
-              onChange={(event) => value.value = +event.currentTarget.value}
-            >
-              {Array.from(
-                { length: config.n },
-                (_, i) => <option key={i} value={i + 1}>{i + 1}</option>,
-              )}
-            </select>
-          </label>
+          <SelectField
+            label={sets.toUpperCase()}
+            value={`${value.value}`}
+            options={countOptions(config.n)}
+            onValue={(count) => value.value = Number(count)}
+          />
         )}
       </div>
       <div class="buttons">

@@ -1,12 +1,12 @@
 /** Changes by hand at the shown instant. Each is an edit of the scenario, and can be taken back. */
 import { useSignal } from "@preact/signals";
-import { DurationInput } from "../../components/fields.tsx";
+import { DurationInput, SelectField } from "../../components/fields.tsx";
 import { ActButtons } from "../../components/stage/node_menu.tsx";
 import { formatMs } from "../../lib/text/format.ts";
 import { timedActs } from "./node_acts.ts";
 import { delayMessage, dropMessage, FAULT_MS } from "./timeline/edits.ts";
 import { messageAt } from "./timeline/messages.ts";
-import type { RunProps } from "./timeline/session.ts";
+import type { RunProps, TimeMachine } from "./timeline/session.ts";
 import type { MessageLeg } from "../../lib/random/latency.ts";
 import { durationMs } from "../../lib/random/duration.ts";
 import { type Act, ACTS, ACTS_WITH_VALUE } from "../../lib/simulation/workload/workload_plan.ts";
@@ -15,14 +15,20 @@ const DELAY_MS = 50;
 
 export function ChangePanel({ machine, run }: RunProps) {
   const past = machine.past.value;
+  const node = machine.node.value ?? run.processes[1] ?? "";
   return (
     <div class="change-run">
       <div class="change-fields">
         <TimeField machine={machine} run={run} />
-        <NodeField machine={machine} run={run} />
+        <SelectField
+          label="Node"
+          value={node}
+          options={run.processes.slice(1)}
+          onValue={(id) => machine.node.value = id}
+        />
       </div>
-      <RequestForm machine={machine} run={run} />
-      <Disturb machine={machine} run={run} />
+      <RequestForm machine={machine} node={node} />
+      <Disturb machine={machine} run={run} node={node} />
       <label class="check">
         <input
           type="checkbox"
@@ -66,24 +72,8 @@ export function TimeField({ machine, run }: RunProps) {
   );
 }
 
-function NodeField({ machine, run }: RunProps) {
-  const nodes = run.processes.slice(1);
-  return (
-    <label>
-      Node
-      <select
-        value={machine.node.value ?? nodes[0]}
-        onChange={(event) => machine.node.value = event.currentTarget.value}
-      >
-        {nodes.map((id) => <option key={id} value={id}>{id}</option>)}
-      </select>
-    </label>
-  );
-}
-
-function Disturb({ machine, run }: RunProps) {
+function Disturb({ machine, run, node }: RunProps & { readonly node: string }) {
   const duration = useSignal(FAULT_MS);
-  const node = machine.node.value ?? run.processes[1] ?? "";
   const acts = timedActs(machine, run, () => true, duration.value);
   return (
     <fieldset>
@@ -109,25 +99,21 @@ function Disturb({ machine, run }: RunProps) {
   );
 }
 
-function RequestForm({ machine, run }: RunProps) {
+function RequestForm({ machine, node }: { readonly machine: TimeMachine; readonly node: string }) {
   const act = useSignal<Act>("put");
   const key = useSignal("cart");
   const item = useSignal("");
   const writes = ACTS_WITH_VALUE.includes(act.value);
-  const node = machine.node.value ?? run.processes[1] ?? "";
   return (
     <fieldset>
       <legend>Send a request to {node}</legend>
       <div class="change-fields change-request">
-        <label>
-          Request
-          <select
-            value={act.value}
-            onChange={(event) => act.value = event.currentTarget.value as Act}
-          >
-            {ACTS.map((each) => <option key={each} value={each}>{each}</option>)}
-          </select>
-        </label>
+        <SelectField
+          label="Request"
+          value={act.value}
+          options={ACTS}
+          onValue={(chosen) => act.value = chosen}
+        />
         <label>
           Key
           <input

@@ -1,6 +1,6 @@
 /** The form that injects a fault. It says what the fault does before it is injected. */
 import { ActForm } from "../../../components/act_form.tsx";
-import { DurationInput } from "../../../components/fields.tsx";
+import { DurationInput, type Option, SelectField } from "../../../components/fields.tsx";
 import type { ClusterModel } from "../cluster_model.ts";
 import { describeFault } from "../../../contract/cluster/fault_words.ts";
 import { FAULT_KINDS, type FaultDraft, fieldsOf } from "./faults_model.ts";
@@ -16,20 +16,15 @@ export function FaultForm({ model }: { readonly model: ClusterModel }) {
   const choice = (
     name: "kind" | "node" | "peer" | "direction",
     label: string,
-    options: readonly (readonly [value: string, text: string])[],
+    options: readonly Option<string>[],
   ) => (
-    <label>
-      {label}
-      <select
-        name={name}
-        value={draft[name]}
-        onChange={(event) => faults.change({ [name]: event.currentTarget.value })}
-      >
-        {options.map(([value, text]) => (
-          <option key={value} value={value} selected={value === draft[name]}>{text}</option>
-        ))}
-      </select>
-    </label>
+    <SelectField
+      name={name}
+      label={label}
+      value={draft[name]}
+      options={options}
+      onValue={(value) => faults.change({ [name]: value })}
+    />
   );
   return (
     <ActForm
@@ -39,7 +34,7 @@ export function FaultForm({ model }: { readonly model: ClusterModel }) {
     >
       {choice("kind", "Fault", FAULT_KINDS.map(({ kind, label }) => [kind, label]))}
       <div class="fields">
-        {choice("node", "Node", ids.map((each) => [each, each]))}
+        {choice("node", "Node", ids)}
         {has("direction") && choice("direction", "Direction", [
           ["both", "⇄ both"],
           ["out", "→ out"],
@@ -47,7 +42,7 @@ export function FaultForm({ model }: { readonly model: ClusterModel }) {
         ])}
         {has("peer") && choice("peer", "Other node", [
           ["", "all"],
-          ...ids.filter((each) => each !== draft.node).map((each) => [each, each] as const),
+          ...ids.filter((each) => each !== draft.node),
         ])}
         {has("ms") && (
           <label>

@@ -99,7 +99,7 @@ function KeyOptions({ model }: { readonly model: ClusterModel }) {
         label="Node"
         why="which node to ask; each one serves every key"
         value={keys.node.value}
-        options={[["", "any"], ...nodes.map(({ id }) => [id, id] as const)]}
+        options={[["", "any"], ...nodes.map(({ id }) => id)]}
         onValue={(value) => keys.node.value = value}
       />
     </div>

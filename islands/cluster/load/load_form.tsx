@@ -157,7 +157,7 @@ function MoreFields({ model }: { readonly model: ClusterModel }) {
         options={[
           ["any", "any node"],
           ["partition-aware", "a replica of the key"],
-          ...nodes.map(({ id }) => [id, id] as const),
+          ...nodes.map(({ id }) => id),
         ]}
       />
       <TextField {...fieldOf(load, "name", "Name", "to find the load again")} />
