@@ -1,8 +1,8 @@
 /** The controls that a task allows: a row for each act, with a button for each node. */
 import { useSignal } from "@preact/signals";
-import { countOptions, DurationInput, SelectField } from "../../components/fields.tsx";
+import { countOptions, SelectField } from "../../components/fields.tsx";
 import { MENU_ACTS } from "../../components/stage/node_acts.ts";
-import { TimeField } from "../simulate/change_panel.tsx";
+import { FaultDuration, TimeField } from "../simulate/change_panel.tsx";
 import { timedActs } from "../simulate/node_acts.ts";
 import { FAULT_MS, TIMED_ACTS } from "../simulate/timeline/edits.ts";
 import type { RunProps } from "../simulate/timeline/session.ts";
@@ -41,16 +41,7 @@ function ControlRow({ control, machine, run }: RunProps & { readonly control: Co
     <fieldset>
       <legend>{title}{fault !== undefined && sets === null && `, for ${FAULT_MS} ms`}</legend>
       <div class="change-fields">
-        {sets === "forMs" && (
-          <label>
-            For, ms
-            <DurationInput
-              initialMs={FAULT_MS}
-              maxMs={60_000}
-              onValue={(ms) => value.value = ms}
-            />
-          </label>
-        )}
+        {sets === "forMs" && <FaultDuration onValue={(ms) => value.value = ms} />}
         {(sets === "r" || sets === "w") && (
           <SelectField
             label={sets.toUpperCase()}

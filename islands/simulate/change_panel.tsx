@@ -72,6 +72,15 @@ export function TimeField({ machine, run }: RunProps) {
   );
 }
 
+export function FaultDuration({ onValue }: { readonly onValue: (ms: number) => void }) {
+  return (
+    <label>
+      For, ms
+      <DurationInput initialMs={FAULT_MS} maxMs={60_000} onValue={onValue} />
+    </label>
+  );
+}
+
 function Disturb({ machine, run, node }: RunProps & { readonly node: string }) {
   const duration = useSignal(FAULT_MS);
   const acts = timedActs(machine, run, () => true, duration.value);
@@ -79,14 +88,7 @@ function Disturb({ machine, run, node }: RunProps & { readonly node: string }) {
     <fieldset>
       <legend>Disturb {node}</legend>
       <div class="change-fields">
-        <label>
-          For, ms
-          <DurationInput
-            initialMs={FAULT_MS}
-            maxMs={60_000}
-            onValue={(ms) => duration.value = ms}
-          />
-        </label>
+        <FaultDuration onValue={(ms) => duration.value = ms} />
       </div>
       <div class="buttons">
         <ActButtons
