@@ -1,6 +1,7 @@
 /** The lessons, or the exercises in which one looks for a bug, with what was answered so far. */
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
+import { SecondaryButton } from "../components/buttons.tsx";
 import { saveText } from "../components/save_file.ts";
 import { commandLine } from "../lib/text/command.ts";
 import { plural } from "../lib/text/format.ts";
@@ -133,14 +134,12 @@ export default function LearnPage({ kind, chapters }: LearnPageProps) {
           checks the files that a class hands in.
         </p>
         <div class="buttons">
-          <button
-            type="button"
-            class="secondary"
+          <SecondaryButton
             disabled={answers.value.length === 0}
             onClick={() => saveText(answersCsv(answers.value), "answers.csv", "text/csv")}
           >
             Save the answers as CSV
-          </button>
+          </SecondaryButton>
           <a role="button" class="secondary" href="/learn/own">Open a lesson of your own</a>
         </div>
       </section>

@@ -1,6 +1,7 @@
 /** The page of one lesson, which can also be a teacher's own. */
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
+import { QuietButton } from "../components/buttons.tsx";
 import { ScenarioError } from "../lib/simulation/scenario/fields.ts";
 import { parseJsonText } from "../lib/simulation/scenario/json_text.ts";
 import { parseScenario } from "../lib/simulation/scenario/scenario.ts";
@@ -90,9 +91,9 @@ function ShareLesson({ lesson }: { readonly lesson: Lesson }) {
   };
   return (
     <p>
-      <button type="button" class="quiet" onClick={() => void share()}>
+      <QuietButton onClick={() => void share()}>
         Make a link to this lesson
-      </button>{" "}
+      </QuietButton>{" "}
       <span role="status">{link.value}</span>
     </p>
   );

@@ -3,6 +3,7 @@
  * and how long requests take. Works without scripts: the server answers then.
  */
 import { useEffect, useMemo } from "preact/hooks";
+import { QuietButton, SecondaryButton } from "../components/buttons.tsx";
 import { HiddenFields } from "../components/act_form.tsx";
 import { formatTickMs, linearAxis } from "../components/plots/axes.ts";
 import { type Curve, CurveDrawing } from "../components/plots/curve_drawing.tsx";
@@ -189,14 +190,14 @@ function CheckButton({ session }: { readonly session: PbsSession }) {
     return (
       <ProgressState label="Progress of the simulation" share={check.progress}>
         Simulating {Math.round(100 * check.progress)}%{" "}
-        <button type="button" class="quiet" onClick={() => session.endCheck()}>Stop</button>
+        <QuietButton onClick={() => session.endCheck()}>Stop</QuietButton>
       </ProgressState>
     );
   }
   return (
-    <button type="button" class="secondary js-only" onClick={() => void session.startCheck()}>
+    <SecondaryButton class="js-only" onClick={() => void session.startCheck()}>
       {check === null ? "Check by simulation" : "Simulate again"}
-    </button>
+    </SecondaryButton>
   );
 }
 

@@ -3,6 +3,7 @@
  * run. The simulator runs in a worker of this page, with the same code as the real nodes.
  */
 import { useEffect, useMemo } from "preact/hooks";
+import { QuietButton, SecondaryButton } from "../components/buttons.tsx";
 import { everyFrame, prefersStillness } from "../components/motion.ts";
 import { FailureText } from "../components/failure_text.tsx";
 import { EmptyState, LoadingState } from "../components/states.tsx";
@@ -50,14 +51,12 @@ export default function SimulatePage({ script, isDrawerOpen, cluster }: Simulate
     <ul class="plain presets examples" aria-label="Examples">
       {EXAMPLES.map((each) => (
         <li key={each.id}>
-          <button
-            type="button"
-            class="quiet"
+          <QuietButton
             aria-pressed={example === each}
             onClick={() => address.go(`?example=${each.id}`)}
           >
             {each.title}
-          </button>
+          </QuietButton>
         </li>
       ))}
     </ul>
@@ -80,9 +79,7 @@ export default function SimulatePage({ script, isDrawerOpen, cluster }: Simulate
       <header class="lede">
         <h1>Time machine</h1>
         <p>Step through the messages, go back, and change one thing.</p>
-        <button type="button" class="secondary" onClick={() => address.backToCart()}>
-          Back to the cart
-        </button>
+        <SecondaryButton onClick={() => address.backToCart()}>Back to the cart</SecondaryButton>
       </header>
       {examples}
       {example !== undefined && <p class="time-about">{example.about}</p>}

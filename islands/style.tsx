@@ -1,6 +1,7 @@
 /** The parts that all pages share, each in its states. A new part belongs here too. */
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
+import { QuietButton, SecondaryButton } from "../components/buttons.tsx";
 import { DataTable } from "../components/data_table.tsx";
 import { DeclaredFields, FoldedFields } from "../components/declared_field.tsx";
 import { ownerClass } from "../components/owner.tsx";
@@ -111,9 +112,9 @@ export default function StylePage() {
       <Part title="Buttons">
         <div class="buttons">
           <button type="button">Main action</button>
-          <button type="button" class="secondary">Other action</button>
+          <SecondaryButton>Other action</SecondaryButton>
           <button type="button" class="act-hard">Deletes data</button>
-          <button type="button" class="quiet">In passing</button>
+          <QuietButton>In passing</QuietButton>
           <button type="button" aria-busy="true">Busy</button>
           <button type="button" disabled>Not possible</button>
         </div>

@@ -4,6 +4,7 @@
  */
 import type { ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
+import { QuietButton } from "../buttons.tsx";
 import { toCsv } from "../../lib/experiments/report/csv.ts";
 import { DataTable } from "../data_table.tsx";
 import { saveSvg, saveText } from "../save_file.ts";
@@ -45,22 +46,15 @@ export function PlotFrame(props: PlotFrameProps) {
             <DataTable label={`${title}: its data`} columns={columns} rows={rows} />
           </details>
           <span class="downloads js-only">
-            <button
-              type="button"
-              class="quiet"
-              onClick={save}
-              aria-label={`Download SVG: ${title}`}
-            >
+            <QuietButton onClick={save} aria-label={`Download SVG: ${title}`}>
               Download SVG
-            </button>
-            <button
-              type="button"
-              class="quiet"
+            </QuietButton>
+            <QuietButton
               onClick={() => saveText(toCsv(columns, rows), `${fileName}.csv`, "text/csv")}
               aria-label={`Download CSV: ${title}`}
             >
               Download CSV
-            </button>
+            </QuietButton>
           </span>
         </div>
       )}

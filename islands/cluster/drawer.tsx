@@ -4,6 +4,7 @@
  * node, whose menu it would cover.
  */
 import type { ComponentChildren } from "preact";
+import { QuietButton } from "../../components/buttons.tsx";
 import { Swatch } from "../../components/owner.tsx";
 import type { ClusterModel, Selection } from "./cluster_model.ts";
 import { KeyDetails } from "./keys/key_details.tsx";
@@ -50,14 +51,13 @@ function Selected(
     <>
       <div class="drawer-head">
         <h2>{title}</h2>
-        <button
-          type="button"
-          class="quiet js-only"
+        <QuietButton
+          class="js-only"
           aria-label="Close what is selected"
           onClick={() => model.selection.value = null}
         >
           Close
-        </button>
+        </QuietButton>
       </div>
       {content}
     </>

@@ -3,6 +3,7 @@
  * selected node, and what a planned change would move. One can look at a part of the ring from near.
  */
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { QuietButton } from "../../components/buttons.tsx";
 import { PlotFrame } from "../../components/plots/plot_frame.tsx";
 import { NearRanges } from "../../components/ring/near_ranges.tsx";
 import { nodesOnRing, placeOf, sharesOf } from "../../components/ring/ring_geometry.ts";
@@ -149,17 +150,15 @@ function ZoomButtons(
   return (
     <div class="row ring-zoom">
       {buttons.map(([sign, name, next], i) => (
-        <button
+        <QuietButton
           key={name}
-          type="button"
-          class="quiet"
           aria-label={name}
           title={name}
           disabled={i > 0 && isWhole}
           onClick={() => onChange(next)}
         >
           {sign}
-        </button>
+        </QuietButton>
       ))}
     </div>
   );

@@ -1,5 +1,6 @@
 /** What is wrong with the whole cluster or with the connection to it, and what to do: above all else. */
 import type { ComponentChildren } from "preact";
+import { QuietButton } from "../../components/buttons.tsx";
 import { ProblemNote } from "../../components/problem_note.tsx";
 import { formatClock } from "../../lib/text/format.ts";
 import type { ClusterModel } from "./cluster_model.ts";
@@ -14,9 +15,7 @@ export function Trouble({ model }: { readonly model: ClusterModel }) {
       {problem !== null && (
         <div class="trouble">
           <ProblemNote problem={problem} />
-          <button type="button" class="quiet" onClick={() => model.clusterProblem.value = null}>
-            Close
-          </button>
+          <QuietButton onClick={() => model.clusterProblem.value = null}>Close</QuietButton>
         </div>
       )}
     </>
@@ -74,9 +73,7 @@ function WorstTrouble({ model }: { readonly model: ClusterModel }) {
   return (
     <Note title="This is a new cluster of the same name">
       The dashboard was started again, and its clusters with it. Their earlier data is gone.
-      <button type="button" class="quiet" onClick={() => model.isRenewed.value = false}>
-        Close
-      </button>
+      <QuietButton onClick={() => model.isRenewed.value = false}>Close</QuietButton>
     </Note>
   );
 }

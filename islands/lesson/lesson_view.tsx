@@ -2,6 +2,7 @@
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef } from "preact/hooks";
+import { QuietButton } from "../../components/buttons.tsx";
 import { everyFrame, prefersStillness } from "../../components/motion.ts";
 import type { Lesson } from "./lesson.ts";
 import { LessonPlayer } from "./player.ts";
@@ -171,7 +172,7 @@ function Review({ lesson, player, isRight, children }: ReviewProps) {
             Now you
           </button>
         )}
-        <button type="button" class="quiet" onClick={() => player.watch()}>Watch again</button>
+        <QuietButton onClick={() => player.watch()}>Watch again</QuietButton>
         {children}
       </div>
       {paper !== null && (
@@ -195,14 +196,10 @@ function Hints(
         {hints.slice(0, seen.value).map((hint) => <li key={hint}>{hint}</li>)}
       </ol>
       {seen.value < hints.length && (
-        <button
-          type="button"
-          class="quiet js-only"
-          onClick={() => seen.value++}
-        >
+        <QuietButton class="js-only" onClick={() => seen.value++}>
           {seen.value === 0 ? "Show a clue" : "Show another clue"} ({hints.length - seen.value}{" "}
           left)
-        </button>
+        </QuietButton>
       )}
     </section>
   );

@@ -1,4 +1,5 @@
 /** The sentence of the stop at which the run stands, and the way on. */
+import { QuietButton } from "../../components/buttons.tsx";
 import type { LessonPlayer } from "./player.ts";
 
 export function Narration({ player }: { readonly player: LessonPlayer }) {
@@ -21,16 +22,13 @@ export function Narration({ player }: { readonly player: LessonPlayer }) {
         >
           {isAtStop || isRefused ? "Continue" : "Skip ahead"}
         </button>
-        <button
-          type="button"
-          class="quiet lesson-motion"
+        <QuietButton
+          class="lesson-motion"
           onClick={() => isAtStop ? player.playTo(index) : machine.playing.value = !isPlaying}
         >
           {isAtStop ? "Replay" : isPlaying ? "Pause" : "Play"}
-        </button>
-        {index > 0 && (
-          <button type="button" class="quiet" onClick={() => player.playTo(index - 1)}>Back</button>
-        )}
+        </QuietButton>
+        {index > 0 && <QuietButton onClick={() => player.playTo(index - 1)}>Back</QuietButton>}
       </div>
     </section>
   );

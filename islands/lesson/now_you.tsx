@@ -2,6 +2,7 @@
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
+import { QuietButton } from "../../components/buttons.tsx";
 import { BROWSER, isSolved, keepAttempt } from "./progress.ts";
 import type { LessonPlayer } from "./player.ts";
 import { judge, type Task } from "./task.ts";
@@ -52,14 +53,8 @@ export function NowYou({ task, player, nextLink }: NowYouProps) {
       )}
       <div class="buttons">
         {nextLink}
-        {isChanged && (
-          <button type="button" class="quiet" onClick={() => player.enter("task")}>
-            Start again
-          </button>
-        )}
-        <button type="button" class="quiet" onClick={() => player.enter("review")}>
-          Back to the explanation
-        </button>
+        {isChanged && <QuietButton onClick={() => player.enter("task")}>Start again</QuietButton>}
+        <QuietButton onClick={() => player.enter("review")}>Back to the explanation</QuietButton>
       </div>
     </section>
   );

@@ -1,4 +1,6 @@
 /** A question with its answers as buttons, or without scripts as a list. */
+import { SecondaryButton } from "../../components/buttons.tsx";
+
 interface QuestionProps {
   readonly text: string;
   readonly answers: readonly string[];
@@ -12,15 +14,13 @@ export function Question({ text, answers, chosen, onChoose }: QuestionProps) {
       <legend>{text}</legend>
       <div class="js-only lesson-answers">
         {answers.map((answer, i) => (
-          <button
+          <SecondaryButton
             key={i}
-            type="button"
-            class="secondary"
             aria-pressed={chosen === i}
             onClick={() => onChoose(i)}
           >
             {answer}
-          </button>
+          </SecondaryButton>
         ))}
       </div>
       <ul class="no-js-only">

@@ -1,5 +1,6 @@
 /** The controls that a task allows: a row for each act, with a button for each node. */
 import { useSignal } from "@preact/signals";
+import { SecondaryButton } from "../../components/buttons.tsx";
 import { countOptions, SelectField } from "../../components/fields.tsx";
 import { MENU_ACTS } from "../../components/stage/node_acts.ts";
 import { FaultDuration, TimeField } from "../simulate/change_panel.tsx";
@@ -53,10 +54,8 @@ function ControlRow({ control, machine, run }: RunProps & { readonly control: Co
       </div>
       <div class="buttons">
         {nodes.map((node) => (
-          <button
+          <SecondaryButton
             key={node}
-            type="button"
-            class="secondary"
             aria-label={`${title} ${node}`}
             onClick={({ currentTarget }) => {
               const field = currentTarget.closest("fieldset")?.querySelector("input");
@@ -64,7 +63,7 @@ function ControlRow({ control, machine, run }: RunProps & { readonly control: Co
             }}
           >
             {node}
-          </button>
+          </SecondaryButton>
         ))}
       </div>
     </fieldset>

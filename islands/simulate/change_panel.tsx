@@ -1,5 +1,6 @@
 /** Changes by hand at the shown instant. Each is an edit of the scenario, and can be taken back. */
 import { useSignal } from "@preact/signals";
+import { QuietButton, SecondaryButton } from "../../components/buttons.tsx";
 import { DurationInput, SelectField } from "../../components/fields.tsx";
 import { ActButtons } from "../../components/stage/node_menu.tsx";
 import { formatMs } from "../../lib/text/format.ts";
@@ -38,9 +39,7 @@ export function ChangePanel({ machine, run }: RunProps) {
         <span>Keep this run beside the changed one, to compare them</span>
       </label>
       {past.length > 0 && (
-        <button type="button" class="secondary" onClick={() => machine.undo()}>
-          Undo the last change
-        </button>
+        <SecondaryButton onClick={() => machine.undo()}>Undo the last change</SecondaryButton>
       )}
     </div>
   );
@@ -137,15 +136,13 @@ function RequestForm({ machine, node }: { readonly machine: TimeMachine; readonl
           />
         </label>
       </div>
-      <button
-        type="button"
-        class="secondary"
+      <SecondaryButton
         disabled={key.value === ""}
         onClick={() =>
           machine.addRequest(act.value, key.value, node, writes ? item.value.trim() : "")}
       >
         Send
-      </button>
+      </SecondaryButton>
     </fieldset>
   );
 }
@@ -178,13 +175,9 @@ export function MessagePanel({ machine, run }: RunProps) {
           <ol class="causes">
             {story.causes.map(({ at, text }, i) => (
               <li key={i}>
-                <button
-                  type="button"
-                  class="quiet"
-                  onClick={() => machine.goTo(at)}
-                >
+                <QuietButton onClick={() => machine.goTo(at)}>
                   {formatMs(at / 1_000)}
-                </button>{" "}
+                </QuietButton>{" "}
                 {text}
               </li>
             ))}
@@ -192,23 +185,13 @@ export function MessagePanel({ machine, run }: RunProps) {
         </>
       )}
       <div class="buttons">
-        <button
-          type="button"
-          class="secondary"
-          onClick={() => machine.addFault(dropMessage(place))}
-        >
+        <SecondaryButton onClick={() => machine.addFault(dropMessage(place))}>
           Lose it
-        </button>
-        <button
-          type="button"
-          class="secondary"
-          onClick={() => machine.addFault(delayMessage(place, DELAY_MS))}
-        >
+        </SecondaryButton>
+        <SecondaryButton onClick={() => machine.addFault(delayMessage(place, DELAY_MS))}>
           Delay it by {DELAY_MS} ms
-        </button>
-        <button type="button" class="quiet" onClick={() => machine.selectMessage(null)}>
-          Close
-        </button>
+        </SecondaryButton>
+        <QuietButton onClick={() => machine.selectMessage(null)}>Close</QuietButton>
       </div>
     </section>
   );

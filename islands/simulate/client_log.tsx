@@ -1,6 +1,7 @@
 /** What the clients have written and read up to the shown instant, each with its result. */
 import { useComputed } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
+import { QuietButton } from "../../components/buttons.tsx";
 import { formatMs, plural } from "../../lib/text/format.ts";
 import { requestLines } from "./timeline/request_lines.ts";
 import type { RunProps } from "./timeline/session.ts";
@@ -36,16 +37,15 @@ export function ClientLog(
       <ol class="plain">
         {lines.map(({ id, key, at, request, result, state }) => (
           <li key={id} class={`is-${state}`}>
-            <button
-              type="button"
-              class="quiet mark-time"
+            <QuietButton
+              class="mark-time"
               onClick={() => {
                 machine.key.value = key;
                 machine.goTo(at);
               }}
             >
               {formatMs(at / 1_000)}
-            </button>
+            </QuietButton>
             <span>
               {request} <span class="client-result">{result}</span>
             </span>

@@ -1,5 +1,6 @@
 /** Play, pause, step, speed, and the bar that shows where in the run one is. */
 import { useEffect, useMemo } from "preact/hooks";
+import { SecondaryButton } from "../../components/buttons.tsx";
 import { formatMs } from "../../lib/text/format.ts";
 import { AUTOMATIC, type RunProps, SPEEDS, type TimeMachine } from "./timeline/session.ts";
 import type { MarkKind } from "../../lib/simulation/timeline/marks.ts";
@@ -67,10 +68,8 @@ export function Controls({ machine, run, isPlain = false }: ControlsProps) {
   const isPlaying = machine.playing.value;
   const steps = (way: 0 | 1) =>
     (isPlain ? [] : STEPS).map(({ move, keys, path, names, about }) => (
-      <button
+      <SecondaryButton
         key={names[way]}
-        type="button"
-        class="secondary"
         title={`${names[way]}: ${about} (${keys[way]})`}
         aria-label={names[way]}
         onClick={() => move(machine, way === 0 ? -1 : 1)}
@@ -78,7 +77,7 @@ export function Controls({ machine, run, isPlain = false }: ControlsProps) {
         <svg class="icon" viewBox="0 0 16 16" width="16" height="16" aria-hidden="true">
           <path d={path} transform={way === 0 ? undefined : "matrix(-1 0 0 1 16 0)"} />
         </svg>
-      </button>
+      </SecondaryButton>
     ));
   return (
     <div class={`row time-controls ${isPlain ? "is-plain" : ""}`}>

@@ -1,6 +1,7 @@
 /** A run with everything to look at it: controls, ring, panels, space-time diagram. */
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
+import { QuietButton } from "../../components/buttons.tsx";
 import { Tabs } from "../../components/tabs.tsx";
 import { formatMs } from "../../lib/text/format.ts";
 import { messagesWithin } from "./timeline/messages.ts";
@@ -73,14 +74,9 @@ export function MachineView({ machine, run, lesson, isDrawer = false, onCloseWhy
           <figure key={side}>
             {other !== null && (
               <figcaption>
-                {title} {side === "other" && (
-                  <button
-                    type="button"
-                    class="quiet"
-                    onClick={() => machine.join()}
-                  >
-                    Close
-                  </button>
+                {title}{" "}
+                {side === "other" && (
+                  <QuietButton onClick={() => machine.join()}>Close</QuietButton>
                 )}
               </figcaption>
             )}
@@ -187,15 +183,13 @@ function InFlight({ machine, run }: RunProps) {
     <ul class="plain in-flight" aria-label="Messages on their way">
       {messagesWithin(run.messages, at, at, IN_FLIGHT_MAX).map(({ index, from, to, kind }) => (
         <li key={index}>
-          <button
-            type="button"
-            class="quiet"
+          <QuietButton
             onClick={() =>
               machine.selectMessage(index)}
           >
             {run.processes[from]} → {run.processes[to]}{" "}
             <span class="small">{run.labels[index] || kind}</span>
-          </button>
+          </QuietButton>
         </li>
       ))}
     </ul>

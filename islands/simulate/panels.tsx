@@ -1,5 +1,6 @@
 /** What the time machine shows beside the ring: events, keys, beliefs. */
 import { useComputed } from "@preact/signals";
+import { QuietButton } from "../../components/buttons.tsx";
 import { DataTable } from "../../components/data_table.tsx";
 import { EmptyState } from "../../components/states.tsx";
 import { VersionDrawing } from "../../components/plots/version_drawing.tsx";
@@ -54,27 +55,22 @@ export function MarksPanel({ machine, run }: RunProps) {
         return (
           <li key={from + i} class={from + i < middle ? "" : "is-future"}>
             {!SELF_EXPLAINING.includes(mark.kind) && (
-              <button
-                type="button"
-                class="quiet mark-why"
+              <QuietButton
+                class="mark-why"
                 aria-label={`Why? ${mark.text}`}
                 onClick={() => machine.askWhy(mark)}
               >
                 Why?
-              </button>
+              </QuietButton>
             )}
-            <button
-              type="button"
-              class="quiet"
-              onClick={() => show(mark)}
-            >
+            <QuietButton onClick={() => show(mark)}>
               <span class={`mark-sign mark-${mark.kind}`} aria-hidden="true">{sign}</span>
               <span class="mark-time">{formatMs(mark.at / 1_000)}</span>
               <span>
                 <span class="unseen">{name}:</span>
                 {mark.text}
               </span>
-            </button>
+            </QuietButton>
           </li>
         );
       })}

@@ -1,6 +1,7 @@
 /** The run as a whole: its link, its file, and what the checkers found. */
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
+import { QuietButton, SecondaryButton } from "../../components/buttons.tsx";
 import { saveText } from "../../components/save_file.ts";
 import { describeUnused, unusedSettings } from "../../lib/simulation/scenario/unused_settings.ts";
 import { readChosenFile } from "../../lib/file_text.ts";
@@ -51,7 +52,7 @@ function LinkButton(
   };
   return (
     <>
-      <button type="button" class="secondary" onClick={() => void share()}>Link to this</button>
+      <SecondaryButton onClick={() => void share()}>Link to this</SecondaryButton>
       {said.value !== null && <p class="small link-said" role="status">{said.value}</p>}
     </>
   );
@@ -92,31 +93,25 @@ export function RunPanel({ machine, run, lesson }: RunPanelProps) {
         )}
       <div class="buttons">
         <LinkButton machine={machine} isInLesson={lesson !== undefined} />
-        <button
-          type="button"
-          class="secondary"
+        <SecondaryButton
           onClick={() => saveText(formatScenario(run.scenario), FILE, "application/json")}
         >
           Save as a file
-        </button>
+        </SecondaryButton>
       </div>
       <p class="small">
         The messages for other tools:{" "}
-        <button
-          type="button"
-          class="quiet"
+        <QuietButton
           onClick={async () =>
             saveText(await machine.trace("chrome"), "trace.json", "application/json")}
         >
           Perfetto, Chrome
-        </button>
-        <button
-          type="button"
-          class="quiet"
+        </QuietButton>
+        <QuietButton
           onClick={async () => saveText(await machine.trace("shiviz"), "trace.log", "text/plain")}
         >
           ShiViz
-        </button>
+        </QuietButton>
       </p>
       {unreadable.value !== null && <p class="small" role="status">{unreadable.value}</p>}
       <UnusedSettingsNote warnings={unusedSettings(run.scenario).map(describeUnused)} />

@@ -1,5 +1,6 @@
 /** Why something happened, told from the run itself, and the run that has confirmed its cause. */
 import { useEffect, useRef } from "preact/hooks";
+import { QuietButton, SecondaryButton } from "../../components/buttons.tsx";
 import { formatMs } from "../../lib/text/format.ts";
 import type { TimeMachine } from "./timeline/session.ts";
 
@@ -23,22 +24,18 @@ export function WhyPanel({ machine, onClose = () => machine.askWhy(null) }: WhyP
           {explanation.sentences.map(({ text, at }, i) => (
             <p key={i}>
               {text}{" "}
-              <button type="button" class="quiet" onClick={() => machine.goTo(at)}>
-                {formatMs(at / 1_000)}
-              </button>
+              <QuietButton onClick={() => machine.goTo(at)}>{formatMs(at / 1_000)}</QuietButton>
             </p>
           ))}
           {explanation.remedy !== null && (
             <p>
               It does not happen in a run {explanation.remedy.text}.{" "}
-              <button type="button" class="secondary" onClick={() => machine.showRemedy()}>
-                Show that run
-              </button>
+              <SecondaryButton onClick={() => machine.showRemedy()}>Show that run</SecondaryButton>
             </p>
           )}
         </>
       )}
-      <button type="button" class="quiet" onClick={onClose}>Close</button>
+      <QuietButton onClick={onClose}>Close</QuietButton>
     </section>
   );
 }

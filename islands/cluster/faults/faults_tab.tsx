@@ -1,4 +1,5 @@
 /** What is out of order on purpose, each with a way to end it, and a form to inject more. */
+import { SecondaryButton } from "../../../components/buttons.tsx";
 import { ActForm } from "../../../components/act_form.tsx";
 import { ProblemNote } from "../../../components/problem_note.tsx";
 import type { ActiveFault, NodeAct, NodeView } from "../../../contract/api.ts";
@@ -45,15 +46,13 @@ export function FaultsTab({ model }: { readonly model: ClusterModel }) {
       )}
       <h3>Inject a fault</h3>
       <p class="js-only">
-        <button
-          type="button"
-          class="secondary"
+        <SecondaryButton
           disabled={nodes.length < 2}
           aria-busy={model.faults.isBusy.value}
           onClick={() => void model.faults.toggleSplit(faults)}
         >
           {faults.some(isSplit) ? "Heal the network" : "Split the network"}
-        </button>
+        </SecondaryButton>
       </p>
       <FaultForm model={model} />
       <ProblemNote problem={model.faults.problem.value} />

@@ -1,4 +1,5 @@
 /** What a load has measured so far: figures, plots over time, the histogram, and errors by kind. */
+import { SecondaryButton } from "../../../components/buttons.tsx";
 import { HistogramDrawing, seriesClass } from "../../../components/plots/histogram_drawing.tsx";
 import { PlotFrame } from "../../../components/plots/plot_frame.tsx";
 import { numberColumn, Table } from "../../../components/table.tsx";
@@ -31,13 +32,9 @@ export function LoadResults({ load, run, clusterId }: ResultsProps) {
       {state === "running" && (
         <div class="load-running">
           <RunProgress run={run} />
-          <button
-            type="button"
-            class="secondary js-only"
-            onClick={() => void load.stop(run.run)}
-          >
+          <SecondaryButton class="js-only" onClick={() => void load.stop(run.run)}>
             Stop
-          </button>
+          </SecondaryButton>
         </div>
       )}
       {failure !== null && <p class="problem" role="alert">{failure}</p>}

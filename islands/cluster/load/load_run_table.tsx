@@ -1,4 +1,5 @@
 /** The last loads. One is shown; another can be drawn beside it. */
+import { QuietButton } from "../../../components/buttons.tsx";
 import { numberColumn, Table } from "../../../components/table.tsx";
 import { describeCluster, describeQuorums } from "../../../lib/experiments/load/loaded_cluster.ts";
 import type { LoadRunView } from "../../../contract/api.ts";
@@ -21,9 +22,7 @@ export function LoadRunTable({ load }: { readonly load: LoadModel }) {
       </Table>
       {hasOthers && (
         <p class="js-only">
-          <button type="button" class="quiet" onClick={() => void load.clear()}>
-            Clear results
-          </button>
+          <QuietButton onClick={() => void load.clear()}>Clear results</QuietButton>
         </p>
       )}
     </div>

@@ -1,4 +1,5 @@
 /** Name, keep, export and delete a load that has ended. */
+import { QuietButton } from "../../../components/buttons.tsx";
 import type { LoadRunView } from "../../../contract/api.ts";
 import type { LoadModel } from "./load_model.ts";
 
@@ -42,18 +43,14 @@ export function LoadTools(
         <button type="submit" class="secondary">Rename</button>
       </form>
       <p class="js-only load-buttons">
-        <button
-          type="button"
-          class="quiet"
+        <QuietButton
           aria-pressed={run.kept}
           title="Kept loads are not replaced by newer ones"
           onClick={() => void load.edit(run.run, { kept: !run.kept })}
         >
           {run.kept ? "Kept" : "Keep"}
-        </button>
-        <button type="button" class="quiet" onClick={() => void load.delete(run.run)}>
-          Delete
-        </button>
+        </QuietButton>
+        <QuietButton onClick={() => void load.delete(run.run)}>Delete</QuietButton>
       </p>
     </div>
   );

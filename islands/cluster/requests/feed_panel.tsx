@@ -1,5 +1,6 @@
 /** The live feed of protocol events. */
 import { useMemo } from "preact/hooks";
+import { QuietButton } from "../../../components/buttons.tsx";
 import { formatClock, listed, plural, wordFor } from "../../../lib/text/format.ts";
 import type { ClusterModel } from "../cluster_model.ts";
 import { FEED_KINDS, type FeedEntry, type FeedModel } from "./feed_model.ts";
@@ -38,7 +39,7 @@ export function FeedPanel({ model }: { readonly model: ClusterModel }) {
         >
           Pause
         </button>
-        <button type="button" class="quiet" onClick={() => feed.clear()}>Clear</button>
+        <QuietButton onClick={() => feed.clear()}>Clear</QuietButton>
       </div>
       <div
         class="feed-scroll js-only"
@@ -117,14 +118,12 @@ function Line(
         {others.length > 0 && `; so ${wordFor(others.length, "does", "do")} ${listed(others)}`}
       </span>
       {event.type === "request" && (
-        <button
-          type="button"
-          class="quiet"
+        <QuietButton
           onClick={() => model.selection.value = { kind: "request", waterfall: waterfallOf(event) }}
           aria-label={`Show the replicas of ${event.method} ${event.key}`}
         >
           replicas
-        </button>
+        </QuietButton>
       )}
     </li>
   );

@@ -1,5 +1,6 @@
 /** Shows a request again on the ring, slowly enough to be followed, or at one instant. */
 import { useEffect } from "preact/hooks";
+import { SecondaryButton } from "../../../components/buttons.tsx";
 import { everyFrame } from "../../../components/motion.ts";
 import { formatMs } from "../../../lib/text/format.ts";
 import type { ClusterModel } from "../cluster_model.ts";
@@ -24,16 +25,14 @@ export function ReplayControls(
   }, [isPlaying]);
   return (
     <div class="replay js-only">
-      <button
-        type="button"
-        class="secondary"
+      <SecondaryButton
         onClick={() =>
           replay.value = current === null
             ? replayOf(waterfall)
             : { ...current, isPlaying: !isPlaying }}
       >
         {isPlaying ? "Pause" : current === null ? "Replay" : "Go on"}
-      </button>
+      </SecondaryButton>
       <input
         type="range"
         min="0"

@@ -1,6 +1,7 @@
 /** A run that goes on in the page, on a site without a dashboard: its progress and its report. */
 import { useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
+import { SecondaryButton } from "../../../components/buttons.tsx";
 import { Report } from "../../../components/runs/report.tsx";
 import { RunProgress, RunStateMark, Verdict } from "../../../components/runs/run_parts.tsx";
 import { saveText } from "../../../components/save_file.ts";
@@ -70,7 +71,7 @@ export function PageRunView({ runs, title: ownTitle }: PageRunProps) {
       {isRunning && (
         <>
           <RunProgress run={run} label="Progress of the run" />
-          <button type="button" class="secondary" onClick={() => runs.stop()}>Stop</button>
+          <SecondaryButton onClick={() => runs.stop()}>Stop</SecondaryButton>
         </>
       )}
       {run.failure !== null && (
