@@ -44,38 +44,25 @@ export function nodeFault(
 /** Long enough for the instant of one message, short enough to spare the others. */
 const INSTANT_MS = 0.001;
 
-/** Loses what `from` sends to `to` at the instant in which the message was sent. */
-export function dropMessage(
-  { from, to, leg, sentAt }: {
-    readonly from: string;
-    readonly to: string;
-    readonly leg: MessageLeg;
-    readonly sentAt: number;
-  },
-): Fault {
-  return {
-    kind: "loss",
-    from: [from],
-    to: [to],
-    legs: [leg],
-    probability: 1,
-    atMs: sentAt / 1_000,
-    forMs: INSTANT_MS,
-  };
+interface SentMessage {
+  readonly from: string;
+  readonly to: string;
+  readonly leg: MessageLeg;
+  readonly sentAt: number;
 }
 
-/** The same instant, but the message takes `byMs` longer. */
-export function delayMessage(message: Parameters<typeof dropMessage>[0], byMs: number): Fault {
-  const { from, to, legs, atMs, forMs } = dropMessage(message) as Extract<Fault, { kind: "loss" }>;
-  return {
-    kind: "delay",
-    latency: `${byMs}`,
-    atMs,
-    forMs,
-    ...(from === undefined ? {} : { from }),
-    ...(to === undefined ? {} : { to }),
-    ...(legs === undefined ? {} : { legs }),
-  };
+/** Limits a fault to what `from` sends to `to` at the instant in which the message was sent. */
+function limitsOf({ from, to, leg, sentAt }: SentMessage) {
+  return { from: [from], to: [to], legs: [leg], atMs: sentAt / 1_000, forMs: INSTANT_MS };
+}
+
+export function dropMessage(message: SentMessage): Fault {
+  return { kind: "loss", probability: 1, ...limitsOf(message) };
+}
+
+/** The message takes `byMs` longer. */
+export function delayMessage(message: SentMessage, byMs: number): Fault {
+  return { kind: "delay", latency: `${byMs}`, ...limitsOf(message) };
 }
 
 export function withFault(scenario: Scenario, fault: Fault): Scenario {
