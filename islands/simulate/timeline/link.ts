@@ -11,7 +11,7 @@ export interface LinkedRun {
   readonly scenario: unknown;
   readonly faults: readonly Fault[];
   readonly operations: readonly ScriptedOperation[];
-  /** The bug that the nodes have; null if they are correct. */
+  /** The bug that the nodes have, by its name in `mutants.ts`; null if they are correct. */
   readonly mutant: string | null;
   /** Virtual µs. */
   readonly at: number;

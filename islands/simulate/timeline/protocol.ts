@@ -1,5 +1,4 @@
 /** What the time machine's page and its worker say to each other. All of it can be posted. */
-import type { Fault } from "../../../lib/simulation/faults/faults.ts";
 import type { ExportFormat } from "../../../lib/simulation/report/trace_export.ts";
 import type { Scenario } from "../../../lib/simulation/scenario/scenario.ts";
 import type { Frame } from "../../../lib/simulation/timeline/frame.ts";
@@ -7,12 +6,9 @@ import type { Mark } from "../../../lib/simulation/timeline/marks.ts";
 import type { Replication } from "../../../lib/simulation/timeline/replication.ts";
 import type { RequestRecord } from "../../../lib/simulation/timeline/request_records.ts";
 import type { Explanation } from "../../../lib/simulation/timeline/why.ts";
-import type {
-  Act,
-  CartRule,
-  ScriptedOperation,
-} from "../../../lib/simulation/workload/workload_plan.ts";
+import type { Act, CartRule } from "../../../lib/simulation/workload/workload_plan.ts";
 import type { Instants, Step } from "./instants.ts";
+import type { LinkedRun } from "./link.ts";
 import type { MessageColumns } from "./messages.ts";
 
 /**
@@ -23,15 +19,7 @@ export type Side = "main" | "other";
 
 export type ToWorker =
   /** Runs a scenario, given as the text of its file or as an object, with what was added by hand. */
-  | {
-    readonly kind: "open";
-    readonly run: number;
-    readonly scenario: unknown;
-    readonly faults: readonly Fault[];
-    readonly operations: readonly ScriptedOperation[];
-    /** A bug that the nodes have: the name of one in `mutants.ts`. */
-    readonly mutant: string | null;
-  }
+  | { readonly kind: "open"; readonly run: number } & Omit<LinkedRun, "at" | "traceHash">
   /** Runs an edited scenario. With `fork`, the run so far stays as the other side. */
   | {
     readonly kind: "edit";
