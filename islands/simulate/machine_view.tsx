@@ -1,6 +1,5 @@
 /** A run with everything to look at it: controls, ring, panels, space-time diagram. */
 import { useSignal } from "@preact/signals";
-import type { ComponentChildren } from "preact";
 import { QuietButton } from "../../components/buttons.tsx";
 import { Tabs } from "../../components/tabs.tsx";
 import { formatMs } from "../../lib/text/format.ts";
@@ -42,18 +41,12 @@ interface MachineProps extends RunProps {
  * it passes.
  */
 export function MachineView({ machine, run, lesson, isDrawer = false, onCloseWhy }: MachineProps) {
-  const tab = useSignal(lesson?.firstTab ?? "marks");
   const other = machine.other.value;
   useKeys(machine, !isDrawer);
   const sides = [
     { side: "main", view: run, title: `The run ${machine.difference.value}` },
     ...(other === null ? [] : [{ side: "other", view: other, title: "As it happened" }] as const),
   ] as const;
-  const panel = (id: string, title: string, content: ComponentChildren) => ({
-    id,
-    title,
-    content,
-  });
   return (
     <div class={`time-machine ${other === null ? "is-single" : ""}`}>
       {machine.refusal.value !== null && !isDrawer && (
@@ -97,32 +90,7 @@ export function MachineView({ machine, run, lesson, isDrawer = false, onCloseWhy
         <div class="time-side">
           {!isDrawer && <WhyPanel machine={machine} onClose={onCloseWhy} />}
           <MessagePanel machine={machine} run={run} />
-          {lesson?.panel ?? (
-            <Tabs
-              label="The run"
-              selected={tab.value}
-              onSelect={(id) => tab.value = id}
-              tabs={[
-                panel("marks", "Events", <MarksPanel machine={machine} run={run} />),
-                panel(
-                  "keys",
-                  "Keys",
-                  tab.value === "keys" && <KeysPanel machine={machine} run={run} />,
-                ),
-                panel(
-                  "beliefs",
-                  "Beliefs",
-                  tab.value === "beliefs" && <BeliefsPanel machine={machine} />,
-                ),
-                panel("change", "Change", <ChangePanel machine={machine} run={run} />),
-                panel(
-                  "run",
-                  "Run",
-                  <RunPanel machine={machine} run={run} lesson={lesson} />,
-                ),
-              ]}
-            />
-          )}
+          {lesson?.panel ?? <Panels machine={machine} run={run} lesson={lesson} />}
         </div>
         <div class="time-clients">
           <h2>What clients wrote and read</h2>
@@ -131,6 +99,26 @@ export function MachineView({ machine, run, lesson, isDrawer = false, onCloseWhy
       </div>
       {lesson?.panel === undefined && <Diagram machine={machine} run={run} />}
     </div>
+  );
+}
+
+function Panels({ lesson, ...shown }: RunProps & { readonly lesson: InLesson | undefined }) {
+  const tab = useSignal(lesson?.firstTab ?? "marks");
+  const [hasKeys, hasBeliefs] = [tab.value === "keys", tab.value === "beliefs"];
+  const tabs = [
+    { id: "marks", title: "Events", content: <MarksPanel {...shown} /> },
+    { id: "keys", title: "Keys", content: hasKeys && <KeysPanel {...shown} /> },
+    { id: "beliefs", title: "Beliefs", content: hasBeliefs && <BeliefsPanel {...shown} /> },
+    { id: "change", title: "Change", content: <ChangePanel {...shown} /> },
+    { id: "run", title: "Run", content: <RunPanel {...shown} lesson={lesson} /> },
+  ];
+  return (
+    <Tabs
+      label="The run"
+      tabs={tabs}
+      selected={tab.value}
+      onSelect={(id) => tab.value = id}
+    />
   );
 }
 
