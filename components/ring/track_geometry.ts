@@ -59,8 +59,7 @@ function seat(
 function placesOf(ring: Ring): Place[] {
   if (ring.rangeCount > PLACES_MAX) {
     return Array.from({ length: PLACES_MAX }, (_, slot) => {
-      const middle = Math.floor((slot + 0.5) / PLACES_MAX * 2 ** 52);
-      const range = ring.rangeAt(middle.toString(16).padStart(13, "0").padEnd(32, "0"));
+      const range = ring.rangeAt(positionAt((slot + 0.5) / PLACES_MAX));
       return {
         fromTurn: slot / PLACES_MAX,
         toTurn: (slot + 1) / PLACES_MAX,

@@ -38,38 +38,27 @@ interface MovingMessage extends RequestMessage {
 /** The client's own messages are not timed: they get this part of the whole time. */
 const CLIENT_SHARE = 0.15;
 
+const REQUEST = { isReply: false, isLost: false };
+const REPLY = { isReply: true, isLost: false };
+
 export function motionOf(waterfall: Waterfall): RequestMotion {
   const { coordinator, servedMs, endMs, method, bars } = waterfall;
-  const client = { isReply: false, isLost: false };
   const leadMs = endMs * CLIENT_SHARE;
   const messages: RequestMessage[] = [
-    { ...client, from: null, to: coordinator, sentMs: -leadMs, endMs: 0 },
-    {
-      ...client,
-      from: coordinator,
-      to: null,
-      sentMs: servedMs,
-      endMs: servedMs + leadMs,
-      isReply: true,
-    },
+    { ...REQUEST, from: null, to: coordinator, sentMs: -leadMs, endMs: 0 },
+    { ...REPLY, from: coordinator, to: null, sentMs: servedMs, endMs: servedMs + leadMs },
   ];
   for (const { node, outcome, fromMs, toMs } of bars) {
     if (node === coordinator) continue;
-    const asked = { from: coordinator, to: node, sentMs: fromMs, isReply: false };
+    const asked = { ...REQUEST, from: coordinator, to: node, sentMs: fromMs };
     if (outcome === "failed" || toMs === null) {
       const isLost = outcome === "failed";
       messages.push({ ...asked, isLost, endMs: toMs ?? endMs });
       continue;
     }
     const middleMs = (fromMs + toMs) / 2;
-    messages.push({ ...asked, isLost: false, endMs: middleMs }, {
-      from: node,
-      to: coordinator,
-      sentMs: middleMs,
-      endMs: toMs,
-      isReply: true,
-      isLost: false,
-    });
+    messages.push({ ...asked, endMs: middleMs });
+    messages.push({ ...REPLY, from: node, to: coordinator, sentMs: middleMs, endMs: toMs });
   }
   return {
     kind: method === "get" ? "get" : "put",
