@@ -26,7 +26,7 @@ import { Trouble } from "./cluster/trouble.tsx";
 import type { ClusterDetail, LoadRunView } from "../contract/api.ts";
 import type { ChangeStart } from "./cluster/change_model.ts";
 import { ClusterApi } from "./cluster/cluster_api.ts";
-import { ClusterModel, type TabId, TABS } from "./cluster/cluster_model.ts";
+import { ClusterModel, type ModelProps, type TabId, TABS } from "./cluster/cluster_model.ts";
 import { KeysModel, type KeysStart } from "./cluster/keys/keys_model.ts";
 import { followCluster } from "./cluster/live_stream.ts";
 import { LoadModel } from "./cluster/load/load_model.ts";
@@ -84,7 +84,7 @@ export default function ClusterPage(props: ClusterPageProps) {
   );
 }
 
-function Views({ model }: { readonly model: ClusterModel }) {
+function Views({ model }: ModelProps) {
   return (
     <>
       <div class={`cockpit-views ${model.isLoadWide.value ? "cockpit-loading" : ""}`}>
@@ -109,7 +109,7 @@ function hasTab({ isAttached }: ClusterDetail, tab: TabId): boolean {
   return !isAttached || (tab !== "load" && tab !== "faults");
 }
 
-function ClusterTabs({ model }: { readonly model: ClusterModel }) {
+function ClusterTabs({ model }: ModelProps) {
   const tabs: { id: TabId; title: string; content: ComponentChildren }[] = [
     {
       id: "keys",

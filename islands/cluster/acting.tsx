@@ -1,9 +1,7 @@
 /** Controls that need the server: disabled while it does not answer. */
 import type { ComponentChildren } from "preact";
-import type { ClusterModel } from "./cluster_model.ts";
+import type { ModelProps } from "./cluster_model.ts";
 
-export function Acting(
-  { model, children }: { readonly model: ClusterModel; readonly children: ComponentChildren },
-) {
+export function Acting({ model, children }: ModelProps & { readonly children: ComponentChildren }) {
   return <fieldset class="acting" disabled={!model.canAct.value}>{children}</fieldset>;
 }

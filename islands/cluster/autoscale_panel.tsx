@@ -13,9 +13,9 @@ import {
   POLICY_KINDS,
 } from "../../lib/autoscale/live_settings.ts";
 import { formatClock } from "../../lib/text/format.ts";
-import type { ClusterModel } from "./cluster_model.ts";
+import type { ModelProps } from "./cluster_model.ts";
 
-export function AutoscalePanel({ model }: { readonly model: ClusterModel }) {
+export function AutoscalePanel({ model }: ModelProps) {
   const { autoscale: { settings, decisions }, nodes, isAttached } = model.cluster.value;
   const draft = useSignal<AutoscaleSettings>(
     settings ?? { ...AUTOSCALE_DEFAULTS, nodesMin: nodes.length, nodesMax: nodes.length + 3 },

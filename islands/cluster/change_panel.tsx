@@ -18,9 +18,9 @@ import {
   progressOf,
   rangesTouched,
 } from "./change_model.ts";
-import type { ClusterModel } from "./cluster_model.ts";
+import type { ModelProps } from "./cluster_model.ts";
 
-export function ChangePanel({ model }: { readonly model: ClusterModel }) {
+export function ChangePanel({ model }: ModelProps) {
   const { planned, problem, busy, requested } = model.change;
   if (model.cluster.value.isAttached) {
     return (
@@ -52,7 +52,7 @@ export function ChangePanel({ model }: { readonly model: ClusterModel }) {
   );
 }
 
-function AddForm({ model }: { readonly model: ClusterModel }) {
+function AddForm({ model }: ModelProps) {
   const { change } = model;
   const plan = (form: FormData) => {
     const zone = String(form.get("zone") ?? "").trim() || undefined;
@@ -97,7 +97,7 @@ function AddForm({ model }: { readonly model: ClusterModel }) {
 }
 
 /** The effects of the planned change, with buttons to commit or cancel it. */
-function Plan({ model, plan }: { readonly model: ClusterModel; readonly plan: ChangePlan }) {
+function Plan({ model, plan }: ModelProps & { readonly plan: ChangePlan }) {
   const { planId } = plan;
   const { change } = model;
   const title = useRef<HTMLHeadingElement>(null);
@@ -149,9 +149,7 @@ function Plan({ model, plan }: { readonly model: ClusterModel; readonly plan: Ch
 const BALANCE_CAPTION = "Number of partitions of each node, before and after. “First”: the node " +
   "leads the preference list. “Replicas”: the node stores one of the N replicas.";
 
-function BalanceTable(
-  { model, rows }: { readonly model: ClusterModel; readonly rows: readonly BalanceRow[] },
-) {
+function BalanceTable({ model, rows }: ModelProps & { readonly rows: readonly BalanceRow[] }) {
   const marks = new Map(model.cluster.value.nodes.map((node) => [node.id, node.mark]));
   const columns = ["Node", numberColumn("First"), numberColumn("Replicas")];
   return (
@@ -189,7 +187,7 @@ function Change({ of: [before, after] }: { readonly of: readonly [number, number
 }
 
 /** Progress of the committed changes, from this page or from elsewhere. */
-function Progress({ model }: { readonly model: ClusterModel }) {
+function Progress({ model }: ModelProps) {
   const { transfers } = model.cluster.value;
   const committed = model.change.committed.value;
   const done = progressOf(transfers);

@@ -3,9 +3,9 @@ import { ClusterActs } from "../../components/cluster_acts.tsx";
 import { ConfigFacts } from "../../components/config_facts.tsx";
 import { plural } from "../../lib/text/format.ts";
 import { Acting } from "./acting.tsx";
-import type { ClusterModel } from "./cluster_model.ts";
+import type { ModelProps } from "./cluster_model.ts";
 
-export function ClusterHead({ model }: { readonly model: ClusterModel }) {
+export function ClusterHead({ model }: ModelProps) {
   const cluster = model.cluster.value;
   const { n, r, w } = cluster.config;
   return (
@@ -32,7 +32,7 @@ export function ClusterHead({ model }: { readonly model: ClusterModel }) {
   );
 }
 
-function ConnectionMark({ model }: { readonly model: ClusterModel }) {
+function ConnectionMark({ model }: ModelProps) {
   const labels = {
     static: "as of page load",
     live: "live",

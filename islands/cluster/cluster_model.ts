@@ -49,6 +49,11 @@ export type Selection =
   | { readonly kind: "range"; readonly range: number }
   | { readonly kind: "request"; readonly waterfall: Waterfall };
 
+/** What most parts of the page are given. */
+export interface ModelProps {
+  readonly model: ClusterModel;
+}
+
 export class ClusterModel {
   readonly cluster;
   readonly connection = signal<Connection>("static");

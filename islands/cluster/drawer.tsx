@@ -6,7 +6,7 @@
 import type { ComponentChildren } from "preact";
 import { QuietButton } from "../../components/buttons.tsx";
 import { Swatch } from "../../components/owner.tsx";
-import type { ClusterModel, Selection } from "./cluster_model.ts";
+import type { ClusterModel, ModelProps, Selection } from "./cluster_model.ts";
 import { KeyDetails } from "./keys/key_details.tsx";
 import { NodeDetails, NodeForm } from "./nodes/node_panel.tsx";
 import { NodeList } from "./nodes/node_list.tsx";
@@ -14,7 +14,7 @@ import { RangeDetails } from "./range_details.tsx";
 import { RequestFigure } from "./requests/request_figure.tsx";
 import { StateMark } from "./nodes/node_figures.tsx";
 
-export function Drawer({ model }: { readonly model: ClusterModel }) {
+export function Drawer({ model }: ModelProps) {
   const selection = model.selection.value;
   const { nodes } = model.cluster.value;
   return (
@@ -43,9 +43,7 @@ export function Drawer({ model }: { readonly model: ClusterModel }) {
   );
 }
 
-function Selected(
-  { model, selection }: { readonly model: ClusterModel; readonly selection: Selection },
-) {
+function Selected({ model, selection }: ModelProps & { readonly selection: Selection }) {
   const { title, content } = view(model, selection);
   return (
     <>

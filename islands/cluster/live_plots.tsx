@@ -3,12 +3,12 @@ import { useComputed, useSignal } from "@preact/signals";
 import { type TimePlot, TimePlots } from "../../components/plots/time_plots.tsx";
 import type { Sample } from "../../contract/api.ts";
 import { formatCount, formatMs } from "../../lib/text/format.ts";
-import type { ClusterModel } from "./cluster_model.ts";
+import type { ModelProps } from "./cluster_model.ts";
 
 /** The time spans that can be shown, in minutes. The server keeps the longest. */
 const SPANS_MIN = [2, 5, 15] as const;
 
-export function LivePlots({ model }: { readonly model: ClusterModel }) {
+export function LivePlots({ model }: ModelProps) {
   const spanMin = useSignal<number>(SPANS_MIN[0]);
   const { samples, markers } = model.history.value;
   const isScaled = useComputed(() => model.cluster.value.autoscale.decisions.length > 0).value;

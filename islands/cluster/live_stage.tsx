@@ -13,7 +13,7 @@ import { CENTRE, type Layout } from "../../components/stage/layout.ts";
 import { BAND, Partitions, type TracksProps } from "../../components/stage/partitions.tsx";
 import { Stage } from "../../components/stage/stage.tsx";
 import type { ChangePlan } from "../../contract/api.ts";
-import type { ClusterModel } from "./cluster_model.ts";
+import type { ModelProps } from "./cluster_model.ts";
 import { FaultLayer } from "./faults/fault_layer.tsx";
 import { liveScene, type ShownRequest } from "./live_scene.ts";
 import { liveActs } from "./nodes/live_acts.ts";
@@ -22,8 +22,7 @@ import { movingAt } from "./requests/request_motion.ts";
 /** Smooth enough for dots this slow, at a third of the work of drawing every frame of the screen. */
 const FRAME_MS = 50;
 
-interface LiveStageProps {
-  readonly model: ClusterModel;
+interface LiveStageProps extends ModelProps {
   readonly tracks: TracksProps;
   readonly nodes: readonly RingNode[];
   readonly place: KeyOnRing | null;

@@ -3,9 +3,9 @@ import { ActForm } from "../../components/act_form.tsx";
 import { commandLine } from "../../lib/text/command.ts";
 import { formatRanges } from "../../lib/text/format.ts";
 import { Acting } from "./acting.tsx";
-import type { ClusterModel } from "./cluster_model.ts";
+import type { ModelProps } from "./cluster_model.ts";
 
-export function LostNote({ model }: { readonly model: ClusterModel }) {
+export function LostNote({ model }: ModelProps) {
   const { id, lost, isAttached } = model.cluster.value;
   if (lost === null) return null;
   const { planId, waitingFor } = lost;

@@ -1,12 +1,10 @@
 /** One partition of the ring: how much of the hash space it covers, and who holds it. */
 import { Swatch } from "../../components/owner.tsx";
 import { formatShare } from "../../lib/text/format.ts";
-import type { ClusterModel } from "./cluster_model.ts";
+import type { ModelProps } from "./cluster_model.ts";
 import { markOf } from "./keys/key_place.tsx";
 
-export function RangeDetails(
-  { model, range }: { readonly model: ClusterModel; readonly range: number },
-) {
+export function RangeDetails({ model, range }: ModelProps & { readonly range: number }) {
   const ring = model.ring.value;
   if (ring === null || range >= ring.rangeCount) {
     return <p class="small">The ring has changed: this partition is gone.</p>;

@@ -18,11 +18,11 @@ import {
   zoomed,
 } from "../../components/ring/track_geometry.ts";
 import { movesLeft } from "./change_model.ts";
-import type { ClusterModel } from "./cluster_model.ts";
+import type { ClusterModel, ModelProps } from "./cluster_model.ts";
 import type { ShownRequest } from "./live_scene.ts";
 import { LiveStage } from "./live_stage.tsx";
 
-export function RingFigure({ model }: { readonly model: ClusterModel }) {
+export function RingFigure({ model }: ModelProps) {
   const ring = model.ring.value;
   const [zoom, setZoom] = useState(WHOLE_RING);
   const moves = useMemo(() => {

@@ -3,10 +3,10 @@ import type { ComponentChildren } from "preact";
 import { QuietButton } from "../../components/buttons.tsx";
 import { ProblemNote } from "../../components/problem_note.tsx";
 import { formatClock } from "../../lib/text/format.ts";
-import type { ClusterModel } from "./cluster_model.ts";
+import type { ModelProps } from "./cluster_model.ts";
 import { LostNote } from "./lost_note.tsx";
 
-export function Trouble({ model }: { readonly model: ClusterModel }) {
+export function Trouble({ model }: ModelProps) {
   const problem = model.clusterProblem.value;
   return (
     <>
@@ -23,7 +23,7 @@ export function Trouble({ model }: { readonly model: ClusterModel }) {
 }
 
 /** The one that explains the others. */
-function WorstTrouble({ model }: { readonly model: ClusterModel }) {
+function WorstTrouble({ model }: ModelProps) {
   const { id, nodes, state, isAttached } = model.cluster.value;
   const lostAt = model.lostAt.value;
   const time = lostAt === null ? "before" : `at ${formatClock(lostAt).slice(0, 8)} UTC`;

@@ -1,11 +1,11 @@
 /** The form that injects a fault. It says what the fault does before it is injected. */
 import { ActForm } from "../../../components/act_form.tsx";
 import { DurationInput, type Option, SelectField } from "../../../components/fields.tsx";
-import type { ClusterModel } from "../cluster_model.ts";
+import type { ModelProps } from "../cluster_model.ts";
 import { describeFault } from "../../../contract/cluster/fault_words.ts";
 import { FAULT_KINDS, type FaultDraft, fieldsOf } from "./faults_model.ts";
 
-export function FaultForm({ model }: { readonly model: ClusterModel }) {
+export function FaultForm({ model }: ModelProps) {
   const { faults } = model;
   const draft = faults.draft.value;
   const { id, nodes } = model.cluster.value;

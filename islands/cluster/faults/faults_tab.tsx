@@ -4,12 +4,12 @@ import { ActForm } from "../../../components/act_form.tsx";
 import { ProblemNote } from "../../../components/problem_note.tsx";
 import type { ActiveFault, NodeAct, NodeView } from "../../../contract/api.ts";
 import { formatShare } from "../../../lib/text/format.ts";
-import type { ClusterModel } from "../cluster_model.ts";
+import type { ModelProps } from "../cluster_model.ts";
 import { describeFault } from "../../../contract/cluster/fault_words.ts";
 import { isSplit } from "../../../contract/cluster/splits.ts";
 import { FaultForm } from "./fault_form.tsx";
 
-export function FaultsTab({ model }: { readonly model: ClusterModel }) {
+export function FaultsTab({ model }: ModelProps) {
   const { id, nodes, faults, latency, loss } = model.cluster.value;
   const out = nodes.filter(({ state }) => state in DOWN);
   return (
@@ -60,9 +60,7 @@ export function FaultsTab({ model }: { readonly model: ClusterModel }) {
   );
 }
 
-function FaultItem(
-  { model, fault }: { readonly model: ClusterModel; readonly fault: ActiveFault },
-) {
+function FaultItem({ model, fault }: ModelProps & { readonly fault: ActiveFault }) {
   const text = describeFault(fault);
   return (
     <li>
@@ -86,7 +84,7 @@ const DOWN: { readonly [state in NodeView["state"]]?: string } = {
 };
 
 /** A node that is paused or has no process. */
-function NodeItem({ model, node }: { readonly model: ClusterModel; readonly node: NodeView }) {
+function NodeItem({ model, node }: ModelProps & { readonly node: NodeView }) {
   const act: NodeAct = node.state === "paused" ? "resume" : "restart";
   return (
     <li>

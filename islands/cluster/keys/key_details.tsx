@@ -1,12 +1,10 @@
 /** The key that is selected: the result of the last request for it, and how each replica answered. */
-import type { ClusterModel } from "../cluster_model.ts";
+import type { ModelProps } from "../cluster_model.ts";
 import { KeyOutcome } from "./key_outcome.tsx";
 import { KeyVersions } from "./key_versions.tsx";
 import { RequestFigure } from "../requests/request_figure.tsx";
 
-export function KeyDetails(
-  { model, name }: { readonly model: ClusterModel; readonly name: string },
-) {
+export function KeyDetails({ model, name }: ModelProps & { readonly name: string }) {
   const outcome = model.keys.outcome.value;
   const waterfall = model.keys.waterfall.value;
   return (

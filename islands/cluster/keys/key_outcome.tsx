@@ -2,12 +2,12 @@
 import { ActForm, HiddenFields } from "../../../components/act_form.tsx";
 import { ProblemNote } from "../../../components/problem_note.tsx";
 import { formatBytes, plural } from "../../../lib/text/format.ts";
-import type { ClusterModel } from "../cluster_model.ts";
+import type { ModelProps } from "../cluster_model.ts";
 import type { KeyRequestResult, ReadResult } from "./keys_model.ts";
 import { type ClockText, clockTexts } from "./sibling_clocks.ts";
 import { type SiblingCard, unionOf } from "./siblings.ts";
 
-export function KeyOutcome({ model }: { readonly model: ClusterModel }) {
+export function KeyOutcome({ model }: ModelProps) {
   const outcome = model.keys.outcome.value;
   switch (outcome?.kind) {
     case "problem":
@@ -40,7 +40,7 @@ function Written(
   );
 }
 
-function Read({ model, read }: { readonly model: ClusterModel; readonly read: ReadResult }) {
+function Read({ model, read }: ModelProps & { readonly read: ReadResult }) {
   const from = read.coordinator === null ? "" : `, read through ${read.coordinator}`;
   if (read.siblings.length === 0) {
     return (
@@ -66,14 +66,13 @@ function Read({ model, read }: { readonly model: ClusterModel; readonly read: Re
   return <Siblings model={model} read={read} />;
 }
 
-interface VersionProps {
-  readonly model: ClusterModel;
+interface VersionProps extends ModelProps {
   readonly read: ReadResult;
   readonly card: SiblingCard;
 }
 
 /** Concurrent versions side by side. Keeping one, or writing a merged value, replaces them all. */
-function Siblings({ model, read }: { readonly model: ClusterModel; readonly read: ReadResult }) {
+function Siblings({ model, read }: ModelProps & { readonly read: ReadResult }) {
   const action = `/clusters/${model.cluster.value.id}/kv`;
   const replacing = { key: read.key, context: read.context ?? "", useContext: "on" };
   const keep = (value: string) => void model.keys.reconcile(value);

@@ -1,11 +1,11 @@
 /** Where a key is on the ring, and which nodes own it. */
 import { Swatch } from "../../../components/owner.tsx";
 import type { NodeView } from "../../../contract/api.ts";
-import type { ClusterModel } from "../cluster_model.ts";
+import type { ModelProps } from "../cluster_model.ts";
 import { placeOf } from "../../../components/ring/ring_geometry.ts";
 
 /** The key's position and preference list, computed in the page by the same code as in the nodes. */
-export function KeyPlace({ model }: { readonly model: ClusterModel }) {
+export function KeyPlace({ model }: ModelProps) {
   const ring = model.ring.value;
   const key = model.keys.key.value;
   if (ring === null || key === "") {

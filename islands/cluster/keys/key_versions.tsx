@@ -1,15 +1,13 @@
 /** The versions of a key that this page has seen: which replaced which, and what each one said. */
 import { VersionDrawing } from "../../../components/plots/version_drawing.tsx";
 import { plural } from "../../../lib/text/format.ts";
-import type { ClusterModel } from "../cluster_model.ts";
+import type { ModelProps } from "../cluster_model.ts";
 import { type KnownVersion, writesOf } from "./key_history.ts";
 import { versionGraph } from "../../../components/plots/version_graph.ts";
 
 const CHARACTERS_MAX = 60;
 
-export function KeyVersions(
-  { model, name }: { readonly model: ClusterModel; readonly name: string },
-) {
+export function KeyVersions({ model, name }: ModelProps & { readonly name: string }) {
   const versions = model.keys.history.of(name);
   if (versions.length === 0) return null;
   const graph = versionGraph(writesOf(versions));

@@ -1,10 +1,10 @@
 /** Put, get and delete one key. The drawer shows the result, replica by replica. */
 import { ActForm, HiddenFields } from "../../../components/act_form.tsx";
 import { countOptions, SelectField } from "../../../components/fields.tsx";
-import type { ClusterModel } from "../cluster_model.ts";
+import type { ModelProps } from "../cluster_model.ts";
 import { KeyPlace } from "./key_place.tsx";
 
-export function KeysPanel({ model }: { readonly model: ClusterModel }) {
+export function KeysPanel({ model }: ModelProps) {
   const { keys } = model;
   const { id, isAttached, warnings } = model.cluster.value;
   const submit = (form: FormData) => {
@@ -73,7 +73,7 @@ const BUTTONS = [
   { op: "delete", label: "Delete", look: "quiet" },
 ] as const;
 
-function KeyOptions({ model }: { readonly model: ClusterModel }) {
+function KeyOptions({ model }: ModelProps) {
   const { keys } = model;
   const { nodes, config } = model.cluster.value;
   return (
@@ -107,7 +107,7 @@ function KeyOptions({ model }: { readonly model: ClusterModel }) {
 }
 
 /** What the two ways to put do to the versions that the key has. */
-function ContextNote({ model }: { readonly model: ClusterModel }) {
+function ContextNote({ model }: ModelProps) {
   const held = model.keys.heldForPut();
   const meaning = model.cluster.value.config.mode === "lww"
     ? "In this cluster the last writer wins, so no put makes a sibling."

@@ -12,7 +12,7 @@ import { WORKLOADS } from "../../../lib/experiments/load/workloads.ts";
 import { YCSB } from "../../../lib/experiments/workload/mixes.ts";
 import { inMs } from "../../../lib/random/duration.ts";
 import { KEY_CHOICES, type KeyChoice } from "../../../contract/api.ts";
-import type { ClusterModel } from "../cluster_model.ts";
+import type { ModelProps } from "../cluster_model.ts";
 import type { LoadFields } from "../../../contract/forms/load_fields.ts";
 import type { LoadModel } from "./load_model.ts";
 
@@ -32,7 +32,7 @@ const LOOPS = {
   open: "open loop: delays count from the intended start",
 };
 
-export function LoadForm({ model }: { readonly model: ClusterModel }) {
+export function LoadForm({ model }: ModelProps) {
   const { load } = model;
   const action = `/clusters/${model.cluster.value.id}/load`;
   return (
@@ -61,7 +61,7 @@ function fieldOf<Name extends keyof LoadFields>(
   return { name, label, why, value: load.fields.value[name], onValue };
 }
 
-function MainFields({ model: { load } }: { readonly model: ClusterModel }) {
+function MainFields({ model: { load } }: ModelProps) {
   const { workload, loop, ends } = load.fields.value;
   const aboutWorkload = WORKLOADS.find(({ name }) => name === workload)?.about ?? "";
   return (
@@ -116,7 +116,7 @@ function isYcsb(workload: string): boolean {
   return YCSB.some(({ name }) => name === workload);
 }
 
-function MoreFields({ model }: { readonly model: ClusterModel }) {
+function MoreFields({ model }: ModelProps) {
   const { load } = model;
   const { nodes, config } = model.cluster.value;
   const { keys } = load.fields.value;

@@ -1,10 +1,10 @@
 /** Load: put many requests on the cluster, watch them, and compare what they measured. */
-import type { ClusterModel } from "../cluster_model.ts";
+import type { ModelProps } from "../cluster_model.ts";
 import { LoadForm } from "./load_form.tsx";
 import { LoadResults } from "./load_results.tsx";
 import { LoadRunTable } from "./load_run_table.tsx";
 
-export function LoadPanel({ model }: { readonly model: ClusterModel }) {
+export function LoadPanel({ model }: ModelProps) {
   const { load } = model;
   const run = load.shown.value;
   return (

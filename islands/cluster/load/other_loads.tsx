@@ -1,9 +1,9 @@
 /** Offers the loads of the dashboard's other clusters, to draw one beside the shown load. */
 import { useEffect } from "preact/hooks";
 import { describeQuorums } from "../../../lib/experiments/load/loaded_cluster.ts";
-import type { ClusterModel } from "../cluster_model.ts";
+import type { ModelProps } from "../cluster_model.ts";
 
-export function OtherLoads({ model }: { readonly model: ClusterModel }) {
+export function OtherLoads({ model }: ModelProps) {
   const { load } = model;
   const isWanted = model.tab.value === "load" && load.finished.value.length > 0;
   useEffect(() => {

@@ -9,7 +9,7 @@ import {
   formatMs,
   plural,
 } from "../../../lib/text/format.ts";
-import type { ClusterModel } from "../cluster_model.ts";
+import type { ModelProps } from "../cluster_model.ts";
 import { type Exchange, lastExchanges, repairTotals } from "../../../contract/cluster/repairs.ts";
 import { describeSuspicion, suspicionOf } from "../../../contract/cluster/suspicion.ts";
 
@@ -17,7 +17,7 @@ const EXCHANGES_SHOWN = 8;
 /** Of a falling, a constant and a growing number. */
 const SIGNS = ["−", "", "+"];
 
-export function GossipTab({ model }: { readonly model: ClusterModel }) {
+export function GossipTab({ model }: ModelProps) {
   const { nodes, config } = model.cluster.value;
   return (
     <>
@@ -98,7 +98,7 @@ function Belief({ node: { id, state, status }, about, threshold }: BeliefProps) 
   );
 }
 
-function Hints({ model }: { readonly model: ClusterModel }) {
+function Hints({ model }: ModelProps) {
   const queues = model.hints.value;
   if (queues.length === 0) {
     return (
@@ -133,7 +133,7 @@ function Hints({ model }: { readonly model: ClusterModel }) {
   );
 }
 
-function AntiEntropy({ model }: { readonly model: ClusterModel }) {
+function AntiEntropy({ model }: ModelProps) {
   const { nodes, config } = model.cluster.value;
   if (config.antiEntropyIntervalMs === 0) {
     return (

@@ -2,11 +2,11 @@
 import { Swatch } from "../../../components/owner.tsx";
 import type { NodeView } from "../../../contract/api.ts";
 import { formatCount, plural } from "../../../lib/text/format.ts";
-import type { ClusterModel } from "../cluster_model.ts";
+import type { ModelProps } from "../cluster_model.ts";
 import { describeSuspicion, hintsHeld, suspicionOf } from "../../../contract/cluster/suspicion.ts";
 import { StateMark } from "./node_figures.tsx";
 
-export function NodeList({ model }: { readonly model: ClusterModel }) {
+export function NodeList({ model }: ModelProps) {
   const { nodes } = model.cluster.value;
   return (
     <ul class="plain node-list">

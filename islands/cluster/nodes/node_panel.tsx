@@ -11,12 +11,11 @@ import {
   describeSuspicion,
   suspicionOf,
 } from "../../../contract/cluster/suspicion.ts";
-import type { ClusterModel } from "../cluster_model.ts";
+import type { ModelProps } from "../cluster_model.ts";
 import { formPathOf, liveActs } from "./live_acts.ts";
 import { NODE_FIGURES, nodeRows, StateMark } from "./node_figures.tsx";
 
-interface NodeProps {
-  readonly model: ClusterModel;
+interface NodeProps extends ModelProps {
   readonly node: NodeView;
 }
 

@@ -1,13 +1,13 @@
 /** The nodes as a table: state, data, and what the other nodes believe about each. */
 import { Swatch } from "../../../components/owner.tsx";
 import { numberColumn, Table } from "../../../components/table.tsx";
-import type { ClusterModel } from "../cluster_model.ts";
+import type { ModelProps } from "../cluster_model.ts";
 import { NODE_FIGURES, type NodeRow, nodeRows, StateMark } from "./node_figures.tsx";
 
 const COLUMNS = NODE_FIGURES.filter(({ inTable }) => inTable === true);
 const HEADS = ["Node", "State", ...COLUMNS.map(({ name, why }) => numberColumn(name, why))];
 
-export function NodeTable({ model }: { readonly model: ClusterModel }) {
+export function NodeTable({ model }: ModelProps) {
   return (
     <>
       <Table label="Table of nodes" class="nodes" columns={HEADS}>
@@ -28,7 +28,7 @@ export function NodeTable({ model }: { readonly model: ClusterModel }) {
   );
 }
 
-function TableRow({ model, row }: { readonly model: ClusterModel; readonly row: NodeRow }) {
+function TableRow({ model, row }: ModelProps & { readonly row: NodeRow }) {
   const { node } = row;
   const selected = model.selected.value === node.id;
   const select = () => model.select(node.id);

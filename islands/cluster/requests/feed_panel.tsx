@@ -2,14 +2,14 @@
 import { useMemo } from "preact/hooks";
 import { QuietButton } from "../../../components/buttons.tsx";
 import { formatClock, listed, plural, wordFor } from "../../../lib/text/format.ts";
-import type { ClusterModel } from "../cluster_model.ts";
+import type { ModelProps } from "../cluster_model.ts";
 import { FEED_KINDS, type FeedEntry, type FeedModel } from "./feed_model.ts";
 import { waterfallOf } from "../../../components/plots/waterfall.ts";
 
 /** More lines would cost more than they tell. */
 const LINES_MAX = 150;
 
-export function FeedPanel({ model }: { readonly model: ClusterModel }) {
+export function FeedPanel({ model }: ModelProps) {
   const { feed } = model;
   const hidden = feed.hidden.value;
   const entries = feed.entries.value.filter((entry) => !hidden.has(entry.kind))
@@ -99,15 +99,11 @@ function EmptyFeed({ filtered }: { readonly filtered: boolean }) {
 }
 
 /** An entry never changes, so its line is made once. */
-function FeedLine(
-  { entry, model }: { readonly entry: FeedEntry; readonly model: ClusterModel },
-) {
+function FeedLine({ entry, model }: ModelProps & { readonly entry: FeedEntry }) {
   return useMemo(() => <Line entry={entry} model={model} />, [entry]);
 }
 
-function Line(
-  { entry, model }: { readonly entry: FeedEntry; readonly model: ClusterModel },
-) {
+function Line({ entry, model }: ModelProps & { readonly entry: FeedEntry }) {
   const { event, others } = entry;
   return (
     <li class={`kind-${entry.kind}`}>

@@ -3,12 +3,12 @@ import { useEffect } from "preact/hooks";
 import { SecondaryButton } from "../../../components/buttons.tsx";
 import { everyFrame } from "../../../components/motion.ts";
 import { formatMs } from "../../../lib/text/format.ts";
-import type { ClusterModel } from "../cluster_model.ts";
+import type { ModelProps } from "../cluster_model.ts";
 import { motionOf, playedOn, replayOf } from "./request_motion.ts";
 import type { Waterfall } from "../../../components/plots/waterfall.ts";
 
 export function ReplayControls(
-  { model, waterfall }: { readonly model: ClusterModel; readonly waterfall: Waterfall },
+  { model, waterfall }: ModelProps & { readonly waterfall: Waterfall },
 ) {
   const { replay } = model;
   const current = replay.value?.waterfall === waterfall ? replay.value : null;

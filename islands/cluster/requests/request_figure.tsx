@@ -1,13 +1,13 @@
 /** A request, replica by replica. */
 import { PlotFrame } from "../../../components/plots/plot_frame.tsx";
 import { WaterfallDrawing } from "../../../components/plots/waterfall_drawing.tsx";
-import type { ClusterModel } from "../cluster_model.ts";
+import type { ModelProps } from "../cluster_model.ts";
 import type { Waterfall } from "../../../components/plots/waterfall.ts";
 import { markOf } from "../keys/key_place.tsx";
 import { ReplayControls } from "./replay_controls.tsx";
 
 export function RequestFigure(
-  { model, waterfall }: { readonly model: ClusterModel; readonly waterfall: Waterfall },
+  { model, waterfall }: ModelProps & { readonly waterfall: Waterfall },
 ) {
   const nodes = model.cluster.value.nodes;
   const replay = model.replay.value;
