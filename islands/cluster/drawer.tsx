@@ -47,7 +47,7 @@ function Selected({ model, selection }: ModelProps & { readonly selection: Selec
   const { title, content } = view(model, selection);
   return (
     <>
-      <div class="drawer-head">
+      <div class="spread drawer-head">
         <h2>{title}</h2>
         <QuietButton
           class="js-only"

@@ -126,7 +126,7 @@ function Diagram({ machine, run }: RunProps) {
   const spanMs = useSignal(SPAN_MS);
   return (
     <div class="time-diagram">
-      <div class="time-diagram-head">
+      <div class="spread time-diagram-head">
         <h2>
           Messages around <Instant machine={machine} />
         </h2>

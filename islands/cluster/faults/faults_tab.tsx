@@ -14,7 +14,7 @@ export function FaultsTab({ model }: ModelProps) {
   const out = nodes.filter(({ state }) => state in DOWN);
   return (
     <>
-      <div class="active-head">
+      <div class="spread active-head">
         <h3>Active now</h3>
         {faults.length + out.length > 1 && (
           <ActForm
@@ -63,7 +63,7 @@ export function FaultsTab({ model }: ModelProps) {
 function FaultItem({ model, fault }: ModelProps & { readonly fault: ActiveFault }) {
   const text = describeFault(fault);
   return (
-    <li>
+    <li class="spread">
       <span>{text}</span>
       <ActForm
         action={`/clusters/${model.cluster.value.id}/faults/end`}
@@ -87,7 +87,7 @@ const DOWN: { readonly [state in NodeView["state"]]?: string } = {
 function NodeItem({ model, node }: ModelProps & { readonly node: NodeView }) {
   const act: NodeAct = node.state === "paused" ? "resume" : "restart";
   return (
-    <li>
+    <li class="spread">
       <span>{node.id} {DOWN[node.state]}</span>
       <ActForm
         action={`/clusters/${model.cluster.value.id}/nodes/${node.id}/${act}`}
