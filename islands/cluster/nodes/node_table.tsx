@@ -15,7 +15,7 @@ export function NodeTable({ model }: ModelProps) {
       </Table>
       <details class="legend-of-columns">
         <summary>What the columns mean</summary>
-        <dl>
+        <dl class="terms">
           {COLUMNS.map(({ name, why }) => (
             <div key={name}>
               <dt>{name}</dt>

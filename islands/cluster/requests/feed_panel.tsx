@@ -86,7 +86,7 @@ function EmptyFeed({ filtered }: { readonly filtered: boolean }) {
       <p>
         No events yet. Get or put a key, run a load, or crash a node. The feed will show:
       </p>
-      <dl class="feed-kinds">
+      <dl class="terms">
         {FEED_KINDS.map(({ kind, label, why }) => (
           <div key={kind}>
             <dt>{label}</dt>
