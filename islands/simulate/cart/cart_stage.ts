@@ -46,8 +46,9 @@ export class CartStage {
 
   /** With `isStill`, time jumps where it would pass. */
   constructor(readonly machine: TimeMachine, private readonly isStill: boolean) {
-    machine.onRun = (run) => {
-      if (machine.past.value.length > 0) this.onChanged?.();
+    machine.onRun = (run, isEdit) => {
+      if (isEdit && this.isOwn.value) this.onPlot?.(this.plot.value);
+      else if (isEdit) this.onChanged?.();
       this.onRun(run);
     };
     machine.onExplained = () => this.replay();

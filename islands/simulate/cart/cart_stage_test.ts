@@ -272,6 +272,18 @@ Deno.test("stage: an explanation replays its two requests alone, and then time r
   assert.equal(machine.at.value, now);
 });
 
+Deno.test("stage: the address is told of a change in the debugger, and of its undoing", async () => {
+  const { stage, machine, settled } = await after("split");
+  const told = [];
+  stage.onPlot = (plot) => told.push(queryOf(plot));
+  stage.onChanged = () => told.push(machine.linked.faults.length);
+  machine.addFault({ kind: "pause", node: "n1", atMs: 3_000, forMs: 10 });
+  await settled();
+  machine.undo();
+  await settled();
+  assert.deepEqual(told, [1, "?acts=300.add.Ann_2300.split"]);
+});
+
 Deno.test("stage: its run is a scenario; another run takes its place, and soon shows its fault", async () => {
   const { stage, machine, settled } = await after("split add.Bob", "", false);
   assert.equal(runScenario(machine.main.value.scenario).traceHash, machine.main.value.traceHash);

@@ -111,8 +111,8 @@ export class TimeMachine {
   readonly pace = signal<Pace | null>(null);
   /** Playing ends here, virtual µs. */
   haltAt = Infinity;
-  /** Is told of each run that is ready. */
-  onRun: ((run: RunView) => void) | null = null;
+  /** Is told of each run that is ready, and whether a change by hand or its undoing has made it. */
+  onRun: ((run: RunView, isEdit: boolean) => void) | null = null;
   onExplained: (() => void) | null = null;
   readonly playing = signal(false);
   /** How far a run has come that is being executed, virtual µs; null if none is. */
@@ -148,7 +148,7 @@ export class TimeMachine {
     other: { request: 0, at: -1, isOpen: false },
   };
   private readonly arrived: FrameMessage[] = [];
-  /** Where to go when the next run is ready. */
+  /** Where to go when the run that is being opened is ready. */
   private goal: number | null = null;
 
   constructor(private readonly port: TimelinePort) {
@@ -269,15 +269,17 @@ export class TimeMachine {
         this.progress.value = null;
         this.refusal.value = message.reason;
         break;
-      case "ready":
+      case "ready": {
+        const isEdit = this.goal === null;
         this.onReady(message.view);
         this.progress.value = null;
         this.asked.main.at = -1;
         this.asked.other.at = -1;
         this.goTo(this.goal ?? this.at.value);
         this.goal = null;
-        this.onRun?.(message.view);
+        this.onRun?.(message.view, isEdit);
         break;
+      }
       case "frame":
         this.onFrame(message);
         break;
