@@ -102,6 +102,9 @@ testInBrowser("the demo cluster", [], {
     assert.equal(runs.at(-1).plan.seconds, 0.2);
     await page.click("form[aria-label='Acts on n2'] >> text=Crash");
     assert.match(await page.innerText("tr.is-killed"), /n2/);
+    await page.click("form[aria-label='Acts on n2'] >> text=Remove");
+    await page.waitForURL("**/plan#membership");
+    await page.waitForSelector("#plan-title:text-is('If n2 is removed')");
   },
 });
 

@@ -65,7 +65,7 @@ browserTest(
       await page.waitForSelector(`.disc[aria-label^="${first}, up"]`);
       await page.waitForSelector(`.kind-hint:has-text("delivered greeting to ${first}")`);
       await page.waitForSelector(".hint-way", { state: "detached" });
-      await page.waitForSelector(`.disc[aria-label="${first}, up, owner, holds hello again"]`);
+      await page.waitForSelector(".copy .chip", { state: "detached" });
       await page.waitForSelector(".feed-omitted:has-text('found no difference')");
       assert.doesNotMatch(await page.innerText(".feed"), /no difference|\b0 differences/);
 

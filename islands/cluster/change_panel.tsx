@@ -58,7 +58,7 @@ function AddForm({ model }: ModelProps) {
     const zone = String(form.get("zone") ?? "").trim() || undefined;
     void change.plan({ kind: "add", weight: Number(form.get("weight")), zone });
   };
-  const action = `/clusters/${model.cluster.value.id}/plan`;
+  const action = `/clusters/${model.cluster.value.id}/plan#membership`;
   return (
     <ActForm class="add-node" action={action} fields={{ kind: "add" }} onAct={plan}>
       <p class="row">

@@ -21,6 +21,7 @@ import type {
 import { ChangeModel, type ChangeStart, NO_CHANGE } from "./change_model.ts";
 import type { ClusterApi, WantedChange } from "./cluster_api.ts";
 import { NO_HISTORY, withMarker, withSample } from "../../contract/cluster/cluster_history.ts";
+import { hintsHeld } from "../../contract/cluster/suspicion.ts";
 import { FaultsModel } from "./faults/faults_model.ts";
 import { FeedModel } from "./requests/feed_model.ts";
 import { KeysModel } from "./keys/keys_model.ts";
@@ -182,6 +183,9 @@ export class ClusterModel {
         break;
       case "nodes":
         batch(() => {
+          if (mayHaveMoved(this.cluster.value.nodes, message.data)) {
+            this.keys.isOutdated.value = true;
+          }
           this.cluster.value = { ...this.cluster.value, nodes: message.data };
           this.hints.value = hintQueues(message.data, this.hints.value);
         });
@@ -206,7 +210,7 @@ export class ClusterModel {
         break;
       case "protocol":
         if (!this.#isExpectedFailure(message.data)) this.feed.add(message.data);
-        if (message.data.type === "hint-delivered") this.keys.observeHandoff(message.data);
+        if (message.data.type === "hint-delivered") this.keys.isOutdated.value = true;
         if (message.data.type === "request") {
           this.keys.observe(message.data);
           this.requests.add(message.data, performance.now());
@@ -304,6 +308,15 @@ export class ClusterModel {
       if (!answer.ok) this.actProblem.value = answer.problem;
     });
   }
+}
+
+/** A process that starts may have lost its disk, and a hint that is gone has been delivered. */
+function mayHaveMoved(before: readonly NodeView[], after: readonly NodeView[]): boolean {
+  const hintsOf = (node?: NodeView) => hintsHeld(node?.status?.hints ?? {});
+  return after.some((node) => {
+    const was = before.find(({ id }) => id === node.id);
+    return (node.pid !== null && node.pid !== was?.pid) || hintsOf(node) < hintsOf(was);
+  });
 }
 
 function livenessOf({ state, nodes }: ClusterDetail): Liveness {

@@ -49,6 +49,18 @@ Deno.test("ring and remaining owner changes follow the event stream", () => {
   assert.equal(model.cluster.value.transfers.left, 4);
 });
 
+Deno.test("a request's copies are outdated by a start or a hint that is gone, not by a crash", () => {
+  const node = (pid: number | null, hints: number) =>
+    nodeView("n1", { pid, status: { hints: { n2: hints } } });
+  const outdates = (before, after) => {
+    const { model } = modelOf({ ...detail, nodes: [before] }, () => Response.json({}));
+    model.apply({ event: "nodes", data: [after] });
+    return model.keys.isOutdated.value;
+  };
+  const changes = [node(null, 1), node(7, 2), node(8, 1), node(7, 0)];
+  assert.deepEqual(changes.map((each) => outdates(node(7, 1), each)), [false, false, true, true]);
+});
+
 Deno.test("the history comes whole at first, and then grows", () => {
   const { model } = modelOf(detail, () => Response.json({}));
   const rates = { opsPerSecond: 9, failedPerSecond: 0, p50Ms: 1, p99Ms: 2 };

@@ -13,7 +13,6 @@ import type { Dot } from "../../lib/dynamo/versions/clock.ts";
 import { sameDot } from "../../lib/dynamo/versions/versions.ts";
 import { shorten } from "../../lib/text/format.ts";
 import { covers, type KnownVersion, writesOf } from "./keys/key_history.ts";
-import type { Handoff } from "./keys/keys_model.ts";
 
 const TEXT_MAX = 24;
 const UNKNOWN = { mark: -1, text: "not read here", parents: [], writer: "", clock: "" };
@@ -24,8 +23,6 @@ export interface ShownRequest {
   /** The versions of its key that the page knows, and for a write the one that it made. */
   readonly versions: readonly KnownVersion[];
   readonly written: KnownVersion | undefined;
-  /** What a stand-in had is shown at the owner that has got it since. */
-  readonly handoffs: readonly Handoff[];
 }
 
 interface LiveState {
@@ -40,12 +37,12 @@ interface LiveState {
 export function liveScene({ nodes, place, hints, faults, request }: LiveState): Scene {
   const list = place?.preferenceList ?? [];
   const rankOf = ({ id }: RingNode) => list.find((each) => each.id === id)?.rank ?? Infinity;
-  const bars = request === null ? [] : handedOver(request);
+  const bars = request?.waterfall.bars ?? [];
   return {
     key: place?.key ?? null,
     nodes: nodes.toSorted((a, b) => rankOf(a) - rankOf(b) || 0).map((node) => {
       const { id, state } = node;
-      const bar = bars.findLast((each) => each.node === id);
+      const bar = bars.find((each) => each.node === id);
       const label = hintLabel(hints, id);
       return {
         id,
@@ -67,14 +64,6 @@ export function liveScene({ nodes, place, hints, faults, request }: LiveState): 
     quorums: request === null || request.atMs < 0 ? [] : [quorumOf(request)],
     flights: [],
   };
-}
-
-/** Those of stand-ins come last, so that they count in place of an owner's failure. */
-function handedOver({ waterfall: { bars }, handoffs }: ShownRequest): WaterfallBar[] {
-  return bars.toSorted((a, b) => Number(b.primary) - Number(a.primary)).map((bar) => {
-    const handoff = bar.primary ? undefined : handoffs.find(({ node }) => node === bar.node);
-    return handoff === undefined ? bar : { ...bar, node: handoff.to };
-  });
 }
 
 function quorumOf(request: ShownRequest) {

@@ -27,7 +27,7 @@ function afterGet(dots: unknown[], atMs = Infinity) {
     dots: each,
   }));
   const event = { method: "get", key: "k", node: "n3", needed: 2, outcome: "ok", tookUs: 2_000 };
-  const request = { waterfall: waterfallOf({ ...event, replicas }), atMs, versions, handoffs: [] };
+  const request = { waterfall: waterfallOf({ ...event, replicas }), atMs, versions };
   return liveScene({ nodes, place: { key: "k", preferenceList }, hints: [], faults: [], request });
 }
 
@@ -47,27 +47,6 @@ Deno.test("live scene: a replay shows only the answers that have come", () => {
   assert.match(describeQuorum(early.quorums[0]), /1 of 2 answers needed, from n3\.$/);
   assert.match(describeQuorum(late.quorums[0]), /from n3 and n4\. Late: n2\.$/);
   assert.equal(late.nodes[1].copy.versions[0].mark, -1, "a version that the page has not read");
-});
-
-Deno.test("live scene: what a stand-in has stored is at the owner once the hint is delivered", () => {
-  const replicas = ["n3", "n1", "n4"].map((node) => ({
-    node,
-    primary: node !== "n1",
-    outcome: node === "n4" ? "failed" : "answered",
-    sentUs: 0,
-    answeredUs: 1_000,
-  }));
-  const event = { method: "put", key: "k", node: "n3", needed: 2, outcome: "ok", tookUs: 1_000 };
-  const waterfall = waterfallOf({ ...event, replicas });
-  const holders = (handoffs) => {
-    const request = { waterfall, atMs: Infinity, versions, written: versions[0], handoffs };
-    return liveScene({ nodes, place: { key: "k", preferenceList }, hints: [], faults: [], request })
-      .nodes.filter(({ copy }) => copy !== null).map(({ id }) => id);
-  };
-  assert.deepEqual([holders([]), holders([{ node: "n1", to: "n4" }])], [["n3", "n1"], [
-    "n3",
-    "n4",
-  ]]);
 });
 
 Deno.test("live scene: cuts from all others are walls, and a cut of one link is none", () => {

@@ -37,6 +37,8 @@ export function RingFigure({ model }: ModelProps) {
     // In a narrow window the ring may be under the sheet from which the replay is started.
     if (isReplaying) frame.current?.scrollIntoView({ block: "start" });
   }, [isReplaying]);
+  // A menu opens on the whole ring.
+  useEffect(() => void (model.menu.value !== null && setZoom(WHOLE_RING)), [model.menu.value]);
   if (ring === null) return null;
   const selection = model.selection.value;
   const request = requestOf(model);
@@ -53,12 +55,12 @@ export function RingFigure({ model }: ModelProps) {
     onSelectTurn: (turn: number) =>
       model.selection.value = { kind: "range", range: ring.rangeAt(positionAt(turn)) },
   };
-  const isNear = zoom.factor > 1 && !isReplaying && model.menu.value === null;
+  const isNear = zoom.factor > 1 && !isReplaying;
   const near = `${zoom.factor} times nearer${
     rangesInView(ring, zoom).length > 0 ? ", with the owners of each partition" : ""
   }.`;
   const found = request === null
-    ? ""
+    ? " A get shows its copies."
     : ` The chips are what ${isReplaying ? "this" : "your last"} ${request.waterfall.method} ${
       request.waterfall.method === "get" ? "found" : "stored"
     }.`;
@@ -101,17 +103,16 @@ export function RingFigure({ model }: ModelProps) {
   );
 }
 
-/** The request that is replayed, or else the page's own last one, while its key is in the form. */
+/** The request that is replayed, or else the page's own last one while that is current and in the form. */
 function requestOf({ replay: { value: replay }, keys }: ClusterModel): ShownRequest | null {
-  const own = keys.waterfall.value;
+  const own = keys.isOutdated.value ? null : keys.waterfall.value;
   const waterfall = replay?.waterfall ?? (own?.key === keys.key.value ? own : null);
   if (waterfall === null) return null;
   const versions = keys.history.of(waterfall.key);
   const isWritten = waterfall === own && keys.outcome.value?.kind === "written" &&
     keys.busy.value === null;
   const written = isWritten ? versions.at(-1) : undefined;
-  const handoffs = replay === null ? keys.handoffs.value : [];
-  return { waterfall, atMs: replay?.atMs ?? Infinity, versions, written, handoffs };
+  return { waterfall, atMs: replay?.atMs ?? Infinity, versions, written };
 }
 
 function captionOf(

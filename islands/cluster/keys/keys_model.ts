@@ -54,8 +54,6 @@ export interface KeysStart {
   readonly outcome: KeyRequestResult | null;
 }
 
-export type Handoff = Extract<ProtocolEvent, { type: "hint-delivered" }>;
-
 export class KeysModel {
   readonly key = signal("");
   readonly value = signal("");
@@ -69,8 +67,8 @@ export class KeysModel {
   readonly busy = signal<Method | null>(null);
   readonly outcome = signal<KeyRequestResult | null>(null);
   readonly waterfall = signal<Waterfall | null>(null);
-  /** The hints of that request's key which have been delivered since. */
-  readonly handoffs = signal<readonly Handoff[]>([]);
+  /** Since that request, copies may have moved or gone. */
+  readonly isOutdated = signal(false);
   readonly #api: ClusterApi;
   #awaited: { readonly method: Method; readonly key: string } | null = null;
 
@@ -194,7 +192,7 @@ export class KeysModel {
   #begin(method: Method, key: string): boolean {
     if (this.busy.value !== null || key === "") return false;
     this.busy.value = method;
-    this.handoffs.value = [];
+    this.isOutdated.value = false;
     this.#awaited = { method, key };
     return true;
   }
@@ -204,14 +202,6 @@ export class KeysModel {
     if (event.method !== this.#awaited?.method || event.key !== this.#awaited.key) return;
     this.#awaited = null;
     this.waterfall.value = waterfallOf(event);
-  }
-
-  observeHandoff(event: Handoff): void {
-    const known = this.handoffs.value;
-    if (event.key !== this.waterfall.value?.key || known.some(({ node }) => node === event.node)) {
-      return;
-    }
-    this.handoffs.value = [...known, event];
   }
 }
 

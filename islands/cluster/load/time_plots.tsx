@@ -104,7 +104,7 @@ function valuesOf(curves: readonly Curve[]): number[] {
 }
 
 function linear(curves: readonly Curve[]): Axis {
-  return linearAxis(1.1 * Math.max(1, ...valuesOf(curves)), 3, formatCount);
+  return linearAxis(1.1 * Math.max(2, ...valuesOf(curves)), 3, formatCount);
 }
 
 /** From a power of ten to another, because a fault can raise latencies a thousandfold. */

@@ -40,6 +40,6 @@ export function liveActs(model: ClusterModel): NodeActs {
 /** Where a form without scripts posts the act, below its cluster's address. The act is its `kind`. */
 export function formPathOf(act: NodeAct, id: string): string {
   if (act === "cut") return "faults";
-  if (act === "remove" || act === "replace") return "plan";
+  if (act === "remove" || act === "replace") return "plan#membership";
   return `nodes/${id}/${act}`;
 }
