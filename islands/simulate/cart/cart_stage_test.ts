@@ -182,8 +182,16 @@ Deno.test("stage: a write after a read that failed says so, and so does the expl
 });
 
 Deno.test("stage: routine news does not bury a loss", async () => {
-  assert.match((await after("wipe.n1", "?n=1")).sentence(), /\(“milk”\) is lost/);
-  assert.match((await after("wipe.n1")).sentence(), /^The disk of n1 has all/);
+  const lost = "Ann’s write of “milk” is lost: no node has it any more.";
+  assert.equal((await after("wipe.n1", "?n=1")).sentence(), lost);
+  const both = await after("crash.n1 crash.n2 wipe.n1 wipe.n2 restart.n1 restart.n2", "?n=2");
+  assert.equal(both.sentence(), "n2 starts again.");
+  assert.equal((await after("wipe.n1")).sentence(), "n1 has finished refilling its disk.");
+});
+
+Deno.test("stage: the faults of a node that was removed are among the causes", async () => {
+  const { why } = await after("crash.n1 remove.n1 read.Bob", "?n=1");
+  assert.match(await why(), /One of the causes: n1 crashes.* without these 2 faults$/);
 });
 
 Deno.test("stage: a knob runs the same acts again, and counts are compared until the next act", async () => {

@@ -26,7 +26,7 @@ const TOLD: Partial<Readonly<Record<Act["kind"], string>>> = {
   pause: "is paused: it answers nobody, and forgets nothing",
   resume: "goes on",
   wipe: "has lost its disk",
-  remove: "is being removed",
+  remove: "is taken out of the cluster",
   join: "joins the ring",
 };
 

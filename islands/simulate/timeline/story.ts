@@ -1,4 +1,5 @@
 /** One sentence for each thing that happens to a key, to stand below the stage. */
+import type { Mark } from "../../../lib/simulation/timeline/marks.ts";
 import { silenceOf } from "../../../lib/simulation/timeline/request_records.ts";
 import { quotedValues } from "../../../lib/simulation/timeline/things.ts";
 import { listed } from "../../../lib/text/format.ts";
@@ -25,20 +26,26 @@ export function storyOf(
   const marks = run.marks.filter((mark) =>
     FAULTS.includes(mark.kind) ? acts === undefined : [...ROUTINE, ...LOSSES].includes(mark.kind) &&
       (mark.key === key || (mark.key === undefined && isAlone))
-  ).map(({ at, text, kind }) => ({ at, text: `${text}.`, kind }));
+  ).map((mark) => ({ at: mark.at, text: `${lossOf(mark, run) ?? mark.text}.`, kind: mark.kind }));
   const requests = run.operations.filter((each) => each.key === key && each.client >= 0);
-  const all: (Happening & { readonly kind?: string })[] = [
-    ...acts ?? [],
-    ...marks,
-    ...requests.flatMap((each) => toldOf(each, run)),
-  ];
-  // A loss stays the news until something else than routine happens.
-  let isAfterLoss = false;
-  return all.toSorted((a, b) => a.at - b.at).filter(({ kind = "" }) => {
-    if (ROUTINE.includes(kind)) return !isAfterLoss;
-    isAfterLoss = LOSSES.includes(kind);
-    return true;
-  });
+  // Routine would sound like good news after a loss, until the key is written again.
+  const isAfterLoss = (at: number) =>
+    marks.some((loss) =>
+      LOSSES.includes(loss.kind) && loss.at <= at &&
+      !requests.some(({ kind, startedAt }) =>
+        kind !== "get" && loss.at < startedAt && startedAt <= at
+      )
+    );
+  const news = marks.filter(({ kind, at }) => !ROUTINE.includes(kind) || !isAfterLoss(at));
+  return [...acts ?? [], ...news, ...requests.flatMap((each) => toldOf(each, run))]
+    .toSorted((a, b) => a.at - b.at);
+}
+
+function lossOf({ kind, operations: [id = 0] }: Mark, run: RunView): string | null {
+  const write = run.operations[id - 1];
+  if (kind !== "lost" || write === undefined) return null;
+  const name = clientName(run.scenario, write.client);
+  return `${name}’s write of ${quotedValues(write.values)} is lost: no node has it any more`;
 }
 
 /** What a client would want to know of an ended request; null if all is as it should be. */

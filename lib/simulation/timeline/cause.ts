@@ -91,7 +91,12 @@ function suspectsOf({ faults }: Scenario, { from, to, nodes }: Anomaly): readonl
     const endedAt = isForGood ? Infinity : endOf(fault) * 1_000;
     return (endedAt >= from ? 4 : endedAt >= from - AFTERMATH_US ? 2 : 0) + Number("node" in fault);
   };
-  return faults.filter((fault) => fault.atMs * 1_000 <= to && touches(fault, nodes))
+  const begun = faults.filter((fault) => fault.atMs * 1_000 <= to);
+  // A node that has gone is asked by nobody, but may have been an owner.
+  const gone = begun.flatMap((fault) =>
+    fault.kind === "remove" || fault.kind === "replace" ? fault.node : []
+  );
+  return begun.filter((fault) => touches(fault, [...nodes, ...gone]))
     .toSorted((a, b) => weightOf(b) - weightOf(a) || b.atMs - a.atMs);
 }
 

@@ -58,7 +58,7 @@ function textOf(
     case "recovering":
       return `${node} finds that its disk lacks data, and copies it from the other owners`;
     case "caught-up":
-      return `The disk of ${node} has all that the other owners hold`;
+      return `${node} has finished refilling its disk`;
     default:
       return null;
   }
