@@ -105,6 +105,7 @@ testInBrowser("the demo cluster", [], {
     await page.click("form[aria-label='Acts on n2'] >> text=Remove");
     await page.waitForURL("**/plan#membership");
     await page.waitForSelector("#plan-title:text-is('If n2 is removed')");
+    assert.equal(await page.evaluate(() => scrollY), 0, "only the column scrolls");
   },
 });
 

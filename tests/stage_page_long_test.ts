@@ -130,6 +130,9 @@ testInBrowser("the stage", ["--no-cluster"], {
       assert.ok(y + height <= 720, name);
     }
     await checkPage(linked, "the stage with its drawer");
+    const lost = await open("/?n=1&acts=300.add.Ann_2300.wipe.n1_4300.crash.n2", STILL);
+    await button(lost, "Why? Ann: write lost").click();
+    await lost.waitForSelector(".is-why:has-text('A cause: n1 loses its disk')");
     const wrong = await open("/?w=many");
     await wrong.waitForSelector("[role=alert]:has-text('w must be a whole number')");
     await page.click("footer >> text=Glossary");

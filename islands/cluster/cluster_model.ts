@@ -173,6 +173,7 @@ export class ClusterModel {
         });
         break;
       case "ring":
+        this.keys.isOutdated.value = true;
         this.cluster.value = { ...this.cluster.value, ring: this.#newRing(message.data) };
         break;
       case "transfers":

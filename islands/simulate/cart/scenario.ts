@@ -26,7 +26,7 @@ const TOLD: Partial<Readonly<Record<Act["kind"], string>>> = {
   pause: "is paused: it answers nobody, and forgets nothing",
   resume: "goes on",
   wipe: "has lost its disk",
-  remove: "is taken out of the cluster",
+  remove: "is told to hand its data over and leave",
   join: "joins the ring",
 };
 
@@ -91,7 +91,9 @@ export class Staging {
       tell(this.networkAt(atMs));
     } else if (now.offered(of, this.knobs.n).map(actOf).includes(kind)) {
       this.faults = now.after(kind, of);
-      tell(kind === "move" ? this.networkAt(atMs) : `${of} ${TOLD[kind]}.`);
+      const isGivenUp = kind === "remove" && !now.running.includes(of);
+      const what = isGivenUp ? "is given up, with its disk" : TOLD[kind];
+      tell(kind === "move" ? this.networkAt(atMs) : `${of} ${what}.`);
     }
   }
 

@@ -51,15 +51,20 @@ function LastRequest({ stage, run, client }: ShopperProps & { readonly client: n
       .findLast((each) => each.client === client && each.startedAt <= stage.now)
   );
   const isOver = useComputed(() => (last.value?.endedAt ?? Infinity) <= stage.now).value;
+  const trouble = useComputed(() => {
+    const shown = stage.machine.main.value;
+    return last.value && shown ? troubleOf(last.value, shown, stage.now) : null;
+  }).value;
   const request = last.value;
   if (request === undefined || !isOver) {
     return <div class="shopper-cart">{request !== undefined && <p class="small">waiting</p>}</div>;
   }
   const { id, kind, outcome, returned } = request;
-  const trouble = troubleOf(request, run);
   const chips = (kind !== "get" ? [id] : returned).map((write) => scenes.chipOf(write));
   const word = outcome !== "ok"
     ? `${kind === "get" ? "read" : "write"} failed`
+    : trouble?.kind === "lost"
+    ? "write lost"
     : trouble?.kind === "stale"
     ? "stale read"
     : chips.length > 1

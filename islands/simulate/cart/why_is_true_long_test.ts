@@ -242,7 +242,10 @@ function claimsOf(timeline: Timeline, explanation, sentence) {
       const answered = /: (.+) had nothing/.exec(told)[1].match(/\w\d/g);
       assert.ok(isMoved || !answered.some((node) => owners.includes(node)));
     }],
-    [/^No owner has a disk that was ever complete/, () => assert.equal(first.reason, "range-lost")],
+    [
+      /^No owner has the earlier data of this range/,
+      () => assert.equal(first.reason, "range-lost"),
+    ],
     [
       /^Its timeout of 400 ms ran out\.$/,
       () => assert.ok(first.endedAt - first.startedAt >= 400e3),

@@ -118,7 +118,7 @@ export class Scenes {
     return nodes.toSorted((a, b) => rank(a) - rank(b)).map((node) => {
       const { id, state, hints } = node;
       const held = copies?.find((copy) => copy.node === id);
-      const isOwner = owners.includes(id);
+      const isOwner = owners.includes(id) && state !== "gone";
       const standsIn = standIns.includes(id) || (held?.hintFor.length ?? 0) > 0;
       const otherHints = hints.reduce((sum, { count }) => sum + count, 0) -
         (held?.hintFor.length ?? 0);

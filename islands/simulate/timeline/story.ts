@@ -48,12 +48,16 @@ function lossOf({ kind, operations: [id = 0] }: Mark, run: RunView): string | nu
   return `${name}’s write of ${quotedValues(write.values)} is lost: no node has it any more`;
 }
 
-/** What a client would want to know of an ended request; null if all is as it should be. */
-export function troubleOf({ id, outcome, returned }: OperationView, { marks }: RunView) {
+/** What a client would want to know of an ended request by `at`; null if all is as it should be. */
+export function troubleOf(
+  { id, outcome, returned }: OperationView,
+  { marks }: RunView,
+  at: number = Infinity,
+) {
   const kind = outcome !== "ok" ? "refused" : returned.length > 1 ? "siblings" : null;
   const markOf = (wanted: string | null) =>
-    marks.find((mark) => mark.kind === wanted && mark.operations[0] === id);
-  return markOf("stale") ?? markOf(kind) ?? null;
+    marks.find((mark) => mark.kind === wanted && mark.operations[0] === id && mark.at <= at);
+  return markOf("lost") ?? markOf("stale") ?? markOf(kind) ?? null;
 }
 
 function toldOf(operation: OperationView, run: RunView): Happening[] {

@@ -120,9 +120,7 @@ function whatHappens(fault: Fault): string {
     case "slow-node":
       return `${fault.node} needs ${formatSpan(fault.stepMs)} for every event`;
     case "wipe":
-      return `${fault.node} stops and comes back after ${
-        formatSpan(fault.downMs)
-      } with an empty disk`;
+      return `${fault.node} loses its disk, and is down for at least ${formatSpan(fault.downMs)}`;
     case "restore":
       return `${fault.node} stops and comes back after ${formatSpan(fault.downMs)} with a backup ` +
         `from ${formatSpan(fault.agoMs)} earlier`;
