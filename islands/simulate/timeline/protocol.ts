@@ -112,7 +112,8 @@ export interface MessageStory {
 
 export type FromWorker =
   | { readonly kind: "progress"; readonly run: number; readonly at: number }
-  | { readonly kind: "ready"; readonly run: number; readonly view: RunView }
+  /** With `fork`, the run so far has become the other one. */
+  | { readonly kind: "ready"; readonly run: number; readonly view: RunView; readonly fork: boolean }
   /** The scenario was refused, or could not be run. */
   | { readonly kind: "refused"; readonly run: number; readonly reason: string }
   | {

@@ -54,13 +54,10 @@ export class TimelineServer {
   private onMessage(message: ToWorker): void {
     switch (message.kind) {
       case "open":
-        this.begin(message.run, () => {
-          this.other = null;
-          return Timeline.start(scenarioOf(message), bugOf(message.mutant));
-        });
+        this.begin(message.run, () => Timeline.start(scenarioOf(message), bugOf(message.mutant)));
         break;
       case "edit":
-        this.begin(message.run, () => this.edited(message.scenario, message.fork));
+        this.begin(message.run, () => this.edited(message.scenario), message.fork);
         break;
       case "join":
         this.other = null;
@@ -110,15 +107,13 @@ export class TimelineServer {
     }
   }
 
-  private edited(scenario: Scenario, fork: boolean): Timeline {
-    const { main } = this;
-    if (main === null) return Timeline.start(parseScenario(scenario));
-    if (fork) this.other = main;
-    return main.edited(parseScenario(scenario));
+  private edited(scenario: Scenario): Timeline {
+    const parsed = parseScenario(scenario);
+    return this.main?.edited(parsed) ?? Timeline.start(parsed);
   }
 
   /** Runs to the end, unless another run is begun meanwhile. */
-  private begin(run: number, start: () => Timeline): void {
+  private begin(run: number, start: () => Timeline, fork = false): void {
     this.run = run;
     const { scope } = this;
     const refuse = (error: unknown) => {
@@ -131,10 +126,11 @@ export class TimelineServer {
       if (this.run !== run) return;
       try {
         if (timeline.advance(EVENTS_AT_ONCE)) {
+          if (fork) this.other = this.main;
           this.main = timeline;
           const view = viewOf(timeline);
           scope.postMessage(
-            { kind: "ready", run, view },
+            { kind: "ready", run, view, fork },
             [...buffersOf(view.messages), view.instants.message.buffer, view.instants.event.buffer],
           );
           return;

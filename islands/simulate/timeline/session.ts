@@ -60,6 +60,7 @@ const QUESTIONS: Partial<Record<Mark["kind"], string>> = {
   refused: "Why did this request fail?",
   lost: "Why is this write lost?",
 };
+const NOT_ASKED = { request: 0, at: -1, isOpen: false };
 const BY_HAND = "with your change";
 /** A longer pause of the page does not make the run jump. */
 const TICK_MS_MAX = 100;
@@ -139,14 +140,12 @@ export class TimeMachine {
   private opened = { mutant: null as string | null, faults: 0, operations: 0 };
   private added = { faults: 0, operations: 0 };
   private expected = "";
+  private nextDifference = BY_HAND;
   /** Who waits for a trace, by request. */
   private readonly traces = new Map<number, (text: string) => void>();
   private runs = 0;
   private requests = 0;
-  private readonly asked: Record<Side, { request: number; at: number; isOpen: boolean }> = {
-    main: { request: 0, at: -1, isOpen: false },
-    other: { request: 0, at: -1, isOpen: false },
-  };
+  private asked = { main: { ...NOT_ASKED }, other: { ...NOT_ASKED } };
   private readonly arrived: FrameMessage[] = [];
   /** Where to go when the run that is being opened is ready. */
   private goal: number | null = null;
@@ -165,7 +164,7 @@ export class TimeMachine {
     const { faults, operations, at, traceHash, mutant } = link;
     this.past.value = [];
     this.key.value = null;
-    this.other.value = null;
+    this.join();
     this.source.value = scenario;
     this.opened = { mutant, faults: 0, operations: 0 };
     this.expected = traceHash;
@@ -218,8 +217,7 @@ export class TimeMachine {
     this.playing.value = false;
     this.goTo(asked.at);
     this.forking.value = true;
-    this.edit(() => remedy.scenario);
-    this.difference.value = remedy.text;
+    this.edit(() => remedy.scenario, remedy.text);
   }
 
   undo(): void {
@@ -238,20 +236,16 @@ export class TimeMachine {
   }
 
   /** Changes the scenario. The change can be undone. */
-  edit(change: (scenario: Scenario) => Scenario): void {
+  edit(change: (scenario: Scenario) => Scenario, difference = BY_HAND): void {
     const run = this.main.value;
     if (run === null) return;
-    const fork = this.forking.value;
-    this.difference.value = BY_HAND;
-    if (fork) {
-      this.other.value = run;
-      this.forking.value = false;
-    }
     this.past.value = [...this.past.value, run.scenario];
-    this.start({ kind: "edit", run: ++this.runs, scenario: change(run.scenario), fork });
+    const scenario = change(run.scenario);
+    this.start({ kind: "edit", run: ++this.runs, scenario, fork: this.forking.value }, difference);
   }
 
-  private start(message: ToWorker): void {
+  private start(message: ToWorker, difference = BY_HAND): void {
+    this.nextDifference = difference;
     this.refusal.value = null;
     this.progress.value = 0;
     this.message.value = null;
@@ -271,10 +265,7 @@ export class TimeMachine {
         break;
       case "ready": {
         const isEdit = this.goal === null;
-        this.onReady(message.view);
-        this.progress.value = null;
-        this.asked.main.at = -1;
-        this.asked.other.at = -1;
+        batch(() => this.onReady(message.view, message.fork));
         this.goTo(this.goal ?? this.at.value);
         this.goal = null;
         this.onRun?.(message.view, isEdit);
@@ -302,7 +293,17 @@ export class TimeMachine {
     }
   }
 
-  private onReady(view: RunView): void {
+  private onReady(view: RunView, fork: boolean): void {
+    // A title changes together with its picture, so frames that are still to come do not count.
+    if (fork) {
+      this.other.value = this.main.value;
+      this.frames.other.value = this.frames.main.value;
+      this.forking.value = false;
+    }
+    if (fork || this.difference.value !== this.nextDifference) this.frames.main.value = null;
+    this.difference.value = this.nextDifference;
+    this.asked = { main: { ...NOT_ASKED }, other: { ...NOT_ASKED } };
+    this.progress.value = null;
     if (this.past.value.length === 0) {
       this.opened = {
         ...this.opened,

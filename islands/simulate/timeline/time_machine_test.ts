@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { effect } from "@preact/signals";
 import { runScenario } from "../../../lib/simulation/run.ts";
 import { formatScenario } from "../../../lib/simulation/scenario/scenario.ts";
 import { nodeFault } from "./edits.ts";
@@ -194,8 +195,15 @@ Deno.test("why: the run that confirms a cause is shown beside the one that was e
     machine.askWhy(run.marks.find(({ kind }) => kind !== "fault"));
     await settled();
     const { remedy } = machine.why.value.explanation;
+    const titled = new Set();
+    const stop = effect(() => {
+      const frame = machine.frames.main.value;
+      if (machine.other.value !== null && frame !== null) titled.add(frame);
+    });
     machine.showRemedy();
     await settled();
+    stop();
+    assert.equal(titled.size, 1, "the first run is never drawn under the title of the second");
     assert.deepEqual(machine.main.value.scenario, remedy.scenario, id);
     assert.deepEqual([machine.difference.value, machine.other.value], [remedy.text, run]);
   }
