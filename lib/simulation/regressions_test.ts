@@ -35,6 +35,8 @@ const MENDED = {
     "a node may return with a new directory before its removal is answered",
   replacement_before_removal_is_answered:
     "a node may return with a new directory before its removal is answered",
+  removal_answered_after_the_return:
+    "a removal that is answered late says nothing of the directory that the node has returned with",
   all_who_were_ahead_are_gone:
     "a disk that seemed outdated goes on when no member has a later era any more",
   dot_of_a_failed_store:

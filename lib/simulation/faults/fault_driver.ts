@@ -318,7 +318,9 @@ export class FaultDriver {
   private destroy(world: World, machine: Machine): string | null {
     if (!machine.isGone) this.removedDisks.set(machine.index, machine.disk.clone());
     const removed = this.removedDisks.get(machine.index);
-    const dataId = removed && isKnownDirectory(world, machine.id, removed) ? removed.dataId : null;
+    const dataId = removed && isKnownDirectory(world.machines, machine.id, removed)
+      ? removed.dataId
+      : null;
     if (!machine.isGone && dataId !== null) {
       world.driver.witness?.removalStarted?.(machine.id, dataId);
     }

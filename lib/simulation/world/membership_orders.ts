@@ -23,7 +23,10 @@ const ANSWER_TIMEOUT_MS = 5_000;
 
 interface Order {
   readonly act: MembershipAct;
-  /** The data id of the disk that was destroyed with its machine before the request. */
+  /**
+   * The directory that the node is removed with: the one that was destroyed with its machine, or that a
+   * running node had when the commit was sent. By the time of the answer it may have returned with another.
+   */
   readonly removedDataId: string | null;
   /** The node to be removed is running, and its machine is not destroyed. */
   readonly isAlive: boolean;
@@ -147,11 +150,13 @@ export class MembershipOrders {
     world.unshare();
     const machine = world.machine(world.indexOf(act.node));
     const isRemoved = isKnownAsRemoved(world, act.node);
-    if (isRemoved && isAlive) this.disown(world, machine);
+    if (isRemoved && isAlive) this.onRemoved(world, machine, order);
     // Another order may remove the destroyed machine. If that removal is lost, this one is repeated.
     if (!isAlive && !this.removals.has(act.node)) this.removals.set(act.node, order);
     if (isRemoved || this.isBeingRemoved(act.node)) return;
-    if (removedDataId !== null) world.driver.witness?.removalFailed?.(machine.id, removedDataId);
+    if (removedDataId !== null && !isAlive) {
+      world.driver.witness?.removalFailed?.(machine.id, removedDataId);
+    }
     if (machine.isUp) return;
     machine.isGone = false;
     world.processes.start(machine);
@@ -182,43 +187,35 @@ export class MembershipOrders {
       }
       const machine = world.machine(order.asked);
       const { planId } = reply.plan;
+      if (order.isAlive && order.act.kind === "remove") {
+        const { id: node, disk } = world.machine(world.indexOf(order.act.node));
+        const removedDataId = isKnownDirectory([machine], node, disk) ? disk.dataId : null;
+        this.open.set(id, { ...order, removedDataId });
+      }
       this.send(world, machine, id, { method: "membership.commit", planId });
     } else if (reply?.status === "committed") {
-      const { act, removedDataId } = order;
+      const { act } = order;
       this.committed[act.kind] = (this.committed[act.kind] ?? 0) + 1;
       this.open.delete(id);
       // The node may run again after an earlier change that was not possible.
       if (act.kind === "remove" || act.kind === "replace") {
         world.unshare();
-        const machine = world.machine(world.indexOf(act.node));
-        if (order.isAlive) this.disown(world, machine);
-        else {
-          // Before a slow member has answered, the node may have been let in again.
-          if (isKnownAsRemoved(world, act.node)) world.processes.destroy(machine);
-          this.removals.set(act.node, order);
-          if (removedDataId !== null) {
-            world.driver.witness?.removalCommitted?.(act.node, removedDataId);
-          }
-        }
+        this.onRemoved(world, world.machine(world.indexOf(act.node)), order);
       } else if (act.kind === "join") {
         world.driver.witness?.joined?.(world.indexOf(act.member.id));
       }
     } else this.refused(world, id, order, reply);
   }
 
-  /**
-   * A running node was removed: its directory must not be a member's again. But before a slow member has
-   * answered, the node may have got an empty one, to return with.
-   */
-  private disown(world: World, { index, id, disk }: Machine): void {
+  private onRemoved(world: World, machine: Machine, order: Order): void {
     const { driver: { witness }, now } = world;
-    witness?.disowned?.(index, now);
-    const isNew = !isKnownDirectory(world, id, disk) ||
-      [...this.open.values()].some(({ act }) =>
-        act.kind === "join" && act.member.id === id && act.dataId === disk.dataId &&
-        act.condition === undefined
-      );
-    if (!isNew) witness?.removalCommitted?.(id, disk.dataId);
+    // Before a slow member has answered, the node may have been let in again.
+    if (isKnownAsRemoved(world, machine.id)) {
+      if (order.isAlive) witness?.disowned?.(machine.index, now);
+      else world.processes.destroy(machine);
+    }
+    if (!order.isAlive) this.removals.set(machine.id, order);
+    if (order.removedDataId !== null) witness?.removalCommitted?.(machine.id, order.removedDataId);
   }
 
   private refused(world: World, id: number, order: Order, reply: AdminReply | null): void {
@@ -246,10 +243,14 @@ export class MembershipOrders {
 }
 
 /**
- * Whether a member has used the directory, and another running node knows it as that member's. A removal
+ * Whether a member has used the directory, and another of these running nodes knows it as that member's. A removal
  * cannot name a directory that was put in place unnoticed: only its era keeps that one out.
  */
-export function isKnownDirectory({ machines }: World, id: NodeId, disk: SimulatedDisk): boolean {
+export function isKnownDirectory(
+  machines: readonly Machine[],
+  id: NodeId,
+  disk: SimulatedDisk,
+): boolean {
   return disk.state !== null && machines.some(({ id: other, replica }) => {
     const entry = other === id ? undefined : replica?.membership.entry(id);
     return entry !== undefined &&
