@@ -43,6 +43,7 @@ export function describeChecks(checks: readonly CheckResult[]): string[] {
     ...[...check.violations, ...check.excuses].slice(0, 5).map(({ message }) =>
       `       ${message}`
     ),
+    ...(check.holes ?? []).map(({ hole, message }) => `       known hole ${hole}: ${message}`),
   ]);
 }
 
@@ -53,6 +54,7 @@ export function describeUnproven({ unproven }: Pick<RunResult, "unproven">): str
 
 function verdict(check: CheckResult): string {
   if (check.found > 0) return check.asserted ? "FAILED" : "found ";
+  if (check.holes !== undefined) return "hole  ";
   return isUnused(check) ? "unused" : "ok    ";
 }
 
@@ -79,6 +81,7 @@ export function describeFuzz(summary: FuzzSummary, realMs: number): string {
     `never: ${summary.never.join(", ") || "-"}`,
     `reported in modes with weaker guarantees: ${counts(summary.reported) || "-"}`,
     `excused: ${summary.excused}`,
+    `known holes: ${counts(summary.holes) || "-"}`,
     `failing seeds: ${summary.failures.map(({ seed }) => seed).join(", ") || "none"}`,
   ].join("\n");
 }

@@ -46,6 +46,7 @@ const fileSchema = z.object({
     never: z.array(z.string()),
     reported: z.record(z.string(), count),
     excused: count,
+    holes: z.record(z.string(), count).default({}),
     failures: z.array(z.object({
       seed: count,
       violations: z.array(z.looseObject({ checker: z.string(), message: z.string() })).min(1),

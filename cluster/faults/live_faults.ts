@@ -6,7 +6,7 @@ import {
   endOf,
   type Fault,
   type FaultKind,
-  FAULTS,
+  isMembershipFault,
   type MembershipFault,
 } from "../../lib/simulation/faults/faults.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
@@ -220,8 +220,4 @@ export class ScenarioFaults {
     this.options.clientLinks.set(linksIn(faults));
     return this.applier.set(faults).catch(this.failed.reject);
   }
-}
-
-export function isMembershipFault(fault: Fault): fault is MembershipFault {
-  return FAULTS[fault.kind].group === "membership" && fault.kind !== "accept-loss";
 }

@@ -14,7 +14,11 @@ import { parseDistribution } from "../../lib/random/latency.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import type { CheckResult, Violation } from "../../lib/simulation/checkers/mod.ts";
 import { whyUnproven } from "../../lib/simulation/checkers/unproven.ts";
-import type { Fault, FaultKind } from "../../lib/simulation/faults/faults.ts";
+import {
+  type Fault,
+  type FaultKind,
+  isMembershipFault,
+} from "../../lib/simulation/faults/faults.ts";
 import type { OutcomeCounts, RunResult } from "../../lib/simulation/run.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import type { History, HistoryListener } from "../../lib/simulation/workload/history.ts";
@@ -25,7 +29,7 @@ import { launchCluster, type RunningCluster } from "../launcher/launcher.ts";
 import { LinkFaults } from "../../nodes/faults/link_faults.ts";
 import { ScenarioClients } from "./clients.ts";
 import { judgeLiveRun } from "./evidence.ts";
-import { isMembershipFault, ScenarioFaults } from "../faults/live_faults.ts";
+import { ScenarioFaults } from "../faults/live_faults.ts";
 import { FollowedRing, untilSettled } from "../client/membership_watch.ts";
 import type { ActKind } from "../faults/membership_orders.ts";
 import { RestSender } from "./requests.ts";

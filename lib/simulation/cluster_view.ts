@@ -64,12 +64,12 @@ export function verdictOn(world: World, turn: number): Verdict | null {
   };
 }
 
-/** Does what `admin accept-loss` does. */
-export function acceptLoss(world: World): void {
+/** Does what `admin accept-loss` does; false if no range is lost. */
+export function acceptLoss(world: World): boolean {
   const owners = world.machines.filter(({ replica }) => replica?.recovery.neverComplete);
   const view = owners.length === 0 ? null : clusterViewOf(world);
   const ranges = view === null ? [] : lossOf(view).starts;
-  if (ranges.length === 0) return;
+  if (ranges.length === 0) return false;
   world.driver.witness?.lossAccepted?.(world.now);
   for (const { index: node, boot } of owners) {
     const request = { method: "loss.accept", ranges } as const;
@@ -77,4 +77,5 @@ export function acceptLoss(world: World): void {
     const route = { kind: "discarded" } as const;
     world.schedule(world.now, { kind: "arrival", node, boot, event, route, ready: false });
   }
+  return true;
 }

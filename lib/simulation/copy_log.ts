@@ -62,6 +62,8 @@ export class CopyLog {
   readonly revived = new Map<number, NodeId>();
   /** For each write, the copies that were destroyed since it last had W. */
   private readonly unrepaired = new Map<number, readonly DestroyedCopy[]>();
+  /** For each write, the nodes whose copy was destroyed, and that have got none since. */
+  private readonly bereft = new Map<number, Set<NodeId>>();
   /** By key, the writes that all owners had, and that have since gone only with whole disks. */
   private readonly everywhere = new Map<string, Set<number>>();
   /** The keys of which a copy was destroyed. */
@@ -77,6 +79,7 @@ export class CopyLog {
       const earlier = left + 1 >= w ? [] : this.unrepaired.get(write) ?? [];
       const destroyed = [...earlier.filter((each) => each.node !== node), { node, how, at }];
       this.unrepaired.set(write, destroyed);
+      this.bereft.set(write, (this.bereft.get(write) ?? new Set<NodeId>()).add(node));
       if (left > 0) continue;
       this.vanished.add(write);
       if (destroyed.length >= w) this.excused.set(write, destroyed);
@@ -110,7 +113,7 @@ export class CopyLog {
       const holders = holdersOf(write, change);
       // An owner may lose its copy just after it has said that it has one.
       const lacking = change.owners.filter((id) => !holders.includes(id)).length;
-      if (holders.length >= w || lacking <= (this.unrepaired.get(write)?.length ?? 0)) continue;
+      if (holders.length >= w || lacking <= (this.bereft.get(write)?.size ?? 0)) continue;
       this.earlyDrops.push({ write, node, at, left: holders.length });
     }
   }
@@ -125,6 +128,7 @@ export class CopyLog {
     for (const write of writes) {
       this.vanished.delete(write);
       this.excused.delete(write);
+      this.bereft.get(write)?.delete(node);
     }
     end(this.gaps.get(key)?.filter((gap) => gap.node === node) ?? [], at);
     end(this.losses.filter(({ write }) => writes.has(write)), at);

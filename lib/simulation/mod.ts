@@ -32,6 +32,12 @@ export interface ScenarioResult {
   readonly excused: number;
   /** The first of these writes, each with the faults that excuse its loss. */
   readonly excuses: readonly { readonly checker: string; readonly message: string }[];
+  /** Rules that were broken through a known hole (docs/guarantees.md). They are no violations. */
+  readonly holes: readonly {
+    readonly hole: string;
+    readonly checker: string;
+    readonly message: string;
+  }[];
   /** The clients' operations, by outcome. */
   readonly operations: Readonly<Record<"total" | "ok" | "failed" | "indeterminate", number>>;
   readonly virtualMs: number;
@@ -48,12 +54,23 @@ export function runScenario(scenario: Scenario): ScenarioResult {
 }
 
 export function publicResultOf(result: RunResult): ScenarioResult {
-  const { ok, unproven, excused, virtualMs, traceHash } = result;
+  const { ok, unproven, excused, holes, virtualMs, traceHash } = result;
   const { byKind: _byKind, ...operations } = result.operations;
   const violations = result.violations.map(({ checker, message }) => ({ checker, message }));
   const checks = result.checks
     .map(({ name, asserted, examined, found }) => ({ name, asserted, examined, found }));
   const excuses = result.checks.flatMap((check) => check.asserted ? check.excuses : [])
     .map(({ checker, message }) => ({ checker, message }));
-  return { ok, unproven, violations, checks, excused, excuses, operations, virtualMs, traceHash };
+  return {
+    ok,
+    unproven,
+    violations,
+    checks,
+    excused,
+    excuses,
+    holes,
+    operations,
+    virtualMs,
+    traceHash,
+  };
 }

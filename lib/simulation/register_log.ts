@@ -6,7 +6,7 @@ import type { MembershipDocument } from "../dynamo/membership/membership_state.t
 import { isWithin } from "../dynamo/ring/ownership.ts";
 import { type Position, positionOf } from "../dynamo/ring/position.ts";
 import type { Ring } from "../dynamo/ring/ring.ts";
-import type { RangeRegister } from "../dynamo/ring/ring_state.ts";
+import type { LocalMark, RangeRegister } from "../dynamo/ring/ring_state.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
 
 interface LoggedRegister extends RangeRegister {
@@ -17,6 +17,11 @@ interface LoggedRegister extends RangeRegister {
 
 /** A range that a node has given up. */
 export type Fence = Pick<RangeRegister, "start" | "end" | "epoch">;
+
+interface PromisedFence extends Fence {
+  /** Since when the node has had a disk without it. */
+  readonly lostAt?: number;
+}
 
 /** Two lists of owners for one point of the ring under one epoch. */
 interface RegisterConflict {
@@ -32,7 +37,7 @@ export class RegisterLog {
   readonly conflicts: RegisterConflict[] = [];
   private readonly byEpoch = new Map<number, LoggedRegister[]>();
   /** The fences that each node has promised to others. It keeps them even with a new disk. */
-  private readonly fences = new Map<number, readonly Fence[]>();
+  private readonly fences = new Map<number, readonly PromisedFence[]>();
   /** The registers that each node's disk had last. */
   private readonly saved = new Map<number, readonly RangeRegister[]>();
 
@@ -74,15 +79,25 @@ export class RegisterLog {
     this.fences.set(node, [...this.fences.get(node) ?? [], { start, end, epoch }]);
   }
 
-  /** Whether the node has given up the key's range under the epoch that this ring has for it. */
-  isFenced(node: number, key: string, ring: Ring): boolean {
+  /** The node has another disk, with these marks. */
+  diskReplaced(node: number, marks: readonly LocalMark[], at: number): void {
+    const fences = this.fences.get(node)?.map(({ lostAt = at, ...fence }) => {
+      const isKept = marks.some((each) =>
+        each.mark === "fenced" && each.epoch === fence.epoch && overlap(each, fence)
+      );
+      return isKept ? fence : { ...fence, lostAt };
+    });
+    if (fences !== undefined) this.fences.set(node, fences);
+  }
+
+  /** The node's promises to give up the key's range, under the epoch that this ring has for it. */
+  fencesAround(node: number, key: string, ring: Ring): readonly PromisedFence[] {
     const fences = this.fences.get(node);
-    if (fences === undefined) return false;
+    if (fences === undefined) return [];
     const epoch = ring.epochOf(ring.rangeOfKey(key));
     const position = positionOf(key);
-    return fences.some((fence) =>
-      fence.epoch === epoch && isWithin(position, fence.start, fence.end)
-    );
+    return fences
+      .filter((fence) => fence.epoch === epoch && isWithin(position, fence.start, fence.end));
   }
 
   private add(register: LoggedRegister): void {
@@ -137,6 +152,6 @@ function hasSameOwners(a: RangeRegister, b: RangeRegister): boolean {
     );
 }
 
-function overlap(a: RangeRegister, b: RangeRegister): boolean {
+function overlap(a: Fence, b: Fence): boolean {
   return isWithin(a.start, b.start, b.end) || isWithin(b.start, a.start, a.end);
 }

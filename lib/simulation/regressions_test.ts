@@ -37,6 +37,8 @@ const MENDED = {
     "a node may return with a new directory before its removal is answered",
   removal_answered_after_the_return:
     "a removal that is answered late says nothing of the directory that the node has returned with",
+  two_owners_removed_after_confirming:
+    "a stand-in may drop its copy although two owners have lost theirs since they confirmed them",
   all_who_were_ahead_are_gone:
     "a disk that seemed outdated goes on when no member has a later era any more",
   dot_of_a_failed_store:
@@ -54,8 +56,6 @@ const MENDED = {
   removal_by_another_order_lost: "a lost removal is repeated, whichever order had committed it",
   removed_owner_without_successor:
     "a removed owner without a successor counts until the coordinator hears of it",
-  first_peer_knows_no_move:
-    "a replaced disk takes no write while a peer may still tell it of a move",
   restored_and_alone:
     "where writes wait for all owners, a restored node answers no strict read alone",
   backup_of_a_replaced_directory:
@@ -83,8 +83,8 @@ function replay(name: string) {
 
 for (const [name, claim] of Object.entries(MENDED)) {
   Deno.test(`${claim} (${name})`, () => {
-    const { ok, violations } = replay(name);
-    assert.deepEqual([ok, violations], [!UNPROVEN.includes(name), []]);
+    const { ok, violations, holes } = replay(name);
+    assert.deepEqual([ok, violations, holes], [!UNPROVEN.includes(name), [], []]);
   });
 }
 
@@ -95,14 +95,4 @@ Deno.test("these scenarios last until their faults have begun", () => {
   assert.ok(faults("late_answer_of_orphaned_replicas").remove);
   const lateCheck = faults("late_check_of_refused_directory");
   assert.ok(lateCheck.remove && lateCheck.return);
-});
-
-Deno.test("a known limit: a fence is lost with its disk while all who know of the move are away", () => {
-  const { violations } = replay("fence_lost_with_all_who_knew");
-  assert.deepEqual([...new Set(violations.map(({ checker }) => checker))], ["fences-hold"]);
-});
-
-Deno.test("a known limit: two disks are restored before the third node has stored what they took", () => {
-  const { violations } = replay("restored_while_nobody_remembers");
-  assert.deepEqual(violations.map(({ checker }) => checker), ["quorum-reads"]);
 });

@@ -126,7 +126,7 @@ Deno.test("a node whose machine is destroyed while its join waits joins on anoth
   while (!started.advance(10_000));
   assert.equal(hasLostMember(started.simulation), false, "a member that never runs");
   assert.deepEqual(started.result().violations, []);
-  assert.equal(started.simulation.orders.committed.join, 1);
+  assert.equal(started.result().faults.join, 1);
 });
 
 Deno.test("a removal is repeated if the only disk that had it was destroyed", () => {

@@ -9,6 +9,7 @@ import {
   type Checker,
   type CheckResult,
   type Evidence,
+  type HoleMet,
   runCheckers,
   type Violation,
 } from "./checkers/mod.ts";
@@ -66,10 +67,12 @@ export interface RunResult {
   readonly violations: readonly Violation[];
   /** Acknowledged writes that are lost because faults destroyed W of their copies. */
   readonly excused: number;
+  readonly holes: readonly HoleMet[];
   readonly virtualMs: number;
   /** The total number of steps of all replicas. */
   readonly events: number;
   readonly messages: Readonly<NetworkCounters>;
+  /** How many faults of each kind took effect. */
   readonly faults: Readonly<Partial<Record<FaultKind, number>>>;
   readonly sometimes: SometimesCounts;
   /** Events that the scenario's order names and that did not come. */
@@ -204,10 +207,11 @@ export class Run {
       checks,
       violations,
       excused: checks.reduce((sum, each) => sum + (each.asserted ? each.excused : 0), 0),
+      holes: checks.flatMap(({ asserted, holes = [] }) => asserted ? holes : []),
       virtualMs: simulation.now / 1_000,
       events: simulation.steps,
       messages: { ...simulation.messageCounters },
-      faults: { ...simulation.faults.injected },
+      faults: simulation.faults.tally.counts(simulation.router.network.felt),
       sometimes: sometimesOf(this, checks),
       missingEvents: simulation.ordered?.order.missing ?? [],
       traceHash: simulation.traceHash,

@@ -12,6 +12,7 @@ import type { StoredRecord } from "../dynamo/types/records.ts";
 import { deepClone } from "../dynamo/util/clone.ts";
 import type { Dot } from "../dynamo/versions/clock.ts";
 import { sameDot, type Siblings, type Version } from "../dynamo/versions/versions.ts";
+import { BootLog } from "./boot_log.ts";
 import { withPast } from "./checkers/causality.ts";
 import type { Verdict } from "./cluster_view.ts";
 import { type CopyChange, CopyLog } from "./copy_log.ts";
@@ -20,7 +21,7 @@ import { type Fence, RegisterLog } from "./register_log.ts";
 import { RemovalLog } from "./removal_log.ts";
 import type { History } from "./workload/history.ts";
 import type { Destroyed } from "./world/disk.ts";
-import type { Forwarding, Suspicion, Witness } from "./world/world.ts";
+import type { BootStep, Forwarding, Rollback, Suspicion, Witness } from "./world/world.ts";
 
 /** A copy that the simulator destroyed. */
 interface Destruction {
@@ -108,11 +109,14 @@ export class RunRecord implements Witness {
     readonly node: number;
     readonly key: string;
     readonly at: number;
+    /** The fence went with a disk, and no peer could tell the node. */
+    readonly isUnaware: boolean;
   }[] = [];
   readonly suspicions: Suspicion[] = [];
   readonly forwardings: Forwarding[] = [];
   registers = new RegisterLog();
   removals = new RemovalLog();
+  boots = new BootLog();
   /** The number of messages that were checked for such state. */
   messagesChecked = 0;
   /** When an earlier disk was last put in place. Its records count as committed at that time. */
@@ -152,6 +156,7 @@ export class RunRecord implements Witness {
     for (const forwarding of this.forwardings) copy.forwardings.push(forwarding);
     copy.registers = this.registers.clone();
     copy.removals = this.removals.clone();
+    copy.boots = deepClone(this.boots);
     copy.messagesChecked = this.messagesChecked;
     for (const node of this.expelled) copy.expelled.add(node);
     return copy;
@@ -281,6 +286,15 @@ export class RunRecord implements Witness {
       this.copies.onDiskReturned(this.idOf(node), at);
     }
     this.removals.replaced(node, document);
+    this.registers.diskReplaced(node, document?.marks ?? [], at);
+  }
+
+  restored(node: number, rollback: Rollback, at: number): void {
+    this.boots.onRestored(node, rollback, at);
+  }
+
+  booting(node: number, step: BootStep, at: number): void {
+    this.boots.onStep(node, step, at);
   }
 
   fenced(node: number, fence: Fence): void {
@@ -296,10 +310,12 @@ export class RunRecord implements Witness {
   }
 
   acknowledged(node: number, key: string, ring: Ring, at: number): void {
-    const { length } = this.acknowledgedBehindFence;
-    if (length < BEHIND_FENCE_MAX && this.registers.isFenced(node, key, ring)) {
-      this.acknowledgedBehindFence.push({ node, key, at });
-    }
+    const fences = this.registers.fencesAround(node, key, ring);
+    if (fences.length === 0 || this.acknowledgedBehindFence.length >= BEHIND_FENCE_MAX) return;
+    const isUnaware = fences.every(({ lostAt }) =>
+      lostAt !== undefined && this.boots.isUnawareOfFences(node, lostAt, at)
+    );
+    this.acknowledgedBehindFence.push({ node, key, at, isUnaware });
   }
 
   /** A node sent state. `notDurable` names the part that was not on its disk; null if all of it was. */

@@ -12,7 +12,7 @@ import {
   labelOf,
   ownersCount,
 } from "./checker.ts";
-import { hasLostItsCopies } from "./copies.ts";
+import { gravest, judged, whyMayMiss } from "./excuses.ts";
 
 export const blindDeletes: Checker = {
   name: "blind-deletes",
@@ -37,30 +37,27 @@ export const blindDeletes: Checker = {
       examined++;
       for (const id of read.returned) {
         const put = evidence.history.get(id);
-        const deletion = before.find((each) => !put.options.sloppy && hasRead(each, put, evidence));
-        if (put.outcome !== "ok" || deletion === undefined) continue;
-        findings.push({
-          message: `${labelOf(read)} returned write #${id}, although ${labelOf(deletion)}, which ` +
-            `began after the write was acknowledged, ended before the read began`,
-          key,
-          operations: [read.id, id, deletion.id],
+        if (put.outcome !== "ok" || put.options.sloppy) continue;
+        const missed = before.filter((each) => meets(put, each, evidence)).flatMap((deletion) => {
+          const message = `${labelOf(read)} returned write #${id}, although ` +
+            `${
+              labelOf(deletion)
+            }, which began after the write was acknowledged, ended before the ` +
+            "read began";
+          return judged(
+            { message, key, operations: [read.id, id, deletion.id] },
+            whyMayMiss(put, deletion, evidence),
+            whyMayMiss(deletion, read, evidence),
+          );
         });
+        findings.push(...gravest(missed));
       }
     }
     return { examined, findings };
   },
 };
 
-/** Whether the read must see the delete. */
-function meets(deletion: Operation, read: Operation, evidence: Evidence): boolean {
-  return deletion.endedAt < read.startedAt &&
-    deletion.options.w + read.options.r > ownersCount(evidence) &&
-    !hasLostItsCopies(deletion, read.endedAt, evidence);
-}
-
-/** Whether the delete's own read must have seen the write. */
-function hasRead(deletion: Operation, put: Operation, evidence: Evidence): boolean {
-  return put.endedAt < deletion.startedAt &&
-    put.options.w + deletion.options.r > ownersCount(evidence) &&
-    !hasLostItsCopies(put, deletion.endedAt, evidence);
+/** Whether the write had ended when the read began, and their quorums overlap. A delete reads too. */
+function meets(write: Operation, read: Operation, evidence: Evidence): boolean {
+  return write.endedAt < read.startedAt && write.options.w + read.options.r > ownersCount(evidence);
 }

@@ -87,8 +87,23 @@ export interface Violation {
   readonly operations?: readonly number[];
 }
 
+/**
+ * The known holes of docs/guarantees.md that break a checker's rule. A checker gives a finding the name
+ * of a hole only where the simulator has seen the hole's cause. It is then counted, and is no violation.
+ */
+export const HOLES = [
+  "backup-unnoticed",
+  "removed-unaware",
+  "fence-lost",
+  "range-taken-twice",
+] as const;
+
+export type Hole = typeof HOLES[number];
+
 export interface Finding {
   readonly message: string;
+  /** The known hole that has caused it. */
+  readonly hole?: Hole | undefined;
   readonly key?: string;
   readonly operations?: readonly number[];
 }

@@ -17,6 +17,7 @@ import {
   writesIn,
 } from "./checker.ts";
 import { hasLostItsCopies } from "./copies.ts";
+import { gravest, judged, whyMayMiss } from "./excuses.ts";
 
 export const deletedStaysDeleted: Checker = {
   name: "deleted-stays-deleted",
@@ -37,28 +38,25 @@ export const deletedStaysDeleted: Checker = {
       examined += acknowledged.length;
       const present = new Set((final.get(key) ?? []).flatMap((each) => writesIn(each, history)));
       for (const id of present) {
-        const by = acknowledged.find((each) =>
-          causality.covers(each.id, id) ||
-          (each.blind && mustHaveRead(each, history.get(id), evidence))
-        );
-        if (by === undefined) continue;
-        findings.push({
-          message:
-            `${labelOf(history.get(id))} is still there at the end, although ${labelOf(by)} ` +
-            `had seen it and was acknowledged`,
-          key,
-          operations: [id, by.id],
+        const put = history.get(id);
+        const returned = acknowledged.flatMap((by) => {
+          const hasSeen = causality.covers(by.id, id);
+          if (!hasSeen && !(by.blind && mustHaveRead(by, put, evidence))) return [];
+          const message = `${labelOf(put)} is still there at the end, although ${labelOf(by)} ` +
+            "had seen it and was acknowledged";
+          const excuse = hasSeen ? null : whyMayMiss(put, by, evidence);
+          return judged({ message, key, operations: [id, by.id] }, excuse);
         });
+        findings.push(...gravest(returned));
       }
     }
     return { examined, findings };
   },
 };
 
-/** Whether the write's quorum and the quorum of the delete's read share a node that has kept it. */
+/** Whether the write's quorum and the quorum of the delete's read share a node. */
 function mustHaveRead(deletion: Operation, put: Operation, evidence: Evidence): boolean {
   return !put.options.sloppy && !deletion.options.sloppy &&
     put.outcome === "ok" && put.endedAt <= deletion.startedAt &&
-    put.options.w + deletion.options.r > ownersCount(evidence) &&
-    !hasLostItsCopies(put, deletion.endedAt, evidence);
+    put.options.w + deletion.options.r > ownersCount(evidence);
 }

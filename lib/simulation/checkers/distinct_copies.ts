@@ -14,7 +14,8 @@ export const distinctCopies: Checker = {
   about:
     "while owners change, an owner and its successor count as one copy, and stand-ins as no primary",
   asserted: always,
-  check({ history, record: { registers, removals }, scenario }) {
+  check({ history, record, scenario }) {
+    const { registers, removals } = record;
     const findings: Finding[] = [];
     let examined = 0;
     if (registers.size === 0) return { examined, findings };
@@ -24,14 +25,20 @@ export const distinctCopies: Checker = {
       const during = registers.during(positionOf(key), startedAt, endedAt);
       if (during.length === 0) continue;
       examined++;
+      const problem = problemWith(operation, during, () => false);
+      if (problem === null) continue;
       // Without a successor, nothing waits for the coordinator to hear of an owner's removal.
       const hasVacancy = (during[0] as RangeRegister).owners.length < scenario.config.n;
-      const problem = problemWith(operation, during, (node) => hasVacancy && removals.has(node));
-      if (problem === null) continue;
+      const isVacant = hasVacancy &&
+        problemWith(operation, during, (id) => removals.has(id)) === null;
+      const isUnfenced = record.acknowledgedBehindFence.some((each) =>
+        each.isUnaware && each.key === key && each.at >= startedAt && each.at <= endedAt
+      );
+      const hole = isVacant ? "removed-unaware" : isUnfenced ? "fence-lost" : undefined;
       const message = `${labelOf(operation)} ${problem}; the owners were ${
         during.map(({ epoch, owners }) => `${owners.join(", ")} (epoch ${epoch})`).join(", then ")
       }`;
-      findings.push({ message, key, operations: [operation.id] });
+      findings.push({ message, key, operations: [operation.id], hole });
     }
     return { examined, findings };
   },

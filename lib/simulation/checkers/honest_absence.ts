@@ -5,7 +5,7 @@
  */
 import { US_PER_MS } from "../faults/link_rules.ts";
 import type { Operation } from "../workload/history.ts";
-import { type Checker, type Evidence, isExact, labelOf } from "./checker.ts";
+import { type Checker, type Evidence, type Finding, isExact, labelOf } from "./checker.ts";
 import { ownersWithoutData, steadyOwners } from "./copies.ts";
 
 export const honestAbsence: Checker = {
@@ -18,27 +18,32 @@ export const honestAbsence: Checker = {
     const findings = reads.flatMap((read) => {
       const problem = problemWith(read, evidence);
       if (problem === null) return [];
-      return [{ message: `${labelOf(read)} ${problem}`, key: read.key, operations: [read.id] }];
+      const message = `${labelOf(read)} ${problem.message}`;
+      return [{ ...problem, message, key: read.key, operations: [read.id] }];
     });
     return { examined: reads.length, findings };
   },
 };
 
-function problemWith(read: Operation, evidence: Evidence): string | null {
+function problemWith(read: Operation, evidence: Evidence): Finding | null {
   const { key, acks, startedAt, endedAt, returned, options: { r } } = read;
   const { copies, removals } = evidence.record;
   const unfit = ownersWithoutData(key, startedAt, endedAt, evidence)
     .find((id) => acks.includes(id));
-  if (unfit !== undefined) return `counted ${unfit}, which had not got its lost data back`;
+  if (unfit !== undefined) {
+    return { message: `counted ${unfit}, which had not got its lost data back` };
+  }
   if (returned.length > 0) return null;
+  const full = acks.filter((id) => wasRefusing(id, read, evidence));
+  if (acks.length - full.length < r) {
+    const word = `the word of ${full.join(", ")}, which had no room for it`;
+    return { message: `was absent at R=${r} by ${word}` };
+  }
   const isLost = copies.losses
     .some((loss) => loss.key === key && loss.from < startedAt && loss.to > endedAt);
-  // A removed node that is cut off answers from its old disk: a known hole.
-  if (isLost && !acks.some((id) => removals.has(id))) return "was absent, but its range was lost";
-  const full = acks.filter((id) => wasRefusing(id, read, evidence));
-  return acks.length - full.length >= r
-    ? null
-    : `was absent at R=${r} by the word of ${full.join(", ")}, which had no room for it`;
+  // A removed node that is cut off answers from its old disk.
+  const hole = acks.some((id) => removals.has(id)) ? "removed-unaware" : undefined;
+  return isLost ? { message: "was absent, but its range was lost", hole } : null;
 }
 
 /** Whether an owner without a record of the key would have refused one during all of the read. */

@@ -7,7 +7,7 @@ import { answersInTime } from "./answers_in_time.ts";
 import { blindDeletes } from "./blind_deletes.ts";
 import { bounds } from "./bounds.ts";
 import { calmSuspicions } from "./calm_suspicions.ts";
-import type { Checker, Evidence, Violation } from "./checker.ts";
+import { type Checker, type Evidence, type Hole, HOLES, type Violation } from "./checker.ts";
 import { convergence } from "./convergence.ts";
 import { deletedStaysDeleted } from "./deleted_stays_deleted.ts";
 import { distinctCopies } from "./distinct_copies.ts";
@@ -57,6 +57,13 @@ export const CHECKERS: readonly Checker[] = [
   overloadEnds,
 ];
 
+/** A broken rule that a known hole explains. */
+export interface HoleMet {
+  readonly hole: Hole;
+  readonly checker: string;
+  readonly message: string;
+}
+
 /** What one checker found in one run. */
 export interface CheckResult {
   readonly name: string;
@@ -71,6 +78,8 @@ export interface CheckResult {
   /** The number of losses that the guarantee allows. {@link excuses} has the first few, and why. */
   readonly excused: number;
   readonly excuses: readonly Violation[];
+  /** The first finding of each known hole. These are not among those that were `found`. */
+  readonly holes?: readonly HoleMet[];
   /** What was measured, or why nothing was examined. */
   readonly note?: string;
 }
@@ -84,10 +93,18 @@ export function runCheckers(
   checkers: readonly Checker[] = CHECKERS,
 ): CheckResult[] {
   return checkers.map((checker) => {
-    const { examined, findings, excuses = [], note } = checker.check(evidence);
+    const { examined, findings: all, excuses = [], note } = checker.check(evidence);
     const { name, about } = checker;
-    const shown = (all: typeof findings): Violation[] =>
-      all.slice(0, VIOLATIONS_SHOWN_MAX).map((finding) => ({ checker: name, ...finding }));
+    const findings = all.filter(({ hole }) => hole === undefined);
+    const holes = HOLES.flatMap((hole) => {
+      const message = all.find((finding) => finding.hole === hole)?.message;
+      return message === undefined ? [] : [{ hole, checker: name, message }];
+    });
+    const shown = (some: typeof all): Violation[] =>
+      some.slice(0, VIOLATIONS_SHOWN_MAX).map(({ hole: _, ...finding }) => ({
+        checker: name,
+        ...finding,
+      }));
     return {
       name,
       about,
@@ -97,6 +114,7 @@ export function runCheckers(
       violations: shown(findings),
       excused: excuses.length,
       excuses: shown(excuses),
+      ...(holes.length === 0 ? {} : { holes }),
       ...(note === undefined ? {} : { note }),
     };
   });

@@ -3,8 +3,9 @@
  * epoch. If two nodes did, both lists could take writes, and quorums of the two need not share a node.
  * A range whose owners were all removed by force has no register writer: a known hole.
  */
+import type { Position } from "../../dynamo/ring/position.ts";
 import type { RangeRegister } from "../../dynamo/ring/ring_state.ts";
-import { always, type Checker } from "./checker.ts";
+import { always, type Checker, type Finding } from "./checker.ts";
 
 export const oneOwnerList: Checker = {
   name: "one-owner-list",
@@ -12,18 +13,18 @@ export const oneOwnerList: Checker = {
   asserted: always,
   check({ record: { registers, removals }, nodes, scenario }) {
     const isForced = scenario.faults.some((fault) => fault.kind === "remove" && fault.force);
-    const conflicts = registers.conflicts.filter(({ second: { start, at } }) =>
-      !isForced ||
-      !registers.ownersDuring(start, -1, at).some((owners) =>
+    const isOrphaned = (start: Position, at: number): boolean =>
+      isForced &&
+      registers.ownersDuring(start, -1, at).some((owners) =>
         owners.every((id) => removals.has(id))
-      )
-    );
+      );
     const shown = ({ owners, slots }: RangeRegister) =>
       owners.join(", ") + (slots === undefined ? "" : ` (slots ${slots.join(", ")})`);
-    const findings = conflicts.map(({ first, second }) => ({
+    const findings = registers.conflicts.map(({ first, second }): Finding => ({
       message: `under epoch ${second.epoch}, the range at ${second.start} belongs to ` +
         `${shown(second)} for ${nodes[second.node]} (${second.at} µs), but to ${shown(first)} ` +
         `for ${nodes[first.node]} (${first.at} µs)`,
+      hole: isOrphaned(second.start, second.at) ? "range-taken-twice" : undefined,
     }));
     return { examined: registers.size, findings };
   },

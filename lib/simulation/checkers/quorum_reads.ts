@@ -20,7 +20,9 @@ import {
   labelOf,
   ownersCount,
 } from "./checker.ts";
-import { hasLostItsCopies } from "./copies.ts";
+import { type Excuse, gravest, judged, whyMayMiss } from "./excuses.ts";
+
+type WhyMissed = (write: Operation, read: Operation) => Excuse | null;
 
 export const quorumReads: Checker = {
   name: "quorum-reads",
@@ -31,8 +33,7 @@ export const quorumReads: Checker = {
     const findings: Finding[] = [];
     let examined = 0;
     const successful = evidence.history.operations
-      .filter((each) => each.kind === "get" && each.outcome === "ok" && !each.options.sloppy)
-      .filter((each) => !isFromRemovedNode(each, evidence));
+      .filter((each) => each.kind === "get" && each.outcome === "ok" && !each.options.sloppy);
     const readsByKey = Map.groupBy(successful, (each) => each.key);
     for (const [key, { puts, deletes }] of evidence.writes) {
       const reads = readsByKey.get(key) ?? [];
@@ -43,9 +44,8 @@ export const quorumReads: Checker = {
         );
         const ofR = reads.filter((each) => each.options.r === r);
         examined += ofR.length;
-        const isExcused = (write: Operation, read: Operation): boolean =>
-          hasLostItsCopies(write, read.endedAt, evidence);
-        findings.push(...checkReads(ofR, strict, deletes, evidence.causality, isExcused));
+        const why: WhyMissed = (write, read) => whyMayMiss(write, read, evidence);
+        findings.push(...checkReads(ofR, strict, deletes, evidence.causality, why));
       }
     }
     return { examined, findings };
@@ -66,26 +66,13 @@ export function staleReads({ history, writes, causality }: Evidence): Finding[] 
   });
 }
 
-/**
- * Whether a node that was removed has answered alone. Cut off from the others it cannot know of its
- * removal, so with R = 1 it answers from its own disk.
- */
-function isFromRemovedNode({ acks, endedAt }: Operation, { record, scenario }: Evidence): boolean {
-  const [only, ...others] = acks;
-  if (only === undefined || others.length > 0) return false;
-  return record.removals.has(only) &&
-    scenario.faults.some((fault) =>
-      fault.kind === "remove" && fault.node === only && fault.atMs * 1_000 <= endedAt
-    );
-}
-
 /** Reads that missed an acknowledged write. All operations are of one key. */
 export function checkReads(
   reads: readonly Operation[],
   acknowledged: readonly Operation[],
   deletes: readonly Operation[],
   causality: Causality,
-  isExcused: (write: Operation, read: Operation) => boolean = () => false,
+  whyMissed: WhyMissed = () => null,
 ): Finding[] {
   const findings: Finding[] = [];
   const byEnd = acknowledged.toSorted((a, b) => a.endedAt - b.endedAt);
@@ -102,41 +89,38 @@ export function checkReads(
       }
       if (![...frontier].some((other) => causality.covers(other.id, write.id))) frontier.add(write);
     }
-    const finding = checkRead(read, frontier, deletes, causality, isExcused);
-    if (finding !== null) findings.push(finding);
+    const misses = [...frontier].flatMap((write) => {
+      const miss = missOf(write, read, deletes, causality);
+      return miss === null ? [] : judged(miss, whyMissed(write, read));
+    });
+    findings.push(...gravest(misses));
   }
   return findings;
 }
 
-function checkRead(
+function missOf(
+  write: Operation,
   read: Operation,
-  frontier: ReadonlySet<Operation>,
   deletes: readonly Operation[],
   causality: Causality,
-  isExcused: (write: Operation, read: Operation) => boolean,
 ): Finding | null {
-  for (const write of frontier) {
-    for (const id of read.returned) {
-      if (causality.covers(write.id, id) && !isExcused(write, read)) {
-        return findingOf(
-          read,
-          [id, write.id],
-          `returned write #${id}, although ${labelOf(write)}, ` +
-            `which supersedes it, was acknowledged before the read began`,
-        );
-      }
-    }
-    if (write.kind === "delete") continue;
-    const found = read.returned.some((id) => id === write.id || causality.covers(id, write.id));
-    if (!found && !mayBeDeleted(write, read, deletes, causality) && !isExcused(write, read)) {
-      return findingOf(
-        read,
-        [write.id],
-        `did not return ${labelOf(write)}, which was acknowledged before the read began`,
-      );
-    }
+  const superseded = read.returned.find((id) => causality.covers(write.id, id));
+  if (superseded !== undefined) {
+    return findingOf(
+      read,
+      [superseded, write.id],
+      `returned write #${superseded}, although ${labelOf(write)}, ` +
+        `which supersedes it, was acknowledged before the read began`,
+    );
   }
-  return null;
+  if (write.kind === "delete") return null;
+  const found = read.returned.some((id) => id === write.id || causality.covers(id, write.id));
+  if (found || mayBeDeleted(write, read, deletes, causality)) return null;
+  return findingOf(
+    read,
+    [write.id],
+    `did not return ${labelOf(write)}, which was acknowledged before the read began`,
+  );
 }
 
 function findingOf(read: Operation, others: readonly number[], what: string): Finding {

@@ -2,17 +2,19 @@
  * Begins and ends faults. Faults of one kind may overlap on a node or link. So each active fault has a
  * number, and a node's state is computed from all of them.
  */
-import { verdictOf } from "../../dynamo/recovery/lives.ts";
+import type { MembershipAct } from "../../dynamo/types/membership_plan.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { acceptLoss } from "../cluster_view.ts";
 import { HEALTHY, type SimulatedDisk } from "../world/disk.ts";
 import { CLOCK_START_US, type Machine } from "../world/machine.ts";
 import { isKnownAsRemoved, isKnownDirectory } from "../world/membership_orders.ts";
-import type { World } from "../world/world.ts";
+import type { Requested, World } from "../world/world.ts";
+import { FaultTally } from "./fault_tally.ts";
 import {
   type Fault,
   type FaultKind,
   isLinkFault,
+  isMembershipFault,
   type MachineFault,
   type MembershipFault,
   type RestoreFault,
@@ -22,40 +24,40 @@ import { ruleOf, US_PER_MS } from "./link_rules.ts";
 /** How often a machine is looked at that is to be switched off when its node has left. */
 const LEFT_CHECK_MS = 20;
 
-/** A number that no boot has. */
-const NO_BOOT = -1;
+/** A copy of a disk, and how often its machine had been started by then. */
+interface Backup {
+  readonly disk: SimulatedDisk;
+  readonly boot: number;
+}
+
+type Newcomer = Omit<Extract<MembershipAct, { kind: "join" }>, "kind">;
 
 export class FaultDriver {
-  /** How often each kind of fault has begun. */
-  readonly injected: Partial<Record<FaultKind, number>> = {};
   /** How often the operator's slips have led to each situation: see `sometimes.ts`. */
   readonly reached = { diskReturned: 0, halfFilledReturned: 0, ownerReadmitted: 0 };
   /** Active faults by number. */
   private readonly faults = new Map<number, Fault>();
   /** Copies of disks that faults will restore. */
-  private readonly backups = new Map<RestoreFault, SimulatedDisk>();
+  private readonly backups = new Map<RestoreFault, Backup>();
   /** The disks that are not mounted, by the number of the fault. */
   private readonly unmounted = new Map<number, SimulatedDisk>();
   /** The disks of destroyed machines, by node. */
   private readonly removedDisks = new Map<number, SimulatedDisk>();
   /** Nodes that joined again. They are not removed again, as the two changes could overlap. */
   private readonly rejoined = new Set<number>();
-  private acts = 0;
   /** After healing, no fault begins any more. */
   private closed = false;
 
-  constructor(private readonly random: SeededRandom) {}
+  constructor(private readonly random: SeededRandom, readonly tally = new FaultTally()) {}
 
   clone(): FaultDriver {
-    const copy = new FaultDriver(this.random);
-    Object.assign(copy.injected, this.injected);
+    const copy = new FaultDriver(this.random, this.tally.clone());
     Object.assign(copy.reached, this.reached);
     for (const [act, fault] of this.faults) copy.faults.set(act, fault);
-    for (const [fault, disk] of this.backups) copy.backups.set(fault, disk);
+    for (const [fault, backup] of this.backups) copy.backups.set(fault, backup);
     for (const [node, disk] of this.removedDisks) copy.removedDisks.set(node, disk);
     for (const [act, disk] of this.unmounted) copy.unmounted.set(act, disk);
     for (const node of this.rejoined) copy.rejoined.add(node);
-    copy.acts = this.acts;
     copy.closed = this.closed;
     return copy;
   }
@@ -73,24 +75,31 @@ export class FaultDriver {
   begin(world: World, fault: Fault): void {
     if (this.closed) return;
     world.unshare();
-    const act = ++this.acts;
-    this.injected[fault.kind] = (this.injected[fault.kind] ?? 0) + 1;
+    const act = this.tally.begin(fault.kind);
     world.tracer?.acted?.(world.now, describeFault(fault), fault);
     if (isLinkFault(fault)) {
       this.faults.set(act, fault);
       world.router.network.addRule(act, ruleOf(fault, world.now, this.random.child(`act ${act}`)));
-    } else if (fault.kind === "accept-loss") acceptLoss(world);
-    else {
-      this.beginOnMachine(world, act, fault, world.machine(world.indexOf(fault.node)));
-    }
+    } else if (fault.kind === "accept-loss") {
+      if (acceptLoss(world)) this.tally.tookEffect(act);
+    } else if (isMembershipFault(fault)) this.changeMembership(world, act, fault);
+    else if (this.beginOnMachine(world, act, fault)) this.tally.tookEffect(act);
     if ("forMs" in fault) liftAfter(world, fault.forMs, act);
     else if ("downMs" in fault) liftAfter(world, fault.downMs, act);
   }
 
   /** Copies the disk that the fault will restore. */
   backUp(world: World, fault: RestoreFault): void {
-    const { disk } = world.machine(world.indexOf(fault.node));
-    if (!this.closed) this.backups.set(fault, disk.clone());
+    const { disk, boot } = world.machine(world.indexOf(fault.node));
+    if (!this.closed) this.backups.set(fault, { disk: disk.clone(), boot });
+  }
+
+  onFelt({ id }: Machine, kinds: readonly FaultKind[]): void {
+    for (const [act, fault] of this.faults) {
+      if (kinds.includes(fault.kind) && "node" in fault && fault.node === id) {
+        this.tally.tookEffect(act);
+      }
+    }
   }
 
   /** Ends a fault. Does nothing if healing has ended it before. */
@@ -145,112 +154,88 @@ export class FaultDriver {
     world.orders.repeatLost(world);
   }
 
-  private beginOnMachine(
-    world: World,
-    act: number,
-    fault: MachineFault | MembershipFault,
-    machine: Machine,
-  ): void {
+  /** Whether the fault has taken effect at once. A lasting one may do so later: see {@link onFelt}. */
+  private beginOnMachine(world: World, act: number, fault: MachineFault): boolean {
+    const machine = world.machine(world.indexOf(fault.node));
+    const { isUp, disk } = machine;
+    // A disk that no process has used is as good as any empty one.
+    const isUsed = disk.lastBoot !== null;
+    const watcher = world.processes.diskWatcher(machine);
+    if ("forMs" in fault || "downMs" in fault) this.faults.set(act, fault);
+    if ("downMs" in fault && isUp) world.processes.stop(machine, "torn" in fault ? fault.torn : 0);
     switch (fault.kind) {
       case "crash":
       case "kill":
+        return isUp;
       case "wipe":
-        this.faults.set(act, fault);
-        if (machine.isUp) world.processes.stop(machine, fault.kind === "kill" ? fault.torn : 0);
-        if (fault.kind === "wipe") machine.wipe(world.processes.diskWatcher(machine));
-        break;
+        machine.wipe(watcher);
+        return isUsed;
       case "restore":
-        this.faults.set(act, fault);
-        if (machine.isUp) world.processes.stop(machine, 0);
-        this.restore(world, machine, fault);
-        break;
+        return this.restore(world, machine, fault);
       case "unmount":
-        this.faults.set(act, fault);
         restartAround(world, machine, () => {
-          // A disk that no process has used is as good as any empty one.
-          if (machine.disk.lastBoot === null) return;
-          this.unmounted.set(act, machine.disk.clone());
-          machine.wipe(world.processes.diskWatcher(machine));
+          if (!isUsed) return;
+          this.unmounted.set(act, disk.clone());
+          machine.wipe(watcher);
         });
-        break;
+        return isUsed;
       case "restart":
         restartAround(world, machine, () => {});
-        break;
+        return isUp;
       case "pause":
-        this.faults.set(act, fault);
         machine.pauses++;
-        break;
+        return false;
       case "disk-corrupt":
-        machine.disk.corrupt(fault, world.processes.diskWatcher(machine));
-        break;
+        return disk.corrupt(fault, watcher);
       case "clock-skew":
-        this.faults.set(act, fault);
         machine.clockOffsetUs += Math.round(fault.byMs * US_PER_MS);
-        break;
+        return isUp;
       case "clock-jump": {
         const set = machine.clockOffsetUs + Math.round(fault.byMs * US_PER_MS);
         machine.clockOffsetUs = Math.max(CLOCK_START_US / 10, set);
-        break;
+        return isUsed;
       }
-      case "join":
-      case "leave":
-      case "remove":
-      case "replace":
-      case "return":
-        this.changeMembership(world, act, fault, machine);
-        break;
       case "slow-node":
       case "disk-slow":
       case "disk-failing":
       case "disk-full":
       case "key-limit":
-        this.faults.set(act, fault);
         this.apply(machine);
-        break;
+        return false;
     }
   }
 
-  private changeMembership(
-    world: World,
-    act: number,
-    fault: MembershipFault,
-    machine: Machine,
-  ): void {
+  /** A change takes effect when a member commits it. */
+  private changeMembership(world: World, number: number, fault: MembershipFault): void {
+    const { node } = fault;
+    const machine = world.machine(world.indexOf(node));
+    const request = (order: Omit<Requested, "fault">): void =>
+      world.orders.request(world, { ...order, fault: number });
     switch (fault.kind) {
+      case "return":
       case "join":
-        this.startForJoin(world, machine);
-        world.orders.request(world, {
-          kind: "join",
-          member: world.memberOf(fault.node),
-          ...machine.disk.directory,
-        });
+        if (fault.kind === "return" && !this.rejoin(world, machine, fault.rebuilt === true)) break;
+        request({ act: { kind: "join", ...this.startForJoin(world, machine) } });
         break;
       case "leave":
-        world.orders.request(world, { kind: "leave", node: fault.node });
-        if (fault.ends === true && !world.orders.isJoining(fault.node)) {
-          this.endLater(world, act, fault);
+        request({ act: { kind: "leave", node } });
+        if (fault.ends === true && !world.orders.isJoining(node)) {
+          this.endLater(world, number, fault);
         }
         break;
       case "remove": {
         if (this.rejoined.has(machine.index)) break;
         const force = fault.force === true ? { force: true } as const : {};
-        const act = { kind: "remove", node: fault.node, ...force } as const;
-        if (fault.alive === true) world.orders.request(world, act, null, true);
-        else world.orders.request(world, act, this.destroy(world, machine));
+        const act = { kind: "remove", node, ...force } as const;
+        if (fault.alive === true) request({ act, isAlive: true });
+        else request({ act, removedDataId: this.destroy(world, machine) });
         break;
       }
-      case "return":
-        this.rejoin(world, machine, fault.rebuilt === true);
-        break;
       case "replace": {
         if (this.rejoined.has(machine.index)) break;
         const removedDataId = this.destroy(world, machine);
-        const successor = world.machine(world.indexOf(fault.by));
-        this.startForJoin(world, successor);
-        const member = world.memberOf(fault.by);
-        const { directory } = successor.disk;
-        const act = { kind: "replace", node: fault.node, member, ...directory } as const;
-        world.orders.request(world, act, removedDataId);
+        const successor = this.startForJoin(world, world.machine(world.indexOf(fault.by)));
+        request({ act: { kind: "replace", node, ...successor }, removedDataId });
         break;
       }
     }
@@ -290,38 +275,37 @@ export class FaultDriver {
     restartAround(world, machine, () => machine.disk.restore(disk, watcher));
   }
 
-  /**
-   * Restores a backup. It does nothing if the machine was destroyed. It also does nothing unless there is
-   * a running peer and all running peers can tell that the backup is older: otherwise the restore could
-   * not be distinguished from a crash.
-   */
-  private restore(world: World, machine: Machine, fault: RestoreFault): void {
+  /** Restores the backup, unless the machine was destroyed. Returns whether that has undone anything. */
+  private restore(world: World, machine: Machine, fault: RestoreFault): boolean {
     const backup = this.backups.get(fault);
     this.backups.delete(fault);
-    if (backup === undefined || machine.isGone) return;
-    const boot = { self: machine.id, ...backup.bootOver(NO_BOOT) };
-    const peers = world.machines.flatMap(({ id, replica }) =>
-      id !== machine.id && replica?.membership.isActive(id) === true ? [replica] : []
-    );
-    const isKnown = peers.every((replica) => {
-      const remembered = replica.remembers(machine.id);
-      return remembered !== null && verdictOf(remembered, boot) === "older";
-    });
-    if (peers.length === 0 || !isKnown) return;
+    if (backup === undefined || machine.isGone) return false;
+    const { lastBoot, writes } = backup.disk;
+    const { disk } = machine;
+    if (disk.writes === writes && disk.lastBoot?.bootNumber === lastBoot?.bootNumber) return false;
     const watcher = world.processes.diskWatcher(machine);
     // A backup from before the node's first start is an empty disk.
-    if (backup.lastBoot === null) machine.wipe(watcher);
-    else machine.disk.restore(backup, watcher);
+    if (lastBoot === null) machine.wipe(watcher);
+    else {
+      const kept = { bootNumber: lastBoot.bootNumber, writes };
+      const bootNumbers = Array.from(
+        { length: machine.boot - backup.boot },
+        (_, i) => machine.bootNumberOf(backup.boot + i + 1),
+      );
+      world.driver.witness?.restored?.(machine.index, { kept, bootNumbers }, world.now);
+      disk.restore(backup.disk, watcher);
+    }
+    return true;
   }
 
-  /** Destroys the machine with its disk. Returns the disk's data id; null if no member knows it. */
-  private destroy(world: World, machine: Machine): string | null {
+  /** Destroys the machine with its disk. Returns the disk's data id, if a member knows it. */
+  private destroy(world: World, machine: Machine): string | undefined {
     if (!machine.isGone) this.removedDisks.set(machine.index, machine.disk.clone());
     const removed = this.removedDisks.get(machine.index);
     const dataId = removed && isKnownDirectory(world.machines, machine.id, removed)
       ? removed.dataId
-      : null;
-    if (!machine.isGone && dataId !== null) {
+      : undefined;
+    if (!machine.isGone && dataId !== undefined) {
       world.driver.witness?.removalStarted?.(machine.id, dataId);
     }
     world.processes.destroy(machine);
@@ -329,40 +313,40 @@ export class FaultDriver {
   }
 
   /**
-   * Lets a removed node join with its old disk; it is started unless it has been running all the time.
-   * It does nothing before a member knows that the node was removed, or while another change still
-   * removes it.
+   * Gives a removed node its old disk, to join with. Returns false before a member knows that the node was
+   * removed, or while another change still removes it.
    */
-  private rejoin(world: World, machine: Machine, isRebuilt: boolean): void {
+  private rejoin(world: World, machine: Machine, isRebuilt: boolean): boolean {
     const disk = this.removedDisks.get(machine.index);
-    if (!isKnownAsRemoved(world, machine.id) || world.orders.isBeingRemoved(machine.id)) return;
+    if (!isKnownAsRemoved(world, machine.id) || world.orders.isBeingRemoved(machine.id)) {
+      return false;
+    }
     if (machine.isGone && isRebuilt) {
       const member = world.machines.find(({ replica }) => replica?.membership.isGone(machine.id));
       const state = member?.replica?.durableMembership;
       if (state !== undefined) machine.disk.document = { state, marks: [] };
     } else if (machine.isGone) {
-      if (disk === undefined) return;
+      if (disk === undefined) return false;
       this.removedDisks.delete(machine.index);
       world.driver.witness?.disowned?.(machine.index, world.now);
       machine.disk.restore(disk, world.processes.diskWatcher(machine));
     }
     this.rejoined.add(machine.index);
     if (world.ring.rangesOf(machine.id).length > 0) this.reached.ownerReadmitted++;
-    this.startForJoin(world, machine);
-    const member = world.memberOf(machine.id);
-    world.orders.request(world, { kind: "join", member, ...machine.disk.directory });
+    return true;
   }
 
   /**
    * Starts a joining node. A destroyed machine starts with an empty disk. A machine that was to be
    * switched off stays on: otherwise the cluster could admit a node that never runs.
    */
-  private startForJoin(world: World, machine: Machine): void {
+  private startForJoin(world: World, machine: Machine): Newcomer {
     for (const [act, fault] of this.faults) {
       if (fault.kind === "leave" && fault.node === machine.id) this.faults.delete(act);
     }
     machine.isGone = false;
     if (!machine.isUp && !this.isDown(machine)) world.processes.start(machine);
+    return { member: world.memberOf(machine.id), ...machine.disk.directory };
   }
 
   /** Whether a fault still keeps the machine down. */

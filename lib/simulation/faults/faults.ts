@@ -228,6 +228,10 @@ export function isLinkFault<F extends { readonly kind: string }>(
   return fault.kind in LINK_FAULTS;
 }
 
+export function isMembershipFault(fault: Fault): fault is MembershipFault {
+  return FAULTS[fault.kind].group === "membership" && fault.kind !== "accept-loss";
+}
+
 export const FAULTS_MAX = 10_000;
 /** The longest duration in a scenario: a virtual day. */
 export const DURATION_MS_MAX = 86_400_000;

@@ -25,6 +25,7 @@ export interface SeedOutcome {
   /** Findings that are not failures, by mode and checker: modes other than `dvv` may violate rules. */
   readonly reported: Readonly<Partial<Record<string, number>>>;
   readonly excused: number;
+  readonly holes: Readonly<Partial<Record<string, number>>>;
 }
 
 export interface FuzzSummary {
@@ -39,6 +40,8 @@ export interface FuzzSummary {
   /** The number of runs in which a checker found something that is not a failure. */
   readonly reported: Readonly<Partial<Record<string, number>>>;
   readonly excused: number;
+  /** The number of runs that met each known hole. */
+  readonly holes: Readonly<Partial<Record<string, number>>>;
   readonly failures: readonly {
     readonly seed: number;
     readonly violations: readonly Violation[];
@@ -64,6 +67,7 @@ export function fuzzSeed(seed: number, limits: SwarmLimits = {}): SeedOutcome {
     violations: result.violations,
     reported: Object.fromEntries(reported),
     excused: result.excused,
+    holes: Object.fromEntries(result.holes.map(({ hole }) => [hole, 1])),
   };
 }
 
@@ -78,6 +82,7 @@ export function emptySummary(): FuzzSummary {
     never: SOMETIMES_NAMES,
     reported: {},
     excused: 0,
+    holes: {},
     failures: [],
   };
 }
@@ -106,6 +111,7 @@ export function addSummaries(a: FuzzSummary, b: FuzzSummary): FuzzSummary {
     never: SOMETIMES_NAMES.filter((name) => sometimes[name] === 0),
     reported: added(a.reported, b.reported),
     excused: a.excused + b.excused,
+    holes: added(a.holes, b.holes),
     failures: b.failures.length === 0
       ? a.failures
       : [...a.failures, ...b.failures].sort((one, other) => one.seed - other.seed),

@@ -109,9 +109,7 @@ const STORIES = {
   "long-outage": ({ random, horizonMs }, [node = "", ...others], atMs) => {
     const downMs = integer(random, horizonMs * 0.5, horizonMs * 0.7);
     return [
-      // One stays up. Otherwise no peer may know of a move that the lost disk had agreed to, which is
-      // a known hole: see `fence_lost_with_all_who_knew.json`.
-      ...others.slice(0, Math.min(integer(random, 1, 2), others.length - 1))
+      ...others.slice(0, integer(random, 1, 2))
         .map((each): Fault => ({ kind: "crash", atMs, node: each, downMs })),
       { kind: "wipe", atMs: atMs + downMs - integer(random, 0, 1_000), node, downMs: 100 },
     ];

@@ -12,6 +12,7 @@ import type { NodeId } from "../../dynamo/types/ids.ts";
 import type { HintChange, KeyPlace, StoredRecord } from "../../dynamo/types/records.ts";
 import type { Distribution } from "../../random/latency.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
+import type { FaultKind } from "../faults/faults.ts";
 import { US_PER_MS } from "../faults/link_rules.ts";
 import { type Corruption, damageInScan, DiskDamage } from "./disk_damage.ts";
 import { comparePlaces, pageOf } from "./disk_pages.ts";
@@ -68,6 +69,14 @@ interface DiskHealth {
 }
 
 const NO_SPACE = "no space left on device";
+
+/** The kinds of faults that the operation shows, if they are active. */
+export function faultsShownBy({ failure }: DiskOperation): FaultKind[] {
+  if (failure === null) return ["disk-slow"];
+  return failure === NO_SPACE
+    ? ["disk-slow", "disk-full", "key-limit"]
+    : ["disk-slow", "disk-failing"];
+}
 
 /** The data id of a machine's first disk. */
 export const FIRST_DATA_ID = "d1";
@@ -285,13 +294,15 @@ export class SimulatedDisk {
     }
   }
 
-  /** Damages up to this many records, chosen at random. `cached`: the process still has them. */
-  corrupt({ records, cached }: Corruption, watcher: DiskWatcher): void {
+  /** Damages up to this many random records; false if there is none. `cached`: the process has them. */
+  corrupt({ records, cached }: Corruption, watcher: DiskWatcher): boolean {
     const readable = [...this.records.keys()].filter((key) => this.damaged.isReadable(key));
+    if (readable.length === 0) return false;
     for (let left = records; left > 0 && readable.length > 0; left--) {
       const [drawn] = readable.splice(this.random.uint32() % readable.length, 1);
       if (drawn !== undefined) this.damage(drawn, this.positionOf(drawn), watcher, cached === true);
     }
+    return true;
   }
 
   damage(key: string, position: Position, watcher: DiskWatcher, isCached = false): void {
@@ -365,7 +376,7 @@ export class SimulatedDisk {
   }
 
   /** What a process would find if it started with this disk. */
-  bootOver(bootNumber: number): DiskBoot {
+  private bootOver(bootNumber: number): DiskBoot {
     const { dataId, state, lastBoot, writes, incarnation: before } = this;
     const incarnation = before + 1;
     return {

@@ -7,13 +7,12 @@ import { isNewer } from "../../dynamo/membership/membership.ts";
 import type { MemberEntry } from "../../dynamo/membership/membership_state.ts";
 import type { AdminReply, AdminRequest } from "../../dynamo/types/admin.ts";
 import type { Member, MemberStatus, NodeId } from "../../dynamo/types/ids.ts";
-import type { MembershipAct } from "../../dynamo/types/membership_plan.ts";
 import { pick } from "../../dynamo/types/random.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { US_PER_MS } from "../faults/link_rules.ts";
 import type { SimulatedDisk } from "./disk.ts";
 import type { Machine } from "./machine.ts";
-import type { World } from "./world.ts";
+import type { Requested, World } from "./world.ts";
 
 /** The time between two attempts, and the most attempts for one change. */
 const RETRY_MS = 100;
@@ -21,15 +20,7 @@ const TRIES_MAX = 400;
 /** How long to wait for a member's answer. */
 const ANSWER_TIMEOUT_MS = 5_000;
 
-interface Order {
-  readonly act: MembershipAct;
-  /**
-   * The directory that the node is removed with: the one that was destroyed with its machine, or that a
-   * running node had when the commit was sent. By the time of the answer it may have returned with another.
-   */
-  readonly removedDataId: string | null;
-  /** The node to be removed is running, and its machine is not destroyed. */
-  readonly isAlive: boolean;
+interface Order extends Requested {
   readonly tries: number;
   /** The current attempt. Answers to earlier ones are ignored. */
   readonly attempt: number;
@@ -43,8 +34,6 @@ export class MembershipOrders {
   private readonly removals = new Map<NodeId, Order>();
   private orders = 0;
   private attempts = 0;
-  /** The number of committed changes, by kind. */
-  readonly committed: Partial<Record<MembershipAct["kind"], number>> = {};
 
   constructor(private readonly random: SeededRandom) {}
 
@@ -54,7 +43,6 @@ export class MembershipOrders {
     for (const [node, order] of this.removals) copy.removals.set(node, order);
     copy.orders = this.orders;
     copy.attempts = this.attempts;
-    Object.assign(copy.committed, this.committed);
     return copy;
   }
 
@@ -64,14 +52,9 @@ export class MembershipOrders {
   }
 
   /** Requests a change until it is decided. */
-  request(
-    world: World,
-    act: MembershipAct,
-    removedDataId: string | null = null,
-    isAlive = false,
-  ): void {
+  request(world: World, order: Requested): void {
     const id = ++this.orders;
-    this.open.set(id, { act, removedDataId, isAlive, tries: 0, attempt: 0, asked: 0 });
+    this.open.set(id, { ...order, tries: 0, attempt: 0, asked: 0 });
     this.ask(world, id);
   }
 
@@ -118,10 +101,12 @@ export class MembershipOrders {
    * list of members.
    */
   repeatLost(world: World): void {
-    for (const [node, { act, removedDataId }] of this.removals) {
+    for (const [node, order] of this.removals) {
       const isDead = world.machine(world.indexOf(node)).isGone;
-      if (isDead && isMemberFor(act, latestStatus(world, node)) && !this.isBeingRemoved(node)) {
-        this.request(world, act, removedDataId);
+      if (
+        isDead && isMemberFor(order.act, latestStatus(world, node)) && !this.isBeingRemoved(node)
+      ) {
+        this.request(world, order);
       }
     }
   }
@@ -154,7 +139,7 @@ export class MembershipOrders {
     // Another order may remove the destroyed machine. If that removal is lost, this one is repeated.
     if (!isAlive && !this.removals.has(act.node)) this.removals.set(act.node, order);
     if (isRemoved || this.isBeingRemoved(act.node)) return;
-    if (removedDataId !== null && !isAlive) {
+    if (removedDataId !== undefined && !isAlive) {
       world.driver.witness?.removalFailed?.(machine.id, removedDataId);
     }
     if (machine.isUp) return;
@@ -166,14 +151,14 @@ export class MembershipOrders {
    * The cluster refused the node's old disk, so it joins with an empty one: on another machine, if its
    * own was destroyed since the join was ordered.
    */
-  private joinEmpty(world: World, member: Member): void {
+  private joinEmpty(world: World, member: Member, fault: number): void {
     world.unshare();
     const machine = world.machine(world.indexOf(member.id));
     if (machine.isUp) world.processes.stop(machine, 0);
     machine.wipe(world.processes.diskWatcher(machine));
     machine.isGone = false;
     world.processes.start(machine);
-    this.request(world, { kind: "join", member, ...machine.disk.directory });
+    this.request(world, { act: { kind: "join", member, ...machine.disk.directory }, fault });
   }
 
   /** The member has answered; null if it went down before. */
@@ -189,13 +174,13 @@ export class MembershipOrders {
       const { planId } = reply.plan;
       if (order.isAlive && order.act.kind === "remove") {
         const { id: node, disk } = world.machine(world.indexOf(order.act.node));
-        const removedDataId = isKnownDirectory([machine], node, disk) ? disk.dataId : null;
+        const removedDataId = isKnownDirectory([machine], node, disk) ? disk.dataId : undefined;
         this.open.set(id, { ...order, removedDataId });
       }
       this.send(world, machine, id, { method: "membership.commit", planId });
     } else if (reply?.status === "committed") {
       const { act } = order;
-      this.committed[act.kind] = (this.committed[act.kind] ?? 0) + 1;
+      world.faults.tally.tookEffect(order.fault);
       this.open.delete(id);
       // The node may run again after an earlier change that was not possible.
       if (act.kind === "remove" || act.kind === "replace") {
@@ -215,7 +200,9 @@ export class MembershipOrders {
       else world.processes.destroy(machine);
     }
     if (!order.isAlive) this.removals.set(machine.id, order);
-    if (order.removedDataId !== null) witness?.removalCommitted?.(machine.id, order.removedDataId);
+    if (order.removedDataId !== undefined) {
+      witness?.removalCommitted?.(machine.id, order.removedDataId);
+    }
   }
 
   private refused(world: World, id: number, order: Order, reply: AdminReply | null): void {
@@ -237,7 +224,7 @@ export class MembershipOrders {
         break;
       case "join-empty":
         this.drop(world, id);
-        if (act.kind === "join") this.joinEmpty(world, act.member);
+        if (act.kind === "join") this.joinEmpty(world, act.member, order.fault);
     }
   }
 }

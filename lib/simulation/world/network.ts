@@ -42,6 +42,8 @@ export class Network<T> {
     delayed: 0,
     duplicated: 0,
   };
+  /** The rules that have done something to a message. */
+  readonly felt = new Set<number>();
   private readonly rules = new Map<number, LinkRule>();
   private held: Held<T>[] = [];
 
@@ -51,6 +53,7 @@ export class Network<T> {
     const copy = new Network<T>(this.legs, this.clients);
     Object.assign(copy.counters, this.counters);
     for (const [id, rule] of this.rules) copy.rules.set(id, rule.clone());
+    for (const id of this.felt) copy.felt.add(id);
     copy.held = [...this.held];
     return copy;
   }
@@ -84,9 +87,9 @@ export class Network<T> {
     let copyAfterUs: number | undefined;
     for (const [id, rule] of this.rules) {
       const verdict = rule.judge(message, now);
+      if (verdict.kind === "pass") continue;
+      this.felt.add(id);
       switch (verdict.kind) {
-        case "pass":
-          break;
         case "deliver":
           laterUs += verdict.laterUs;
           copyAfterUs ??= verdict.copyAfterUs;

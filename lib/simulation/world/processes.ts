@@ -5,8 +5,9 @@
 import type { Effect, EffectSink, Event } from "../../dynamo/types/events.ts";
 import type { Observation } from "../../dynamo/types/observations.ts";
 import type { Versioning } from "../../dynamo/versions/versions.ts";
+import { US_PER_MS } from "../faults/link_rules.ts";
 import { stepUsOf, whyQueueFull } from "./capacity.ts";
-import type { DiskOperation, DiskWatcher } from "./disk.ts";
+import { type DiskOperation, type DiskWatcher, faultsShownBy, HEALTHY } from "./disk.ts";
 import { fencePromised, keyAcknowledged, notYetDurable } from "./durability.ts";
 import type { FaultHook } from "./fault_hook.ts";
 import { BACKLOG_MAX, type Machine, type Route } from "./machine.ts";
@@ -55,6 +56,7 @@ export class Processes {
     );
     hook?.replica?.(replica);
     world.tracer?.acted?.(world.now, `${machine.id} starts, boot ${machine.boot}`, null);
+    world.faults.onFelt(machine, ["clock-skew"]);
     this.stepLater(machine, { kind: "start" });
   }
 
@@ -123,6 +125,7 @@ export class Processes {
     const event = ready && arrived.kind === "timer" ? machine.takeQueuedTimer(arrived.id) : arrived;
     if (event.kind === "start") machine.listeningBoot = boot;
     if (machine.isPaused) {
+      world.faults.onFelt(machine, ["pause"]);
       if (machine.backlog.length < BACKLOG_MAX) machine.backlog.push({ event, route });
       return;
     }
@@ -134,6 +137,7 @@ export class Processes {
     const isHandoff = event.kind === "peer" && event.request.method === "replica.put" &&
       event.request.purpose === "handoff";
     if (isHandoff) machine.handoffs.add(event.id);
+    this.reportBoot(machine, event);
     this.step(machine, event);
     // A refused hint has been answered already, so it does not count.
     if (isHandoff) machine.handoffsPeak = Math.max(machine.handoffsPeak, machine.handoffs.size);
@@ -143,6 +147,7 @@ export class Processes {
   private enqueue(machine: Machine, event: Event, route: Route | null): void {
     const { world } = this;
     const stepUs = machine.stepUs + stepUsOf(world.capacity);
+    if (machine.stepUs > 0) world.faults.onFelt(machine, ["slow-node"]);
     const turn = Math.max(world.now, machine.freeAt);
     if (event.kind === "client" && route !== null) {
       const error = whyQueueFull(world.capacity, (turn - world.now) / stepUs);
@@ -220,6 +225,13 @@ export class Processes {
     switch (effect.kind) {
       case "call":
         this.reportDurability(machine, effect);
+        if (effect.request.method === "boot.check") {
+          world.driver.witness?.booting?.(
+            machine.index,
+            { kind: "ask", call: effect.id, peer: effect.to },
+            world.now,
+          );
+        }
         world.router.call(machine, effect);
         break;
       case "respond":
@@ -238,6 +250,9 @@ export class Processes {
         if (effect.kind === "store") {
           world.driver.witness?.storing?.(node, effect.record);
         }
+        if (machine.disk.condition !== HEALTHY) {
+          world.faults.onFelt(machine, faultsShownBy(operation));
+        }
         const at = world.now + machine.disk.delayUs(operation);
         world.schedule(at, { kind: "disk", node, boot, operation });
         break;
@@ -248,6 +263,20 @@ export class Processes {
       case "emit":
         this.observe(machine, effect.observation);
         break;
+    }
+  }
+
+  private reportBoot({ index, disk }: Machine, event: Event): void {
+    const { driver: { witness }, initialConfig, now } = this.world;
+    if (event.kind === "start") {
+      const patienceUs = initialConfig.config.patienceMs * US_PER_MS;
+      witness?.booting?.(index, { kind: "start", patienceUs }, now);
+    } else if (event.kind === "call-failed") {
+      witness?.booting?.(index, { kind: "failure", call: event.id }, now);
+    } else if (event.kind === "reply" && event.reply.status === "boot") {
+      const { remembered, membership } = event.reply;
+      const views = [disk.document, membership].flatMap((each) => each?.state ?? []);
+      witness?.booting?.(index, { kind: "answer", call: event.id, remembered, views }, now);
     }
   }
 

@@ -3,18 +3,23 @@
  * services that the parts offer each other. `simulation.ts` implements it.
  */
 import type { DownCause } from "../../dynamo/gossip/down_cause.ts";
-import type { MembershipDocument } from "../../dynamo/membership/membership_state.ts";
+import type {
+  MembershipDocument,
+  MembershipState,
+} from "../../dynamo/membership/membership_state.ts";
 import type { Ring } from "../../dynamo/ring/ring.ts";
 import type { AdminReply } from "../../dynamo/types/admin.ts";
 import type { ClientRequest } from "../../dynamo/types/client_messages.ts";
 import type { Effect, Event } from "../../dynamo/types/events.ts";
 import type { Member, NodeId } from "../../dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../dynamo/types/initial_config.ts";
+import type { Life } from "../../dynamo/types/life.ts";
 import type { MembershipAct } from "../../dynamo/types/membership_plan.ts";
 import type { Observation } from "../../dynamo/types/observations.ts";
 import type { Fence } from "../register_log.ts";
 import type { StoredRecord } from "../../dynamo/types/records.ts";
-import type { Fault } from "../faults/faults.ts";
+import type { FaultTally } from "../faults/fault_tally.ts";
+import type { Fault, FaultKind } from "../faults/faults.ts";
 import type { Capacity } from "./capacity.ts";
 import type { Destroyed, DiskWatcher } from "./disk.ts";
 import type { Machine, Route } from "./machine.ts";
@@ -45,7 +50,7 @@ export interface World {
   readonly router: MessageRouting;
   readonly processes: ProcessControl;
   readonly orders: MembershipOrdering;
-  readonly faults: Healing;
+  readonly faults: FaultControl;
   /** All scheduled tasks, in no particular order. */
   readonly waiting: readonly Task[];
   /** No message and no disk access is in progress: only timers and wake-ups are left. */
@@ -114,6 +119,27 @@ export interface Forwarding {
   readonly isKnownFrozen: boolean;
 }
 
+/** What a restore has undone. */
+export interface Rollback {
+  /** The life in which the backup was made, and the changes that the disk had taken by then. */
+  readonly kept: Pick<Life, "bootNumber" | "writes">;
+  /** The lives that began between the backup and the restore. */
+  readonly bootNumbers: readonly number[];
+}
+
+/** A node starts, or one of its boot checks begins or ends. Failures of other calls are told too. */
+export type BootStep =
+  | { readonly kind: "start"; readonly patienceUs: number }
+  | { readonly kind: "ask"; readonly call: number; readonly peer: NodeId }
+  | { readonly kind: "failure"; readonly call: number }
+  | {
+    readonly kind: "answer";
+    readonly call: number;
+    readonly remembered: Life | null;
+    /** The membership on the node's disk, and what the peer has that differs. */
+    readonly views: readonly MembershipState[];
+  };
+
 /** Gets what checkers need to know about nodes and their disks. `node`: its index. */
 export interface Witness {
   /** A node begins to store a record. It may send it at the same time. */
@@ -133,6 +159,9 @@ export interface Witness {
     isEmpty: boolean,
     at: number,
   ): void;
+  /** A backup has taken the place of a node's disk. */
+  restored?(node: number, rollback: Rollback, at: number): void;
+  booting?(node: number, step: BootStep, at: number): void;
   suspected?(suspicion: Suspicion): void;
   forwarded?(forwarding: Forwarding): void;
   /** A node told another one that it serves the range no more. */
@@ -179,15 +208,24 @@ interface ProcessControl {
   arrive(machine: Machine, boot: number, event: Event, route: Route | null, ready: boolean): void;
 }
 
+/** A change of the membership that a fault asks for. */
+export interface Requested {
+  readonly act: MembershipAct;
+  /** The number of the fault. */
+  readonly fault: number;
+  /**
+   * The directory that the node is removed with: the one that was destroyed with its machine, or that a
+   * running node had when the commit was sent. By the time of the answer it may have returned with another.
+   */
+  readonly removedDataId?: string | undefined;
+  /** The node to be removed is running, and its machine is not destroyed. */
+  readonly isAlive?: boolean;
+}
+
 /** `membership_orders.ts` */
 interface MembershipOrdering {
   readonly isIdle: boolean;
-  request(
-    world: World,
-    act: MembershipAct,
-    removedDataId?: string | null,
-    isAlive?: boolean,
-  ): void;
+  request(world: World, order: Requested): void;
   isBeingRemoved(node: string): boolean;
   isJoining(node: string): boolean;
   repeatLost(world: World): void;
@@ -195,7 +233,10 @@ interface MembershipOrdering {
 }
 
 /** `fault_driver.ts` */
-interface Healing {
+interface FaultControl {
   readonly isClosed: boolean;
+  readonly tally: FaultTally;
+  /** The machine's active faults of these kinds have taken effect. */
+  onFelt(machine: Machine, kinds: readonly FaultKind[]): void;
   heal(world: World): void;
 }

@@ -1,0 +1,105 @@
+/**
+ * What a node that has lost its disk could know of that. The log knows what each restore has undone, and
+ * sees the boot checks on the wire. It never asks what the node makes of the answers, so a node that
+ * misjudges them is not excused.
+ */
+import type { MembershipState } from "../dynamo/membership/membership_state.ts";
+import type { NodeId } from "../dynamo/types/ids.ts";
+import type { Life } from "../dynamo/types/life.ts";
+import type { BootStep, Rollback } from "./world/world.ts";
+
+/** The boot checks of a node's latest start. */
+interface Start {
+  /** The peer of each open check. */
+  readonly open: Map<number, NodeId>;
+  /** The peers that it has asked while it waited, and that have not answered. */
+  readonly unheard: Set<NodeId>;
+  /** When its patience ends, or when it first had no open check, whichever is earlier. */
+  waitedAt: number;
+  /** When the first peer answered. */
+  answeredAt: number;
+  /** By the first answer of one of those, it has known that members or tokens have changed. */
+  hasHeardOfMoves: boolean;
+}
+
+interface Restore extends Rollback {
+  readonly node: number;
+  readonly at: number;
+  /** The starts of the node since. */
+  readonly starts: Start[];
+  /** When a peer first answered with a life that the restore has undone. */
+  toldAt: number;
+}
+
+export class BootLog {
+  private readonly starts = new Map<number, Start>();
+  private readonly restores: Restore[] = [];
+
+  onRestored(node: number, rollback: Rollback, at: number): void {
+    this.restores.push({ ...rollback, node, at, starts: [], toldAt: Infinity });
+  }
+
+  onStep(node: number, step: BootStep, at: number): void {
+    if (step.kind === "start") return this.onStart(node, at + step.patienceUs);
+    const start = this.starts.get(node);
+    if (start === undefined) return;
+    if (step.kind === "ask") {
+      start.open.set(step.call, step.peer);
+      if (at < start.waitedAt) start.unheard.add(step.peer);
+      return;
+    }
+    const peer = start.open.get(step.call);
+    if (peer === undefined) return;
+    start.open.delete(step.call);
+    if (start.open.size === 0) start.waitedAt = Math.min(start.waitedAt, at);
+    if (step.kind === "failure") return;
+    start.answeredAt = Math.min(start.answeredAt, at);
+    if (start.unheard.delete(peer)) start.hasHeardOfMoves ||= step.views.some(hasChanges);
+    for (const restore of this.untold(node)) {
+      if (step.remembered !== null && isUndone(step.remembered, restore)) restore.toldAt = at;
+    }
+  }
+
+  /**
+   * The restores that their nodes had no word of at some moment of that time, although they had waited.
+   * `isAlone`: also if no peer had answered at all.
+   */
+  unnoticed(from: number, until: number, isAlone: boolean): Pick<Restore, "node" | "at">[] {
+    return this.restores.filter(({ starts, toldAt }) =>
+      starts.some(({ waitedAt, answeredAt }) =>
+        Math.max(from, waitedAt, isAlone ? 0 : answeredAt) <= Math.min(until, toldAt)
+      )
+    );
+  }
+
+  /** Whether a node that lost its disk at `lostAt` has waited, and still cannot know of its fences. */
+  isUnawareOfFences(node: number, lostAt: number, now: number): boolean {
+    const start = this.starts.get(node);
+    if (start === undefined || now < start.waitedAt) return false;
+    return !start.hasHeardOfMoves || this.untold(node).some(({ at }) => at >= lostAt);
+  }
+
+  private onStart(node: number, waitedAt: number): void {
+    const start: Start = {
+      open: new Map(),
+      unheard: new Set(),
+      waitedAt,
+      answeredAt: Infinity,
+      hasHeardOfMoves: false,
+    };
+    this.starts.set(node, start);
+    for (const { starts } of this.untold(node)) starts.push(start);
+  }
+
+  private untold(node: number): Restore[] {
+    return this.restores.filter((each) => each.node === node && each.toldAt === Infinity);
+  }
+}
+
+function isUndone({ bootNumber, writes }: Life, { kept, bootNumbers }: Rollback): boolean {
+  return bootNumber === kept.bootNumber ? writes > kept.writes : bootNumbers.includes(bootNumber);
+}
+
+function hasChanges({ members, tokens }: MembershipState): boolean {
+  return tokens.length > 0 || members.some(({ asInitial }) => asInitial !== true);
+}

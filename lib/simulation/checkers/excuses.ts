@@ -1,0 +1,62 @@
+/** When a read may miss a write although their quorums overlap. */
+import type { NodeId } from "../../dynamo/types/ids.ts";
+import type { Operation } from "../workload/history.ts";
+import { type Evidence, type Finding, type Hole, HOLES, ownersCount } from "./checker.ts";
+import { hasLostItsCopies, steadyOwners } from "./copies.ts";
+
+/** Why a read may miss a write: by the promise itself, or by a known hole. */
+export type Excuse = "copies-lost" | Hole;
+
+/** For a write and a later read with strict quorums that overlap; null if it must not miss it. */
+export function whyMayMiss(write: Operation, read: Operation, evidence: Evidence): Excuse | null {
+  if (hasLostItsCopies(write, read.endedAt, evidence)) return "copies-lost";
+  if (read.kind === "get" && isFromRemovedNode(read, evidence)) return "removed-unaware";
+  return isHiddenByBackups(write, read, evidence) ? "backup-unnoticed" : null;
+}
+
+/** The finding with its excuses: none if the promise allows it, and otherwise in a hole or not. */
+export function judged(finding: Finding, ...excuses: (Excuse | null)[]): Finding[] {
+  if (excuses.includes("copies-lost")) return [];
+  return [{ ...finding, hole: HOLES.find((hole) => excuses.includes(hole)) }];
+}
+
+/** The first finding, unless it is in a hole and another one is not. */
+export function gravest(findings: readonly Finding[]): Finding[] {
+  const violation = findings.find(({ hole }) => hole === undefined);
+  return violation === undefined ? findings.slice(0, 1) : [violation];
+}
+
+/**
+ * Whether a node that was removed has answered alone. Cut off from the others it cannot know of its
+ * removal, so with R = 1 it answers from its own disk.
+ */
+function isFromRemovedNode({ acks, endedAt }: Operation, { record, scenario }: Evidence): boolean {
+  const [only, ...others] = acks;
+  if (only === undefined || others.length > 0) return false;
+  return record.removals.has(only) &&
+    scenario.faults.some((fault) =>
+      fault.kind === "remove" && fault.node === only && fault.atMs * 1_000 <= endedAt
+    );
+}
+
+/**
+ * Whether the quorums of a write and of a later read need not meet, because copies went with restores that
+ * their nodes could not know of. Such a node has answered the read, or may have handed the range on.
+ */
+function isHiddenByBackups(write: Operation, read: Operation, evidence: Evidence): boolean {
+  const { record: { boots, destructions }, nodes, scenario } = evidence;
+  const { kind, key, acks, startedAt, endedAt, options: { r } } = read;
+  const n = ownersCount(evidence);
+  // Where writes wait for all owners, a node answers no strict read without a peer's word.
+  const answered = boots.unnoticed(startedAt, endedAt, r === 1 && scenario.config.w < n)
+    // The history does not say whom a delete has read from.
+    .filter(({ node }) => kind === "delete" || acks.includes(nodes[node] as NodeId));
+  const replaced = boots.unnoticed(0, endedAt, false).filter(({ node, at }) =>
+    !steadyOwners(key, at, endedAt, evidence).includes(nodes[node] as NodeId)
+  );
+  const hidden = [...answered, ...replaced].filter(({ node, at }) =>
+    at >= write.startedAt &&
+    destructions.some((each) => each.key === key && each.node === node && each.at === at)
+  );
+  return write.options.w - new Set(hidden.map(({ node }) => node)).size + r <= n;
+}

@@ -1,0 +1,47 @@
+import assert from "node:assert/strict";
+import { runScenario } from "../run.ts";
+import { parseScenario } from "../scenario/scenario.ts";
+
+/** The counts of a run of four nodes, with a put after 0.5 s and a get after 2 s. s1 is a spare. */
+function counted(...faults) {
+  const operations = [[500_000, "put"], [2_000_000, "get"]]
+    .map(([atUs, act]) => ({ atUs, client: 0, act, key: "k", node: "n1" }));
+  return runScenario(parseScenario({
+    nodes: 4,
+    spares: [{ id: "s1" }],
+    config: { n: 4, partitions: 8, gossipIntervalMs: 100, timeoutMs: 200 },
+    workload: { kind: "script", clients: 1, operations },
+    faults,
+  })).faults;
+}
+
+/** Each of these takes effect with the first changes, and none with the second. */
+const CASES = [
+  [{ kind: "loss", forMs: 300, probability: 1 }, {}, { to: ["s1"] }],
+  [{ kind: "crash", downMs: 10 }, { node: "n2" }, { node: "s1" }],
+  [{ kind: "restart" }, { node: "n2" }, { node: "s1" }],
+  [{ kind: "pause", forMs: 300 }, { node: "n2" }, { node: "s1" }],
+  [{ kind: "slow-node", forMs: 300, stepMs: 1 }, { node: "n2" }, { node: "s1" }],
+  [{ kind: "clock-skew", forMs: 300, byMs: 1 }, { node: "n2" }, { node: "s1" }],
+  [{ kind: "wipe", downMs: 10 }, { node: "n2" }, { node: "s1" }],
+  [{ kind: "restore", node: "n2", downMs: 10, atMs: 1_500 }, { agoMs: 1_100 }, { agoMs: 100 }],
+  [{ kind: "disk-full", node: "n2", forMs: 300 }, {}, { atMs: 1_000 }],
+  [{ kind: "disk-slow", node: "n2", forMs: 300, factor: 2 }, {}, { atMs: 1_000 }],
+  [{ kind: "disk-failing", node: "n2", forMs: 300, probability: 1 }, {}, { atMs: 1_000 }],
+  [{ kind: "disk-corrupt", node: "n2", records: 1 }, { atMs: 700 }, {}],
+  [{ kind: "leave" }, { node: "n2" }, { node: "s1" }],
+];
+
+for (const [fault, felt, idle] of CASES) {
+  Deno.test(`faults: ${fault.kind} is counted only if it takes effect`, () => {
+    assert.deepEqual(counted({ atMs: 400, ...fault, ...felt }), { [fault.kind]: 1 });
+    assert.deepEqual(counted({ atMs: 400, ...fault, ...idle }), {});
+  });
+}
+
+Deno.test("faults: what the operator tries in vain is not counted", () => {
+  const join = { kind: "join", atMs: 400, node: "s1" };
+  assert.deepEqual(counted(join, { ...join, atMs: 900 }), { join: 1 });
+  assert.deepEqual(counted({ kind: "return", atMs: 400, node: "n2" }), {});
+  assert.deepEqual(counted({ kind: "accept-loss", atMs: 400 }), {});
+});

@@ -1,0 +1,138 @@
+/** A known hole is counted by its name where its cause occurs, and hides no bug beside it. */
+import assert from "node:assert/strict";
+import { alterReplica } from "./mutants/patches.ts";
+import { runScenario } from "./run.ts";
+import { addOutcome, emptySummary, fuzzSeed } from "./scenario/fuzz.ts";
+import { parseScenario } from "./scenario/scenario.ts";
+
+function saved(name: string) {
+  const file = new URL(`../../tests/scenarios/${name}.json`, import.meta.url);
+  return JSON.parse(Deno.readTextFileSync(file));
+}
+
+/** The holes that a run meets, and the checkers that it fails. */
+function outcomeOf(scenario, hook?) {
+  const { holes, violations } = runScenario(parseScenario(scenario), hook && { hook });
+  return [
+    ...holes.map(({ hole, checker }) => `${hole} in ${checker}`),
+    ...new Set(violations.map(({ checker }) => `${checker} fails`)),
+  ];
+}
+
+/** Three owners with strict quorums. A key is put at n1 after 0.5 s, and read at n3 after 3 s. */
+const putAndGet = (config, faults, putAtUs = 500_000) => ({
+  nodes: 3,
+  spares: [{ id: "s1" }],
+  config: { partitions: 8, timeoutMs: 200, gossipIntervalMs: 100, ...config },
+  network: { latency: "1" },
+  workload: {
+    kind: "script",
+    clients: 1,
+    operations: [
+      { atUs: putAtUs, client: 0, act: "put", key: "k", node: "n1" },
+      { atUs: 3_000_000, client: 0, act: "get", key: "k", node: "n3" },
+    ],
+  },
+  faults,
+});
+const cut = (a, b, atMs, forMs) => ({
+  kind: "partition",
+  groups: [a, b],
+  atMs,
+  forMs,
+  how: "refuse",
+});
+
+const MET = {
+  restored_while_nobody_remembers: ["backup-unnoticed in quorum-reads"],
+  delete_reads_an_unnoticed_backup: [
+    "backup-unnoticed in deleted-stays-deleted",
+    "backup-unnoticed in blind-deletes",
+  ],
+  fence_lost_with_all_who_knew: ["fence-lost in fences-hold"],
+  fence_lost_and_move_heard_late: ["fence-lost in fences-hold"],
+  fence_lost_and_counted_as_owner: ["fence-lost in fences-hold", "fence-lost in distinct-copies"],
+  range_taken_twice: ["range-taken-twice in one-owner-list"],
+};
+
+for (const [name, holes] of Object.entries(MET)) {
+  Deno.test(`holes: ${name} meets ${holes.join(" and ")}`, () => {
+    assert.deepEqual(outcomeOf(saved(name)), holes);
+  });
+}
+
+Deno.test("holes: a removed node that is cut off answers alone, from its old disk", () => {
+  const faults = [
+    { kind: "join", atMs: 200, node: "s1" },
+    cut(["n3"], ["n1", "n2", "s1"], 1_000, 5_000),
+    { kind: "remove", atMs: 1_500, node: "n3", alive: true },
+  ];
+  const scenario = putAndGet({ r: 1, w: 3 }, faults, 2_500_000);
+  assert.deepEqual(outcomeOf(scenario), ["removed-unaware in quorum-reads"]);
+});
+
+/** Only n1 and n3 take the write. Then n1 stops, and n3 gets a backup from before the write. */
+const restored = (...more) =>
+  putAndGet({}, [
+    { kind: "loss", atMs: 0, forMs: 900, to: ["n2"], legs: ["W"], probability: 1 },
+    { kind: "crash", atMs: 1_500, node: "n1", downMs: 3_000 },
+    { kind: "restore", atMs: 1_600, node: "n3", agoMs: 1_200, downMs: 50 },
+    ...more,
+  ]);
+
+Deno.test("holes: a backup is excused only if no peer has told its node of later changes", () => {
+  const credulous = alterReplica(({ parts: { recoveryDriver }, node: { recovery } }) => {
+    recoveryDriver["assess"] = () => recovery.onReport("disk");
+  });
+  assert.deepEqual(outcomeOf(restored()), []);
+  assert.deepEqual(outcomeOf(restored(), credulous), ["quorum-reads fails"]);
+  const unheard = restored(cut(["n2"], ["n1", "n3"], 450, 1_160));
+  assert.deepEqual(outcomeOf(unheard), ["backup-unnoticed in quorum-reads"]);
+});
+
+Deno.test("holes: a backup is not excused if its node trusts it without any answer", () => {
+  const hasty = alterReplica(({ node: { recovery } }) => void recovery.advance("confirmed"));
+  const alone = putAndGet({ r: 1, w: 3 }, [
+    { kind: "restore", atMs: 1_600, node: "n3", agoMs: 1_200, downMs: 50 },
+    cut(["n3"], ["n1", "n2"], 1_500, 3_000),
+  ]);
+  assert.deepEqual(outcomeOf(alone), []);
+  assert.deepEqual(outcomeOf(alone, hasty), ["quorum-reads fails"]);
+});
+
+Deno.test("holes: a lost fence is not excused if its node does not wait, or ignores the answer", () => {
+  // n2 has not heard that s1 joins. It is the first to answer n1's new disk, and then sends it puts.
+  const putsAt = (atUs) => ({
+    ...putAndGet({ timeoutMs: 400 }, [
+      cut(["n2"], ["n1", "n3", "s1"], 100, 1_390),
+      { kind: "join", atMs: 200, node: "s1" },
+      { kind: "wipe", atMs: 1_400, node: "n1", downMs: 100 },
+      cut(["n2"], ["n3", "s1"], 1_480, 1_000),
+      { kind: "delay", atMs: 1_490, forMs: 500, from: ["n3", "s1"], to: ["n1"], latency: "50" },
+    ]),
+    workload: {
+      kind: "script",
+      clients: 1,
+      operations: Array.from(
+        { length: 16 },
+        (_, i) => ({ atUs: atUs + i, client: 0, act: "put", key: `k${i}`, node: "n2" }),
+      ),
+    },
+  });
+  const impatient = alterReplica(({ parts: { recoveryDriver } }) => {
+    Object.defineProperty(recoveryDriver["lostFences"], "mayBeNeeded", { value: false });
+  });
+  const deaf = alterReplica(({ parts: { recoveryDriver } }) => {
+    recoveryDriver["lostFences"]["fence"] = () => {};
+  });
+  for (const [hook, atUs] of [[impatient, 1_510_000], [deaf, 1_560_000]]) {
+    assert.deepEqual(outcomeOf(putsAt(atUs)), []);
+    assert.deepEqual(outcomeOf(putsAt(atUs), hook), ["fences-hold fails"]);
+  }
+});
+
+Deno.test("holes: a fuzz run counts the seeds that meet each", () => {
+  const outcomes = [76, 77, 78].map((seed) => fuzzSeed(seed, { story: "long-outage" }));
+  const { holes, failures } = outcomes.reduce(addOutcome, emptySummary());
+  assert.deepEqual([holes, failures], [{ "fence-lost": 2 }, []]);
+});
