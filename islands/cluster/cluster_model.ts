@@ -211,7 +211,7 @@ export class ClusterModel {
         break;
       case "protocol":
         if (!this.#isExpectedFailure(message.data)) this.feed.add(message.data);
-        if (message.data.type === "hint-delivered") this.keys.isOutdated.value = true;
+        if (movesCopies(message.data)) this.keys.isOutdated.value = true;
         if (message.data.type === "request") {
           this.keys.observe(message.data);
           this.requests.add(message.data, performance.now());
@@ -327,4 +327,9 @@ function livenessOf({ state, nodes }: ClusterDetail): Liveness {
   if (has("starting")) return "starting";
   if (nodes.every((node) => node.state === "unreachable")) return "unreachable";
   return has("paused") ? "paused" : "stopped";
+}
+
+function movesCopies(event: ProtocolEvent): boolean {
+  return event.type === "hint-delivered" ||
+    (event.type === "anti-entropy" && event.keysRepaired > 0);
 }

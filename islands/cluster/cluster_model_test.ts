@@ -61,6 +61,17 @@ Deno.test("a request's copies are outdated by a start or a hint that is gone, no
   assert.deepEqual(changes.map((each) => outdates(node(7, 1), each)), [false, false, true, true]);
 });
 
+Deno.test("a request's copies are outdated by anti-entropy only if it has repaired a key", () => {
+  const outdates = (keysRepaired: number) => {
+    const { model } = modelOf(detail, () => Response.json({}));
+    const found = { ranges: 1, rangesDiffering: 1, keysRepaired, tookUs: 1 };
+    const data = { type: "anti-entropy", node: "n1", peer: "n2", at: 1, ...found };
+    model.apply({ event: "protocol", data });
+    return model.keys.isOutdated.value;
+  };
+  assert.deepEqual([0, 1].map(outdates), [false, true]);
+});
+
 Deno.test("the history comes whole at first, and then grows", () => {
   const { model } = modelOf(detail, () => Response.json({}));
   const rates = { opsPerSecond: 9, failedPerSecond: 0, p50Ms: 1, p99Ms: 2 };

@@ -105,12 +105,11 @@ export function RingFigure({ model }: ModelProps) {
 
 /** The request that is replayed, or else the page's own last one while that is current and in the form. */
 function requestOf({ replay: { value: replay }, keys }: ClusterModel): ShownRequest | null {
-  const own = keys.isOutdated.value ? null : keys.waterfall.value;
+  const own = keys.isOutdated.value || keys.busy.value !== null ? null : keys.waterfall.value;
   const waterfall = replay?.waterfall ?? (own?.key === keys.key.value ? own : null);
   if (waterfall === null) return null;
   const versions = keys.history.of(waterfall.key);
-  const isWritten = waterfall === own && keys.outcome.value?.kind === "written" &&
-    keys.busy.value === null;
+  const isWritten = waterfall === own && keys.outcome.value?.kind === "written";
   const written = isWritten ? versions.at(-1) : undefined;
   return { waterfall, atMs: replay?.atMs ?? Infinity, versions, written };
 }

@@ -1,5 +1,6 @@
 /** A run with everything to look at it: controls, ring, panels, space-time diagram. */
 import { useSignal } from "@preact/signals";
+import { useEffect, useRef } from "preact/hooks";
 import { QuietButton } from "../../components/buttons.tsx";
 import { Tabs } from "../../components/tabs.tsx";
 import { formatMs } from "../../lib/text/format.ts";
@@ -43,12 +44,17 @@ interface MachineProps extends RunProps {
 export function MachineView({ machine, run, lesson, isDrawer = false, onCloseWhy }: MachineProps) {
   const other = machine.other.value;
   useKeys(machine, !isDrawer);
-  const sides = [
-    { side: "main", view: run, title: `The run ${machine.difference.value}` },
-    ...(other === null ? [] : [{ side: "other", view: other, title: "As it happened" }] as const),
-  ] as const;
+  const sides = other === null
+    ? [["main", run]] as const
+    : [["main", run], ["other", other]] as const;
+  const top = useRef<HTMLDivElement>(null);
+  // A comparison is read from its first title on.
+  useEffect(() => {
+    const isAbove = (top.current?.getBoundingClientRect().top ?? 0) < 0;
+    if (other !== null && isAbove && !isDrawer) top.current?.scrollIntoView();
+  }, [other]);
   return (
-    <div class={`time-machine ${other === null ? "is-single" : ""}`}>
+    <div ref={top} class={`time-machine ${other === null ? "is-single" : ""}`}>
       {machine.refusal.value !== null && !isDrawer && (
         <p class="problem" role="alert">{machine.refusal.value}</p>
       )}
@@ -63,11 +69,11 @@ export function MachineView({ machine, run, lesson, isDrawer = false, onCloseWhy
       <Controls machine={machine} run={run} isPlain={lesson?.panel !== undefined} />
       {lesson?.panel === undefined && <Happened machine={machine} />}
       <div class={`time-views ${other === null ? "" : "is-forked"}`}>
-        {!isDrawer && sides.map(({ side, view, title }) => (
+        {!isDrawer && sides.map(([side, view]) => (
           <figure key={side}>
             {other !== null && (
               <figcaption>
-                {title}{" "}
+                {machine.titles.value[side]}{" "}
                 {side === "other" && (
                   <QuietButton onClick={() => machine.join()}>Close</QuietButton>
                 )}

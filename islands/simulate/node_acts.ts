@@ -30,8 +30,9 @@ export function timedActs(
   isAllowed: (act: string, id: string) => boolean,
   forMs: number = FAULT_MS,
 ): NodeActs {
+  const hasPeers = processes.slice(1).length > 1;
   return {
-    offered: (id) => TIMED_ACTS.filter((act) => isAllowed(act, id)),
+    offered: (id) => TIMED_ACTS.filter((act) => isAllowed(act, id) && (act !== "cut" || hasPeers)),
     apply(chosen, id) {
       const act = TIMED_ACTS.find((each) => each === chosen);
       if (act === undefined) return;

@@ -251,7 +251,7 @@ function claimsOf(timeline: Timeline, explanation, sentence) {
       () => assert.ok(first.endedAt - first.startedAt >= 400e3),
     ],
     [/^The error was (.+)\.$/, (reason) => assert.equal(reason, first.reason)],
-    [/^It reached the disks of (.+), and is gone in the end\.$/, (nodes) => {
+    [/^It was stored by (.+), and is gone in the end\.$/, (nodes) => {
       const stored = timeline.recorder.steps
         .filter(({ stores }) => stores?.some(({ values }) => values.includes(first.value)));
       for (const id of nodes.match(/\w\d/g)) assert.ok(stored.some(({ node }) => node === id));

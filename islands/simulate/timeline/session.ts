@@ -2,20 +2,20 @@
  * The time machine's state in the page: the run, the instant that is shown, and what is selected.
  * The worker executes runs; this decides what to ask it for.
  */
-import { batch, type Signal, signal } from "@preact/signals";
+import { batch, computed, type Signal, signal } from "@preact/signals";
 import type { Fault } from "../../../lib/simulation/faults/faults.ts";
 import type { ExportFormat } from "../../../lib/simulation/report/trace_export.ts";
 import { parseJsonText } from "../../../lib/simulation/scenario/json_text.ts";
 import { releaseNote } from "../../../lib/simulation/scenario/release.ts";
 import type { Scenario } from "../../../lib/simulation/scenario/scenario.ts";
 import type { Frame } from "../../../lib/simulation/timeline/frame.ts";
-import { operationsOf } from "../../../lib/simulation/scenario/script.ts";
 import type { Mark } from "../../../lib/simulation/timeline/marks.ts";
 import type { Explanation } from "../../../lib/simulation/timeline/why.ts";
 import type { Act } from "../../../lib/simulation/workload/workload_plan.ts";
-import { onlyAdds, withFault, withRequest } from "./edits.ts";
+import { withFault, withRequest } from "./edits.ts";
 import { neighbourOf, type Step } from "./instants.ts";
 import type { LinkedRun } from "./link.ts";
+import { AS_IT_WAS, linkedPartsOf, type Origin, titleAfterChange } from "./origin.ts";
 import { advanced, type Pace } from "./pace.ts";
 import type {
   FromWorker,
@@ -61,7 +61,6 @@ const QUESTIONS: Partial<Record<Mark["kind"], string>> = {
   lost: "Why is this write lost?",
 };
 const NOT_ASKED = { request: 0, at: -1, isOpen: false };
-const BY_HAND = "with your change";
 /** A longer pause of the page does not make the run jump. */
 const TICK_MS_MAX = 100;
 
@@ -124,23 +123,19 @@ export class TimeMachine {
   readonly key = signal<string | null>(null);
   readonly message = signal<Selected | null>(null);
   readonly why = signal<Asked | null>(null);
-  /** What sets the main run apart from the other one, to complete "the run …". */
-  readonly difference = signal(BY_HAND);
-  /** The scenario as it was last given to {@link open}. */
-  readonly source = signal<unknown>(null);
-  /** The scenarios before each change by hand, for undoing. */
-  readonly past = signal<readonly Scenario[]>([]);
+  readonly titles = signal<Readonly<Record<Side, string>>>({ main: AS_IT_WAS, other: AS_IT_WAS });
+  /** That of the main run. */
+  private origin: Origin = { source: null, link: UNCHANGED, title: AS_IT_WAS, past: [] };
+  /** That of the run that is being executed, or else of the main one. */
+  private readonly wanted = signal(this.origin);
+  readonly source = computed(() => this.wanted.value.source);
+  readonly past = computed(() => this.wanted.value.past);
   /** Whether the next change keeps the run so far, to compare the two. */
   readonly forking = signal(false);
   /** Whether the link's run had another trace hash: another version of this program made it. */
   readonly differs = signal(false);
   /** Says that another release saved the file that was opened; otherwise null. */
   readonly releaseNote = signal<string | null>(null);
-  /** The bug of the opened scenario, and how many faults and operations it had without changes. */
-  private opened = { mutant: null as string | null, faults: 0, operations: 0 };
-  private added = { faults: 0, operations: 0 };
-  private expected = "";
-  private nextDifference = BY_HAND;
   /** Who waits for a trace, by request. */
   private readonly traces = new Map<number, (text: string) => void>();
   private runs = 0;
@@ -161,33 +156,20 @@ export class TimeMachine {
    * the instant to show (virtual µs), and the trace hash to expect.
    */
   open(scenario: unknown, link: Omit<LinkedRun, "scenario"> = UNCHANGED): void {
-    const { faults, operations, at, traceHash, mutant } = link;
-    this.past.value = [];
+    const { faults, operations, mutant } = link;
     this.key.value = null;
-    this.join();
-    this.source.value = scenario;
-    this.opened = { mutant, faults: 0, operations: 0 };
-    this.expected = traceHash;
-    this.added = { faults: faults.length, operations: operations.length };
-    this.goal = at;
-    this.start({ kind: "open", run: ++this.runs, scenario, faults, operations, mutant });
+    this.start(
+      { kind: "open", run: ++this.runs, scenario, faults, operations, mutant },
+      { source: scenario, link, title: AS_IT_WAS, past: [] },
+    );
   }
 
   /** The run as it can be linked to; null while there is none. */
   get linked(): LinkedRun | null {
     const run = this.main.value;
     if (run === null) return null;
-    const { mutant, faults, operations } = this.opened;
-    // A remedy changes or removes what was there, so its link needs the whole scenario.
-    const isExtended = onlyAdds(this.past.value[0] ?? run.scenario, run.scenario);
-    return {
-      scenario: isExtended ? this.source.value : run.scenario,
-      mutant,
-      faults: isExtended ? run.scenario.faults.slice(faults) : [],
-      operations: isExtended ? operationsOf(run.scenario).slice(operations) : [],
-      at: Math.round(this.at.value),
-      traceHash: run.traceHash,
-    };
+    const at = Math.round(this.at.value);
+    return { ...linkedPartsOf(run.scenario, this.origin), at, traceHash: run.traceHash };
   }
 
   addFault(fault: Fault): void {
@@ -217,15 +199,18 @@ export class TimeMachine {
     this.playing.value = false;
     this.goTo(asked.at);
     this.forking.value = true;
-    this.edit(() => remedy.scenario, remedy.text);
+    this.edit(() => remedy.scenario, `The run ${remedy.text}`);
   }
 
   undo(): void {
-    const past = this.past.value;
-    const scenario = past.at(-1);
-    if (scenario === undefined) return;
-    this.past.value = past.slice(0, -1);
-    this.start({ kind: "edit", run: ++this.runs, scenario, fork: false });
+    const { origin } = this;
+    const last = origin.past.at(-1);
+    if (last === undefined) return;
+    if (last.scenario === this.other.value?.scenario) this.join();
+    this.start(
+      { kind: "edit", run: ++this.runs, scenario: last.scenario, fork: false },
+      { ...origin, title: last.title, past: origin.past.slice(0, -1) },
+    );
   }
 
   /** Stops comparing. */
@@ -236,16 +221,20 @@ export class TimeMachine {
   }
 
   /** Changes the scenario. The change can be undone. */
-  edit(change: (scenario: Scenario) => Scenario, difference = BY_HAND): void {
-    const run = this.main.value;
+  edit(change: (scenario: Scenario) => Scenario, title?: string): void {
+    const { origin, main: { value: run }, forking: { value: fork } } = this;
     if (run === null) return;
-    this.past.value = [...this.past.value, run.scenario];
-    const scenario = change(run.scenario);
-    this.start({ kind: "edit", run: ++this.runs, scenario, fork: this.forking.value }, difference);
+    const beside = fork ? origin.title : this.other.value && this.titles.value.other;
+    this.start({ kind: "edit", run: ++this.runs, scenario: change(run.scenario), fork }, {
+      ...origin,
+      title: title ?? titleAfterChange(origin.title, beside),
+      past: [...origin.past, { scenario: run.scenario, title: origin.title }],
+    });
   }
 
-  private start(message: ToWorker, difference = BY_HAND): void {
-    this.nextDifference = difference;
+  private start(message: ToWorker, origin: Origin): void {
+    this.wanted.value = origin;
+    this.goal = message.kind === "open" ? origin.link.at : null;
     this.refusal.value = null;
     this.progress.value = 0;
     this.message.value = null;
@@ -262,6 +251,8 @@ export class TimeMachine {
       case "refused":
         this.progress.value = null;
         this.refusal.value = message.reason;
+        this.wanted.value = this.origin;
+        this.goal = null;
         break;
       case "ready": {
         const isEdit = this.goal === null;
@@ -294,27 +285,24 @@ export class TimeMachine {
   }
 
   private onReady(view: RunView, fork: boolean): void {
+    const { source, link, title, past } = this.origin = this.wanted.value;
+    const titles = this.titles.value;
+    if (this.goal !== null) this.join();
     // A title changes together with its picture, so frames that are still to come do not count.
     if (fork) {
       this.other.value = this.main.value;
       this.frames.other.value = this.frames.main.value;
       this.forking.value = false;
     }
-    if (fork || this.difference.value !== this.nextDifference) this.frames.main.value = null;
-    this.difference.value = this.nextDifference;
+    if (fork || title !== titles.main) this.frames.main.value = null;
+    this.titles.value = { main: title, other: fork ? titles.main : titles.other };
     this.asked = { main: { ...NOT_ASKED }, other: { ...NOT_ASKED } };
     this.progress.value = null;
-    if (this.past.value.length === 0) {
-      this.opened = {
-        ...this.opened,
-        faults: view.scenario.faults.length - this.added.faults,
-        operations: operationsOf(view.scenario).length - this.added.operations,
-      };
-      this.differs.value = this.expected !== "" && this.expected !== view.traceHash;
+    if (past.length === 0) {
+      this.differs.value = link.traceHash !== "" && link.traceHash !== view.traceHash;
       // Only a file is a text. A link to it has the trace hash, which tells for certain.
-      const scenario = this.source.value;
-      this.releaseNote.value = typeof scenario === "string" && this.expected === ""
-        ? releaseNote(parseJsonText(scenario, "the scenario file"))
+      this.releaseNote.value = typeof source === "string" && link.traceHash === ""
+        ? releaseNote(parseJsonText(source, "the scenario file"))
         : null;
     }
     this.main.value = view;

@@ -91,7 +91,9 @@ function endOf(operation: OperationView, name: string, run: RunView): string {
       ? "no node answered"
       : answered.length < needed
       ? `only ${who} answered`
-      : `the answers of ${who} were not enough`;
+      : answered.length === 1
+      ? `the answer of ${who} did not count`
+      : `not all answers of ${who} counted`;
     return `${name}’s ${what} failed: ${quorum}, and ${how}`;
   }
   if (kind !== "get") {

@@ -7,6 +7,7 @@ import { EXAMPLES } from "./examples.ts";
 import { LINK_CHARACTERS_MAX, LinkError, linkTo, readLink } from "./link.ts";
 import { neighbourOf } from "./instants.ts";
 import { firstSentAfter, messagesWithin } from "./messages.ts";
+import { AS_IT_WAS } from "./origin.ts";
 import { requestLines } from "./request_lines.ts";
 import { timeMachine } from "../testing/time_machine.ts";
 
@@ -205,8 +206,46 @@ Deno.test("why: the run that confirms a cause is shown beside the one that was e
     stop();
     assert.equal(titled.size, 1, "the first run is never drawn under the title of the second");
     assert.deepEqual(machine.main.value.scenario, remedy.scenario, id);
-    assert.deepEqual([machine.difference.value, machine.other.value], [remedy.text, run]);
+    assert.deepEqual(machine.titles.value, { main: `The run ${remedy.text}`, other: AS_IT_WAS });
+    assert.equal(machine.other.value, run);
   }
+});
+
+Deno.test("time machine: each run keeps its title, through a second comparison and undoing", async () => {
+  const { machine, settled, run } = await opened("siblings");
+  const after = async (act) => {
+    act();
+    await settled();
+    return [machine.titles.value.main, machine.other.value && machine.titles.value.other];
+  };
+  const crash = () => machine.addFault(nodeFault("crash", "n3", [], 400.001, 300));
+  await after(() => machine.askWhy(run.marks.find(({ kind }) => kind === "siblings")));
+  const [remedy] = await after(() => machine.showRemedy());
+  assert.deepEqual(await after(crash), ["The run with your change", AS_IT_WAS]);
+  assert.deepEqual(await after(() => machine.undo()), [remedy, AS_IT_WAS]);
+  machine.forking.value = true;
+  assert.deepEqual(await after(crash), ["The run with your change", remedy]);
+  assert.deepEqual(await after(() => machine.undo()), [remedy, null]);
+  assert.deepEqual(await after(() => machine.undo()), [AS_IT_WAS, null]);
+});
+
+Deno.test("time machine: a refused file or change leaves the run, its link and its past", async () => {
+  const { machine, settled } = await opened("hints");
+  machine.forking.value = true;
+  machine.addRequest("put", "mine", "n1");
+  await settled();
+  machine.goTo(400_000);
+  const state = () => [machine.linked, machine.past.value, machine.other.value];
+  const before = state();
+  for (const act of [() => machine.addRequest("put", "k", "n99"), () => machine.open("{")]) {
+    act();
+    await settled();
+    assert.ok(machine.refusal.value);
+    assert.deepEqual(state(), before);
+  }
+  machine.addRequest("get", "mine", "n1");
+  await settled();
+  assert.deepEqual([machine.at.value, machine.linked.operations.length], [400_000, 2]);
 });
 
 Deno.test("time machine: a link opens the run that a remedy has made", async () => {

@@ -187,7 +187,7 @@ export class Why {
     const { sentences, remedy } = this.cause(experiments, [...saferSettings(timeline), FAULTS], at);
     const text = kind === "returned"
       ? "It was deleted, and came back."
-      : `It reached the disks of ${listed(holders) || "no node"}, and is gone in the end.`;
+      : `It was stored by ${listed(holders) || "no node"}, and is gone in the end.`;
     const facts = [...words.told(write), { text, at }];
     return { sentences: [...facts, ...sentences], operations: [write.id], remedy };
   }

@@ -91,7 +91,7 @@ Deno.test("marks: a write is lost once, at the wipe of its last copy, also where
   ]);
   assert.match(
     why(timeline, "lost").texts[1],
-    /^It reached the disks of n1, n2 and n3, and is gone/,
+    /^It was stored by n1, n2 and n3, and is gone/,
   );
   assert.ok(!played([wipe("n1", 10), wipe("n2", 20)]).marks.some(({ kind }) => kind === "lost"));
 });
