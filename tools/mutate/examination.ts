@@ -1,6 +1,8 @@
 /** Examines mistakes one after the other, with a new process wherever an old one is of no more use. */
-import type { Orders } from "./examiner.ts";
-import { ExaminerProcess } from "./examiner_process.ts";
+import type { Answer, Orders, Readiness } from "./examiner.ts";
+import { SandboxProcess } from "./sandbox_process.ts";
+
+const EXAMINER = "tools/mutate/examiner.ts";
 
 /** Room for a busy machine. What takes longer hangs. */
 const START_MS_MAX = 1_800_000;
@@ -13,7 +15,7 @@ const HANGS = "a process that hangs or breaks down";
 export class BrokenBaseline extends Error {}
 
 export class Examination {
-  private process: ExaminerProcess | null = null;
+  private process: SandboxProcess | null = null;
   /** The mistakes that take effect while the modules load. */
   private atLoad: ReadonlySet<number> = new Set();
   private examined = 0;
@@ -34,7 +36,7 @@ export class Examination {
       const process = this.process ?? await this.start();
       if (this.atLoad.has(mistake)) return this.caughtAlone(mistake, this.orders.fuzzSeeds);
       const isFirst = this.examined++ === 0;
-      const answer = await process.examine(mistake, this.mistakeMsMax);
+      const answer = await process.ask<Answer>(mistake, this.mistakeMsMax);
       this.signal.throwIfAborted();
       if (answer?.isSpoilt !== false) await this.end();
       if (answer === null) return HANGS;
@@ -49,11 +51,15 @@ export class Examination {
     this.process = null;
   }
 
-  private async start(): Promise<ExaminerProcess> {
+  private spawn(orders: Orders): SandboxProcess {
+    return SandboxProcess.start(this.folder, [EXAMINER, JSON.stringify(orders)], this.signal);
+  }
+
+  private async start(): Promise<SandboxProcess> {
     const begun = performance.now();
-    const process = ExaminerProcess.start(this.folder, this.orders, this.signal);
+    const process = this.spawn(this.orders);
     this.process = process;
-    const readiness = await process.readiness(START_MS_MAX);
+    const readiness = await process.line<Readiness>(START_MS_MAX);
     this.signal.throwIfAborted();
     if (readiness === null) throw new BrokenBaseline("The tests cannot be loaded");
     if (readiness.failing !== null) {
@@ -69,9 +75,9 @@ export class Examination {
   /** The check that notices the mistake when it is made from the start. */
   private async caughtAlone(mistake: number, fuzzSeeds: number): Promise<string | null> {
     const orders = { ...this.orders, always: mistake, fuzzSeeds };
-    const process = ExaminerProcess.start(this.folder, orders, this.signal);
+    const process = this.spawn(orders);
     try {
-      const readiness = await process.readiness(this.mistakeMsMax);
+      const readiness = await process.line<Readiness>(this.mistakeMsMax);
       return readiness === null ? HANGS : readiness.failing;
     } finally {
       await process.end();

@@ -7,9 +7,9 @@ const SKIPPED = new Set([".git", "node_modules", "data", "dist", "out"]);
 export class Sandbox {
   private constructor(readonly root: string) {}
 
-  static async create(): Promise<Sandbox> {
+  static async create(checkout: string = PROJECT): Promise<Sandbox> {
     const root = await Deno.makeTempDir({ prefix: "dynamo-mutate-" });
-    await copyFolder(PROJECT, root);
+    await copyFolder(checkout, root);
     return new Sandbox(root);
   }
 

@@ -1,12 +1,13 @@
-/** The parent's side of an examiner (`examiner.ts`). */
+/** The parent's side of a program that runs in a sandbox, and talks in lines of JSON. */
 import { DEVELOPMENT_LOCK } from "../set_up.ts";
-import type { Answer, Orders, Readiness } from "./examiner.ts";
 
-const EXAMINER = "tools/mutate/examiner.ts";
-/** A mistake may use all memory: then the process ends, which is noticed. */
-const MEMORY_MAX = "--v8-flags=--max-old-space-size=2048";
+/**
+ * A mistake may use all memory: then the process ends, which is noticed. The young generation is as
+ * large as for `deno task fuzz`.
+ */
+const MEMORY = "--v8-flags=--max-old-space-size=2048,--max-semi-space-size=64";
 
-export class ExaminerProcess {
+export class SandboxProcess {
   private text = "";
 
   private constructor(
@@ -15,17 +16,10 @@ export class ExaminerProcess {
     private readonly input: WritableStreamDefaultWriter<Uint8Array>,
   ) {}
 
-  static start(folder: string, orders: Orders, signal: AbortSignal): ExaminerProcess {
+  /** `program`: its file in the folder, and its arguments. */
+  static start(folder: string, program: readonly string[], signal: AbortSignal): SandboxProcess {
     const child = new Deno.Command(Deno.execPath(), {
-      args: [
-        "run",
-        "-A",
-        "--cached-only",
-        DEVELOPMENT_LOCK,
-        MEMORY_MAX,
-        EXAMINER,
-        JSON.stringify(orders),
-      ],
+      args: ["run", "-A", "--cached-only", DEVELOPMENT_LOCK, MEMORY, ...program],
       cwd: folder,
       stdin: "piped",
       stdout: "piped",
@@ -34,18 +28,13 @@ export class ExaminerProcess {
     }).spawn();
     const output = child.stdout.pipeThrough(new TextDecoderStream("utf-8", { ignoreBOM: true }))
       .getReader();
-    return new ExaminerProcess(child, output, child.stdin.getWriter());
+    return new SandboxProcess(child, output, child.stdin.getWriter());
   }
 
-  /** Its first line; null when it ended, or was ended after `limitMs`. */
-  readiness(limitMs: number): Promise<Readiness | null> {
-    return this.line<Readiness>(limitMs);
-  }
-
-  /** What it finds about a mistake; null when it ended, or was ended after `limitMs`. */
-  async examine(mistake: number, limitMs: number): Promise<Answer | null> {
-    await this.input.write(new TextEncoder().encode(`${mistake}\n`));
-    return this.line<Answer>(limitMs);
+  /** Its answer to a question; null when it ended, or was ended after `limitMs`. */
+  async ask<T>(question: unknown, limitMs: number): Promise<T | null> {
+    await this.input.write(new TextEncoder().encode(`${JSON.stringify(question)}\n`));
+    return this.line<T>(limitMs);
   }
 
   async end(): Promise<void> {
@@ -55,7 +44,8 @@ export class ExaminerProcess {
     await this.child.status;
   }
 
-  private async line<T>(limitMs: number): Promise<T | null> {
+  /** Its next line; null when it ended, or was ended after `limitMs`. */
+  async line<T>(limitMs: number): Promise<T | null> {
     const timer = setTimeout(() => this.kill(), limitMs);
     try {
       while (!this.text.includes("\n")) {
