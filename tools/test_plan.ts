@@ -13,6 +13,7 @@ const COMPUTING = [
   "contract/",
   "nodes/storage/",
   "tools/mutate/",
+  "tools/yardstick/",
   "cli/bench/",
   "cli/pbs_test.ts",
   "cli/simulate_long_test.ts",

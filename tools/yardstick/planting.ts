@@ -1,0 +1,86 @@
+/** A copy of a checkout with bugs in it, each behind a switch, and the runs in that copy. */
+import { dirname, join } from "node:path";
+import { switched } from "../mutate/mutations.ts";
+import { Sandbox } from "../mutate/sandbox.ts";
+import { SandboxProcess } from "../mutate/sandbox_process.ts";
+import { PROJECT } from "../set_up.ts";
+import type { Bug } from "./bugs.ts";
+import type { Order, Outcome, Subject } from "./runner.ts";
+
+const RUNNER = "tools/yardstick/runner.ts";
+const START_MS_MAX = 300_000;
+
+/** The bugs cannot be planted in this checkout. */
+export class UnfitCheckout extends Error {}
+
+/** Simulates with one bug or with none. Null if the process breaks down or exceeds `limitMs`. */
+export type Simulate = (
+  subject: Subject,
+  bug: Bug | null,
+  limitMs: number,
+) => Promise<Outcome | null>;
+
+export class Planting {
+  private constructor(private readonly sandbox: Sandbox, private readonly bugs: readonly Bug[]) {}
+
+  static async create(checkout: string, bugs: readonly Bug[]): Promise<Planting> {
+    const sources = await switchedSources(checkout, bugs);
+    const sandbox = await Sandbox.create(checkout);
+    for (const [path, source] of sources) await sandbox.write(path, source);
+    await Deno.mkdir(join(sandbox.root, dirname(RUNNER)), { recursive: true });
+    await sandbox.write(RUNNER, await Deno.readTextFile(join(PROJECT, RUNNER)));
+    return new Planting(sandbox, bugs);
+  }
+
+  /** Gives the work a new process, in which no earlier work has warmed the compiler up. */
+  async inProcess<T>(signal: AbortSignal, work: (simulate: Simulate) => Promise<T>): Promise<T> {
+    const process = SandboxProcess.start(this.sandbox.root, [RUNNER], signal);
+    try {
+      if (await process.line(START_MS_MAX) === null) {
+        throw new UnfitCheckout("The simulator cannot be loaded with these bugs");
+      }
+      return await work((subject, bug, limitMs) => {
+        const order: Order = { ...subject, bug: bug === null ? -1 : this.bugs.indexOf(bug) };
+        return process.ask<Outcome>(order, limitMs);
+      });
+    } finally {
+      await process.end();
+      signal.throwIfAborted();
+    }
+  }
+
+  remove(): Promise<void> {
+    return this.sandbox.remove();
+  }
+}
+
+/** The files that have bugs: path → text. The switch of a bug is its index. */
+async function switchedSources(
+  checkout: string,
+  bugs: readonly Bug[],
+): Promise<Map<string, string>> {
+  const sources = new Map<string, string>();
+  for (const [path, inFile] of Map.groupBy(bugs, ({ file }) => join("lib/dynamo", file))) {
+    const place = join(checkout, path);
+    const source = await Deno.readTextFile(place).catch((error: Error) => {
+      throw new UnfitCheckout(`Cannot plant '${inFile[0]?.name}': ${error.message}`);
+    });
+    const mistakes = inFile.map((bug) => {
+      const { name, text } = bug;
+      const count = source.split(text).length - 1;
+      if (count !== 1) {
+        const rule = `${place} must contain \`${text}\` once, and does so ${count} times`;
+        throw new UnfitCheckout(`Cannot plant '${name}': ${rule}`);
+      }
+      const start = source.indexOf(text);
+      const end = start + text.length;
+      const line = source.slice(0, start).split("\n").length;
+      const host = { start, end, isStatement: text.endsWith(";") };
+      // Without braces, an `if` in the replacement would take the `else` of the switch.
+      const replacement = host.isStatement ? `{ ${bug.replacement} }` : bug.replacement;
+      return { id: bugs.indexOf(bug), mutation: { start, end, replacement, line, host } };
+    });
+    sources.set(path, switched(source, mistakes));
+  }
+  return sources;
+}
