@@ -1,0 +1,23 @@
+import assert from "node:assert/strict";
+import { PLANTED } from "./bugs.ts";
+import { search } from "./search.ts";
+
+/** Each run takes a second. The lists have the checkers of each seed; null is a run that hangs. */
+function searched(withBug, without, budgetSeconds) {
+  const simulate = ({ seed }, bug) => {
+    const checkers = (bug === null ? without : withBug)[seed];
+    return Promise.resolve(checkers && { checkers, cpuSeconds: 1 });
+  };
+  return search(simulate, PLANTED[0], 0, budgetSeconds);
+}
+
+Deno.test("yardstick: only a checker that is silent without the bug finds it", async () => {
+  const result = await searched([[], ["a"], ["a", "b"]], [[], ["a"], ["a"]], 9);
+  assert.deepEqual(result, { seed: 2, cpuSeconds: 3, checker: "b", hangs: false });
+});
+
+Deno.test("yardstick: a run that ends beyond the budget, or never, misses the bug", async () => {
+  assert.equal((await searched([[], ["a"]], [[], []], 1)).checker, null);
+  const result = await searched([[], null], [], 9);
+  assert.deepEqual(result, { seed: 1, cpuSeconds: 1, checker: null, hangs: true });
+});
