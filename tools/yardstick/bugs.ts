@@ -68,6 +68,19 @@ const RECOVERY: readonly Bug[] = [{
   steps: [[500, "put", "n1"], [3_000, "get", "n2"]],
   faults: [lags("n3", 0, 900), down("n1", 1_000, 3_000), wiped("n2", 1_000)],
 }, {
+  name: "same-life-backup-trusted",
+  about: "a backup of the same life is not recognised",
+  file: "recovery/lives.ts",
+  text: "isSameDirectory && remembered.writes > writes",
+  replacement: "false",
+  checker: "quorum-reads",
+  steps: [[500, "put", "n1"], [3_000, "get", "n2"]],
+  faults: [
+    lags("n3", 0, 900),
+    down("n1", 1_500, 3_000),
+    { kind: "restore", atMs: 1_600, node: "n2", agoMs: 1_200, downMs: 50 },
+  ],
+}, {
   name: "failed-refill-dropped",
   about: "a range is not copied again after copying it has failed",
   file: "recovery/recovery_core.ts",
