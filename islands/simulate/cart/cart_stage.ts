@@ -27,17 +27,14 @@ export class CartStage {
   readonly plot = signal(FIRST_PLOT);
   readonly staging = computed(() => new Staging(this.plot.value));
   /** False while the machine shows another run, or this one with changes from the debugger. */
-  readonly isOwn = computed(() =>
-    this.machine.source.value === this.staging.value.scenario &&
-    this.machine.past.value.length === 0
-  );
+  readonly isOwn = computed(() => this.machine.isOf(this.staging.value.scenario));
   /** The run before the last turn of a knob, while no act has followed. */
   readonly previous = signal<{ readonly run: RunView; readonly knobs: Knobs } | null>(null);
   /** Why the last act was not done. */
   readonly notice = signal<string | null>(null);
   /** Is told of each plot that a person has made. */
   onPlot: ((plot: Plot) => void) | null = null;
-  /** Is told of each run that the debugger or an explanation has changed. */
+  /** Is told of each run of a file, or that the debugger or an explanation has changed. */
   onChanged: (() => void) | null = null;
   /** The instant that was left for an explanation, virtual µs. */
   private left: number | null = null;
@@ -46,9 +43,9 @@ export class CartStage {
 
   /** With `isStill`, time jumps where it would pass. */
   constructor(readonly machine: TimeMachine, private readonly isStill: boolean) {
-    machine.onRun = (run, isEdit) => {
-      if (isEdit && this.isOwn.value) this.onPlot?.(this.plot.value);
-      else if (isEdit) this.onChanged?.();
+    machine.onRun = (run, isByHand) => {
+      if (isByHand && this.isOwn.value) this.onPlot?.(this.plot.value);
+      else if (isByHand) this.onChanged?.();
       this.onRun(run);
     };
     machine.onExplained = () => this.replay();

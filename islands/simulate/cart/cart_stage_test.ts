@@ -302,3 +302,21 @@ Deno.test("stage: its run is a scenario; another run takes its place, and soon s
   for (let ms = 0; ms < 12_000; ms += 100) machine.tick(100);
   assert.ok(machine.at.value > machine.main.value.marks[0].at);
 });
+
+Deno.test("stage: a file takes the cart's place, and the address, only once it has run", async () => {
+  const { stage, machine, settled } = await staged();
+  let links = 0;
+  stage.onChanged = () => links++;
+  machine.open('{"nodes":"x"}');
+  assert.ok(stage.isOwn.value);
+  await settled();
+  assert.deepEqual([stage.isOwn.value, links], [true, 0]);
+  machine.open('{"nodes":3,"durationMs":50}');
+  machine.addRequest("put", "k", "n1");
+  await settled();
+  assert.deepEqual([stage.isOwn.value, links, machine.main.value.scenario.nodes.length], [
+    false,
+    1,
+    3,
+  ]);
+});

@@ -51,7 +51,9 @@ export function CartView({ stage, run, isOpen, onToggle, head, onward, examples 
         class="cart-people"
         onClickCapture={({ target }) => !isExplaining && (asker.current = target as Element)}
       >
-        {problem !== null && <p class="problem" role="alert">{problem}</p>}
+        {problem !== null && (
+          <p key={problem} ref={reveal} class="problem" role="alert">{problem}</p>
+        )}
         <Shoppers stage={stage} run={run} />
         <WhyPanel machine={machine} onClose={close} />
         {staging.traffic.length > 0 && <Counts stage={stage} run={run} />}
@@ -85,4 +87,9 @@ export function CartView({ stage, run, isOpen, onToggle, head, onward, examples 
       )}
     </div>
   );
+}
+
+/** What has caused a problem may be far below, in the drawer. */
+function reveal(element: HTMLElement | null): void {
+  element?.scrollIntoView({ block: "nearest" });
 }

@@ -5,7 +5,8 @@ import { onlyAdds } from "./edits.ts";
 import type { LinkedRun } from "./link.ts";
 
 export const AS_IT_WAS = "As it happened";
-const BY_HAND = "The run with your change";
+export const BY_HAND = "The run with your change";
+export const EARLIER = "The earlier run";
 
 export interface Origin {
   /** A file's text, or a scenario. */
@@ -17,10 +18,9 @@ export interface Origin {
   readonly past: readonly { readonly scenario: Scenario; readonly title: string }[];
 }
 
-/** The title of a run after a change by hand. `beside`: that of the run that it is compared with. */
-export function titleAfterChange(title: string, beside: string | null): string {
-  if (beside === null && title === AS_IT_WAS) return title;
-  return beside === BY_HAND ? "The run with a further change" : BY_HAND;
+/** Whether a person has opened a file, and not a link. Only a file is a text without a trace hash. */
+export function isFile({ source, link }: Origin): boolean {
+  return typeof source === "string" && link.traceHash === "";
 }
 
 /** What a link needs to arrive at the scenario. */

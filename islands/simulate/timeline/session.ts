@@ -15,7 +15,7 @@ import type { Act } from "../../../lib/simulation/workload/workload_plan.ts";
 import { withFault, withRequest } from "./edits.ts";
 import { neighbourOf, type Step } from "./instants.ts";
 import type { LinkedRun } from "./link.ts";
-import { AS_IT_WAS, linkedPartsOf, type Origin, titleAfterChange } from "./origin.ts";
+import { AS_IT_WAS, BY_HAND, EARLIER, isFile, linkedPartsOf, type Origin } from "./origin.ts";
 import { advanced, type Pace } from "./pace.ts";
 import type {
   FromWorker,
@@ -111,8 +111,8 @@ export class TimeMachine {
   readonly pace = signal<Pace | null>(null);
   /** Playing ends here, virtual µs. */
   haltAt = Infinity;
-  /** Is told of each run that is ready, and whether a change by hand or its undoing has made it. */
-  onRun: ((run: RunView, isEdit: boolean) => void) | null = null;
+  /** Is told of each run that is ready, and whether a change, its undoing or a file has made it. */
+  onRun: ((run: RunView, isByHand: boolean) => void) | null = null;
   onExplained: (() => void) | null = null;
   readonly playing = signal(false);
   /** How far a run has come that is being executed, virtual µs; null if none is. */
@@ -125,10 +125,14 @@ export class TimeMachine {
   readonly why = signal<Asked | null>(null);
   readonly titles = signal<Readonly<Record<Side, string>>>({ main: AS_IT_WAS, other: AS_IT_WAS });
   /** That of the main run. */
-  private origin: Origin = { source: null, link: UNCHANGED, title: AS_IT_WAS, past: [] };
+  private readonly origin = signal<Origin>({
+    source: null,
+    link: UNCHANGED,
+    title: AS_IT_WAS,
+    past: [],
+  });
   /** That of the run that is being executed, or else of the main one. */
-  private readonly wanted = signal(this.origin);
-  readonly source = computed(() => this.wanted.value.source);
+  private readonly wanted = signal(this.origin.value);
   readonly past = computed(() => this.wanted.value.past);
   /** Whether the next change keeps the run so far, to compare the two. */
   readonly forking = signal(false);
@@ -164,12 +168,18 @@ export class TimeMachine {
     );
   }
 
+  /** Whether the main run, or the one that is being executed, is this scenario without changes. */
+  isOf(scenario: unknown): boolean {
+    return [this.origin.value, this.wanted.value]
+      .some(({ source, past }) => source === scenario && past.length === 0);
+  }
+
   /** The run as it can be linked to; null while there is none. */
   get linked(): LinkedRun | null {
     const run = this.main.value;
     if (run === null) return null;
     const at = Math.round(this.at.value);
-    return { ...linkedPartsOf(run.scenario, this.origin), at, traceHash: run.traceHash };
+    return { ...linkedPartsOf(run.scenario, this.origin.value), at, traceHash: run.traceHash };
   }
 
   addFault(fault: Fault): void {
@@ -203,9 +213,9 @@ export class TimeMachine {
   }
 
   undo(): void {
-    const { origin } = this;
+    const origin = this.origin.value;
     const last = origin.past.at(-1);
-    if (last === undefined) return;
+    if (last === undefined || this.goal !== null) return;
     if (last.scenario === this.other.value?.scenario) this.join();
     this.start(
       { kind: "edit", run: ++this.runs, scenario: last.scenario, fork: false },
@@ -220,14 +230,15 @@ export class TimeMachine {
     this.port.postMessage({ kind: "join" });
   }
 
-  /** Changes the scenario. The change can be undone. */
+  /** Changes the scenario. The change can be undone. A run that is being opened takes none. */
   edit(change: (scenario: Scenario) => Scenario, title?: string): void {
-    const { origin, main: { value: run }, forking: { value: fork } } = this;
-    if (run === null) return;
-    const beside = fork ? origin.title : this.other.value && this.titles.value.other;
+    const [origin, run, fork] = [this.origin.value, this.main.value, this.forking.value];
+    if (run === null || this.goal !== null) return;
+    // Without a comparison, changes by hand are what has happened.
+    const isPlain = !fork && this.other.value === null && origin.title === AS_IT_WAS;
     this.start({ kind: "edit", run: ++this.runs, scenario: change(run.scenario), fork }, {
       ...origin,
-      title: title ?? titleAfterChange(origin.title, beside),
+      title: title ?? (isPlain ? AS_IT_WAS : BY_HAND),
       past: [...origin.past, { scenario: run.scenario, title: origin.title }],
     });
   }
@@ -251,15 +262,15 @@ export class TimeMachine {
       case "refused":
         this.progress.value = null;
         this.refusal.value = message.reason;
-        this.wanted.value = this.origin;
+        this.wanted.value = this.origin.value;
         this.goal = null;
         break;
       case "ready": {
-        const isEdit = this.goal === null;
+        const isByHand = this.goal === null || isFile(this.wanted.value);
         batch(() => this.onReady(message.view, message.fork));
         this.goTo(this.goal ?? this.at.value);
         this.goal = null;
-        this.onRun?.(message.view, isEdit);
+        this.onRun?.(message.view, isByHand);
         break;
       }
       case "frame":
@@ -285,7 +296,8 @@ export class TimeMachine {
   }
 
   private onReady(view: RunView, fork: boolean): void {
-    const { source, link, title, past } = this.origin = this.wanted.value;
+    const origin = this.origin.value = this.wanted.value;
+    const { source, link, title, past } = origin;
     const titles = this.titles.value;
     if (this.goal !== null) this.join();
     // A title changes together with its picture, so frames that are still to come do not count.
@@ -295,14 +307,15 @@ export class TimeMachine {
       this.forking.value = false;
     }
     if (fork || title !== titles.main) this.frames.main.value = null;
-    this.titles.value = { main: title, other: fork ? titles.main : titles.other };
+    const kept = titles.main === AS_IT_WAS ? AS_IT_WAS : EARLIER;
+    this.titles.value = { main: title, other: fork ? kept : titles.other };
     this.asked = { main: { ...NOT_ASKED }, other: { ...NOT_ASKED } };
     this.progress.value = null;
     if (past.length === 0) {
       this.differs.value = link.traceHash !== "" && link.traceHash !== view.traceHash;
-      // Only a file is a text. A link to it has the trace hash, which tells for certain.
-      this.releaseNote.value = typeof source === "string" && link.traceHash === ""
-        ? releaseNote(parseJsonText(source, "the scenario file"))
+      // A link has the trace hash, which tells for certain.
+      this.releaseNote.value = isFile(origin)
+        ? releaseNote(parseJsonText(`${source}`, "the scenario file"))
         : null;
     }
     this.main.value = view;

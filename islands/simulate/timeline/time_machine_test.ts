@@ -211,7 +211,7 @@ Deno.test("why: the run that confirms a cause is shown beside the one that was e
   }
 });
 
-Deno.test("time machine: each run keeps its title, through a second comparison and undoing", async () => {
+Deno.test("time machine: the titles are true, through a second comparison and undoing", async () => {
   const { machine, settled, run } = await opened("siblings");
   const after = async (act) => {
     act();
@@ -224,7 +224,7 @@ Deno.test("time machine: each run keeps its title, through a second comparison a
   assert.deepEqual(await after(crash), ["The run with your change", AS_IT_WAS]);
   assert.deepEqual(await after(() => machine.undo()), [remedy, AS_IT_WAS]);
   machine.forking.value = true;
-  assert.deepEqual(await after(crash), ["The run with your change", remedy]);
+  assert.deepEqual(await after(crash), ["The run with your change", "The earlier run"]);
   assert.deepEqual(await after(() => machine.undo()), [remedy, null]);
   assert.deepEqual(await after(() => machine.undo()), [AS_IT_WAS, null]);
 });
