@@ -35,8 +35,9 @@ Deno.test("membership changes lose no write and complete, in virtual time and on
   for (const result of [simulated, live]) {
     assert.deepEqual(result.violations, [], details);
     assert.equal(result.ok, true);
-    assert.deepEqual(result.faults, { join: 2, loss: 1, kill: 1, leave: 1, replace: 1 });
   }
+  assert.deepEqual(simulated.faults, { join: 1, loss: 1, kill: 1, leave: 1, replace: 1 });
+  assert.deepEqual(live.faults, { ...simulated.faults, join: 2 });
   assert.deepEqual(live.skipped, []);
   assert.deepEqual(live.committed, { join: 1, leave: 1, replace: 1 }, details);
   assert.equal(live.convergence.converged, true, details);
