@@ -39,6 +39,8 @@ const MENDED = {
     "a removal that is answered late says nothing of the directory that the node has returned with",
   two_owners_removed_after_confirming:
     "a stand-in may drop its copy although two owners have lost theirs since they confirmed them",
+  drop_in_step_with_reaping:
+    "a former owner drops a tombstone although reaping asks about it at the same moments",
   all_who_were_ahead_are_gone:
     "a disk that seemed outdated goes on when no member has a later era any more",
   dot_of_a_failed_store:

@@ -329,10 +329,12 @@ export class LocalRecords {
 
   /**
    * A read that began while this node owned the key counts as an owner's, however long the disk takes. It
-   * must still find the record.
+   * must still find the record. Reaping is not waited for: it asks again and again until the copy is gone.
    */
   private mayLetGo(key: string): boolean {
-    for (const [, read] of this.reads.entries()) if (read.key === key) return false;
+    for (const [, each] of this.reads.entries()) {
+      if (each.key === key && each.read.kind !== "reap") return false;
+    }
     return this.owner.ownership.isForeign(key);
   }
 
