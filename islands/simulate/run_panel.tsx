@@ -76,7 +76,11 @@ export function RunPanel({ machine, run, lesson }: RunPanelProps) {
       {run.violations.length === 0
         ? (
           <p class="small">
-            {lost === 0
+            {run.holes.length > 0
+              ? `No check failed, but the run has met a known hole of the design. ${
+                run.holes.join("; ")
+              }.`
+              : lost === 0
               ? "All checks passed: no acknowledged write was lost."
               : `Acknowledged writes were lost (${lost}), as these settings and faults allow. No check failed.`}
           </p>

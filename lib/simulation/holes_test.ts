@@ -98,6 +98,16 @@ Deno.test("holes: a backup is not excused if its node trusts it without any answ
   ]);
   assert.deepEqual(outcomeOf(alone), []);
   assert.deepEqual(outcomeOf(alone, hasty), ["quorum-reads fails"]);
+  const readmitted = putAndGet({ r: 1, w: 3 }, [
+    { kind: "join", atMs: 10, node: "s1" },
+    { kind: "remove", atMs: 300, node: "n3" },
+    { kind: "return", atMs: 1_000, node: "n3", rebuilt: true },
+    { kind: "leave", atMs: 1_300, node: "s1" },
+    { kind: "restore", atMs: 2_800, node: "n3", agoMs: 400, downMs: 50 },
+    cut(["n3"], ["n1", "n2", "s1"], 2_700, 3_000),
+  ], 2_500_000);
+  assert.deepEqual(outcomeOf(readmitted), []);
+  assert.deepEqual(outcomeOf(readmitted, hasty), ["quorum-reads fails"]);
 });
 
 Deno.test("holes: a lost fence is not excused if its node does not wait, or ignores the answer", () => {

@@ -112,6 +112,7 @@ export class RunRecord implements Witness {
     /** The fence went with a disk, and no peer could tell the node. */
     readonly isUnaware: boolean;
   }[] = [];
+  readonly joins: { readonly node: NodeId; readonly at: number }[] = [];
   readonly suspicions: Suspicion[] = [];
   readonly forwardings: Forwarding[] = [];
   registers = new RegisterLog();
@@ -152,6 +153,7 @@ export class RunRecord implements Witness {
     copy.clockEntriesPeak = this.clockEntriesPeak;
     copy.sentBeforeDurable.push(...this.sentBeforeDurable);
     copy.acknowledgedBehindFence.push(...this.acknowledgedBehindFence);
+    copy.joins.push(...this.joins);
     copy.suspicions.push(...this.suspicions);
     for (const forwarding of this.forwardings) copy.forwardings.push(forwarding);
     copy.registers = this.registers.clone();
@@ -212,7 +214,8 @@ export class RunRecord implements Witness {
     }
   }
 
-  joined(node: number): void {
+  joined(node: number, at: number): void {
+    this.joins.push({ node: this.idOf(node), at });
     this.expelled.delete(node);
   }
 

@@ -62,6 +62,8 @@ export interface RunView {
   readonly events: number;
   /** The asserted checks that failed, in words. */
   readonly violations: readonly string[];
+  /** The known holes that it has met, in words. */
+  readonly holes: readonly string[];
   readonly operations: readonly OperationView[];
   readonly replication: Replication;
 }

@@ -202,6 +202,7 @@ function viewOf(timeline: Timeline): RunView {
     traceHash: result?.traceHash ?? "",
     events: result?.events ?? 0,
     violations: (result?.violations ?? []).map(({ checker, message }) => `${checker}: ${message}`),
+    holes: (result?.holes ?? []).map(({ hole, message }) => `${hole}: ${message}`),
     operations: finished.driver.history.operations.slice(0, OPERATIONS_MAX).map((each) =>
       operationView(each, timeline)
     ),

@@ -306,7 +306,8 @@ export class TimeMachine {
       this.frames.other.value = this.frames.main.value;
       this.forking.value = false;
     }
-    if (fork || title !== titles.main) this.frames.main.value = null;
+    const isNewFile = this.goal !== null && typeof source === "string";
+    if (fork || isNewFile || title !== titles.main) this.frames.main.value = null;
     const kept = titles.main === AS_IT_WAS ? AS_IT_WAS : EARLIER;
     this.titles.value = { main: title, other: fork ? kept : titles.other };
     this.asked = { main: { ...NOT_ASKED }, other: { ...NOT_ASKED } };

@@ -229,6 +229,17 @@ Deno.test("time machine: the titles are true, through a second comparison and un
   assert.deepEqual(await after(() => machine.undo()), [AS_IT_WAS, null]);
 });
 
+Deno.test("time machine: a run that meets a known hole says so", async () => {
+  const { machine, settled } = timeMachine();
+  const file = new URL(
+    "../../../tests/scenarios/restored_while_nobody_remembers.json",
+    import.meta.url,
+  );
+  machine.open(Deno.readTextFileSync(file));
+  await settled();
+  assert.match(machine.main.value.holes.join(), /^backup-unnoticed: get #4/);
+});
+
 Deno.test("time machine: a refused file or change leaves the run, its link and its past", async () => {
   const { machine, settled } = await opened("hints");
   machine.forking.value = true;

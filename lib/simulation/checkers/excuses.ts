@@ -30,12 +30,19 @@ export function gravest(findings: readonly Finding[]): Finding[] {
  * Whether a node that was removed has answered alone. Cut off from the others it cannot know of its
  * removal, so with R = 1 it answers from its own disk.
  */
-function isFromRemovedNode({ acks, endedAt }: Operation, { record, scenario }: Evidence): boolean {
-  const [only, ...others] = acks;
-  if (only === undefined || others.length > 0) return false;
-  return record.removals.has(only) &&
+function isFromRemovedNode(read: Operation, evidence: Evidence): boolean {
+  const [only, ...others] = read.acks;
+  return only !== undefined && others.length === 0 && wasOut(only, read, evidence);
+}
+
+/** Whether the node's removal had begun by the operation's end, and it had not joined again before it. */
+function wasOut(id: NodeId, operation: Operation, { record, scenario }: Evidence): boolean {
+  const joinedAt = record.joins
+    .findLast(({ node, at }) => node === id && at < operation.startedAt)?.at ?? 0;
+  return record.removals.has(id) &&
     scenario.faults.some((fault) =>
-      fault.kind === "remove" && fault.node === only && fault.atMs * 1_000 <= endedAt
+      fault.kind === "remove" && fault.node === id &&
+      fault.atMs * 1_000 >= joinedAt && fault.atMs * 1_000 <= operation.endedAt
     );
 }
 

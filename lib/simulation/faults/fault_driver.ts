@@ -119,7 +119,9 @@ export class FaultDriver {
       case "kill":
       case "wipe":
       case "restore":
-        if (!machine.isUp && !this.isDown(machine)) world.processes.start(machine);
+        if (machine.isUp || this.isDown(machine)) return;
+        if (machine.boot > 0 && !machine.isGone) this.tally.keptDown(act);
+        world.processes.start(machine);
         return;
       case "leave":
         this.endIfLeft(world, act, fault, machine);
@@ -162,7 +164,10 @@ export class FaultDriver {
     const isUsed = disk.lastBoot !== null;
     const watcher = world.processes.diskWatcher(machine);
     if ("forMs" in fault || "downMs" in fault) this.faults.set(act, fault);
-    if ("downMs" in fault && isUp) world.processes.stop(machine, "torn" in fault ? fault.torn : 0);
+    if ("downMs" in fault && isUp) {
+      world.processes.stop(machine, "torn" in fault ? fault.torn : 0);
+      this.tally.keptDown(act);
+    }
     switch (fault.kind) {
       case "crash":
       case "kill":
@@ -228,12 +233,12 @@ export class FaultDriver {
         const force = fault.force === true ? { force: true } as const : {};
         const act = { kind: "remove", node, ...force } as const;
         if (fault.alive === true) request({ act, isAlive: true });
-        else request({ act, removedDataId: this.destroy(world, machine) });
+        else request({ act, removedDataId: this.destroy(world, machine, number) });
         break;
       }
       case "replace": {
         if (this.rejoined.has(machine.index)) break;
-        const removedDataId = this.destroy(world, machine);
+        const removedDataId = this.destroy(world, machine, number);
         const successor = this.startForJoin(world, world.machine(world.indexOf(fault.by)));
         request({ act: { kind: "replace", node, ...successor }, removedDataId });
         break;
@@ -299,7 +304,8 @@ export class FaultDriver {
   }
 
   /** Destroys the machine with its disk. Returns the disk's data id, if a member knows it. */
-  private destroy(world: World, machine: Machine): string | undefined {
+  private destroy(world: World, machine: Machine, act: number): string | undefined {
+    if (machine.disk.lastBoot !== null) this.tally.tookEffect(act, "wipe");
     if (!machine.isGone) this.removedDisks.set(machine.index, machine.disk.clone());
     const removed = this.removedDisks.get(machine.index);
     const dataId = removed && isKnownDirectory(world.machines, machine.id, removed)

@@ -24,7 +24,6 @@ const CASES = [
   [{ kind: "slow-node", forMs: 300, stepMs: 1 }, { node: "n2" }, { node: "s1" }],
   [{ kind: "clock-skew", forMs: 300, byMs: 1 }, { node: "n2" }, { node: "s1" }],
   [{ kind: "wipe", downMs: 10 }, { node: "n2" }, { node: "s1" }],
-  [{ kind: "restore", node: "n2", downMs: 10, atMs: 1_500 }, { agoMs: 1_100 }, { agoMs: 100 }],
   [{ kind: "disk-full", node: "n2", forMs: 300 }, {}, { atMs: 1_000 }],
   [{ kind: "disk-slow", node: "n2", forMs: 300, factor: 2 }, {}, { atMs: 1_000 }],
   [{ kind: "disk-failing", node: "n2", forMs: 300, probability: 1 }, {}, { atMs: 1_000 }],
@@ -44,4 +43,21 @@ Deno.test("faults: what the operator tries in vain is not counted", () => {
   assert.deepEqual(counted(join, { ...join, atMs: 900 }), { join: 1 });
   assert.deepEqual(counted({ kind: "return", atMs: 400, node: "n2" }), {});
   assert.deepEqual(counted({ kind: "accept-loss", atMs: 400 }), {});
+});
+
+Deno.test("faults: one that did only a part of its work counts as what it amounted to", () => {
+  const restore = { kind: "restore", atMs: 1_500, node: "n2", downMs: 10 };
+  assert.deepEqual(counted({ ...restore, agoMs: 1_100 }), { restore: 1 });
+  assert.deepEqual(counted({ ...restore, agoMs: 100 }), { crash: 1 });
+  const removals = ["n1", "n2", "n3", "n4"].map((node) => ({ kind: "remove", atMs: 700, node }));
+  assert.deepEqual(counted(...removals.slice(3)), { remove: 1 });
+  assert.deepEqual(counted(...removals), { wipe: 4 });
+});
+
+Deno.test("faults: of two that overlap, the second counts if it adds something", () => {
+  const crash = { kind: "crash", atMs: 400, node: "n2", downMs: 300 };
+  assert.deepEqual(counted(crash, { ...crash, atMs: 500 }), { crash: 2 });
+  assert.deepEqual(counted(crash, { ...crash, atMs: 500, downMs: 10 }), { crash: 1 });
+  const full = { kind: "disk-full", atMs: 400, node: "n2", forMs: 300 };
+  assert.deepEqual(counted(full, { ...full, kind: "key-limit" }), { "disk-full": 1 });
 });

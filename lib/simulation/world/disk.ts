@@ -12,7 +12,6 @@ import type { NodeId } from "../../dynamo/types/ids.ts";
 import type { HintChange, KeyPlace, StoredRecord } from "../../dynamo/types/records.ts";
 import type { Distribution } from "../../random/latency.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
-import type { FaultKind } from "../faults/faults.ts";
 import { US_PER_MS } from "../faults/link_rules.ts";
 import { type Corruption, damageInScan, DiskDamage } from "./disk_damage.ts";
 import { comparePlaces, pageOf } from "./disk_pages.ts";
@@ -68,15 +67,7 @@ interface DiskHealth {
   storeFailures: number;
 }
 
-const NO_SPACE = "no space left on device";
-
-/** The kinds of faults that the operation shows, if they are active. */
-export function faultsShownBy({ failure }: DiskOperation): FaultKind[] {
-  if (failure === null) return ["disk-slow"];
-  return failure === NO_SPACE
-    ? ["disk-slow", "disk-full", "key-limit"]
-    : ["disk-slow", "disk-failing"];
-}
+export const NO_SPACE = "no space left on device";
 
 /** The data id of a machine's first disk. */
 export const FIRST_DATA_ID = "d1";

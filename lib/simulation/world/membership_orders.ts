@@ -187,7 +187,7 @@ export class MembershipOrders {
         world.unshare();
         this.onRemoved(world, world.machine(world.indexOf(act.node)), order);
       } else if (act.kind === "join") {
-        world.driver.witness?.joined?.(world.indexOf(act.member.id));
+        world.driver.witness?.joined?.(world.indexOf(act.member.id), world.now);
       }
     } else this.refused(world, id, order, reply);
   }

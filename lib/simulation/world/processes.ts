@@ -5,9 +5,10 @@
 import type { Effect, EffectSink, Event } from "../../dynamo/types/events.ts";
 import type { Observation } from "../../dynamo/types/observations.ts";
 import type { Versioning } from "../../dynamo/versions/versions.ts";
+import type { FaultKind } from "../faults/faults.ts";
 import { US_PER_MS } from "../faults/link_rules.ts";
 import { stepUsOf, whyQueueFull } from "./capacity.ts";
-import { type DiskOperation, type DiskWatcher, faultsShownBy, HEALTHY } from "./disk.ts";
+import { type DiskOperation, type DiskWatcher, HEALTHY, NO_SPACE } from "./disk.ts";
 import { fencePromised, keyAcknowledged, notYetDurable } from "./durability.ts";
 import type { FaultHook } from "./fault_hook.ts";
 import { BACKLOG_MAX, type Machine, type Route } from "./machine.ts";
@@ -251,7 +252,7 @@ export class Processes {
           world.driver.witness?.storing?.(node, effect.record);
         }
         if (machine.disk.condition !== HEALTHY) {
-          world.faults.onFelt(machine, faultsShownBy(operation));
+          world.faults.onFelt(machine, faultsShownBy(operation, machine.disk.condition.full));
         }
         const at = world.now + machine.disk.delayUs(operation);
         world.schedule(at, { kind: "disk", node, boot, operation });
@@ -340,6 +341,12 @@ export class Processes {
       world.schedule(world.now + waitUs, { kind: "renew-disk", node, boot });
     }
   }
+}
+
+/** The kinds of faults that the operation shows, if they are active. */
+function faultsShownBy({ failure }: DiskOperation, isFull: boolean): FaultKind[] {
+  if (failure === null) return ["disk-slow"];
+  return ["disk-slow", failure !== NO_SPACE ? "disk-failing" : isFull ? "disk-full" : "key-limit"];
 }
 
 /** Executes a replica's effects at once, which is faster than a list if no hook reads or changes them. */
