@@ -138,7 +138,8 @@ Deno.test("upgrade: a node of 04a3087 joins and restarts among nodes with a sett
 const ZONED = {
   nodes: 5,
   zones: ["a", "a", "a", "b", "b"],
-  config: { n: 4, partitions: 16 },
+  // No seed fixes the partitions that a join takes. With 16, the two rules agree on one ring in 500.
+  config: { n: 4, partitions: 64 },
   onOutput: () => {},
 };
 
