@@ -129,8 +129,13 @@ export function answerPeer(parts: Parts, id: number, from: NodeId, request: Peer
 }
 
 function onReplicaGet({ node }: Parts, id: number, request: RequestOf<"replica.get">): void {
-  const { key, purpose, standIn } = request;
-  if (purpose === undefined && standIn !== true && !node.ownership.isPrimaryOf(key)) {
+  const { key, purpose, standIn, listedBy = node.boot.bootNumber } = request;
+  if (listedBy !== node.boot.bootNumber) {
+    node.out.refuse(
+      id,
+      refusal("too-late", `${node.self} has started again since it listed '${key}'`),
+    );
+  } else if (purpose === undefined && standIn !== true && !node.ownership.isPrimaryOf(key)) {
     node.ownership.refuseAsNoOwner(id, key);
   } else if (purpose !== "repair" && !node.ownership.isCompleteFor(key)) {
     node.out.refuse(id, refusal("recovering", node.ownership.whyIncomplete(key)));

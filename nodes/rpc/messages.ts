@@ -226,8 +226,8 @@ export class RpcWriter {
           `"key":${JSON.stringify(request.key)}${
             request.purpose === undefined ? "" : `,"purpose":"${request.purpose}"`
           }${request.standIn === undefined ? "" : ',"standIn":true'}${
-            brief === undefined ? "" : ',"brief":true'
-          }`,
+            request.listedBy === undefined ? "" : `,"listedBy":${request.listedBy}`
+          }${brief === undefined ? "" : ',"brief":true'}`,
         );
       }
       case "replica.put": {

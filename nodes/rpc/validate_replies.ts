@@ -63,8 +63,10 @@ const VALIDATORS: Record<Exclude<PeerReply["status"], "error">, (given: Given) =
   "roots": ({ differing, unknown }) =>
     validateList("differing", differing, isCount) ?? validateList("unknown", unknown, isCount),
   "tree": ({ children }) => validateList("children", children, areChildren),
-  "keys": ({ keys, next }) =>
-    next === null || isPlace(next)
+  "keys": ({ keys, next, bootNumber = 0 }) =>
+    !isCount(bootNumber)
+      ? "bootNumber must be a whole number from 0"
+      : next === null || isPlace(next)
       ? validateList("keys", keys, isKeyDigest)
       : "next must be null or a key and its position",
 };

@@ -33,6 +33,7 @@ const HASH = /^[0-9a-f]{16}$/;
 const ASKED_KEYS_LIMIT = 10_000;
 const WRONG_VERSION = "membership must be the version of the sender's membership";
 export const COUNTS_FORM = "two Base64 VLQ numbers for each node";
+const WRONG_LIFE = "listedBy must be the bootNumber of a listing";
 const WRONG_GRID = "grid must be the version of the sender's ranges";
 const LIFE_STATUSES: Record<LifeStatus, true> = {
   unconfirmed: true,
@@ -41,7 +42,8 @@ const LIFE_STATUSES: Record<LifeStatus, true> = {
 };
 
 const VALIDATORS: Record<PeerMethod, (params: Params) => Invalid> = {
-  "replica.get": ({ key, purpose, standIn, brief }) => {
+  "replica.get": ({ key, purpose, standIn, brief, listedBy }) => {
+    if (listedBy !== undefined && !isCount(listedBy)) return WRONG_LIFE;
     if (!isKey(key)) return "key must be a string";
     if (brief !== undefined && brief !== true) return "brief can only be true";
     if (standIn !== undefined && standIn !== true) return "standIn can only be true";
@@ -70,7 +72,8 @@ const VALIDATORS: Record<PeerMethod, (params: Params) => Invalid> = {
     validateMembership(state) ??
       (parts === undefined ? null : validateList("parts", parts, isCount)),
   "range.keys": (params) => {
-    const { after, purpose } = params;
+    const { after, purpose, listedBy } = params;
+    if (listedBy !== undefined && !isCount(listedBy)) return WRONG_LIFE;
     if (purpose !== undefined && purpose !== "recovery") return "purpose can only be recovery";
     if (after !== null && !isPlace(after)) return "after must be null or a key and its position";
     return validatePlace(params);

@@ -49,7 +49,12 @@ function shape(always: object, sometimes: object = {}): fc.Arbitrary<unknown> {
 
 const request = fc.oneof(
   shape({ method: "replica.get", key }),
-  shape({ method: "replica.get", key }, { purpose: "repair", standIn: true, brief: true }),
+  shape({ method: "replica.get", key }, {
+    purpose: "repair",
+    standIn: true,
+    brief: true,
+    listedBy: 7,
+  }),
   shape({ method: "replica.put", key, siblings, purpose: "replicate" }, { era: count }),
   shape(
     { method: "replica.put", key, siblings, purpose: fc.constantFrom("replicate", "handoff") },

@@ -160,6 +160,10 @@ export class RangeReceiver {
     asked: PeerRequest & { method: "range.keys" },
   ): string | null {
     const { node } = this;
+    const { listedBy = node.boot.bootNumber } = asked;
+    if (listedBy !== node.boot.bootNumber) {
+      return `${node.self} has started again since the last page`;
+    }
     if (!node.membership.isActive(from)) return `'${from}' is not a member as far as known`;
     const range = exactRange(this.node.ring, asked);
     const owners = range === null ? [] : node.ring.primaries(range);
@@ -201,7 +205,8 @@ export class RangeReceiver {
       const all = [...known, ...unknown.map((key) => ({ key, siblings: [] }))];
       const keys = digestsWithin(all, listing.start, listing.end);
       const incomplete = listing.isIncomplete ? { incomplete: true } as const : {};
-      this.node.out.respond(listing.request, { status: "keys", keys, next, ...incomplete });
+      const { out, boot: { bootNumber } } = this.node;
+      out.respond(listing.request, { status: "keys", keys, next, bootNumber, ...incomplete });
     }
     const found = this.takeScan(id);
     if (found === undefined) return;
@@ -249,8 +254,8 @@ export class RangeReceiver {
       this.onPassOver(conversation, transfer);
       return;
     }
-    const { start, end, epoch, after, mergedFrom } = transfer;
-    const list = { method: "range.keys", start, end, epoch, after } as const;
+    const { start, end, epoch, after, mergedFrom, sameLife } = transfer;
+    const list = { method: "range.keys", start, end, epoch, after, ...sameLife } as const;
     this.node.calls.ask(
       conversation,
       source,
@@ -297,7 +302,7 @@ export class RangeReceiver {
 
   onReply(conversation: Conversation, transfer: RangeTransfer, reply: PeerReply): void {
     if (reply.status === "keys") {
-      transfer.onPage(reply.keys, reply.next, reply.incomplete);
+      transfer.onPage(reply);
       this.pump(conversation, transfer);
     } else if (reply.status === "stored" && transfer.phase === "fencing") {
       transfer.enter("closing");
@@ -322,7 +327,8 @@ export class RangeReceiver {
       if (next === undefined) break;
       const pull = new KeyPull(node.out.nextId(), transfer.id, source, next[0], next[1]);
       const own = node.conversations.add(pull, { kind: "self" });
-      this.node.calls.ask(own, source, { method: "replica.get", key: pull.key, purpose: "repair" });
+      const get = { method: "replica.get", key: pull.key, purpose: "repair" } as const;
+      this.node.calls.ask(own, source, { ...get, ...transfer.sameLife });
     }
     if (!transfer.isPageDone) return;
     if (transfer.hasFailed) {

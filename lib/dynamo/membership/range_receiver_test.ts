@@ -156,6 +156,25 @@ for (const method of ["range.keys", "replica.get", "range.fence", "range.advance
   });
 }
 
+Deno.test("ranges: keys and further pages come from the life that began the listing", () => {
+  const cluster = leaving();
+  const later: Call[] = [];
+  cluster.answer = (call) => {
+    const { request } = call;
+    const isPage = request.method === "range.keys" && request.after !== null;
+    if (isPage || request.method === "replica.get") later.push(call);
+    return undefined;
+  };
+  assertMoved(cluster, 60);
+  assert.equal(new Set(later.map(({ request }) => request.method)).size, 2);
+  for (const { to, request } of later) {
+    const { listedBy } = request;
+    assert.equal(listedBy, cluster.at(to).replica.life.bootNumber);
+    const reply = cluster.ask(to, "n1", { ...request, listedBy: listedBy + 1 });
+    assert.match(reply.error.message, /has started again since/);
+  }
+});
+
 Deno.test("ranges: a transfer goes on when the receiver's disk works again", () => {
   const cluster = leaving();
   const { ring } = cluster.at("n1").replica;

@@ -14,6 +14,7 @@ import type { TreeHash } from "../repair/merkle.ts";
 import type { Position } from "../ring/position.ts";
 import type { TransferPhase } from "../types/admin.ts";
 import type { Micros, NodeId } from "../types/ids.ts";
+import type { PeerReply } from "../types/peer_messages.ts";
 import type { KeyDigest, KeyPlace } from "../types/records.ts";
 import { assert } from "../util/assert.ts";
 
@@ -47,6 +48,8 @@ export class RangeTransfer {
   sources: NodeId[];
   /** Whether all was copied from a source whose disk has ever been complete. */
   hasCompleteSource = false;
+  /** Goes with every further call of this pass over the source, so that one disk answers them all. */
+  sameLife: { readonly listedBy?: number } = {};
   private isSourceIncomplete = false;
 
   constructor(
@@ -112,8 +115,9 @@ export class RangeTransfer {
   }
 
   /** A page of a source's keys: queues those that this node does not hold yet. */
-  onPage(keys: readonly KeyDigest[], next: KeyPlace | null, isIncomplete = false): void {
-    this.isSourceIncomplete ||= isIncomplete;
+  onPage({ keys, next, incomplete, bootNumber }: PeerReply & { status: "keys" }): void {
+    this.isSourceIncomplete ||= incomplete === true;
+    if (bootNumber !== undefined) this.sameLife = { listedBy: bootNumber };
     this.after = next;
     for (const entry of keys) {
       if (this.covered.get(entry[0]) !== entry[1]) this.queue.push(entry);
@@ -123,6 +127,7 @@ export class RangeTransfer {
   /** All keys of the current source are here. */
   onSourceDone(): void {
     this.sources.shift();
+    this.sameLife = {};
     this.hasCompleteSource ||= !this.isSourceIncomplete;
     this.isSourceIncomplete = false;
   }

@@ -29,6 +29,8 @@ export type PeerRequest =
     readonly standIn?: true;
     /** For repair: a recovering node answers too, with what it holds so far. */
     readonly purpose?: "repair";
+    /** For a transfer: the `bootNumber` with which the key was listed. Another life refuses. */
+    readonly listedBy?: number;
   }
   | {
     readonly method: "replica.put";
@@ -96,6 +98,8 @@ export type PeerRequest =
      * far.
      */
     readonly purpose?: "recovery";
+    /** The `bootNumber` with which the earlier pages came. Another life refuses. */
+    readonly listedBy?: number;
   }
   /** A receiver asks the sender to fence the range; answered once the fence is durable. */
   | {
@@ -234,6 +238,8 @@ export type PeerReply =
     readonly next: KeyPlace | null;
     /** For `range.keys`: the range was never complete on this disk. */
     readonly incomplete?: true;
+    /** For `range.keys`: the life that lists. The next one may have another disk, without these keys. */
+    readonly bootNumber?: number;
   }
   | {
     readonly status: "reap";
