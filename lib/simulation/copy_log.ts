@@ -4,6 +4,7 @@
  * hold the nodes' answers and verdicts against this log.
  */
 import type { NodeId } from "../dynamo/types/ids.ts";
+import type { Operation } from "./workload/history.ts";
 import type { Destroyed } from "./world/disk.ts";
 
 /** What happens to one node's record of a key. */
@@ -47,6 +48,19 @@ interface Gap extends Period {
   readonly keepers: Map<NodeId, number>;
 }
 
+/** A record's versions: the writes whose values it has, and a name for each tombstone. */
+export interface Versions {
+  readonly values: readonly number[];
+  readonly tombstones: readonly string[];
+}
+
+/** A fault has destroyed a node's record, and the node has not got back all that it held. */
+interface Wound extends Pick<Period, "from" | "to"> {
+  readonly node: NodeId;
+  readonly writes: readonly number[];
+  readonly tombstones: readonly string[];
+}
+
 export class CopyLog {
   /** Writes whose last copy a fault has destroyed. */
   readonly vanished = new Set<number>();
@@ -63,29 +77,45 @@ export class CopyLog {
   /** For each write, the copies that were destroyed since it last had W. */
   private readonly unrepaired = new Map<number, readonly DestroyedCopy[]>();
   /** For each write, the nodes whose copy was destroyed, and that have got none since. */
-  private readonly bereft = new Map<number, Set<NodeId>>();
+  private readonly bereft = new Map<number, Map<NodeId, DestroyedCopy>>();
   /** By key, the writes that all owners had, and that have since gone only with whole disks. */
   private readonly everywhere = new Map<string, Set<number>>();
-  /** The keys of which a copy was destroyed. */
-  private readonly hurt = new Set<string>();
+  private readonly wounds = new Map<string, Wound[]>();
 
-  /** `values`: the writes whose values the record has. */
-  onDestroyed(change: CopyChange, how: Destroyed, values: readonly number[]): void {
+  /**
+   * Whether W copies of the write were missing at once, at some time until then. The log cannot tell which
+   * delete a tombstone is of, so for a delete every record counts that was destroyed since it began.
+   */
+  hasLostItsCopies({ id, kind, key, startedAt, options }: Operation, until: number): boolean {
+    const wounds = (this.wounds.get(key) ?? []).filter(({ from, writes }) =>
+      from >= startedAt && from <= until && (kind === "delete" || writes.includes(id))
+    );
+    return wounds.some(({ from: at }) => {
+      const open = wounds.filter(({ from, to }) => from <= at && to > at);
+      return new Set(open.map(({ node }) => node)).size >= options.w;
+    });
+  }
+
+  onDestroyed(change: CopyChange, how: Destroyed, { values, tombstones }: Versions): void {
     const { node, key, at, writes } = change;
-    this.hurt.add(key);
+    const wound = { node, from: at, to: Infinity, writes: [...writes.keys()], tombstones };
+    this.wounds.set(key, [...this.wounds.get(key) ?? [], wound]);
     this.endKeeping(node, key, at);
     for (const [write, w] of writes) {
       const left = holdersOf(write, change).length;
       const earlier = left + 1 >= w ? [] : this.unrepaired.get(write) ?? [];
       const destroyed = [...earlier.filter((each) => each.node !== node), { node, how, at }];
       this.unrepaired.set(write, destroyed);
-      this.bereft.set(write, (this.bereft.get(write) ?? new Set<NodeId>()).add(node));
-      if (left > 0) continue;
-      this.vanished.add(write);
-      if (destroyed.length >= w) this.excused.set(write, destroyed);
+      this.bereft.set(write, (this.bereft.get(write) ?? new Map()).set(node, { node, how, at }));
+      if (left === 0) this.onVanished(write, w, destroyed);
     }
     if (how === "wiped") { for (const write of values) this.onWiped(change, write); }
     else this.everywhere.delete(key);
+  }
+
+  private onVanished(write: number, w: number, destroyed: readonly DestroyedCopy[]): void {
+    this.vanished.add(write);
+    if (destroyed.length >= w) this.excused.set(write, destroyed);
   }
 
   private onWiped(change: CopyChange, write: number): void {
@@ -113,18 +143,32 @@ export class CopyLog {
       const holders = holdersOf(write, change);
       // An owner may lose its copy just after it has said that it has one.
       const lacking = change.owners.filter((id) => !holders.includes(id)).length;
-      if (holders.length >= w || lacking <= (this.bereft.get(write)?.size ?? 0)) continue;
-      this.earlyDrops.push({ write, node, at, left: holders.length });
+      const destroyed = [...this.bereft.get(write)?.values() ?? []];
+      if (holders.length >= w) continue;
+      if (lacking > destroyed.length) {
+        this.earlyDrops.push({ write, node, at, left: holders.length });
+      } else if (holders.length === 0) this.onVanished(write, w, destroyed);
     }
   }
 
   /** Whether {@link onCommitted} has to hear of the key. */
   isWatched(key: string): boolean {
-    return this.hurt.has(key);
+    return this.wounds.has(key);
   }
 
   /** The node holds these writes from now on. */
-  onCommitted(node: NodeId, key: string, writes: ReadonlySet<number>, at: number): void {
+  onCommitted(
+    node: NodeId,
+    key: string,
+    writes: ReadonlySet<number>,
+    { tombstones }: Versions,
+    at: number,
+  ): void {
+    const mended = this.wounds.get(key)?.filter((wound) =>
+      wound.node === node && wound.to > at && wound.writes.every((each) => writes.has(each)) &&
+      wound.tombstones.every((each) => tombstones.includes(each))
+    );
+    end(mended ?? [], at);
     for (const write of writes) {
       this.vanished.delete(write);
       this.excused.delete(write);
@@ -156,6 +200,6 @@ function holdersOf(write: number, { others }: CopyChange): NodeId[] {
   return [...others].filter(([, writes]) => writes.has(write)).map(([id]) => id);
 }
 
-function end(periods: readonly Period[], at: number): void {
+function end(periods: readonly Pick<Period, "to">[], at: number): void {
   for (const period of periods) period.to = Math.min(period.to, at);
 }

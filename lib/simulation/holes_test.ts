@@ -1,7 +1,7 @@
 /** A known hole is counted by its name where its cause occurs, and hides no bug beside it. */
 import assert from "node:assert/strict";
 import { alterReplica } from "./mutants/patches.ts";
-import { runScenario } from "./run.ts";
+import { Run, runScenario } from "./run.ts";
 import { addOutcome, emptySummary, fuzzSeed } from "./scenario/fuzz.ts";
 import { parseScenario } from "./scenario/scenario.ts";
 
@@ -53,6 +53,9 @@ const MET = {
   fence_lost_and_move_heard_late: ["fence-lost in fences-hold"],
   fence_lost_and_counted_as_owner: ["fence-lost in fences-hold", "fence-lost in distinct-copies"],
   range_taken_twice: ["range-taken-twice in one-owner-list"],
+  owners_forgotten: ["owners-forgotten in one-owner-list"],
+  removal_forgotten_by_all: ["removed-unaware in honest-health"],
+  removed_node_takes_a_write: ["removed-unaware in distinct-copies"],
 };
 
 for (const [name, holes] of Object.entries(MET)) {
@@ -139,6 +142,23 @@ Deno.test("holes: a lost fence is not excused if its node does not wait, or igno
     assert.deepEqual(outcomeOf(putsAt(atUs)), []);
     assert.deepEqual(outcomeOf(putsAt(atUs), hook), ["fences-hold fails"]);
   }
+});
+
+Deno.test("holes: disks that are lost in turn, each after the other's refill, excuse no read", () => {
+  const wipes = (secondMs) =>
+    [["n1", 1_000], ["n2", secondMs]].map(([node, atMs]) => ({
+      kind: "wipe",
+      atMs,
+      node,
+      downMs: 0,
+    }));
+  const isLost = (secondMs) => {
+    const run = Run.start(parseScenario(putAndGet({}, wipes(secondMs))));
+    while (!run.advance(10_000));
+    const { history, record } = run.driver;
+    return record.copies.hasLostItsCopies(history.operations[0], Infinity);
+  };
+  assert.deepEqual([1_000, 2_000].map(isLost), [true, false]);
 });
 
 Deno.test("holes: a fuzz run counts the seeds that meet each", () => {

@@ -40,11 +40,13 @@ export class RegisterLog {
   private readonly fences = new Map<number, readonly PromisedFence[]>();
   /** The registers that each node's disk had last. */
   private readonly saved = new Map<number, readonly RangeRegister[]>();
+  private readonly replacements: { readonly node: number; readonly at: number }[] = [];
 
   clone(): RegisterLog {
     const copy = new RegisterLog();
     copy.initialRing = this.initialRing;
     copy.conflicts.push(...this.conflicts);
+    copy.replacements.push(...this.replacements);
     for (const [epoch, registers] of this.byEpoch) copy.byEpoch.set(epoch, [...registers]);
     for (const [node, marks] of this.fences) copy.fences.set(node, marks);
     for (const [node, registers] of this.saved) copy.saved.set(node, registers);
@@ -81,6 +83,7 @@ export class RegisterLog {
 
   /** The node has another disk, with these marks. */
   diskReplaced(node: number, marks: readonly LocalMark[], at: number): void {
+    this.replacements.push({ node, at });
     const fences = this.fences.get(node)?.map(({ lostAt = at, ...fence }) => {
       const isKept = marks.some((each) =>
         each.mark === "fenced" && each.epoch === fence.epoch && overlap(each, fence)
@@ -88,6 +91,13 @@ export class RegisterLog {
       return isKept ? fence : { ...fence, lostAt };
     });
     if (fences !== undefined) this.fences.set(node, fences);
+  }
+
+  /** Whether the node got another disk in that time. */
+  wasReplaced(node: number, from: number, until: number): boolean {
+    return this.replacements.some((each) =>
+      each.node === node && each.at >= from && each.at <= until
+    );
   }
 
   /** The node's promises to give up the key's range, under the epoch that this ring has for it. */

@@ -68,6 +68,16 @@ const MENDED = {
   key_lost_with_its_only_record: "a read ends a damaged record whose key no disk can tell",
   removal_of_a_node_that_runs_again:
     "a removal that fails because the node runs again forbids no directory",
+  source_replaced_after_listing:
+    "a refill does not take an empty disk's answers for the keys that a complete one has listed",
+  stand_in_tells_of_a_delete: "a stand-in that answers alone may tell of a delete in a lost range",
+  backup_of_cached_damage: "a backup has the damage that a cache was hiding",
+  last_copy_dropped_as_its_owner_dies:
+    "a write may be lost whose only owner dies just after it has confirmed its copy",
+  tombstone_lost_with_a_directory: "an earlier tombstone does not make up for a lost one",
+  removal_known_to_two_removed_nodes: "an operator believes no node that knows it was removed",
+  leave_forgotten_by_all: "a node that has left is removed if all who knew of it lose their disks",
+  owner_of_a_forgotten_epoch: "PW counts the owners of its time, whoever owns the key at the end",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */

@@ -354,6 +354,7 @@ export class RunDriver implements Driver {
     this.rounds++;
     // Every disk that will ever return is back.
     acceptLoss(world);
+    world.orders.repeatLost(world);
     const isScrubbed = this.scenario.config.scrubIntervalMs > 0;
     const keys = this.healsItself
       ? unreadableKeys(world, this.keys).filter((key) => !isScrubbed || isKeyLost(world, key))

@@ -15,7 +15,7 @@ import { sameDot, type Siblings, type Version } from "../dynamo/versions/version
 import { BootLog } from "./boot_log.ts";
 import { withPast } from "./checkers/causality.ts";
 import type { Verdict } from "./cluster_view.ts";
-import { type CopyChange, CopyLog } from "./copy_log.ts";
+import { type CopyChange, CopyLog, type Versions } from "./copy_log.ts";
 import { DotMap } from "./dot_map.ts";
 import { type Fence, RegisterLog } from "./register_log.ts";
 import { RemovalLog } from "./removal_log.ts";
@@ -56,6 +56,7 @@ const DESTRUCTIONS_MAX = 1_000_000;
  * its next write replaces what the tombstone had replaced.
  */
 interface Holding {
+  readonly siblings: Siblings;
   /** For each version the put that wrote it; none for a tombstone. */
   readonly writes: readonly (number | undefined)[];
   /** For each version the first record with it, unless this is the one. */
@@ -202,7 +203,13 @@ export class RunRecord implements Witness {
     if (nodes === undefined) this.holdings.set(key, new Map([[node, holding]]));
     else nodes.set(node, holding);
     if (this.copies.isWatched(key)) {
-      this.copies.onCommitted(this.idOf(node), key, this.effectsOf([holding]), at);
+      this.copies.onCommitted(
+        this.idOf(node),
+        key,
+        this.effectsOf([holding]),
+        versionsOf(holding),
+        at,
+      );
     }
     if (this.expelled.has(node)) this.destroyed(node, key, "disowned", at);
   }
@@ -225,8 +232,7 @@ export class RunRecord implements Witness {
     }
     const lost = this.take(node, key);
     if (lost === undefined) return;
-    const values = lost.writes.filter((id) => id !== undefined);
-    this.copies.onDestroyed(this.changeOf(node, key, lost, at), how, values);
+    this.copies.onDestroyed(this.changeOf(node, key, lost, at), how, versionsOf(lost));
   }
 
   removed(node: number, key: string, at: number): void {
@@ -396,6 +402,7 @@ export class RunRecord implements Witness {
           ? known[i].writer
           : this.history.writerOf(value)
       ),
+      siblings,
       firsts: known.map((each) => each?.first),
       before: this.holdings.get(key)?.get(node),
     };
@@ -425,6 +432,13 @@ function commitOn(node: number, newest: Commit | undefined): Commit | undefined 
   let commit = newest;
   while (commit !== undefined && commit.node !== node) commit = commit.earlier;
   return commit;
+}
+
+function versionsOf({ writes, siblings }: Holding): Versions {
+  return {
+    values: writes.filter((id) => id !== undefined),
+    tombstones: siblings.filter(({ value }) => value === null).map(({ dot }) => textOf(dot)),
+  };
 }
 
 function meaningOf({ value, stampUs }: Version): string {

@@ -29,6 +29,7 @@ export const CALM_FAULTS: readonly FaultKind[] = ["crash", "kill", "restart", "w
 /** Further faults during which a sloppy quorum must accept writes. */
 export const OBSTACLES: readonly FaultKind[] = ["pause", "disk-full"];
 export const CUTS: readonly FaultKind[] = ["partition", "partition-oneway"];
+export const WRITEABLE_FAULTS: readonly FaultKind[] = [...CALM_FAULTS, ...OBSTACLES, ...CUTS];
 /** Gossip rounds until all peers have heard from a node that is back. */
 export const RECOVERY_ROUNDS = 10;
 const ALLOWED_REASONS = ["too-many-siblings", "overloaded", "invalid", "record-damaged", "gave up"];
@@ -41,7 +42,7 @@ export const alwaysWriteable: Checker = {
     "coordinator is frozen, slow or cut off: also an owner that it was forwarded to",
   asserted: always,
   check({ scenario, history, record }) {
-    if (!isFast(scenario) || !hasOnly(scenario, [...CALM_FAULTS, ...OBSTACLES, ...CUTS])) {
+    if (!isFast(scenario) || !hasOnly(scenario, WRITEABLE_FAULTS)) {
       return { examined: 0, findings: [] };
     }
     const findings: Finding[] = [];
@@ -105,6 +106,7 @@ function shouldSucceed(
   const { key, node, options, startedAt, endedAt } = put;
   const { nodes, faults, config } = scenario;
   if (options.pw > 0 || options.timeoutMs < config.timeoutMs) return false;
+  if (!nodes.some(({ id }) => id === node)) return false;
   const owners = initialRing?.primariesOfKey(key) ?? [];
   const replicas = options.sloppy ? nodes.map(({ id }) => id) : owners;
   if (faults.length === 0) return replicas.length >= options.w;

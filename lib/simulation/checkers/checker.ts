@@ -96,6 +96,7 @@ export const HOLES = [
   "removed-unaware",
   "fence-lost",
   "range-taken-twice",
+  "owners-forgotten",
 ] as const;
 
 export type Hole = typeof HOLES[number];

@@ -1,15 +1,7 @@
 /** What several checkers ask of the log of copies (`copy_log.ts`). */
 import { positionOf } from "../../dynamo/ring/position.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
-import type { Operation } from "../workload/history.ts";
 import type { Evidence } from "./checker.ts";
-
-/** Whether faults destroyed the key's copies on W nodes, between the write's start and that time. */
-export function hasLostItsCopies(write: Operation, until: number, { record }: Evidence): boolean {
-  const hit = record.destructions
-    .filter(({ key, at }) => key === write.key && at >= write.startedAt && at <= until);
-  return new Set(hit.map(({ node }) => node)).size >= write.options.w;
-}
 
 /** The nodes that owned the key during all that time. */
 export function steadyOwners(

@@ -16,7 +16,6 @@ import {
   ownersCount,
   writesIn,
 } from "./checker.ts";
-import { hasLostItsCopies } from "./copies.ts";
 import { gravest, judged, whyMayMiss } from "./excuses.ts";
 
 export const deletedStaysDeleted: Checker = {
@@ -24,8 +23,8 @@ export const deletedStaysDeleted: Checker = {
   about: "values removed by an acknowledged delete do not return",
   asserted: isExact,
   check(evidence) {
-    const { history, causality, writes, final } = evidence;
-    const findings: Finding[] = [...evidence.record.copies.revived].map(([id, node]) => ({
+    const { history, causality, writes, final, record } = evidence;
+    const findings: Finding[] = [...record.copies.revived].map(([id, node]) => ({
       message: `${node} stored ${labelOf(history.get(id))} again after its tombstone was reaped`,
       key: history.get(id).key,
       operations: [id],
@@ -33,7 +32,7 @@ export const deletedStaysDeleted: Checker = {
     let examined = 0;
     for (const [key, { deletes }] of writes) {
       const acknowledged = deletes
-        .filter((each) => each.outcome === "ok" && !hasLostItsCopies(each, Infinity, evidence));
+        .filter((each) => each.outcome === "ok" && !record.copies.hasLostItsCopies(each, Infinity));
       if (acknowledged.length === 0) continue;
       examined += acknowledged.length;
       const present = new Set((final.get(key) ?? []).flatMap((each) => writesIn(each, history)));

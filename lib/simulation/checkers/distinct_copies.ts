@@ -8,14 +8,16 @@ import type { RangeRegister } from "../../dynamo/ring/ring_state.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import type { Operation } from "../workload/history.ts";
 import { always, type Checker, type Finding, labelOf } from "./checker.ts";
+import { wasOut } from "./excuses.ts";
 
 export const distinctCopies: Checker = {
   name: "distinct-copies",
   about:
     "while owners change, an owner and its successor count as one copy, and stand-ins as no primary",
   asserted: always,
-  check({ history, record, scenario }) {
-    const { registers, removals } = record;
+  check(evidence) {
+    const { history, record, scenario } = evidence;
+    const { registers } = record;
     const findings: Finding[] = [];
     let examined = 0;
     if (registers.size === 0) return { examined, findings };
@@ -30,11 +32,12 @@ export const distinctCopies: Checker = {
       // Without a successor, nothing waits for the coordinator to hear of an owner's removal.
       const hasVacancy = (during[0] as RangeRegister).owners.length < scenario.config.n;
       const isVacant = hasVacancy &&
-        problemWith(operation, during, (id) => removals.has(id)) === null;
+        problemWith(operation, during, (id) => wasOut(id, operation, evidence)) === null;
       const isUnfenced = record.acknowledgedBehindFence.some((each) =>
         each.isUnaware && each.key === key && each.at >= startedAt && each.at <= endedAt
       );
-      const hole = isVacant ? "removed-unaware" : isUnfenced ? "fence-lost" : undefined;
+      const isUnaware = isVacant || operation.acks.every((id) => wasOut(id, operation, evidence));
+      const hole = isUnaware ? "removed-unaware" : isUnfenced ? "fence-lost" : undefined;
       const message = `${labelOf(operation)} ${problem}; the owners were ${
         during.map(({ epoch, owners }) => `${owners.join(", ")} (epoch ${epoch})`).join(", then ")
       }`;

@@ -2,14 +2,14 @@
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import type { Operation } from "../workload/history.ts";
 import { type Evidence, type Finding, type Hole, HOLES, ownersCount } from "./checker.ts";
-import { hasLostItsCopies, steadyOwners } from "./copies.ts";
+import { steadyOwners } from "./copies.ts";
 
 /** Why a read may miss a write: by the promise itself, or by a known hole. */
 export type Excuse = "copies-lost" | Hole;
 
 /** For a write and a later read with strict quorums that overlap; null if it must not miss it. */
 export function whyMayMiss(write: Operation, read: Operation, evidence: Evidence): Excuse | null {
-  if (hasLostItsCopies(write, read.endedAt, evidence)) return "copies-lost";
+  if (evidence.record.copies.hasLostItsCopies(write, read.endedAt)) return "copies-lost";
   if (read.kind === "get" && isFromRemovedNode(read, evidence)) return "removed-unaware";
   return isHiddenByBackups(write, read, evidence) ? "backup-unnoticed" : null;
 }
@@ -35,14 +35,17 @@ function isFromRemovedNode(read: Operation, evidence: Evidence): boolean {
   return only !== undefined && others.length === 0 && wasOut(only, read, evidence);
 }
 
-/** Whether the node's removal had begun by the operation's end, and it had not joined again before it. */
-function wasOut(id: NodeId, operation: Operation, { record, scenario }: Evidence): boolean {
-  const joinedAt = record.joins
-    .findLast(({ node, at }) => node === id && at < operation.startedAt)?.at ?? 0;
+/** Whether the node's removal had begun by the period's end, and it had not joined again before the period. */
+export function wasOut(
+  id: NodeId,
+  { startedAt, endedAt }: Pick<Operation, "startedAt" | "endedAt">,
+  { record, scenario }: Evidence,
+): boolean {
+  const joinedAt = record.joins.findLast(({ node, at }) => node === id && at < startedAt)?.at ?? 0;
   return record.removals.has(id) &&
     scenario.faults.some((fault) =>
-      fault.kind === "remove" && fault.node === id &&
-      fault.atMs * 1_000 >= joinedAt && fault.atMs * 1_000 <= operation.endedAt
+      (fault.kind === "remove" || fault.kind === "replace") && fault.node === id &&
+      fault.atMs * 1_000 >= joinedAt && fault.atMs * 1_000 <= endedAt
     );
 }
 

@@ -7,6 +7,7 @@ import { US_PER_MS } from "../faults/link_rules.ts";
 import type { Operation } from "../workload/history.ts";
 import { type Checker, type Evidence, type Finding, isExact, labelOf } from "./checker.ts";
 import { ownersWithoutData, steadyOwners } from "./copies.ts";
+import { wasOut } from "./excuses.ts";
 
 export const honestAbsence: Checker = {
   name: "honest-absence",
@@ -27,7 +28,7 @@ export const honestAbsence: Checker = {
 
 function problemWith(read: Operation, evidence: Evidence): Finding | null {
   const { key, acks, startedAt, endedAt, returned, options: { r } } = read;
-  const { copies, removals } = evidence.record;
+  const { copies, tombstones } = evidence.record;
   const unfit = ownersWithoutData(key, startedAt, endedAt, evidence)
     .find((id) => acks.includes(id));
   if (unfit !== undefined) {
@@ -41,8 +42,12 @@ function problemWith(read: Operation, evidence: Evidence): Finding | null {
   }
   const isLost = copies.losses
     .some((loss) => loss.key === key && loss.from < startedAt && loss.to > endedAt);
+  // Only an owner can say that a range is lost. Stand-ins that answer alone tell of a delete.
+  const owners = steadyOwners(key, startedAt, endedAt, evidence);
+  const isDeleted = (tombstones.get(key) ?? Infinity) <= endedAt;
+  if (read.options.sloppy && isDeleted && !acks.some((id) => owners.includes(id))) return null;
   // A removed node that is cut off answers from its old disk.
-  const hole = acks.some((id) => removals.has(id)) ? "removed-unaware" : undefined;
+  const hole = acks.some((id) => wasOut(id, read, evidence)) ? "removed-unaware" : undefined;
   return isLost ? { message: "was absent, but its range was lost", hole } : null;
 }
 

@@ -6,6 +6,7 @@
 import type { Verdict } from "../cluster_view.ts";
 import { type Checker, type Evidence, type Finding, isExact } from "./checker.ts";
 import { ownersWithoutData, steadyOwners } from "./copies.ts";
+import { gravest, wasOut } from "./excuses.ts";
 
 export const honestHealth: Checker = {
   name: "honest-health",
@@ -13,7 +14,7 @@ export const honestHealth: Checker = {
   asserted: isExact,
   check(evidence) {
     const { verdicts } = evidence.record;
-    const findings = verdicts.flatMap((verdict) => contradictions(verdict, evidence).slice(0, 1));
+    const findings = verdicts.flatMap((verdict) => gravest(contradictions(verdict, evidence)));
     return { examined: verdicts.length, findings: [...findings, ...erasBegun(evidence)] };
   },
 };
@@ -25,8 +26,16 @@ function contradictions(verdict: Verdict, evidence: Evidence): Finding[] {
   const said = `at ${at} µs ${
     isHealthy ? "the cluster was healthy" : `it was safe to stop ${safeToStop}`
   }`;
+  // The disks that knew of a removal are lost too, so the node goes on as an owner with its old disk.
+  const hole = running.some((id) => wasOut(id, { startedAt: at, endedAt: at }, evidence))
+    ? "removed-unaware"
+    : undefined;
   const lost = copies.losses.filter(({ from, to }) => from < at && to > at)
-    .map(({ key }) => ({ message: `${said}, but the range of ${key} was lost`, key }));
+    .map(({ key }): Finding => ({
+      message: `${said}, but the range of ${key} was lost`,
+      key,
+      hole,
+    }));
   const lacking = [...copies.gaps.keys()].flatMap((key) => {
     const unfit = ownersWithoutData(key, at, at, evidence).filter((id) => running.includes(id));
     const left = steadyOwners(key, at, at, evidence)

@@ -3,6 +3,7 @@
  * primaries. A successful read has answers of R distinct nodes. A write that definitely failed is
  * on no disk. Every operation ends.
  */
+import { positionOf } from "../../dynamo/ring/position.ts";
 import type { Operation } from "../workload/history.ts";
 import {
   type Checker,
@@ -70,13 +71,15 @@ function validateWrite(operation: Operation, evidence: Evidence): string | null 
     const fallbacks = hints.map(({ holder, for: target }) => `${holder} for ${target}`).join(", ");
     return `succeeded under a strict quorum with a copy on a fallback: ${fallbacks}`;
   }
-  const ring = evidence.rings[0];
-  const owners = ring?.primariesOfKey(operation.key) ?? [];
+  const { registers } = evidence.record;
+  const { key, startedAt, endedAt } = operation;
+  const ring = registers.initialRing ?? evidence.rings[0];
+  const owners = ring?.primariesOfKey(key) ?? [];
   const primaries = distinct.filter((node) =>
     owners.includes(node) && !hints.some(({ holder }) => holder === node)
   );
-  // Only the first epoch is checked: later, it is unknown which nodes were primaries at the time.
-  const isInitial = ring === undefined || ring.epochOf(ring.rangeOfKey(operation.key)) === 1;
+  // Once the owners have changed, `distinct_copies.ts` counts them.
+  const isInitial = registers.during(positionOf(key), startedAt, endedAt).length === 0;
   if (isInitial && primaries.length < pw) {
     return `succeeded with acknowledgements of ${primaries.length} primaries, but PW is ${pw}`;
   }

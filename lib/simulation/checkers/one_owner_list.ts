@@ -1,7 +1,8 @@
 /**
  * Checker: under one epoch, a range has one list of owners. Only its register writer may advance the
  * epoch. If two nodes did, both lists could take writes, and quorums of the two need not share a node.
- * A range whose owners were all removed by force has no register writer: a known hole.
+ * A range whose owners were all removed by force has no register writer, and one whose owners have all lost
+ * their disks may begin an epoch again: known holes.
  */
 import type { Position } from "../../dynamo/ring/position.ts";
 import type { RangeRegister } from "../../dynamo/ring/ring_state.ts";
@@ -18,13 +19,21 @@ export const oneOwnerList: Checker = {
       registers.ownersDuring(start, -1, at).some((owners) =>
         owners.every((id) => removals.has(id))
       );
+    const isForgotten = (start: Position, from: number, until: number): boolean =>
+      registers.ownersDuring(start, from - 1, from).some((owners) =>
+        owners.every((id) => registers.wasReplaced(nodes.indexOf(id), from, until))
+      );
     const shown = ({ owners, slots }: RangeRegister) =>
       owners.join(", ") + (slots === undefined ? "" : ` (slots ${slots.join(", ")})`);
     const findings = registers.conflicts.map(({ first, second }): Finding => ({
       message: `under epoch ${second.epoch}, the range at ${second.start} belongs to ` +
         `${shown(second)} for ${nodes[second.node]} (${second.at} µs), but to ${shown(first)} ` +
         `for ${nodes[first.node]} (${first.at} µs)`,
-      hole: isOrphaned(second.start, second.at) ? "range-taken-twice" : undefined,
+      hole: isOrphaned(second.start, second.at)
+        ? "range-taken-twice"
+        : isForgotten(second.start, first.at, second.at)
+        ? "owners-forgotten"
+        : undefined,
     }));
     return { examined: registers.size, findings };
   },

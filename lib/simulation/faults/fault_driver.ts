@@ -267,6 +267,7 @@ export class FaultDriver {
     const { committed, removed } = world.processes.diskWatcher(machine);
     machine.wipe({ committed, removed, destroyed: removed });
     machine.isGone = true;
+    world.orders.onSwitchedOff(machine.id, act);
     world.tracer?.acted?.(world.now, `${machine.id} is switched off`, fault);
   }
 

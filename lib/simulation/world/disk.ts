@@ -330,6 +330,7 @@ export class SimulatedDisk {
       .map(([key]) => key);
     this.empty();
     this.copyFrom(backup);
+    this.damaged.dropCache();
     watcher.replaced?.(this.document, false);
     for (const key of changed) watcher.destroyed(key, "restored");
     for (const [key, record] of this.records) {

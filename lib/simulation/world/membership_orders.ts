@@ -31,7 +31,7 @@ interface Order extends Requested {
 export class MembershipOrders {
   private readonly open = new Map<number, Order>();
   /** Ended removals of destroyed machines, by node. */
-  private readonly removals = new Map<NodeId, Order>();
+  private readonly removals = new Map<NodeId, Requested>();
   private orders = 0;
   private attempts = 0;
 
@@ -109,6 +109,12 @@ export class MembershipOrders {
         this.request(world, order);
       }
     }
+  }
+
+  /** The node has left, and its machine is gone. If all who knew of that lose their disks, it is removed. */
+  onSwitchedOff(node: NodeId, fault: number): void {
+    const act = { kind: "remove", node, force: true } as const;
+    this.removals.set(node, { act, fault });
   }
 
   /** Whether an open change removes or replaces this node. */
@@ -255,7 +261,9 @@ export function isKnownAsRemoved(world: World, id: NodeId): boolean {
 export function latestStatus({ machines }: World, id: NodeId): MemberStatus | null {
   let latest: MemberEntry | null = null;
   let memberStatus: MemberStatus | null = null;
-  for (const { replica } of machines) {
+  for (const { id: witness, replica } of machines) {
+    // Members take no news from a node that was removed.
+    if (witness !== id && replica?.membership.memberStatus(witness) === "removed") continue;
     const entry = replica?.membership.entry(id);
     if (entry === undefined || (latest !== null && !isNewer(entry, latest))) continue;
     latest = entry;
