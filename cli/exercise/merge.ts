@@ -35,7 +35,7 @@ export const merge: Step = {
   starter: STARTER,
   praise: "your merge loses nothing",
   showsMessages: true,
-  scenario: (seed) => swarmScenario(seed, { mode: "dvv", story: null }),
+  scenario: (seed) => swarmScenario(seed, { mode: "dvv", style: "scattered" }),
   attempt(solution) {
     const calls = new MergeCalls(checked(solution as Merge));
     const rules = { ...versioning("dvv"), isExact: false, merge: calls.merge };

@@ -171,8 +171,7 @@ export class LiveRun {
       // One client more, for requests by hand in the time machine.
       workload: { ...scenario.workload, clients: this.clients + 1 },
     });
-    while (!run.advance(100_000));
-    return run.result();
+    return run.finish();
   }
 
   private at(atUs: number, act: () => void, isLimit = false): () => void {

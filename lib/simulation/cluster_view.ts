@@ -45,7 +45,7 @@ export interface Verdict {
   /** The member that was asked about, if it was safe to stop. */
   readonly safeToStop: NodeId | null;
   readonly running: readonly NodeId[];
-  /** The highest era on any disk. */
+  /** The highest era on any disk, or known to a node whose disk is full. */
   readonly era: number;
 }
 
@@ -60,7 +60,11 @@ export function verdictOn(world: World, turn: number): Verdict | null {
     isHealthy: whyUnhealthy(view).length === 0,
     safeToStop: shortfallWithout(id, view, world.initialConfig.config) === null ? id : null,
     running: members.filter((each) => view.members.get(each) !== null),
-    era: Math.max(...world.machines.map(({ disk }) => disk.document?.state.era ?? 0)),
+    era: Math.max(
+      ...world.machines.map(({ disk, replica }) =>
+        Math.max(disk.document?.state.era ?? 0, replica?.membership.era ?? 0)
+      ),
+    ),
   };
 }
 

@@ -70,6 +70,7 @@ const MENDED = {
     "a removal that fails because the node runs again forbids no directory",
   source_replaced_after_listing:
     "a refill does not take an empty disk's answers for the keys that a complete one has listed",
+  era_known_only_in_memory: "an era that a full disk stores late has not begun anew",
   stand_in_tells_of_a_delete: "a stand-in that answers alone may tell of a delete in a lost range",
   backup_of_cached_damage: "a backup has the damage that a cache was hiding",
   last_copy_dropped_as_its_owner_dies:

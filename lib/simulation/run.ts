@@ -140,6 +140,12 @@ export class Run {
     return this.isDone;
   }
 
+  /** Executes all remaining steps, and checks the run. */
+  finish(): RunResult {
+    while (!this.isDone) this.step();
+    return this.result();
+  }
+
   /** An independent copy, without the tracer. It reaches the same trace hash. */
   clone(): Run {
     return this.copyWith(this.scenario, this.simulation.clone());
@@ -339,9 +345,7 @@ function sumOf({ ok, failed, indeterminate }: OutcomeCounts): number {
 
 /** Runs a scenario to its end and checks it. */
 export function runScenario(scenario: Scenario, options: RunOptions = {}): RunResult {
-  const run = Run.start(scenario, options);
-  while (!run.advance(100_000));
-  return run.result();
+  return Run.start(scenario, options).finish();
 }
 
 const SET_BACK_MS_MAX = 1_000;

@@ -16,7 +16,7 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
       "and one lost disk loses a write that was acknowledged with W=2.",
     caughtBy: "kept-copies",
     seeds: 40,
-    limits: { story: "long-outage" },
+    limits: { style: "aimed", kinds: ["crash", "wipe"] },
     createHook: () =>
       alterReplica(({ parts: { orphanedReplicas } }) => {
         orphanedReplicas.onHintDone = function (this: OrphanedReplicas, key, siblings) {
@@ -33,7 +33,7 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
       "nothing, and call every key that only they own absent.",
     caughtBy: "honest-absence",
     seeds: 40,
-    limits: { story: "missing-disks" },
+    limits: { style: "aimed", kinds: ["unmount", "wipe"] },
     createHook: () =>
       alterReplica(({ parts: { recoveryDriver } }) => {
         recoveryDriver.onRangeMerged = function (this: RecoveryDriver, start, owner) {
@@ -48,7 +48,7 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
       "the missing disks.",
     caughtBy: "honest-health",
     seeds: 40,
-    limits: { story: "missing-disks" },
+    limits: { style: "aimed", kinds: ["unmount", "wipe"] },
     createHook: () =>
       alterReplica(({ node: { past } }) => {
         Object.defineProperty(past, "neverComplete", { value: [], enumerable: true });
@@ -61,7 +61,7 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
       "only copies of their keys.",
     caughtBy: "honest-health",
     seeds: 40,
-    limits: { story: "missing-disks" },
+    limits: { style: "aimed", kinds: ["unmount", "wipe"] },
     createHook: () =>
       alterReplica(({ parts: { reaping } }) => {
         reaping["markNext"] = function (this: Reaping) {
@@ -81,7 +81,7 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
       "disk counts for strict reads.",
     caughtBy: "honest-health",
     seeds: 40,
-    limits: { story: "hasty-return" },
+    limits: { style: "aimed", kinds: ["crash", "remove", "return"] },
     createHook: () =>
       alterReplica(({ node: { past, boot } }) => {
         if (boot.condition === undefined && boot.membership !== undefined) past["starts"].clear();
@@ -94,7 +94,7 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
       "from these two first, and says 404.",
     caughtBy: "honest-absence",
     seeds: 40,
-    limits: { story: "key-limit" },
+    limits: { style: "aimed", kinds: ["key-limit"] },
     createHook: () =>
       alterReplica(({ node: { records } }) => {
         records.onLoaded = function (this: LocalRecords, id, record, out) {
@@ -109,7 +109,7 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
       "and brings deleted keys back when the id is a member's again.",
     caughtBy: "deleted-stays-deleted",
     seeds: 40,
-    limits: { story: "old-directory" },
+    limits: { style: "old-directory" },
     createHook: () =>
       alterReplica(({ node: { diskAge } }) => {
         diskAge["statusAfter"] = () => "member";
@@ -125,7 +125,7 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
       "it had copied by then come back, although they were deleted.",
     caughtBy: "deleted-stays-deleted",
     seeds: 40,
-    limits: { story: "half-filled-directory" },
+    limits: { style: "half-filled-directory" },
     createHook: () =>
       alterReplica(({ node: { diskAge, boot, membership } }) => {
         if (boot.condition === "recovering" && membership.era === 0) diskAge.clear(true);
@@ -138,7 +138,7 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
       "stopped, with the only copies of its keys.",
     caughtBy: "convergence",
     seeds: 40,
-    limits: { story: "return-unheard" },
+    limits: { style: "return-unheard" },
     createHook: () =>
       alterReplica(({ parts: { acts } }) => {
         acts["stayUntilDone"] = () => {};

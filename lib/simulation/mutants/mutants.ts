@@ -5,7 +5,7 @@
  * invariant must stop it, within a given number of seeds.
  */
 import type { Scenario } from "../scenario/scenario.ts";
-import { swarmScenario } from "../scenario/swarm.ts";
+import { swarmRun } from "../scenario/swarm.ts";
 import { INVARIANT_MUTANTS } from "./invariant_gallery.ts";
 import { LOSS_MUTANTS } from "./loss_gallery.ts";
 import { MEMBERSHIP_MUTANTS } from "./membership_gallery.ts";
@@ -29,7 +29,6 @@ export function mutantNamed(name: string): Mutant | undefined {
 
 /** The scenario in which to look for the bug. */
 export function scenarioFor(mutant: Mutant, seed: number): Scenario {
-  // Links name a mutant and a seed, so a seed must keep its run: it draws no fan-out and no story.
-  const limits = { mode: "dvv", readFanout: "all", story: null, ...mutant.limits } as const;
-  return mutant.scenario?.(seed) ?? swarmScenario(seed, limits);
+  const limits = { mode: "dvv", readFanout: "all", style: "scattered", ...mutant.limits } as const;
+  return mutant.scenario?.(seed) ?? swarmRun(seed, limits, { hook: mutant.createHook() }).scenario;
 }

@@ -159,7 +159,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
       "ten simulated nodes overloaded for good, at a load that they had served with ease",
     caughtBy: "overload-ends",
     seeds: 20,
-    limits: { overload: true },
+    limits: { style: "overload" },
     createHook: hedgesUnlimited,
   },
   {

@@ -9,8 +9,8 @@ import {
   SOMETIMES_NAMES,
   type SometimesCounts,
 } from "../report/sometimes.ts";
-import { type OutcomeCounts, runScenario } from "../run.ts";
-import { type SwarmLimits, swarmScenario } from "./swarm.ts";
+import type { OutcomeCounts } from "../run.ts";
+import { type SwarmLimits, swarmRun } from "./swarm.ts";
 
 /** The outcome of the run of one seed. Plain JSON. */
 export interface SeedOutcome {
@@ -50,9 +50,9 @@ export interface FuzzSummary {
 
 /** Runs the scenario of a seed. */
 export function fuzzSeed(seed: number, limits: SwarmLimits = {}): SeedOutcome {
-  const scenario = swarmScenario(seed, limits);
-  const result = runScenario(scenario);
-  const { mode } = scenario.config;
+  const run = swarmRun(seed, limits);
+  const result = run.finish();
+  const { mode } = run.scenario.config;
   const reported = result.checks.filter((check) => !check.asserted && check.found > 0)
     .map((check) => [`${mode}: ${check.name}`, 1] as const);
   const { ok, failed, indeterminate } = result.operations;

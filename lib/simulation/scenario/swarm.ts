@@ -1,24 +1,39 @@
 /**
- * Random scenarios: swarm testing (Groce et al., ISSTA 2012). Each seed first selects the kinds of
- * faults that occur at all, then their number and severity. So some runs have many faults of one kind,
- * and rare combinations occur. With every kind of fault in every run, some would hide others.
+ * What a seed of the fuzzer runs. Most seeds are aimed (`aim/grammar.ts`). The others scatter faults at
+ * random nodes and times, and so also find what no aim has thought of.
  *
- * Faults that destroy copies hit fewer than W nodes, the fragile ones. So no acknowledged write may be
- * lost, and no loss has to be excused. Only the stories of `swarm_stories.ts` may destroy more.
+ * That is swarm testing (Groce et al., ISSTA 2012): each seed first selects the kinds of faults that occur
+ * at all, then their number and severity. With every kind in every run, some would hide others. Scattered
+ * faults destroy copies on fewer than W nodes, the fragile ones. So no acknowledged write may be lost.
  */
 import { PARTITIONINGS } from "../../dynamo/ring/ring_state.ts";
 import type { RequestOptions } from "../../dynamo/types/client_messages.ts";
 import { type ClusterConfig, COORDINATOR_CHOICES } from "../../dynamo/types/config.ts";
-import { below, pick, shuffled } from "../../dynamo/types/random.ts";
+import { pick, shuffled } from "../../dynamo/types/random.ts";
 import { parseDistribution, parseLegs } from "../../random/latency.ts";
 import { SeededRandom } from "../../random/seeded.ts";
+import { aimedRun } from "../aim/aimed_run.ts";
 import { CALM_FAULTS, CUTS, OBSTACLES } from "../checkers/always_writeable.ts";
 import { CLIENTS, type Fault, FAULT_KINDS, type FaultKind, FAULTS } from "../faults/faults.ts";
+import { Run, type RunOptions } from "../run.ts";
 import { type Act, ACTS } from "../workload/workload_plan.ts";
 import { parseScenario, type Scenario } from "./scenario.ts";
-import { drawChurn, drawFault, drawOldBackup, type FaultDice, plainDice } from "./swarm_faults.ts";
+import {
+  chance,
+  drawChurn,
+  drawFault,
+  type FaultDice,
+  integer,
+  plainDice,
+} from "./swarm_faults.ts";
 import { drawOverload } from "./swarm_overload.ts";
 import { drawStory, STORY_NAMES, type StoryName } from "./swarm_stories.ts";
+
+/** `overload`: nodes with a capacity, and a spike of load above it. */
+type Style = "aimed" | "scattered" | "overload" | StoryName;
+
+/** Of the seeds; the rest are scattered. An overload takes the time of eight aimed runs, a story of three. */
+const SHARES = { aimed: 0.72, overload: 0.033, story: 0.04 };
 
 /** Restrictions on the random scenarios. */
 export interface SwarmLimits {
@@ -28,34 +43,60 @@ export interface SwarmLimits {
   readonly calm?: boolean;
   /** Members of a small cluster come and go, and the other faults begin while they do. */
   readonly churn?: boolean;
-  /** The story of a careless operator, or none; default: a random one for one seed in four. */
-  readonly story?: StoryName | null;
-  /** Nodes with a capacity, and a spike of load above it; default: one seed in 20 of those without other limits. */
-  readonly overload?: boolean;
+  /** Default: drawn by {@link SHARES}; with other limits aimed or scattered. */
+  readonly style?: Style;
   /** Default: `dvv` for most seeds. */
   readonly mode?: "dvv" | "vector-clock" | "lww";
   /** Default: `quorum` for one seed in three. */
   readonly readFanout?: ClusterConfig["readFanout"];
 }
 
-/** The kinds that are drawn one by one. The others come in stories, unless they are asked for. */
+/** The kinds that are drawn one by one. The others come in aimed runs, unless they are asked for. */
 const SCATTERED_KINDS = FAULT_KINDS
   .filter((kind) => !["unmount", "key-limit", "accept-loss"].includes(kind));
 
 /** The maximum number of operations of a run, so that a run takes some milliseconds. */
 const OPERATIONS_MAX = 240;
 
-/** The scenario of a seed. */
-export function swarmScenario(seed: number, limits: SwarmLimits = {}): Scenario {
+/** The run of a seed, not yet done. An aimed one has taken its steps, since they depend on its course. */
+export function swarmRun(seed: number, limits: SwarmLimits = {}, options?: RunOptions): Run {
   const random = SeededRandom.from(seed).child("swarm");
+  const style = limits.style ?? drawStyle(random.child("style"), limits);
+  const story = STORY_NAMES.find((name) => name === style) ?? null;
   const readFanout = limits.readFanout ??
     (chance(random.child("read fanout"), 1 / 3) ? "quorum" : "all");
-  if (limits.overload ?? (isFree(limits) && chance(random.child("has overload"), 0.05))) {
-    return drawOverload(seed, random.child("overload"), { mode: limits.mode ?? "dvv", readFanout });
+  const isChurn = limits.churn === true;
+  const calm = limits.calm ?? (!isChurn && story === null && chance(random.child("calm"), 0.1));
+  const config = { mode: limits.mode ?? "dvv", readFanout };
+  if (style === "aimed") {
+    const aim = { kinds: limits.kinds ?? FAULT_KINDS, isCalm: calm, isChurn, config };
+    return aimedRun(seed, random.child("aimed"), aim, options);
   }
-  const story = storyOf(random.child("story"), limits);
-  const calm = limits.calm ??
-    (limits.churn !== true && story === null && chance(random.child("calm"), 0.1));
+  const scenario = style === "overload"
+    ? drawOverload(seed, random.child("overload"), config)
+    : drawScattered(seed, random, { ...limits, readFanout, calm }, story);
+  return Run.start(scenario, options);
+}
+
+export function swarmScenario(seed: number, limits?: SwarmLimits): Scenario {
+  return swarmRun(seed, limits).scenario;
+}
+
+function drawStyle(random: SeededRandom, { kinds, calm, churn }: SwarmLimits): Style {
+  const draw = random.float();
+  if (draw < SHARES.aimed) return "aimed";
+  if (kinds !== undefined || calm === true || churn === true) return "scattered";
+  if (draw < SHARES.aimed + SHARES.overload) return "overload";
+  return draw >= 1 - SHARES.story ? pick(random, STORY_NAMES) : "scattered";
+}
+
+function drawScattered(
+  seed: number,
+  random: SeededRandom,
+  limits: SwarmLimits & Required<Pick<SwarmLimits, "calm" | "readFanout">>,
+  story: StoryName | null,
+): Scenario {
+  const { calm, readFanout } = limits;
   const shapes = random.child("shape");
   const suits = story !== null
     ? suitsStory(story)
@@ -65,15 +106,11 @@ export function swarmScenario(seed: number, limits: SwarmLimits = {}): Scenario 
   let shape = drawShape(shapes, limits, calm);
   for (let i = 0; !suits(shape); i++) shape = drawShape(shapes.child(`${i}`), limits, calm);
   const kinds = limits.kinds ?? FAULT_KINDS;
-  const hasOldBackup = !calm && story === null && kinds.includes("restore") &&
-    suitsOldBackup(shape) &&
-    chance(random.child("old backup"), 0.5);
-  const load = drawLoad(random.child("load"), shape, hasOldBackup, story);
+  const load = drawLoad(random.child("load"), shape, story);
   const faults = drawFaults(random.child("faults"), shape, load, {
     ...limits,
-    story,
     ...(calm ? { kinds: kinds.filter((kind) => CALM_FAULTS.includes(kind)) } : {}),
-  });
+  }, story);
   if (calm && chance(random.child("has obstacles"), 0.5)) {
     const obstacles = kinds.filter((kind) => OBSTACLES.includes(kind));
     faults.push(...drawFaults(random.child("obstacles"), shape, load, { kinds: obstacles }));
@@ -98,40 +135,20 @@ export function swarmScenario(seed: number, limits: SwarmLimits = {}): Scenario 
   });
 }
 
-/** Whether the limits leave it to the seed what happens. */
-function isFree({ story, kinds, calm, churn }: SwarmLimits): boolean {
-  return story === undefined && kinds === undefined && calm !== true && churn !== true;
-}
-
-function storyOf(random: SeededRandom, limits: SwarmLimits): StoryName | null {
-  if (limits.story !== undefined) return limits.story;
-  return isFree(limits) && chance(random, 0.25) ? pick(random, STORY_NAMES) : null;
-}
-
 /** A story needs gossip, and timers that run out several times while it lasts. */
 function suitsStory(story: StoryName): (shape: Shape) => boolean {
   return ({ nodes, spares, mayChange, config }) =>
     mayChange && nodes.length >= 3 && nodes.length <= 6 && config.timeoutMs <= 250 &&
     config.partitions <= 16 && config.tokensPerNode <= 4 && config.gossipIntervalMs === 200 &&
     (story !== "return-unheard" || spares.length > 0) &&
-    (story !== "long-outage" || (config.sloppy === true && (config.hintTtlMs ?? 0) <= 5_000)) &&
     (!story.endsWith("directory") || (config.reapIntervalMs !== undefined && config.w > 1 &&
       config.antiEntropyIntervalMs !== 0 && nodes.length > Math.max(config.n, config.w)));
-}
-
-function chance(random: SeededRandom, probability: number): boolean {
-  return random.float() < probability;
-}
-
-/** A random integer in min … max. */
-function between(random: SeededRandom, min: number, max: number): number {
-  return min + below(random, max - min + 1);
 }
 
 function drawShape(random: SeededRandom, limits: SwarmLimits, calm: boolean) {
   const count = pick(random, [1, 2, 3, 3, 3, 4, 4, 5, 5, 5, 5, 6, 7, 8]);
   const n = pick(random, [1, 2, 3, 3, 3, 3, 4, 5]);
-  const zones = chance(random, 0.25) ? between(random, 2, 3) : 0;
+  const zones = chance(random, 0.25) ? integer(random, 2, 3) : 0;
   const weighted = chance(random, 0.25);
   const nodes = Array.from({ length: count }, (_, i) => ({
     id: `n${i + 1}`,
@@ -145,10 +162,10 @@ function drawShape(random: SeededRandom, limits: SwarmLimits, calm: boolean) {
   const timeoutMs = pick(random, calm ? [1_000] : [50, 100, 250, 250, 1_000, 2_000]);
   const config = {
     n,
-    r: between(random, 1, quorumMax),
-    w: between(random, 1, quorumMax),
-    ...(chance(random, 0.15) ? { pr: between(random, 0, quorumMax) } : {}),
-    ...(chance(random, 0.15) ? { pw: between(random, 0, quorumMax) } : {}),
+    r: integer(random, 1, quorumMax),
+    w: integer(random, 1, quorumMax),
+    ...(chance(random, 0.15) ? { pr: integer(random, 0, quorumMax) } : {}),
+    ...(chance(random, 0.15) ? { pw: integer(random, 0, quorumMax) } : {}),
     mode,
     partitioning: pick(random, PARTITIONINGS),
     partitions: pick(random, [8, 16, 32, 64]),
@@ -169,11 +186,6 @@ function suitsChurn(
   return isSmall && spares.length > 0 && w > 1 && r + w > n;
 }
 
-/** Tombstones are reaped in short eras, and a disk may be lost. */
-function suitsOldBackup({ config: { reapIntervalMs, timeoutMs, w } }: Shape): boolean {
-  return reapIntervalMs !== undefined && timeoutMs <= 250 && w > 1;
-}
-
 /** Nodes that may join: in half of the seeds with gossip, which a join needs. */
 function drawSpares(
   random: SeededRandom,
@@ -181,7 +193,7 @@ function drawSpares(
   config: Partial<ClusterConfig>,
 ) {
   if ((config.gossipIntervalMs ?? 0) === 0 || chance(random, 0.5)) return [];
-  return Array.from({ length: between(random, 1, 3) }, (_, i) => ({
+  return Array.from({ length: integer(random, 1, 3) }, (_, i) => ({
     ...pick(random, nodes),
     id: `s${i + 1}`,
   }));
@@ -220,34 +232,23 @@ const LONG_FACTOR = 8;
 
 type Shape = ReturnType<typeof drawShape>;
 
-/**
- * Old backups and stories need keys that stay as they are, or deleted, for the grace time and some
- * eras, and clients after that.
- */
-const SLOW_LOAD = { horizonMs: 5 * GRACE_MS, keys: 24, clients: 1, operations: 90 };
+/** A story needs keys that stay as they are, or deleted, for the grace time and some eras. */
+const SLOW_LOAD = { horizonMs: 5 * GRACE_MS, keys: 48, clients: 1, operations: 270 };
 
-function drawLoad(
-  random: SeededRandom,
-  shape: Shape,
-  hasOldBackup: boolean,
-  story: StoryName | null,
-) {
-  const isSlow = hasOldBackup || story !== null;
-  const clients = isSlow ? SLOW_LOAD.clients : between(random, 1, 12);
+function drawLoad(random: SeededRandom, shape: Shape, story: StoryName | null) {
+  const isSlow = story !== null;
+  const clients = isSlow ? SLOW_LOAD.clients : integer(random, 1, 12);
   // A few histories last much longer than the grace time of tombstones.
   const length = chance(random.child("length"), LONG_SHARE) ? LONG_FACTOR : 1;
-  const operations = isSlow
-    ? SLOW_LOAD.operations * (story === null ? 1 : 3)
-    : between(random, 20, OPERATIONS_MAX) * length;
+  const operations = isSlow ? SLOW_LOAD.operations : integer(random, 20, OPERATIONS_MAX) * length;
   // The operations are spread over the horizon, so that faults occur during operations.
-  const horizonMs = isSlow ? SLOW_LOAD.horizonMs : between(random, 2, 40) * 100 * length;
+  const horizonMs = isSlow ? SLOW_LOAD.horizonMs : integer(random, 2, 40) * 100 * length;
   const thinkMs = horizonMs * clients / operations * (isSlow ? 1 : random.float());
   const acts = Object.fromEntries(
-    ACTS.map((act) => [act, chance(random, 0.7) ? between(random, 1, 10) : 0]),
+    ACTS.map((act) => [act, chance(random, 0.7) ? integer(random, 1, 10) : 0]),
   ) as Record<Act, number>;
   acts.get += story === null ? 1 : 10;
   acts.put += story === null ? 1 : 5;
-  if (hasOldBackup) acts.delete += 20;
   // The checkers cannot know what a delete without context covers. Half of the seeds have none, so that
   // the checks are stricter.
   if (chance(random, 0.5)) acts["delete-blind"] = 0;
@@ -256,23 +257,23 @@ function drawLoad(
   const workload = {
     clients,
     operations,
-    keys: isSlow ? SLOW_LOAD.keys * (story === null ? 1 : 2) : between(random, 1, 6),
+    keys: isSlow ? SLOW_LOAD.keys : integer(random, 1, 6),
     think: `exp(${(1 / Math.max(0.05, thinkMs)).toPrecision(4)})`,
     acts,
     routing: pick(random, ["any", "sticky", "primaries"]),
     options: chance(random, 0.4)
-      ? Array.from({ length: between(random, 1, 3) }, () => drawOptions(random, shape))
+      ? Array.from({ length: integer(random, 1, 3) }, () => drawOptions(random, shape))
       : [],
   };
-  return { workload, horizonMs, hasOldBackup };
+  return { workload, horizonMs };
 }
 
 type Load = ReturnType<typeof drawLoad>;
 
 function drawOptions(random: SeededRandom, { quorumMax }: Shape): RequestOptions {
   return {
-    ...(chance(random, 0.5) ? { r: between(random, 1, quorumMax) } : {}),
-    ...(chance(random, 0.5) ? { w: between(random, 1, quorumMax) } : {}),
+    ...(chance(random, 0.5) ? { r: integer(random, 1, quorumMax) } : {}),
+    ...(chance(random, 0.5) ? { w: integer(random, 1, quorumMax) } : {}),
     ...(chance(random, 0.1) ? { timeoutMs: pick(random, [1, 20, 3_000]) } : {}),
   };
 }
@@ -332,6 +333,7 @@ function drawFaults(
   shape: Shape,
   load: Load,
   limits: SwarmLimits,
+  story: StoryName | null = null,
 ): Fault[] {
   const ids = [...shape.nodes, ...shape.spares].map((node) => node.id);
   // With fewer owners than W no write is acknowledged, but one copy must survive nevertheless.
@@ -353,21 +355,20 @@ function drawFaults(
     horizonMs: load.horizonMs,
   };
   const share = pick(random, [0, 0.1, 0.25, 0.25, 0.5]);
-  if (limits.story) {
+  if (story !== null) {
     // Further faults that destroy copies would hide what the story shows.
     const others = SCATTERED_KINDS
       .filter((kind) => !FAULTS[kind].destroys)
       .filter((kind) => chance(random, FAULTS[kind].group === "membership" ? share : share / 2));
     const mild = { ...dice, fragile: [], horizonMs: load.horizonMs / 3 };
-    const story = drawStory(limits.story, dice);
-    const atMs = () => pick(random, story).atMs + between(random, 0, 1_000);
-    return [...story, ...others.flatMap((kind) => drawFault(kind, mild, atMs()))];
+    const told = drawStory(story, dice);
+    const atMs = () => pick(random, told).atMs + integer(random, 0, 1_000);
+    return [...told, ...others.flatMap((kind) => drawFault(kind, mild, atMs()))];
   }
-  const old = load.hasOldBackup ? drawOldBackup(dice) : [];
-  if (limits.churn === true) return [...drawChurn(limits.kinds ?? SCATTERED_KINDS, dice), ...old];
+  if (limits.churn === true) return drawChurn(limits.kinds ?? SCATTERED_KINDS, dice);
   return (limits.kinds ?? SCATTERED_KINDS)
     .filter(() => chance(random, limits.kinds === undefined ? share : 0.8))
     .flatMap((kind) =>
-      Array.from({ length: between(random, 1, 4) }, () => drawFault(kind, dice)).flat()
-    ).concat(old);
+      Array.from({ length: integer(random, 1, 4) }, () => drawFault(kind, dice)).flat()
+    );
 }

@@ -67,15 +67,6 @@ export function drawChurn(kinds: readonly FaultKind[], dice: FaultDice): Fault[]
   return faults;
 }
 
-/** A backup from the first third of a run is restored in its last third; none without a fragile node. */
-export function drawOldBackup({ random, fragile, horizonMs }: FaultDice): Fault[] {
-  if (fragile.length === 0) return [];
-  const atMs = integer(random, horizonMs * 2 / 3, horizonMs * 0.9);
-  const agoMs = atMs - integer(random, 0, horizonMs / 3);
-  const downMs = integer(random, 0, 500);
-  return [{ kind: "restore", atMs, node: pick(random, fragile), agoMs, downMs }];
-}
-
 /** One fault of the kind; none if the kind is impossible here, for example without a fragile node. */
 export function drawFault(
   kind: FaultKind,
@@ -210,6 +201,10 @@ export function drawFault(
 
 /** One crash in this many stops all nodes. They start again in any order. */
 const OUTAGE_EVERY = 8;
+
+export function chance(random: SeededRandom, probability: number): boolean {
+  return random.float() < probability;
+}
 
 /** A random integer in min … max. */
 export function integer(random: SeededRandom, min: number, max: number): number {

@@ -1,0 +1,97 @@
+/** The operations and faults that a step of a plot stands for, once its nodes and time are known. */
+import type { RequestOptions } from "../../dynamo/types/client_messages.ts";
+import { pick } from "../../dynamo/types/random.ts";
+import type { SeededRandom } from "../../random/seeded.ts";
+import { type Fault, isLinkFault } from "../faults/faults.ts";
+import { US_PER_MS } from "../faults/link_rules.ts";
+import type { Scenario } from "../scenario/scenario.ts";
+import { chance, drawFault, integer, plainDice } from "../scenario/swarm_faults.ts";
+import type { Act, ScriptedOperation } from "../workload/workload_plan.ts";
+import type { Harm } from "./plot.ts";
+
+/** In virtual µs. */
+export interface Span {
+  readonly atUs: number;
+  readonly forUs: number;
+}
+
+/** What the clients of a run do. */
+export interface Habits {
+  readonly clients: number;
+  /** Each key has its options, so that one run has both strict and sloppy keys. */
+  readonly keys: ReadonlyMap<string, RequestOptions>;
+  readonly writes: readonly Act[];
+}
+
+/**
+ * Each key draws its own requests and their time, so one run tries many histories. A key's reads come
+ * together, because the first to end repairs what the others could have missed.
+ */
+export function requestsAt(
+  nodes: readonly string[],
+  does: "reads" | "writes",
+  { atUs, forUs }: Span,
+  { clients, keys, writes }: Habits,
+  random: SeededRandom,
+): ScriptedOperation[] {
+  const isRead = does === "reads";
+  const acts: readonly Act[] = isRead
+    ? ["get"]
+    : chance(random, 0.4)
+    ? [pick(random, writes)]
+    : writes;
+  const share = pick(random, [0.5, 1, 1]);
+  return [...keys].filter((_, i) => i === 0 || chance(random, share)).flatMap(([key, options]) => {
+    const firstUs = atUs + integer(random, 0, forUs);
+    const apartUs = isRead ? 1 : pick(random, [500, 15_000, 15_000]);
+    return Array.from({ length: pick(random, isRead ? [2, 3] : [1, 1, 2, 3]) }, (_, i) => ({
+      atUs: firstUs + i * apartUs,
+      client: integer(random, 0, clients - 1),
+      act: pick(random, acts),
+      key,
+      node: pick(random, nodes),
+      options,
+    }));
+  }).toSorted((a, b) => a.atUs - b.atUs);
+}
+
+/** The harm at this node, and at full strength more often than not. */
+export function faultsAt(
+  node: string,
+  harm: Harm,
+  { atUs, forUs }: Span,
+  scenario: Scenario,
+  random: SeededRandom,
+): Fault[] {
+  const [atMs, forMs] = [atUs / US_PER_MS, forUs / US_PER_MS];
+  const copiesLost = { kind: "loss", atMs, forMs, legs: ["W"] } as const;
+  if (harm === "lag") return [{ ...copiesLost, to: [node], probability: 1 }];
+  if (harm === "thin") return [{ ...copiesLost, probability: 0.4 }];
+  if (harm === "join") return [{ kind: harm, atMs, node }];
+  if (harm === "restore") {
+    const downMs = pick(random, [0, 20, 300]);
+    return [{ kind: harm, atMs: (atUs + forUs) / US_PER_MS, node, agoMs: forMs, downMs }];
+  }
+  const spares = scenario.spares.map(({ id }) => id).filter((id) => id !== node);
+  const others = [...scenario.nodes.map(({ id }) => id).filter((id) => id !== node), ...spares];
+  const dice = {
+    ...plainDice(random, [node], 2 * forMs),
+    ends: [node, ...others],
+    fragile: [node],
+    spares,
+    mayChange: true,
+    removesAlive: chance(random, 0.25),
+    switchesOff: chance(random, 0.4),
+    cachesDamage: chance(random, 0.3),
+  };
+  const links = pick(random, [{ from: [node], to: others }, { from: others, to: [node] }]);
+  return drawFault(harm, dice, atMs).map((fault) => ({
+    ...fault,
+    ..."forMs" in fault ? { forMs } : "downMs" in fault && { downMs: forMs },
+    ..."groups" in fault ? { groups: [[node], others] } : isLinkFault(fault) && links,
+    ..."probability" in fault && chance(random, 0.6) && { probability: 1 },
+    ..."records" in fault && { records: fault.records * 3 },
+    ...fault.kind === "remove" && chance(random, 0.4) && { force: true },
+    ...fault.kind === "return" && chance(random, 0.5) && { rebuilt: true },
+  } as Fault));
+}

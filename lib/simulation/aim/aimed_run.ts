@@ -1,0 +1,114 @@
+/** An aimed run: a small cluster with short timers, and a plot that is acted out on it. */
+import { PARTITIONINGS } from "../../dynamo/ring/ring_state.ts";
+import type { RequestOptions } from "../../dynamo/types/client_messages.ts";
+import { type ClusterConfig, COORDINATOR_CHOICES } from "../../dynamo/types/config.ts";
+import { pick } from "../../dynamo/types/random.ts";
+import type { SeededRandom } from "../../random/seeded.ts";
+import { WRITEABLE_FAULTS } from "../checkers/always_writeable.ts";
+import type { FaultKind } from "../faults/faults.ts";
+import type { Run, RunOptions } from "../run.ts";
+import { parseScenario } from "../scenario/scenario.ts";
+import { chance, integer } from "../scenario/swarm_faults.ts";
+import type { Act } from "../workload/workload_plan.ts";
+import type { Habits } from "./acts.ts";
+import { Director } from "./director.ts";
+import { Grammar } from "./grammar.ts";
+
+interface Aim {
+  readonly kinds: readonly FaultKind[];
+  /** Only what `always-writeable` can judge: few kinds of faults, a fast network and fast disks. */
+  readonly isCalm: boolean;
+  readonly isChurn: boolean;
+  readonly config: Pick<ClusterConfig, "mode" | "readFanout">;
+}
+
+/** The most is promised where quorums overlap, and a bug shows where they only just do. */
+const QUORUMS = [
+  ...Array<Pick<ClusterConfig, "n" | "r" | "w">>(9).fill({ n: 3, r: 2, w: 2 }),
+  { n: 1, r: 1, w: 1 },
+  { n: 1, r: 1, w: 1 },
+  { n: 2, r: 1, w: 2 },
+  { n: 2, r: 2, w: 1 },
+  { n: 3, r: 1, w: 3 },
+  { n: 3, r: 3, w: 1 },
+  { n: 4, r: 2, w: 3 },
+];
+
+/** With the last one transfers and repairs are slow, so that more happens while they last. */
+const LATENCIES = ["all=1", "all=uniform(0,5)", "all=exp(0.3)", "uniform(0,5);other=uniform(5,25)"];
+const TIMEOUT_MS = 200;
+
+/** The run after its last step, and not yet done. Its scenario is complete. */
+export function aimedRun(seed: number, random: SeededRandom, aim: Aim, options?: RunOptions): Run {
+  const { isCalm, isChurn } = aim;
+  const kinds = aim.kinds.filter((kind) => !isCalm || WRITEABLE_FAULTS.includes(kind));
+  const plot = new Grammar(random.child("plot"), kinds, isChurn).plot();
+  const quorums = pick(random, QUORUMS);
+  const sloppy = isCalm || chance(random, 0.45);
+  // Stand-ins, and the successors of an owner that goes, need more than N nodes.
+  const needsRoom = sloppy || plot.flat().some(({ does }) => does === "remove" || does === "leave");
+  const room = chance(random, 0.22)
+    ? -1
+    : pick(random, needsRoom ? [1, 1, 1, 1, 1, 0, 2] : [0, 0, 0, 1]);
+  const scenario = parseScenario({
+    name: `swarm ${seed}, aimed`,
+    seed,
+    nodes: Math.max(2, quorums.w, quorums.r, quorums.n + room),
+    spares: [{ id: "s1" }, { id: "s2" }],
+    config: { ...quorums, sloppy, ...drawSettings(random, isCalm), ...aim.config },
+    network: { latency: isCalm ? "all=uniform(0,3)" : pick(random, LATENCIES) },
+    disk: { store: isCalm ? "uniform(0,2)" : pick(random, ["0.2", "exp(1)", "uniform(0,5)"]) },
+    durationMs: Math.max(...plot.flat().map(({ endMs }) => endMs)) + TIMEOUT_MS,
+  });
+  const habits = drawHabits(random, scenario.config, isCalm);
+  const director = new Director(scenario, habits, random.child("cast"), options);
+  for (const round of plot) director.play(round);
+  return director.run;
+}
+
+/** In many runs a repair is slow or off, or it would mend a missing copy before that is read. */
+function drawSettings(random: SeededRandom, isCalm: boolean): Partial<ClusterConfig> {
+  return {
+    partitioning: pick(random, PARTITIONINGS),
+    partitions: 8,
+    tokensPerNode: pick(random, [1, 2]),
+    coordinator: pick(random, COORDINATOR_CHOICES),
+    timeoutMs: TIMEOUT_MS,
+    gossipIntervalMs: pick(random, [100, 200]),
+    phiThreshold: pick(random, [3, 8]),
+    hintedHandoff: true,
+    handoffIntervalMs: pick(random, [100, 1_000, 4_000]),
+    hintTtlMs: pick(random, [300, 1_500, 10_800_000]),
+    antiEntropyIntervalMs: pick(random, [0, 0, 300, 3_000, 3_000]),
+    ...!isCalm && chance(random, 0.2) && { hintsMax: 2 },
+    ...chance(random, 0.3) && { transferKeysMax: 1, transfersMax: 1 },
+    ...chance(random, 0.3) && { antiEntropyKeysMax: 1, handoffSendMax: 1, handoffReceiveMax: 1 },
+    ...chance(random, 0.15) && { scrubIntervalMs: 200 },
+    ...chance(random, 0.5) &&
+      { reapIntervalMs: 100, tombstoneGraceMs: pick(random, [200, 200, 600]) },
+  };
+}
+
+function drawHabits(random: SeededRandom, config: ClusterConfig, isCalm: boolean): Habits {
+  const { n, sloppy, reapIntervalMs } = config;
+  const drawOptions = (): RequestOptions => {
+    const w = integer(random, 1, n);
+    return {
+      ...chance(random, 0.25) && { sloppy: !sloppy },
+      ...chance(random, isCalm ? 0.6 : 0.12) && { w, r: n + 1 - w },
+      ...chance(random, 0.05) && { pr: integer(random, 0, n), pw: integer(random, 0, n) },
+    };
+  };
+  const keys = Array.from({ length: pick(random, [4, 8, 12]) }, (_, i) => `k${i}`);
+  const withContext: Act[] = ["put-with-context", "update", "delete"];
+  return {
+    clients: integer(random, 1, 3),
+    keys: new Map(keys.map((key) => [key, drawOptions()])),
+    writes: [
+      "put",
+      ...withContext.filter(() => chance(random, 0.7)),
+      // The checkers cannot know all that a blind delete covers, so most runs have none.
+      ...reapIntervalMs > 0 || chance(random, 0.2) ? ["delete", "delete-blind"] as const : [],
+    ],
+  };
+}

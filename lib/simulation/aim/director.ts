@@ -1,0 +1,103 @@
+/**
+ * Acts a plot out. It watches the run, gives each step its time and nodes, and adds it to the scenario as
+ * plain faults and operations. It adds no event of its own, so the scenario repeats the run exactly.
+ */
+import { pick, shuffled } from "../../dynamo/types/random.ts";
+import type { SeededRandom } from "../../random/seeded.ts";
+import { type Fault, readFault } from "../faults/faults.ts";
+import { US_PER_MS } from "../faults/link_rules.ts";
+import { Run, type RunOptions } from "../run.ts";
+import { Fields } from "../scenario/fields.ts";
+import type { Scenario } from "../scenario/scenario.ts";
+import type { ScriptedOperation } from "../workload/workload_plan.ts";
+import { faultsAt, type Habits, requestsAt, type Span } from "./acts.ts";
+import { signOf } from "./moments.ts";
+import type { Harm, Step } from "./plot.ts";
+import { nodesIn, type Scene } from "./roles.ts";
+
+type Moment = Pick<Scene, "sender" | "receiver">;
+
+export class Director {
+  readonly run: Run;
+  private readonly faults: Fault[] = [];
+  private readonly operations: ScriptedOperation[] = [];
+
+  /** The scenario gives the cluster and the duration. Its faults and operations are replaced. */
+  constructor(
+    given: Scenario,
+    private readonly habits: Habits,
+    private readonly random: SeededRandom,
+    options?: RunOptions,
+  ) {
+    const { faults, operations } = this;
+    const { valueBytes, graceMs } = given.workload;
+    const { clients } = habits;
+    const workload = { kind: "script", clients, valueBytes, graceMs, operations } as const;
+    this.run = Run.start({ ...given, workload, faults, endWhenIdle: false }, options);
+  }
+
+  play(round: readonly Step[]): void {
+    const { run, habits, random } = this;
+    const { simulation: world, driver: { history } } = run;
+    const key = pick(random, [...habits.keys.keys()]);
+    const hit: string[] = [];
+    for (const step of round) {
+      const moment = this.waitFor(step);
+      if (run.isDone) return;
+      const write = history.operations
+        .findLast((each) => each.key === key && each.kind !== "get" && each.outcome === "ok");
+      const cast = shuffled(random, nodesIn(step.role, { world, key, write, hit, ...moment }));
+      const atUs = Math.max(world.now + 1, moment === null ? step.dueMs * US_PER_MS : 0);
+      const forUs = Math.max(0, Math.min(step.forMs * US_PER_MS, step.endMs * US_PER_MS - atUs));
+      if (step.does === "reads" || step.does === "writes") {
+        this.request(step.does, cast.slice(0, step.nodes), { atUs, forUs });
+      } else {
+        // Nodes that were spared so far come first: faults on one node mostly hide each other.
+        const nodes = cast.toSorted((a, b) => Number(hit.includes(a)) - Number(hit.includes(b)))
+          .slice(0, step.nodes);
+        for (const node of nodes) this.harm(step.does, node, { atUs, forUs });
+        hit.push(...nodes);
+      }
+      this.runUntil(atUs + 1, () => false);
+    }
+  }
+
+  /** Runs up to the step's moment. Null if the step becomes due first. */
+  private waitFor({ cue, dueMs }: Step): Moment | null {
+    const { simulation } = this.run;
+    const signs = new Set<string>(cue?.signs);
+    const moments: Moment[] = [];
+    simulation.tracer = cue === undefined ? null : {
+      stepped: (sender, _event, effects) => {
+        const sign = effects.find((effect) => signs.has(signOf(effect)));
+        if (sign === undefined) return;
+        moments.push({ sender, receiver: sign.kind === "call" ? sign.to : undefined });
+      },
+    };
+    const awaited = (): Moment | null => moments[(cue?.nth ?? 1) - 1] ?? null;
+    this.runUntil(dueMs * US_PER_MS, () => awaited() !== null);
+    simulation.tracer = null;
+    return awaited();
+  }
+
+  private runUntil(atUs: number, isTime: () => boolean): void {
+    const { run } = this;
+    while (!run.isDone && !isTime() && (run.simulation.nextAt ?? Infinity) < atUs) run.step();
+  }
+
+  private request(does: "reads" | "writes", nodes: readonly string[], span: Span): void {
+    for (const operation of requestsAt(nodes, does, span, this.habits, this.random)) {
+      this.run.simulation.scheduleRequest(operation.atUs, this.operations.push(operation) - 1);
+    }
+  }
+
+  private harm(does: Harm, node: string, span: Span): void {
+    const { simulation, scenario } = this.run;
+    const ids = simulation.machines.map(({ id }) => id);
+    for (const drawn of faultsAt(node, does, span, scenario, this.random)) {
+      // As a file would give it: the trace hash depends on the order of the fields.
+      const fault = readFault(new Fields(drawn.kind, drawn), ids);
+      simulation.scheduleFault(fault, this.faults.push(fault) - 1);
+    }
+  }
+}

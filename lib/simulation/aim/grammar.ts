@@ -1,0 +1,213 @@
+/**
+ * The grammar of aimed runs. A quorum hides any one fault. So most bugs show only if a write is left
+ * with few copies, something happens to those, and a read follows:
+ *
+ *     plot  = [weather]  round+
+ *     round = weakening*  writes  [writes]  [hiding]  (harm [sequel])*  reads
+ *
+ * A step between the first writes and the reads may wait for a moment, and so may further requests.
+ * Where a list has an entry twice, that is drawn twice as often.
+ */
+import { pick } from "../../dynamo/types/random.ts";
+import type { SeededRandom } from "../../random/seeded.ts";
+import type { FaultKind } from "../faults/faults.ts";
+import { chance, integer } from "../scenario/swarm_faults.ts";
+import { MOMENTS, type Sign } from "./moments.ts";
+import { type Draft, type Harm, type Plot, timed } from "./plot.ts";
+import type { Role } from "./roles.ts";
+
+type Family = readonly Harm[];
+
+const LAGS: Family = ["lag", "thin"];
+const STOPS: Family = ["crash", "crash", "kill", "pause", "partition", "restart"];
+const AILMENTS: Family = ["disk-failing", "disk-failing", "disk-full", "key-limit", "disk-slow"];
+const LOSSES: Family = [
+  "wipe",
+  "wipe",
+  "restore",
+  "restore",
+  "restore",
+  "unmount",
+  "unmount",
+  "disk-corrupt",
+  "disk-corrupt",
+];
+const CHANGES: Family = ["join", "join", "leave", "remove", "remove", "replace"];
+const LINKS: Family = [
+  "loss",
+  "duplicate",
+  "duplicate",
+  "delay",
+  "delay",
+  "reorder",
+  "clog",
+  "clog",
+];
+const ODD_LINKS: Family = ["partition-oneway", "flapping", "priorities", "bandwidth"];
+const NOISE: Family = [...LINKS, ...ODD_LINKS, "slow-node", "clock-skew", "clock-jump"];
+/** What may last for a whole run, since requests succeed in spite of it. */
+const WEATHER: Family = ["duplicate", "reorder", "reorder", "priorities"];
+
+const WEAKENINGS = [LAGS, LAGS, LAGS, STOPS, STOPS, AILMENTS, NOISE];
+const HARMS = [
+  STOPS,
+  STOPS,
+  LOSSES,
+  LOSSES,
+  LOSSES,
+  LOSSES,
+  CHANGES,
+  CHANGES,
+  CHANGES,
+  AILMENTS,
+  NOISE,
+];
+
+/** What may happen next to the same node. */
+const SEQUELS: Partial<Record<Harm, Family>> = {
+  join: ["leave", "lag"],
+  leave: ["join"],
+  remove: ["return"],
+  replace: ["return"],
+  unmount: ["accept-loss", "remove"],
+  wipe: ["unmount", "accept-loss"],
+};
+
+const OF_THE_KEY: readonly Role[] = ["first owner", "holder", "holder", "coordinator", "stand-in"];
+const TARGETS: readonly Role[] = [
+  ...Array<Role>(4).fill("owner"),
+  ...OF_THE_KEY,
+  "sender",
+  "receiver",
+  "last hit",
+];
+const GAPS = ["short", "short", ...Array<"medium">(5).fill("medium"), "long"] as const;
+
+const { write: _, ...BACKGROUND } = MOMENTS;
+
+export class Grammar {
+  /** `kinds`: the faults that may occur. `isChurn`: every round changes the members. */
+  constructor(
+    private readonly random: SeededRandom,
+    private readonly kinds: readonly FaultKind[],
+    private readonly isChurn: boolean,
+  ) {}
+
+  plot(): Plot {
+    const weather = this.some([0, 0, 1], () => this.oneOf([WEATHER]))
+      .map((does): Draft => ({
+        does,
+        role: "member",
+        nodes: Infinity,
+        gap: "short",
+        lasts: Infinity,
+      }));
+    return timed(this.random, [weather, ...this.some([1, 2, 3, 4, 5], () => [this.round()])]);
+  }
+
+  private round(): Draft[] {
+    const { random } = this;
+    const weakenings = this.some([0, 1, 1, 1, 2], () => this.weakening());
+    const steps = [
+      ...this.some([1, 1, 1, 2], () => [this.requests("writes")]),
+      ...chance(random, 0.35) ? this.hiding() : [],
+      ...this.isChurn ? this.harm([CHANGES]) : [],
+      ...this.some([0, 1, 1, 1, 2, 2, 3], () => this.harm(HARMS)),
+    ].flatMap((step, i, all) => {
+      const before = all[i - 1];
+      const meanwhile = this.requests(pick(random, ["writes", "writes", "reads"]));
+      return [
+        before !== undefined && chance(random, 0.3) ? this.cued(step, before) : step,
+        ...chance(random, isIn(CHANGES, step) ? 0.5 : 0.15) ? [this.cued(meanwhile, step)] : [],
+      ];
+    });
+    return [...weakenings, ...steps, { ...this.requests("reads"), lasts: 1 }];
+  }
+
+  private requests(does: "reads" | "writes"): Draft {
+    const { random } = this;
+    return {
+      does,
+      role: pick(random, ["member", "member", "member", "owner", "last hit", "stand-in"]),
+      nodes: pick(random, [1, Infinity, Infinity, Infinity]),
+      gap: pick(random, GAPS),
+      lasts: pick(random, [0, 0, 0, 1, 2]),
+    };
+  }
+
+  /** Keeps the next writes from an owner. */
+  private weakening(): Draft[] {
+    const { random } = this;
+    return this.oneOf(WEAKENINGS).map((does) => ({
+      does,
+      role: pick(random, ["owner", "owner", "first owner"]),
+      nodes: does !== "thin" && chance(random, 0.15) ? 2 : 1,
+      gap: pick(random, ["short", "short", "medium"]),
+      lasts: pick(random, does === "thin" ? [2, 6, 16] : [2, 2, 2, 3, 4, 6]),
+    }));
+  }
+
+  /** Keeps a good copy from those who would repair with it. */
+  private hiding(): Draft[] {
+    const lasts = integer(this.random, 3, 6);
+    return this.oneOf([STOPS]).map((does) => ({
+      does,
+      role: "holder",
+      nodes: 1,
+      gap: "short",
+      lasts,
+    }));
+  }
+
+  private harm(families: readonly Family[], role = pick(this.random, TARGETS)): Draft[] {
+    const { random } = this;
+    return this.oneOf(families).flatMap((does) => {
+      const isBrief = chance(random, does === "wipe" ? 0.8 : 0.2);
+      // An outage, or a careless operator. This may destroy W copies.
+      const isWide = chance(random, does === "wipe" || does === "unmount" ? 0.25 : 0.1);
+      const harm: Draft = {
+        does,
+        role: does === "join" && role !== "last hit" ? "spare" : isWide ? "owner" : role,
+        nodes: isWide ? pick(random, [2, Infinity, Infinity]) : 1,
+        gap: pick(random, GAPS),
+        lasts: isBrief ? 0 : pick(random, [1, 2, 3, 4, 4, 8, 16]),
+      };
+      return [harm, ...chance(random, 0.3) ? this.harm([SEQUELS[does] ?? []], "last hit") : []];
+    });
+  }
+
+  /** The step at a moment that the one before is likely to bring about, mostly on one of its two nodes. */
+  private cued(step: Draft, before: Draft): Draft {
+    const { random } = this;
+    const likely: readonly Sign[] = before.does === "writes"
+      ? MOMENTS.write
+      : isIn(CHANGES, before)
+      ? ["range.keys", ...MOMENTS.transfer]
+      : isIn(LOSSES, before)
+      ? MOMENTS.refill
+      : [];
+    const signs = likely.length > 0 && chance(random, 0.65)
+      ? [pick(random, likely)]
+      : Object.values(BACKGROUND).flat().filter(() => chance(random, 0.5));
+    const isRecast = step.role !== "spare" && chance(random, 0.6);
+    const role = isRecast ? pick<Role>(random, ["sender", "receiver"]) : step.role;
+    return { ...step, role, cue: { signs, nth: pick(random, [1, 1, 2, 3, 8]) } };
+  }
+
+  /** A family, then one of its harms; none if the run may have none of them. */
+  private oneOf(families: readonly Family[]): Harm[] {
+    const isAllowed = (harm: Harm): boolean =>
+      this.kinds.includes(harm === "lag" || harm === "thin" ? "loss" : harm);
+    const allowed = families.map((family) => family.filter(isAllowed))
+      .filter((family) => family.length > 0);
+    return allowed.length === 0 ? [] : [pick(this.random, pick(this.random, allowed))];
+  }
+
+  private some<T>(counts: readonly number[], draw: () => T[]): T[] {
+    return Array.from({ length: pick(this.random, counts) }, draw).flat();
+  }
+}
+
+function isIn(family: Family, { does }: Draft): boolean {
+  return family.some((harm) => harm === does);
+}
