@@ -15,6 +15,12 @@ interface LoggedRegister extends RangeRegister {
   readonly at: number;
 }
 
+interface OwnerChange {
+  readonly before: readonly NodeId[];
+  readonly owners: readonly NodeId[];
+  readonly at: number;
+}
+
 /** A range that a node has given up. */
 export type Fence = Pick<RangeRegister, "start" | "end" | "epoch">;
 
@@ -40,13 +46,11 @@ export class RegisterLog {
   private readonly fences = new Map<number, readonly PromisedFence[]>();
   /** The registers that each node's disk had last. */
   private readonly saved = new Map<number, readonly RangeRegister[]>();
-  private readonly replacements: { readonly node: number; readonly at: number }[] = [];
 
   clone(): RegisterLog {
     const copy = new RegisterLog();
     copy.initialRing = this.initialRing;
     copy.conflicts.push(...this.conflicts);
-    copy.replacements.push(...this.replacements);
     for (const [epoch, registers] of this.byEpoch) copy.byEpoch.set(epoch, [...registers]);
     for (const [node, marks] of this.fences) copy.fences.set(node, marks);
     for (const [node, registers] of this.saved) copy.saved.set(node, registers);
@@ -83,7 +87,6 @@ export class RegisterLog {
 
   /** The node has another disk, with these marks. */
   diskReplaced(node: number, marks: readonly LocalMark[], at: number): void {
-    this.replacements.push({ node, at });
     const fences = this.fences.get(node)?.map(({ lostAt = at, ...fence }) => {
       const isKept = marks.some((each) =>
         each.mark === "fenced" && each.epoch === fence.epoch && overlap(each, fence)
@@ -91,13 +94,6 @@ export class RegisterLog {
       return isKept ? fence : { ...fence, lostAt };
     });
     if (fences !== undefined) this.fences.set(node, fences);
-  }
-
-  /** Whether the node got another disk in that time. */
-  wasReplaced(node: number, from: number, until: number): boolean {
-    return this.replacements.some((each) =>
-      each.node === node && each.at >= from && each.at <= until
-    );
   }
 
   /** The node's promises to give up the key's range, under the epoch that this ring has for it. */
@@ -121,6 +117,15 @@ export class RegisterLog {
       this.conflicts.push({ first, second: register });
     }
     others.push(register);
+  }
+
+  /** The new epochs of the point after that time. */
+  changesAfter(position: Position, from: number): OwnerChange[] {
+    const registers = this.during(position, from, Infinity);
+    return registers.slice(1).map((register, i) => {
+      const { owners, at } = register as LoggedRegister;
+      return { before: (registers[i] as RangeRegister).owners, owners, at };
+    });
   }
 
   /** Each list of owners that the point has had in this time, the earliest first. */

@@ -37,6 +37,7 @@ import {
 } from "./workload/clients.ts";
 import { History, type Operation, type OperationStart } from "./workload/history.ts";
 import { type Act, bytesOf } from "./workload/workload_plan.ts";
+import { switchOffStranded } from "./world/membership_orders.ts";
 import type { ClientOutcome } from "./world/tasks.ts";
 import type { World } from "./world/world.ts";
 import type { Driver } from "./world/world.ts";
@@ -143,6 +144,7 @@ export class RunDriver implements Driver {
   begin(world: World): void {
     const { workload, faults, durationMs, config } = this.scenario;
     this.record.registers.initialRing = Ring.over(world.initialConfig.ring, config.n);
+    this.record.amnesia.founders = this.scenario.nodes.map(({ id }) => id);
     world.scheduleActs({ faults, operations: operationsOf(this.scenario) });
     this.endSafetyAt(world, Math.round(durationMs * US_PER_MS));
     if (workload.kind === "mix") {
@@ -352,6 +354,7 @@ export class RunDriver implements Driver {
 
   private startRound(world: World): void {
     this.rounds++;
+    switchOffStranded(world);
     // Every disk that will ever return is back.
     acceptLoss(world);
     world.orders.repeatLost(world);

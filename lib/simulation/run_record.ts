@@ -12,11 +12,12 @@ import type { StoredRecord } from "../dynamo/types/records.ts";
 import { deepClone } from "../dynamo/util/clone.ts";
 import type { Dot } from "../dynamo/versions/clock.ts";
 import { sameDot, type Siblings, type Version } from "../dynamo/versions/versions.ts";
+import { AmnesiaLog } from "./amnesia_log.ts";
 import { BootLog } from "./boot_log.ts";
-import { withPast } from "./checkers/causality.ts";
 import type { Verdict } from "./cluster_view.ts";
-import { type CopyChange, CopyLog, type Versions } from "./copy_log.ts";
+import { type CopyChange, CopyLog } from "./copy_log.ts";
 import { DotMap } from "./dot_map.ts";
+import { effectsOf, type Holding, meaningOf, textOf, versionsOf } from "./holding.ts";
 import { type Fence, RegisterLog } from "./register_log.ts";
 import { RemovalLog } from "./removal_log.ts";
 import type { History } from "./workload/history.ts";
@@ -46,23 +47,6 @@ const SENT_BEFORE_DURABLE_MAX = 100;
 const BEHIND_FENCE_MAX = 100;
 const SUSPICIONS_MAX = 10_000;
 const DESTRUCTIONS_MAX = 1_000_000;
-
-/**
- * A record that a node has stored or is about to store. It has replaced all that the earlier ones held:
- * the node's record before it, and the first record with each of its versions. For nodes send whole
- * records, so who has a version has also merged what came with it.
- *
- * The clients' history does not show all of this. A client that reads a deleted key gets no value, but
- * its next write replaces what the tombstone had replaced.
- */
-interface Holding {
-  readonly siblings: Siblings;
-  /** For each version the put that wrote it; none for a tombstone. */
-  readonly writes: readonly (number | undefined)[];
-  /** For each version the first record with it, unless this is the one. */
-  readonly firsts: readonly (Holding | undefined)[];
-  readonly before: Holding | undefined;
-}
 
 /** The version with a dot. */
 interface KnownDot {
@@ -119,6 +103,7 @@ export class RunRecord implements Witness {
   registers = new RegisterLog();
   removals = new RemovalLog();
   boots = new BootLog();
+  amnesia = new AmnesiaLog();
   /** The number of messages that were checked for such state. */
   messagesChecked = 0;
   /** When an earlier disk was last put in place. Its records count as committed at that time. */
@@ -160,6 +145,7 @@ export class RunRecord implements Witness {
     copy.registers = this.registers.clone();
     copy.removals = this.removals.clone();
     copy.boots = deepClone(this.boots);
+    copy.amnesia = this.amnesia.clone();
     copy.messagesChecked = this.messagesChecked;
     for (const node of this.expelled) copy.expelled.add(node);
     return copy;
@@ -206,7 +192,7 @@ export class RunRecord implements Witness {
       this.copies.onCommitted(
         this.idOf(node),
         key,
-        this.effectsOf([holding]),
+        effectsOf(holding, this.history),
         versionsOf(holding),
         at,
       );
@@ -216,6 +202,7 @@ export class RunRecord implements Witness {
 
   disowned(node: number, at: number): void {
     this.expelled.add(node);
+    this.amnesia.onLost(this.idOf(node), at);
     for (const [key, nodes] of this.holdings) {
       if (nodes.has(node)) this.destroyed(node, key, "disowned", at);
     }
@@ -269,12 +256,12 @@ export class RunRecord implements Witness {
   private changeOf(node: number, key: string, lost: Holding, at: number): CopyChange {
     const owners = this.registers.ownersDuring(positionOf(key), at, at).at(-1) ?? [];
     const writes = new Map(
-      [...this.effectsOf([lost])]
+      [...effectsOf(lost, this.history)]
         .map((id) => [id, Math.min(this.history.get(id).options.w, owners.length || Infinity)]),
     );
     const others = new Map(
       [...this.holdings.get(key) ?? []]
-        .map(([other, holding]) => [this.idOf(other), this.effectsOf([holding])]),
+        .map(([other, holding]) => [this.idOf(other), effectsOf(holding, this.history)]),
     );
     return { node: this.idOf(node), key, at, writes, others, owners };
   }
@@ -282,6 +269,7 @@ export class RunRecord implements Witness {
   saved(node: number, document: MembershipDocument, at: number): void {
     this.registers.note(node, document, at);
     this.removals.note(node, document);
+    if (!this.expelled.has(node)) this.amnesia.onSaved(this.idOf(node), document.state, at);
   }
 
   diskReplaced(
@@ -295,6 +283,7 @@ export class RunRecord implements Witness {
       this.copies.onDiskReturned(this.idOf(node), at);
     }
     this.removals.replaced(node, document);
+    this.amnesia.onLost(this.idOf(node), at, this.expelled.has(node) ? undefined : document?.state);
     this.registers.diskReplaced(node, document?.marks ?? [], at);
   }
 
@@ -357,21 +346,11 @@ export class RunRecord implements Witness {
     return this.commits[write] !== undefined;
   }
 
-  /** The writes that these records hold or have replaced. */
-  private effectsOf(records: Iterable<Holding>): Set<number> {
-    const all = new Set(records);
-    // The loop also visits what it adds.
-    for (const { firsts, before } of all) {
-      for (const earlier of [...firsts, before]) if (earlier !== undefined) all.add(earlier);
-    }
-    const writes = [...all].flatMap(({ writes }) => writes).filter((id) => id !== undefined);
-    return withPast(this.history, writes);
-  }
-
   private noteCommit(write: number, node: number, at: number, { before }: Holding): void {
     const { reaped, revived } = this.copies;
-    if (reaped.has(write) && at !== this.restoredAt && !before?.writes.includes(write)) {
-      if (!revived.has(write)) revived.set(write, this.idOf(node));
+    const isNew = at !== this.restoredAt && !before?.writes.includes(write);
+    if (isNew && reaped.has(write) && !revived.has(write) && !this.expelled.has(node)) {
+      revived.set(write, this.idOf(node));
     }
     const earlier = this.commits[write];
     if (commitOn(node, earlier) === undefined) this.commits[write] = { node, at, earlier };
@@ -432,19 +411,4 @@ function commitOn(node: number, newest: Commit | undefined): Commit | undefined 
   let commit = newest;
   while (commit !== undefined && commit.node !== node) commit = commit.earlier;
   return commit;
-}
-
-function versionsOf({ writes, siblings }: Holding): Versions {
-  return {
-    values: writes.filter((id) => id !== undefined),
-    tombstones: siblings.filter(({ value }) => value === null).map(({ dot }) => textOf(dot)),
-  };
-}
-
-function meaningOf({ value, stampUs }: Version): string {
-  return value ?? `a tombstone of ${stampUs} µs`;
-}
-
-function textOf(dot: Dot): string {
-  return `(${dot.join(", ")})`;
 }

@@ -92,6 +92,8 @@ export class RecoveryCore {
   readonly knownBy = new Set<NodeId>();
   /** Maps the start of each incomplete range to the owners that are still to be copied from. */
   private readonly lacking = new Map<Position, Set<NodeId>>();
+  /** The ranges that had no other owner to copy from. A later view of the ring may name one. */
+  private readonly unsourced = new Set<Position>();
 
   /** A member's disk may also have been copied during its first start, before it had a condition. */
   constructor(private readonly self: NodeId, boot: Boot, isMember = false) {
@@ -214,6 +216,7 @@ export class RecoveryCore {
   ): void {
     const others = [...owners].filter((owner) => owner !== this.self && !isGone(owner));
     if (others.length > 0) this.lacking.set(start, new Set(others));
+    else this.unsourced.add(start);
   }
 
   /**
@@ -229,7 +232,9 @@ export class RecoveryCore {
     isGone: (node: NodeId) => boolean,
   ): void {
     const lacked = new Map(this.lacking);
+    for (const start of this.unsourced) if (!lacked.has(start)) lacked.set(start, new Set());
     this.lacking.clear();
+    this.unsourced.clear();
     for (const range of after.rangesOf(this.self)) {
       const owners = after.primaries(range);
       const place = after.range(range);

@@ -23,10 +23,12 @@ export interface Habits {
   readonly writes: readonly Act[];
 }
 
-/**
- * Each key draws its own requests and their time, so one run tries many histories. A key's reads come
- * together, because the first to end repairs what the others could have missed.
- */
+/** Reads come together, as the first to end repairs what the others could have missed. One may follow. */
+const READS_US = [[0, 1], [0, 1, 2], [0, 1, 40_000]];
+/** Writes come alone, at once, or one after the other. */
+const WRITES_US = [[0], [0], [0], [0, 500], [0, 15_000], [0, 500, 15_000], [0, 15_000, 30_000]];
+
+/** Each key draws its own requests and their time, so one run tries many histories. */
 export function requestsAt(
   nodes: readonly string[],
   does: "reads" | "writes",
@@ -43,9 +45,8 @@ export function requestsAt(
   const share = pick(random, [0.5, 1, 1]);
   return [...keys].filter((_, i) => i === 0 || chance(random, share)).flatMap(([key, options]) => {
     const firstUs = atUs + integer(random, 0, forUs);
-    const apartUs = isRead ? 1 : pick(random, [500, 15_000, 15_000]);
-    return Array.from({ length: pick(random, isRead ? [2, 3] : [1, 1, 2, 3]) }, (_, i) => ({
-      atUs: firstUs + i * apartUs,
+    return pick(random, isRead ? READS_US : WRITES_US).map((laterUs) => ({
+      atUs: firstUs + laterUs,
       client: integer(random, 0, clients - 1),
       act: pick(random, acts),
       key,

@@ -24,7 +24,7 @@ interface Aim {
 
 /** The most is promised where quorums overlap, and a bug shows where they only just do. */
 const QUORUMS = [
-  ...Array<Pick<ClusterConfig, "n" | "r" | "w">>(9).fill({ n: 3, r: 2, w: 2 }),
+  ...Array<Pick<ClusterConfig, "n" | "r" | "w">>(12).fill({ n: 3, r: 2, w: 2 }),
   { n: 1, r: 1, w: 1 },
   { n: 1, r: 1, w: 1 },
   { n: 2, r: 1, w: 2 },
@@ -77,7 +77,7 @@ function drawSettings(random: SeededRandom, isCalm: boolean): Partial<ClusterCon
     gossipIntervalMs: pick(random, [100, 200]),
     phiThreshold: pick(random, [3, 8]),
     hintedHandoff: true,
-    handoffIntervalMs: pick(random, [100, 1_000, 4_000]),
+    handoffIntervalMs: pick(random, [100, 1_000, 4_000, 6_000]),
     hintTtlMs: pick(random, [300, 1_500, 10_800_000]),
     antiEntropyIntervalMs: pick(random, [0, 0, 300, 3_000, 3_000]),
     ...!isCalm && chance(random, 0.2) && { hintsMax: 2 },

@@ -20,7 +20,14 @@ type Family = readonly Harm[];
 
 const LAGS: Family = ["lag", "thin"];
 const STOPS: Family = ["crash", "crash", "kill", "pause", "partition", "restart"];
-const AILMENTS: Family = ["disk-failing", "disk-failing", "disk-full", "key-limit", "disk-slow"];
+const AILMENTS: Family = [
+  "disk-failing",
+  "disk-failing",
+  "disk-full",
+  "disk-full",
+  "key-limit",
+  "disk-slow",
+];
 const LOSSES: Family = [
   "wipe",
   "wipe",
@@ -48,7 +55,7 @@ const NOISE: Family = [...LINKS, ...ODD_LINKS, "slow-node", "clock-skew", "clock
 /** What may last for a whole run, since requests succeed in spite of it. */
 const WEATHER: Family = ["duplicate", "reorder", "reorder", "priorities"];
 
-const WEAKENINGS = [LAGS, LAGS, LAGS, STOPS, STOPS, AILMENTS, NOISE];
+const WEAKENINGS = [LAGS, LAGS, LAGS, LAGS, STOPS, STOPS, AILMENTS, AILMENTS, NOISE];
 const HARMS = [
   STOPS,
   STOPS,
@@ -86,33 +93,47 @@ const GAPS = ["short", "short", ...Array<"medium">(5).fill("medium"), "long"] as
 const { write: _, ...BACKGROUND } = MOMENTS;
 
 export class Grammar {
+  /** Many harms, some on several nodes at once. Other plots have few, which leaves more to check. */
+  private readonly isWild: boolean;
+
   /** `kinds`: the faults that may occur. `isChurn`: every round changes the members. */
   constructor(
     private readonly random: SeededRandom,
     private readonly kinds: readonly FaultKind[],
     private readonly isChurn: boolean,
-  ) {}
+  ) {
+    this.isWild = chance(random, 0.3);
+  }
 
   plot(): Plot {
-    const weather = this.some([0, 0, 1], () => this.oneOf([WEATHER]))
-      .map((does): Draft => ({
-        does,
-        role: "member",
-        nodes: Infinity,
-        gap: "short",
-        lasts: Infinity,
-      }));
+    const weather = [
+      ...this.some([0, 0, 1], () => this.weather(WEATHER, "member", Infinity)),
+      ...this.some(
+        [0, 0, 0, 1, 1],
+        () => this.weather(["lag"], pick(this.random, ["owner", "owner", "spare"]), 1),
+      ),
+    ];
     return timed(this.random, [weather, ...this.some([1, 2, 3, 4, 5], () => [this.round()])]);
+  }
+
+  private weather(family: Family, role: Role, nodes: number): Draft[] {
+    return this.oneOf([family]).map((does) => ({
+      does,
+      role,
+      nodes,
+      gap: "short",
+      lasts: Infinity,
+    }));
   }
 
   private round(): Draft[] {
     const { random } = this;
-    const weakenings = this.some([0, 1, 1, 1, 2], () => this.weakening());
+    const weakenings = this.some([0, 1, 1, 1, 1, 1, 2], () => this.weakening());
     const steps = [
       ...this.some([1, 1, 1, 2], () => [this.requests("writes")]),
       ...chance(random, 0.35) ? this.hiding() : [],
       ...this.isChurn ? this.harm([CHANGES]) : [],
-      ...this.some([0, 1, 1, 1, 2, 2, 3], () => this.harm(HARMS)),
+      ...this.some(this.isWild ? [1, 2, 2, 3, 4] : [1, 1, 1, 2], () => this.harm(HARMS)),
     ].flatMap((step, i, all) => {
       const before = all[i - 1];
       const meanwhile = this.requests(pick(random, ["writes", "writes", "reads"]));
@@ -163,14 +184,14 @@ export class Grammar {
     const { random } = this;
     return this.oneOf(families).flatMap((does) => {
       const isBrief = chance(random, does === "wipe" ? 0.8 : 0.2);
-      // An outage, or a careless operator. This may destroy W copies.
-      const isWide = chance(random, does === "wipe" || does === "unmount" ? 0.25 : 0.1);
+      const isWide = this.isWild &&
+        chance(random, does === "wipe" || does === "unmount" ? 0.5 : 0.2);
       const harm: Draft = {
         does,
         role: does === "join" && role !== "last hit" ? "spare" : isWide ? "owner" : role,
         nodes: isWide ? pick(random, [2, Infinity, Infinity]) : 1,
-        gap: pick(random, GAPS),
-        lasts: isBrief ? 0 : pick(random, [1, 2, 3, 4, 4, 8, 16]),
+        gap: pick(random, CHANGES.includes(does) ? ["medium", "medium", "change"] : GAPS),
+        lasts: isBrief ? 0 : pick(random, this.isWild ? [1, 2, 3, 4, 8, 16] : [1, 2, 3, 3, 4, 8]),
       };
       return [harm, ...chance(random, 0.3) ? this.harm([SEQUELS[does] ?? []], "last hit") : []];
     });

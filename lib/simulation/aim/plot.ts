@@ -39,7 +39,12 @@ export interface Step extends Deed {
 export type Plot = readonly (readonly Step[])[];
 
 /** Within a request; past a timeout and some gossip; past the grace time and the failure detector. */
-const GAPS_MS = { short: [2, 40], medium: [150, 700], long: [1_500, 3_000] } as const;
+const GAPS_MS = {
+  short: [2, 40],
+  medium: [150, 700],
+  change: [600, 1_000],
+  long: [1_500, 3_000],
+} as const;
 
 /** Gives the steps their times. A fault ends when a later step is due, so its duration is known at once. */
 export function timed(random: SeededRandom, rounds: readonly (readonly Draft[])[]): Plot {

@@ -97,6 +97,7 @@ export const HOLES = [
   "fence-lost",
   "range-taken-twice",
   "owners-forgotten",
+  "reaping-forgotten",
 ] as const;
 
 export type Hole = typeof HOLES[number];

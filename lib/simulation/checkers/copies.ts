@@ -1,7 +1,27 @@
 /** What several checkers ask of the log of copies (`copy_log.ts`). */
 import { positionOf } from "../../dynamo/ring/position.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
+import type { Operation } from "../workload/history.ts";
 import type { Evidence } from "./checker.ts";
+
+/** Whether the write, or one that supersedes it, had been on the node's disk by that time. */
+export function hasCommitted(
+  put: Operation,
+  node: NodeId,
+  at: number,
+  evidence: Evidence,
+): boolean {
+  const { record, causality, writes, nodes } = evidence;
+  const index = nodes.indexOf(node);
+  const byThen = (id: number) => (record.committedAt(id, index) ?? Infinity) <= at;
+  if (byThen(put.id)) return true;
+  const { puts = [], deletes = [] } = writes.get(put.key) ?? {};
+  return puts.some((other) => byThen(other.id) && causality.covers(other.id, put.id)) ||
+    deletes.some((each) =>
+      each.outcome !== "failed" && (each.blind || causality.covers(each.id, put.id)) &&
+      each.startedAt < at
+    );
+}
 
 /** The nodes that owned the key during all that time. */
 export function steadyOwners(

@@ -1,7 +1,15 @@
 /** When a read may miss a write although their quorums overlap. */
+import { positionOf } from "../../dynamo/ring/position.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import type { Operation } from "../workload/history.ts";
-import { type Evidence, type Finding, type Hole, HOLES, ownersCount } from "./checker.ts";
+import {
+  type Checker,
+  type Evidence,
+  type Finding,
+  type Hole,
+  HOLES,
+  ownersCount,
+} from "./checker.ts";
 import { steadyOwners } from "./copies.ts";
 
 /** Why a read may miss a write: by the promise itself, or by a known hole. */
@@ -54,13 +62,18 @@ export function wasOut(
  * their nodes could not know of. Such a node has answered the read, or may have handed the range on.
  */
 function isHiddenByBackups(write: Operation, read: Operation, evidence: Evidence): boolean {
-  const { record: { boots, destructions }, nodes, scenario } = evidence;
+  const { record: { boots, destructions, registers }, nodes, scenario } = evidence;
   const { kind, key, acks, startedAt, endedAt, options: { r } } = read;
   const n = ownersCount(evidence);
   // Where writes wait for all owners, a node answers no strict read without a peer's word.
   const answered = boots.unnoticed(startedAt, endedAt, r === 1 && scenario.config.w < n)
     // The history does not say whom a delete has read from.
     .filter(({ node }) => kind === "delete" || acks.includes(nodes[node] as NodeId));
+  // Its earlier disk also says that it owns ranges which it has given up since.
+  const owners = registers.ownersDuring(positionOf(key), startedAt, endedAt).flat();
+  if (kind === "get" && answered.some(({ node }) => !owners.includes(nodes[node] as NodeId))) {
+    return true;
+  }
   const replaced = boots.unnoticed(0, endedAt, false).filter(({ node, at }) =>
     !steadyOwners(key, at, endedAt, evidence).includes(nodes[node] as NodeId)
   );
@@ -69,4 +82,35 @@ function isHiddenByBackups(write: Operation, read: Operation, evidence: Evidence
     destructions.some((each) => each.key === key && each.node === node && each.at === at)
   );
   return write.options.w - new Set(hidden.map(({ node }) => node)).size + r <= n;
+}
+
+/**
+ * For a checker whose rule presumes that the cluster remembers who owns a key, and which deletes it has
+ * reaped. Its findings about a key are in a hole from the time at which that was forgotten.
+ */
+export function unlessForgotten(checker: Checker): Checker {
+  const check: Checker["check"] = (evidence) => {
+    const examination = checker.check(evidence);
+    const findings = examination.findings
+      .map((finding) => ({
+        ...finding,
+        hole: finding.hole ?? whatWasForgotten(finding, evidence),
+      }));
+    return { ...examination, findings };
+  };
+  return { ...checker, check };
+}
+
+function whatWasForgotten(
+  { key, operations = [] }: Finding,
+  { history, record: { amnesia, copies } }: Evidence,
+): Hole | undefined {
+  if (key === undefined) return undefined;
+  const concerned = operations.map((id) => history.get(id));
+  const since = concerned.length === 0 ? 0 : Math.min(...concerned.map((each) => each.startedAt));
+  // What a read has returned depends on nothing later.
+  const until = concerned.find(({ kind }) => kind === "get")?.endedAt ?? Number.MAX_VALUE;
+  if (amnesia.wasForgotten(positionOf(key), since, until)) return "owners-forgotten";
+  const isDeleted = concerned.some(({ id, kind }) => kind === "delete" || copies.reaped.has(id));
+  return isDeleted && amnesia.eraForgottenAt <= until ? "reaping-forgotten" : undefined;
 }

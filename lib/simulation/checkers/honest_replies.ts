@@ -13,6 +13,7 @@ import {
   labelOf,
   ownersCount,
 } from "./checker.ts";
+import { hasCommitted } from "./copies.ts";
 
 export const honestReplies: Checker = {
   name: "honest-replies",
@@ -86,24 +87,8 @@ function validateWrite(operation: Operation, evidence: Evidence): string | null 
   if (ownersCount(evidence) < w) return `succeeded with W = ${w}, but the key has fewer owners`;
   // The other modes drop concurrent writes by design, also acknowledged ones.
   if (operation.kind !== "put" || !isExact(evidence.scenario)) return null;
-  const without = distinct.filter((node) => !hasCommitted(operation, node, evidence));
+  const without = distinct.filter((node) => !hasCommitted(operation, node, endedAt, evidence));
   return without.length === 0
     ? null
     : `was acknowledged by ${without.join(", ")}, but was not durable there at that time`;
-}
-
-/**
- * Whether the write, or one that supersedes it, was on the node's disk when it was acknowledged.
- */
-function hasCommitted(put: Operation, node: string, evidence: Evidence): boolean {
-  const { record, causality, writes, nodes } = evidence;
-  const index = nodes.indexOf(node);
-  const byThen = (id: number) => (record.committedAt(id, index) ?? Infinity) <= put.endedAt;
-  if (byThen(put.id)) return true;
-  const { puts = [], deletes = [] } = writes.get(put.key) ?? {};
-  return puts.some((other) => byThen(other.id) && causality.covers(other.id, put.id)) ||
-    deletes.some((each) =>
-      each.outcome !== "failed" && (each.blind || causality.covers(each.id, put.id)) &&
-      each.startedAt < put.endedAt
-    );
 }

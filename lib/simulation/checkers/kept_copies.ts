@@ -1,24 +1,71 @@
 /**
- * Checker: a node that drops a hint or an orphaned copy leaves the write on W nodes. Otherwise a later
- * fault could lose the write, although it destroys fewer than W copies.
+ * Checker: a node that drops a hint or an orphaned copy leaves the write on W nodes, and so does an owner
+ * whose place another one takes. Otherwise a read could miss the write, or a later fault could lose it,
+ * although it destroys fewer than W copies.
  */
+import { positionOf } from "../../dynamo/ring/position.ts";
+import type { Operation } from "../workload/history.ts";
 import { Deleted } from "./causality.ts";
-import { type Checker, isExact, labelOf } from "./checker.ts";
+import { type Checker, type Evidence, type Finding, isExact, labelOf } from "./checker.ts";
+import { hasCommitted } from "./copies.ts";
+import { wasOut } from "./excuses.ts";
 
 export const keptCopies: Checker = {
   name: "kept-copies",
-  about: "dropping a hint or an orphaned copy leaves each acknowledged write on W nodes",
+  about: "dropping a copy or handing a range over leaves each acknowledged write on W nodes",
   asserted: isExact,
-  check({ history, record, causality, writes }) {
-    const findings = record.copies.earlyDrops.flatMap(({ write, node, at, left }) => {
-      const put = history.get(write);
-      const deletes = (writes.get(put.key)?.deletes ?? [])
-        .filter(({ outcome, startedAt }) => outcome !== "failed" && startedAt < at);
-      if (put.outcome !== "ok" || new Deleted(causality, deletes).has(put)) return [];
-      const message = `${node} dropped its copy of ${labelOf(put)} at ${at} µs, which left ` +
-        `${left} of the ${put.options.w} copies that it was acknowledged with`;
-      return [{ message, key: put.key, operations: [write] }];
-    });
-    return { examined: record.copiesRemoved, findings };
+  check(evidence) {
+    const { history, record } = evidence;
+    const handedOver = record.registers.size === 0 ? [] : history.operations
+      .filter(({ kind, outcome, hints }) =>
+        kind === "put" && outcome === "ok" && hints.length === 0
+      );
+    const findings = [
+      ...earlyDrops(evidence),
+      ...handedOver.flatMap((put) => leftBehind(put, evidence)),
+    ];
+    return { examined: record.copiesRemoved + handedOver.length, findings };
   },
 };
+
+function earlyDrops({ history, record, causality, writes }: Evidence): Finding[] {
+  return record.copies.earlyDrops.flatMap(({ write, node, at, left }) => {
+    const put = history.get(write);
+    const deletes = (writes.get(put.key)?.deletes ?? [])
+      .filter(({ outcome, startedAt }) => outcome !== "failed" && startedAt < at);
+    if (put.outcome !== "ok" || new Deleted(causality, deletes).has(put)) return [];
+    const message = `${node} dropped its copy of ${labelOf(put)} at ${at} µs, which left ` +
+      `${left} of the ${put.options.w} copies that it was acknowledged with`;
+    return [{ message, key: put.key, operations: [write] }];
+  });
+}
+
+/** The successors that lacked the write when they took the place of an owner that had acknowledged it. */
+function leftBehind(put: Operation, evidence: Evidence): Finding[] {
+  const { key, acks, startedAt, options: { w } } = put;
+  const { registers, copies, boots, acknowledgedBehindFence } = evidence.record;
+  return registers.changesAfter(positionOf(key), startedAt).flatMap(({ before, owners, at }) => {
+    const former = before.find((id) => acks.includes(id) && !owners.includes(id));
+    const successor = owners.find((id) => !before.includes(id));
+    if (former === undefined || successor === undefined || copies.hasLostItsCopies(put, at)) {
+      return [];
+    }
+    const holders = owners.filter((id) =>
+      hasCommitted(put, id, Math.max(at, put.endedAt), evidence)
+    );
+    if (holders.includes(successor) || holders.length >= w) return [];
+    const hole = acks.some((id) => wasOut(id, put, evidence))
+      ? "removed-unaware"
+      : acknowledgedBehindFence.some((each) => each.isUnaware && each.key === key)
+      ? "fence-lost"
+      : boots.unnoticed(0, at, true).some((restore) =>
+          restore.at >= startedAt && acks.includes(evidence.nodes[restore.node] ?? "")
+        )
+      ? "backup-unnoticed"
+      : undefined;
+    const message =
+      `${successor} took the place of ${former} at ${at} µs without ${labelOf(put)}, ` +
+      `which left ${holders.length} of its ${w} copies on owners`;
+    return [{ message, key, operations: [put.id], hole }];
+  });
+}

@@ -13,6 +13,7 @@ import { deletedStaysDeleted } from "./deleted_stays_deleted.ts";
 import { distinctCopies } from "./distinct_copies.ts";
 import { durableBeforeTold } from "./durable_before_told.ts";
 import { exactSiblings } from "./exact_siblings.ts";
+import { unlessForgotten } from "./excuses.ts";
 import { fencesHold } from "./fences_hold.ts";
 import { honestAbsence } from "./honest_absence.ts";
 import { honestHealth } from "./honest_health.ts";
@@ -31,12 +32,12 @@ import { uniqueDots } from "./unique_dots.ts";
 export type { Checker, Evidence, Violation } from "./checker.ts";
 
 export const CHECKERS: readonly Checker[] = [
-  noLostWrite,
-  exactSiblings,
+  unlessForgotten(noLostWrite),
+  unlessForgotten(exactSiblings),
   convergence,
-  quorumReads,
+  unlessForgotten(quorumReads),
   ownership,
-  deletedStaysDeleted,
+  unlessForgotten(deletedStaysDeleted),
   tombstonesGo,
   bounds,
   uniqueDots,
@@ -47,13 +48,13 @@ export const CHECKERS: readonly Checker[] = [
   removedStayOut,
   oneOwnerList,
   fencesHold,
-  distinctCopies,
-  blindDeletes,
+  unlessForgotten(distinctCopies),
+  unlessForgotten(blindDeletes),
   calmSuspicions,
   trueTrees,
-  keptCopies,
-  honestAbsence,
-  honestHealth,
+  unlessForgotten(keptCopies),
+  unlessForgotten(honestAbsence),
+  unlessForgotten(honestHealth),
   overloadEnds,
 ];
 

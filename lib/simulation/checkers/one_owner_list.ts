@@ -4,6 +4,7 @@
  * A range whose owners were all removed by force has no register writer, and one whose owners have all lost
  * their disks may begin an epoch again: known holes.
  */
+import { isWithin } from "../../dynamo/ring/ownership.ts";
 import type { Position } from "../../dynamo/ring/position.ts";
 import type { RangeRegister } from "../../dynamo/ring/ring_state.ts";
 import { always, type Checker, type Finding } from "./checker.ts";
@@ -12,16 +13,12 @@ export const oneOwnerList: Checker = {
   name: "one-owner-list",
   about: "no two nodes ever store different owners of a range for the same epoch",
   asserted: always,
-  check({ record: { registers, removals }, nodes, scenario }) {
+  check({ record: { registers, removals, amnesia }, nodes, scenario }) {
     const isForced = scenario.faults.some((fault) => fault.kind === "remove" && fault.force);
     const isOrphaned = (start: Position, at: number): boolean =>
       isForced &&
       registers.ownersDuring(start, -1, at).some((owners) =>
         owners.every((id) => removals.has(id))
-      );
-    const isForgotten = (start: Position, from: number, until: number): boolean =>
-      registers.ownersDuring(start, from - 1, from).some((owners) =>
-        owners.every((id) => registers.wasReplaced(nodes.indexOf(id), from, until))
       );
     const shown = ({ owners, slots }: RangeRegister) =>
       owners.join(", ") + (slots === undefined ? "" : ` (slots ${slots.join(", ")})`);
@@ -31,10 +28,15 @@ export const oneOwnerList: Checker = {
         `for ${nodes[first.node]} (${first.at} µs)`,
       hole: isOrphaned(second.start, second.at)
         ? "range-taken-twice"
-        : isForgotten(second.start, first.at, second.at)
+        : amnesia.wasForgotten(overlapOf(first, second), first.at, second.at)
         ? "owners-forgotten"
         : undefined,
     }));
     return { examined: registers.size, findings };
   },
 };
+
+/** A point that both registers cover. */
+function overlapOf(first: RangeRegister, second: RangeRegister): Position {
+  return isWithin(second.start, first.start, first.end) ? second.start : first.start;
+}

@@ -40,7 +40,7 @@ export class FaultDriver {
   /** Copies of disks that faults will restore. */
   private readonly backups = new Map<RestoreFault, Backup>();
   /** The disks that are not mounted, by the number of the fault. */
-  private readonly unmounted = new Map<number, SimulatedDisk>();
+  private readonly unmounted = new Map<number, Backup>();
   /** The disks of destroyed machines, by node. */
   private readonly removedDisks = new Map<number, SimulatedDisk>();
   /** Nodes that joined again. They are not removed again, as the two changes could overlap. */
@@ -180,7 +180,7 @@ export class FaultDriver {
       case "unmount":
         restartAround(world, machine, () => {
           if (!isUsed) return;
-          this.unmounted.set(act, disk.clone());
+          this.unmounted.set(act, { disk: disk.clone(), boot: machine.boot });
           machine.wipe(watcher);
         });
         return isUsed;
@@ -273,12 +273,12 @@ export class FaultDriver {
 
   /** Puts the disk back in place of the directory that the node has used meanwhile. */
   private mount(world: World, act: number, machine: Machine): void {
-    const disk = this.unmounted.get(act);
+    const backup = this.unmounted.get(act);
     this.unmounted.delete(act);
-    if (disk === undefined || machine.isGone) return;
-    this.reached[disk.state?.condition === "recovering" ? "halfFilledReturned" : "diskReturned"]++;
-    const watcher = world.processes.diskWatcher(machine);
-    restartAround(world, machine, () => machine.disk.restore(disk, watcher));
+    if (backup === undefined || machine.isGone) return;
+    const isHalfFilled = backup.disk.state?.condition === "recovering";
+    this.reached[isHalfFilled ? "halfFilledReturned" : "diskReturned"]++;
+    restartAround(world, machine, () => putBack(world, machine, backup));
   }
 
   /** Restores the backup, unless the machine was destroyed. Returns whether that has undone anything. */
@@ -289,18 +289,7 @@ export class FaultDriver {
     const { lastBoot, writes } = backup.disk;
     const { disk } = machine;
     if (disk.writes === writes && disk.lastBoot?.bootNumber === lastBoot?.bootNumber) return false;
-    const watcher = world.processes.diskWatcher(machine);
-    // A backup from before the node's first start is an empty disk.
-    if (lastBoot === null) machine.wipe(watcher);
-    else {
-      const kept = { bootNumber: lastBoot.bootNumber, writes };
-      const bootNumbers = Array.from(
-        { length: machine.boot - backup.boot },
-        (_, i) => machine.bootNumberOf(backup.boot + i + 1),
-      );
-      world.driver.witness?.restored?.(machine.index, { kept, bootNumbers }, world.now);
-      disk.restore(backup.disk, watcher);
-    }
+    putBack(world, machine, backup);
     return true;
   }
 
@@ -387,6 +376,17 @@ export class FaultDriver {
     machine.stepUs = stepUs;
     machine.disk.condition = condition;
   }
+}
+
+/** Gives the machine an earlier disk. One from before the node's first start is an empty disk. */
+function putBack(world: World, machine: Machine, { disk, boot }: Backup): void {
+  const watcher = world.processes.diskWatcher(machine);
+  if (disk.lastBoot === null) return machine.wipe(watcher);
+  const kept = { bootNumber: disk.lastBoot.bootNumber, writes: disk.writes };
+  const bootNumbers = Array
+    .from({ length: machine.boot - boot }, (_, i) => machine.bootNumberOf(boot + i + 1));
+  world.driver.witness?.restored?.(machine.index, { kept, bootNumbers }, world.now);
+  machine.disk.restore(disk, watcher);
 }
 
 /** Changes the machine while its process, if it has one, is stopped. */

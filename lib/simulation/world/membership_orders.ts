@@ -72,9 +72,8 @@ export class MembershipOrders {
       return;
     }
     const target = act.kind === "join" ? act.member.id : act.node;
-    // The operator remembers which nodes were removed, also if they have not heard of it.
     const members = world.machines.filter(({ id, replica }) =>
-      id !== target && replica?.membership.isActive(id) === true && !isKnownAsRemoved(world, id)
+      id !== target && replica?.membership.isActive(id) === true && !isFormerMember(world, id)
     );
     const attempt = ++this.attempts;
     const asked = members.length === 0 ? null : pick(this.random, members);
@@ -250,6 +249,27 @@ export function isKnownDirectory(
       [entry.member.dataId, replica?.remembers(id)?.dataId, ...entry.removedData ?? []]
         .includes(disk.dataId);
   });
+}
+
+/** The operator remembers which nodes were removed or have left, also if they do not know it. */
+function isFormerMember(world: World, id: NodeId): boolean {
+  const memberStatus = latestStatus(world, id);
+  return memberStatus === "removed" || memberStatus === "left";
+}
+
+/**
+ * Switches off the former members that take themselves for members, and know of no running node that could
+ * tell them otherwise. On an empty disk, a founder knows only the other founders.
+ */
+export function switchOffStranded(world: World): void {
+  const stranded = world.machines.filter(({ id, replica }) =>
+    replica?.membership.isActive(id) === true && isFormerMember(world, id) &&
+    world.machines.every((peer) =>
+      !peer.isUp || !replica.membership.isActive(peer.id) || isFormerMember(world, peer.id)
+    )
+  );
+  if (stranded.length > 0) world.unshare();
+  for (const { index } of stranded) world.processes.destroy(world.machine(index));
 }
 
 /** Whether the node was removed, as far as any running node knows. */

@@ -1,0 +1,81 @@
+/**
+ * What a cluster has forgotten. Its membership is kept on its own disks, so faults that take all disks
+ * which knew of a move or of a reaping leave nodes that go on from an earlier state.
+ */
+import type { MembershipState } from "../dynamo/membership/membership_state.ts";
+import { isWithin } from "../dynamo/ring/ownership.ts";
+import type { Position } from "../dynamo/ring/position.ts";
+import type { RangeRegister } from "../dynamo/ring/ring_state.ts";
+import type { NodeId } from "../dynamo/types/ids.ts";
+
+type Memory = Pick<MembershipState, "registers" | "era">;
+
+const BLANK: Memory = { registers: [] };
+
+interface Forgotten {
+  readonly register: RangeRegister;
+  readonly from: number;
+  /** When an owner had it on its disk again; infinite if none has. */
+  readonly to: number;
+}
+
+export class AmnesiaLog {
+  /** When the latest era was last on any disk; infinite if it still is. */
+  eraForgottenAt = Infinity;
+  /** The members that a node on an empty disk knows of. */
+  founders: readonly NodeId[] = [];
+  private forgotten: readonly Forgotten[] = [];
+  private readonly disks = new Map<NodeId, Memory>();
+  /** The nodes that have lost a disk, or were removed with it. */
+  private readonly bereft = new Set<NodeId>();
+
+  clone(): AmnesiaLog {
+    const copy = new AmnesiaLog();
+    copy.eraForgottenAt = this.eraForgottenAt;
+    copy.founders = this.founders;
+    copy.forgotten = this.forgotten;
+    for (const [node, memory] of this.disks) copy.disks.set(node, memory);
+    for (const node of this.bereft) copy.bereft.add(node);
+    return copy;
+  }
+
+  onSaved(node: NodeId, { registers, era = 0 }: Memory, at: number): void {
+    this.disks.set(node, { registers, era });
+    const isBack = ({ register: { start, epoch, owners }, to }: Forgotten): boolean =>
+      to > at && owners.includes(node) &&
+      registers.some((each) =>
+        each.start === start && each.epoch === epoch && each.owners.join() === owners.join()
+      );
+    this.forgotten = this.forgotten.map((each) => isBack(each) ? { ...each, to: at } : each);
+  }
+
+  /** The node has another disk from now on, or one that counts for nobody. */
+  onLost(node: NodeId, at: number, instead: Memory = BLANK): void {
+    const { registers, era = 0 } = this.disks.get(node) ?? BLANK;
+    this.disks.set(node, instead);
+    this.bereft.add(node);
+    if ([...this.disks.values()].every((disk) => (disk.era ?? 0) < era)) {
+      this.eraForgottenAt = Math.min(this.eraForgottenAt, at);
+    }
+    // A node with its first disk may not have heard of a register, but the protocol allows for that.
+    const lost = registers.filter((register) =>
+      [register.owners, this.founders].some((nodes) =>
+        nodes.every((id) => this.bereft.has(id) && !this.knows(id, register))
+      )
+    );
+    const more = lost.map((register) => ({ register, from: at, to: Infinity }));
+    this.forgotten = [...this.forgotten, ...more];
+  }
+
+  /** Whether in that time all owners of the point, or all founders, had lost what they knew of its owners. */
+  wasForgotten(position: Position, since: number, until: number): boolean {
+    return this.forgotten.some(({ register: { start, end }, from, to }) =>
+      from <= until && to >= since && isWithin(position, start, end)
+    );
+  }
+
+  private knows(node: NodeId, { start, epoch }: RangeRegister): boolean {
+    return (this.disks.get(node) ?? BLANK).registers
+      .some((each) => each.epoch >= epoch && isWithin(start, each.start, each.end));
+  }
+}

@@ -1,0 +1,51 @@
+/** What a node's record says about the writes of a run. */
+import type { Dot } from "../dynamo/versions/clock.ts";
+import type { Siblings, Version } from "../dynamo/versions/versions.ts";
+import { withPast } from "./checkers/causality.ts";
+import type { Versions } from "./copy_log.ts";
+import type { History } from "./workload/history.ts";
+
+/**
+ * A record that a node has stored or is about to store. It has replaced all that the earlier ones held:
+ * the node's record before it, and the first record with each of its versions. For nodes send whole
+ * records, so who has a version has also merged what came with it.
+ *
+ * The clients' history does not show all of this. A client that reads a deleted key gets no value, but
+ * its next write replaces what the tombstone had replaced.
+ */
+export interface Holding {
+  readonly siblings: Siblings;
+  /** For each version the put that wrote it; none for a tombstone. */
+  readonly writes: readonly (number | undefined)[];
+  /** For each version the first record with it, unless this is the one. */
+  readonly firsts: readonly (Holding | undefined)[];
+  readonly before: Holding | undefined;
+}
+
+/** The writes that the record holds or has replaced. */
+export function effectsOf(record: Holding, history: History): Set<number> {
+  const all = new Set([record]);
+  const writes: number[] = [];
+  // The loop also visits what it adds.
+  for (const { firsts, before, writes: own } of all) {
+    for (const first of firsts) if (first !== undefined) all.add(first);
+    if (before !== undefined) all.add(before);
+    for (const id of own) if (id !== undefined) writes.push(id);
+  }
+  return withPast(history, writes);
+}
+
+export function versionsOf({ writes, siblings }: Holding): Versions {
+  return {
+    values: writes.filter((id) => id !== undefined),
+    tombstones: siblings.filter(({ value }) => value === null).map(({ dot }) => textOf(dot)),
+  };
+}
+
+export function meaningOf({ value, stampUs }: Version): string {
+  return value ?? `a tombstone of ${stampUs} µs`;
+}
+
+export function textOf(dot: Dot): string {
+  return `(${dot.join(", ")})`;
+}
