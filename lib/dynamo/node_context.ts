@@ -125,6 +125,7 @@ export class NodeContext {
     // On a disk that was replaced or restored, marks describe an earlier state and do not count.
     const isFilled = (part: Interval) =>
       this.recovery.cause === null && this.membership.isFilled(part);
-    this.recovery.onRing(before, after, isFilled, (node) => this.membership.isGone(node));
+    const isGone = (node: NodeId): boolean => this.membership.isGone(node);
+    this.recovery.onRing(before, after, isFilled, isGone, (start) => this.past.lacks(start));
   }
 }

@@ -14,8 +14,10 @@ const BLANK: Memory = { registers: [] };
 
 interface Forgotten {
   readonly register: RangeRegister;
+  /** Its owners, or the founders. */
+  readonly by: readonly NodeId[];
   readonly from: number;
-  /** When an owner had it on its disk again; infinite if none has. */
+  /** When one of them had it on its disk again; infinite if none has. */
   readonly to: number;
 }
 
@@ -41,12 +43,16 @@ export class AmnesiaLog {
 
   onSaved(node: NodeId, { registers, era = 0 }: Memory, at: number): void {
     this.disks.set(node, { registers, era });
-    const isBack = ({ register: { start, epoch, owners }, to }: Forgotten): boolean =>
-      to > at && owners.includes(node) &&
-      registers.some((each) =>
-        each.start === start && each.epoch === epoch && each.owners.join() === owners.join()
+    const isBack = ({ register, by, to }: Forgotten): boolean =>
+      to > at && by.includes(node) &&
+      registers.some(({ start, epoch, owners }) =>
+        start === register.start && epoch === register.epoch &&
+        owners.join() === register.owners.join()
       );
     this.forgotten = this.forgotten.map((each) => isBack(each) ? { ...each, to: at } : each);
+    // A founder on a new disk asks only the other founders.
+    if (!this.founders.includes(node) || !this.founders.every((id) => this.bereft.has(id))) return;
+    for (const disk of this.disks.values()) this.forget(disk.registers, () => this.founders, at);
   }
 
   /** The node has another disk from now on, or one that counts for nobody. */
@@ -57,21 +63,30 @@ export class AmnesiaLog {
     if ([...this.disks.values()].every((disk) => (disk.era ?? 0) < era)) {
       this.eraForgottenAt = Math.min(this.eraForgottenAt, at);
     }
-    // A node with its first disk may not have heard of a register, but the protocol allows for that.
-    const lost = registers.filter((register) =>
-      [register.owners, this.founders].some((nodes) =>
-        nodes.every((id) => this.bereft.has(id) && !this.knows(id, register))
-      )
-    );
-    const more = lost.map((register) => ({ register, from: at, to: Infinity }));
-    this.forgotten = [...this.forgotten, ...more];
+    this.forget(registers, ({ owners }) => owners, at);
   }
 
-  /** Whether in that time all owners of the point, or all founders, had lost what they knew of its owners. */
-  wasForgotten(position: Position, since: number, until: number): boolean {
+  /** Whether in that time the owners of the point, or of any point, were forgotten. */
+  wasForgotten(position: Position | null, since: number, until: number): boolean {
     return this.forgotten.some(({ register: { start, end }, from, to }) =>
-      from <= until && to >= since && isWithin(position, start, end)
+      from <= until && to >= since && (position === null || isWithin(position, start, end))
     );
+  }
+
+  /** A node with its first disk may not have heard of a register, but the protocol allows for that. */
+  private forget(
+    registers: readonly RangeRegister[],
+    whoMustKnow: (register: RangeRegister) => readonly NodeId[],
+    at: number,
+  ): void {
+    for (const register of registers) {
+      const by = whoMustKnow(register);
+      const isLost = by.every((id) => this.bereft.has(id) && !this.knows(id, register)) &&
+        !this.forgotten.some((each) =>
+          each.register === register && each.by === by && each.to > at
+        );
+      if (isLost) this.forgotten = [...this.forgotten, { register, by, from: at, to: Infinity }];
+    }
   }
 
   private knows(node: NodeId, { start, epoch }: RangeRegister): boolean {

@@ -10,8 +10,8 @@ import type { BootStep, Rollback } from "./world/world.ts";
 
 /** The boot checks of a node's latest start. */
 interface Start {
-  /** The peer of each open check. */
-  readonly open: Map<number, NodeId>;
+  /** The peer of each open check, and until when the node listens for its answer. */
+  readonly open: Map<number, { readonly peer: NodeId; readonly until: number }>;
   /** The peers that it has asked while it waited, and that have not answered. */
   readonly unheard: Set<NodeId>;
   /** When its patience ends, or when it first had no open check, whichever is earlier. */
@@ -20,6 +20,8 @@ interface Start {
   answeredAt: number;
   /** By the first answer of one of those, it has known that members or tokens have changed. */
   hasHeardOfMoves: boolean;
+  /** The keys of which it took writes before it had word of a restore. It answers them afterwards too. */
+  readonly takenUnaware: Set<string>;
 }
 
 interface Restore extends Rollback {
@@ -43,18 +45,24 @@ export class BootLog {
     if (step.kind === "start") return this.onStart(node, at + step.patienceUs);
     const start = this.starts.get(node);
     if (start === undefined) return;
+    if (step.kind === "write") {
+      if (this.restores.length > 0 && at >= start.waitedAt && this.untold(node).length > 0) {
+        start.takenUnaware.add(step.key);
+      }
+      return;
+    }
     if (step.kind === "ask") {
-      start.open.set(step.call, step.peer);
+      start.open.set(step.call, { peer: step.peer, until: at + step.timeoutUs });
       if (at < start.waitedAt) start.unheard.add(step.peer);
       return;
     }
-    const peer = start.open.get(step.call);
-    if (peer === undefined) return;
+    const check = start.open.get(step.call);
+    if (check === undefined) return;
     start.open.delete(step.call);
     if (start.open.size === 0) start.waitedAt = Math.min(start.waitedAt, at);
-    if (step.kind === "failure") return;
+    if (step.kind === "failure" || at > check.until) return;
     start.answeredAt = Math.min(start.answeredAt, at);
-    if (start.unheard.delete(peer)) start.hasHeardOfMoves ||= step.views.some(hasChanges);
+    if (start.unheard.delete(check.peer)) start.hasHeardOfMoves ||= step.views.some(hasChanges);
     for (const restore of this.untold(node)) {
       if (step.remembered !== null && isUndone(step.remembered, restore)) restore.toldAt = at;
     }
@@ -73,10 +81,15 @@ export class BootLog {
   }
 
   /** Whether a node that lost its disk at `lostAt` has waited, and still cannot know of its fences. */
-  isUnawareOfFences(node: number, lostAt: number, now: number): boolean {
+  isUnawareOfFences(node: number, key: string, lostAt: number, now: number): boolean {
     const start = this.starts.get(node);
-    if (start === undefined || now < start.waitedAt) return false;
-    return !start.hasHeardOfMoves || this.untold(node).some(({ at }) => at >= lostAt);
+    if (start === undefined) return false;
+    if (start.takenUnaware.has(key)) return true;
+    // A node that takes a backup for its own disk believes the first peer that answers.
+    if (this.untold(node).some(({ at }) => at >= lostAt)) {
+      return now >= Math.min(start.waitedAt, start.answeredAt);
+    }
+    return now >= start.waitedAt && !start.hasHeardOfMoves;
   }
 
   private onStart(node: number, waitedAt: number): void {
@@ -86,6 +99,7 @@ export class BootLog {
       waitedAt,
       answeredAt: Infinity,
       hasHeardOfMoves: false,
+      takenUnaware: new Set(),
     };
     this.starts.set(node, start);
     for (const { starts } of this.untold(node)) starts.push(start);
@@ -96,8 +110,11 @@ export class BootLog {
   }
 }
 
-function isUndone({ bootNumber, writes }: Life, { kept, bootNumbers }: Rollback): boolean {
-  return bootNumber === kept.bootNumber ? writes > kept.writes : bootNumbers.includes(bootNumber);
+/** A life on another directory shows that only if its incarnation does not look earlier. */
+function isUndone(life: Life, { kept, bootNumbers }: Rollback): boolean {
+  if (life.bootNumber === kept.bootNumber) return life.writes > kept.writes;
+  return bootNumbers.includes(life.bootNumber) &&
+    (life.dataId === kept.dataId || life.incarnation >= kept.incarnation);
 }
 
 function hasChanges({ members, tokens }: MembershipState): boolean {

@@ -83,17 +83,17 @@ export class CopyLog {
   private readonly wounds = new Map<string, Wound[]>();
 
   /**
-   * Whether W copies of the write were missing at once, at some time until then. The log cannot tell which
+   * The most copies of the write that were missing at once, until then. The log cannot tell which
    * delete a tombstone is of, so for a delete every record counts that was destroyed since it began.
    */
-  hasLostItsCopies({ id, kind, key, startedAt, options }: Operation, until: number): boolean {
+  mostMissing({ id, kind, key, startedAt }: Operation, until: number): number {
     const wounds = (this.wounds.get(key) ?? []).filter(({ from, writes }) =>
       from >= startedAt && from <= until && (kind === "delete" || writes.includes(id))
     );
-    return wounds.some(({ from: at }) => {
+    return wounds.reduce((most, { from: at }) => {
       const open = wounds.filter(({ from, to }) => from <= at && to > at);
-      return new Set(open.map(({ node }) => node)).size >= options.w;
-    });
+      return Math.max(most, new Set(open.map(({ node }) => node)).size);
+    }, 0);
   }
 
   onDestroyed(change: CopyChange, how: Destroyed, { values, tombstones }: Versions): void {

@@ -53,6 +53,15 @@ const MET = {
   fence_lost_and_move_heard_late: ["fence-lost in fences-hold"],
   fence_lost_and_counted_as_owner: ["fence-lost in fences-hold", "fence-lost in distinct-copies"],
   range_taken_twice: ["range-taken-twice in one-owner-list"],
+  leave_forgotten_by_all: ["owners-forgotten in ownership"],
+  all_restored_from_before_a_reaping: [
+    "reaping-forgotten in quorum-reads",
+    "reaping-forgotten in deleted-stays-deleted",
+  ],
+  leave_without_a_successor: ["left-unreplaced in quorum-reads"],
+  directory_back_unnoticed: ["backup-unnoticed in quorum-reads"],
+  epoch_used_again_after_a_restore: ["backup-unnoticed in one-owner-list"],
+  fence_lost_and_told_too_late: ["fence-lost in fences-hold"],
   owners_forgotten: ["owners-forgotten in one-owner-list"],
   removal_forgotten_by_all: ["removed-unaware in honest-health"],
   removed_node_takes_a_write: ["removed-unaware in distinct-copies"],
@@ -152,13 +161,13 @@ Deno.test("holes: disks that are lost in turn, each after the other's refill, ex
       node,
       downMs: 0,
     }));
-  const isLost = (secondMs) => {
+  const missing = (secondMs) => {
     const run = Run.start(parseScenario(putAndGet({}, wipes(secondMs))));
     while (!run.advance(10_000));
     const { history, record } = run.driver;
-    return record.copies.hasLostItsCopies(history.operations[0], Infinity);
+    return record.copies.mostMissing(history.operations[0], Infinity);
   };
-  assert.deepEqual([1_000, 2_000].map(isLost), [true, false]);
+  assert.deepEqual([1_000, 2_000].map(missing), [2, 1]);
 });
 
 Deno.test("holes: a fuzz run counts the seeds that meet each", () => {

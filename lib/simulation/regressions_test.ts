@@ -77,12 +77,21 @@ const MENDED = {
     "a write may be lost whose only owner dies just after it has confirmed its copy",
   tombstone_lost_with_a_directory: "an earlier tombstone does not make up for a lost one",
   removal_known_to_two_removed_nodes: "an operator believes no node that knows it was removed",
-  leave_forgotten_by_all: "a node that has left is removed if all who knew of it lose their disks",
+  refilled_under_a_stale_ring: "a new disk also copies from owners that only a later ring names",
+  heir_on_a_new_disk:
+    "a node that lost its disk while it owned nothing takes over a range without owners",
+  former_member_takes_a_write: "a former member hands over what it took on an empty disk",
+  start_beside_a_silent_peer: "a node on a new disk waits for a silent peer only for patienceMs",
+  killed_in_the_last_microsecond:
+    "a fault at a fraction of a millisecond counts from its own microsecond",
+  former_founder_alone: "an operator switches off a former member that no member can reach",
+  removed_node_stores_late: "what a removed node stores brings no deleted key back",
   owner_of_a_forgotten_epoch: "PW counts the owners of its time, whoever owns the key at the end",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */
 const UNPROVEN = [
+  "killed_in_the_last_microsecond",
   "range_grown_beyond_its_fence",
   "two_lives_of_one_incarnation",
   "key_lost_with_its_only_record",

@@ -311,7 +311,7 @@ export class RunRecord implements Witness {
     const fences = this.registers.fencesAround(node, key, ring);
     if (fences.length === 0 || this.acknowledgedBehindFence.length >= BEHIND_FENCE_MAX) return;
     const isUnaware = fences.every(({ lostAt }) =>
-      lostAt !== undefined && this.boots.isUnawareOfFences(node, lostAt, at)
+      lostAt !== undefined && this.boots.isUnawareOfFences(node, key, lostAt, at)
     );
     this.acknowledgedBehindFence.push({ node, key, at, isUnaware });
   }

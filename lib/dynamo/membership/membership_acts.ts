@@ -163,16 +163,18 @@ export class MembershipActs {
 
   /**
    * Only a node itself can tell that it has left. But the entry of an earlier node with its id can win
-   * over its own, if the member that admitted it had not heard of that one. Then this node may hold
-   * the only copies of keys, so it goes on as a leaving one until it has handed them over.
+   * over its own, if the member that admitted it had not heard of that one, or if it has served on an
+   * empty disk before any peer told it. It may hold the only copies of keys, so it goes on as a leaving one until it has handed them over.
    */
   private stayUntilDone(): void {
-    const { membership, registry, ring, self, boot, peers } = this.node;
+    const { membership, recovery, registry, ring, self, boot, peers } = this.node;
     const earlier = this.ownEntry;
     const entry = this.ownEntry = membership.entry(self);
     if (entry?.memberStatus !== "left") return;
     const wasOwn = earlier?.memberStatus !== "left" && earlier?.member.dataId === boot.dataId;
-    if (!wasOwn && ring.rangesOf(self).length === 0) return;
+    const hasServed = earlier !== undefined && earlier.memberStatus !== "left" &&
+      recovery.roundEndsAt === null;
+    if (!wasOwn && !hasServed && ring.rangesOf(self).length === 0) return;
     const member = wasOwn ? earlier.member : entry.member;
     const leaving = {
       ...entry,

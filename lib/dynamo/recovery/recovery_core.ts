@@ -92,8 +92,6 @@ export class RecoveryCore {
   readonly knownBy = new Set<NodeId>();
   /** Maps the start of each incomplete range to the owners that are still to be copied from. */
   private readonly lacking = new Map<Position, Set<NodeId>>();
-  /** The ranges that had no other owner to copy from. A later view of the ring may name one. */
-  private readonly unsourced = new Set<Position>();
 
   /** A member's disk may also have been copied during its first start, before it had a condition. */
   constructor(private readonly self: NodeId, boot: Boot, isMember = false) {
@@ -216,25 +214,24 @@ export class RecoveryCore {
   ): void {
     const others = [...owners].filter((owner) => owner !== this.self && !isGone(owner));
     if (others.length > 0) this.lacking.set(start, new Set(others));
-    else this.unsourced.add(start);
   }
 
   /**
    * Ranges have changed owners, were cut or were joined. An incomplete range is copied from the start,
    * because a new owner may hold more than the one before it. Only a range with the same owners that is
    * as before, or a part of it, keeps what was copied. What this node has taken over (`isFilled`) is
-   * complete; what it owns in any other way lacks everything.
+   * complete; what it owns in any other way lacks everything. A range that was never complete on this disk
+   * is also copied from a new owner: the ring under which it was refilled may have been out of date.
    */
   onRing(
     before: Ring,
     after: Ring,
     isFilled: (part: Interval) => boolean,
     isGone: (node: NodeId) => boolean,
+    wasNeverComplete: (start: Position) => boolean,
   ): void {
     const lacked = new Map(this.lacking);
-    for (const start of this.unsourced) if (!lacked.has(start)) lacked.set(start, new Set());
     this.lacking.clear();
-    this.unsourced.clear();
     for (const range of after.rangesOf(this.self)) {
       const owners = after.primaries(range);
       const place = after.range(range);
@@ -242,7 +239,9 @@ export class RecoveryCore {
         .map((part) => ({ part, former: before.rangeAt(part.start) }));
       const isLacking = parts.some(({ part, former }) =>
         before.primaries(former).includes(this.self)
-          ? lacked.has(before.range(former).start)
+          ? lacked.has(before.range(former).start) ||
+            (wasNeverComplete(place.start) &&
+              owners.some((id) => !before.primaries(former).includes(id)))
           : !isFilled(part)
       );
       if (!isLacking) continue;

@@ -90,7 +90,7 @@ Deno.test("recovery: it does not wait for removed owners", () => {
   const recovery = new RecoveryCore("n1", BOOT);
   recovery.begin("replaced", over, (id) => id === "n2");
   assert.ok(!recovery.waitingFor().includes("n2"));
-  recovery.onRing(over, over, none, (id) => id === "n3");
+  recovery.onRing(over, over, none, (id) => id === "n3", none);
   assert.deepEqual(recovery.waitingFor(), ["n4", "n5"]);
 });
 
@@ -103,7 +103,7 @@ Deno.test("recovery: a range with a new owner is merged again from all current o
   const successor = IDS.find((id) => !over.primaries(range).includes(id)) as string;
   recovery.onMerged(start, one);
   const after = withOwners(over, range, ["n1", one, successor]);
-  recovery.onRing(over, after, none, none);
+  recovery.onRing(over, after, none, none, none);
   const waiting = new Map(recovery.entries()).get(start);
   assert.deepEqual(
     waiting,
@@ -120,7 +120,7 @@ Deno.test("recovery: a newly owned range is complete only if it was transferred 
   const after = withOwners(over, foreign, ["n1", ...over.primaries(foreign).slice(1)]);
   for (const isFilled of [true, false]) {
     const recovery = new RecoveryCore("n1", BOOT);
-    recovery.onRing(over, after, (part) => isFilled && part.start === start, none);
+    recovery.onRing(over, after, (part) => isFilled && part.start === start, none, none);
     assert.equal(recovery.isComplete(start), isFilled);
     assert.deepEqual([recovery.isOver, recovery.isFilling], [isFilled, !isFilled]);
   }
@@ -143,11 +143,11 @@ Deno.test("recovery: a joined range is complete only if all of its parts were", 
   const recovery = replaced(before);
   for (const owner of others) recovery.onMerged(start, owner);
   assert.ok(recovery.isComplete(start));
-  recovery.onRing(before, after, none, none);
+  recovery.onRing(before, after, none, none, none);
   assert.deepEqual(new Map(recovery.entries()).get(start), others, "the other part is missing");
   // What was copied of a part, under its earlier bounds, proves nothing for the whole.
   const foreign = new RecoveryCore("n1", BOOT);
-  foreign.onRing(withOwners(before, first + 1, ["n2", "n3", "n4"]), after, none, none);
+  foreign.onRing(withOwners(before, first + 1, ["n2", "n3", "n4"]), after, none, none, none);
   assert.equal(foreign.isComplete(start), false, "a part became its own without its data");
 });
 
@@ -189,9 +189,9 @@ Deno.test("recovery: an incomplete range that has not changed keeps what was cop
   const [start = "", [one = "", other = ""] = []] = recovery.entries()[0] ?? [];
   const left = recovery.rangesLeft;
   recovery.onMerged(start, one);
-  recovery.onRing(over, over, none, none);
+  recovery.onRing(over, over, none, none, none);
   assert.deepEqual(new Map(recovery.entries()).get(start), [other]);
-  recovery.onRing(over, over, none, (id) => id === other);
+  recovery.onRing(over, over, none, (id) => id === other, none);
   assert.equal(recovery.isComplete(start), true, "nobody else is left to copy from");
   assert.ok(recovery.rangesLeft < left);
   recovery.onFailed(start, one);
@@ -210,7 +210,7 @@ Deno.test("recovery: the parts of a range that was cut keep what was copied of t
   const cut = segments.flatMap((each) =>
     each.start === start ? [each, { ...each, start: middle }] : [each]
   );
-  recovery.onRing(over, new Ring({ ...state, segments: cut }, 3), none, none);
+  recovery.onRing(over, new Ring({ ...state, segments: cut }, 3), none, none, none);
   const waiting = new Map(recovery.entries());
   assert.deepEqual([start, middle].map((part) => waiting.get(part)), [[other], [other]]);
 });

@@ -47,6 +47,8 @@ export class RecoveryDriver {
   private untoldSince = 0;
   private toldDigest: string;
   private isTicking = false;
+  /** The first round ends then at the latest, so a tick comes then. */
+  private patienceEndsAt = 0;
   /** True once peers have to be asked. A peer that makes contact is then asked too. */
   private asksOthers = false;
   private readonly disk: DiskStateKeeper;
@@ -117,12 +119,12 @@ export class RecoveryDriver {
 
   start(): void {
     const { node, recovery } = this;
+    this.patienceEndsAt = node.out.now + node.config.patienceMs * MICROS_PER_MS;
     this.announce();
     this.judgeDirectory();
     if (node.peers.length === 0) recovery.advance("confirmed");
     if (!recovery.isOver) {
-      const endsAt = node.out.now + node.config.patienceMs * MICROS_PER_MS;
-      recovery.onRound({ kind: "begin", endsAt });
+      recovery.onRound({ kind: "begin", endsAt: this.patienceEndsAt });
       this.askOthers();
     }
     this.goOn();
@@ -338,8 +340,9 @@ export class RecoveryDriver {
   }
 
   private schedule(): void {
-    const { node } = this;
-    node.deadlines.add(node.out.now + TICK_MS * MICROS_PER_MS, { kind: "recovery" });
+    const { patienceEndsAt, node: { out: { now }, deadlines } } = this;
+    const endsAt = !this.recovery.isOver && patienceEndsAt > now ? patienceEndsAt : Infinity;
+    deadlines.add(Math.min(now + TICK_MS * MICROS_PER_MS, endsAt), { kind: "recovery" });
   }
 
   onTick(): void {

@@ -13,6 +13,7 @@ import { epochsForNewLife } from "../membership/epochs.ts";
 import { partOfId } from "../membership/membership_difference.ts";
 import type { MemberEntry } from "../membership/membership_state.ts";
 import type { NodeContext } from "../node_context.ts";
+import type { OwnerStep } from "../ring/ring.ts";
 import type { NodeId } from "../types/ids.ts";
 
 export class Registration {
@@ -30,10 +31,16 @@ export class Registration {
     return this.concerned.filter((id) => id !== self && membership.isActive(id) && !aware.has(id));
   }
 
-  /** The other owners of this node's ranges, and all peers before it leaves. */
+  /**
+   * The other owners of this node's ranges, and all peers before it leaves. Also before it takes over a
+   * range whose owners are all gone as its first one, since it is that range's register writer.
+   */
   private get concerned(): readonly NodeId[] {
-    const { membership, self, peers, recovery: { isRefilled } } = this.node;
+    const { membership, ring, self, peers, recovery: { isRefilled } } = this.node;
     const { owners } = this;
+    const inherits = ({ range, receiver }: OwnerStep): boolean =>
+      receiver === self && ring.primaries(range).every((id) => membership.isGone(id));
+    if (owners.length === 0 && ring.steps.some(inherits)) return [self, ...peers];
     const isLeaving = membership.memberStatus(self) === "leaving";
     return isLeaving && (owners.length === 0 || !isRefilled) ? peers : owners;
   }

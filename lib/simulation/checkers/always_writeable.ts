@@ -17,7 +17,7 @@
  */
 import { parseDistribution, parseLegs, type Shape } from "../../random/latency.ts";
 import { CLIENTS, endOf, type Fault, type FaultKind } from "../faults/faults.ts";
-import { US_PER_MS } from "../faults/link_rules.ts";
+import { usOf } from "../faults/link_rules.ts";
 import type { RunRecord } from "../run_record.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import type { Operation } from "../workload/history.ts";
@@ -117,7 +117,7 @@ function shouldSucceed(
   if (slow.has(node) || down.has(node)) return false;
   if (cutsBetween(CLIENTS, node, put, faults).length > 0) return false;
   // An owner that has started again takes no write before a peer has confirmed its disk.
-  if (!options.sloppy && stopped.some(({ atMs }) => atMs * US_PER_MS <= endedAt)) return false;
+  if (!options.sloppy && stopped.some(({ atMs }) => usOf(atMs) <= endedAt)) return false;
   const full = nodesOf(faults.filter((fault) => isFullDuring(fault, startedAt, endedAt)));
   const waiting = new Set(owners.filter((owner) => mayAwaitPeers(owner, startedAt, scenario)));
   const unable = slow.union(down).union(full).union(waiting);
@@ -127,7 +127,7 @@ function shouldSucceed(
   );
   // After a cut has ended, the nodes behind it are believed down until they are heard from.
   const lately = {
-    startedAt: startedAt - RECOVERY_ROUNDS * config.gossipIntervalMs * US_PER_MS,
+    startedAt: startedAt - usOf(RECOVERY_ROUNDS * config.gossipIntervalMs),
     endedAt,
   };
   return [node, ...reached].every((from) => {
@@ -145,12 +145,13 @@ function shouldSucceed(
  */
 function mayAwaitPeers(node: string, at: number, { faults, config }: Scenario): boolean {
   const own = faults.filter((fault) =>
-    "node" in fault && fault.node === node && fault.atMs * US_PER_MS <= at
+    "node" in fault && fault.node === node && usOf(fault.atMs) <= at
   );
-  const since = at - config.patienceMs * US_PER_MS - DETECTION_US;
+  const since = at - usOf(config.patienceMs) - DETECTION_US;
   return own.some(({ kind }) => kind === "wipe") &&
     own.some((fault) =>
-      ("downMs" in fault || fault.kind === "restart") && overlaps(fault, since, at)
+      ("downMs" in fault || fault.kind === "restart" || fault.kind === "pause") &&
+      overlaps(fault, since, at)
     ) &&
     faults.some((fault) =>
       isSilentDuring(fault, since, at) || (CUTS.includes(fault.kind) && overlaps(fault, since, at))
@@ -217,15 +218,13 @@ function nodesOf(faults: readonly Fault[]): Set<string> {
  * Whether a process stops or starts during the put or shortly before, so that peers may not know.
  */
 function changesDuring(fault: Fault, from: number, to: number): boolean {
-  return [fault.atMs, endOf(fault)].some((ms) =>
-    ms * US_PER_MS >= from - DETECTION_US && ms * US_PER_MS <= to
-  );
+  return [fault.atMs, endOf(fault)].some((ms) => usOf(ms) >= from - DETECTION_US && usOf(ms) <= to);
 }
 
 const DETECTION_US = 100_000;
 
 function isOn(fault: Fault, at: number): boolean {
-  return fault.atMs * US_PER_MS <= at && endOf(fault) * US_PER_MS >= at;
+  return usOf(fault.atMs) <= at && usOf(endOf(fault)) >= at;
 }
 
 /**
@@ -242,5 +241,5 @@ function isFullDuring(fault: Fault, from: number, to: number): boolean {
 }
 
 function overlaps(fault: Fault, from: number, to: number): boolean {
-  return fault.atMs * US_PER_MS <= to && endOf(fault) * US_PER_MS >= from;
+  return usOf(fault.atMs) <= to && usOf(endOf(fault)) >= from;
 }

@@ -3,7 +3,7 @@
  * error. When the answer to a put must be a success: `always_writeable.ts`.
  */
 import { CLIENTS, endOf, type Fault, isLinkFault } from "../faults/faults.ts";
-import { US_PER_MS } from "../faults/link_rules.ts";
+import { usOf } from "../faults/link_rules.ts";
 import type { Operation } from "../workload/history.ts";
 import { always, type Checker, type Finding, labelOf } from "./checker.ts";
 
@@ -30,8 +30,8 @@ export const answersInTime: Checker = {
 
 /** Whether the fault can prevent the node from answering the operation. */
 function affects(fault: Fault, operation: Operation): boolean {
-  const begins = fault.atMs * US_PER_MS;
-  const ends = endOf(fault) * US_PER_MS;
+  const begins = usOf(fault.atMs);
+  const ends = usOf(endOf(fault));
   if (begins > operation.endedAt || ends < operation.startedAt) return false;
   if (fault.kind === "accept-loss" || fault.kind === "key-limit") return false;
   if (!isLinkFault(fault)) return fault.node === operation.node && !fault.kind.startsWith("disk-");

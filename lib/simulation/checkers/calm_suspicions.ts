@@ -14,7 +14,7 @@
  *   take its heartbeats for old ones.
  */
 import { endOf, type Fault } from "../faults/faults.ts";
-import { US_PER_MS } from "../faults/link_rules.ts";
+import { usOf } from "../faults/link_rules.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import { OPERATION_US_MAX } from "../world/disk.ts";
 import type { Suspicion } from "../world/world.ts";
@@ -51,7 +51,7 @@ function wasDisturbed(scenario: Scenario, at: number): boolean {
 /** Whether the peer's disk may still be busy from a slow time, and can be the cause. */
 function isDueToDisk(scenario: Scenario, { peer, cause, at }: Suspicion): boolean {
   const own = scenario.faults.filter((fault) => "node" in fault && fault.node === peer);
-  const wasReplaced = own.some(({ kind, atMs }) => kind === "wipe" && atMs * US_PER_MS <= at);
+  const wasReplaced = own.some(({ kind, atMs }) => kind === "wipe" && usOf(atMs) <= at);
   return (cause === "unanswered" || wasReplaced) &&
     own.some((fault) =>
       fault.kind === "disk-slow" && isFelt(scenario, fault, at, OPERATION_US_MAX)
@@ -61,5 +61,5 @@ function isDueToDisk(scenario: Scenario, { peer, cause, at }: Suspicion): boolea
 /** Whether the fault has begun, and ended at most `longerUs` and some rounds of gossip ago. */
 function isFelt({ config }: Scenario, fault: Fault, at: number, longerUs = 0): boolean {
   const afterMs = RECOVERY_ROUNDS * config.gossipIntervalMs + config.timeoutMs;
-  return fault.atMs * US_PER_MS <= at && (endOf(fault) + afterMs) * US_PER_MS + longerUs >= at;
+  return usOf(fault.atMs) <= at && usOf(endOf(fault) + afterMs) + longerUs >= at;
 }

@@ -98,6 +98,7 @@ export const HOLES = [
   "range-taken-twice",
   "owners-forgotten",
   "reaping-forgotten",
+  "left-unreplaced",
 ] as const;
 
 export type Hole = typeof HOLES[number];

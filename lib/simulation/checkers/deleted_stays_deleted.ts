@@ -32,7 +32,9 @@ export const deletedStaysDeleted: Checker = {
     let examined = 0;
     for (const [key, { deletes }] of writes) {
       const acknowledged = deletes
-        .filter((each) => each.outcome === "ok" && !record.copies.hasLostItsCopies(each, Infinity));
+        .filter((each) =>
+          each.outcome === "ok" && record.copies.mostMissing(each, Infinity) < each.options.w
+        );
       if (acknowledged.length === 0) continue;
       examined += acknowledged.length;
       const present = new Set((final.get(key) ?? []).flatMap((each) => writesIn(each, history)));

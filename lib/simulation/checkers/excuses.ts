@@ -1,6 +1,7 @@
 /** When a read may miss a write although their quorums overlap. */
 import { positionOf } from "../../dynamo/ring/position.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
+import { usOf } from "../faults/link_rules.ts";
 import type { Operation } from "../workload/history.ts";
 import {
   type Checker,
@@ -17,9 +18,25 @@ export type Excuse = "copies-lost" | Hole;
 
 /** For a write and a later read with strict quorums that overlap; null if it must not miss it. */
 export function whyMayMiss(write: Operation, read: Operation, evidence: Evidence): Excuse | null {
-  if (evidence.record.copies.hasLostItsCopies(write, read.endedAt)) return "copies-lost";
+  const lost = whyMayBeLost(write, read.endedAt, evidence);
+  if (lost !== null) return lost;
   if (read.kind === "get" && isFromRemovedNode(read, evidence)) return "removed-unaware";
   return isHiddenByBackups(write, read, evidence) ? "backup-unnoticed" : null;
+}
+
+/** Why no owner may have the write by then. An owner that goes without a successor hands its copy over later. */
+export function whyMayBeLost(write: Operation, until: number, { record }: Evidence): Excuse | null {
+  const { key, acks, startedAt, options: { w } } = write;
+  const destroyed = record.copies.mostMissing(write, until);
+  const shrinks = record.registers.changesAfter(positionOf(key), startedAt)
+    .filter(({ before, owners, at }) => at <= until && owners.length < before.length);
+  if (destroyed >= Math.min(w, ...shrinks.map(({ owners }) => owners.length))) return "copies-lost";
+  const unreplaced = shrinks
+    .flatMap(({ before, owners }) =>
+      before.filter((id) => acks.includes(id) && !owners.includes(id))
+    )
+    .filter((id) => !record.removals.has(id));
+  return destroyed > 0 && destroyed + unreplaced.length >= w ? "left-unreplaced" : null;
 }
 
 /** The finding with its excuses: none if the promise allows it, and otherwise in a hole or not. */
@@ -47,13 +64,13 @@ function isFromRemovedNode(read: Operation, evidence: Evidence): boolean {
 export function wasOut(
   id: NodeId,
   { startedAt, endedAt }: Pick<Operation, "startedAt" | "endedAt">,
-  { record, scenario }: Evidence,
+  { record, scenario, nodes, notRemoved }: Evidence,
 ): boolean {
   const joinedAt = record.joins.findLast(({ node, at }) => node === id && at < startedAt)?.at ?? 0;
-  return record.removals.has(id) &&
+  return (record.removals.has(id) || !notRemoved.includes(nodes.indexOf(id))) &&
     scenario.faults.some((fault) =>
       (fault.kind === "remove" || fault.kind === "replace") && fault.node === id &&
-      fault.atMs * 1_000 >= joinedAt && fault.atMs * 1_000 <= endedAt
+      usOf(fault.atMs) >= joinedAt && usOf(fault.atMs) <= endedAt
     );
 }
 
@@ -66,7 +83,11 @@ function isHiddenByBackups(write: Operation, read: Operation, evidence: Evidence
   const { kind, key, acks, startedAt, endedAt, options: { r } } = read;
   const n = ownersCount(evidence);
   // Where writes wait for all owners, a node answers no strict read without a peer's word.
-  const answered = boots.unnoticed(startedAt, endedAt, r === 1 && scenario.config.w < n)
+  const answered = boots.unnoticed(
+    startedAt,
+    endedAt,
+    r === 1 && (n === 1 || scenario.config.w < n),
+  )
     // The history does not say whom a delete has read from.
     .filter(({ node }) => kind === "delete" || acks.includes(nodes[node] as NodeId));
   // Its earlier disk also says that it owns ranges which it has given up since.
@@ -86,7 +107,8 @@ function isHiddenByBackups(write: Operation, read: Operation, evidence: Evidence
 
 /**
  * For a checker whose rule presumes that the cluster remembers who owns a key, and which deletes it has
- * reaped. Its findings about a key are in a hole from the time at which that was forgotten.
+ * reaped. A finding about a key is in a hole from the time at which that was forgotten, and one about
+ * the whole cluster if it still is at the end.
  */
 export function unlessForgotten(checker: Checker): Checker {
   const check: Checker["check"] = (evidence) => {
@@ -105,7 +127,9 @@ function whatWasForgotten(
   { key, operations = [] }: Finding,
   { history, record: { amnesia, copies } }: Evidence,
 ): Hole | undefined {
-  if (key === undefined) return undefined;
+  if (key === undefined) {
+    return amnesia.wasForgotten(null, Infinity, Infinity) ? "owners-forgotten" : undefined;
+  }
   const concerned = operations.map((id) => history.get(id));
   const since = concerned.length === 0 ? 0 : Math.min(...concerned.map((each) => each.startedAt));
   // What a read has returned depends on nothing later.

@@ -3,7 +3,8 @@
  * it takes replicas' copies. Nobody calls a key of a lost range absent. Stand-ins count, and so do
  * owners that merely lag.
  */
-import { US_PER_MS } from "../faults/link_rules.ts";
+import { endOf } from "../faults/faults.ts";
+import { usOf } from "../faults/link_rules.ts";
 import type { Operation } from "../workload/history.ts";
 import { type Checker, type Evidence, type Finding, isExact, labelOf } from "./checker.ts";
 import { ownersWithoutData, steadyOwners } from "./copies.ts";
@@ -58,7 +59,7 @@ function wasRefusing(node: string, read: Operation, evidence: Evidence): boolean
   const isFull = endedAt < healedAt &&
     scenario.faults.some((fault) =>
       (fault.kind === "disk-full" || fault.kind === "key-limit") && fault.node === node &&
-      fault.atMs * US_PER_MS < startedAt && (fault.atMs + fault.forMs) * US_PER_MS > endedAt
+      usOf(fault.atMs) < startedAt && usOf(endOf(fault)) > endedAt
     );
   if (!isFull || record.tombstones.has(key)) return false;
   const owners = steadyOwners(key, startedAt, endedAt, evidence);

@@ -6,9 +6,16 @@
 import { positionOf } from "../../dynamo/ring/position.ts";
 import type { Operation } from "../workload/history.ts";
 import { Deleted } from "./causality.ts";
-import { type Checker, type Evidence, type Finding, isExact, labelOf } from "./checker.ts";
+import {
+  type Checker,
+  type Evidence,
+  type Finding,
+  type Hole,
+  isExact,
+  labelOf,
+} from "./checker.ts";
 import { hasCommitted } from "./copies.ts";
-import { wasOut } from "./excuses.ts";
+import { judged, wasOut, whyMayBeLost } from "./excuses.ts";
 
 export const keptCopies: Checker = {
   name: "kept-copies",
@@ -42,30 +49,29 @@ function earlyDrops({ history, record, causality, writes }: Evidence): Finding[]
 
 /** The successors that lacked the write when they took the place of an owner that had acknowledged it. */
 function leftBehind(put: Operation, evidence: Evidence): Finding[] {
-  const { key, acks, startedAt, options: { w } } = put;
-  const { registers, copies, boots, acknowledgedBehindFence } = evidence.record;
-  return registers.changesAfter(positionOf(key), startedAt).flatMap(({ before, owners, at }) => {
+  const { key, acks, startedAt, endedAt, options: { w } } = put;
+  const changes = evidence.record.registers.changesAfter(positionOf(key), startedAt);
+  return changes.flatMap(({ before, owners, at }) => {
     const former = before.find((id) => acks.includes(id) && !owners.includes(id));
     const successor = owners.find((id) => !before.includes(id));
-    if (former === undefined || successor === undefined || copies.hasLostItsCopies(put, at)) {
-      return [];
-    }
-    const holders = owners.filter((id) =>
-      hasCommitted(put, id, Math.max(at, put.endedAt), evidence)
-    );
+    if (former === undefined || successor === undefined) return [];
+    const holders = owners.filter((id) => hasCommitted(put, id, Math.max(at, endedAt), evidence));
     if (holders.includes(successor) || holders.length >= w) return [];
-    const hole = acks.some((id) => wasOut(id, put, evidence))
-      ? "removed-unaware"
-      : acknowledgedBehindFence.some((each) => each.isUnaware && each.key === key)
-      ? "fence-lost"
-      : boots.unnoticed(0, at, true).some((restore) =>
-          restore.at >= startedAt && acks.includes(evidence.nodes[restore.node] ?? "")
-        )
-      ? "backup-unnoticed"
-      : undefined;
-    const message =
-      `${successor} took the place of ${former} at ${at} µs without ${labelOf(put)}, ` +
-      `which left ${holders.length} of its ${w} copies on owners`;
-    return [{ message, key, operations: [put.id], hole }];
+    const message = `${successor} took the place of ${former} at ${at} µs without ` +
+      `${labelOf(put)}, which left ${holders.length} of its ${w} copies on owners`;
+    const excuses = [whyMayBeLost(put, at, evidence), whyNotHandedOn(put, at, evidence)];
+    return judged({ message, key, operations: [put.id] }, ...excuses);
   });
+}
+
+/** The hole in which a node that has acknowledged the write could not know that it had to hand it on. */
+function whyNotHandedOn(put: Operation, until: number, evidence: Evidence): Hole | null {
+  const { nodes, record: { boots, acknowledgedBehindFence } } = evidence;
+  if (put.acks.some((id) => wasOut(id, put, evidence))) return "removed-unaware";
+  if (acknowledgedBehindFence.some(({ key, isUnaware }) => isUnaware && key === put.key)) {
+    return "fence-lost";
+  }
+  const isRestored = boots.unnoticed(0, until, true)
+    .some(({ node, at }) => at >= put.startedAt && put.acks.includes(nodes[node] as string));
+  return isRestored ? "backup-unnoticed" : null;
 }

@@ -6,12 +6,14 @@ import type { DestroyedCopy } from "../copy_log.ts";
 import type { Operation } from "../workload/history.ts";
 import { Deleted } from "./causality.ts";
 import { type Checker, type Finding, isExact, labelOf, readable, writesIn } from "./checker.ts";
+import { wasOut } from "./excuses.ts";
 
 export const noLostWrite: Checker = {
   name: "no-lost-write",
   about: "at the end, every owner has each acknowledged write or one that supersedes it",
   asserted: isExact,
-  check({ history, causality, writes, final, record }) {
+  check(evidence) {
+    const { history, causality, writes, final, record } = evidence;
     const findings: Finding[] = [];
     let examined = 0;
     const excused = new Map<number, Finding>();
@@ -31,7 +33,10 @@ export const noLostWrite: Checker = {
           }
           const message = `${labelOf(put)} was acknowledged by ${put.acks.join(", ")}, but ` +
             `${holding.node} has neither it nor a write that supersedes it`;
-          findings.push({ message, key, operations: [put.id, ...held] });
+          const hole = put.acks.every((id) => wasOut(id, put, evidence))
+            ? "removed-unaware"
+            : undefined;
+          findings.push({ message, key, operations: [put.id, ...held], hole });
         }
       }
     }

@@ -1,8 +1,8 @@
 /**
  * Checker: under one epoch, a range has one list of owners. Only its register writer may advance the
  * epoch. If two nodes did, both lists could take writes, and quorums of the two need not share a node.
- * A range whose owners were all removed by force has no register writer, and one whose owners have all lost
- * their disks may begin an epoch again: known holes.
+ * A range whose owners were all removed by force has no register writer, and a writer that cannot learn of
+ * the registers which went with its disk may begin an epoch again: known holes.
  */
 import { isWithin } from "../../dynamo/ring/ownership.ts";
 import type { Position } from "../../dynamo/ring/position.ts";
@@ -13,7 +13,7 @@ export const oneOwnerList: Checker = {
   name: "one-owner-list",
   about: "no two nodes ever store different owners of a range for the same epoch",
   asserted: always,
-  check({ record: { registers, removals, amnesia }, nodes, scenario }) {
+  check({ record: { registers, removals, amnesia, boots }, nodes, scenario }) {
     const isForced = scenario.faults.some((fault) => fault.kind === "remove" && fault.force);
     const isOrphaned = (start: Position, at: number): boolean =>
       isForced &&
@@ -30,6 +30,10 @@ export const oneOwnerList: Checker = {
         ? "range-taken-twice"
         : amnesia.wasForgotten(overlapOf(first, second), first.at, second.at)
         ? "owners-forgotten"
+        : boots.unnoticed(second.at, second.at, true).some(({ node, at }) =>
+            node === first.node && at >= first.at
+          )
+        ? "backup-unnoticed"
         : undefined,
     }));
     return { examined: registers.size, findings };

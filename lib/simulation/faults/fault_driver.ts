@@ -267,7 +267,6 @@ export class FaultDriver {
     const { committed, removed } = world.processes.diskWatcher(machine);
     machine.wipe({ committed, removed, destroyed: removed });
     machine.isGone = true;
-    world.orders.onSwitchedOff(machine.id, act);
     world.tracer?.acted?.(world.now, `${machine.id} is switched off`, fault);
   }
 
@@ -382,7 +381,8 @@ export class FaultDriver {
 function putBack(world: World, machine: Machine, { disk, boot }: Backup): void {
   const watcher = world.processes.diskWatcher(machine);
   if (disk.lastBoot === null) return machine.wipe(watcher);
-  const kept = { bootNumber: disk.lastBoot.bootNumber, writes: disk.writes };
+  const { dataId, incarnation, writes } = disk;
+  const kept = { dataId, incarnation, writes, bootNumber: disk.lastBoot.bootNumber };
   const bootNumbers = Array
     .from({ length: machine.boot - boot }, (_, i) => machine.bootNumberOf(boot + i + 1));
   world.driver.witness?.restored?.(machine.index, { kept, bootNumbers }, world.now);

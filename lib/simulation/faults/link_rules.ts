@@ -9,6 +9,11 @@ import { CLIENTS, type CutMode, type LinkFault, type Links } from "./faults.ts";
 
 export const US_PER_MS = 1_000;
 
+/** A scenario's time as the simulator has it. A product of fractions may be off by a hair. */
+export function usOf(ms: number): number {
+  return Math.round(ms * US_PER_MS);
+}
+
 /** The parts of a message that a rule may use. `from` and `to` are node ids or `clients`. */
 export interface InTransit {
   readonly from: string;

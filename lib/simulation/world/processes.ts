@@ -229,7 +229,12 @@ export class Processes {
         if (effect.request.method === "boot.check") {
           world.driver.witness?.booting?.(
             machine.index,
-            { kind: "ask", call: effect.id, peer: effect.to },
+            {
+              kind: "ask",
+              call: effect.id,
+              peer: effect.to,
+              timeoutUs: effect.timeoutMs * US_PER_MS,
+            },
             world.now,
           );
         }
@@ -272,6 +277,8 @@ export class Processes {
     if (event.kind === "start") {
       const patienceUs = initialConfig.config.patienceMs * US_PER_MS;
       witness?.booting?.(index, { kind: "start", patienceUs }, now);
+    } else if (event.kind === "peer" && event.request.method === "replica.put") {
+      witness?.booting?.(index, { kind: "write", key: event.request.key }, now);
     } else if (event.kind === "call-failed") {
       witness?.booting?.(index, { kind: "failure", call: event.id }, now);
     } else if (event.kind === "reply" && event.reply.status === "boot") {

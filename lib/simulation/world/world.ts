@@ -122,16 +122,22 @@ export interface Forwarding {
 /** What a restore has undone. */
 export interface Rollback {
   /** The life in which the backup was made, and the changes that the disk had taken by then. */
-  readonly kept: Pick<Life, "bootNumber" | "writes">;
+  readonly kept: Life;
   /** The lives that began between the backup and the restore. */
   readonly bootNumbers: readonly number[];
 }
 
-/** A node starts, or one of its boot checks begins or ends. Failures of other calls are told too. */
+/** A node starts, or one of its boot checks begins or ends. Failures of other calls are told too, and the writes of peers. */
 export type BootStep =
   | { readonly kind: "start"; readonly patienceUs: number }
-  | { readonly kind: "ask"; readonly call: number; readonly peer: NodeId }
+  | {
+    readonly kind: "ask";
+    readonly call: number;
+    readonly peer: NodeId;
+    readonly timeoutUs: number;
+  }
   | { readonly kind: "failure"; readonly call: number }
+  | { readonly kind: "write"; readonly key: string }
   | {
     readonly kind: "answer";
     readonly call: number;
@@ -228,7 +234,6 @@ interface MembershipOrdering {
   request(world: World, order: Requested): void;
   isBeingRemoved(node: string): boolean;
   isJoining(node: string): boolean;
-  onSwitchedOff(node: NodeId, fault: number): void;
   repeatLost(world: World): void;
   answered(world: World, id: number, attempt: number, reply: AdminReply | null): void;
 }
