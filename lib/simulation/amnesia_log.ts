@@ -27,6 +27,8 @@ export class AmnesiaLog {
   /** The members that a node on an empty disk knows of. */
   founders: readonly NodeId[] = [];
   private forgotten: readonly Forgotten[] = [];
+  /** The registers that single nodes have lost, until they have them or later ones again. */
+  private lapses: readonly Forgotten[] = [];
   private readonly disks = new Map<NodeId, Memory>();
   /** The nodes that have lost a disk, or were removed with it. */
   private readonly bereft = new Set<NodeId>();
@@ -36,6 +38,7 @@ export class AmnesiaLog {
     copy.eraForgottenAt = this.eraForgottenAt;
     copy.founders = this.founders;
     copy.forgotten = this.forgotten;
+    copy.lapses = this.lapses;
     for (const [node, memory] of this.disks) copy.disks.set(node, memory);
     for (const node of this.bereft) copy.bereft.add(node);
     return copy;
@@ -50,6 +53,11 @@ export class AmnesiaLog {
         owners.join() === register.owners.join()
       );
     this.forgotten = this.forgotten.map((each) => isBack(each) ? { ...each, to: at } : each);
+    this.lapses = this.lapses.map((each) =>
+      each.to > at && each.by.includes(node) && this.knows(node, each.register)
+        ? { ...each, to: at }
+        : each
+    );
     // A founder on a new disk asks only the other founders.
     if (!this.founders.includes(node) || !this.founders.every((id) => this.bereft.has(id))) return;
     for (const disk of this.disks.values()) this.forget(disk.registers, () => this.founders, at);
@@ -63,13 +71,23 @@ export class AmnesiaLog {
     if ([...this.disks.values()].every((disk) => (disk.era ?? 0) < era)) {
       this.eraForgottenAt = Math.min(this.eraForgottenAt, at);
     }
+    const lost = registers.filter((register) => !this.knows(node, register));
+    this.lapses = [
+      ...this.lapses,
+      ...lost.map((register) => ({ register, by: [node], from: at, to: Infinity })),
+    ];
     this.forget(registers, ({ owners }) => owners, at);
   }
 
   /** Whether in that time the owners of the point, or of any point, were forgotten. */
   wasForgotten(position: Position | null, since: number, until: number): boolean {
-    return this.forgotten.some(({ register: { start, end }, from, to }) =>
-      from <= until && to >= since && (position === null || isWithin(position, start, end))
+    return this.forgotten.some((each) => concerns(each, position, since, until));
+  }
+
+  /** Whether in that time the node had forgotten who owns the point. */
+  hadLapsed(node: NodeId, position: Position, since: number, until: number): boolean {
+    return this.lapses.some((each) =>
+      each.by.includes(node) && concerns(each, position, since, until)
     );
   }
 
@@ -93,4 +111,14 @@ export class AmnesiaLog {
     return (this.disks.get(node) ?? BLANK).registers
       .some((each) => each.epoch >= epoch && isWithin(start, each.start, each.end));
   }
+}
+
+function concerns(
+  each: Forgotten,
+  position: Position | null,
+  since: number,
+  until: number,
+): boolean {
+  const { register: { start, end }, from, to } = each;
+  return from <= until && to >= since && (position === null || isWithin(position, start, end));
 }

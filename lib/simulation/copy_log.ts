@@ -107,7 +107,11 @@ export class CopyLog {
       const destroyed = [...earlier.filter((each) => each.node !== node), { node, how, at }];
       this.unrepaired.set(write, destroyed);
       this.bereft.set(write, (this.bereft.get(write) ?? new Map()).set(node, { node, how, at }));
-      if (left === 0) this.onVanished(write, w, destroyed);
+      if (left > 0) continue;
+      // A stand-in's copy may have looked like a repair, and been dropped since.
+      const owned = [...this.bereft.get(write)?.values() ?? []]
+        .filter((each) => change.owners.includes(each.node));
+      this.onVanished(write, w, owned.length > destroyed.length ? owned : destroyed);
     }
     if (how === "wiped") { for (const write of values) this.onWiped(change, write); }
     else this.everywhere.delete(key);

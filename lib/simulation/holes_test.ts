@@ -53,7 +53,7 @@ const MET = {
   fence_lost_and_move_heard_late: ["fence-lost in fences-hold"],
   fence_lost_and_counted_as_owner: ["fence-lost in fences-hold", "fence-lost in distinct-copies"],
   range_taken_twice: ["range-taken-twice in one-owner-list"],
-  leave_forgotten_by_all: ["owners-forgotten in ownership"],
+  former_owner_writes_alone: ["fence-lost in quorum-reads"],
   all_restored_from_before_a_reaping: [
     "reaping-forgotten in quorum-reads",
     "reaping-forgotten in deleted-stays-deleted",
@@ -171,7 +171,9 @@ Deno.test("holes: disks that are lost in turn, each after the other's refill, ex
 });
 
 Deno.test("holes: a fuzz run counts the seeds that meet each", () => {
-  const outcomes = [76, 77, 78].map((seed) => fuzzSeed(seed, { story: "long-outage" }));
+  const outcomes = [16, 17, 17].map((seed) =>
+    fuzzSeed(seed, { style: "aimed", kinds: ["restore", "loss", "crash"] })
+  );
   const { holes, failures } = outcomes.reduce(addOutcome, emptySummary());
-  assert.deepEqual([holes, failures], [{ "fence-lost": 2 }, []]);
+  assert.deepEqual([holes, failures], [{ "backup-unnoticed": 2 }, []]);
 });

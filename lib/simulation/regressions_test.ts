@@ -86,6 +86,9 @@ const MENDED = {
     "a fault at a fraction of a millisecond counts from its own microsecond",
   former_founder_alone: "an operator switches off a former member that no member can reach",
   removed_node_stores_late: "what a removed node stores brings no deleted key back",
+  leave_forgotten_by_all: "a node that has left is removed if all who knew of it lose their disks",
+  all_owners_wiped_beside_a_stand_in: "a copy that a stand-in drops is no repair",
+  owner_asked_as_a_stand_in: "an owner's word that a range is lost counts, however it was asked",
   owner_of_a_forgotten_epoch: "PW counts the owners of its time, whoever owns the key at the end",
 };
 

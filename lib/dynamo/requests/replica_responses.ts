@@ -90,7 +90,8 @@ export class ReplicaResponses {
     if (response.primary) this.answeredPrimaries++;
     else if (siblings?.length === 0) this.emptyStandIns++;
     // A stand-in's disk is not expected to have the key, so being full takes nothing from its answer.
-    if (doubt !== undefined && response.slot !== null) {
+    // But only an owner says "lost", also if a coordinator with an old ring has asked it as a stand-in.
+    if (doubt === "lost" || (doubt !== undefined && response.slot !== null)) {
       (this.doubts ??= []).push({ node, primary: response.primary, doubt });
     }
   }

@@ -8,7 +8,7 @@ import type { RangeRegister } from "../../dynamo/ring/ring_state.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import type { Operation } from "../workload/history.ts";
 import { always, type Checker, type Finding, labelOf } from "./checker.ts";
-import { wasOut } from "./excuses.ts";
+import { isBehindLostFence, wasOut } from "./excuses.ts";
 
 export const distinctCopies: Checker = {
   name: "distinct-copies",
@@ -33,9 +33,7 @@ export const distinctCopies: Checker = {
       const hasVacancy = (during[0] as RangeRegister).owners.length < scenario.config.n;
       const isVacant = hasVacancy &&
         problemWith(operation, during, (id) => wasOut(id, operation, evidence)) === null;
-      const isUnfenced = record.acknowledgedBehindFence.some((each) =>
-        each.isUnaware && each.key === key && each.at >= startedAt && each.at <= endedAt
-      );
+      const isUnfenced = isBehindLostFence(operation, evidence);
       const isUnaware = isVacant || operation.acks.every((id) => wasOut(id, operation, evidence));
       const hole = isUnaware ? "removed-unaware" : isUnfenced ? "fence-lost" : undefined;
       const message = `${labelOf(operation)} ${problem}; the owners were ${

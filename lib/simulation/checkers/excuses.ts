@@ -21,6 +21,7 @@ export function whyMayMiss(write: Operation, read: Operation, evidence: Evidence
   const lost = whyMayBeLost(write, read.endedAt, evidence);
   if (lost !== null) return lost;
   if (read.kind === "get" && isFromRemovedNode(read, evidence)) return "removed-unaware";
+  if (isBehindLostFence(write, evidence)) return "fence-lost";
   return isHiddenByBackups(write, read, evidence) ? "backup-unnoticed" : null;
 }
 
@@ -37,6 +38,19 @@ export function whyMayBeLost(write: Operation, until: number, { record }: Eviden
     )
     .filter((id) => !record.removals.has(id));
   return destroyed > 0 && destroyed + unreplaced.length >= w ? "left-unreplaced" : null;
+}
+
+/** Whether a former owner has counted for the write, as it had lost the disk that said it was none. */
+export function isBehindLostFence(write: Operation, { record }: Evidence): boolean {
+  const { key, acks, hints, startedAt, endedAt } = write;
+  const position = positionOf(key);
+  const owners = record.registers.ownersDuring(position, startedAt, endedAt).flat();
+  return record.acknowledgedBehindFence.some((each) =>
+    each.isUnaware && each.key === key && each.at >= startedAt && each.at <= endedAt
+  ) || acks.some((id) =>
+    !owners.includes(id) && !hints.some(({ holder }) => holder === id) &&
+    record.amnesia.hadLapsed(id, position, startedAt, endedAt)
+  );
 }
 
 /** The finding with its excuses: none if the promise allows it, and otherwise in a hole or not. */

@@ -15,7 +15,7 @@ import {
   labelOf,
 } from "./checker.ts";
 import { hasCommitted } from "./copies.ts";
-import { judged, wasOut, whyMayBeLost } from "./excuses.ts";
+import { isBehindLostFence, judged, wasOut, whyMayBeLost } from "./excuses.ts";
 
 export const keptCopies: Checker = {
   name: "kept-copies",
@@ -66,11 +66,9 @@ function leftBehind(put: Operation, evidence: Evidence): Finding[] {
 
 /** The hole in which a node that has acknowledged the write could not know that it had to hand it on. */
 function whyNotHandedOn(put: Operation, until: number, evidence: Evidence): Hole | null {
-  const { nodes, record: { boots, acknowledgedBehindFence } } = evidence;
+  const { nodes, record: { boots } } = evidence;
   if (put.acks.some((id) => wasOut(id, put, evidence))) return "removed-unaware";
-  if (acknowledgedBehindFence.some(({ key, isUnaware }) => isUnaware && key === put.key)) {
-    return "fence-lost";
-  }
+  if (isBehindLostFence(put, evidence)) return "fence-lost";
   const isRestored = boots.unnoticed(0, until, true)
     .some(({ node, at }) => at >= put.startedAt && put.acks.includes(nodes[node] as string));
   return isRestored ? "backup-unnoticed" : null;

@@ -45,7 +45,7 @@ export const CHECKERS: readonly Checker[] = [
   answersInTime,
   alwaysWriteable,
   durableBeforeTold,
-  removedStayOut,
+  unlessForgotten(removedStayOut),
   oneOwnerList,
   fencesHold,
   unlessForgotten(distinctCopies),

@@ -264,9 +264,10 @@ export class FaultDriver {
       return;
     }
     world.processes.stop(machine, 0);
-    const { committed, removed } = world.processes.diskWatcher(machine);
-    machine.wipe({ committed, removed, destroyed: removed });
+    const watcher = world.processes.diskWatcher(machine);
+    machine.wipe({ ...watcher, destroyed: watcher.removed });
     machine.isGone = true;
+    world.orders.onSwitchedOff(machine.id, act);
     world.tracer?.acted?.(world.now, `${machine.id} is switched off`, fault);
   }
 

@@ -144,11 +144,11 @@ Deno.test("a file that is not JSON is refused with the place and a short excerpt
   }
 });
 
-Deno.test("a swarm has every kind of fault, but only a story destroys copies on W nodes", () => {
+Deno.test("scattered faults are of nearly every kind, and destroy copies on fewer than W nodes", () => {
   const drawn = new Set<string>();
   for (let seed = 1; seed <= 300; seed++) {
-    for (const { kind } of swarmScenario(seed).faults) drawn.add(kind);
-    const { faults, config, nodes } = swarmScenario(seed, { story: null });
+    const { faults, config, nodes } = swarmScenario(seed, { style: "scattered" });
+    for (const { kind } of faults) drawn.add(kind);
     const hit = new Set(faults.flatMap((each) => {
       const destroys = each.kind === "wipe" || each.kind === "disk-corrupt" ||
         (each.kind === "kill" && each.torn > 0);
@@ -159,5 +159,6 @@ Deno.test("a swarm has every kind of fault, but only a story destroys copies on 
       `seed ${seed}`,
     );
   }
-  assert.deepEqual([...drawn].sort(), [...FAULT_KINDS].sort());
+  const onlyAimed = ["unmount", "key-limit", "accept-loss"];
+  assert.deepEqual([...drawn, ...onlyAimed].sort(), [...FAULT_KINDS].sort());
 });

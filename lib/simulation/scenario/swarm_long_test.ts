@@ -2,10 +2,9 @@
  * A small fixed set of seeds. `deno task fuzz` runs more of them.
  */
 import assert from "node:assert/strict";
+import { FAULT_KINDS } from "../faults/faults.ts";
 import { SOMETIMES_NAMES } from "../report/sometimes.ts";
 import { addOutcome, emptySummary, fuzzSeed } from "./fuzz.ts";
-import { swarmScenario } from "./swarm.ts";
-import { STORY_NAMES } from "./swarm_stories.ts";
 
 const SEEDS = 150;
 
@@ -13,17 +12,22 @@ Deno.test(`seeds 1 to ${SEEDS}: no violations, and every interesting situation o
   let summary = emptySummary();
   for (let seed = 1; seed <= SEEDS; seed++) {
     const outcome = fuzzSeed(seed);
-    const { name } = swarmScenario(seed);
-    const hasStory = STORY_NAMES.some((story) => name.endsWith(story));
-    assert.ok(hasStory || outcome.excused === 0, `seed ${seed} loses a write without a story`);
     summary = addOutcome(summary, outcome);
   }
   assert.deepEqual(summary.failures, []);
   assert.equal(summary.seeds, SEEDS);
   assert.deepEqual(summary.never, [], "these situations never occurred");
+  assert.deepEqual(FAULT_KINDS.filter((kind) => summary.faults[kind] === undefined), []);
   assert.equal(SOMETIMES_NAMES.length, Object.keys(summary.sometimes).length);
   const { ok, failed, indeterminate } = summary.operations;
   assert.ok(ok > 10 * SEEDS && failed > SEEDS && indeterminate > SEEDS);
+});
+
+Deno.test("scattered faults lose no write, as they destroy fewer than W copies", () => {
+  for (let seed = 1; seed <= 30; seed++) {
+    const { excused, violations } = fuzzSeed(seed, { style: "scattered" });
+    assert.deepEqual([excused, violations], [0, []], `seed ${seed}`);
+  }
 });
 
 Deno.test("with churn, nearly every seed changes the members, and none has a violation", () => {

@@ -99,7 +99,9 @@ Deno.test("every fault that lasts has a sentence for its end", () => {
   const lasting = [1, 2, 3].flatMap((seed) => faultsFor(swarmScenario(seed), FAULT_KINDS))
     .filter((fault) => "forMs" in fault);
   assert.ok(lasting.length > 0);
-  for (const fault of lasting) assert.match(faultEndSentence(fault), /again|no longer|continues/);
+  for (const fault of lasting) {
+    assert.match(faultEndSentence(fault), /again|no longer|continues|its own disk/);
+  }
 });
 
 Deno.test("things: the set undoes only the additions that a removal had seen, and the union none", () => {

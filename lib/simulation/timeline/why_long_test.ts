@@ -17,7 +17,7 @@ function finished(timeline: Timeline): Timeline {
 
 /** A random scenario in which reads can be stale, and in every third one writes are lost. */
 function weakScenario(seed: number): Scenario {
-  const scenario = swarmScenario(seed);
+  const scenario = swarmScenario(seed, { style: "scattered" });
   const { workload } = scenario;
   const mode = seed % 3 === 0 ? "lww" : "dvv";
   return editable({

@@ -31,7 +31,7 @@ interface Order extends Requested {
 export class MembershipOrders {
   private readonly open = new Map<number, Order>();
   /** Ended removals of destroyed machines, by node. */
-  private readonly removals = new Map<NodeId, Order>();
+  private readonly removals = new Map<NodeId, Requested>();
   private orders = 0;
   private attempts = 0;
 
@@ -108,6 +108,11 @@ export class MembershipOrders {
         this.request(world, order);
       }
     }
+  }
+
+  /** The node has left, and its machine is gone. If all who knew of that lose their disks, it is removed. */
+  onSwitchedOff(node: NodeId, fault: number): void {
+    this.removals.set(node, { act: { kind: "remove", node, force: true }, fault });
   }
 
   /** Whether an open change removes or replaces this node. */

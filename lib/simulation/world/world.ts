@@ -234,6 +234,7 @@ interface MembershipOrdering {
   request(world: World, order: Requested): void;
   isBeingRemoved(node: string): boolean;
   isJoining(node: string): boolean;
+  onSwitchedOff(node: NodeId, fault: number): void;
   repeatLost(world: World): void;
   answered(world: World, id: number, attempt: number, reply: AdminReply | null): void;
 }

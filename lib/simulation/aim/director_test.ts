@@ -1,0 +1,97 @@
+import assert from "node:assert/strict";
+import { SeededRandom } from "../../random/seeded.ts";
+import { mutantNamed } from "../mutants/mutants.ts";
+import { runScenario } from "../run.ts";
+import { formatScenario, parseScenario, parseScenarioText } from "../scenario/scenario.ts";
+import { swarmRun, swarmScenario } from "../scenario/swarm.ts";
+import { Director } from "./director.ts";
+
+const step = (does, role, dueMs, endMs, more = {}) => ({
+  does,
+  role,
+  nodes: 1,
+  dueMs,
+  endMs,
+  forMs: Infinity,
+  ...more,
+});
+const writes = (atMs) => step("writes", "first owner", atMs, atMs);
+const on = (...signs) => ({ cue: { signs, nth: 1 } });
+
+/** Plays one round on the key `k`, in a sloppy cluster of four. */
+function played(...round) {
+  const config = { partitions: 8, sloppy: true, hintedHandoff: true, gossipIntervalMs: 100 };
+  const scenario = parseScenario({ nodes: 4, spares: [{ id: "s1" }], config, durationMs: 6_000 });
+  const habits = { clients: 1, keys: new Map([["k", {}]]), writes: ["put"] };
+  const director = new Director(scenario, habits, SeededRandom.from(1));
+  const { ring } = director.run.simulation;
+  const [first, ...others] = ring.preferenceList(ring.rangeOfKey("k"));
+  director.play(round);
+  const { faults } = director.run.scenario;
+  return { faults, first, others, operations: director.run.driver.history.operations };
+}
+
+Deno.test("aim: roles are cast from the key, and faults spread over its owners", () => {
+  const roles = ["stand-in", "first owner", "owner", "owner", "last hit", "spare"];
+  const { faults, first, others } = played(
+    ...roles.map((role, i) => step("disk-slow", role, 100 + i, 200)),
+  );
+  const [standIn, firstOwner, second, third, last, spare] = faults.map(({ node }) => node);
+  assert.deepEqual([standIn, firstOwner, last, spare], [others[2], first, third, "s1"]);
+  assert.deepEqual([second, third].toSorted(), others.slice(0, 2).toSorted());
+});
+
+Deno.test("aim: a fault falls between a store and its answer, or just after the acknowledgement", () => {
+  const outcomeAt = (sign) => {
+    const { faults, first, operations } = played(
+      writes(100),
+      step("crash", "sender", 900, 1_000, on(sign)),
+      step("reads", "member", 2_000, 2_000),
+    );
+    assert.deepEqual([faults[0].node, faults[0].atMs < 105], [first, true]);
+    return operations[0].outcome;
+  };
+  assert.deepEqual(["store", "written"].map(outcomeAt), ["indeterminate", "ok"]);
+});
+
+Deno.test("aim: a hint's moment names its holder and its owner", () => {
+  const atTheHint = (role) =>
+    played(
+      step("crash", "owner", 50, 500),
+      step("writes", "stand-in", 100, 100),
+      step("pause", role, 5_000, 5_500, on("replica.put handoff")),
+    );
+  const { faults: [, atSender], others } = atTheHint("sender");
+  const { faults: [crash, atReceiver] } = atTheHint("receiver");
+  assert.deepEqual([atSender.node, atReceiver.node], [others[2], crash.node]);
+  assert.ok(atSender.atMs >= 500 && atSender.atMs < 5_000, `${atSender.atMs}`);
+});
+
+Deno.test("aim: a step whose moment never comes is taken when it is due", () => {
+  const { faults } = played(writes(100), step("wipe", "sender", 900, 950, on("reap.drop")));
+  assert.deepEqual(faults.map(({ kind, atMs }) => [kind, atMs]), [["wipe", 900]]);
+});
+
+Deno.test("aim: the saved file of a run repeats its whole result, also with a bug", () => {
+  const { createHook } = mutantNamed("quorum-ignored");
+  let failures = 0;
+  for (let seed = 1; seed <= 12; seed++) {
+    const options = () => seed % 2 === 0 ? { hook: createHook() } : {};
+    const run = swarmRun(seed, { style: "aimed" }, options());
+    const result = run.finish();
+    const saved = parseScenarioText(formatScenario(run.scenario));
+    assert.deepEqual(runScenario(saved, options()), result, `seed ${seed}`);
+    failures += result.violations.length;
+  }
+  assert.ok(failures > 0);
+});
+
+Deno.test("aim: only the kinds of faults occur that are asked for", () => {
+  const kindsWith = (kinds) =>
+    new Set(
+      [1, 2, 3, 4].flatMap((seed) => swarmScenario(seed, { style: "aimed", kinds }).faults)
+        .map(({ kind }) => kind),
+    );
+  assert.deepEqual(kindsWith([]), new Set());
+  assert.deepEqual(kindsWith(["crash", "wipe"]), new Set(["crash", "wipe"]));
+});
