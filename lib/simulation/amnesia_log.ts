@@ -8,9 +8,9 @@ import type { Position } from "../dynamo/ring/position.ts";
 import type { RangeRegister } from "../dynamo/ring/ring_state.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
 
-type Memory = Pick<MembershipState, "registers" | "era">;
+type Memory = Pick<MembershipState, "members" | "registers" | "era">;
 
-const BLANK: Memory = { registers: [] };
+const BLANK: Memory = { members: [], registers: [] };
 
 interface Forgotten {
   readonly register: RangeRegister;
@@ -26,6 +26,8 @@ export class AmnesiaLog {
   eraForgottenAt = Infinity;
   /** The members that a node on an empty disk knows of. */
   founders: readonly NodeId[] = [];
+  /** The nodes whose entry as a member was on disks, and is on none. */
+  readonly strangers = new Set<NodeId>();
   private forgotten: readonly Forgotten[] = [];
   /** The registers that single nodes have lost, until they have them or later ones again. */
   private lapses: readonly Forgotten[] = [];
@@ -40,12 +42,15 @@ export class AmnesiaLog {
     copy.forgotten = this.forgotten;
     copy.lapses = this.lapses;
     for (const [node, memory] of this.disks) copy.disks.set(node, memory);
+    for (const node of this.strangers) copy.strangers.add(node);
     for (const node of this.bereft) copy.bereft.add(node);
     return copy;
   }
 
-  onSaved(node: NodeId, { registers, era = 0 }: Memory, at: number): void {
-    this.disks.set(node, { registers, era });
+  onSaved(node: NodeId, memory: Memory, at: number): void {
+    const { members, registers } = memory;
+    this.disks.set(node, memory);
+    for (const { member } of members) this.strangers.delete(member.id);
     const isBack = ({ register, by, to }: Forgotten): boolean =>
       to > at && by.includes(node) &&
       registers.some(({ start, epoch, owners }) =>
@@ -65,10 +70,15 @@ export class AmnesiaLog {
 
   /** The node has another disk from now on, or one that counts for nobody. */
   onLost(node: NodeId, at: number, instead: Memory = BLANK): void {
-    const { registers, era = 0 } = this.disks.get(node) ?? BLANK;
+    const { members, registers, era = 0 } = this.disks.get(node) ?? BLANK;
     this.disks.set(node, instead);
     this.bereft.add(node);
-    if ([...this.disks.values()].every((disk) => (disk.era ?? 0) < era)) {
+    const disks = [...this.disks.values()];
+    const listed = disks.flatMap((disk) => disk.members.map(({ member }) => member.id));
+    for (const { member: { id } } of members) {
+      if (!listed.includes(id) && !this.founders.includes(id)) this.strangers.add(id);
+    }
+    if (disks.every((disk) => (disk.era ?? 0) < era)) {
       this.eraForgottenAt = Math.min(this.eraForgottenAt, at);
     }
     const lost = registers.filter((register) => !this.knows(node, register));

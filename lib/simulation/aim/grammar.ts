@@ -2,7 +2,7 @@
  * The grammar of aimed runs. A quorum hides any one fault. So most bugs show only if a write is left
  * with few copies, something happens to those, and a read follows:
  *
- *     plot  = [weather]  round+
+ *     plot  = weather*  round+
  *     round = weakening*  writes  [writes]  [hiding]  (harm [sequel])*  reads
  *
  * A step between the first writes and the reads may wait for a moment, and so may further requests.
@@ -52,7 +52,7 @@ const LINKS: Family = [
 ];
 const ODD_LINKS: Family = ["partition-oneway", "flapping", "priorities", "bandwidth"];
 const NOISE: Family = [...LINKS, ...ODD_LINKS, "slow-node", "clock-skew", "clock-jump"];
-/** What may last for a whole run, since requests succeed in spite of it. */
+/** Requests succeed in spite of these, even on all links. */
 const WEATHER: Family = ["duplicate", "reorder", "reorder", "priorities"];
 
 const WEAKENINGS = [LAGS, LAGS, LAGS, LAGS, STOPS, STOPS, AILMENTS, AILMENTS, NOISE];
@@ -107,23 +107,17 @@ export class Grammar {
 
   plot(): Plot {
     const weather = [
-      ...this.some([0, 0, 1], () => this.weather(WEATHER, "member", Infinity)),
-      ...this.some(
-        [0, 0, 0, 1, 1],
-        () => this.weather(["lag"], pick(this.random, ["owner", "owner", "spare"]), 1),
-      ),
+      ...this.weather(0.33, WEATHER, "member", Infinity),
+      ...this.weather(0.4, ["lag"], pick(this.random, ["owner", "owner", "spare"]), 1),
+      ...this.weather(0.12, ["unmount"], "owner", 1),
     ];
     return timed(this.random, [weather, ...this.some([1, 2, 3, 4, 5], () => [this.round()])]);
   }
 
-  private weather(family: Family, role: Role, nodes: number): Draft[] {
-    return this.oneOf([family]).map((does) => ({
-      does,
-      role,
-      nodes,
-      gap: "short",
-      lasts: Infinity,
-    }));
+  /** With this probability, a harm that lasts for the whole run. */
+  private weather(probability: number, family: Family, role: Role, nodes: number): Draft[] {
+    return (chance(this.random, probability) ? this.oneOf([family]) : [])
+      .map((does) => ({ does, role, nodes, gap: "short", lasts: Infinity }));
   }
 
   private round(): Draft[] {

@@ -139,8 +139,11 @@ export function unlessForgotten(checker: Checker): Checker {
 
 function whatWasForgotten(
   { key, operations = [] }: Finding,
-  { history, record: { amnesia, copies } }: Evidence,
+  { history, rings, record: { amnesia, copies } }: Evidence,
 ): Hole | undefined {
+  // No range moves from an owner whose join is lost, until that is requested again.
+  const isStuck = [...amnesia.strangers].some((id) => (rings[0]?.rangesOf(id).length ?? 0) > 0);
+  if (isStuck && operations.length === 0) return "owners-forgotten";
   if (key === undefined) {
     return amnesia.wasForgotten(null, Infinity, Infinity) ? "owners-forgotten" : undefined;
   }

@@ -80,7 +80,7 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
     story: "A dead node is removed, rebuilt and admitted before the removal has ended. Its empty " +
       "disk counts for strict reads.",
     caughtBy: "honest-health",
-    seeds: 40,
+    seeds: 250,
     limits: { style: "aimed", kinds: ["crash", "remove", "return"] },
     createHook: () =>
       alterReplica(({ node: { past, boot } }) => {

@@ -17,6 +17,8 @@ const LIKELY_SEEDS: Readonly<Record<string, number>> = {
   "delete-reads-one": 35,
   "budget-starves-quorum": 58,
   "doubt-forgotten": 40,
+  "ranges-inherited": 177,
+  "copy-goes-with-hint": 27,
 };
 
 /** A seed for which the checker catches the mutant; undefined if no seed does. */

@@ -33,7 +33,7 @@ import { drawStory, STORY_NAMES, type StoryName } from "./swarm_stories.ts";
 type Style = "aimed" | "scattered" | "overload" | StoryName;
 
 /** Of the seeds; the rest are scattered. An overload takes the time of eight aimed runs, a story of three. */
-const SHARES = { aimed: 0.72, overload: 0.033, story: 0.04 };
+const SHARES = { aimed: 0.72, overload: 0.039, story: 0.04 };
 
 /** Restrictions on the random scenarios. */
 export interface SwarmLimits {

@@ -234,7 +234,7 @@ export class MembershipOrders {
 }
 
 /**
- * Whether a member has used the directory, and another of these running nodes knows it as that member's. A removal
+ * Whether a member has used the directory, and the others of these running nodes know it as that member's. A removal
  * cannot name a directory that was put in place unnoticed: only its era keeps that one out.
  */
 export function isKnownDirectory(
@@ -242,12 +242,12 @@ export function isKnownDirectory(
   id: NodeId,
   disk: SimulatedDisk,
 ): boolean {
-  return disk.state !== null && machines.some(({ id: other, replica }) => {
+  const views = machines.flatMap(({ id: other, replica }) => {
     const entry = other === id ? undefined : replica?.membership.entry(id);
-    return entry !== undefined &&
-      [entry.member.dataId, replica?.remembers(id)?.dataId, ...entry.removedData ?? []]
-        .includes(disk.dataId);
+    if (entry === undefined) return [];
+    return [[entry.member.dataId, replica?.remembers(id)?.dataId, ...entry.removedData ?? []]];
   });
+  return disk.state !== null && views.length > 0 && views.every((ids) => ids.includes(disk.dataId));
 }
 
 /** The operator remembers which nodes were removed or have left, also if they do not know it. */
