@@ -14,8 +14,9 @@ import {
 } from "../cli/options.ts";
 import { tableLines } from "../lib/text/table.ts";
 import { PROJECT } from "./set_up.ts";
-import { type Bug, PLANTED } from "./yardstick/bugs.ts";
+import { PLANTED } from "./yardstick/bugs.ts";
 import { Planting, UnfitCheckout } from "./yardstick/planting.ts";
+import type { Bug } from "./yardstick/proofs.ts";
 import { type Search, search } from "./yardstick/search.ts";
 
 interface Flags {

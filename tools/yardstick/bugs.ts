@@ -2,17 +2,8 @@
  * The bugs by which the fuzzer is measured: mistakes of one line, each of which breaks a promise of
  * `docs/guarantees.md`. They are not chosen by what the fuzzer finds, and it never sees their proofs.
  */
-import { down, failing, lags, type Proof, REAPING, SLOPPY, wiped } from "./proofs.ts";
-
-export interface Bug extends Proof {
-  readonly name: string;
-  readonly about: string;
-  /** Below `lib/dynamo`. */
-  readonly file: string;
-  /** A whole expression, or a statement with its semicolon. It stands in the file once. */
-  readonly text: string;
-  readonly replacement: string;
-}
+import { APART } from "./bugs_apart.ts";
+import { type Bug, down, failing, lags, REAPING, SLOPPY, wiped } from "./proofs.ts";
 
 const REQUESTS: readonly Bug[] = [{
   name: "doubtful-store-counts",
@@ -247,4 +238,5 @@ const VERSIONS: readonly Bug[] = [{
   faults: [down("n3", 400, 500)],
 }];
 
-export const PLANTED: readonly Bug[] = [REQUESTS, RECOVERY, MEMBERSHIP, REPAIR, VERSIONS].flat();
+export const PLANTED: readonly Bug[] = [REQUESTS, RECOVERY, MEMBERSHIP, REPAIR, VERSIONS, APART]
+  .flat();

@@ -4,7 +4,7 @@ import { switched } from "../mutate/mutations.ts";
 import { Sandbox } from "../mutate/sandbox.ts";
 import { SandboxProcess } from "../mutate/sandbox_process.ts";
 import { PROJECT } from "../set_up.ts";
-import type { Bug } from "./bugs.ts";
+import type { Bug } from "./proofs.ts";
 import type { Order, Outcome, Subject } from "./runner.ts";
 
 const RUNNER = "tools/yardstick/runner.ts";

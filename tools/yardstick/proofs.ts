@@ -18,6 +18,16 @@ export interface Proof {
   readonly faults: readonly Fault[];
 }
 
+export interface Bug extends Proof {
+  readonly name: string;
+  readonly about: string;
+  /** Below `lib/dynamo`. */
+  readonly file: string;
+  /** A whole expression, or a statement with its semicolon. It stands in the file once. */
+  readonly text: string;
+  readonly replacement: string;
+}
+
 const KEYS = Array.from({ length: 24 }, (_, i) => `k${i}`);
 
 /** N = 3, R = W = 2, strict. No repair hides a missing copy before it is read. */

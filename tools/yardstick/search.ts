@@ -1,5 +1,5 @@
 /** One measurement: consecutive seeds of the fuzzer, until one shows a bug or the budget is used. */
-import type { Bug } from "./bugs.ts";
+import type { Bug } from "./proofs.ts";
 import type { Simulate } from "./planting.ts";
 
 /** Room for a busy machine, beyond the budget. A run that takes longer hangs. */
