@@ -164,7 +164,8 @@ export class MembershipActs {
   /**
    * Only a node itself can tell that it has left. But the entry of an earlier node with its id can win
    * over its own, if the member that admitted it had not heard of that one, or if it has served on an
-   * empty disk before any peer told it. It may hold the only copies of keys, so it goes on as a leaving one until it has handed them over.
+   * empty disk before any peer told it. It may hold the only copies of keys, so it goes on as a leaving
+   * one until it has handed them over.
    */
   private stayUntilDone(): void {
     const { membership, recovery, registry, ring, self, boot, peers } = this.node;

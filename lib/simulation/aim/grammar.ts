@@ -18,57 +18,34 @@ import type { Role } from "./roles.ts";
 
 type Family = readonly Harm[];
 
-const LAGS: Family = ["lag", "thin"];
-const STOPS: Family = ["crash", "crash", "kill", "pause", "partition", "restart"];
-const AILMENTS: Family = [
-  "disk-failing",
-  "disk-failing",
-  "disk-full",
-  "disk-full",
-  "key-limit",
-  "disk-slow",
-];
-const LOSSES: Family = [
-  "wipe",
-  "wipe",
-  "restore",
-  "restore",
-  "restore",
-  "unmount",
-  "unmount",
-  "disk-corrupt",
-  "disk-corrupt",
-];
-const CHANGES: Family = ["join", "join", "leave", "remove", "remove", "replace"];
-const LINKS: Family = [
-  "loss",
-  "duplicate",
-  "duplicate",
-  "delay",
-  "delay",
-  "reorder",
-  "clog",
-  "clog",
-];
-const ODD_LINKS: Family = ["partition-oneway", "flapping", "priorities", "bandwidth"];
-const NOISE: Family = [...LINKS, ...ODD_LINKS, "slow-node", "clock-skew", "clock-jump"];
-/** Requests succeed in spite of these, even on all links. */
-const WEATHER: Family = ["duplicate", "reorder", "reorder", "priorities"];
+/** A list that has each entry as often as its weight says. */
+function weighted<T extends string>(weights: Partial<Record<T, number>>): T[] {
+  return Object.entries(weights).flatMap(([each, weight]) =>
+    Array<T>(weight as number).fill(each as T)
+  );
+}
 
-const WEAKENINGS = [LAGS, LAGS, LAGS, LAGS, STOPS, STOPS, AILMENTS, AILMENTS, NOISE];
-const HARMS = [
-  STOPS,
-  STOPS,
-  LOSSES,
-  LOSSES,
-  LOSSES,
-  LOSSES,
-  CHANGES,
-  CHANGES,
-  CHANGES,
-  AILMENTS,
-  NOISE,
-];
+const FAMILIES = {
+  lags: weighted<Harm>({ lag: 1, thin: 1 }),
+  stops: weighted<Harm>({ crash: 2, kill: 1, pause: 1, partition: 1, restart: 1 }),
+  ailments: weighted<Harm>({ "disk-failing": 2, "disk-full": 2, "key-limit": 1, "disk-slow": 1 }),
+  losses: weighted<Harm>({ wipe: 2, restore: 3, unmount: 2, "disk-corrupt": 2 }),
+  changes: weighted<Harm>({ join: 2, leave: 1, remove: 2, replace: 1 }),
+  noise: [
+    ...weighted<Harm>({ loss: 1, duplicate: 2, delay: 2, reorder: 1, clog: 2 }),
+    ...weighted<Harm>({ "partition-oneway": 1, flapping: 1, priorities: 1, bandwidth: 1 }),
+    ...weighted<Harm>({ "slow-node": 1, "clock-skew": 1, "clock-jump": 1 }),
+  ],
+};
+
+function families(weights: Partial<Record<keyof typeof FAMILIES, number>>): Family[] {
+  return weighted(weights).map((name) => FAMILIES[name]);
+}
+
+const WEAKENINGS = families({ lags: 4, stops: 2, ailments: 2, noise: 1 });
+const HARMS = families({ stops: 2, losses: 4, changes: 3, ailments: 1, noise: 1 });
+/** Requests succeed in spite of these, even on all links. */
+const WEATHER = weighted<Harm>({ duplicate: 1, reorder: 2, priorities: 1 });
 
 /** What may happen next to the same node. */
 const SEQUELS: Partial<Record<Harm, Family>> = {
@@ -80,15 +57,11 @@ const SEQUELS: Partial<Record<Harm, Family>> = {
   wipe: ["unmount", "accept-loss"],
 };
 
-const OF_THE_KEY: readonly Role[] = ["first owner", "holder", "holder", "coordinator", "stand-in"];
-const TARGETS: readonly Role[] = [
-  ...Array<Role>(4).fill("owner"),
-  ...OF_THE_KEY,
-  "sender",
-  "receiver",
-  "last hit",
+const TARGETS = [
+  ...weighted<Role>({ owner: 4, "first owner": 1, holder: 2, coordinator: 1, "stand-in": 1 }),
+  ...weighted<Role>({ sender: 1, receiver: 1, "last hit": 1 }),
 ];
-const GAPS = ["short", "short", ...Array<"medium">(5).fill("medium"), "long"] as const;
+const GAPS = weighted<Draft["gap"]>({ short: 2, medium: 5, long: 1 });
 
 const { write: _, ...BACKGROUND } = MOMENTS;
 
@@ -126,14 +99,16 @@ export class Grammar {
     const steps = [
       ...this.some([1, 1, 1, 2], () => [this.requests("writes")]),
       ...chance(random, 0.35) ? this.hiding() : [],
-      ...this.isChurn ? this.harm([CHANGES]) : [],
+      ...this.isChurn ? this.harm([FAMILIES.changes]) : [],
       ...this.some(this.isWild ? [1, 2, 2, 3, 4] : [1, 1, 1, 2], () => this.harm(HARMS)),
     ].flatMap((step, i, all) => {
       const before = all[i - 1];
       const meanwhile = this.requests(pick(random, ["writes", "writes", "reads"]));
       return [
         before !== undefined && chance(random, 0.3) ? this.cued(step, before) : step,
-        ...chance(random, isIn(CHANGES, step) ? 0.5 : 0.15) ? [this.cued(meanwhile, step)] : [],
+        ...chance(random, isIn(FAMILIES.changes, step) ? 0.5 : 0.15)
+          ? [this.cued(meanwhile, step)]
+          : [],
       ];
     });
     return [...weakenings, ...steps, { ...this.requests("reads"), lasts: 1 }];
@@ -165,7 +140,7 @@ export class Grammar {
   /** Keeps a good copy from those who would repair with it. */
   private hiding(): Draft[] {
     const lasts = integer(this.random, 3, 6);
-    return this.oneOf([STOPS]).map((does) => ({
+    return this.oneOf([FAMILIES.stops]).map((does) => ({
       does,
       role: "holder",
       nodes: 1,
@@ -184,7 +159,7 @@ export class Grammar {
         does,
         role: does === "join" && role !== "last hit" ? "spare" : isWide ? "owner" : role,
         nodes: isWide ? pick(random, [2, Infinity, Infinity]) : 1,
-        gap: pick(random, CHANGES.includes(does) ? ["medium", "medium", "change"] : GAPS),
+        gap: pick(random, FAMILIES.changes.includes(does) ? ["medium", "medium", "change"] : GAPS),
         lasts: isBrief ? 0 : pick(random, this.isWild ? [1, 2, 3, 4, 8, 16] : [1, 2, 3, 3, 4, 8]),
       };
       return [harm, ...chance(random, 0.3) ? this.harm([SEQUELS[does] ?? []], "last hit") : []];
@@ -196,9 +171,9 @@ export class Grammar {
     const { random } = this;
     const likely: readonly Sign[] = before.does === "writes"
       ? MOMENTS.write
-      : isIn(CHANGES, before)
+      : isIn(FAMILIES.changes, before)
       ? ["range.keys", ...MOMENTS.transfer]
-      : isIn(LOSSES, before)
+      : isIn(FAMILIES.losses, before)
       ? MOMENTS.refill
       : [];
     const signs = likely.length > 0 && chance(random, 0.65)

@@ -38,7 +38,7 @@ export interface Step extends Deed {
 /** The steps of a round are about one key. */
 export type Plot = readonly (readonly Step[])[];
 
-/** Within a request; past a timeout and some gossip; past the grace time and the failure detector. */
+/** Within a request; past a timeout; past a change of members; past every timer. */
 const GAPS_MS = {
   short: [2, 40],
   medium: [150, 700],
@@ -46,7 +46,10 @@ const GAPS_MS = {
   long: [1_500, 3_000],
 } as const;
 
-/** Gives the steps their times. A fault ends when a later step is due, so its duration is known at once. */
+/**
+ * Gives the steps their times. A fault ends when a later step is due, so its duration is known as it
+ * begins. The first round is the weather.
+ */
 export function timed(random: SeededRandom, rounds: readonly (readonly Draft[])[]): Plot {
   const drafts = rounds.flat();
   const dues = [integer(random, 2, 400)];

@@ -1,4 +1,4 @@
-/** When a read may miss a write although their quorums overlap. */
+/** When a finding is no violation: the promise allows it, or a known hole has caused it. */
 import { positionOf } from "../../dynamo/ring/position.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import { usOf } from "../faults/link_rules.ts";
@@ -25,7 +25,7 @@ export function whyMayMiss(write: Operation, read: Operation, evidence: Evidence
   return isHiddenByBackups(write, read, evidence) ? "backup-unnoticed" : null;
 }
 
-/** Why no owner may have the write by then. An owner that goes without a successor hands its copy over later. */
+/** Why no owner may have the write by then. One that leaves unreplaced hands its copy over later. */
 export function whyMayBeLost(write: Operation, until: number, { record }: Evidence): Excuse | null {
   const { key, acks, startedAt, options: { w } } = write;
   const destroyed = record.copies.mostMissing(write, until);
@@ -74,7 +74,7 @@ function isFromRemovedNode(read: Operation, evidence: Evidence): boolean {
   return only !== undefined && others.length === 0 && wasOut(only, read, evidence);
 }
 
-/** Whether the node's removal had begun by the period's end, and it had not joined again before the period. */
+/** Whether the node's removal had begun by the period's end, and it had not joined again since. */
 export function wasOut(
   id: NodeId,
   { startedAt, endedAt }: Pick<Operation, "startedAt" | "endedAt">,

@@ -32,7 +32,7 @@ import { drawStory, STORY_NAMES, type StoryName } from "./swarm_stories.ts";
 /** `overload`: nodes with a capacity, and a spike of load above it. */
 type Style = "aimed" | "scattered" | "overload" | StoryName;
 
-/** Of the seeds; the rest are scattered. An overload takes the time of eight aimed runs, a story of three. */
+/** Of the seeds; the rest are scattered. An overload costs as much as eight aimed runs. */
 const SHARES = { aimed: 0.72, overload: 0.039, story: 0.04 };
 
 /** Restrictions on the random scenarios. */
@@ -45,7 +45,7 @@ export interface SwarmLimits {
   readonly churn?: boolean;
   /** Default: drawn by {@link SHARES}; with other limits aimed or scattered. */
   readonly style?: Style;
-  /** Default: `dvv` for most seeds. */
+  /** Default: `dvv`, but for one scattered seed in seven. */
   readonly mode?: "dvv" | "vector-clock" | "lww";
   /** Default: `quorum` for one seed in three. */
   readonly readFanout?: ClusterConfig["readFanout"];

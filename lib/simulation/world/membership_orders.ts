@@ -110,7 +110,7 @@ export class MembershipOrders {
     }
   }
 
-  /** The node has left, and its machine is gone. If all who knew of that lose their disks, it is removed. */
+  /** The node has left for good. If all who knew of that lose their disks, it is removed. */
   onSwitchedOff(node: NodeId, fault: number): void {
     this.removals.set(node, { act: { kind: "remove", node, force: true }, fault });
   }
@@ -234,8 +234,8 @@ export class MembershipOrders {
 }
 
 /**
- * Whether a member has used the directory, and the others of these running nodes know it as that member's. A removal
- * cannot name a directory that was put in place unnoticed: only its era keeps that one out.
+ * Whether a member has used the directory, and the others of these running nodes know it as that
+ * member's. A removal cannot name a directory that was put in place unnoticed: only its era keeps that one out.
  */
 export function isKnownDirectory(
   machines: readonly Machine[],

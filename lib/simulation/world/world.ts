@@ -127,7 +127,7 @@ export interface Rollback {
   readonly bootNumbers: readonly number[];
 }
 
-/** A node starts, or one of its boot checks begins or ends. Failures of other calls are told too, and the writes of peers. */
+/** A node starts, a boot check begins or ends, any other call fails, or a peer's write arrives. */
 export type BootStep =
   | { readonly kind: "start"; readonly patienceUs: number }
   | {
