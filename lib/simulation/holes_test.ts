@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { alterReplica } from "./mutants/patches.ts";
 import { Run, runScenario } from "./run.ts";
-import { addOutcome, emptySummary, fuzzSeed } from "./scenario/fuzz.ts";
+import { addOutcome, emptySummary, finishSeed } from "./scenario/fuzz.ts";
 import { parseScenario } from "./scenario/scenario.ts";
 
 function saved(name: string) {
@@ -171,9 +171,12 @@ Deno.test("holes: disks that are lost in turn, each after the other's refill, ex
 });
 
 Deno.test("holes: a fuzz run counts the seeds that meet each", () => {
-  const outcomes = [16, 17, 17].map((seed) =>
-    fuzzSeed(seed, { style: "aimed", kinds: ["restore", "loss", "crash"] })
-  );
+  const outcomes = [
+    "fence_lost_and_counted_as_owner",
+    "restored_and_alone",
+    "former_owner_writes_alone",
+  ]
+    .map((name) => finishSeed(Run.start(parseScenario(saved(name)))));
   const { holes, failures } = outcomes.reduce(addOutcome, emptySummary());
-  assert.deepEqual([holes, failures], [{ "backup-unnoticed": 2 }, []]);
+  assert.deepEqual([holes, failures], [{ "fence-lost": 2 }, []]);
 });

@@ -173,7 +173,7 @@ export class MembershipActs {
     const entry = this.ownEntry = membership.entry(self);
     if (entry?.memberStatus !== "left") return;
     const wasOwn = earlier?.memberStatus !== "left" && earlier?.member.dataId === boot.dataId;
-    const hasServed = earlier !== undefined && earlier.memberStatus !== "left" &&
+    const hasServed = (earlier?.memberStatus === "member" || earlier?.memberStatus === "leaving") &&
       recovery.roundEndsAt === null;
     if (!wasOwn && !hasServed && ring.rangesOf(self).length === 0) return;
     const member = wasOwn ? earlier.member : entry.member;

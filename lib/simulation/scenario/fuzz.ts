@@ -9,7 +9,7 @@ import {
   SOMETIMES_NAMES,
   type SometimesCounts,
 } from "../report/sometimes.ts";
-import type { OutcomeCounts } from "../run.ts";
+import type { OutcomeCounts, Run } from "../run.ts";
 import { type SwarmLimits, swarmRun } from "./swarm.ts";
 
 /** The outcome of the run of one seed. Plain JSON. */
@@ -50,9 +50,12 @@ export interface FuzzSummary {
 
 /** Runs the scenario of a seed. */
 export function fuzzSeed(seed: number, limits: SwarmLimits = {}): SeedOutcome {
-  const run = swarmRun(seed, limits);
+  return finishSeed(swarmRun(seed, limits));
+}
+
+export function finishSeed(run: Run): SeedOutcome {
   const result = run.finish();
-  const { mode } = run.scenario.config;
+  const { seed, config: { mode } } = run.scenario;
   const reported = result.checks.filter((check) => !check.asserted && check.found > 0)
     .map((check) => [`${mode}: ${check.name}`, 1] as const);
   const { ok, failed, indeterminate } = result.operations;
