@@ -269,7 +269,8 @@ export class RunRecord implements Witness {
   saved(node: number, document: MembershipDocument, at: number): void {
     this.registers.note(node, document, at);
     this.removals.note(node, document);
-    if (!this.expelled.has(node)) this.amnesia.onSaved(this.idOf(node), document.state, at);
+    const { state } = document;
+    if (!this.expelled.has(node)) this.amnesia.onSaved(this.idOf(node), state, at);
   }
 
   diskReplaced(

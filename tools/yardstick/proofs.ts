@@ -7,7 +7,7 @@ import type { Act } from "../../lib/simulation/workload/workload_plan.ts";
 /** A client, by default the first of two, does this to every key at that node. */
 type Step = readonly [atMs: number, act: Act, node: string, client?: 1];
 
-export interface Proof {
+interface Proof {
   /** It must report the bug. Without the bug, no checker reports anything. */
   readonly checker: string;
   /** Default: three. The spare `s1` can join. */
