@@ -40,7 +40,9 @@ export class StorageCompletions {
           this.onChangeFailed(completion);
           break;
         case "unreadable":
-          this.parts.reads.recover(completion.key);
+          if (completion.read?.kind === "request" && completion.read.withSent === true) {
+            this.parts.reads.recoverAfterPause(completion.key);
+          } else this.parts.reads.recover(completion.key);
           break;
       }
     }

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import type { ClusterConfig } from "../dynamo/types/config.ts";
 import type { Fault } from "./faults/faults.ts";
-import { Run } from "./run.ts";
+import { Run, runScenario } from "./run.ts";
 import { parseScenario } from "./scenario/scenario.ts";
 import type { Operation } from "./workload/history.ts";
 
@@ -315,4 +315,22 @@ Deno.test("a range does not move without the records that are damaged at its sen
   });
   assert.deepEqual(tally(reads), { value: 2 * KEYS.length, absent: 0, failed: 0 });
   assert.deepEqual(result.violations, []);
+});
+
+Deno.test("two owners of a damaged record do not ask each other without end", () => {
+  const eventsWith = (nodes) =>
+    runScenario(parseScenario({
+      nodes: 3,
+      workload: {
+        kind: "script",
+        clients: 1,
+        operations: [["put", 100], ["get", 300], ["get", 2_300]]
+          .map(([act, ms]) => ({ atUs: ms * 1_000, client: 0, act, key: "k", node: "n1" })),
+      },
+      faults: [
+        { kind: "crash", atMs: 200, node: "n3", downMs: 2_000 },
+        ...nodes.map((node) => ({ kind: "disk-corrupt", atMs: 200, node, records: 1 })),
+      ],
+    })).events;
+  assert.ok(eventsWith(["n1", "n2"]) < 2 * eventsWith(["n1"]));
 });

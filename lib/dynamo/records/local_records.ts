@@ -240,7 +240,7 @@ export class LocalRecords {
       const { key, read } = waiting;
       if (unreadable) this.owner.tombstones.onDoubt(key);
       const failed: StorageCompletion = { kind: "read-failed", read, key, reason, unreadable };
-      return unreadable ? [failed, { kind: "unreadable", key, reason }] : [failed];
+      return unreadable ? [failed, { kind: "unreadable", key, reason, read }] : [failed];
     }
     const work = this.workOf.take(id);
     if (work === undefined) return [];

@@ -102,4 +102,9 @@ export type StorageCompletion =
     /** The disk is full. Unless the error is definite, other nodes have a write, with this context. */
     readonly full?: { readonly context: CausalContext | null };
   }
-  | { readonly kind: "unreadable"; readonly key: string; readonly reason: string };
+  | {
+    readonly kind: "unreadable";
+    readonly key: string;
+    readonly reason: string;
+    readonly read?: Read;
+  };

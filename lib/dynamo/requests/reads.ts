@@ -7,7 +7,7 @@ import type { NodeContext } from "../node_context.ts";
 import type { Health, Place, Placement } from "../ring/placement.ts";
 import type { ClientRequest, DeleteRequest } from "../types/client_messages.ts";
 import type { ErrorCode } from "../types/errors.ts";
-import type { NodeId } from "../types/ids.ts";
+import { type Micros, MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
 import type { Doubt, StoredRecord } from "../types/records.ts";
 import { contextOf, type Siblings } from "../versions/versions.ts";
@@ -26,8 +26,8 @@ const DAMAGED_MAX = 1_000;
 
 export class Reads {
   private readonly recoveryDriver = new Set<string>();
-  /** Damaged records that are still to be replaced. */
-  private readonly damaged = new Set<string>();
+  /** Damaged records that are still to be replaced, and when the others were last asked for each. */
+  private readonly damaged = new Map<string, Micros>();
 
   private readonly fanout: ReadFanout;
   readonly repairs: ReadRepairs;
@@ -73,6 +73,7 @@ export class Reads {
       this.replaceDamaged(key, []);
       return;
     }
+    this.remember(key, this.node.out.now);
     const all = { r: others.length, pr: others.length };
     const options = { ...resolveOptions({}, this.node.config), ...all };
     const origin: Origin = { kind: "self" };
@@ -80,6 +81,13 @@ export class Reads {
     for (const node of others) {
       this.ask(conversation, { node, primary: true, standsInFor: null, slot: null });
     }
+  }
+
+  /** For damage that a peer's repair has found: two damaged owners would set each other off for ever. */
+  recoverAfterPause(key: string): void {
+    const { out: { now }, config } = this.node;
+    const sinceUs = Math.abs(now - (this.damaged.get(key) ?? -Infinity));
+    if (sinceUs >= config.patienceMs * MICROS_PER_MS) this.recover(key);
   }
 
   /**
@@ -108,7 +116,7 @@ export class Reads {
    * away. Nothing else would: where the other owners have nothing, no comparison finds a difference.
    */
   recoverAgain(): void {
-    for (const key of this.damaged) this.recover(key);
+    for (const key of this.damaged.keys()) this.recover(key);
   }
 
   onNotRecovered(key: string): void {
@@ -116,8 +124,8 @@ export class Reads {
     this.remember(key);
   }
 
-  private remember(key: string): void {
-    if (this.damaged.size < DAMAGED_MAX) this.damaged.add(key);
+  private remember(key: string, askedAt = this.damaged.get(key) ?? -Infinity): void {
+    if (this.damaged.size < DAMAGED_MAX || this.damaged.has(key)) this.damaged.set(key, askedAt);
   }
 
   /** The record is readable again. `isLost`: nobody had anything to replace it. */
