@@ -16,18 +16,22 @@ interface Forgotten {
   readonly register: RangeRegister;
   /** Its owners, or the founders. */
   readonly by: readonly NodeId[];
+  /** No founder has it either, so a node on a new disk hears nothing of it. */
+  readonly isTotal?: boolean;
   readonly from: number;
   /** When one of them had it on its disk again; infinite if none has. */
   readonly to: number;
 }
 
 export class AmnesiaLog {
-  /** When the latest era was last on any disk; infinite if it still is. */
-  eraForgottenAt = Infinity;
   /** The members that a node on an empty disk knows of. */
   founders: readonly NodeId[] = [];
   /** The nodes whose entry as a member was on disks, and is on none. */
   readonly strangers = new Set<NodeId>();
+  /** The era in which each key was last reaped. */
+  private readonly reapings = new Map<string, number>();
+  /** For each key, the times at which the last disk went that had the era of its reaping. */
+  private readonly reapingsLost = new Map<string, readonly number[]>();
   private forgotten: readonly Forgotten[] = [];
   /** The registers that single nodes have lost, until they have them or later ones again. */
   private lapses: readonly Forgotten[] = [];
@@ -37,7 +41,8 @@ export class AmnesiaLog {
 
   clone(): AmnesiaLog {
     const copy = new AmnesiaLog();
-    copy.eraForgottenAt = this.eraForgottenAt;
+    for (const [key, era] of this.reapings) copy.reapings.set(key, era);
+    for (const [key, times] of this.reapingsLost) copy.reapingsLost.set(key, times);
     copy.founders = this.founders;
     copy.forgotten = this.forgotten;
     copy.lapses = this.lapses;
@@ -70,7 +75,7 @@ export class AmnesiaLog {
 
   /** The node has another disk from now on, or one that counts for nobody. */
   onLost(node: NodeId, at: number, instead: Memory = BLANK): void {
-    const { members, registers, era = 0 } = this.disks.get(node) ?? BLANK;
+    const { members, registers } = this.disks.get(node) ?? BLANK;
     this.disks.set(node, instead);
     this.bereft.add(node);
     const disks = [...this.disks.values()];
@@ -78,8 +83,10 @@ export class AmnesiaLog {
     for (const { member: { id } } of members) {
       if (!listed.includes(id) && !this.founders.includes(id)) this.strangers.add(id);
     }
-    if (disks.every((disk) => (disk.era ?? 0) < era)) {
-      this.eraForgottenAt = Math.min(this.eraForgottenAt, at);
+    for (const [key, era] of this.reapings) {
+      if (era <= this.era) continue;
+      this.reapings.delete(key);
+      this.reapingsLost.set(key, [...this.reapingsLost.get(key) ?? [], at]);
     }
     const lost = registers.filter((register) => !this.knows(node, register));
     this.lapses = [
@@ -89,9 +96,22 @@ export class AmnesiaLog {
     this.forget(registers, ({ owners }) => owners, at);
   }
 
-  /** Whether in that time the owners of the point, or of any point, were forgotten. */
-  wasForgotten(position: Position | null, since: number, until: number): boolean {
+  onReaped(key: string): void {
+    this.reapings.set(key, this.era);
+  }
+
+  wasReapingForgotten(key: string, since: number, until: number): boolean {
+    return this.reapingsLost.get(key)?.some((at) => at >= since && at <= until) ?? false;
+  }
+
+  /** Whether in that time all owners of the point had forgotten that they are. Others may have known. */
+  hadOwnersLapsed(position: Position, since: number, until: number): boolean {
     return this.forgotten.some((each) => concerns(each, position, since, until));
+  }
+
+  /** Whether in that time nobody whom they could ask knew the owners of the point, or of any point. */
+  wasForgotten(position: Position | null, since: number, until: number): boolean {
+    return this.forgotten.some((each) => each.isTotal && concerns(each, position, since, until));
   }
 
   /** Whether in that time the node had forgotten who owns the point. */
@@ -113,8 +133,14 @@ export class AmnesiaLog {
         !this.forgotten.some((each) =>
           each.register === register && each.by === by && each.to > at
         );
-      if (isLost) this.forgotten = [...this.forgotten, { register, by, from: at, to: Infinity }];
+      if (!isLost) continue;
+      const isTotal = !this.founders.some((id) => this.knows(id, register));
+      this.forgotten = [...this.forgotten, { register, by, isTotal, from: at, to: Infinity }];
     }
+  }
+
+  private get era(): number {
+    return Math.max(0, ...[...this.disks.values()].map(({ era = 0 }) => era));
   }
 
   private knows(node: NodeId, { start, epoch }: RangeRegister): boolean {

@@ -74,9 +74,10 @@ export class BootLog {
    */
   unnoticed(from: number, until: number, isAlone: boolean): Pick<Restore, "node" | "at">[] {
     return this.restores.filter(({ starts, toldAt }) =>
-      starts.some(({ waitedAt, answeredAt }) =>
-        Math.max(from, waitedAt, isAlone ? 0 : answeredAt) <= Math.min(until, toldAt)
-      )
+      starts.some(({ waitedAt, answeredAt }) => {
+        const since = Math.max(from, waitedAt, isAlone ? 0 : answeredAt);
+        return since <= until && since < toldAt;
+      })
     );
   }
 

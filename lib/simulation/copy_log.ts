@@ -17,6 +17,8 @@ export interface CopyChange {
   /** The writes that each other node holds. */
   readonly others: ReadonlyMap<NodeId, ReadonlySet<number>>;
   readonly owners: readonly NodeId[];
+  /** Whether every owner had the same versions as this record. */
+  readonly isUniform: boolean;
 }
 
 export interface DestroyedCopy {
@@ -54,11 +56,12 @@ export interface Versions {
   readonly tombstones: readonly string[];
 }
 
-/** A fault has destroyed a node's record, and the node has not got back all that it held. */
+/** A fault has destroyed a node's record, and neither that node nor all owners have all that it held. */
 interface Wound extends Pick<Period, "from" | "to"> {
   readonly node: NodeId;
   readonly writes: readonly number[];
   readonly tombstones: readonly string[];
+  readonly isUniform: boolean;
 }
 
 export class CopyLog {
@@ -82,23 +85,37 @@ export class CopyLog {
   private readonly everywhere = new Map<string, Set<number>>();
   private readonly wounds = new Map<string, Wound[]>();
 
-  /**
-   * The most copies of the write that were missing at once, until then. The log cannot tell which
-   * delete a tombstone is of, so for a delete every record counts that was destroyed since it began.
-   */
-  mostMissing({ id, kind, key, startedAt }: Operation, until: number): number {
-    const wounds = (this.wounds.get(key) ?? []).filter(({ from, writes }) =>
-      from >= startedAt && from <= until && (kind === "delete" || writes.includes(id))
-    );
+  /** The most copies of the write that were missing at once, until then. */
+  mostMissing(write: Operation, until: number): number {
+    const wounds = this.woundsOf(write, until);
     return wounds.reduce((most, { from: at }) => {
       const open = wounds.filter(({ from, to }) => from <= at && to > at);
       return Math.max(most, new Set(open.map(({ node }) => node)).size);
     }, 0);
   }
 
+  /**
+   * The copies of the write that faults have destroyed by then. The log cannot tell which delete a
+   * tombstone is of, so for a delete every record counts that was destroyed since it began.
+   */
+  woundsOf({ id, kind, key, startedAt }: Operation, until: number): readonly Wound[] {
+    return (this.wounds.get(key) ?? []).filter(({ from, writes }) =>
+      from >= startedAt && from <= until && (kind === "delete" || writes.includes(id))
+    );
+  }
+
   onDestroyed(change: CopyChange, how: Destroyed, { values, tombstones }: Versions): void {
-    const { node, key, at, writes } = change;
-    const wound = { node, from: at, to: Infinity, writes: [...writes.keys()], tombstones };
+    const { node, key, at, writes, isUniform } = change;
+    // A node that was removed never gets its copy back, but its successor does.
+    if (isUniform) this.mend(key, null, writes, tombstones, at);
+    const wound = {
+      node,
+      from: at,
+      to: Infinity,
+      writes: [...writes.keys()],
+      tombstones,
+      isUniform,
+    };
     this.wounds.set(key, [...this.wounds.get(key) ?? [], wound]);
     this.endKeeping(node, key, at);
     for (const [write, w] of writes) {
@@ -168,11 +185,7 @@ export class CopyLog {
     { tombstones }: Versions,
     at: number,
   ): void {
-    const mended = this.wounds.get(key)?.filter((wound) =>
-      wound.node === node && wound.to > at && wound.writes.every((each) => writes.has(each)) &&
-      wound.tombstones.every((each) => tombstones.includes(each))
-    );
-    end(mended ?? [], at);
+    this.mend(key, node, writes, tombstones, at);
     for (const write of writes) {
       this.vanished.delete(write);
       this.excused.delete(write);
@@ -191,6 +204,22 @@ export class CopyLog {
   endLosses(at: number): void {
     end(this.losses, at);
     this.everywhere.clear();
+  }
+
+  /** Ends the wounds of the node, or of all, that a record with this content makes up for. */
+  private mend(
+    key: string,
+    node: NodeId | null,
+    writes: Pick<ReadonlySet<number>, "has">,
+    tombstones: readonly string[],
+    at: number,
+  ): void {
+    const mended = this.wounds.get(key)?.filter((wound) =>
+      (node === null || wound.node === node) && wound.to > at &&
+      wound.writes.every((each) => writes.has(each)) &&
+      wound.tombstones.every((each) => tombstones.includes(each))
+    );
+    end(mended ?? [], at);
   }
 
   private endKeeping(node: NodeId, key: string, at: number): void {

@@ -1,6 +1,6 @@
 /** What a node's record says about the writes of a run. */
 import type { Dot } from "../dynamo/versions/clock.ts";
-import type { Siblings, Version } from "../dynamo/versions/versions.ts";
+import { sameDot, type Siblings, type Version } from "../dynamo/versions/versions.ts";
 import { withPast } from "./checkers/causality.ts";
 import type { Versions } from "./copy_log.ts";
 import type { History } from "./workload/history.ts";
@@ -33,6 +33,10 @@ export function effectsOf(record: Holding, history: History): Set<number> {
     for (const id of own) if (id !== undefined) writes.push(id);
   }
   return withPast(history, writes);
+}
+
+export function haveSameDots({ siblings: a }: Holding, { siblings: b }: Holding): boolean {
+  return a.length === b.length && a.every((one) => b.some(({ dot }) => sameDot(one.dot, dot)));
 }
 
 export function versionsOf({ writes, siblings }: Holding): Versions {

@@ -17,7 +17,7 @@ import { BootLog } from "./boot_log.ts";
 import type { Verdict } from "./cluster_view.ts";
 import { type CopyChange, CopyLog } from "./copy_log.ts";
 import { DotMap } from "./dot_map.ts";
-import { effectsOf, type Holding, meaningOf, textOf, versionsOf } from "./holding.ts";
+import { effectsOf, haveSameDots, type Holding, meaningOf, textOf, versionsOf } from "./holding.ts";
 import { type Fence, RegisterLog } from "./register_log.ts";
 import { RemovalLog } from "./removal_log.ts";
 import type { History } from "./workload/history.ts";
@@ -235,6 +235,7 @@ export class RunRecord implements Witness {
     this.copies.onRemoved(this.idOf(node), key, at, change);
     if (change?.owners.includes(change.node) && lost.writes.every((id) => id === undefined)) {
       for (const write of change.writes.keys()) this.copies.reaped.add(write);
+      this.amnesia.onReaped(key);
     }
   }
 
@@ -263,7 +264,12 @@ export class RunRecord implements Witness {
       [...this.holdings.get(key) ?? []]
         .map(([other, holding]) => [this.idOf(other), effectsOf(holding, this.history)]),
     );
-    return { node: this.idOf(node), key, at, writes, others, owners };
+    const isUniform = owners.every((id) => {
+      const index = this.nodes.indexOf(id);
+      const other = index === node ? lost : this.holdings.get(key)?.get(index);
+      return other !== undefined && haveSameDots(other, lost);
+    });
+    return { node: this.idOf(node), key, at, writes, others, owners, isUniform };
   }
 
   saved(node: number, document: MembershipDocument, at: number): void {

@@ -37,7 +37,8 @@ export function whyMayBeLost(write: Operation, until: number, { record }: Eviden
       before.filter((id) => acks.includes(id) && !owners.includes(id))
     )
     .filter((id) => !record.removals.has(id));
-  return destroyed > 0 && destroyed + unreplaced.length >= w ? "left-unreplaced" : null;
+  const wasThin = record.copies.woundsOf(write, until).some(({ isUniform }) => !isUniform);
+  return wasThin && destroyed + unreplaced.length >= w ? "left-unreplaced" : null;
 }
 
 /** Whether a former owner has counted for the write, as it had lost the disk that said it was none. */
@@ -139,7 +140,7 @@ export function unlessForgotten(checker: Checker): Checker {
 
 function whatWasForgotten(
   { key, operations = [] }: Finding,
-  { history, rings, record: { amnesia, copies } }: Evidence,
+  { history, rings, record: { amnesia } }: Evidence,
 ): Hole | undefined {
   // No range moves from an owner whose join is lost, until that is requested again.
   const isStuck = [...amnesia.strangers].some((id) => (rings[0]?.rangesOf(id).length ?? 0) > 0);
@@ -152,6 +153,5 @@ function whatWasForgotten(
   // What a read has returned depends on nothing later.
   const until = concerned.find(({ kind }) => kind === "get")?.endedAt ?? Number.MAX_VALUE;
   if (amnesia.wasForgotten(positionOf(key), since, until)) return "owners-forgotten";
-  const isDeleted = concerned.some(({ id, kind }) => kind === "delete" || copies.reaped.has(id));
-  return isDeleted && amnesia.eraForgottenAt <= until ? "reaping-forgotten" : undefined;
+  return amnesia.wasReapingForgotten(key, since, until) ? "reaping-forgotten" : undefined;
 }

@@ -66,10 +66,13 @@ function leftBehind(put: Operation, evidence: Evidence): Finding[] {
 
 /** The hole in which a node that has acknowledged the write could not know that it had to hand it on. */
 function whyNotHandedOn(put: Operation, until: number, evidence: Evidence): Hole | null {
-  const { nodes, record: { boots } } = evidence;
+  const { nodes, record: { boots, copies } } = evidence;
   if (put.acks.some((id) => wasOut(id, put, evidence))) return "removed-unaware";
   if (isBehindLostFence(put, evidence)) return "fence-lost";
-  const isRestored = boots.unnoticed(0, until, true)
-    .some(({ node, at }) => at >= put.startedAt && put.acks.includes(nodes[node] as string));
+  const isRestored = boots.unnoticed(0, until, true).some(({ node, at }) =>
+    copies.woundsOf(put, until).some((wound) =>
+      wound.node === nodes[node] && wound.from === at && wound.to > until
+    )
+  );
   return isRestored ? "backup-unnoticed" : null;
 }

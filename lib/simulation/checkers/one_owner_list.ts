@@ -28,7 +28,7 @@ export const oneOwnerList: Checker = {
         `for ${nodes[first.node]} (${first.at} µs)`,
       hole: isOrphaned(second.start, second.at)
         ? "range-taken-twice"
-        : amnesia.wasForgotten(overlapOf(first, second), first.at, second.at)
+        : amnesia.hadOwnersLapsed(overlapOf(first, second), first.at, second.at)
         ? "owners-forgotten"
         : boots.unnoticed(second.at, second.at, true).some(({ node, at }) =>
             node === first.node && at >= first.at
