@@ -54,7 +54,10 @@ function readFlags(): Flags {
       number("--workers <count>", "cores to use", 1, 256, navigator.hardwareConcurrency),
     )
     .option("--faults <list>", "use no, all or only some kinds of faults (see simulate --help)")
-    .option("--churn", "members come and go, and other faults begin while they do")
+    .option(
+      "--churn",
+      "members come and go (if --faults allows it), and other faults begin while they do",
+    )
     .addOption(
       new Option(
         "--read-fanout <name>",

@@ -18,6 +18,8 @@ interface Forgotten {
   readonly by: readonly NodeId[];
   /** No founder has it either, so a node on a new disk hears nothing of it. */
   readonly isTotal?: boolean;
+  /** One of them has gone on with another register, so its return would mend nothing. */
+  readonly isForked?: true;
   readonly from: number;
   /** When one of them had it on its disk again; infinite if none has. */
   readonly to: number;
@@ -56,13 +58,14 @@ export class AmnesiaLog {
     const { members, registers } = memory;
     this.disks.set(node, memory);
     for (const { member } of members) this.strangers.delete(member.id);
-    const isBack = ({ register, by, to }: Forgotten): boolean =>
-      to > at && by.includes(node) &&
-      registers.some(({ start, epoch, owners }) =>
-        start === register.start && epoch === register.epoch &&
-        owners.join() === register.owners.join()
-      );
-    this.forgotten = this.forgotten.map((each) => isBack(each) ? { ...each, to: at } : each);
+    this.forgotten = this.forgotten.map((each) => {
+      const { register: { start, epoch, owners }, by, to, isForked } = each;
+      if (to <= at || isForked === true || !by.includes(node)) return each;
+      const own = registers.find((other) => isWithin(start, other.start, other.end));
+      if (own === undefined) return each;
+      const isBack = own.epoch === epoch && own.owners.join() === owners.join();
+      return isBack ? { ...each, to: at } : { ...each, isForked: true };
+    });
     this.lapses = this.lapses.map((each) =>
       each.to > at && each.by.includes(node) && this.knows(node, each.register)
         ? { ...each, to: at }

@@ -153,21 +153,32 @@ Deno.test("holes: a lost fence is not excused if its node does not wait, or igno
   }
 });
 
-Deno.test("holes: disks that are lost in turn, each after the other's refill, excuse no read", () => {
-  const wipes = (secondMs) =>
-    [["n1", 1_000], ["n2", secondMs]].map(([node, atMs]) => ({
+/** What the simulator has recorded of a run, and its put. */
+function recordOf(scenario) {
+  const run = Run.start(parseScenario(scenario));
+  run.finish();
+  return { ...run.driver.record, put: run.driver.history.operations[0] };
+}
+
+Deno.test("holes: copies that are destroyed in turn, each after a repair, excuse no read", () => {
+  const missing = (first, secondMs) => {
+    const faults = [{ ...first, atMs: 1_000 }, {
       kind: "wipe",
-      atMs,
-      node,
+      atMs: secondMs,
+      node: "n2",
       downMs: 0,
-    }));
-  const missing = (secondMs) => {
-    const run = Run.start(parseScenario(putAndGet({}, wipes(secondMs))));
-    while (!run.advance(10_000));
-    const { history, record } = run.driver;
-    return record.copies.mostMissing(history.operations[0], Infinity);
+    }];
+    const { copies, put } = recordOf(putAndGet({}, faults));
+    return copies.mostMissing(put, Infinity);
   };
-  assert.deepEqual([1_000, 2_000].map(missing), [2, 1]);
+  for (const first of [{ kind: "wipe", node: "n1", downMs: 0 }, { kind: "remove", node: "n1" }]) {
+    assert.deepEqual([missing(first, 1_000), missing(first, 2_500)], [2, 1], first.kind);
+  }
+});
+
+Deno.test("holes: a restore is noticed if the answer that ends the node's wait tells of it", () => {
+  const faults = [{ kind: "restore", atMs: 1_500, node: "n3", agoMs: 1_200, downMs: 0 }];
+  assert.deepEqual(recordOf(putAndGet({}, faults)).boots.unnoticed(0, Infinity, true), []);
 });
 
 Deno.test("holes: a fuzz run counts the seeds that meet each", () => {
