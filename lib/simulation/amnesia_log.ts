@@ -132,12 +132,11 @@ export class AmnesiaLog {
   ): void {
     for (const register of registers) {
       const by = whoMustKnow(register);
-      const isLost = by.every((id) => this.bereft.has(id) && !this.knows(id, register)) &&
-        !this.forgotten.some((each) =>
-          each.register === register && each.by === by && each.to > at
-        );
-      if (!isLost) continue;
+      if (by.some((id) => !this.bereft.has(id) || this.knows(id, register))) continue;
       const isTotal = !this.founders.some((id) => this.knows(id, register));
+      const isNoted = (each: Forgotten): boolean =>
+        each.register === register && each.by === by && each.isTotal === isTotal && each.to > at;
+      if (this.forgotten.some(isNoted)) continue;
       this.forgotten = [...this.forgotten, { register, by, isTotal, from: at, to: Infinity }];
     }
   }

@@ -107,7 +107,9 @@ export class CopyLog {
   onDestroyed(change: CopyChange, how: Destroyed, { values, tombstones }: Versions): void {
     const { node, key, at, writes, isUniform } = change;
     // A node that was removed never gets its copy back, but its successor does.
-    if (isUniform) this.mend(key, null, writes, tombstones, at);
+    const isEverywhere = (write: number): boolean =>
+      change.owners.every((id) => (id === node ? writes : change.others.get(id))?.has(write));
+    this.mend(key, null, { has: isEverywhere }, isUniform ? tombstones : [], at);
     const wound = {
       node,
       from: at,

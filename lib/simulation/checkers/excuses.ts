@@ -37,7 +37,8 @@ export function whyMayBeLost(write: Operation, until: number, { record }: Eviden
       before.filter((id) => acks.includes(id) && !owners.includes(id))
     )
     .filter((id) => !record.removals.has(id));
-  const wasThin = record.copies.woundsOf(write, until).some(({ isUniform }) => !isUniform);
+  const wasThin = record.copies.woundsOf(write, until)
+    .some(({ isUniform, to }) => !isUniform && shrinks.some(({ at }) => to > at));
   return wasThin && destroyed + unreplaced.length >= w ? "left-unreplaced" : null;
 }
 
