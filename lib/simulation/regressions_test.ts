@@ -89,6 +89,8 @@ const MENDED = {
   leave_forgotten_by_all: "a node that has left is removed if all who knew of it lose their disks",
   all_owners_wiped_beside_a_stand_in: "a copy that a stand-in drops is no repair",
   owner_asked_as_a_stand_in: "an owner's word that a range is lost counts, however it was asked",
+  removed_unheard_with_a_copy:
+    "a removed node's copy counts for nothing, also if its removal was not answered",
   owner_of_a_forgotten_epoch: "PW counts the owners of its time, whoever owns the key at the end",
 };
 

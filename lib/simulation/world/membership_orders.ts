@@ -100,6 +100,12 @@ export class MembershipOrders {
    * list of members.
    */
   repeatLost(world: World): void {
+    // A running node may also have been removed by an order whose answer was lost.
+    for (const { id, index, replica } of world.machines) {
+      const isOut = replica?.membership.memberStatus(id) === "removed" &&
+        isKnownAsRemoved(world, id);
+      if (isOut) world.driver.witness?.disowned?.(index, world.now);
+    }
     for (const [node, order] of this.removals) {
       const isDead = world.machine(world.indexOf(node)).isGone;
       if (
