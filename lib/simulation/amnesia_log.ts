@@ -96,6 +96,10 @@ export class AmnesiaLog {
       ...this.lapses,
       ...lost.map((register) => ({ register, by: [node], from: at, to: Infinity })),
     ];
+    const unknown = lost.filter((register) =>
+      ![...this.disks.keys()].some((id) => this.knows(id, register))
+    );
+    this.forget(unknown, () => this.founders, at);
     this.forget(registers, ({ owners }) => owners, at);
   }
 

@@ -130,7 +130,7 @@ export class CopyLog {
       // A stand-in's copy may have looked like a repair, and been dropped since.
       const owned = [...this.bereft.get(write)?.values() ?? []]
         .filter((each) => change.owners.includes(each.node));
-      this.onVanished(write, w, owned.length > destroyed.length ? owned : destroyed);
+      this.onVanished(write, w, destroyed.length >= w ? destroyed : owned);
     }
     if (how === "wiped") { for (const write of values) this.onWiped(change, write); }
     else this.everywhere.delete(key);

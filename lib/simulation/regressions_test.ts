@@ -91,6 +91,7 @@ const MENDED = {
   owner_asked_as_a_stand_in: "an owner's word that a range is lost counts, however it was asked",
   removed_unheard_with_a_copy:
     "a removed node's copy counts for nothing, also if its removal was not answered",
+  refilled_from_a_backup: "a new disk copies from an owner of which a backup could not tell it",
   owner_of_a_forgotten_epoch: "PW counts the owners of its time, whoever owns the key at the end",
 };
 

@@ -220,8 +220,8 @@ export class RecoveryCore {
    * Ranges have changed owners, were cut or were joined. An incomplete range is copied from the start,
    * because a new owner may hold more than the one before it. Only a range with the same owners that is
    * as before, or a part of it, keeps what was copied. What this node has taken over (`isFilled`) is
-   * complete; what it owns in any other way lacks everything. A range that was never complete on this disk
-   * is also copied from a new owner: the ring under which it was refilled may have been out of date.
+   * complete; what it owns in any other way lacks everything. During a refill, or if it was never complete
+   * here, a range is also copied from a new owner: the ring may have been out of date until then.
    */
   onRing(
     before: Ring,
@@ -240,7 +240,7 @@ export class RecoveryCore {
       const isLacking = parts.some(({ part, former }) =>
         before.primaries(former).includes(this.self)
           ? lacked.has(before.range(former).start) ||
-            (wasNeverComplete(place.start) &&
+            ((this.cause !== null || wasNeverComplete(place.start)) &&
               owners.some((id) => !before.primaries(former).includes(id)))
           : !isFilled(part)
       );

@@ -59,6 +59,7 @@ export function aimedRun(seed: number, random: SeededRandom, aim: Aim, options?:
     network: { latency: isCalm ? "all=uniform(0,3)" : pick(random, LATENCIES) },
     disk: { store: isCalm ? "uniform(0,2)" : pick(random, ["0.2", "exp(1)", "uniform(0,5)"]) },
     durationMs: Math.max(...plot.flat().map(({ endMs }) => endMs)) + TIMEOUT_MS,
+    // A cluster that a known hole has split never converges, and would take ten minutes to show it.
     convergeWithinMs: 150_000,
   });
   const habits = drawHabits(random, scenario.config, isCalm);
