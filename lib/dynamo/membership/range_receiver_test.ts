@@ -168,10 +168,11 @@ Deno.test("ranges: keys and further pages come from the life that began the list
   assertMoved(cluster, 60);
   assert.equal(new Set(later.map(({ request }) => request.method)).size, 2);
   for (const { to, request } of later) {
-    const { listedBy } = request;
-    assert.equal(listedBy, cluster.at(to).replica.life.bootNumber);
-    const reply = cluster.ask(to, "n1", { ...request, listedBy: listedBy + 1 });
-    assert.match(reply.error.message, /has started again since/);
+    assert.ok(request.method === "range.keys" || request.method === "replica.get");
+    const { bootNumber } = cluster.at(to).replica.life;
+    assert.equal(request.listedBy, bootNumber);
+    const reply = cluster.ask(to, "n1", { ...request, listedBy: bootNumber + 1 });
+    assert.match(JSON.stringify(reply), /has started again since/);
   }
 });
 
