@@ -23,7 +23,7 @@ import { ownership } from "../../lib/simulation/checkers/ownership.ts";
 import { quorumReads } from "../../lib/simulation/checkers/quorum_reads.ts";
 import { uniqueDots } from "../../lib/simulation/checkers/unique_dots.ts";
 import type { Holding } from "../../lib/simulation/healing.ts";
-import { RunRecord } from "../../lib/simulation/run_record.ts";
+import { RunRecord } from "../../lib/simulation/record/run_record.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import type { History } from "../../lib/simulation/workload/history.ts";
 import { type Convergence, forEachConcurrently, heldByPrimaries } from "../client/convergence.ts";

@@ -11,7 +11,7 @@ import {
   type FaultKind,
   FAULTS,
 } from "../simulation/faults/faults.ts";
-import { US_PER_MS } from "../simulation/faults/link_rules.ts";
+import { US_PER_MS, usOf } from "../simulation/faults/link_rules.ts";
 import { drawFault, integer, plainDice } from "../simulation/scenario/swarm_faults.ts";
 import type { LiveRun } from "./live_run.ts";
 
@@ -73,7 +73,7 @@ export class DrawnFaults {
       if (this.state === "stopped") return;
       this.state = "drawing";
       for (const hung of draw(index, members)) {
-        const atMs = (atUs + Math.round(hung.fault.atMs * US_PER_MS)) / US_PER_MS;
+        const atMs = (atUs + usOf(hung.fault.atMs)) / US_PER_MS;
         this.timed.set(live.schedule({ ...hung.fault, atMs }), hung);
       }
     };

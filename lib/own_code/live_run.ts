@@ -4,7 +4,7 @@
  */
 import { EventQueue } from "../dynamo/util/event_queue.ts";
 import { type Fault, FAULTS_MAX, readFault } from "../simulation/faults/faults.ts";
-import { US_PER_MS } from "../simulation/faults/link_rules.ts";
+import { US_PER_MS, usOf } from "../simulation/faults/link_rules.ts";
 import { Run, type RunResult } from "../simulation/run.ts";
 import { Fields } from "../simulation/scenario/fields.ts";
 import type { Scenario } from "../simulation/scenario/scenario.ts";
@@ -84,7 +84,7 @@ export class LiveRun {
   after(ms: number, act: () => void, isLimit = false): () => void {
     this.requireRunning();
     this.waits++;
-    return this.at(this.world.now + Math.max(0, Math.round(ms * US_PER_MS)), act, isLimit);
+    return this.at(this.world.now + Math.max(0, usOf(ms)), act, isLimit);
   }
 
   newClient(): number {
@@ -125,7 +125,7 @@ export class LiveRun {
   /** Takes back those of the faults that have not begun, and returns them. */
   cancel(faults: readonly Fault[]): Fault[] {
     const { world } = this;
-    const cancelled = faults.filter(({ atMs }) => Math.round(atMs * US_PER_MS) > world.now);
+    const cancelled = faults.filter(({ atMs }) => usOf(atMs) > world.now);
     for (const fault of cancelled) this.faults.splice(this.faults.indexOf(fault), 1);
     world.dropActs();
     world.scheduleActs({ faults: this.faults }, world.now);
@@ -143,7 +143,7 @@ export class LiveRun {
     );
     world.now = atUs;
     for (const [act, fault] of ending) {
-      const lastedMs = (atUs - Math.round(fault.atMs * US_PER_MS)) / US_PER_MS;
+      const lastedMs = (atUs - usOf(fault.atMs)) / US_PER_MS;
       const field = "forMs" in fault ? "forMs" : "downMs";
       const shorter = this.faults[this.faults.indexOf(fault)] = { ...fault, [field]: lastedMs };
       this.shortened.set(fault, shorter);

@@ -10,7 +10,7 @@ import { Ring } from "../dynamo/ring/ring.ts";
 import { IdTable } from "../dynamo/util/id_table.ts";
 import { isRestless } from "./checkers/checker.ts";
 import { acceptLoss } from "./cluster_view.ts";
-import { US_PER_MS } from "./faults/link_rules.ts";
+import { US_PER_MS, usOf } from "./faults/link_rules.ts";
 import {
   divergentKeys,
   hintsHeld,
@@ -22,7 +22,7 @@ import {
   tombstonesLeft,
   unreadableKeys,
 } from "./healing.ts";
-import { RunRecord } from "./run_record.ts";
+import { RunRecord } from "./record/run_record.ts";
 import type { Scenario } from "./scenario/scenario.ts";
 import { operationsOf } from "./scenario/script.ts";
 import { hasBacklog, hasLostMember, hasRequests, isBusy, unsettled } from "./unfinished.ts";
@@ -146,7 +146,7 @@ export class RunDriver implements Driver {
     this.record.registers.initialRing = Ring.over(world.initialConfig.ring, config.n);
     this.record.amnesia.founders = this.scenario.nodes.map(({ id }) => id);
     world.scheduleActs({ faults, operations: operationsOf(this.scenario) });
-    this.endSafetyAt(world, Math.round(durationMs * US_PER_MS));
+    this.endSafetyAt(world, usOf(durationMs));
     if (workload.kind === "mix") {
       for (let client = 0; client < workload.clients; client++) this.think(world, client);
     }
@@ -247,7 +247,7 @@ export class RunDriver implements Driver {
     if (then !== null) this.putsToCome++;
     world.tracer?.started?.(operation, world.now);
     const patienceMs = waitMs ?? operation.options.timeoutMs + this.scenario.workload.graceMs;
-    world.wakeAt(world.now + Math.round(patienceMs * US_PER_MS), operation.id * WAKES + GIVE_UP);
+    world.wakeAt(world.now + usOf(patienceMs), operation.id * WAKES + GIVE_UP);
   }
 
   private giveUp(world: World, id: number): void {

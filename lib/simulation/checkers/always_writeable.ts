@@ -18,7 +18,7 @@
 import { parseDistribution, parseLegs, type Shape } from "../../random/latency.ts";
 import { CLIENTS, endOf, type Fault, type FaultKind } from "../faults/faults.ts";
 import { usOf } from "../faults/link_rules.ts";
-import type { RunRecord } from "../run_record.ts";
+import type { RunRecord } from "../record/run_record.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import type { Operation } from "../workload/history.ts";
 import { OPERATION_US_MAX } from "../world/disk.ts";

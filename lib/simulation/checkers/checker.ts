@@ -6,7 +6,7 @@ import type { Ring } from "../../dynamo/ring/ring.ts";
 import type { Versioning } from "../../dynamo/versions/versions.ts";
 import type { FormerMemberEntry } from "../former_members.ts";
 import type { Holding } from "../healing.ts";
-import type { RunRecord } from "../run_record.ts";
+import type { RunRecord } from "../record/run_record.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import type { History, Operation } from "../workload/history.ts";
 import type { Tracer } from "../world/tracer.ts";

@@ -2,7 +2,7 @@
  * Checker 1: no acknowledged write is lost. At the end it, or a write that supersedes it, is on
  * every owner. Exceptions: a delete removed it, or faults destroyed W of its copies before a repair.
  */
-import type { DestroyedCopy } from "../copy_log.ts";
+import type { DestroyedCopy } from "../record/copy_log.ts";
 import type { Operation } from "../workload/history.ts";
 import { Deleted } from "./causality.ts";
 import { type Checker, type Finding, isExact, labelOf, readable, writesIn } from "./checker.ts";

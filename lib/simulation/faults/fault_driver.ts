@@ -19,7 +19,7 @@ import {
   type MembershipFault,
   type RestoreFault,
 } from "./faults.ts";
-import { ruleOf, US_PER_MS } from "./link_rules.ts";
+import { ruleOf, usOf } from "./link_rules.ts";
 
 /** How often a machine is looked at that is to be switched off when its node has left. */
 const LEFT_CHECK_MS = 20;
@@ -134,7 +134,7 @@ export class FaultDriver {
         if (!machine.isPaused) world.processes.resume(machine);
         break;
       case "clock-skew":
-        machine.clockOffsetUs -= Math.round(fault.byMs * US_PER_MS);
+        machine.clockOffsetUs -= usOf(fault.byMs);
         break;
       default:
         this.apply(machine);
@@ -193,10 +193,10 @@ export class FaultDriver {
       case "disk-corrupt":
         return disk.corrupt(fault, watcher);
       case "clock-skew":
-        machine.clockOffsetUs += Math.round(fault.byMs * US_PER_MS);
+        machine.clockOffsetUs += usOf(fault.byMs);
         return isUp;
       case "clock-jump": {
-        const set = machine.clockOffsetUs + Math.round(fault.byMs * US_PER_MS);
+        const set = machine.clockOffsetUs + usOf(fault.byMs);
         machine.clockOffsetUs = Math.max(CLOCK_START_US / 10, set);
         return isUsed;
       }
@@ -359,7 +359,7 @@ export class FaultDriver {
     let stepUs = 0;
     for (const fault of this.faults.values()) {
       if (!("node" in fault) || fault.node !== machine.id) continue;
-      if (fault.kind === "slow-node") stepUs += Math.round(fault.stepMs * US_PER_MS);
+      if (fault.kind === "slow-node") stepUs += usOf(fault.stepMs);
       else if (fault.kind === "disk-slow") condition.slowness *= fault.factor;
       else if (fault.kind === "disk-full") condition.full = true;
       else if (fault.kind === "key-limit") condition.isAtKeyLimit = true;
@@ -399,7 +399,7 @@ function restartAround(world: World, machine: Machine, change: () => void): void
 }
 
 function liftAfter(world: World, ms: number, act: number): void {
-  world.schedule(world.now + Math.round(ms * US_PER_MS), { kind: "lift", act });
+  world.schedule(world.now + usOf(ms), { kind: "lift", act });
 }
 
 /** The fault with its details, in one line. */

@@ -135,7 +135,7 @@ class DelayRule implements LinkRule {
 
   judge(message: InTransit): Verdict {
     if (!applies(this.links, message)) return PASS;
-    const laterUs = Math.round(this.latency.sample(this.random) * US_PER_MS);
+    const laterUs = usOf(this.latency.sample(this.random));
     return { kind: "deliver", laterUs };
   }
 

@@ -9,7 +9,7 @@ import { type CausalContext, hasSeen } from "../../dynamo/versions/versions.ts";
 import { type Distribution, parseDistribution } from "../../random/latency.ts";
 import { type LoadCurve, parseCurve } from "../../random/load_curve.ts";
 import { SeededRandom } from "../../random/seeded.ts";
-import { US_PER_MS } from "../faults/link_rules.ts";
+import { US_PER_MS, usOf } from "../faults/link_rules.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import type { ClientOutcome } from "../world/tasks.ts";
 import type { World } from "../world/world.ts";
@@ -210,7 +210,7 @@ export function endOf(
   const unsure = operation.kind === "get" ? "failed" : "indeterminate";
   if (outcome === null) {
     const dueMs = operation.options.timeoutMs + workload.graceMs;
-    const isEarly = now - operation.startedAt < Math.round(dueMs * US_PER_MS);
+    const isEarly = now - operation.startedAt < usOf(dueMs);
     return { endedAt: now, outcome: unsure, reason: isEarly ? "gave up" : "no answer" };
   }
   if (outcome.kind === "refused") return { endedAt: now, outcome: "failed", reason: "refused" };

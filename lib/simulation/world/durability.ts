@@ -10,7 +10,7 @@ import { isWithin } from "../../dynamo/ring/ownership.ts";
 import type { Effect } from "../../dynamo/types/events.ts";
 import type { Life } from "../../dynamo/types/life.ts";
 import type { PeerRequest } from "../../dynamo/types/peer_messages.ts";
-import type { Fence } from "../register_log.ts";
+import type { Fence } from "../record/register_log.ts";
 import type { SimulatedDisk } from "./disk.ts";
 
 const NO_STATE: MembershipState = { members: [], tokens: [], registers: [] };

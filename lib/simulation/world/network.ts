@@ -6,13 +6,7 @@
  */
 import { type Distribution, legDelayMs, type Legs, type MessageLeg } from "../../random/latency.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
-import {
-  type InTransit,
-  type LinkRule,
-  PASS,
-  US_PER_MS,
-  type Verdict,
-} from "../faults/link_rules.ts";
+import { type InTransit, type LinkRule, PASS, usOf, type Verdict } from "../faults/link_rules.ts";
 
 /** Most messages held back at once. Further ones are dropped. */
 const HELD_MAX = 100_000;
@@ -68,12 +62,12 @@ export class Network<T> {
 
   /** The delay of a message between two nodes, µs. */
   delayUs(leg: MessageLeg, near: boolean, random: SeededRandom): number {
-    return Math.round(legDelayMs(this.legs, leg, random, near) * US_PER_MS);
+    return usOf(legDelayMs(this.legs, leg, random, near));
   }
 
   /** The delay between a client and a node, µs. */
   clientDelayUs(random: SeededRandom): number {
-    return Math.round(this.clients.sample(random) * US_PER_MS);
+    return usOf(this.clients.sample(random));
   }
 
   /** Without rules every message passes, so callers need not describe it. */

@@ -16,7 +16,7 @@ import type { InitialClusterConfig } from "../../dynamo/types/initial_config.ts"
 import type { Life } from "../../dynamo/types/life.ts";
 import type { MembershipAct } from "../../dynamo/types/membership_plan.ts";
 import type { Observation } from "../../dynamo/types/observations.ts";
-import type { Fence } from "../register_log.ts";
+import type { Fence } from "../record/register_log.ts";
 import type { StoredRecord } from "../../dynamo/types/records.ts";
 import type { FaultTally } from "../faults/fault_tally.ts";
 import type { Fault, FaultKind } from "../faults/faults.ts";

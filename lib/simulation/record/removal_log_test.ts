@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { MembershipDocument } from "../dynamo/membership/membership_state.ts";
+import type { MembershipDocument } from "../../dynamo/membership/membership_state.ts";
 import { RemovalLog } from "./removal_log.ts";
 
 /** What a disk has after n1 was removed with these directories. */

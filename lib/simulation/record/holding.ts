@@ -1,9 +1,9 @@
 /** What a node's record says about the writes of a run. */
-import type { Dot } from "../dynamo/versions/clock.ts";
-import { sameDot, type Siblings, type Version } from "../dynamo/versions/versions.ts";
-import { withPast } from "./checkers/causality.ts";
+import type { Dot } from "../../dynamo/versions/clock.ts";
+import { sameDot, type Siblings, type Version } from "../../dynamo/versions/versions.ts";
+import { withPast } from "../checkers/causality.ts";
 import type { Versions } from "./copy_log.ts";
-import type { History } from "./workload/history.ts";
+import type { History } from "../workload/history.ts";
 
 /**
  * A record that a node has stored or is about to store. It has replaced all that the earlier ones held:

@@ -5,8 +5,8 @@
  * removed itself, no member can know of it, and the node is a member as before. So the log also follows which
  * disks know.
  */
-import type { MembershipDocument } from "../dynamo/membership/membership_state.ts";
-import type { NodeId } from "../dynamo/types/ids.ts";
+import type { MembershipDocument } from "../../dynamo/membership/membership_state.ts";
+import type { NodeId } from "../../dynamo/types/ids.ts";
 
 export class RemovalLog {
   /** For each node the directories, each with the number of removals that a disk must know of. */

@@ -4,25 +4,25 @@
  *
  * Dots are used only to distinguish versions, never to order them.
  */
-import type { MembershipDocument } from "../dynamo/membership/membership_state.ts";
-import { positionOf } from "../dynamo/ring/position.ts";
-import type { Ring } from "../dynamo/ring/ring.ts";
-import type { NodeId } from "../dynamo/types/ids.ts";
-import type { StoredRecord } from "../dynamo/types/records.ts";
-import { deepClone } from "../dynamo/util/clone.ts";
-import type { Dot } from "../dynamo/versions/clock.ts";
-import { sameDot, type Siblings, type Version } from "../dynamo/versions/versions.ts";
+import type { MembershipDocument } from "../../dynamo/membership/membership_state.ts";
+import { positionOf } from "../../dynamo/ring/position.ts";
+import type { Ring } from "../../dynamo/ring/ring.ts";
+import type { NodeId } from "../../dynamo/types/ids.ts";
+import type { StoredRecord } from "../../dynamo/types/records.ts";
+import { deepClone } from "../../dynamo/util/clone.ts";
+import type { Dot } from "../../dynamo/versions/clock.ts";
+import { sameDot, type Siblings, type Version } from "../../dynamo/versions/versions.ts";
 import { AmnesiaLog } from "./amnesia_log.ts";
 import { BootLog } from "./boot_log.ts";
-import type { Verdict } from "./cluster_view.ts";
+import type { Verdict } from "../cluster_view.ts";
 import { type CopyChange, CopyLog } from "./copy_log.ts";
 import { DotMap } from "./dot_map.ts";
 import { effectsOf, haveSameDots, type Holding, meaningOf, textOf, versionsOf } from "./holding.ts";
 import { type Fence, RegisterLog } from "./register_log.ts";
 import { RemovalLog } from "./removal_log.ts";
-import type { History } from "./workload/history.ts";
-import type { Destroyed } from "./world/disk.ts";
-import type { BootStep, Forwarding, Rollback, Suspicion, Witness } from "./world/world.ts";
+import type { History } from "../workload/history.ts";
+import type { Destroyed } from "../world/disk.ts";
+import type { BootStep, Forwarding, Rollback, Suspicion, Witness } from "../world/world.ts";
 
 /** A copy that the simulator destroyed. */
 interface Destruction {

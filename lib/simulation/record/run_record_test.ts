@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import type { Version } from "../dynamo/versions/versions.ts";
+import type { Version } from "../../dynamo/versions/versions.ts";
 import { RunRecord } from "./run_record.ts";
-import { History } from "./workload/history.ts";
+import { History } from "../workload/history.ts";
 
 const OPTIONS = { r: 1, w: 1, pr: 0, pw: 0, sloppy: false, timeoutMs: 1_000 };
 

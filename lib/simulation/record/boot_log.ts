@@ -3,10 +3,10 @@
  * sees the boot checks on the wire. It never asks what the node makes of the answers, so a node that
  * misjudges them is not excused.
  */
-import type { MembershipState } from "../dynamo/membership/membership_state.ts";
-import type { NodeId } from "../dynamo/types/ids.ts";
-import type { Life } from "../dynamo/types/life.ts";
-import type { BootStep, Rollback } from "./world/world.ts";
+import type { MembershipState } from "../../dynamo/membership/membership_state.ts";
+import type { NodeId } from "../../dynamo/types/ids.ts";
+import type { Life } from "../../dynamo/types/life.ts";
+import type { BootStep, Rollback } from "../world/world.ts";
 
 /** The boot checks of a node's latest start. */
 interface Start {

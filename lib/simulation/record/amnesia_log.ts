@@ -2,11 +2,11 @@
  * What a cluster has forgotten. Its membership is kept on its own disks, so faults that take all disks
  * which knew of a move or of a reaping leave nodes that go on from an earlier state.
  */
-import type { MembershipState } from "../dynamo/membership/membership_state.ts";
-import { isWithin } from "../dynamo/ring/ownership.ts";
-import type { Position } from "../dynamo/ring/position.ts";
-import type { RangeRegister } from "../dynamo/ring/ring_state.ts";
-import type { NodeId } from "../dynamo/types/ids.ts";
+import type { MembershipState } from "../../dynamo/membership/membership_state.ts";
+import { isWithin } from "../../dynamo/ring/ownership.ts";
+import type { Position } from "../../dynamo/ring/position.ts";
+import type { RangeRegister } from "../../dynamo/ring/ring_state.ts";
+import type { NodeId } from "../../dynamo/types/ids.ts";
 
 type Memory = Pick<MembershipState, "members" | "registers" | "era">;
 

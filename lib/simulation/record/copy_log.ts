@@ -3,9 +3,9 @@
  * holds a write if it has the write or a successor. `run_record.ts` works that out, and checkers
  * hold the nodes' answers and verdicts against this log.
  */
-import type { NodeId } from "../dynamo/types/ids.ts";
-import type { Operation } from "./workload/history.ts";
-import type { Destroyed } from "./world/disk.ts";
+import type { NodeId } from "../../dynamo/types/ids.ts";
+import type { Operation } from "../workload/history.ts";
+import type { Destroyed } from "../world/disk.ts";
 
 /** What happens to one node's record of a key. */
 export interface CopyChange {

@@ -1,5 +1,5 @@
 /** A map from a key and a dot. One string of both would have to be made and hashed for each access. */
-import type { Actor, Dot } from "../dynamo/versions/clock.ts";
+import type { Actor, Dot } from "../../dynamo/versions/clock.ts";
 
 export class DotMap<T> {
   private readonly byKey = new Map<string, Map<Actor, Map<number, T>>>();
