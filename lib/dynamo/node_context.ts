@@ -83,7 +83,7 @@ export class NodeContext {
     this.lives = new PeerLives(boot.membership?.peers);
     this.past = new DiskPast(boot, initialConfig, this.membership);
     const isReaping = this.config.reapIntervalMs !== 0;
-    this.diskAge = new DiskAge(boot, this.membership, isReaping, this.past.isBlank);
+    this.diskAge = new DiskAge(boot, this.membership, isReaping, this.past);
     this.registry = new Registry(this, this.membership);
     this.recovery = new RecoveryCore(boot.self, boot, this.membership.isActive(boot.self));
     this.writes = boot.writes;
@@ -119,9 +119,9 @@ export class NodeContext {
    */
   onRing(before: Ring, after: Ring): void {
     this.removal.onRing();
-    this.diskAge.onRing();
     this.conversations.onRing();
     this.past.onRing(before, after);
+    this.diskAge.onLearned();
     // On a disk that was replaced or restored, marks describe an earlier state and do not count.
     const isFilled = (part: Interval) =>
       this.recovery.cause === null && this.membership.isFilled(part);

@@ -243,6 +243,6 @@ Deno.test("runScenario says which losses it has excused, and why", () => {
   assert.deepEqual([ok, excused], [true, KEYS.length]);
   assert.equal(
     excuses[0]?.message,
-    "put #1 of k0 is lost, which W=2 allows: n2 lost its disk at 1000 ms, n3 lost its disk at 1000 ms",
+    "put #1 of k0 is lost, which W=2 allows: n1 lost its disk at 1000 ms, n2 lost its disk at 1000 ms, n3 lost its disk at 1000 ms",
   );
 });

@@ -93,6 +93,7 @@ const MENDED = {
     "a removed node's copy counts for nothing, also if its removal was not answered",
   refilled_from_a_backup: "a new disk copies from an owner of which a backup could not tell it",
   owner_of_a_forgotten_epoch: "PW counts the owners of its time, whoever owns the key at the end",
+  put_lost_with_a_blind_delete: "a put is gone with the only tombstone of a delete that read it",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */

@@ -319,9 +319,9 @@ export class Run {
 
   private sample(): void {
     this.sinceSample = 0;
-    const { verdicts, destructions } = this.driver.record;
+    const { verdicts, copiesDestroyed } = this.driver.record;
     // Until a copy is destroyed, the disks can contradict no verdict.
-    if (destructions.length > 0 && verdicts.length < VERDICTS_MAX && this.exception === null) {
+    if (copiesDestroyed > 0 && verdicts.length < VERDICTS_MAX && this.exception === null) {
       const verdict = verdictOn(this.simulation, verdicts.length);
       if (verdict !== null) verdicts.push(verdict);
     }

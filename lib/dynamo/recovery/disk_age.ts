@@ -18,6 +18,7 @@ import { isNewer, type Membership } from "../membership/membership.ts";
 import type { MembershipState } from "../membership/membership_state.ts";
 import { type Boot, wasUsed } from "../types/boot.ts";
 import type { MemberStatus, NodeId } from "../types/ids.ts";
+import type { DiskPast } from "./disk_past.ts";
 
 const ERAS_BEHIND_MIN = 2;
 
@@ -25,21 +26,23 @@ export class DiskAge {
   inquiry: { begin(): void; onTold(news: MembershipState): void } | null = null;
   /** Why the node is a suspect, for people; null while it is none. */
   suspicion: string | null = null;
-  /** False for a disk that has nothing from an earlier start that could be too old. */
+  /** False for a disk whose era says nothing about its records. */
   private mayBeOld: boolean;
+  private readonly wasBlank: boolean;
   /** No peer has answered since the start. Other messages may be older than the backup. */
   private awaitsAnswer: boolean;
   /** Peers whose era is not known yet. */
   private readonly unheard: Set<NodeId>;
 
-  /** `isReaping`: whether this node's settings let tombstones go. `isBlank`: see `DiskPast`. */
+  /** `isReaping`: whether this node's settings let tombstones go. */
   constructor(
     private readonly boot: Boot,
     private readonly membership: Membership,
     isReaping: boolean,
-    isBlank: boolean,
+    private readonly past: Pick<DiskPast, "isBlank">,
   ) {
-    this.mayBeOld = wasUsed(boot) && !isBlank;
+    this.wasBlank = past.isBlank;
+    this.mayBeOld = wasUsed(boot) && !past.isBlank;
     // A node without peers asks nobody.
     this.awaitsAnswer = this.mayBeOld && membership.peers.length > 0 &&
       (isReaping || membership.era > 0);
@@ -112,8 +115,13 @@ export class DiskAge {
     return entry?.removedData?.includes(dataId) === true ? "removed" : entry?.memberStatus;
   }
 
-  /** Members come and go: former ones are not waited for. */
-  onRing(): void {
+  /**
+   * News of the membership was merged. Former members are not waited for. A new disk is as old as the
+   * members that it is filled from, which may be backups.
+   */
+  onLearned(): void {
+    const { wasBlank, past, membership, boot } = this;
+    if (wasBlank && !past.isBlank && membership.isActive(boot.self)) this.mayBeOld = true;
     for (const peer of this.unheard) if (!this.membership.isActive(peer)) this.unheard.delete(peer);
   }
 

@@ -169,7 +169,7 @@ Deno.test("a node that has started without peers withholds nothing from those th
     { self: "n1", ...LIFE, previous, condition: "whole" },
     membership,
     true,
-    false,
+    { isBlank: false },
   );
   membership.peers = ["n2"];
   assert.equal(age.withholdsFrom("n2", true), false);

@@ -107,6 +107,8 @@ export interface Finding {
   readonly message: string;
   /** The known hole that has caused it. */
   readonly hole?: Hole | undefined;
+  /** When it was so, if no operation says that. By default at the end. */
+  readonly at?: number;
   readonly key?: string;
   readonly operations?: readonly number[];
 }

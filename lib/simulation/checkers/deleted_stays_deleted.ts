@@ -24,10 +24,11 @@ export const deletedStaysDeleted: Checker = {
   asserted: isExact,
   check(evidence) {
     const { history, causality, writes, final, record } = evidence;
-    const findings: Finding[] = [...record.copies.revived].map(([id, node]) => ({
+    const findings: Finding[] = [...record.copies.revived].map(([id, { node, at }]) => ({
       message: `${node} stored ${labelOf(history.get(id))} again after its tombstone was reaped`,
       key: history.get(id).key,
       operations: [id],
+      hole: wasLentByBackup(history.get(id), at, evidence) ? "backup-unnoticed" : undefined,
     }));
     let examined = 0;
     for (const [key, { deletes }] of writes) {
@@ -54,6 +55,14 @@ export const deletedStaysDeleted: Checker = {
     return { examined, findings };
   },
 };
+
+/** Whether a backup with the value was in use unnoticed. What was filled from it is set aside with it. */
+function wasLentByBackup({ id, key }: Operation, at: number, evidence: Evidence): boolean {
+  const { record, final, history } = evidence;
+  return !final.get(key)?.some((each) => writesIn(each, history).includes(id)) &&
+    record.boots.unnoticed(at, at, true)
+      .some((backup) => (record.committedAt(id, backup.node) ?? Infinity) < backup.at);
+}
 
 /** Whether the write's quorum and the quorum of the delete's read share a node. */
 function mustHaveRead(deletion: Operation, put: Operation, evidence: Evidence): boolean {

@@ -63,10 +63,14 @@ function hasReachedCluster(write: number, { record, notRemoved }: Evidence): boo
 /** Writes that are still there although a write that took effect supersedes them. */
 function survivors(key: string, { puts }: KeyWrites, evidence: Evidence): Finding[] {
   const { causality, final, history, record } = evidence;
+  const { vanished, earlyDrops } = record.copies;
+  // `kept_copies.ts` judges whether its last holder might drop it.
+  const isDropped = (id: number): boolean =>
+    earlyDrops.some(({ write, left }) => write === id && left === 0);
   const effective = puts.filter((put) =>
     put.outcome === "ok" || hasReachedCluster(put.id, evidence)
   )
-    .filter((put) => !record.copies.vanished.has(put.id));
+    .filter(({ id }) => !vanished.has(id) && !isDropped(id));
   const past = causality.pastOf(effective.map((put) => put.id));
   return readable(final.get(key)).flatMap((holding) =>
     writesIn(holding, history).filter((id) => past.has(id)).map((id) => ({

@@ -31,7 +31,9 @@ export function whyMayBeLost(write: Operation, until: number, { record }: Eviden
   const destroyed = record.copies.mostMissing(write, until);
   const shrinks = record.registers.changesAfter(positionOf(key), startedAt)
     .filter(({ before, owners, at }) => at <= until && owners.length < before.length);
-  if (destroyed >= Math.min(w, ...shrinks.map(({ owners }) => owners.length))) return "copies-lost";
+  const hasLostAll = shrinks
+    .some(({ owners }) => record.copies.mostMissing(write, until, owners) >= owners.length);
+  if (destroyed >= w || hasLostAll) return "copies-lost";
   const unreplaced = shrinks
     .flatMap(({ before, owners }) =>
       before.filter((id) => acks.includes(id) && !owners.includes(id))
@@ -95,7 +97,7 @@ export function wasOut(
  * their nodes could not know of. Such a node has answered the read, or may have handed the range on.
  */
 function isHiddenByBackups(write: Operation, read: Operation, evidence: Evidence): boolean {
-  const { record: { boots, destructions, registers }, nodes, scenario } = evidence;
+  const { record: { boots, copies, registers }, nodes, scenario } = evidence;
   const { kind, key, acks, startedAt, endedAt, options: { r } } = read;
   const n = ownersCount(evidence);
   // Where writes wait for all owners, a node answers no strict read without a peer's word.
@@ -114,9 +116,9 @@ function isHiddenByBackups(write: Operation, read: Operation, evidence: Evidence
   const replaced = boots.unnoticed(0, endedAt, false).filter(({ node, at }) =>
     !steadyOwners(key, at, endedAt, evidence).includes(nodes[node] as NodeId)
   );
+  const wounds = copies.woundsOf(write, endedAt);
   const hidden = [...answered, ...replaced].filter(({ node, at }) =>
-    at >= write.startedAt &&
-    destructions.some((each) => each.key === key && each.node === node && each.at === at)
+    wounds.some((each) => each.node === nodes[node] && each.from === at)
   );
   return write.options.w - new Set(hidden.map(({ node }) => node)).size + r <= n;
 }
@@ -140,19 +142,19 @@ export function unlessForgotten(checker: Checker): Checker {
 }
 
 function whatWasForgotten(
-  { key, operations = [] }: Finding,
+  { key, operations = [], at }: Finding,
   { history, rings, record: { amnesia } }: Evidence,
 ): Hole | undefined {
   // No range moves from an owner whose join is lost, until that is requested again.
   const isStuck = [...amnesia.strangers].some((id) => (rings[0]?.rangesOf(id).length ?? 0) > 0);
-  if (isStuck && operations.length === 0) return "owners-forgotten";
+  if (isStuck && operations.length === 0 && at === undefined) return "owners-forgotten";
   if (key === undefined) {
     return amnesia.wasForgotten(null, Infinity, Infinity) ? "owners-forgotten" : undefined;
   }
   const concerned = operations.map((id) => history.get(id));
   const since = concerned.length === 0 ? 0 : Math.min(...concerned.map((each) => each.startedAt));
   // What a read has returned depends on nothing later.
-  const until = concerned.find(({ kind }) => kind === "get")?.endedAt ?? Number.MAX_VALUE;
+  const until = concerned.find(({ kind }) => kind === "get")?.endedAt ?? at ?? Number.MAX_VALUE;
   if (amnesia.wasForgotten(positionOf(key), since, until)) return "owners-forgotten";
   return amnesia.wasReapingForgotten(key, since, until) ? "reaping-forgotten" : undefined;
 }

@@ -43,7 +43,7 @@ function contradictions(verdict: Verdict, evidence: Evidence): Finding[] {
     if (unfit.length === 0 || (!isHealthy && left.length >= Math.max(r, w))) return [];
     return [{ message: `${said}, but ${unfit[0]} had not got its data of ${key} back`, key }];
   });
-  return [...lost, ...lacking];
+  return [...lost, ...lacking].map((finding) => ({ ...finding, at }));
 }
 
 /** All members may have confirmed an era just before the loss, so one more may begin. */

@@ -102,7 +102,7 @@ export function runCheckers(
       return message === undefined ? [] : [{ hole, checker: name, message }];
     });
     const shown = (some: typeof all): Violation[] =>
-      some.slice(0, VIOLATIONS_SHOWN_MAX).map(({ hole: _, ...finding }) => ({
+      some.slice(0, VIOLATIONS_SHOWN_MAX).map(({ hole: _, at: _at, ...finding }) => ({
         checker: name,
         ...finding,
       }));

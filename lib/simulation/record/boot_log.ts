@@ -10,6 +10,7 @@ import type { BootStep, Rollback } from "../world/world.ts";
 
 /** The boot checks of a node's latest start. */
 interface Start {
+  readonly at: number;
   /** The peer of each open check, and until when the node listens for its answer. */
   readonly open: Map<number, { readonly peer: NodeId; readonly until: number }>;
   /** The peers that it has asked while it waited, and that have not answered. */
@@ -42,7 +43,7 @@ export class BootLog {
   }
 
   onStep(node: number, step: BootStep, at: number): void {
-    if (step.kind === "start") return this.onStart(node, at + step.patienceUs);
+    if (step.kind === "start") return this.onStart(node, at, at + step.patienceUs);
     const start = this.starts.get(node);
     if (start === undefined) return;
     if (step.kind === "write") {
@@ -81,8 +82,17 @@ export class BootLog {
     );
   }
 
-  /** Whether a node that lost its disk at `lostAt` has waited, and still cannot know of its fences. */
-  isUnawareOfFences(node: number, key: string, lostAt: number, now: number): boolean {
+  /**
+   * Whether a node that lost its disk at `lostAt` has waited, and still cannot know of its fences.
+   * `isMisled`: whether a peer on whose word it relies has been without its own disk since that time.
+   */
+  isUnawareOfFences(
+    node: number,
+    key: string,
+    lostAt: number,
+    now: number,
+    isMisled: (since: number) => boolean,
+  ): boolean {
     const start = this.starts.get(node);
     if (start === undefined) return false;
     if (start.takenUnaware.has(key)) return true;
@@ -90,11 +100,12 @@ export class BootLog {
     if (this.untold(node).some(({ at }) => at >= lostAt)) {
       return now >= Math.min(start.waitedAt, start.answeredAt);
     }
-    return now >= start.waitedAt && !start.hasHeardOfMoves;
+    return now >= start.waitedAt && (!start.hasHeardOfMoves || isMisled(start.at));
   }
 
-  private onStart(node: number, waitedAt: number): void {
+  private onStart(node: number, at: number, waitedAt: number): void {
     const start: Start = {
+      at,
       open: new Map(),
       unheard: new Set(),
       waitedAt,

@@ -59,6 +59,7 @@ export interface Versions {
 /** A fault has destroyed a node's record, and neither that node nor all owners have all that it held. */
 interface Wound extends Pick<Period, "from" | "to"> {
   readonly node: NodeId;
+  readonly how: Destroyed;
   readonly writes: readonly number[];
   readonly tombstones: readonly string[];
   readonly isUniform: boolean;
@@ -75,19 +76,15 @@ export class CopyLog {
   readonly losses: Period[] = [];
   /** Writes whose tombstones were reaped. */
   readonly reaped = new Set<number>();
-  /** Those of them that a node has stored again, with the first such node. */
-  readonly revived = new Map<number, NodeId>();
-  /** For each write, the copies that were destroyed since it last had W. */
-  private readonly unrepaired = new Map<number, readonly DestroyedCopy[]>();
-  /** For each write, the nodes whose copy was destroyed, and that have got none since. */
-  private readonly bereft = new Map<number, Map<NodeId, DestroyedCopy>>();
+  /** Those of them that a node has stored again, with the first such node and the time. */
+  readonly revived = new Map<number, { readonly node: NodeId; readonly at: number }>();
   /** By key, the writes that all owners had, and that have since gone only with whole disks. */
   private readonly everywhere = new Map<string, Set<number>>();
   private readonly wounds = new Map<string, Wound[]>();
 
-  /** The most copies of the write that were missing at once, until then. */
-  mostMissing(write: Operation, until: number): number {
-    const wounds = this.woundsOf(write, until);
+  /** The most copies of the write that were missing at once, until then. By default on any nodes. */
+  mostMissing(write: Operation, until: number, nodes?: readonly NodeId[]): number {
+    const wounds = this.woundsOf(write, until).filter(({ node }) => nodes?.includes(node) ?? true);
     return wounds.reduce((most, { from: at }) => {
       const open = wounds.filter(({ from, to }) => from <= at && to > at);
       return Math.max(most, new Set(open.map(({ node }) => node)).size);
@@ -112,6 +109,7 @@ export class CopyLog {
     this.mend(key, null, { has: isEverywhere }, isUniform ? tombstones : [], at);
     const wound = {
       node,
+      how,
       from: at,
       to: Infinity,
       writes: [...writes.keys()],
@@ -121,24 +119,25 @@ export class CopyLog {
     this.wounds.set(key, [...this.wounds.get(key) ?? [], wound]);
     this.endKeeping(node, key, at);
     for (const [write, w] of writes) {
-      const left = holdersOf(write, change).length;
-      const earlier = left + 1 >= w ? [] : this.unrepaired.get(write) ?? [];
-      const destroyed = [...earlier.filter((each) => each.node !== node), { node, how, at }];
-      this.unrepaired.set(write, destroyed);
-      this.bereft.set(write, (this.bereft.get(write) ?? new Map()).set(node, { node, how, at }));
-      if (left > 0) continue;
-      // A stand-in's copy may have looked like a repair, and been dropped since.
-      const owned = [...this.bereft.get(write)?.values() ?? []]
-        .filter((each) => change.owners.includes(each.node));
-      this.onVanished(write, w, destroyed.length >= w ? destroyed : owned);
+      if (holdersOf(write, change).length === 0) this.onVanished(write, w, change);
     }
     if (how === "wiped") { for (const write of values) this.onWiped(change, write); }
     else this.everywhere.delete(key);
   }
 
-  private onVanished(write: number, w: number, destroyed: readonly DestroyedCopy[]): void {
+  private onVanished(write: number, w: number, change: CopyChange): void {
+    const destroyed = this.missing(write, change);
     this.vanished.add(write);
     if (destroyed.length >= w) this.excused.set(write, destroyed);
+  }
+
+  /** The destroyed copies of the write that are not made up for: the last one of each node. */
+  private missing(write: number, { key, at, others }: CopyChange): DestroyedCopy[] {
+    const open = (this.wounds.get(key) ?? []).filter(({ node, writes, to }) =>
+      to > at && writes.includes(write) && others.get(node)?.has(write) !== true
+    );
+    return open.filter((wound) => wound === open.findLast(({ node }) => node === wound.node))
+      .map(({ node, how, from }) => ({ node, how, at: from }));
   }
 
   private onWiped(change: CopyChange, write: number): void {
@@ -166,11 +165,10 @@ export class CopyLog {
       const holders = holdersOf(write, change);
       // An owner may lose its copy just after it has said that it has one.
       const lacking = change.owners.filter((id) => !holders.includes(id)).length;
-      const destroyed = [...this.bereft.get(write)?.values() ?? []];
       if (holders.length >= w) continue;
-      if (lacking > destroyed.length) {
+      if (lacking > this.missing(write, change).length) {
         this.earlyDrops.push({ write, node, at, left: holders.length });
-      } else if (holders.length === 0) this.onVanished(write, w, destroyed);
+      } else if (holders.length === 0) this.onVanished(write, w, change);
     }
   }
 
@@ -191,7 +189,6 @@ export class CopyLog {
     for (const write of writes) {
       this.vanished.delete(write);
       this.excused.delete(write);
-      this.bereft.get(write)?.delete(node);
     }
     end(this.gaps.get(key)?.filter((gap) => gap.node === node) ?? [], at);
     end(this.losses.filter(({ write }) => writes.has(write)), at);

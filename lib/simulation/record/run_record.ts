@@ -24,14 +24,6 @@ import type { History } from "../workload/history.ts";
 import type { Destroyed } from "../world/disk.ts";
 import type { BootStep, Forwarding, Rollback, Suspicion, Witness } from "../world/world.ts";
 
-/** A copy that the simulator destroyed. */
-interface Destruction {
-  readonly node: number;
-  readonly key: string;
-  readonly how: Destroyed;
-  readonly at: number;
-}
-
 /** One dot with two different values. */
 interface DotClash {
   readonly key: string;
@@ -46,7 +38,6 @@ const CLASHES_MAX = 100;
 const SENT_BEFORE_DURABLE_MAX = 100;
 const BEHIND_FENCE_MAX = 100;
 const SUSPICIONS_MAX = 10_000;
-const DESTRUCTIONS_MAX = 1_000_000;
 
 /** The version with a dot. */
 interface KnownDot {
@@ -68,11 +59,12 @@ interface Commit {
 }
 
 export class RunRecord implements Witness {
-  readonly destructions: Destruction[] = [];
   readonly clashes: DotClash[] = [];
   copies = new CopyLog();
   /** How many records nodes have removed. */
   copiesRemoved = 0;
+  /** How many records faults have destroyed. */
+  copiesDestroyed = 0;
   /** Samples from the time after the first copy was destroyed. */
   readonly verdicts: Verdict[] = [];
   /** Keys with a tombstone on any disk, with the time of the first one. */
@@ -122,7 +114,7 @@ export class RunRecord implements Witness {
   /** `history`: the history of the copy. */
   clone(history: History): RunRecord {
     const copy = new RunRecord(history, this.nodes);
-    copy.destructions.push(...this.destructions);
+    copy.copiesDestroyed = this.copiesDestroyed;
     copy.clashes.push(...this.clashes);
     copy.foreign.push(...this.foreign);
     copy.copies = deepClone(this.copies);
@@ -214,9 +206,7 @@ export class RunRecord implements Witness {
   }
 
   destroyed(node: number, key: string, how: Destroyed, at: number): void {
-    if (this.destructions.length < DESTRUCTIONS_MAX) {
-      this.destructions.push({ node, key, how, at });
-    }
+    this.copiesDestroyed++;
     const lost = this.take(node, key);
     if (lost === undefined) return;
     this.copies.onDestroyed(this.changeOf(node, key, lost, at), how, versionsOf(lost));
@@ -317,8 +307,14 @@ export class RunRecord implements Witness {
   acknowledged(node: number, key: string, ring: Ring, at: number): void {
     const fences = this.registers.fencesAround(node, key, ring);
     if (fences.length === 0 || this.acknowledgedBehindFence.length >= BEHIND_FENCE_MAX) return;
+    const position = positionOf(key);
+    // A node takes an epoch for new if the register writer has answered without it.
+    const isMisled = (since: number): boolean =>
+      this.registers.ownersDuring(position, -1, at).some(([writer]) =>
+        writer !== this.idOf(node) && this.amnesia.hadLapsed(writer as NodeId, position, since, at)
+      );
     const isUnaware = fences.every(({ lostAt }) =>
-      lostAt !== undefined && this.boots.isUnawareOfFences(node, key, lostAt, at)
+      lostAt !== undefined && this.boots.isUnawareOfFences(node, key, lostAt, at, isMisled)
     );
     this.acknowledgedBehindFence.push({ node, key, at, isUnaware });
   }
@@ -357,7 +353,7 @@ export class RunRecord implements Witness {
     const { reaped, revived } = this.copies;
     const isNew = at !== this.restoredAt && !before?.writes.includes(write);
     if (isNew && reaped.has(write) && !revived.has(write) && !this.expelled.has(node)) {
-      revived.set(write, this.idOf(node));
+      revived.set(write, { node: this.idOf(node), at });
     }
     const earlier = this.commits[write];
     if (commitOn(node, earlier) === undefined) this.commits[write] = { node, at, earlier };

@@ -99,7 +99,7 @@ export function sometimesOf(
     "certain failure": count((each) => each.kind !== "get" && each.outcome === "failed"),
     "storage failure": seen("storage-failed"),
     "damaged record replaced": seen("recovered"),
-    "copy destroyed": record.destructions.length,
+    "copy destroyed": record.copiesDestroyed,
     "delete": count((each) => each.kind === "delete" && each.outcome === "ok"),
     "message dropped": messages.dropped,
     "message duplicated": messages.duplicated,
