@@ -140,7 +140,7 @@ export class MembershipOrders {
     const order = this.open.get(id);
     this.open.delete(id);
     if (order === undefined) return;
-    const { act, removedDataId, isAlive } = order;
+    const { act, isAlive } = order;
     if (act.kind !== "remove" && act.kind !== "replace") return;
     world.unshare();
     const machine = world.machine(world.indexOf(act.node));
@@ -149,8 +149,9 @@ export class MembershipOrders {
     // Another order may remove the destroyed machine. If that removal is lost, this one is repeated.
     if (!isAlive && !this.removals.has(act.node)) this.removals.set(act.node, order);
     if (isRemoved || this.isBeingRemoved(act.node)) return;
-    if (removedDataId !== undefined && !isAlive) {
-      world.driver.witness?.removalFailed?.(machine.id, removedDataId);
+    const destroyedBy = !isAlive ? order : machine.isGone ? this.removals.get(act.node) : undefined;
+    if (destroyedBy?.removedDataId !== undefined) {
+      world.driver.witness?.removalFailed?.(machine.id, destroyedBy.removedDataId);
     }
     if (machine.isUp) return;
     machine.isGone = false;
