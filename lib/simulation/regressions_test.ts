@@ -95,11 +95,11 @@ const MENDED = {
   owner_of_a_forgotten_epoch: "PW counts the owners of its time, whoever owns the key at the end",
   put_lost_with_a_blind_delete: "a put is gone with the only tombstone of a delete that read it",
   two_removals_given_up: "a directory is not forbidden if two removals of its node both fail",
+  delete_lost_with_the_last_member: "a delete is lost with the only owner that a cluster has left",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */
 const UNPROVEN = [
-  "two_removals_given_up",
   "killed_in_the_last_microsecond",
   "range_grown_beyond_its_fence",
   "two_lives_of_one_incarnation",

@@ -16,7 +16,7 @@ import {
   ownersCount,
   writesIn,
 } from "./checker.ts";
-import { gravest, judged, whyMayMiss } from "./excuses.ts";
+import { gravest, judged, whyMayBeLost, whyMayMiss } from "./excuses.ts";
 
 export const deletedStaysDeleted: Checker = {
   name: "deleted-stays-deleted",
@@ -34,7 +34,7 @@ export const deletedStaysDeleted: Checker = {
     for (const [key, { deletes }] of writes) {
       const acknowledged = deletes
         .filter((each) =>
-          each.outcome === "ok" && record.copies.mostMissing(each, Infinity) < each.options.w
+          each.outcome === "ok" && whyMayBeLost(each, Infinity, evidence) !== "copies-lost"
         );
       if (acknowledged.length === 0) continue;
       examined += acknowledged.length;
