@@ -65,6 +65,7 @@ const MET = {
   fence_lost_with_the_register_writer: ["fence-lost in fences-hold"],
   fence_lost_and_told_by_a_former_member: ["fence-lost in fences-hold"],
   joined_beside_unnoticed_backups: ["backup-unnoticed in deleted-stays-deleted"],
+  restored_after_a_wipe: ["backup-unnoticed in quorum-reads"],
   owners_forgotten: ["owners-forgotten in one-owner-list"],
   removal_forgotten_by_all: ["removed-unaware in honest-health"],
   removed_node_takes_a_write: ["removed-unaware in distinct-copies"],

@@ -118,7 +118,7 @@ function isHiddenByBackups(write: Operation, read: Operation, evidence: Evidence
   );
   const wounds = copies.woundsOf(write, endedAt);
   const hidden = [...answered, ...replaced].filter(({ node, at }) =>
-    wounds.some((each) => each.node === nodes[node] && each.from === at)
+    wounds.some((each) => each.node === nodes[node] && each.from <= at && each.to > at)
   );
   return write.options.w - new Set(hidden.map(({ node }) => node)).size + r <= n;
 }

@@ -71,7 +71,7 @@ function whyNotHandedOn(put: Operation, until: number, evidence: Evidence): Hole
   if (isBehindLostFence(put, evidence)) return "fence-lost";
   const isRestored = boots.unnoticed(0, until, true).some(({ node, at }) =>
     copies.woundsOf(put, until).some((wound) =>
-      wound.node === nodes[node] && wound.from === at && wound.to > until
+      wound.node === nodes[node] && wound.from <= at && wound.to > until
     )
   );
   return isRestored ? "backup-unnoticed" : null;
