@@ -10,7 +10,7 @@
  * An owner that recovers copies in the same way what another owner holds (`recovery_core.ts`): nothing is
  * fenced, and no register changes.
  */
-import type { TreeHash } from "../repair/merkle.ts";
+import { hexOf, recordDigest, type TreeHash } from "../repair/merkle.ts";
 import type { Position } from "../ring/position.ts";
 import type { TransferPhase } from "../types/admin.ts";
 import type { Micros, NodeId } from "../types/ids.ts";
@@ -27,6 +27,9 @@ const NEXT_PHASES: Readonly<Record<TransferPhase, readonly TransferPhase[]>> = {
   saving: ["advancing"],
   advancing: [],
 };
+
+/** A source lists a key with this while its record is damaged or changing. Two such may well differ. */
+const UNKNOWN = hexOf(recordDigest("", []));
 
 export class RangeTransfer {
   readonly kind = "transfer";
@@ -120,7 +123,7 @@ export class RangeTransfer {
     if (bootNumber !== undefined) this.sameLife = { listedBy: bootNumber };
     this.after = next;
     for (const entry of keys) {
-      if (this.covered.get(entry[0]) !== entry[1]) this.queue.push(entry);
+      if (entry[1] === UNKNOWN || this.covered.get(entry[0]) !== entry[1]) this.queue.push(entry);
     }
   }
 

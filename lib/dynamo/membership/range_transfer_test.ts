@@ -16,6 +16,15 @@ Deno.test("transfer: only keys that are missing or differ are copied", () => {
   assert.deepEqual(it.queue, page(["b", "2"], ["c", "1"]));
 });
 
+Deno.test("transfer: a key that is listed without its digest is fetched each time", () => {
+  const it = transfer("n1", ["n1"]);
+  const unknown = page(["a", "0".repeat(16)]);
+  it.onPage({ status: "keys", keys: unknown, next: null });
+  for (const [key, digest] of it.queue.splice(0)) it.onPulled(key, digest);
+  it.onPage({ status: "keys", keys: unknown, next: null });
+  assert.deepEqual(it.queue, unknown);
+});
+
 Deno.test("transfer: the pass after the fence finds only keys that changed since the first pass", () => {
   const it = transfer("n1", ["n1"]);
   it.onPage({ status: "keys", keys: page(["a", "1"], ["b", "1"]), next: null });
