@@ -33,6 +33,8 @@ export class DiskAge {
   private awaitsAnswer: boolean;
   /** Peers whose era is not known yet. */
   private readonly unheard: Set<NodeId>;
+  /** The peers as of the last news; null if the disk need not wait for their eras. */
+  private peers: readonly NodeId[] | null;
 
   /** `isReaping`: whether this node's settings let tombstones go. */
   constructor(
@@ -47,6 +49,7 @@ export class DiskAge {
     this.awaitsAnswer = this.mayBeOld && membership.peers.length > 0 &&
       (isReaping || membership.era > 0);
     this.unheard = new Set(this.awaitsAnswer ? membership.peers : []);
+    this.peers = this.awaitsAnswer ? membership.peers : null;
   }
 
   /** Whether the disk may be too old, and no peer could say so yet. */
@@ -116,11 +119,15 @@ export class DiskAge {
   }
 
   /**
-   * News of the membership was merged. Former members are not waited for. A new disk is as old as the
-   * members that it is filled from, which may be backups.
+   * News of the membership was merged. Former members are not waited for, but those are that a backup
+   * cannot know of. A new disk is as old as the members that it is filled from, which may be backups.
    */
-  onLearned(): void {
-    const { wasBlank, past, membership, boot } = this;
+  onLearned(isFromAnswer = false): void {
+    const { wasBlank, past, membership, boot, peers } = this;
+    if (peers !== null) this.peers = membership.peers;
+    if (peers !== null && (isFromAnswer || this.unheard.size > 0)) {
+      for (const peer of membership.peers) if (!peers.includes(peer)) this.unheard.add(peer);
+    }
     if (wasBlank && !past.isBlank && membership.isActive(boot.self)) this.mayBeOld = true;
     for (const peer of this.unheard) if (!this.membership.isActive(peer)) this.unheard.delete(peer);
   }
@@ -131,5 +138,6 @@ export class DiskAge {
     if (!isEmpty) return;
     this.mayBeOld = this.awaitsAnswer = false;
     this.unheard.clear();
+    this.peers = null;
   }
 }

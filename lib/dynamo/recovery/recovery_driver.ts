@@ -232,7 +232,7 @@ export class RecoveryDriver {
     if (reply.membership === undefined) {
       if (check.id > this.untoldSince) this.untold.delete(check.peer);
     } else this.gossipDriver.reconcile(check.peer, reply.membership);
-    node.diskAge.onLearned();
+    node.diskAge.onLearned(true);
     if (node.membership.isActive(check.peer)) this.heard.add(check.peer);
     this.lostFences.onHeard();
     this.registration.onCompared(check.peer, check.toldEpoch, reply.membership?.parts ?? []);
