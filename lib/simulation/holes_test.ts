@@ -66,6 +66,7 @@ const MET = {
   fence_lost_and_told_by_a_former_member: ["fence-lost in fences-hold"],
   joined_beside_unnoticed_backups: ["backup-unnoticed in deleted-stays-deleted"],
   restored_after_a_wipe: ["backup-unnoticed in quorum-reads"],
+  removal_lost_with_a_restore: ["backup-unnoticed in one-owner-list"],
   owners_forgotten: ["owners-forgotten in one-owner-list"],
   removal_forgotten_by_all: ["removed-unaware in honest-health"],
   removed_node_takes_a_write: ["removed-unaware in distinct-copies"],

@@ -96,6 +96,11 @@ const MENDED = {
   put_lost_with_a_blind_delete: "a put is gone with the only tombstone of a delete that read it",
   two_removals_given_up: "a directory is not forbidden if two removals of its node both fail",
   delete_lost_with_the_last_member: "a delete is lost with the only owner that a cluster has left",
+  two_sources_list_a_key_unknown:
+    "a key that is listed without a digest is fetched from every source",
+  backup_meets_a_later_member: "a backup gives nothing to a member that has joined since, unasked",
+  receiver_damaged_before_it_owns:
+    "a former owner may trust a receiver whose copy is damaged unseen",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */

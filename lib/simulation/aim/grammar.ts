@@ -2,7 +2,7 @@
  * The grammar of aimed runs. A quorum hides any one fault. So most bugs show only if a write is left
  * with few copies, something happens to those, and a read follows:
  *
- *     plot  = weather*  round+
+ *     plot  = weather*  round+  [late restore]
  *     round = weakening*  writes  [writes]  [hiding]  (harm [sequel])*  reads
  *
  * A step between the first writes and the reads may wait for a moment, and so may further requests.
@@ -84,7 +84,18 @@ export class Grammar {
       ...this.weather(0.4, ["lag"], pick(this.random, ["owner", "owner", "spare"]), 1),
       ...this.weather(0.12, ["unmount"], "owner", 1),
     ];
-    return timed(this.random, [weather, ...this.some([1, 2, 3, 4, 5], () => [this.round()])]);
+    const rounds = this.some([1, 2, 3, 4, 5], () => [this.round()]);
+    return timed(this.random, [
+      weather,
+      ...rounds,
+      ...chance(this.random, 0.2) ? [this.lateRestore()] : [],
+    ]);
+  }
+
+  /** Only after a quiet time are tombstones reaped, so that a backup is outdated. */
+  private lateRestore(): Draft[] {
+    const writes = { ...this.requests("writes"), gap: "long" } as const;
+    return [writes, ...this.harm([["restore"]], "owner"), this.requests("reads")];
   }
 
   /** With this probability, a harm that lasts for the whole run. */

@@ -51,7 +51,8 @@ function earlyDrops({ history, record, causality, writes }: Evidence): Finding[]
 function leftBehind(put: Operation, evidence: Evidence): Finding[] {
   const { key, acks, startedAt, endedAt, options: { w } } = put;
   const changes = evidence.record.registers.changesAfter(positionOf(key), startedAt);
-  return changes.flatMap(({ before, owners, at }) => {
+  // `one_owner_list.ts` reports the conflicts.
+  return changes.filter(({ isConflict }) => !isConflict).flatMap(({ before, owners, at }) => {
     const former = before.find((id) => acks.includes(id) && !owners.includes(id));
     const successor = owners.find((id) => !before.includes(id));
     if (former === undefined || successor === undefined) return [];

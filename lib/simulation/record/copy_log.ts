@@ -132,9 +132,11 @@ export class CopyLog {
   }
 
   /** The destroyed copies of the write that are not made up for: the last one of each node. */
-  private missing(write: number, { key, at, others }: CopyChange): DestroyedCopy[] {
+  private missing(write: number, { key, at, others, owners }: CopyChange): DestroyedCopy[] {
     const open = (this.wounds.get(key) ?? []).filter(({ node, writes, to }) =>
-      to > at && writes.includes(write) && others.get(node)?.has(write) !== true
+      // A receiver may lose its copy while all owners have theirs, and then become one of them.
+      (to > at || owners.includes(node)) && writes.includes(write) &&
+      others.get(node)?.has(write) !== true
     );
     return open.filter((wound) => wound === open.findLast(({ node }) => node === wound.node))
       .map(({ node, how, from }) => ({ node, how, at: from }));

@@ -19,6 +19,8 @@ interface OwnerChange {
   readonly before: readonly NodeId[];
   readonly owners: readonly NodeId[];
   readonly at: number;
+  /** Two lists of one epoch, so nothing was handed over. */
+  readonly isConflict: boolean;
 }
 
 /** A range that a node has given up. */
@@ -123,8 +125,11 @@ export class RegisterLog {
   changesAfter(position: Position, from: number): OwnerChange[] {
     const registers = this.during(position, from, Infinity);
     return registers.slice(1).map((register, i) => {
-      const { owners, at } = register as LoggedRegister;
-      return { before: (registers[i] as RangeRegister).owners, owners, at };
+      const [{ owners, at, epoch }, before] = [
+        register as LoggedRegister,
+        registers[i] as RangeRegister,
+      ];
+      return { before: before.owners, owners, at, isConflict: epoch === before.epoch };
     });
   }
 
