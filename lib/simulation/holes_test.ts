@@ -62,7 +62,6 @@ const MET = {
   directory_back_unnoticed: ["backup-unnoticed in quorum-reads"],
   epoch_used_again_after_a_restore: ["backup-unnoticed in one-owner-list"],
   fence_lost_and_told_too_late: ["fence-lost in fences-hold"],
-  fence_lost_with_the_register_writer: ["fence-lost in fences-hold"],
   fence_lost_and_told_by_a_former_member: ["fence-lost in fences-hold"],
   joined_beside_unnoticed_backups: ["backup-unnoticed in deleted-stays-deleted"],
   restored_after_a_wipe: ["backup-unnoticed in quorum-reads"],

@@ -101,6 +101,7 @@ const MENDED = {
   backup_meets_a_later_member: "a backup gives nothing to a member that has joined since, unasked",
   receiver_damaged_before_it_owns:
     "a former owner may trust a receiver whose copy is damaged unseen",
+  successor_with_the_founding_ring: "a node that replaces another takes no range that has moved on",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */

@@ -105,11 +105,16 @@ export class MembershipActs {
     // stays, because that belief may change again.
     this.draft(draft.plan.act, planId);
     this.drafts.delete(planId);
-    node.registry.learn(
-      draft.change,
-      { kind: "respond", request, reply: { status: "committed", plan: draft.plan } },
-      { kind: "spread", state: draft.change, to: this.concerned(draft) },
-    );
+    const { change, plan } = draft;
+    const to = this.concerned(draft);
+    node.registry.learn(change, { kind: "respond", request, reply: { status: "committed", plan } });
+    // A newcomer that knew of a removal but not of earlier moves would take ranges for ownerless.
+    const removes = plan.act.kind === "remove" || plan.act.kind === "replace";
+    node.registry.afterwards({
+      kind: "spread",
+      state: removes ? node.membership.state() : change,
+      to,
+    });
   }
 
   private concerned({ change }: Draft): string[] {
