@@ -66,6 +66,7 @@ const MET = {
   joined_beside_unnoticed_backups: ["backup-unnoticed in deleted-stays-deleted"],
   restored_after_a_wipe: ["backup-unnoticed in quorum-reads"],
   removal_lost_with_a_restore: ["backup-unnoticed in one-owner-list"],
+  forgotten_removal_makes_a_stop_safe: ["removed-unaware in honest-health"],
   owners_forgotten: ["owners-forgotten in one-owner-list"],
   removal_forgotten_by_all: ["removed-unaware in honest-health"],
   removed_node_takes_a_write: ["removed-unaware in distinct-copies"],

@@ -102,6 +102,8 @@ const MENDED = {
   receiver_damaged_before_it_owns:
     "a former owner may trust a receiver whose copy is damaged unseen",
   successor_with_the_founding_ring: "a node that replaces another takes no range that has moved on",
+  stand_in_owns_unawares:
+    "a stand-in tells of its own delete, although the range has become its own",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */

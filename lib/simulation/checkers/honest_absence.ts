@@ -46,7 +46,12 @@ function problemWith(read: Operation, evidence: Evidence): Finding | null {
   // Only an owner can say that a range is lost. Stand-ins that answer alone tell of a delete.
   const owners = steadyOwners(key, startedAt, endedAt, evidence);
   const isDeleted = (tombstones.get(key) ?? Infinity) <= endedAt;
-  if (read.options.sloppy && isDeleted && !acks.some((id) => owners.includes(id))) return null;
+  // A stand-in may have become the owner, and not have heard of it.
+  const holders = evidence.writes.get(key)?.deletes.flatMap(({ hints }) =>
+    hints.map(({ holder }) => holder)
+  );
+  const isStandIn = (id: string): boolean => !owners.includes(id) || holders?.includes(id) === true;
+  if (read.options.sloppy && isDeleted && acks.every(isStandIn)) return null;
   // A removed node that is cut off answers from its old disk.
   const hole = acks.some((id) => wasOut(id, read, evidence)) ? "removed-unaware" : undefined;
   return isLost ? { message: "was absent, but its range was lost", hole } : null;

@@ -41,7 +41,10 @@ function contradictions(verdict: Verdict, evidence: Evidence): Finding[] {
     const left = steadyOwners(key, at, at, evidence)
       .filter((id) => id !== safeToStop && running.includes(id) && !unfit.includes(id));
     if (unfit.length === 0 || (!isHealthy && left.length >= Math.max(r, w))) return [];
-    return [{ message: `${said}, but ${unfit[0]} had not got its data of ${key} back`, key }];
+    const message = `${said}, but ${unfit[0]} had not got its data of ${key} back`;
+    // Then the members count one more owner.
+    const isMiscounted = !isHealthy && left.length + 1 >= Math.max(r, w);
+    return [{ message, key, hole: isMiscounted ? hole : undefined }];
   });
   return [...lost, ...lacking].map((finding) => ({ ...finding, at }));
 }
