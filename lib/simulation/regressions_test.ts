@@ -104,6 +104,7 @@ const MENDED = {
   successor_with_the_founding_ring: "a node that replaces another takes no range that has moved on",
   stand_in_owns_unawares:
     "a stand-in tells of its own delete, although the range has become its own",
+  suspect_without_peers: "a node stops doubting its disk's age when all who could tell are removed",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */

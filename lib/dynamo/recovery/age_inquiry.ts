@@ -67,6 +67,8 @@ export class AgeInquiry {
     if (findings.hasRecords === null) findings.scan ??= out.scan("age-inquiry", {}, null, 1);
     for (const peer of findings.view.peers) this.ask(peer);
     deadlines.add(out.now + TICK_MS * MICROS_PER_MS, { kind: "disk-age" });
+    // The peers that it waits for may have been removed.
+    this.decide(findings);
   }
 
   /** The node itself learns only who the other members are: its host needs their addresses. */

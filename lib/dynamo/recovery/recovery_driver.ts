@@ -225,13 +225,14 @@ export class RecoveryDriver {
     this.asked.delete(check.peer);
     recovery.onReport("membership");
     recovery.onRound({ kind: "answer" });
-    if (node.past.isBlank && reply.blank !== true) {
-      node.past.isBlank = false;
-      node.registry.save();
-    }
     if (reply.membership === undefined) {
       if (check.id > this.untoldSince) this.untold.delete(check.peer);
     } else this.gossipDriver.reconcile(check.peer, reply.membership);
+    // A former member follows no eras.
+    if (node.past.isBlank && reply.blank !== true && node.membership.isActive(check.peer)) {
+      node.past.isBlank = false;
+      node.registry.save();
+    }
     node.diskAge.onLearned(true);
     if (node.membership.isActive(check.peer)) this.heard.add(check.peer);
     this.lostFences.onHeard();
