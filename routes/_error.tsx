@@ -3,9 +3,10 @@
  * responses pass no middleware, so they get their headers and their indentation here.
  */
 import { ProblemNote } from "../components/problem_note.tsx";
-import { prefers } from "../nodes/http/accept.ts";
-import { indented, isPretty } from "../nodes/http/pretty.ts";
-import { type ProblemDocument, ProblemError, problemResponse } from "../nodes/http/problems.ts";
+import { prefers } from "../lib/node_api/http/accept.ts";
+import { indented, isPretty } from "../lib/node_api/http/pretty.ts";
+import type { ProblemDocument } from "../lib/node_api/http/answers.ts";
+import { ProblemError, problemResponse } from "../nodes/http/problems.ts";
 import { define, type RouteContext } from "../server/define.ts";
 import { HttpError, page } from "../server/fresh/fresh.ts";
 import { WrongMethodError } from "../server/fresh/methods.ts";

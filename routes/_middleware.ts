@@ -7,7 +7,7 @@
  *   be this server. curl does not send it and is allowed.
  */
 import { HostCheck } from "../nodes/http/access.ts";
-import { indented, isPretty } from "../nodes/http/pretty.ts";
+import { indented, isPretty } from "../lib/node_api/http/pretty.ts";
 import { ProblemError } from "../nodes/http/problems.ts";
 import { define, type RouteContext } from "../server/define.ts";
 import { SECURITY_HEADERS } from "../server/security_headers.ts";

@@ -4,7 +4,7 @@
  */
 import { deepEqual, ok } from "node:assert/strict";
 import { Ajv2020 } from "ajv/dist/2020.js";
-import { prefers } from "../nodes/http/accept.ts";
+import { prefers } from "../lib/node_api/http/accept.ts";
 import { withNode } from "../nodes/rest/rest_under_test.ts";
 import { dashboardFixture } from "./dashboard_fixture.ts";
 

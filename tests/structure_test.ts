@@ -32,7 +32,13 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   "lib/config": ["lib/config", "lib/text", "lib/random", "lib/dynamo"],
   "lib/autoscale": ["lib/autoscale", "lib/text", "lib/dynamo/types"],
   "lib/simulation": ["lib/simulation", "lib/text", "lib/random", "lib/dynamo", "package.json"],
-  "lib/node_api": ["lib/node_api", "lib/simulation/faults", "lib/random", "lib/dynamo"],
+  "lib/node_api": [
+    "lib/node_api",
+    "lib/whole_numbers.ts",
+    "lib/simulation/faults",
+    "lib/random",
+    "lib/dynamo",
+  ],
   "lib/client": ["lib/client", "lib/text", "lib/node_api", "lib/random", "lib/dynamo"],
   "lib/own_code": [
     "lib/own_code",

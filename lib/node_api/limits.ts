@@ -7,3 +7,10 @@ export const URL_CHARACTERS_MAX = 2_048;
 export const WEIGHT_MAX = 100;
 export const POSITION = /^[0-9a-f]{32}$/;
 export const DISK_SLOW_MS_MAX = 60_000;
+const CONTENT_TYPE_CHARACTERS_MAX = 255;
+
+/** Printable, so that it can be sent in a header. */
+export function isContentType(given: unknown): given is string {
+  return typeof given === "string" && given.length >= 1 &&
+    given.length <= CONTENT_TYPE_CHARACTERS_MAX && /^[ -~]+$/.test(given);
+}

@@ -17,6 +17,8 @@ import { createHmac, timingSafeEqual } from "node:crypto";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { CausalContext } from "../../lib/dynamo/versions/versions.ts";
+import type { SealedContext } from "../../lib/node_api/http/key_answers.ts";
+import { CONTEXT_REFUSALS } from "../../lib/node_api/http/key_requests.ts";
 import { TOKEN_CHARACTERS_MAX } from "../../lib/node_api/limits.ts";
 import { validateContext } from "./validation.ts";
 import { SIP_BYTES, SipHash } from "./sip_hash.ts";
@@ -36,13 +38,7 @@ export class TokenError extends Error {
   override name = "TokenError";
 }
 
-interface SealedContext {
-  readonly token: string;
-  /** For an ETag: it depends only on the key and the context, not on the fastest replica. */
-  readonly tag: string;
-}
-
-export interface OpenedContext {
+interface OpenedContext {
   readonly context: CausalContext;
   /** The replica that answered the read fastest, if that chooses the coordinator of the next write. */
   readonly fastest?: NodeId;
@@ -150,9 +146,7 @@ export class ContextTokens {
     const length = bytes.length - SIP_BYTES;
     const given = Buffer.from(bytes.subarray(length));
     if (!this.known.some((each) => each.hasSealed(bytes, length, given))) {
-      throw new TokenError(
-        "the context was changed, or comes from another cluster",
-      );
+      throw new TokenError(CONTEXT_REFUSALS.unknown);
     }
     return openPayload(key, bytes.subarray(0, length));
   }
@@ -174,11 +168,7 @@ function openPayload(key: string, plain: Buffer): OpenedContext {
   if (invalid !== null || typeof k !== "string") {
     throw new TokenError(`the context comes from another version of this program: ${invalid}`);
   }
-  if (k !== keyDigits(key)) {
-    throw new TokenError(
-      "the context belongs to another key: it must come from a read or write of this key",
-    );
-  }
+  if (k !== keyDigits(key)) throw new TokenError(CONTEXT_REFUSALS.ofAnotherKey);
   return typeof fastest === "string" ? { context, fastest } : { context };
 }
 

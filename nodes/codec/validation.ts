@@ -9,7 +9,7 @@
 import { TIMEOUT_MS_MAX } from "../../lib/dynamo/types/config.ts";
 import { type ClockEntry, compareDots, type Dot } from "../../lib/dynamo/versions/clock.ts";
 import type { CausalContext, Version } from "../../lib/dynamo/versions/versions.ts";
-import { ID_CHARACTERS_MAX } from "../../lib/node_api/limits.ts";
+import { ID_CHARACTERS_MAX, isContentType } from "../../lib/node_api/limits.ts";
 import { decodedValue } from "./decoded_values.ts";
 
 /** What is wrong with a value; null if it is valid. */
@@ -18,7 +18,6 @@ export type Invalid = string | null;
 const CLOCK_ENTRIES_LIMIT = 10_000;
 const SIBLINGS_LIMIT = 20_000;
 const ACTOR_CHARACTERS_MAX = 256;
-const CONTENT_TYPE_CHARACTERS_MAX = 255;
 /** Base64 from this length on is validated by decoding it. */
 const DECODED_CHARACTERS_MIN = 1_024;
 
@@ -28,12 +27,6 @@ export function isObject(given: unknown): given is Record<string, unknown> {
 
 export function isCount(given: unknown): given is number {
   return Number.isSafeInteger(given) && (given as number) >= 0;
-}
-
-/** Printable, so that it can be sent in a header. */
-export function isContentType(given: unknown): given is string {
-  return typeof given === "string" && given.length >= 1 &&
-    given.length <= CONTENT_TYPE_CHARACTERS_MAX && /^[ -~]+$/.test(given);
 }
 
 /** A key: well-formed Unicode. The core checks its exact length. */

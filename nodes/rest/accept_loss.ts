@@ -26,7 +26,7 @@ export function acceptLossRoutes(service: NodeService): JsonRoutes {
       needsReady: true,
       handle: async ({ body: { ranges } }) => {
         const reply = await askReplica(service, { method: "loss.accept", ranges });
-        return reply.status === "error" ? problemOf(reply.error, null) : { accepted: reply.ranges };
+        return reply.status === "error" ? problemOf(reply.error) : { accepted: reply.ranges };
       },
     },
   };

@@ -8,7 +8,7 @@ import type { NodeService } from "../host/node_service.ts";
 import { problem, problemOf } from "../http/problems.ts";
 import { askReplica } from "./ask_replica.ts";
 import type { JsonRoutes } from "./json_route.ts";
-import { readQuery, TargetError, text } from "./request_target.ts";
+import { readQuery, TargetError, text } from "../../lib/node_api/http/request_target.ts";
 
 const TREE_PARAMETERS = {
   leavesOf: text(8_192, "Ranges whose leaves to answer too, by number, separated by commas"),
@@ -88,7 +88,7 @@ async function compare(
   const one = range !== undefined ? { range } : key !== undefined ? { key } : null;
   const order = pause === undefined ? { exchange: one ?? {} } : { exchange: one, pause };
   const reply = await askReplica(service, { method: "anti-entropy", ...order });
-  if (reply.status === "error") return problemOf(reply.error, null);
+  if (reply.status === "error") return problemOf(reply.error);
   const { status: _, state, ...outcome } = reply;
   return { ...outcome, ...state };
 }

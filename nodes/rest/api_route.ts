@@ -6,7 +6,7 @@
  * these routes from the typed ones, which most are.
  */
 import type { SchemaName } from "../../lib/node_api/schemas.ts";
-import type { QueryParameters, Target } from "./request_target.ts";
+import type { QueryParameters, Target } from "../../lib/node_api/http/request_target.ts";
 
 /** May answer synchronously, because every `await` costs time in each request. */
 export type Handler = (request: Request, target: Target) => Response | Promise<Response>;

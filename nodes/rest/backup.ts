@@ -12,7 +12,7 @@ import type { NodeService } from "../host/node_service.ts";
 import { isPosition } from "../rpc/validate_membership.ts";
 import { RECORD_BYTES_MAX } from "../storage/storage.ts";
 import type { JsonRoutes } from "./json_route.ts";
-import { readQuery, TargetError, text } from "./request_target.ts";
+import { readQuery, TargetError, text } from "../../lib/node_api/http/request_target.ts";
 
 const position = (description: string) => ({
   description,

@@ -8,8 +8,9 @@ import type { NodeApi, Shape } from "../../lib/node_api/routes.ts";
 import type { NodeService } from "../host/node_service.ts";
 import { problem } from "../http/problems.ts";
 import type { JsonRoutes } from "./json_route.ts";
-import { keyIn, readQuery, text, wholeNumber } from "./request_target.ts";
-import { shownVersion } from "./shown_version.ts";
+import { keyIn, readQuery, text, wholeNumber } from "../../lib/node_api/http/request_target.ts";
+import { decodedValue } from "../codec/decoded_values.ts";
+import { shownVersion } from "../../lib/node_api/http/shown_version.ts";
 
 const KEYS_PREFIX = "/debug/keys/";
 const LIMIT_DEFAULT = 100;
@@ -106,7 +107,7 @@ async function showKey(key: string, service: NodeService): Promise<Shape<"HeldRe
     primary: isPrimary(service, key),
     actor: record.actor ?? null,
     hintFor: shownHints(record),
-    siblings: record.siblings.map(shownVersion),
+    siblings: record.siblings.map((each) => shownVersion(each, decodedValue)),
   };
 }
 

@@ -2,7 +2,7 @@
 import type { NodeService } from "../host/node_service.ts";
 import { problem } from "../http/problems.ts";
 import type { JsonRoutes } from "./json_route.ts";
-import { trueOrFalse } from "./request_target.ts";
+import { trueOrFalse } from "../../lib/node_api/http/request_target.ts";
 
 /** The stricter one comes first. */
 const LEVELS = ["quorum", "started"] as const;

@@ -14,7 +14,7 @@ import { onDemand, SHORTAGE } from "../http/on_demand.ts";
 import { problem, ProblemError } from "../http/problems.ts";
 import { readBody } from "../http/request_body.ts";
 import type { Route, RouteTable } from "./api_route.ts";
-import type { QueryParameters, Target } from "./request_target.ts";
+import type { QueryParameters, Target } from "../../lib/node_api/http/request_target.ts";
 
 const BODY_BYTES_MAX = 65_536;
 

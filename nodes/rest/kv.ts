@@ -1,83 +1,21 @@
-/**
- * `/kv/{key}`: get, put and delete over HTTP.
- *
- * Headers carry what belongs to a value: a client sends `X-Dynamo-Context` back with its next write, and
- * `X-Dynamo-Siblings` is the number of concurrent values. A single value is answered byte for byte as it
- * was put. Several are answered as 300 Multiple Choices in JSON, and the client reconciles them (SOSP
- * 2007, section 4.4).
- */
-import type {
-  ClientReply,
-  ClientRequest,
-  ReadReply,
-  RequestOptions,
-  WriteReply,
-} from "../../lib/dynamo/types/client_messages.ts";
+/** The routes of `/kv/{key}`: get, put and delete over HTTP. */
+import type { ClientReply, ClientRequest } from "../../lib/dynamo/types/client_messages.ts";
+import { VALUE_BYTES_MAX } from "../../lib/dynamo/types/config.ts";
+import { type HttpAnswer, problemAnswer, responseOf } from "../../lib/node_api/http/answers.ts";
+import { keyAnswer, type Wording } from "../../lib/node_api/http/key_answers.ts";
 import {
-  type ClusterConfig,
-  TIMEOUT_MS_MAX,
-  TIMEOUT_MS_MIN,
-  VALUE_BYTES_MAX,
-} from "../../lib/dynamo/types/config.ts";
-import type { CausalContext } from "../../lib/dynamo/versions/versions.ts";
-import type { Shape } from "../../lib/node_api/routes.ts";
-import type { NodeService } from "../host/node_service.ts";
-import { prefers } from "../http/accept.ts";
-import { isPretty } from "../http/pretty.ts";
-import { problem, problemOf } from "../http/problems.ts";
-import { readBody, type UnreadBody } from "../http/request_body.ts";
-import { isContentType } from "../codec/validation.ts";
+  CONTEXT_HEADER,
+  keyQueries,
+  type KeyRequest,
+  readKeyRequest,
+  REFUSED_HEADERS,
+  tooLarge,
+} from "../../lib/node_api/http/key_requests.ts";
 import { decodedValue, encodedValue } from "../codec/decoded_values.ts";
-import type { Answer, RouteTable } from "./api_route.ts";
-import type { ContextTokens, OpenedContext } from "../codec/context_token.ts";
+import type { NodeService } from "../host/node_service.ts";
+import { readBody } from "../http/request_body.ts";
+import type { Answer, Handler, RouteTable } from "./api_route.ts";
 import { PutBudget } from "./put_budget.ts";
-import {
-  keyIn,
-  readQuery,
-  type Target,
-  TargetError,
-  trueOrFalse,
-  wholeNumber,
-} from "./request_target.ts";
-import { shownVersion } from "./shown_version.ts";
-
-export const KV_PREFIX = "/kv/";
-const CONTEXT_HEADER = "x-dynamo-context";
-const SIBLINGS_HEADER = "x-dynamo-siblings";
-const JSON_TYPE = "application/json";
-const CONTENT_TYPE_DEFAULT = "application/octet-stream";
-
-/**
- * Anybody may have stored a value, so a browser must neither guess its type nor run it with the node's
- * origin. The headers are few and short, because Deno writes a response of up to 512 bytes in one system
- * call and a longer one in two, which costs 8 µs more (measured on 2.9.6).
- */
-const VALUE_HEADERS = {
-  "x-content-type-options": "nosniff",
-  "content-security-policy": "sandbox",
-  "cache-control": "no-cache",
-  "vary": "accept",
-};
-
-const CONDITION_ADVICE = "send the X-Dynamo-Context of a read, and the write replaces only that";
-
-/**
- * Headers of RFC 9110 that would change what a request does or stores, and that nodes do not implement.
- * They are refused, because ignoring one does something else than was asked. (Range and dates may be
- * ignored: sections 14.2 and 13.1.3.)
- */
-const REFUSED_HEADERS = {
-  get: { "If-Match": "If-None-Match is supported" },
-  put: {
-    "If-Match": CONDITION_ADVICE,
-    "If-None-Match": CONDITION_ADVICE,
-    "Content-Range": "send the whole value",
-    "Content-Language": "keep it in the value or in the key",
-  },
-  delete: { "If-Match": CONDITION_ADVICE, "If-None-Match": CONDITION_ADVICE },
-};
-
-type Submit = (request: ClientRequest, answer: (reply: ClientReply) => void) => void;
 
 const CONTEXT_OUT = { "X-Dynamo-Context": "Send it back with the next write of the key" };
 const ABSENT_OUT = { ...CONTEXT_OUT, "X-Dynamo-Mode": "The cluster's mode, unless it is dvv" };
@@ -103,17 +41,16 @@ const FAILURES: Readonly<Record<number, Answer>> = {
 };
 
 export function kvRoutes(service: NodeService): RouteTable {
-  const { config, tokens } = service;
+  const { config } = service;
   const tooManySiblings = `The key would have more than ${config.siblingsMax} siblings, or more ` +
     `than ${config.siblingBytesMax} bytes in them. Nothing was stored. Read the key, merge its ` +
     "values, and put the result with the context of that read";
-  const kv = new KvHandlers(
-    config,
-    tokens,
-    service.meter,
-    (request, answer) => service.client(request, answer),
-  );
-  const options = optionsFor(config);
+  const kv = new KvHandlers(service);
+  const options = keyQueries(config);
+  const handler = (method: "get" | "put" | "delete"): Handler => async (request, target) => {
+    const asked = readKeyRequest(method, request, target, options);
+    return responseOf("status" in asked ? asked : await kv[method](request, asked));
+  };
   return {
     "GET /kv/{key}": {
       access: "clients",
@@ -146,8 +83,7 @@ export function kvRoutes(service: NodeService): RouteTable {
           schema: "Problem",
         },
       },
-      handle: (request, target) =>
-        kv.get(request, keyOf(target), readQuery(target.query, options.get)),
+      handle: handler("get"),
     },
     "PUT /kv/{key}": {
       access: "clients",
@@ -170,8 +106,7 @@ export function kvRoutes(service: NodeService): RouteTable {
         415: "The value has a Content-Encoding, which the node would not keep",
         507: "The key is new, and its owner has reached its limit of keys. Nothing was stored",
       },
-      handle: (request, target) =>
-        kv.put(request, keyOf(target), readQuery(target.query, options.put)),
+      handle: handler("put"),
     },
     "DELETE /kv/{key}": {
       access: "clients",
@@ -186,8 +121,7 @@ export function kvRoutes(service: NodeService): RouteTable {
         200: { description: "A tombstone is stored on W nodes", ...WRITTEN },
         409: tooManySiblings,
       },
-      handle: (request, target) =>
-        kv.delete(request, keyOf(target), readQuery(target.query, options.delete)),
+      handle: handler("delete"),
     },
   };
 }
@@ -196,254 +130,61 @@ function namesOf(headers: Readonly<Record<string, string>>): string {
   return Object.keys(headers).join(", ");
 }
 
-/** Throws {@link TargetError} if the request has one of the headers. */
-function refuseHeaders(
-  { method, headers }: Request,
-  refused: Readonly<Record<string, string>>,
-): void {
-  for (const name in refused) {
-    if (headers.get(name) !== null) {
-      throw new TargetError(`${name} is not supported with ${method}: ${refused[name]}`);
-    }
-  }
-}
-
-export function keyOf({ path }: Target): string {
-  return keyIn(path, KV_PREFIX);
-}
-
-/** The query parameters of each method. */
-function optionsFor({ n }: ClusterConfig) {
-  const replies = (name: string, least: number, what: string) =>
-    wholeNumber(least, n, `${name}: ${what}. Default: the cluster's setting`);
-  const ofPrimaries = "how many of them must come from primaries, 0 to N";
-  const common = {
-    sloppy: trueOrFalse("false: only the key's primaries may serve the request"),
-    timeoutMs: wholeNumber(
-      TIMEOUT_MS_MIN,
-      TIMEOUT_MS_MAX,
-      `Give up after this many milliseconds, at most ${TIMEOUT_MS_MAX}`,
-    ),
-  };
-  const read = {
-    r: replies("R", 1, "replies to wait for, 1 to N"),
-    pr: replies("PR", 0, ofPrimaries),
-  };
-  const write = {
-    w: replies("W", 1, "acknowledgements to wait for, 1 to N"),
-    pw: replies("PW", 0, ofPrimaries),
-  };
-  // Without a context a delete reads first.
-  return {
-    get: { ...read, ...common },
-    put: { ...write, ...common },
-    delete: { ...write, ...read, ...common },
-  };
-}
-
 class KvHandlers {
   private readonly budget = new PutBudget();
+  private readonly wording: Wording;
 
-  constructor(
-    private readonly config: ClusterConfig,
-    private readonly tokens: ContextTokens,
-    private readonly meter: NodeService["meter"],
-    private readonly submit: Submit,
-  ) {}
-
-  private ask(request: ClientRequest): Promise<ClientReply> {
-    return new Promise((resolve) => this.submit(request, resolve));
+  constructor(private readonly service: NodeService) {
+    this.wording = { config: service.config, tokens: service.tokens, decoded: decodedValue };
   }
 
-  async get(request: Request, key: string, options: RequestOptions): Promise<Response> {
-    refuseHeaders(request, REFUSED_HEADERS.get);
-    const reply = await this.ask({ ...options, method: "get", key });
-    const response = this.answer(request, key, reply);
-    // Sets and counters need siblings. The usual mode is left out, to keep the headers short.
-    if (this.config.mode !== "dvv") response.headers.set("x-dynamo-mode", this.config.mode);
-    return response;
+  async get(request: Request, { key, options }: KeyRequest): Promise<HttpAnswer> {
+    return keyAnswer(
+      request,
+      key,
+      await this.ask({ ...options, method: "get", key }),
+      this.wording,
+    );
   }
 
-  async put(request: Request, key: string, options: RequestOptions): Promise<Response> {
-    refuseHeaders(request, REFUSED_HEADERS.put);
-    const encoding = request.headers.get("content-encoding");
-    if (encoding !== null && encoding.toLowerCase() !== "identity") {
-      return problem(
-        "unsupported-media-type",
-        `Content-Encoding is not kept with a value: it is '${
-          encoding.slice(0, 60)
-        }'. Leave it out, ` +
-          "and name the compressed format in Content-Type",
-        {},
-        { "accept-encoding": "identity" },
-      );
-    }
-    const { context, fastest } = this.contextOf(request, key);
-    const contentType = request.headers.get("content-type") ?? CONTENT_TYPE_DEFAULT;
-    if (!isContentType(contentType)) {
-      throw new TargetError("Content-Type must be 1 to 255 printable characters");
-    }
+  async put(request: Request, asked: KeyRequest): Promise<HttpAnswer> {
+    const { key, options, token, contentType } = asked;
+    const { config, meter, tokens } = this.service;
+    const opened = token === null ? { context: null } : tokens.open(key, token);
     const body = await readBody(request, VALUE_BYTES_MAX);
     // These refusals never reach the service, which counts all other requests.
-    if (body.kind === "overloaded") this.meter.load.offered++;
-    if (body.kind !== "read") return refuseValue(request, body);
-    const { length } = body.bytes;
-    const timeoutMs = await this.budget.take(length, options.timeoutMs ?? this.config.timeoutMs);
-    if (typeof timeoutMs === "string") {
-      this.meter.load.offered++;
-      return problem("overloaded", timeoutMs);
+    if (body.kind === "overloaded") meter.load.offered++;
+    if (body.kind === "too-large") return tooLarge(request.headers.get("content-length") ?? "more");
+    if (body.kind !== "read") {
+      return problemAnswer(body.kind === "broken" ? "invalid" : body.kind, body.detail);
     }
+    const { length } = body.bytes;
+    const timeoutMs = await this.budget.take(length, options.timeoutMs ?? config.timeoutMs);
+    if (typeof timeoutMs === "string") {
+      meter.load.offered++;
+      return problemAnswer("overloaded", timeoutMs);
+    }
+    const value = encodedValue(body.bytes);
     const reply = await this.ask({
       ...options,
       timeoutMs,
       method: "put",
       key,
-      value: encodedValue(body.bytes),
+      value,
       contentType,
-      context,
-      ...(fastest === undefined ? {} : { fastest }),
+      ...opened,
     });
     this.budget.release(length);
-    return this.answer(request, key, reply);
+    return keyAnswer(request, key, reply, this.wording);
   }
 
-  async delete(request: Request, key: string, options: RequestOptions): Promise<Response> {
-    refuseHeaders(request, REFUSED_HEADERS.delete);
-    const { context, fastest } = this.contextOf(request, key);
-    const reply = await this.ask({
-      ...options,
-      method: "delete",
-      key,
-      context,
-      ...(fastest === undefined ? {} : { fastest }),
-    });
-    return this.answer(request, key, reply);
+  async delete(request: Request, { key, options, token }: KeyRequest): Promise<HttpAnswer> {
+    const opened = token === null ? { context: null } : this.service.tokens.open(key, token);
+    const reply = await this.ask({ ...options, method: "delete", key, ...opened });
+    return keyAnswer(request, key, reply, this.wording);
   }
 
-  private contextOf(
-    request: Request,
-    key: string,
-  ): { context: OpenedContext["context"] | null; fastest?: string } {
-    const token = request.headers.get(CONTEXT_HEADER);
-    return token === null ? { context: null } : this.tokens.open(key, token);
+  private ask(request: ClientRequest): Promise<ClientReply> {
+    return new Promise((resolve) => this.service.client(request, resolve));
   }
-
-  private answer(request: Request, key: string, reply: ClientReply): Response {
-    switch (reply.status) {
-      case "read":
-        return this.answerRead(request, reply);
-      case "written":
-        return this.answerWritten(request, reply);
-      case "error": {
-        const { error } = reply;
-        const token = error.context === undefined
-          ? null
-          : this.tokens.seal(key, error.context).token;
-        return problemOf(error, token);
-      }
-    }
-  }
-
-  private answerWritten(request: Request, reply: WriteReply): Response {
-    const { key, coordinator, acks, hints, replicas } = reply;
-    const context = this.tokens.seal(key, reply.context).token;
-    const body: Shape<"Written"> = wantsJson(request)
-      ? { key, context, coordinator, acks, hints, replicas, seen: seenIn(reply.context) }
-      : { key, context, coordinator, acks, hints };
-    return respond(`${JSON.stringify(body)}\n`, JSON_TYPE, { [CONTEXT_HEADER]: context });
-  }
-
-  private answerRead(request: Request, reply: ReadReply): Response {
-    const { key, siblings, coordinator, replicas } = reply;
-    const fastest = this.config.coordinator === "fastest" ? reply.answerers[0] : undefined;
-    const sealed = reply.context && this.tokens.seal(key, reply.context, fastest);
-    const json = wantsJson(request);
-    const [first] = siblings;
-    if (first === undefined || sealed === null) {
-      return problem(
-        "absent",
-        sealed === null
-          ? `'${key}' has never had a value`
-          : `'${key}' was deleted; send the context with the next write`,
-        {
-          key,
-          context: sealed?.token ?? null,
-          coordinator,
-          replicas,
-          ...(reply.context === null ? {} : { seen: seenIn(reply.context) }),
-        },
-        sealed === null ? {} : { [CONTEXT_HEADER]: sealed.token },
-      );
-    }
-    const many = siblings.length > 1;
-    const headers: Record<string, string> = {
-      ...VALUE_HEADERS,
-      [CONTEXT_HEADER]: sealed.token,
-      [SIBLINGS_HEADER]: `${siblings.length}`,
-      // JSON also describes this read, so answers with equal values are only weakly equal.
-      etag: json || many ? `W/"${sealed.tag}-json"` : `"${sealed.tag}"`,
-    };
-    // A condition applies only to an answer that would be 2xx (RFC 9110, section 13.2.1).
-    if (!many && matchesEtag(request.headers.get("if-none-match"), headers["etag"] as string)) {
-      return new Response(null, { status: 304, headers });
-    }
-    if (!json && !many) {
-      return respond(decodedValue(first.value ?? ""), first.contentType, headers);
-    }
-    const body: Shape<"Read"> = {
-      key,
-      context: sealed.token,
-      siblings: siblings.map(shownVersion),
-      coordinator,
-      replicas,
-    };
-    return respond(`${JSON.stringify(body)}\n`, JSON_TYPE, headers, many ? 300 : 200);
-  }
-}
-
-function refuseValue({ headers }: Request, body: UnreadBody): Response {
-  if (body.kind !== "too-large") {
-    return problem(body.kind === "broken" ? "invalid" : body.kind, body.detail);
-  }
-  const length = headers.get("content-length") ?? "more";
-  return problem("too-large", `value must have at most ${VALUE_BYTES_MAX} bytes: it has ${length}`);
-}
-
-/**
- * Deno has a fast way for responses with a content type alone. To set the other headers afterwards saves
- * 3 µs of CPU time for a get and 2 µs for a put (measured on 2.9.6).
- */
-function respond(
-  body: string | Uint8Array<ArrayBuffer>,
-  contentType: string,
-  headers: Readonly<Record<string, string>>,
-  status = 200,
-): Response {
-  const response = new Response(body, { status, headers: { "content-type": contentType } });
-  for (const name in headers) response.headers.set(name, headers[name] as string);
-  return response;
-}
-
-/** What a context covers, for people: its token cannot be read. */
-function seenIn({ clock, dots }: CausalContext) {
-  return { clock, ...(dots === undefined ? {} : { dots }) };
-}
-
-/**
- * Only a client that names JSON, or asks for indented JSON, gets it. One that accepts anything gets the
- * value itself.
- */
-function wantsJson(request: Request): boolean {
-  return prefers(request.headers.get("accept"), "application/json") ||
-    isPretty(request.url);
-}
-
-/** RFC 9110, section 13.1.2: the comparison is weak. */
-function matchesEtag(ifNoneMatch: string | null, etag: string): boolean {
-  if (ifNoneMatch === null) return false;
-  const opaque = etag.replace(/^W\//, "");
-  return ifNoneMatch.split(",").some((given) => {
-    const wanted = given.trim();
-    return wanted === "*" || wanted.replace(/^W\//, "") === opaque;
-  });
 }

@@ -125,7 +125,7 @@ class Plans {
   async make(act: MembershipAct): Promise<Plan | Response> {
     const { service, kinds } = this;
     const reply = await askReplica(service, { method: "membership.plan", act });
-    if (reply.status === "error") return problemOf(reply.error, null);
+    if (reply.status === "error") return problemOf(reply.error);
     const [oldest] = kinds.keys();
     if (kinds.size >= PLANS_MAX && oldest !== undefined) kinds.delete(oldest);
     kinds.set(reply.plan.planId, act.kind);
@@ -140,14 +140,14 @@ class Plans {
       );
     }
     const reply = await askReplica(this.service, { method: "membership.commit", planId });
-    if (reply.status === "error") return problemOf(reply.error, null);
+    if (reply.status === "error") return problemOf(reply.error);
     return { committed: true, ...describePlan(reply.plan, this.service) };
   }
 }
 
 async function showTransfers(service: NodeService): Promise<Shape<"Transfers"> | Response> {
   const reply = await askReplica(service, { method: "membership.transfers" });
-  if (reply.status === "error") return problemOf(reply.error, null);
+  if (reply.status === "error") return problemOf(reply.error);
   const { status: _, ...state } = reply;
   // A launcher ends the process of a node that has left, so statuses are shown only once durable.
   const members = service.membership.entries()

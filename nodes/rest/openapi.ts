@@ -5,7 +5,7 @@ import { VERSION } from "../system/version.ts";
 import { RPC_PATH } from "../rpc/messages.ts";
 import type { Answer, ApiRoute, Content } from "./api_route.ts";
 import { JSON_SCHEMAS, ref } from "./json_schemas.ts";
-import { KV_PREFIX } from "./kv.ts";
+import { KV_PREFIX } from "../../lib/node_api/http/key_requests.ts";
 
 const TEXT = { type: "string" };
 /** A context has the same form in every request and answer. */

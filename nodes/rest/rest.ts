@@ -6,9 +6,9 @@ import { Hono } from "hono";
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import type { NodeService } from "../host/node_service.ts";
 import { Cors, HostCheck } from "../http/access.ts";
-import { allowOf, wrongMethod } from "../http/allow.ts";
+import { allowOf, wrongMethod } from "../../lib/node_api/http/allow.ts";
 import { headOf, measureHead, serveApp } from "../http/head.ts";
-import { indented, isPretty } from "../http/pretty.ts";
+import { indented, isPretty } from "../../lib/node_api/http/pretty.ts";
 import { problem, ProblemError, problemResponse } from "../http/problems.ts";
 import { isLogged, type NodeLog } from "../system/log.ts";
 import { BearerCheck } from "../system/secret.ts";
@@ -17,9 +17,9 @@ import { StorageError } from "../storage/storage.ts";
 import type { ApiRoute, Handler } from "./api_route.ts";
 import { apiRoutes, type RouteOptions } from "./api_routes.ts";
 import { TokenError } from "../codec/context_token.ts";
-import { keyOf, KV_PREFIX } from "./kv.ts";
+import { keyOf, KV_PREFIX } from "../../lib/node_api/http/key_requests.ts";
 import { answerLogger, REQUEST_ID_HEADER, requestIdOf } from "./request_id.ts";
-import { type Target, TargetError, targetOf } from "./request_target.ts";
+import { type Target, TargetError, targetOf } from "../../lib/node_api/http/request_target.ts";
 
 interface Accepted {
   readonly secret: string | null;

@@ -4,7 +4,7 @@ import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import type { Shape } from "../../lib/node_api/routes.ts";
 import type { NodeService } from "../host/node_service.ts";
 import type { JsonRoutes } from "./json_route.ts";
-import { keyIn } from "./request_target.ts";
+import { keyIn } from "../../lib/node_api/http/request_target.ts";
 
 const RING_PREFIX = "/ring/";
 

@@ -1,7 +1,7 @@
 /** Forwards the API's requests for one key to a node. */
 import { VALUE_BYTES_MAX } from "../../lib/dynamo/types/config.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
-import { keyIn, TargetError, targetOf } from "../../nodes/rest/request_target.ts";
+import { keyIn, TargetError, targetOf } from "../../lib/node_api/http/request_target.ts";
 import { limitedBody } from "../api/input.ts";
 import { clusterOf, type RouteContext } from "../define.ts";
 import { askNode, type NodeRequest } from "./node_proxy.ts";

@@ -5,7 +5,8 @@
  */
 import { type ClusterConfig, clusterConfig, ConfigError } from "../../lib/dynamo/types/config.ts";
 import { parseLegs, SpecError } from "../../lib/random/latency.ts";
-import { type ProblemDocument, ProblemError } from "../../nodes/http/problems.ts";
+import type { ProblemDocument } from "../../lib/node_api/http/answers.ts";
+import { ProblemError } from "../../nodes/http/problems.ts";
 import { requireWeights, requireZones } from "../../nodes/config/cluster_config_file.ts";
 import { CONFIG_SETTINGS } from "../../lib/config/cluster_settings.ts";
 import { requireFits } from "../../lib/config/cluster_fits.ts";

@@ -1,6 +1,6 @@
 /** Reads and validates request input: bodies up to a limit, JSON, and values with a schema. */
 import type { z } from "@hono/zod-openapi";
-import { PRETTY } from "../../nodes/http/pretty.ts";
+import { PRETTY } from "../../lib/node_api/http/pretty.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import { readBody } from "../../nodes/http/request_body.ts";
 

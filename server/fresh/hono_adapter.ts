@@ -6,7 +6,7 @@
  */
 import { type Context as HonoContext, Hono } from "hono";
 import { renderToString } from "preact-render-to-string";
-import { allowOf } from "../../nodes/http/allow.ts";
+import { allowOf } from "../../lib/node_api/http/allow.ts";
 import { measureHead, serveApp } from "../../nodes/http/head.ts";
 import {
   type Context,

@@ -1,5 +1,5 @@
 /** Refuses the methods that a route does not have, in the same way under every router. */
-import { wrongMethod } from "../../nodes/http/allow.ts";
+import { wrongMethod } from "../../lib/node_api/http/allow.ts";
 import { type HandlerFn, HttpError } from "./fresh.ts";
 
 export class WrongMethodError extends HttpError {

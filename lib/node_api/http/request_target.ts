@@ -3,10 +3,10 @@
  * accept malformed percent-encoding, so two keys could become one. Therefore keys are decoded here,
  * once and strictly.
  */
-import { utf8Length } from "../../lib/dynamo/requests/request_options.ts";
-import { KEY_BYTES_MAX } from "../../lib/dynamo/types/config.ts";
-import { wholeNumberIn } from "../../lib/whole_numbers.ts";
-import { PRETTY } from "../http/pretty.ts";
+import { utf8Length } from "../../dynamo/requests/request_options.ts";
+import { KEY_BYTES_MAX } from "../../dynamo/types/config.ts";
+import { wholeNumberIn } from "../../whole_numbers.ts";
+import { PRETTY } from "./pretty.ts";
 
 /** The request is malformed. The message is for the client. */
 export class TargetError extends Error {

@@ -1,15 +1,17 @@
 /** A version as it appears in JSON answers. */
-import type { Version } from "../../lib/dynamo/versions/versions.ts";
-import type { Shape } from "../../lib/node_api/routes.ts";
+import type { Version } from "../../dynamo/versions/versions.ts";
+import type { Shape } from "../routes.ts";
+
+type Decode = (base64: string) => Uint8Array;
 
 const UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const READABLE_BYTES_MAX = 1_024;
 
 /** A version as JSON: its value as text or in base64, its vector clock and its dot. */
-export function shownVersion(version: Version): Shape<"Version"> {
+export function shownVersion(version: Version, decoded: Decode): Shape<"Version"> {
   const { value, contentType, clock, dot, dots, stampUs } = version;
   return {
-    ...shownValue(value),
+    ...shownValue(value, decoded),
     contentType,
     clock,
     dot,
@@ -18,10 +20,10 @@ export function shownVersion(version: Version): Shape<"Version"> {
   };
 }
 
-function shownValue(base64: string | null): Partial<Shape<"Version">> {
+function shownValue(base64: string | null, decoded: Decode): Partial<Shape<"Version">> {
   if (base64 === null) return { deleted: true };
   try {
-    const bytes = Uint8Array.fromBase64(base64);
+    const bytes = decoded(base64);
     const text = UTF8.decode(bytes);
     if (isShorterAsText(text, bytes.length, base64.length)) return { value: text };
   } catch {

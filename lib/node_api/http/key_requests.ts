@@ -1,0 +1,138 @@
+/** What a request to `/kv/{key}` asks for. Real and simulated nodes both read it here. */
+import type { RequestOptions } from "../../dynamo/types/client_messages.ts";
+import {
+  type ClusterConfig,
+  TIMEOUT_MS_MAX,
+  TIMEOUT_MS_MIN,
+  VALUE_BYTES_MAX,
+} from "../../dynamo/types/config.ts";
+import { isContentType } from "../limits.ts";
+import { type HttpAnswer, problemAnswer } from "./answers.ts";
+import {
+  keyIn,
+  readQuery,
+  type Target,
+  TargetError,
+  trueOrFalse,
+  wholeNumber,
+} from "./request_target.ts";
+
+export const KV_PREFIX = "/kv/";
+export const CONTEXT_HEADER = "x-dynamo-context";
+const CONTENT_TYPE_DEFAULT = "application/octet-stream";
+
+/** Why a well-formed context is refused. */
+export const CONTEXT_REFUSALS = {
+  unknown: "the context was changed, or comes from another cluster",
+  ofAnotherKey: "the context belongs to another key: it must come from a read or write of this key",
+};
+
+/** As much of a `Request` as is needed before its body. */
+export interface RequestHead {
+  readonly method: string;
+  readonly url: string;
+  readonly headers: { get(name: string): string | null };
+}
+
+export interface KeyRequest {
+  readonly key: string;
+  readonly options: RequestOptions;
+  /** The context of a write, still sealed. */
+  readonly token: string | null;
+  /** Of a put's value. */
+  readonly contentType: string;
+}
+
+const CONDITION_ADVICE = "send the X-Dynamo-Context of a read, and the write replaces only that";
+
+/**
+ * Headers of RFC 9110 that would change what a request does or stores, and that nodes do not implement.
+ * They are refused, because ignoring one does something else than was asked. (Range and dates may be
+ * ignored: sections 14.2 and 13.1.3.)
+ */
+export const REFUSED_HEADERS = {
+  get: { "If-Match": "If-None-Match is supported" },
+  put: {
+    "If-Match": CONDITION_ADVICE,
+    "If-None-Match": CONDITION_ADVICE,
+    "Content-Range": "send the whole value",
+    "Content-Language": "keep it in the value or in the key",
+  },
+  delete: { "If-Match": CONDITION_ADVICE, "If-None-Match": CONDITION_ADVICE },
+};
+
+/** Throws {@link TargetError}, or returns the answer to a request that is refused in another way. */
+export function readKeyRequest(
+  method: "get" | "put" | "delete",
+  request: RequestHead,
+  target: Target,
+  queries: ReturnType<typeof keyQueries>,
+): KeyRequest | HttpAnswer {
+  const { headers } = request;
+  const key = keyOf(target);
+  const options: RequestOptions = readQuery(target.query, queries[method] as typeof queries.delete);
+  refuseHeaders(request, REFUSED_HEADERS[method]);
+  const token = method === "get" ? null : headers.get(CONTEXT_HEADER);
+  if (method !== "put") return { key, options, token, contentType: "" };
+  const encoding = headers.get("content-encoding");
+  if (encoding !== null && encoding.toLowerCase() !== "identity") {
+    const detail = `Content-Encoding is not kept with a value: it is '${encoding.slice(0, 60)}'. ` +
+      "Leave it out, and name the compressed format in Content-Type";
+    return problemAnswer("unsupported-media-type", detail, {}, { "accept-encoding": "identity" });
+  }
+  const contentType = headers.get("content-type") ?? CONTENT_TYPE_DEFAULT;
+  if (isContentType(contentType)) return { key, options, token, contentType };
+  throw new TargetError("Content-Type must be 1 to 255 printable characters");
+}
+
+export function tooLarge(bytes: number | string): HttpAnswer {
+  return problemAnswer(
+    "too-large",
+    `value must have at most ${VALUE_BYTES_MAX} bytes: it has ${bytes}`,
+  );
+}
+
+/** Throws {@link TargetError} if the request has one of the headers. */
+function refuseHeaders(
+  { method, headers }: RequestHead,
+  refused: Readonly<Record<string, string>>,
+): void {
+  for (const name in refused) {
+    if (headers.get(name) !== null) {
+      throw new TargetError(`${name} is not supported with ${method}: ${refused[name]}`);
+    }
+  }
+}
+
+export function keyOf({ path }: Target): string {
+  return keyIn(path, KV_PREFIX);
+}
+
+/** The query parameters of each method. */
+export function keyQueries({ n }: ClusterConfig) {
+  const replies = (name: string, least: number, what: string) =>
+    wholeNumber(least, n, `${name}: ${what}. Default: the cluster's setting`);
+  const ofPrimaries = "how many of them must come from primaries, 0 to N";
+  const common = {
+    sloppy: trueOrFalse("false: only the key's primaries may serve the request"),
+    timeoutMs: wholeNumber(
+      TIMEOUT_MS_MIN,
+      TIMEOUT_MS_MAX,
+      `Give up after this many milliseconds, at most ${TIMEOUT_MS_MAX}`,
+    ),
+  };
+  const read = {
+    r: replies("R", 1, "replies to wait for, 1 to N"),
+    pr: replies("PR", 0, ofPrimaries),
+  };
+  const write = {
+    w: replies("W", 1, "acknowledgements to wait for, 1 to N"),
+    pw: replies("PW", 0, ofPrimaries),
+  };
+  // Without a context a delete reads first.
+  return {
+    get: { ...read, ...common },
+    put: { ...write, ...common },
+    delete: { ...write, ...read, ...common },
+  };
+}
