@@ -21,7 +21,7 @@ function layers(room: string, folders: readonly string[], below: readonly string
   return Object.fromEntries(paths.map((path, at) => [path, [...paths.slice(0, at + 1), ...below]]));
 }
 
-const NODES = "system codec http storage rpc config faults host backup rest process client";
+const NODES = "system codec http storage rpc config faults host backup rest process client globals";
 const CLUSTER = "client launcher faults autoscale scenario soak experiments";
 
 /** The rooms that each room may import. npm packages are listed in `deno.json`. */

@@ -5,6 +5,7 @@
  */
 import type { CoordinatorChoice } from "../dynamo/types/config.ts";
 import type { FloatSource } from "../random/seeded.ts";
+import { type AmbientRun, BUILT_IN, routerOf } from "./ambient.ts";
 import { Deadline, TIMING, type Timing } from "./deadline.ts";
 import { type Asked, Dispatcher } from "./dispatcher.ts";
 import { type ClientHost, realHost } from "./host.ts";
@@ -110,10 +111,17 @@ export function clientWithoutRetries(options: ClientOptions): DynamoClient {
   return new DynamoClient({ ...options, [INTERNAL]: { retries: false } } as AllOptions);
 }
 
+/** What a client knows of one cluster. */
+interface Session {
+  readonly timing: Timing;
+  readonly dispatcher: Dispatcher;
+  readonly contexts: Map<string, ContextToken>;
+}
+
 export class DynamoClient {
-  private readonly timing: Timing;
-  private readonly dispatcher: Dispatcher;
-  private readonly contexts = new Map<string, ContextToken>();
+  private readonly own: Session;
+  /** A client in a module outlives simulated runs, and each of them is another cluster. */
+  private readonly sessions = new WeakMap<AmbientRun, Session>();
   private readonly token: string | null;
 
   /** Throws {@link RangeError} if no node is given, or if `token` or `ca` cannot be used. */
@@ -128,29 +136,30 @@ export class DynamoClient {
       );
     }
     this.token = options.token === undefined ? null : readToken(options.token);
-    const { host = realHost(options.fetch), retries = true } = (options as AllOptions)[INTERNAL] ??
-      {};
-    this.timing = { host, timeoutMs: options.timeoutMs ?? TIMEOUT_MS };
-    Object.assign(this, { [TIMING]: this.timing });
-    const hasRing = options.routing === "partition-aware";
-    this.dispatcher = new Dispatcher({
-      ...this.timing,
-      nodes: options.nodes.map(withoutSlash),
-      random: options.random ?? { float: Math.random },
-      coordinator: options.coordinator ?? "first",
-      ringMaxAgeMs: hasRing ? options.ringMaxAgeMs ?? RING_MAX_AGE_MS : null,
-      retries,
-    });
+    this.own = sessionOf(options, (options as AllOptions)[INTERNAL]?.host);
+    Object.defineProperty(this, TIMING, { get: () => this.session.timing, enumerable: true });
+  }
+
+  private get session(): Session {
+    const { options, sessions } = this;
+    const run = routerOf()?.current();
+    if (run === undefined || (options as AllOptions)[INTERNAL]?.host) return this.own;
+    let session = sessions.get(run);
+    if (session === undefined) {
+      const isRouted = options.fetch === undefined || BUILT_IN in options.fetch;
+      sessions.set(run, session = sessionOf(options, isRouted ? run.newClientHost() : undefined));
+    }
+    return session;
   }
 
   /** Reads a key. If it finds no value in a lost range, it fails with the code `range-lost`. */
   async get(key: string, options: GetOptions = {}): Promise<GetResult<StoredValue>> {
-    return await this.read(key, options, new Deadline(this.timing, options));
+    return await this.read(key, options, new Deadline(this.session.timing, options));
   }
 
   /** Writes a key. Rejects with a `TypeError` if the value is of no kind that can be stored whole. */
   async put(key: string, value: NewValue, options: PutOptions = {}): Promise<PutResult> {
-    const deadline = new Deadline(this.timing, options);
+    const deadline = new Deadline(this.session.timing, options);
     const body = await encoded(value, "a value");
     const contentType = options.contentType ?? body.contentType;
     return await this.write("PUT", key, { ...body, contentType }, options, deadline);
@@ -158,7 +167,13 @@ export class DynamoClient {
 
   /** Deletes a key. Without a context, the node deletes the versions that it reads with R. */
   async delete(key: string, options: DeleteOptions = {}): Promise<PutResult> {
-    return await this.write("DELETE", key, null, options, new Deadline(this.timing, options));
+    return await this.write(
+      "DELETE",
+      key,
+      null,
+      options,
+      new Deadline(this.session.timing, options),
+    );
   }
 
   /**
@@ -172,7 +187,7 @@ export class DynamoClient {
     change: (current: StoredValue | null) => NewValue | null | Promise<NewValue | null>,
     options: PutOptions & GetOptions = {},
   ): Promise<(PutResult | { readonly outcome: "ok"; readonly unchanged: true }) & RangeLost> {
-    const deadline = new Deadline(this.timing, options);
+    const deadline = new Deadline(this.session.timing, options);
     const read = baseOfChange(await this.read(key, options, deadline));
     if (read.outcome !== "ok") return read;
     if (read.found === "siblings") {
@@ -232,7 +247,8 @@ export class DynamoClient {
     deadline: Deadline,
   ): Promise<PutResult> {
     const headers: Record<string, string> = {};
-    const context = options.context === undefined ? this.contexts.get(key) : options.context;
+    const { contexts } = this.session;
+    const context = options.context === undefined ? contexts.get(key) : options.context;
     if (context !== undefined && context !== null) headers["x-dynamo-context"] = context;
     if (body !== null) headers["content-type"] = body.contentType;
     const asked = await this.ask(method, key, options, deadline, headers, body?.value);
@@ -241,7 +257,7 @@ export class DynamoClient {
       const { error, definite } = asked.refusal;
       // A cluster that was created anew would refuse this context for ever.
       const isRefused = error.status === 400 && error.message.includes("context");
-      if (isRefused && this.contexts.get(key) === context) this.contexts.delete(key);
+      if (isRefused && contexts.get(key) === context) contexts.delete(key);
       return { outcome: definite ? "failed" : "indeterminate", error: { ...error, tried } };
     }
     try {
@@ -267,21 +283,36 @@ export class DynamoClient {
     if (wrong !== null) return await neverSent(wrong, deadline);
     const mayRepeat = method === "GET" || options.isIdempotent === true;
     const request = { method, key, path: path.path, headers, body, secret: this.token, mayRepeat };
-    return await this.dispatcher.ask(request, deadline);
+    return await this.session.dispatcher.ask(request, deadline);
   }
 
   /** Null: the store knows nothing of the key, so an earlier context is forgotten. */
   private remember(key: string, context: ContextToken | null): void {
+    const { contexts } = this.session;
     const most = this.options.rememberContexts ?? 0;
     // Inserted again, so that the map is ordered by last use.
-    this.contexts.delete(key);
+    contexts.delete(key);
     if (most === 0 || context === null) return;
-    this.contexts.set(key, context);
-    if (this.contexts.size > most) {
-      const oldest = this.contexts.keys().next().value;
-      if (oldest !== undefined) this.contexts.delete(oldest);
+    contexts.set(key, context);
+    if (contexts.size > most) {
+      const oldest = contexts.keys().next().value;
+      if (oldest !== undefined) contexts.delete(oldest);
     }
   }
+}
+
+function sessionOf(options: AllOptions, host: ClientHost = realHost(options.fetch)): Session {
+  const timing = { host, timeoutMs: options.timeoutMs ?? TIMEOUT_MS };
+  const hasRing = options.routing === "partition-aware";
+  const dispatcher = new Dispatcher({
+    ...timing,
+    nodes: options.nodes.map(withoutSlash),
+    random: options.random ?? { float: Math.random },
+    coordinator: options.coordinator ?? "first",
+    ringMaxAgeMs: hasRing ? options.ringMaxAgeMs ?? RING_MAX_AGE_MS : null,
+    retries: options[INTERNAL]?.retries ?? true,
+  });
+  return { timing, dispatcher, contexts: new Map() };
 }
 
 async function neverSent(wrong: string, deadline: Deadline): Promise<Asked> {

@@ -130,7 +130,12 @@ export class Dispatcher {
   private async prepare(deadline: Deadline): Promise<void> {
     const { host, ringMaxAgeMs } = this.options;
     for (const node of this.selection.takeDueProbes(host.nowMs(), PROBE_TIMEOUT_MS)) {
-      void this.send(node, { method: "GET", url: `${node}/health`, timeoutMs: PROBE_TIMEOUT_MS });
+      void this.send(node, {
+        method: "GET",
+        url: `${node}/health`,
+        timeoutMs: PROBE_TIMEOUT_MS,
+        isBackground: true,
+      });
     }
     if (ringMaxAgeMs === null) return;
     if (host.nowMs() - this.ringAskedMs >= ringMaxAgeMs) {
@@ -146,7 +151,12 @@ export class Dispatcher {
     const timeoutMs = this.options.timeoutMs / 4;
     this.ringAskedMs = this.options.host.nowMs();
     for (const node of this.selection.order("", null, "random", this.ringAskedMs)) {
-      const answer = await this.send(node, { method: "GET", url: `${node}/ring`, timeoutMs });
+      const answer = await this.send(node, {
+        method: "GET",
+        url: `${node}/ring`,
+        timeoutMs,
+        isBackground: true,
+      });
       if (!("reply" in answer)) continue;
       try {
         this.ring = RingView.from(jsonOf(answer.reply));

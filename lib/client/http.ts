@@ -12,6 +12,8 @@ export interface NodeRequest {
   readonly isIdempotent?: boolean;
   /** The time until the answer has been read completely. */
   readonly timeoutMs: number;
+  /** No call waits for it. */
+  readonly isBackground?: boolean;
   /** Cancels the request. */
   readonly signal?: AbortSignal | undefined;
 }

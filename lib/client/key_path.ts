@@ -4,6 +4,9 @@ export type KeyMethod = "GET" | "PUT" | "DELETE";
 
 type QueryName = "r" | "pr" | "w" | "pw" | "sloppy" | "timeoutMs";
 
+/** A node's HTTP server refuses a longer URL without saying that nothing was written. */
+const SEGMENT_LENGTH_MAX = 65_000;
+
 /** The path and query of a key, or why the key is not possible. */
 export function pathOf(
   method: KeyMethod,
@@ -19,11 +22,15 @@ export function pathOf(
   if (!key.isWellFormed()) {
     return { wrong: "a key must be valid Unicode text: it has a lone surrogate" };
   }
+  const segment = encodeURIComponent(key);
+  if (segment.length > SEGMENT_LENGTH_MAX) {
+    return { wrong: `a key of ${key.length} characters is too long` };
+  }
   const query = new URLSearchParams();
   const reads = method === "PUT" ? [] : ["r", "pr"] as const;
   const writes = method === "GET" ? [] : ["w", "pw"] as const;
   for (const name of [...reads, ...writes, "sloppy", "timeoutMs"] as const) {
     if (options[name] !== undefined) query.set(name, String(options[name]));
   }
-  return { path: `/kv/${encodeURIComponent(key)}${query.size === 0 ? "" : `?${query}`}` };
+  return { path: `/kv/${segment}${query.size === 0 ? "" : `?${query}`}` };
 }

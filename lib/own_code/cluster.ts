@@ -1,4 +1,5 @@
 /** The cluster that `simulate` and `fuzz` give to a user's function. */
+import { routerOf } from "../client/ambient.ts";
 import { clientOn, type ClientOptions, type DynamoClient } from "../client/client.ts";
 import { type Counters, newCounters } from "../dynamo/counters.ts";
 import { SeededRandom } from "../random/seeded.ts";
@@ -10,12 +11,14 @@ import { latestStatus } from "../simulation/world/membership_orders.ts";
 import { isMoving, type Task } from "../simulation/world/tasks.ts";
 import { formatSpan } from "../text/format.ts";
 import type { LiveRun } from "./live_run.ts";
-import { Exchanged, SimulatedHost } from "./simulated_host.ts";
+import { type Exchanged, SimulatedHost, urlOf } from "./simulated_host.ts";
 
 /** A cluster in virtual time. Its nodes are named by their ids: `n1`, `n2`, … */
 export interface Cluster {
   /** The members, without those that leave. */
   readonly nodes: string[];
+  /** Their URLs, for `fetch` and `DynamoClient`. They need `import "dynamo-simulator/globals"`. */
+  readonly urls: string[];
   /** The virtual time since the start. */
   readonly nowMs: number;
   /** A client whose `nodes` are ids. Default: all present members. */
@@ -29,8 +32,10 @@ export interface Cluster {
   heal(): void;
   /** Ends the node's process until `restart` or `settle`. Its disk stays. */
   crash(id: string): void;
+  /** The same, as in `startCluster`: the node's `restart` then resolves when it serves. */
+  kill(id: string): Promise<void>;
   /** Starts the node again, after a crash or in place of one. */
-  restart(id: string): void;
+  restart(id: string): Promise<void>;
   /** Adds a node, and resolves with its id when it is a member. Its data moves in the background. */
   join(): Promise<string>;
   /** Resolves when the node has begun to hand its data over. It is switched off after that. */
@@ -69,16 +74,22 @@ const CLIENT_OPTIONS: readonly string[] = [
   "ringMaxAgeMs",
 ] satisfies (keyof ClientOptions)[];
 
+const URLS_UNROUTED =
+  'fetch and DynamoClient reach cluster.urls only after import "dynamo-simulator/globals"';
+
 /** The pause between two looks at the cluster grows from the first to the second. */
 const LOOK_MS = [5, 1_000] as const;
 
-/** `stopDrawing` is called when the program ends all faults. */
-export function clusterOf(live: LiveRun, stopDrawing: () => void): Cluster {
+export function clusterOf(
+  live: LiveRun,
+  exchanged: Exchanged,
+  onFaultsEnded: (by: "heal" | "settle") => void,
+): Cluster {
   const { world, scenario, scenario: { spares, convergeWithinMs } } = live;
   const root = SeededRandom.from(scenario.seed).child("program");
   const random = root.child("random");
-  const exchanged = new Exchanged();
   const [crashes, partitions] = [new Set<Fault>(), new Set<Fault>()];
+  const killed = new Set<string>();
   let clients = 0;
 
   const existing = () => world.machines.filter(({ boot }) => boot > 0);
@@ -94,6 +105,7 @@ export function clusterOf(live: LiveRun, stopDrawing: () => void): Cluster {
   };
   /** Waits until nothing is in the way. */
   const until = async (what: string, obstacle: () => string | undefined): Promise<void> => {
+    if (live.isOver) await sleep(0);
     const endMs = cluster.nowMs + convergeWithinMs;
     for (let pauseMs: number = LOOK_MS[0];; pauseMs = Math.min(LOOK_MS[1], 2 * pauseMs)) {
       const found = obstacle();
@@ -109,6 +121,10 @@ export function clusterOf(live: LiveRun, stopDrawing: () => void): Cluster {
     get nodes() {
       return membersOf(live);
     },
+    get urls() {
+      if (routerOf() === undefined) live.warnings.add("urls", URLS_UNROUTED);
+      return cluster.nodes.map(urlOf);
+    },
     get nowMs() {
       return world.now / 1_000;
     },
@@ -122,7 +138,7 @@ export function clusterOf(live: LiveRun, stopDrawing: () => void): Cluster {
       }
       const { nodes = cluster.nodes, ...options } = given;
       if (!Array.isArray(nodes)) throw new TypeError('nodes must be a list of ids, such as ["n1"]');
-      nodes.forEach(machineOf);
+      nodes.filter((node) => !existing().some(({ id }) => urlOf(id) === node)).forEach(machineOf);
       const own = root.child(`client ${clients++}`);
       const host = new SimulatedHost(live, exchanged, own.child("writers"));
       return clientOn(host, { random: own, ...options, nodes });
@@ -144,16 +160,29 @@ export function clusterOf(live: LiveRun, stopDrawing: () => void): Cluster {
       );
     },
     heal() {
-      stopDrawing();
+      onFaultsEnded("heal");
       live.end((fault) => !crashes.has(fault));
     },
     crash(id) {
       crashes.add(live.begin({ kind: "crash", node: machineOf(id).id, downMs: DURATION_MS_MAX }));
     },
+    kill(id) {
+      cluster.crash(id);
+      killed.add(id);
+      return Promise.resolve();
+    },
     restart(id) {
       if (machineOf(id).isGone) throw new Error(`Cannot restart ${id}: it has left the cluster`);
       const ended = live.end((fault) => "downMs" in fault && "node" in fault && fault.node === id);
       if (ended === 0) live.begin({ kind: "restart", node: id });
+      if (!killed.delete(id)) return Promise.resolve();
+      // A fault may keep it from its peers, or end it again.
+      const isHindered = () =>
+        [...world.faults.active.values()].some((fault) => !crashes.has(fault));
+      return until(
+        "restart()",
+        () => isHindered() || !machineOf(id).isUp ? undefined : whyNotServing(live, id),
+      );
     },
     async join() {
       const id = spares.find(({ id }) => world.machine(world.indexOf(id)).boot === 0)?.id;
@@ -172,7 +201,7 @@ export function clusterOf(live: LiveRun, stopDrawing: () => void): Cluster {
       if (cluster.nodes.includes(id)) throw new Error(`No other member has let ${id} leave`);
     },
     settle() {
-      stopDrawing();
+      onFaultsEnded("settle");
       live.end(() => true);
       const underWay = new Set(world.waiting.filter(isMoving));
       return until("settle()", () => {
@@ -196,7 +225,8 @@ export function clusterOf(live: LiveRun, stopDrawing: () => void): Cluster {
       return { up, ready, keys: disk.size, hints, requestsInFlight, counters: { ...counters } };
     },
   };
-  return cluster;
+  // A copy of the cluster does not use the URLs yet.
+  return Object.defineProperty(cluster, "urls", { enumerable: false });
 }
 
 /** While no node runs, every machine that has run counts. */
@@ -221,15 +251,16 @@ function whyUnsettled(live: LiveRun, underWay: ReadonlySet<Task>): string | unde
   const [held] = hintsHeld(world);
   const noHandoff = hintedHandoff ? "" : ", and hintedHandoff is off";
   if (held !== undefined) return `${held.node} holds hints for ${held.target}${noHandoff}`;
-  const members = membersOf(live);
-  for (const id of members) {
-    const { replica } = world.machine(world.indexOf(id));
-    if (replica?.isReady !== true) return `${id} is not ready`;
-    const unheard = members.find((peer) => replica.withholdsFrom(peer));
-    if (unheard !== undefined) return `${id} has not heard from ${unheard} since its start`;
-    const { peers } = replica.stats();
-    const down = members.find((peer) => peers[peer]?.up === false);
-    if (down !== undefined) return `${id} believes that ${down} is down`;
-  }
-  return unsettled(world)[0];
+  return membersOf(live).map((id) => whyNotServing(live, id)).find(Boolean) ?? unsettled(world)[0];
+}
+
+function whyNotServing(live: LiveRun, id: string): string | undefined {
+  const replicaOf = (node: string) => live.world.machine(live.world.indexOf(node)).replica;
+  const replica = replicaOf(id);
+  if (replica?.isReady !== true) return `${id} is not ready`;
+  const running = membersOf(live).filter((peer) => replicaOf(peer) !== null);
+  const unheard = running.find((peer) => replica.withholdsFrom(peer));
+  if (unheard !== undefined) return `${id} has not heard from ${unheard} since its start`;
+  const doubter = running.find((peer) => replicaOf(peer)?.stats().peers[id]?.up === false);
+  return doubter === undefined ? undefined : `${doubter} believes that ${id} is down`;
 }

@@ -2,8 +2,9 @@
  * The faults that `fuzz` draws. Nobody knows how long a program runs, or when it matters. So each fault
  * hangs on a request: it begins with that request or just after it, and stays with it when others go.
  */
-import { pick } from "../dynamo/types/random.ts";
+import { pick, shuffled } from "../dynamo/types/random.ts";
 import { SeededRandom } from "../random/seeded.ts";
+import { faultsAt } from "../simulation/aim/acts.ts";
 import {
   CLIENTS,
   type Fault,
@@ -12,17 +13,32 @@ import {
   FAULTS,
 } from "../simulation/faults/faults.ts";
 import { US_PER_MS, usOf } from "../simulation/faults/link_rules.ts";
-import { drawFault, integer, plainDice } from "../simulation/scenario/swarm_faults.ts";
+import { chance, drawFault, integer, plainDice } from "../simulation/scenario/swarm_faults.ts";
+import type { ScriptedOperation } from "../simulation/workload/workload_plan.ts";
+import { membersOf } from "./cluster.ts";
 import type { LiveRun } from "./live_run.ts";
 
 /** `atMs` of the fault counts from the request with this index. */
 export interface Hung {
   readonly request: number;
   readonly fault: Fault;
+  /** It ends with this request, if it lasts that long. */
+  readonly until?: number;
 }
 
-/** The faults that hang on a request, for a cluster with these members. */
-export type Draw = (request: number, members: () => readonly string[]) => Hung[];
+/** A request that is about to be sent, and what the program has used until then. */
+interface Scene {
+  readonly request: number;
+  readonly isWrite: boolean;
+  /** The nodes that were asked, this request's first. */
+  readonly asked: readonly string[];
+  /** Those of the request's key. */
+  readonly owners: readonly string[];
+  readonly members: () => readonly string[];
+}
+
+/** The faults that hang on a request. */
+export type Draw = (scene: Scene) => Hung[];
 
 /** The faults that destroy no copy and that `heal()` can end. The program decides on the members. */
 export const HARMLESS_KINDS: readonly FaultKind[] = FAULT_KINDS.filter((kind) =>
@@ -37,28 +53,90 @@ const HORIZONS_MS = [20, 800, 10_000, 60_000];
 /** The chance of a fault falls with the number of its request, so long programs get few more. */
 const INTENSITIES = [0.5, 1.5, 4];
 const CHANCE_MAX = 0.6;
+/** The share of seeds that split the network again and again. Most of them have no other fault. */
+const SPLITTING = 0.4;
+/** Of the other faults, the share at a node that the request needs. */
+const AIMED = 0.7;
 
-/** Each seed has only some kinds, so that they do not hide each other (swarm testing). */
 export function drawing(seed: number, kinds: readonly FaultKind[]): Draw {
   const random = SeededRandom.from(seed).child("drawn faults");
-  const some = kinds.filter((kind) => random.float() < (COMMON_KINDS.includes(kind) ? 0.6 : 0.15));
+  const splits = kinds.includes("partition") && chance(random, SPLITTING);
+  const draws = [
+    ...splits ? [splitting(random)] : [],
+    ...!splits || chance(random, 0.25) ? [harming(random, kinds)] : [],
+  ];
+  return (scene) => draws.flatMap((draw) => draw(scene));
+}
+
+/** Each seed has only some kinds, so that they do not hide each other (swarm testing). */
+function harming(random: SeededRandom, kinds: readonly FaultKind[]): Draw {
+  const some = kinds.filter((kind) => chance(random, COMMON_KINDS.includes(kind) ? 0.6 : 0.15));
   const chosen = some.length > 0 ? some : kinds;
   const intensity = pick(random, INTENSITIES);
-  const clients = random.float() < 0.25 ? [CLIENTS] : [];
-  return (request, members) => {
-    const hung: Hung[] = [];
-    while (chosen.length > 0 && random.float() < Math.min(CHANCE_MAX, intensity / (request + 2))) {
-      const [kind, nodes] = [pick(random, chosen), members()];
-      const dice = {
-        ...plainDice(random, nodes, pick(random, HORIZONS_MS)),
-        ends: [...nodes, ...clients],
-        // With one such node, no range loses all its copies.
-        fragile: kind === "wipe" ? nodes.slice(0, 1) : [],
-      };
-      const delayMs = pick(random, [0, integer(random, 1, 5_000) / US_PER_MS]);
-      hung.push(...drawFault(kind, dice, delayMs).map((fault) => ({ request, fault })));
+  const clients = chance(random, 0.25) ? [CLIENTS] : [];
+  let isSpared = true;
+  return (scene) => {
+    const { request, isWrite } = scene;
+    const probability = Math.min(CHANCE_MAX, intensity * (isWrite ? 2 : 1) / (request + 2));
+    const faults: Fault[] = [];
+    // A short program gets a fault too.
+    while (chosen.length > 0 && chance(random, isSpared && isWrite ? 0.9 : probability)) {
+      isSpared = false;
+      const kind = pick(random, chosen);
+      const delayUs = pick(random, [0, integer(random, 1, 3_000), integer(random, 1, 5_000)]);
+      faults.push(...drawnAt(kind, delayUs, scene, clients, random));
     }
-    return hung;
+    return faults.map((fault) => ({ request, fault }));
+  };
+}
+
+function drawnAt(
+  kind: FaultKind,
+  atUs: number,
+  { asked, owners, members }: Scene,
+  clients: readonly string[],
+  random: SeededRandom,
+): Fault[] {
+  const [nodes, horizonMs] = [members(), pick(random, HORIZONS_MS)];
+  if (kind === "wipe" || nodes.length < 2 || !chance(random, AIMED)) {
+    // With one fragile node, no range loses all its copies.
+    const fragile = kind === "wipe" ? nodes.slice(0, 1) : [];
+    const dice = { ...plainDice(random, nodes, horizonMs), ends: [...nodes, ...clients], fragile };
+    return drawFault(kind, dice, atUs / US_PER_MS);
+  }
+  // The first owner mostly coordinates what the asked node does not own.
+  const node = pick(random, [asked[0], asked[0], owners[0], pick(random, owners)]) as string;
+  const span = { atUs, forUs: integer(random, 1, horizonMs / 2) * US_PER_MS };
+  const cluster = { nodes: nodes.map((id) => ({ id })), spares: [] };
+  return faultsAt(node, kind, span, cluster, random)
+    .map((fault) => fault.kind === "kill" ? { ...fault, torn: 0 } : fault);
+}
+
+/**
+ * Splits the network anew every few requests. Each side has an owner of the key, so both can read and
+ * write it, and the last two nodes that were asked are apart. Splits grow with the program's length.
+ */
+function splitting(random: SeededRandom): Draw {
+  const steps = pick(random, [2, 6, 12]);
+  const how = pick(random, ["refuse", "refuse", "refuse", "drop"] as const);
+  let until = 0;
+  return ({ request, asked: [last, earlier], owners, members }) => {
+    if (request < until) return [];
+    until = request + integer(random, 1, Math.max(steps, request / 4));
+    const nodes = members();
+    if (nodes.length < 2 || chance(random, 0.15)) return [];
+    let groups: string[][];
+    let tries = 8;
+    do {
+      const order = shuffled(random, nodes).sort((a, b) =>
+        +owners.includes(b) - +owners.includes(a)
+      );
+      groups = [0, 1].map((side) => order.filter((_, i) => i % 2 === side));
+    } while (
+      --tries > 0 && groups.some((ids) => ids.includes(last ?? "") && ids.includes(earlier ?? ""))
+    );
+    const forMs = Math.max(...HORIZONS_MS) / 2;
+    return [{ request, until, fault: { kind: "partition", atMs: 0, forMs, groups, how } }];
   };
 }
 
@@ -66,23 +144,42 @@ export function drawing(seed: number, kinds: readonly FaultKind[]): Draw {
 export class DrawnFaults {
   /** Each drawn fault with its time in the run. */
   readonly timed = new Map<Fault, Hung>();
-  private state: "before" | "drawing" | "stopped" = "before";
+  /** Those that wait for the request that ends them. */
+  private readonly ending = new Map<Fault, Hung>();
+  private requests = 0;
+  private asked: readonly string[] = [];
+  private isStopped = false;
 
-  constructor(private readonly live: LiveRun, draw: Draw, members: () => readonly string[]) {
-    live.beforeRequest = (index, atUs) => {
-      if (this.state === "stopped") return;
-      this.state = "drawing";
-      for (const hung of draw(index, members)) {
-        const atMs = (atUs + usOf(hung.fault.atMs)) / US_PER_MS;
-        this.timed.set(live.schedule({ ...hung.fault, atMs }), hung);
-      }
-    };
+  constructor(private readonly live: LiveRun, private readonly draw: Draw) {}
+
+  onRequest({ atUs, act, key, node }: ScriptedOperation): void {
+    if (this.isStopped) return;
+    const { live } = this;
+    const request = this.requests++;
+    for (const [fault, hung] of this.ending) {
+      const shorter = request < (hung.until ?? 0) ? null : live.endAt(atUs, fault);
+      if (shorter === null) continue;
+      this.ending.delete(fault);
+      this.timed.delete(fault);
+      this.timed.set(shorter, hung);
+    }
+    this.asked = [node, ...this.asked.filter((id) => id !== node)];
+    const [isWrite, owners] = [act !== "get", live.world.ring.primariesOfKey(key)];
+    const members = () => membersOf(live);
+    for (const hung of this.draw({ request, isWrite, asked: this.asked, owners, members })) {
+      const fault = live.schedule({
+        ...hung.fault,
+        atMs: (atUs + usOf(hung.fault.atMs)) / US_PER_MS,
+      });
+      this.timed.set(fault, hung);
+      if (hung.until !== undefined) this.ending.set(fault, hung);
+    }
   }
 
   /** Does nothing before the first request: a program may begin with `settle()`. */
   stop(): void {
-    if (this.state !== "drawing") return;
-    this.state = "stopped";
+    if (this.isStopped || this.requests === 0) return;
+    this.isStopped = true;
     for (const fault of this.live.cancel([...this.timed.keys()])) this.timed.delete(fault);
   }
 }

@@ -1,9 +1,22 @@
 /** What failed in a run of a user's function, and how the user is told. */
+import { routerOf } from "../client/ambient.ts";
+import { firstDifference } from "./request_lines.ts";
 import type { Trial } from "./trial.ts";
 
-export const NOT_REPEATED =
-  "The failure did not repeat in a second run of the same seed. Your code " +
-  "depends on something else: Math.random, Date.now, a real timer, or state from an earlier run.";
+/** Why two runs of one seed may differ, with the first request that does. */
+export function whyNotRepeated(first: Trial<unknown>, second: Trial<unknown>): string[] {
+  const causes = routerOf() === undefined
+    ? "Math.random, Date.now, a real timer, or state from an earlier run. " +
+      'import "dynamo-simulator/globals" gives the first three to the seed.'
+    : "state in a module (a counter, a cache, nanoid's pool of ids), real I/O (files, zlib, sockets), or " +
+      "a library that was loaded before dynamo-simulator/globals.";
+  return [
+    ...firstDifference(first, second) ?? [],
+    `Your code depends on something else: ${causes}`,
+  ];
+}
+
+export const NOT_REPEATED = "The failure did not repeat in a second run of the same seed.";
 
 /**
  * What tells one failure from another; null for a run without any. The values in a message change with

@@ -75,6 +75,75 @@ Deno.test("fuzz: after settle() no fault is left or comes; before any request it
   assert.ok(faults > 100 && operations.failed > 0 && operations.indeterminate > 0);
 });
 
+Deno.test("fuzz: simulate repeats a run with the faults of its error, also those that ended early", async () => {
+  for (let from = 1; from <= 8; from++) {
+    let calls = 0;
+    const busy = async (cluster) => {
+      const writes = async (id) => {
+        for (let i = 0; i < 6; i++) {
+          await cluster.client({ nodes: [id] }).put("k", id, { timeoutMs: 50 });
+        }
+      };
+      await Promise.all(["n1", "n4"].map(writes));
+      // A failure that does not repeat is not shrunk.
+      assert.ok(calls++ > 0);
+    };
+    const { seed, faults, history } = await failureOf({ from, kinds: ["partition"] }, busy);
+    assert.deepEqual((await simulate({ seed, faults }, busy)).history, history, `${seed}`);
+  }
+});
+
+Deno.test("fuzz: the error shows the requests that matter, with their values", async () => {
+  const { message, history } = await failureOf({ kinds: [] }, async (cluster) => {
+    const client = cluster.client({ nodes: ["n1"] });
+    for (const value of ["a\nb", Uint8Array.of(255)]) await client.put("cart", value, { w: 3 });
+    for (let i = 0; i < 20; i++) await client.get(`other ${i}`);
+    assert.fail(`${(await client.get("cart")).found}`);
+  });
+  const lines = message.split("\n").filter((line) => line.includes("→"));
+  assert.match(message, /\n12 of its 23 requests:\n.*n1 put cart = a·b without context → ok\n/);
+  assert.match(lines.at(-1), /n1 get cart → (a·b and 1 B|1 B and a·b)$/);
+  assert.deepEqual([lines.length, history.length], [12, 23]);
+});
+
+Deno.test("fuzz: setup meets no fault, and its settle() spares the function none", async () => {
+  const puts = async (client, count) => {
+    for (let i = 0; i < count; i++) {
+      await client.put(`k${i}`, "v", { w: 3, sloppy: false, timeoutMs: 100 });
+    }
+  };
+  const setup = async (cluster) => {
+    const client = cluster.client();
+    assert.equal((await client.put("fixture", "v", { w: 3, sloppy: false })).outcome, "ok");
+    await puts(client, 5);
+    await cluster.settle();
+    return client;
+  };
+  const unfaulted = async (options, run) => {
+    const { unfaulted, warnings } = await fuzz({ seeds: 6, nodes: 3, ...options }, run);
+    return [unfaulted === 6, /unfaulted/.test(warnings.join())];
+  };
+  const tested = (cluster, client) => puts(client, 4).then(cluster.settle);
+  const inline = async (cluster) => {
+    await puts(cluster.client(), 6).then(cluster.settle);
+    await tested(cluster, cluster.client());
+  };
+  assert.deepEqual(await unfaulted({ setup }, tested), [false, false]);
+  assert.deepEqual(await unfaulted({}, inline), [true, true]);
+  assert.deepEqual(await unfaulted({ setup, kinds: [] }, tested), [true, false]);
+  const recovers = (cluster, client) => tested(cluster, client).then(() => puts(client, 1));
+  assert.deepEqual(await unfaulted({ setup }, recovers), [false, false]);
+  const ownFault = (cluster, client) => (cluster.crash("n3"), tested(cluster, client));
+  assert.deepEqual(await unfaulted({ setup, kinds: [] }, ownFault), [false, false]);
+});
+
+Deno.test("fuzz: it warns once of a function that returns false, and runs each seed once", async () => {
+  let runs = 0;
+  const { warnings } = await fuzz({ seeds: 3, nodes: 1, kinds: [] }, () => ++runs === 1);
+  assert.match(warnings.join("|"), /^Your function returned false for seed 2[^|]*$/);
+  assert.equal(runs, 3);
+});
+
 Deno.test("fuzz: seeds without an acknowledged write are counted", async () => {
   const { unproven } = await fuzz({ seeds: 3 }, (cluster) => cluster.client().get("k"));
   assert.equal(unproven, 3);

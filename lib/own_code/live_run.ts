@@ -2,6 +2,7 @@
  * A run whose script a program writes while it goes on. Each act of the program takes a microsecond of
  * its own and is added to the scenario, so the scenario repeats the run without the program.
  */
+import { routerOf } from "../client/ambient.ts";
 import { EventQueue } from "../dynamo/util/event_queue.ts";
 import { type Fault, FAULTS_MAX, readFault } from "../simulation/faults/faults.ts";
 import { US_PER_MS, usOf } from "../simulation/faults/link_rules.ts";
@@ -12,17 +13,29 @@ import type { Operation } from "../simulation/workload/history.ts";
 import { readScripted, type ScriptedOperation } from "../simulation/workload/workload_plan.ts";
 import type { Simulation } from "../simulation/world/simulation.ts";
 import type { ClientOutcome } from "../simulation/world/tasks.ts";
+import type { Warnings } from "./warnings.ts";
 
 type Ended = (operation: Operation, outcome: ClientOutcome | null) => void;
 type Untimed<T> = T extends unknown ? Omit<T, "atMs" | "atUs"> : never;
+
+/** A request or a timer of the program. */
+export interface Wait {
+  readonly cancel: () => void;
+  /** Whether the run goes on for it when the function has returned. At first it does. */
+  readonly keep: (isKept: boolean) => void;
+}
+
+const NEVER: Wait = { cancel: () => {}, keep: () => {} };
 
 export class LiveRun {
   /** Complete after {@link finish}. */
   readonly scenario: Scenario;
   readonly run: Run;
   readonly world: Simulation;
-  /** Is told the number and the time of each request, before it is sent. */
-  beforeRequest: (index: number, atUs: number) => void = () => {};
+  beforeRequest: (request: ScriptedOperation) => void = () => {};
+  afterRequest: () => void = () => {};
+  /** From then on, whatever the program calls does nothing and never settles. */
+  isOver = false;
   /** The requests and timers so far. */
   waits = 0;
   /** For each fault that was ended early, the one that the scenario has in its place. */
@@ -37,10 +50,11 @@ export class LiveRun {
   private readonly uncancelled = new Set<() => void>();
   /** Those of them that only limit a client's wait for the program's own promise. */
   private readonly limits = new Set<() => void>();
+  /** The timers and requests that the run does not go on for. */
+  private readonly loose = new Set<Ended>();
   private clients = 0;
-  private isOver = false;
 
-  constructor(given: Scenario) {
+  constructor(given: Scenario, readonly warnings: Warnings) {
     const { valueBytes, graceMs } = given.workload;
     const { operations } = this;
     this.faults = [...given.faults];
@@ -52,13 +66,20 @@ export class LiveRun {
     this.run.driver.onEnd = (operation, outcome) => {
       const ended = this.requests.get(operation.startedAt);
       this.requests.delete(operation.startedAt);
-      if (!this.isOver) this.at(this.world.now, () => ended?.(operation, outcome));
+      if (this.isOver || ended === undefined) return;
+      this.afterRequest();
+      this.at(this.world.now, () => ended(operation, outcome)).keep(!this.loose.delete(ended));
     };
   }
 
   /** The program waits for nothing in the simulation, though a client's limit may end its wait. */
   get isIdle(): boolean {
     return this.requests.size + this.uncancelled.size === this.limits.size;
+  }
+
+  /** The requests and timers that the run goes on for. */
+  get openWaits(): number {
+    return this.requests.size + this.uncancelled.size - this.loose.size;
   }
 
   get hasLimits(): boolean {
@@ -75,14 +96,14 @@ export class LiveRun {
     this.runThrough(() => this.timers.nextAt ?? Infinity);
     const act = this.timers.pop() as () => void;
     this.limits.delete(act);
+    this.loose.delete(act);
     const isOpen = this.uncancelled.delete(act);
     if (isOpen) act();
     return isOpen;
   }
 
-  /** Returns what cancels the timer. */
-  after(ms: number, act: () => void, isLimit = false): () => void {
-    this.requireRunning();
+  after(ms: number, act: () => void, isLimit = false): Wait {
+    if (this.isTooLate()) return NEVER;
     this.waits++;
     return this.at(this.world.now + Math.max(0, usOf(ms)), act, isLimit);
   }
@@ -92,21 +113,21 @@ export class LiveRun {
   }
 
   /** Throws `ScenarioError` if no node would take the request. */
-  request(given: Untimed<ScriptedOperation>, ended: Ended): void {
-    this.requireRunning();
+  request(given: Untimed<ScriptedOperation>, ended: Ended): Wait {
+    if (this.isTooLate()) return NEVER;
     const atUs = this.world.now + 1;
     const fields = new Fields("", { atUs, ...given });
     const operation = readScripted(fields, this.ids, this.scenario.config, this.clients);
-    this.beforeRequest(this.operations.length, atUs);
+    this.beforeRequest(operation);
     this.waits++;
     this.requests.set(atUs, ended);
     this.world.scheduleRequest(atUs, this.operations.push(operation) - 1);
     this.runThrough(() => atUs);
+    return { ...NEVER, keep: (isKept) => this.keep(ended, isKept, this.requests.has(atUs)) };
   }
 
   /** Adds a fault that begins later. */
   schedule(given: Fault): Fault {
-    this.requireRunning();
     if (this.faults.length >= FAULTS_MAX) {
       throw new RangeError(`A run can have at most ${FAULTS_MAX} faults`);
     }
@@ -116,6 +137,7 @@ export class LiveRun {
   }
 
   begin(given: Untimed<Fault>): Fault {
+    if (this.isTooLate()) return { ...given, atMs: 0 };
     const atUs = this.world.now + 1;
     const fault = this.schedule({ ...given, atMs: atUs / US_PER_MS });
     this.runThrough(() => atUs);
@@ -134,7 +156,7 @@ export class LiveRun {
 
   /** Ends the active faults that `isMeant`, and shortens them in the scenario. Returns their number. */
   end(isMeant: (fault: Fault) => boolean): number {
-    this.requireRunning();
+    if (this.isTooLate()) return 0;
     const { world } = this;
     const atUs = this.freeMoment();
     // The course of `priorities` is drawn from its duration, so a shorter one would not repeat it.
@@ -143,14 +165,24 @@ export class LiveRun {
     );
     world.now = atUs;
     for (const [act, fault] of ending) {
-      const lastedMs = (atUs - usOf(fault.atMs)) / US_PER_MS;
-      const field = "forMs" in fault ? "forMs" : "downMs";
-      const shorter = this.faults[this.faults.indexOf(fault)] = { ...fault, [field]: lastedMs };
-      this.shortened.set(fault, shorter);
+      this.shortened.set(fault, this.shorten(fault, atUs));
       world.faults.lift(world, act);
     }
     this.runThrough(() => atUs);
     return ending.length;
+  }
+
+  /**
+   * Ends the fault in the moment of a request, and takes no time for that. Returns the fault as the scenario
+   * has it then; null if the moment has other tasks, which a replay might put in another order.
+   */
+  endAt(atUs: number, fault: Fault): Fault | null {
+    const { world } = this;
+    const [act] = [...world.faults.active].find(([, each]) => each === fault) ?? [];
+    if (act === undefined) return fault;
+    if ((world.nextAt ?? Infinity) <= atUs) return null;
+    world.schedule(atUs, { kind: "lift", act });
+    return this.shorten(fault, atUs);
   }
 
   /** Heals the cluster, lets it converge, and checks the run. The program is not woken again. */
@@ -174,15 +206,28 @@ export class LiveRun {
     return run.finish();
   }
 
-  private at(atUs: number, act: () => void, isLimit = false): () => void {
+  private shorten(fault: Fault, endUs: number): Fault {
+    const lastedMs = (endUs - usOf(fault.atMs)) / US_PER_MS;
+    const field = "forMs" in fault ? "forMs" : "downMs";
+    return this.faults[this.faults.indexOf(fault)] = { ...fault, [field]: lastedMs };
+  }
+
+  private at(atUs: number, act: () => void, isLimit = false): Wait {
     const timer = () => act();
     this.uncancelled.add(timer);
     if (isLimit) this.limits.add(timer);
     this.timers.push(atUs, timer);
-    return () => {
-      this.uncancelled.delete(timer);
-      this.limits.delete(timer);
+    return {
+      cancel: () => {
+        for (const set of [this.uncancelled, this.limits, this.loose]) set.delete(timer);
+      },
+      keep: (isKept) => this.keep(timer, isKept, this.uncancelled.has(timer)),
     };
+  }
+
+  private keep(wait: Ended, isKept: boolean, isOpen: boolean): void {
+    if (isKept || !isOpen) this.loose.delete(wait);
+    else this.loose.add(wait);
   }
 
   /** A replay ends a fault among the other tasks of its moment. Without any, the order is the same. */
@@ -203,10 +248,14 @@ export class LiveRun {
     throw new Error(`The simulated store has failed: ${this.run.findingsSoFar([])[0]?.message}`);
   }
 
-  private requireRunning(): void {
-    if (!this.isOver) return;
-    throw new Error(
-      "The simulation is over: use its cluster and clients only inside your function",
+  private isTooLate(): boolean {
+    if (!this.isOver) return false;
+    this.warnings.add(
+      "late",
+      `Seed ${this.scenario.seed} has used its cluster after the simulation was over, and that call ` +
+        "never settles. Look for a missing await, real I/O, or a real timer" +
+        (routerOf() === undefined ? ', which import "dynamo-simulator/globals" makes virtual' : ""),
     );
+    return true;
   }
 }

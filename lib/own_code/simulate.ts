@@ -2,21 +2,30 @@
 import { publicResultOf, type Scenario, type ScenarioResult } from "../simulation/mod.ts";
 import type { Operation } from "../simulation/workload/history.ts";
 import type { Cluster } from "./cluster.ts";
-import { annotated, isRepeatOf, NOT_REPEATED } from "./failure.ts";
-import { readSetting, runTrial } from "./trial.ts";
+import { annotated, isRepeatOf, messageOf, NOT_REPEATED, whyNotRepeated } from "./failure.ts";
+import { BROWSER, type Platform } from "./platform.ts";
+import { requestLines } from "./request_lines.ts";
+import { readSetting } from "./setting.ts";
+import { type Program, runTrial } from "./trial.ts";
 
 /** A scenario without a workload. `durationMs` is the virtual time that the function may take. */
-export type SimulateOptions = Omit<Scenario, "workload" | "order" | "endWhenIdle">;
+export interface SimulateOptions<Fixture = undefined>
+  extends Omit<Scenario, "workload" | "order" | "endWhenIdle"> {
+  /** Runs first, and `fuzz` draws no fault for it. Your function gets its result. */
+  readonly setup?: (cluster: Cluster) => Fixture | Promise<Fixture>;
+}
 
 export interface SimulateResult<T> extends ScenarioResult {
   /** What the function returned. */
   readonly value: T;
   /** Each request of a client to a node, in the order of their starts. */
   readonly history: readonly HistoryEntry[];
+  /** What was also printed with `console.warn`. */
+  readonly warnings: readonly string[];
 }
 
 export interface HistoryEntry {
-  /** Counted from 0, in the order of the calls of `client()`. */
+  /** Counted from 0, in the order in which the clients were created. */
   readonly client: number;
   readonly kind: "get" | "put" | "delete";
   readonly key: string;
@@ -34,21 +43,33 @@ export interface HistoryEntry {
  * Runs the function on a cluster in virtual time, and checks the store. Rejects with what the function
  * throws, after a second run that shows whether the seed repeats it.
  */
-export async function simulate<T>(
-  scenario: SimulateOptions,
-  run: (cluster: Cluster) => T | Promise<T>,
+export function simulate<T, Fixture = undefined>(
+  scenario: SimulateOptions<Fixture>,
+  run: (cluster: Cluster, fixture: Fixture) => T | Promise<T>,
 ): Promise<SimulateResult<T>> {
-  const setting = readSetting(scenario, run);
+  return simulateOn(BROWSER, scenario, run);
+}
+
+export async function simulateOn<T>(
+  platform: Platform,
+  scenario: SimulateOptions<unknown>,
+  run: Program<T>,
+): Promise<SimulateResult<T>> {
+  const setting = readSetting(scenario, run, platform);
   const trial = await runTrial(setting, run);
   const { ending, result, operations } = trial;
   if ("value" in ending) {
-    return { ...publicResultOf(result), value: ending.value, history: operations.map(entryOf) };
+    const [history, warnings] = [operations.map(entryOf), setting.warnings.texts];
+    return { ...publicResultOf(result), value: ending.value, history, warnings };
   }
   const again = await runTrial(setting, run);
-  throw isRepeatOf(again, trial) ? ending.error : annotated(ending.error, NOT_REPEATED, {});
+  if (isRepeatOf(again, trial)) throw ending.error;
+  const requests = requestLines(trial, messageOf(ending.error));
+  const lines = [...requests, NOT_REPEATED, ...whyNotRepeated(trial, again)];
+  throw annotated(ending.error, lines.join("\n"), { history: operations.map(entryOf) });
 }
 
-function entryOf(operation: Operation): HistoryEntry {
+export function entryOf(operation: Operation): HistoryEntry {
   const { client, kind, key, node, coordinator, startedAt, endedAt, reason } = operation;
   const outcome = operation.outcome === "pending" ? "indeterminate" : operation.outcome;
   const [startMs, endMs] = [startedAt / 1_000, endedAt / 1_000];

@@ -3,8 +3,10 @@ import { CounterWriter } from "../client/mod.ts";
 import { runScenario } from "../simulation/run.ts";
 import { formatScenario, parseScenarioText } from "../simulation/scenario/scenario.ts";
 import { DRAWABLE_KINDS, drawing } from "./drawn_faults.ts";
+import { BROWSER } from "./platform.ts";
+import { readSetting } from "./setting.ts";
 import { simulate } from "./simulate.ts";
-import { readSetting, runTrial } from "./trial.ts";
+import { runTrial } from "./trial.ts";
 
 const texts = (read) => read.found ? read.siblings.map((each) => each.text()).sort() : [];
 
@@ -79,7 +81,11 @@ Deno.test("simulate: the saved scenario repeats the run without the program", as
   const seen = new Set();
   const [from, seeds] = (Deno.env.get("SEEDS") ?? "1,25").split(",").map(Number);
   for (let seed = from; seed < from + seeds; seed++) {
-    const setting = readSetting({ seed, config: { siblingsMax: 3, partitions: 16 } }, anything);
+    const setting = readSetting(
+      { seed, config: { siblingsMax: 3, partitions: 16 } },
+      anything,
+      BROWSER,
+    );
     const trial = await runTrial(setting, anything, drawing(seed, DRAWABLE_KINDS));
     assert.deepEqual(
       [trial.ending, trial.result.violations],
@@ -228,6 +234,42 @@ Deno.test("simulate: bad input is refused with its cause", async () => {
     [{ spares: [] }, (c) => c.join(), /list more in `spares`/],
   ];
   for (const [scenario, run, cause] of cases) await assert.rejects(simulate(scenario, run), cause);
-  const { value: client } = await simulate({}, (cluster) => cluster.client());
-  await assert.rejects(client.get("k"), /simulation is over/);
+  await assert.rejects(simulate({ setup: 1 }, () => {}), /setup must be a function/);
+});
+
+Deno.test("simulate: a call after the end warns with its seed, and never settles", async () => {
+  const { value: [cluster, client], warnings } = await simulate(
+    { seed: 9 },
+    (cluster) => [cluster, cluster.client()],
+  );
+  const calls = [client.put("k", "v"), cluster.sleep(0), cluster.settle(), cluster.join()];
+  cluster.crash("n1");
+  assert.equal(await Promise.race([...calls, BROWSER.nextTurn().then(() => "open")]), "open");
+  assert.match(warnings.join("|"), /^Seed 9 has used its cluster after [^|]*$/);
+});
+
+Deno.test("simulate: what the function leaves open runs on, but not for ever", async () => {
+  let [reads, ticks] = [0, 0];
+  const { ok } = await simulate({ nodes: 1 }, (cluster) => {
+    cluster.sleep(50_000).then(() => cluster.client().get("k")).then(() => reads++);
+    cluster.sleep(70_000).then(() => reads++);
+  });
+  await simulate({ nodes: 1 }, (cluster) => {
+    (async () => {
+      for (;; ticks++) await cluster.sleep(0);
+    })();
+  });
+  assert.deepEqual([ok, reads, ticks > 1_000 && ticks < 1_100], [true, 1, true]);
+});
+
+Deno.test("simulate: a request that was aborted does not prolong the run", async () => {
+  const faults = [{ kind: "pause", node: "n1", atMs: 0, forMs: 50_000 }];
+  const { virtualMs } = await simulate({ nodes: 1, faults }, async (cluster) => {
+    const stop = new AbortController();
+    await Promise.all([
+      cluster.client({ timeoutMs: 40_000 }).get("k", stop),
+      cluster.sleep(1).then(() => stop.abort()),
+    ]);
+  });
+  assert.ok(virtualMs < 40_000, `${virtualMs}`);
 });

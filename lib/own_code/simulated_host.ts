@@ -2,45 +2,79 @@
 import type { ClientHost, Reply } from "../client/host.ts";
 import type { NodeRequest } from "../client/http.ts";
 import { type Refusal, refused } from "../client/results.ts";
-import { OCTETS } from "../client/values.ts";
 import type { ClientReply } from "../dynamo/types/client_messages.ts";
 import { VALUE_BYTES_MAX } from "../dynamo/types/config.ts";
-import type { CausalContext } from "../dynamo/versions/versions.ts";
+import type { CausalContext, Version } from "../dynamo/versions/versions.ts";
+import { allowOf, wrongMethod } from "../node_api/http/allow.ts";
+import { type HttpAnswer, jsonAnswer, problemAnswer } from "../node_api/http/answers.ts";
+import { keyAnswer, type SealedContext } from "../node_api/http/key_answers.ts";
 import {
-  KINDS,
-  PROBLEM_TYPE_PREFIX,
-  type ProblemCode,
-  RETRY_AFTER_S,
-} from "../node_api/problem_kinds.ts";
+  CONTEXT_REFUSALS,
+  keyOf,
+  keyQueries,
+  KV_PREFIX,
+  readKeyRequest,
+  type RequestHead,
+  tooLarge,
+} from "../node_api/http/key_requests.ts";
+import { type Target, TargetError, targetOf } from "../node_api/http/request_target.ts";
 import type { SeededRandom } from "../random/seeded.ts";
 import { DURATION_MS_MAX } from "../simulation/faults/faults.ts";
 import { ScenarioError } from "../simulation/scenario/fields.ts";
 import type { Operation } from "../simulation/workload/history.ts";
 import type { ClientOutcome } from "../simulation/world/tasks.ts";
-import { charactersOf, textIn } from "../text/bytes.ts";
-import type { LiveRun } from "./live_run.ts";
+import { bytesOfCharacters, charactersOf, textIn } from "../text/bytes.ts";
+import type { LiveRun, Wait } from "./live_run.ts";
 
-type Answer = { readonly reply: Reply } | Refusal;
+export type Answer =
+  | {
+    readonly reply: Reply & {
+      readonly headers: ReadHeaders;
+      readonly bytes: Uint8Array<ArrayBuffer>;
+    };
+  }
+  | Refusal;
+
+interface ReadHeaders {
+  readonly all: Readonly<Record<string, string>>;
+  get(name: string): string | null;
+}
 
 /** What the clients of one run share, as they may pass contexts on. */
 export class Exchanged {
-  /** By put. The nodes store its number with the value, for the checkers. */
-  readonly values = new Map<number, { readonly bytes: Uint8Array; readonly contentType: string }>();
+  /** By put. The nodes store its number in place of the value, for the checkers. */
+  readonly values = new Map<number, Pick<Version, "value" | "contentType">>();
   /** By key and context. As with real nodes, equal contexts have equal tokens. */
   readonly tokens = new Map<string, string>();
   /** By token: the key, and the start of the last request that returned it. */
   readonly contexts = new Map<string, { readonly key: string; readonly atUs: number }>();
 }
 
-const CONTEXT_HEADER = "x-dynamo-context";
-const KV_PREFIX = "/kv/";
 /** The time of a request that the core does not see, such as one for the ring. */
 const ROUND_TRIP_MS = 1;
+const METHODS: Readonly<Record<string, "get" | "put" | "delete">> = {
+  GET: "get",
+  HEAD: "get",
+  PUT: "put",
+  DELETE: "delete",
+};
+/** Without a context, and with one. */
+const ACTS = {
+  get: ["get", "get"],
+  put: ["put", "put-with-context"],
+  delete: ["delete-blind", "delete"],
+} as const;
+
+/** The same in every run. No name server knows the domain (RFC 6761). */
+export function urlOf(id: string): string {
+  return `http://${id.toLowerCase()}.invalid`;
+}
 
 export class SimulatedHost implements ClientHost {
   private readonly client: number;
+  private readonly queries: ReturnType<typeof keyQueries>;
   /** By token, the start of this client's last request that returned it. */
-  private readonly returnedAt = new Map<string | undefined, number>();
+  private readonly returnedAt = new Map<string, number>();
 
   constructor(
     private readonly live: LiveRun,
@@ -48,6 +82,7 @@ export class SimulatedHost implements ClientHost {
     private readonly random: SeededRandom,
   ) {
     this.client = live.newClient();
+    this.queries = keyQueries(live.scenario.config);
   }
 
   nowMs(): number {
@@ -55,173 +90,180 @@ export class SimulatedHost implements ClientHost {
   }
 
   after(ms: number, act: () => void, isLimit = false): () => void {
-    return this.live.after(ms, act, isLimit);
+    return this.live.after(ms, act, isLimit).cancel;
   }
 
   newWriterId(): string {
     return [0, 1, 2].map(() => this.random.uint32().toString(36)).join("-");
   }
 
+  /** A node is named by its id or by its URL. Rejects for any other address. */
   send(request: NodeRequest): Promise<Answer> {
     const { signal, url } = request;
     return new Promise((resolve) => {
+      const target = targetOf(isUrl(url) ? url : `//${url}`);
+      const node = this.nodeAt(url, target);
       const abort = (isUnsent = false) =>
         resolve(refused("aborted", "the caller aborted the request", isUnsent));
       if (signal?.aborted) return void this.after(0, () => abort(true));
-      const onAbort = () => abort();
-      signal?.addEventListener("abort", onAbort);
-      const end = (answer: Answer) => {
+      const onAbort = () => (wait.keep(false), abort());
+      const wait = this.begin(request, node, target, (answer) => {
         signal?.removeEventListener("abort", onAbort);
         resolve(answer);
-      };
-      const [, node = "", path = "", query] = /^([^/]*)([^?]*)\??(.*)$/.exec(url) ?? [];
-      const early = path.startsWith(KV_PREFIX)
-        ? this.sendForKey(
-          request,
-          node,
-          decodeURIComponent(path.slice(KV_PREFIX.length)),
-          query,
-          end,
-        )
-        : this.describe(request, node, path);
-      if (early === null) return;
-      const isSilent = "error" in early && early.error.code === "timed-out";
-      this.after(isSilent ? request.timeoutMs : ROUND_TRIP_MS, () => end(early));
+      });
+      signal?.addEventListener("abort", onAbort);
     });
+  }
+
+  private nodeAt(url: string, { authority }: Target): string {
+    const { world, scenario: { seed }, warnings } = this.live;
+    const found = world.machines
+      .find(({ id }) => url.startsWith(`${urlOf(id)}/`) || url.startsWith(`${id}/`));
+    if (found !== undefined) return found.id;
+    const why =
+      `Seed ${seed} cannot reach ${url}: a simulated run has no network but cluster.urls. ` +
+      "Give your code a mock of that service";
+    // The application may catch the error.
+    warnings.add(`address ${authority}`, why);
+    throw new Error(why);
+  }
+
+  private begin(
+    request: NodeRequest,
+    node: string,
+    target: Target,
+    end: (answer: Answer) => void,
+  ): Wait {
+    const { live } = this;
+    let early: HttpAnswer;
+    try {
+      const sent = target.path.startsWith(KV_PREFIX)
+        ? this.sendForKey(request, node, target, end)
+        : this.describe(request, node, target.path);
+      if (!("status" in sent)) return sent;
+      early = sent;
+    } catch (error) {
+      if (!(error instanceof TargetError || error instanceof ScenarioError)) throw error;
+      early = problemAnswer("invalid", error.message);
+    }
+    const { isUp, isPaused } = live.world.machine(live.world.indexOf(node));
+    const wait = isUp && isPaused
+      ? live.after(request.timeoutMs, () => end(silence(node, request.timeoutMs)))
+      : live.after(ROUND_TRIP_MS, () => end(isUp ? replyOf(early) : broken(node, "refused")));
+    // A client asks for these beside its calls, and the program does not wait for them.
+    wait.keep(request.isBackground !== true);
+    return wait;
   }
 
   /** Returns the answer if the request is refused before it reaches the core. */
   private sendForKey(
     request: NodeRequest,
     node: string,
-    key: string,
-    query: string | undefined,
+    target: Target,
     end: (answer: Answer) => void,
-  ): Answer | null {
-    const { method, headers = {} } = request;
-    const waitMs = Math.min(request.timeoutMs, DURATION_MS_MAX);
-    const bytes = Uint8Array.from(request.body ?? []);
-    if (bytes.length > VALUE_BYTES_MAX) {
-      return problem(
-        "too-large",
-        `value must have at most ${VALUE_BYTES_MAX} bytes: it has ${bytes.length}`,
-      );
+  ): HttpAnswer | Wait {
+    const { client, live, exchanged } = this;
+    const method = METHODS[request.method];
+    if (method === undefined) {
+      keyOf(target);
+      const allow = allowOf(["GET", "PUT", "DELETE"]);
+      return problemAnswer("method-not-allowed", wrongMethod(request.method, allow), {}, { allow });
     }
-    const contentType = headers["content-type"] ?? OCTETS;
-    if (!/^[ -~]{1,255}$/.test(contentType)) {
-      return problem("invalid", "Content-Type must be 1 to 255 printable characters");
-    }
-    const token = headers[CONTEXT_HEADER];
-    const context = token === undefined ? null : this.exchanged.contexts.get(token);
-    if (context !== null && context?.key !== key) {
-      return problem("invalid", `X-Dynamo-Context is no context of '${key}' in this cluster`);
-    }
-    const act = method === "GET"
-      ? "get"
-      : ACTS[method === "PUT" ? "put" : "delete"][context ? 1 : 0];
-    const text = textIn(bytes);
-    const value = text === null ? { valueBase64: btoa(charactersOf(bytes)) } : { value: text };
-    const options = Object.fromEntries([...new URLSearchParams(query)].map(readOption));
-    const { client, live } = this;
-    const given = {
-      ...method === "PUT" && value,
-      ...context && { contextOf: this.returnedAt.get(token) ?? context.atUs },
+    // HTTP drops the white space around a header's value.
+    const head = {
+      ...request,
+      headers: { get: (name: string) => request.headers?.[name.toLowerCase()]?.trim() ?? null },
     };
-    try {
-      live.request({ client, act, key, node, options, waitMs, ...given }, (operation, outcome) => {
-        end(this.answerTo(operation, outcome, waitMs));
-      });
-    } catch (error) {
-      if (error instanceof ScenarioError) return problem("invalid", error.message);
-      throw error;
+    const asked = readKeyRequest(method, head, target, this.queries);
+    if ("status" in asked) return asked;
+    const { key, options, token, contentType } = asked;
+    const context = token === null ? {} : { contextOf: this.open(key, token) };
+    const bytes = Uint8Array.from(method === "put" ? request.body ?? [] : []);
+    if (bytes.length > VALUE_BYTES_MAX) return tooLarge(bytes.length);
+    const [text, base64] = [textIn(bytes), btoa(charactersOf(bytes))];
+    const value = method !== "put" ? {} : text === null ? { valueBase64: base64 } : { value: text };
+    const act = ACTS[method][token === null ? 0 : 1];
+    const waitMs = Math.min(request.timeoutMs, DURATION_MS_MAX);
+    const given = { client, act, key, node, options, waitMs, ...value, ...context };
+    const wait = live.request(given, (operation, outcome) => {
+      end(outcome === null ? silence(node, waitMs) : this.answerTo(head, operation, outcome));
+    });
+    if (!live.isOver) {
+      exchanged.values.set(live.run.driver.history.size, { value: base64, contentType });
     }
-    this.exchanged.values.set(live.run.driver.history.size, { bytes, contentType });
-    return null;
+    return wait;
   }
 
-  private answerTo(operation: Operation, outcome: ClientOutcome | null, waitMs: number): Answer {
-    if (outcome === null) return silence(operation.node, waitMs);
-    if (outcome.kind === "reply") return this.replyOf(operation, outcome.reply);
-    return refused(
-      "unreachable",
-      `${operation.node}: connection ${outcome.kind}`,
-      outcome.kind === "refused",
-    );
+  /** The start of the request that has returned the context. Throws {@link TargetError}. */
+  private open(key: string, token: string): number {
+    const context = this.exchanged.contexts.get(token);
+    if (context === undefined) throw new TargetError(CONTEXT_REFUSALS.unknown);
+    if (context.key !== key) throw new TargetError(CONTEXT_REFUSALS.ofAnotherKey);
+    return this.returnedAt.get(token) ?? context.atUs;
   }
 
-  private tokenOf({ id, key, startedAt }: Operation, context: CausalContext): string {
+  private seal({ id, key, startedAt }: Operation, context: CausalContext): SealedContext {
     const { tokens, contexts } = this.exchanged;
     const content = JSON.stringify([key, context]);
     const token = tokens.get(content) ?? `context-${id}`;
     tokens.set(content, token);
     contexts.set(token, { key, atUs: startedAt });
     this.returnedAt.set(token, startedAt);
-    return token;
+    return { token, tag: token };
   }
 
-  private replyOf(operation: Operation, reply: ClientReply): Answer {
-    const { key, returned } = operation;
-    const seen = reply.status === "error" ? reply.error.context : reply.context;
-    const context = seen ? this.tokenOf(operation, seen) : undefined;
-    const headers = { [CONTEXT_HEADER]: context, "x-dynamo-mode": this.live.scenario.config.mode };
-    if (reply.status === "error") {
-      const { code, message, definite, needed, got, unreachable } = reply.error;
-      return problem(code, message, { definite, needed, got, unreachable, context }, headers);
-    }
-    if (reply.status === "written") {
-      const { coordinator, acks, hints } = reply;
-      return json(200, { key, context, coordinator, acks, hints }, headers);
-    }
-    const [first, ...more] = returned.flatMap((put) => this.exchanged.values.get(put) ?? []);
-    if (first === undefined) return problem("absent", `'${key}' has no value`, {}, headers);
-    if (more.length === 0) {
-      return answer(200, first.bytes.slice(), { ...headers, "content-type": first.contentType });
-    }
-    const siblings = [first, ...more]
-      .map(({ bytes, contentType }) => ({ valueBase64: btoa(charactersOf(bytes)), contentType }));
-    return json(300, { key, context, siblings }, headers);
+  private answerTo(head: RequestHead, operation: Operation, outcome: ClientOutcome): Answer {
+    const { key, node, returned } = operation;
+    if (outcome.kind !== "reply") return broken(node, outcome.kind);
+    const stored = outcome.reply;
+    const reply: ClientReply = stored.status !== "read" ? stored : {
+      ...stored,
+      siblings: stored.siblings.map((version, i) => ({
+        ...version,
+        ...this.exchanged.values.get(returned[i] ?? 0),
+      })),
+    };
+    return replyOf(keyAnswer(head, key, reply, {
+      config: this.live.scenario.config,
+      tokens: { seal: (_key, context) => this.seal(operation, context) },
+      decoded: (base64) => bytesOfCharacters(atob(base64)),
+    }));
   }
 
-  /** The ring as the node knows it, or a sign of life. */
-  private describe({ timeoutMs }: NodeRequest, node: string, path: string): Answer {
-    const { replica, isPaused } = this.live.world.machine(this.live.world.indexOf(node));
-    if (replica === null) return refused("unreachable", `${node}: connection refused`, true);
-    if (isPaused) return silence(node, timeoutMs);
-    if (path !== "/ring") return json(200, {});
+  /** A sign of life, or the ring as the node knows it. */
+  private describe({ method, url }: NodeRequest, node: string, path: string): HttpAnswer {
+    const { replica } = this.live.world.machine(this.live.world.indexOf(node));
+    if (replica === null || path === "/health") return jsonAnswer({ status: "alive" });
+    if (path === "/ready") {
+      return replica.isReady
+        ? jsonAnswer({ status: "ready" })
+        : problemAnswer("not-ready", "the node is starting");
+    }
+    if (path !== "/ring") {
+      const served = "a simulated node has only /kv, /ring, /health and /ready";
+      return problemAnswer("not-found", `there is nothing at ${method} ${path}: ${served}`);
+    }
     const { ring, membership } = replica;
     const members = membership.entries().filter(({ member }) => membership.isActive(member.id))
-      .map(({ member }) => ({ ...member, url: member.id }));
-    return json(200, { ...ring.state, members, ringVersion: ring.version, n: ring.n });
+      .map(({ member }) => ({ ...member, url: isUrl(url) ? urlOf(member.id) : member.id }));
+    return jsonAnswer({ ...ring.state, members, ringVersion: ring.version, n: ring.n });
   }
 }
 
-/** Without a context, and with one. */
-const ACTS = { put: ["put", "put-with-context"], delete: ["delete-blind", "delete"] } as const;
-
-function readOption([name, text]: [string, string]): [string, number | boolean | string] {
-  if (text === "true" || text === "false") return [name, text === "true"];
-  return [name, /^\d+$/.test(text) ? Number(text) : text];
+/** Keys are encoded, so the path after an id has no colon. */
+function isUrl(address: string): boolean {
+  return address.includes("://");
 }
 
-type Headers = Readonly<Record<string, string | undefined>>;
-
-function answer(status: number, bytes: Uint8Array, headers: Headers): Answer {
-  return { reply: { status, bytes, headers: { get: (name) => headers[name] ?? null } } };
+function replyOf({ status, content, headers }: HttpAnswer): Answer {
+  const { type, body = "" } = content ?? {};
+  const bytes = typeof body === "string" ? new TextEncoder().encode(body) : body;
+  const all: ReadHeaders["all"] = { ...headers, ...type !== undefined && { "content-type": type } };
+  return { reply: { status, bytes, headers: { all, get: (name) => all[name] ?? null } } };
 }
 
-function json(status: number, body: object, headers: Headers = {}): Answer {
-  const bytes = new TextEncoder().encode(JSON.stringify(body));
-  return answer(status, bytes, { "content-type": "application/json", ...headers });
-}
-
-function problem(code: ProblemCode, detail: string, members = {}, headers: Headers = {}): Answer {
-  const { status, title } = KINDS[code];
-  const type = `${PROBLEM_TYPE_PREFIX}${code}`;
-  return json(status, { type, title, status, detail, definite: true, ...members }, {
-    "content-type": "application/problem+json",
-    "retry-after": status === 503 ? RETRY_AFTER_S : undefined,
-    ...headers,
-  });
+function broken(node: string, how: "refused" | "reset"): Refusal {
+  return refused("unreachable", `${node}: connection ${how}`, how === "refused");
 }
 
 function silence(node: string, waitMs: number): Refusal {

@@ -1,132 +1,139 @@
 /** Runs a user's function once: it gets its turn, then virtual time passes until it is woken. */
-import { clusterConfig } from "../dynamo/types/config.ts";
-import { DURATION_MS_MAX, type Fault } from "../simulation/faults/faults.ts";
+import { routerOf } from "../client/ambient.ts";
+import type { Fault } from "../simulation/faults/faults.ts";
 import { US_PER_MS } from "../simulation/faults/link_rules.ts";
 import type { RunResult } from "../simulation/run.ts";
-import { Fields } from "../simulation/scenario/fields.ts";
-import { BACKGROUND_OFF, parseScenario, type Scenario } from "../simulation/scenario/scenario.ts";
+import type { Scenario } from "../simulation/scenario/scenario.ts";
 import type { Operation } from "../simulation/workload/history.ts";
-import { OPERATIONS_MAX } from "../simulation/workload/workload_plan.ts";
 import { formatCount, formatSpan } from "../text/format.ts";
-import { type Cluster, clusterOf, membersOf } from "./cluster.ts";
+import { type Cluster, clusterOf } from "./cluster.ts";
 import { type Draw, DrawnFaults, type Hung } from "./drawn_faults.ts";
 import { LiveRun } from "./live_run.ts";
+import type { Setting } from "./setting.ts";
+import { Exchanged } from "./simulated_host.ts";
+import { Surroundings } from "./surroundings.ts";
+import { TestedPart } from "./tested_part.ts";
 
-export type Program<T> = (cluster: Cluster) => T | Promise<T>;
-
-export interface Setting {
-  readonly scenario: Scenario;
-  /** Beyond these the program is taken to run for ever. */
-  readonly limit: { readonly ms: number; readonly waits: number };
-}
+export type Program<T, Fixture = never> = (cluster: Cluster, fixture: Fixture) => T | Promise<T>;
 
 export interface Trial<T> {
   readonly ending: { readonly value: T } | { readonly error: unknown };
   readonly result: RunResult;
   readonly operations: readonly Operation[];
+  /** How many of them `setup` has made. */
+  readonly setupRequests: number;
   /** Repeats the run without the program. */
   readonly scenario: Scenario;
   /** The drawn faults that have begun. */
   readonly drawn: ReadonlyMap<Fault, Hung>;
-  /** For those that were ended early, how long they lasted. */
+  /** For those that the program has ended, how long they lasted. */
   readonly shortened: ReadonlyMap<Fault, Fault>;
+  /** Whether a fault has met the part under test. */
+  readonly isFaulted: boolean;
 }
 
-/** They differ from message to message, so that each seed has its own order of events. */
-const NETWORK = { latency: "all=uniform(0.2,2)", clients: "uniform(0.1,0.5)" };
-const SPARES = 64;
-/** Leaves an hour of the longest scenario to the healing. */
-const LIMIT_MS = DURATION_MS_MAX - 3_600_000;
-const LIMIT_WAITS = 100_000;
 /** In real time: how long the program may wait for something outside the simulation. */
 const OUTSIDE_MS = 1_500;
-const OUTSIDE_LOOK_MS = 10;
-
-/** The first argument of `simulate` or `fuzz`. Throws unless it is an object and a function follows. */
-export function fieldsOf(input: unknown, program: unknown): Fields {
-  if (typeof program === "function") return new Fields("", input);
-  throw new TypeError("Give options and then a function, as in ({}, async (cluster) => {})");
-}
-
-/** Throws `ScenarioError` or `ConfigError`. The defaults are those of a real cluster. */
-export function readSetting(input: unknown, program: unknown): Setting {
-  const fields = fieldsOf(input, program);
-  for (const name of ["workload", "order", "endWhenIdle"]) {
-    if (fields.has(name)) fields.fail(name, "left out, as your function makes the requests");
-  }
-  const real: Record<string, unknown> = { ...clusterConfig() };
-  const background = Object.fromEntries(
-    Object.keys(BACKGROUND_OFF).map((name) => [name, real[name]]),
-  );
-  const { length } = parseScenario({ nodes: fields.raw("nodes") }).nodes;
-  const n = Math.min(clusterConfig().n, length);
-  const given = parseScenario({
-    ...input as object,
-    config: withDefaults(fields.object("config"), { ...background, n }),
-    network: withDefaults(fields.object("network"), NETWORK),
-  });
-  const spares = fields.has("spares") ? given.spares : sparesFor(given);
-  const limit = fields.has("durationMs")
-    ? { ms: Math.min(given.durationMs, LIMIT_MS), waits: OPERATIONS_MAX }
-    : { ms: LIMIT_MS, waits: LIMIT_WAITS };
-  return { scenario: { ...given, spares, durationMs: DURATION_MS_MAX }, limit };
-}
-
-function withDefaults(fields: Fields, defaults: object): object {
-  return {
-    ...defaults,
-    ...Object.fromEntries(fields.names().map((name) => [name, fields.raw(name)])),
-  };
-}
-
-/** They continue the names of the nodes, and fill their zones in turn. */
-function sparesFor({ nodes }: Scenario): Scenario["spares"] {
-  const zones = [...new Set(nodes.flatMap(({ zone }) => zone ?? []))];
-  const last = Math.max(
-    nodes.length,
-    ...nodes.map(({ id }) => Number(/^n(\d{1,9})$/.exec(id)?.[1] ?? 0)),
-  );
-  return Array.from({ length: SPARES }, (_, i) => {
-    const zone = zones[(nodes.length + i) % zones.length];
-    return { id: `n${last + 1 + i}`, weight: 1, ...zone !== undefined && { zone } };
-  });
-}
+/** For how long what the function has left open goes on: in virtual time, and in further waits. */
+const AFTERWARDS = { ms: 60_000, waits: 1_000, waitsForEachOpen: 20 };
 
 export async function runTrial<T>(
-  { scenario, limit }: Setting,
+  setting: Setting,
   program: Program<T>,
   draw: Draw = () => [],
 ): Promise<Trial<T>> {
-  const live = new LiveRun(scenario);
-  const drawn = new DrawnFaults(live, draw, () => membersOf(live));
-  const cluster = clusterOf(live, () => drawn.stop());
-  let ending: Trial<T>["ending"] | undefined;
-  Promise.resolve(cluster).then(program)
-    .then((value) => ending ??= { value }, (error) => ending ??= { error });
+  const { scenario, setup, limit, warnings } = setting;
+  const live = new LiveRun(scenario, warnings);
+  const exchanged = new Exchanged();
+  const surroundings = new Surroundings(live, exchanged);
+  const drawn = new DrawnFaults(live, draw);
+  const part = new TestedPart(live, setup !== undefined);
+  const cluster = clusterOf(live, exchanged, (by) => (drawn.stop(), part.onFaultsEnded(by)));
+  let setupRequests = 0;
+  let returned: { readonly value: T } | undefined;
+  const main = async (): Promise<void> => {
+    const fixture = await setup?.(cluster);
+    setupRequests = live.run.driver.history.size;
+    live.beforeRequest = (
+      request,
+    ) => (part.onRequest(request.act !== "get"), drawn.onRequest(request));
+    live.afterRequest = () => part.onAnswer();
+    returned = { value: await program(cluster, fixture as never) };
+  };
+  const start = () => main().catch((error) => surroundings.fail(error));
+  const router = routerOf<Surroundings>();
+  router?.refresh();
+  void (router === undefined ? start() : router.enter(surroundings, start));
   try {
-    for (await nextTurn(); ending === undefined; await nextTurn()) {
-      if (live.isIdle && await returns(() => ending !== undefined || !live.isIdle)) continue;
-      do requireWithin(limit, live); while (!live.wakeNext());
-    }
+    await takeTurns(
+      live,
+      surroundings,
+      setting,
+      () => returned !== undefined,
+      () => requireWithin(limit, live),
+    );
+    if (live.openWaits > 0) await runOn(live, surroundings, setting);
   } catch (error) {
-    ending = { error };
+    surroundings.fail(error);
   }
   drawn.stop();
   const result = live.finish();
-  const operations = live.run.driver.history.operations.filter(({ healing }) => !healing);
-  const { shortened } = live;
-  return { ending, result, operations, scenario: live.scenario, drawn: drawn.timed, shortened };
+  return {
+    ending: surroundings.failure ?? returned as { readonly value: T },
+    result,
+    operations: live.run.driver.history.operations.filter(({ healing }) => !healing),
+    setupRequests,
+    scenario: live.scenario,
+    drawn: drawn.timed,
+    shortened: live.shortened,
+    isFaulted: part.isFaulted,
+  };
+}
+
+/** Wakes the program until it fails or `isDone`. `check` is called before time passes. */
+async function takeTurns(
+  live: LiveRun,
+  surroundings: Surroundings,
+  { platform }: Setting,
+  isDone: () => boolean,
+  check: () => void = () => {},
+): Promise<void> {
+  const isOver = (): boolean => surroundings.failure !== null || isDone();
+  const hasReturned = (): boolean => isOver() || !live.isIdle || surroundings.held !== null;
+  for (await platform.nextTurn();; await platform.nextTurn()) {
+    routerOf()?.refresh();
+    if (surroundings.failure === null && surroundings.held !== null) await surroundings.held;
+    else if (isOver()) return;
+    else {
+      // Virtual time stands still while the program waits only for something outside.
+      if (live.isIdle && (await platform.pause(OUTSIDE_MS, hasReturned), hasReturned())) continue;
+      do check(); while (!isOver() && !live.wakeNext());
+    }
+  }
+}
+
+/** A run owns what it starts: an assertion behind a forgotten `await` is reached too. */
+function runOn(live: LiveRun, surroundings: Surroundings, setting: Setting): Promise<void> {
+  const { ms, waits, waitsForEachOpen } = AFTERWARDS;
+  const endUs = live.world.now + ms * US_PER_MS;
+  const waitsMax = live.waits + waits + waitsForEachOpen * live.openWaits;
+  const isDone = () => live.openWaits === 0 || live.nextWakeUs > endUs || live.waits > waitsMax;
+  return takeTurns(live, surroundings, setting, isDone);
 }
 
 /** Throws if the program seems to wait for ever. */
 function requireWithin({ ms, waits }: Setting["limit"], live: LiveRun): void {
   if (live.isIdle && !live.hasLimits) {
+    const at = `Your function waits for ever: at ${
+      formatSpan(live.world.now / US_PER_MS)
+    } it has not ended, `;
     throw new Error(
-      `Your function waits for ever: at ${
-        formatSpan(live.world.now / US_PER_MS)
-      } it has not ended, ` +
-        "but no request and no cluster.sleep is open. Look for a promise that nothing resolves, or " +
-        "for a real timer",
+      routerOf() === undefined
+        ? `${at}but no request and no cluster.sleep is open. Look for a promise that nothing resolves. ` +
+          'Or import "dynamo-simulator/globals" first, if it waits for a real timer'
+        : `${at}but no request and no timer is open. Look for a promise that nothing resolves, for a ` +
+          "real or fake timer that a library took before dynamo-simulator/globals could route it, or for a " +
+          "module's queue or lock that an earlier run still holds",
     );
   }
   const past = live.waits > waits
@@ -139,28 +146,4 @@ function requireWithin({ ms, waits }: Setting["limit"], live: LiveRun): void {
     `Your function seems to wait for ever: it has not ended within ${past}. If it needs that ` +
       "long, set `durationMs` to the virtual time that it may take",
   );
-}
-
-// Taken at the start, because test runners replace the timers with fake ones later.
-const { setTimeout, setImmediate, MessageChannel } = globalThis as typeof globalThis & {
-  setImmediate?: (act: () => void) => unknown;
-};
-
-/** Resolves when the program has done all that it can do without waiting: after all microtasks. */
-function nextTurn(): Promise<void> {
-  return new Promise((resolve) => {
-    if (setImmediate !== undefined) return void setImmediate(resolve);
-    // A browser delays nested timeouts by 4 ms.
-    const { port1, port2 } = new MessageChannel();
-    port1.onmessage = () => resolve(port1.close());
-    port2.postMessage(null);
-  });
-}
-
-/** Whether the program returns from a wait outside the simulation. Virtual time stands still. */
-async function returns(hasReturned: () => boolean): Promise<boolean> {
-  for (let waitedMs = 0; waitedMs < OUTSIDE_MS && !hasReturned(); waitedMs += OUTSIDE_LOOK_MS) {
-    await new Promise((resolve) => setTimeout(resolve, OUTSIDE_LOOK_MS));
-  }
-  return hasReturned();
 }

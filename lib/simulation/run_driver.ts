@@ -242,7 +242,9 @@ export class RunDriver implements Driver {
       blind: kind === "delete" && known === undefined,
       healing: client === HEALER,
     };
-    const operation = sendOperation(world, this.history, start, options, known);
+    // A program's own requests are answered with what each replica said, as by real nodes.
+    const given = waitMs === undefined ? options : { ...options, traced: true };
+    const operation = sendOperation(world, this.history, start, given, known);
     this.pending.set(operation.id, { planned, known, then });
     if (then !== null) this.putsToCome++;
     world.tracer?.started?.(operation, world.now);

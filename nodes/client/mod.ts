@@ -1,4 +1,5 @@
 /** `dynamo-simulator/client` in Node.js and Deno. Its types are those of `lib/client/mod.ts`. */
+import { BUILT_IN } from "../../lib/client/ambient.ts";
 import { TIMING } from "../../lib/client/deadline.ts";
 import { type ClientOptions, DynamoClient as PortableClient } from "../../lib/client/mod.ts";
 import { directFetch } from "./direct_fetch.ts";
@@ -19,6 +20,9 @@ export class DynamoClient extends PortableClient {
     if (ca !== undefined && !String(ca).includes("-----BEGIN CERTIFICATE-----")) {
       throw new RangeError("ca must be the text of a PEM file: it has no BEGIN CERTIFICATE line");
     }
-    super({ ...options, fetch: options.fetch ?? directFetch(ca) });
+    super({
+      ...options,
+      fetch: options.fetch ?? Object.assign(directFetch(ca), { [BUILT_IN]: true }),
+    });
   }
 }

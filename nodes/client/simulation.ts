@@ -2,17 +2,27 @@
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fuzzAndSave, type FuzzOptions, type FuzzResult } from "../../lib/own_code/fuzz.ts";
-import type { Cluster } from "../../lib/own_code/mod.ts";
+import process from "node:process";
+import { scheduler } from "node:timers/promises";
+import { fuzzOn } from "../../lib/own_code/fuzz.ts";
+import type * as portable from "../../lib/own_code/mod.ts";
+import type { Platform } from "../../lib/own_code/platform.ts";
+import { simulateOn } from "../../lib/own_code/simulate.ts";
 
-export { runScenario, simulate } from "../../lib/own_code/mod.ts";
+export { runScenario } from "../../lib/own_code/mod.ts";
 
-export function fuzz(
-  options: FuzzOptions,
-  run: (cluster: Cluster) => unknown,
-): Promise<FuzzResult> {
-  return fuzzAndSave(options, run, save);
-}
+/** Fake timers may be on before this module loads. None replaces `scheduler.yield` or `process.uptime`. */
+const NODE: Platform = {
+  nextTurn: () => scheduler.yield(),
+  async pause(ms, isOver) {
+    const endS = process.uptime() + ms / 1_000;
+    while (!isOver() && process.uptime() < endS) await scheduler.yield();
+  },
+  save,
+};
+
+export const simulate: typeof portable.simulate = (options, run) => simulateOn(NODE, options, run);
+export const fuzz: typeof portable.fuzz = (options, run) => fuzzOn(NODE, options, run);
 
 function save(text: string, seed: number): string | undefined {
   try {

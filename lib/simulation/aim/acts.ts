@@ -4,7 +4,6 @@ import { pick } from "../../dynamo/types/random.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { type Fault, isLinkFault } from "../faults/faults.ts";
 import { US_PER_MS } from "../faults/link_rules.ts";
-import type { Scenario } from "../scenario/scenario.ts";
 import { chance, drawFault, integer, plainDice } from "../scenario/swarm_faults.ts";
 import type { Act, ScriptedOperation } from "../workload/workload_plan.ts";
 import type { Harm } from "./plot.ts";
@@ -61,7 +60,7 @@ export function faultsAt(
   node: string,
   harm: Harm,
   { atUs, forUs }: Span,
-  scenario: Scenario,
+  scenario: Record<"nodes" | "spares", readonly { readonly id: string }[]>,
   random: SeededRandom,
 ): Fault[] {
   const [atMs, forMs] = [atUs / US_PER_MS, forUs / US_PER_MS];

@@ -1,0 +1,26 @@
+/**
+ * How code finds the simulated run that it is called in. `dynamo-simulator/globals` registers a router;
+ * without that import there is none. The package's bundles share it under a registered symbol.
+ */
+import type { ClientHost } from "./host.ts";
+
+/** What a client needs of a run. */
+export interface AmbientRun {
+  newClientHost(): ClientHost;
+}
+
+export interface Router<Run = AmbientRun> {
+  current(): Run | undefined;
+  /** Calls `act`, which belongs to the run with all that it starts. */
+  enter<T>(run: Run, act: () => T): T;
+  /** Called before each turn of a run, as a test runner may have replaced timers since. */
+  refresh(): void;
+}
+
+export const ROUTER = Symbol.for("dynamo-simulator.router");
+/** Marks the package's own `fetch`. A run takes its place, but not that of a user's. */
+export const BUILT_IN = Symbol("built in");
+
+export function routerOf<Run = AmbientRun>(): Router<Run> | undefined {
+  return (globalThis as { [ROUTER]?: Router<Run> })[ROUTER];
+}

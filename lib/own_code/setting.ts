@@ -1,0 +1,78 @@
+/** Reads the options that `simulate` and `fuzz` share. */
+import { clusterConfig } from "../dynamo/types/config.ts";
+import { DURATION_MS_MAX } from "../simulation/faults/faults.ts";
+import { Fields } from "../simulation/scenario/fields.ts";
+import { BACKGROUND_OFF, parseScenario, type Scenario } from "../simulation/scenario/scenario.ts";
+import { OPERATIONS_MAX } from "../simulation/workload/workload_plan.ts";
+import type { Cluster } from "./cluster.ts";
+import type { Platform } from "./platform.ts";
+import { Warnings } from "./warnings.ts";
+
+export interface Setting {
+  readonly scenario: Scenario;
+  readonly setup: ((cluster: Cluster) => unknown) | undefined;
+  /** Beyond these the program is taken to run for ever. */
+  readonly limit: { readonly ms: number; readonly waits: number };
+  readonly platform: Platform;
+  readonly warnings: Warnings;
+}
+
+/** They differ from message to message, so that each seed has its own order of events. */
+const NETWORK = { latency: "all=uniform(0.2,2)", clients: "uniform(0.1,0.5)" };
+const SPARES = 64;
+/** Leaves an hour of the longest scenario to the healing. */
+const LIMIT_MS = DURATION_MS_MAX - 3_600_000;
+const LIMIT_WAITS = 100_000;
+
+/** The first argument of `simulate` or `fuzz`. Throws unless it is an object and a function follows. */
+export function fieldsOf(input: unknown, program: unknown): Fields {
+  if (typeof program === "function") return new Fields("", input);
+  throw new TypeError("Give options and then a function, as in ({}, async (cluster) => {})");
+}
+
+/** Throws `ScenarioError` or `ConfigError`. The defaults are those of a real cluster. */
+export function readSetting(input: unknown, program: unknown, platform: Platform): Setting {
+  const fields = fieldsOf(input, program);
+  for (const name of ["workload", "order", "endWhenIdle"]) {
+    if (fields.has(name)) fields.fail(name, "left out, as your function makes the requests");
+  }
+  const { setup, ...options } = input as Pick<Setting, "setup">;
+  if (setup !== undefined && typeof setup !== "function") fields.fail("setup", "a function");
+  const real: Record<string, unknown> = { ...clusterConfig() };
+  const background = Object.fromEntries(
+    Object.keys(BACKGROUND_OFF).map((name) => [name, real[name]]),
+  );
+  const { length } = parseScenario({ nodes: fields.raw("nodes") }).nodes;
+  const n = Math.min(clusterConfig().n, length);
+  const given = parseScenario({
+    ...options,
+    config: withDefaults(fields.object("config"), { ...background, n }),
+    network: withDefaults(fields.object("network"), NETWORK),
+  });
+  const spares = fields.has("spares") ? given.spares : sparesFor(given);
+  const limit = fields.has("durationMs")
+    ? { ms: Math.min(given.durationMs, LIMIT_MS), waits: OPERATIONS_MAX }
+    : { ms: LIMIT_MS, waits: LIMIT_WAITS };
+  const scenario = { ...given, spares, durationMs: DURATION_MS_MAX };
+  return { scenario, setup, limit, platform, warnings: new Warnings() };
+}
+
+function withDefaults(fields: Fields, defaults: object): object {
+  return {
+    ...defaults,
+    ...Object.fromEntries(fields.names().map((name) => [name, fields.raw(name)])),
+  };
+}
+
+/** They continue the names of the nodes, and fill their zones in turn. */
+function sparesFor({ nodes }: Scenario): Scenario["spares"] {
+  const zones = [...new Set(nodes.flatMap(({ zone }) => zone ?? []))];
+  const last = Math.max(
+    nodes.length,
+    ...nodes.map(({ id }) => Number(/^n(\d{1,9})$/.exec(id)?.[1] ?? 0)),
+  );
+  return Array.from({ length: SPARES }, (_, i) => {
+    const zone = zones[(nodes.length + i) % zones.length];
+    return { id: `n${last + 1 + i}`, weight: 1, ...zone !== undefined && { zone } };
+  });
+}
