@@ -19,6 +19,7 @@ import {
   outputOf,
   pack,
 } from "./installed_package.ts";
+import { testsApplication } from "./installed_application.ts";
 import { endsWithTest, keepsContract, runsExamples } from "./installed_testing.ts";
 import { isAlive, withDirectory } from "./live_cluster.ts";
 import { until } from "./until.ts";
@@ -177,6 +178,7 @@ Deno.test("package: it installs in both ways, and works with the clone gone", as
     await t.step("startCluster keeps its contract", () => keepsContract(project));
     await t.step("a test's cluster ends with the test", () => endsWithTest(project));
     await t.step("the examples run", () => runsExamples(project));
+    await t.step("an application runs on the simulated store", (t) => testsApplication(t, project));
     await t.step("programs, workers and pages all know that they are the package", async () => {
       const scripts = (await Array.fromAsync(filesBelow(join(project.files, "dist"))))
         .filter((path) => /\.m?js$/.test(path));

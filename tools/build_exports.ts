@@ -52,6 +52,8 @@ export async function buildExports(outDir: string): Promise<void> {
     "simulation.mjs": await bundle(SIMULATION, "esm", NEWER_COLLECTIONS),
     ...await forNode("simulation.node", "nodes/client/simulation.ts", NEWER_COLLECTIONS),
     ...typesOf("simulation", declarationsOf(SIMULATION, clientTypes)),
+    ...await forNode("globals", "nodes/globals/mod.ts"),
+    ...typesOf("globals", "export {};\n"),
     ...await forNode("testing", TESTING),
     ...typesOf("testing", declarationsOf(ownPath(TESTING))),
   };

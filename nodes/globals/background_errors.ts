@@ -1,0 +1,31 @@
+/** An error that nobody catches fails the run that it comes from. Any other takes its usual way. */
+import { runInThisContext } from "node:vm";
+import { type Real, runs, wrap } from "./routing.ts";
+
+const EVENTS: readonly unknown[] = ["unhandledRejection", "uncaughtException"];
+
+/** Jest gives a test a copy of `process`, which gets no events. */
+const REAL_PROCESS: object = runInThisContext("process");
+
+const isTaken = (error: unknown): boolean => runs.getStore()?.fail(error) ?? false;
+
+const EMIT: ProxyHandler<Real> = {
+  apply: (real, self, args) =>
+    (EVENTS.includes(args[0]) && isTaken(args[1])) || Reflect.apply(real, self, args),
+};
+
+/** A listener could not keep the error from those of a test runner. Libraries such as signal-exit undo this. */
+export function routeProcessErrors(): void {
+  wrap(REAL_PROCESS, "emit", EMIT);
+}
+
+export function routeDenoErrors(): void {
+  if (!("Deno" in globalThis)) return;
+  for (const [type, field] of [["unhandledrejection", "reason"], ["error", "error"]] as const) {
+    addEventListener(type, (event) => {
+      if (!isTaken(Reflect.get(event, field))) return;
+      event.preventDefault();
+      event.stopImmediatePropagation();
+    }, { capture: true });
+  }
+}

@@ -1,0 +1,69 @@
+/** The random functions of a run. The real one checks the arguments, and the seed replaces its result. */
+import { Buffer } from "node:buffer";
+import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+import { nodeCrypto } from "./builtins.ts";
+import { type InRun, routed, wrap } from "./routing.ts";
+
+type Fillable = ArrayBufferView & { readonly BYTES_PER_ELEMENT?: number } | ArrayBuffer;
+
+/** They take real time, in which virtual time would race ahead to the next timeout. */
+const SUBTLE = "decrypt deriveBits deriveKey digest encrypt exportKey generateKey importKey sign " +
+  "unwrapKey verify wrapKey";
+
+/** `offset` and `size` count the target's elements. */
+function filled<T extends Fillable>(run: Surroundings, target: T, offset = 0, size?: number): T {
+  const view = ArrayBuffer.isView(target) ? target : new Uint8Array(target as ArrayBuffer);
+  const unit = (view as { BYTES_PER_ELEMENT?: number }).BYTES_PER_ELEMENT ?? 1;
+  const length = size === undefined ? view.byteLength - offset * unit : size * unit;
+  const bytes = new Uint8Array(view.buffer, view.byteOffset + offset * unit, length);
+  for (let at = 0; at < length; at++) bytes[at] = run.bytes.uint32();
+  return target;
+}
+
+const fresh: InRun = (run, args: unknown[], real) => filled(run, real(...args) as Fillable);
+
+const integer: InRun = (run, args: number[], real) => {
+  real(...args);
+  const [min = 0, max = 0] = args[1] === undefined ? [0, args[0]] : args;
+  return min + Math.floor(run.bytes.float() * (max - min));
+};
+
+const uuid: InRun = (run) => {
+  const hex = filled(run, Buffer.alloc(16)).toString("hex");
+  const variant = "89ab"[parseInt(hex.charAt(16), 16) & 3];
+  return hex.replace(/(.{8})(.{4}).(.{3}).(.{3})/, `$1-$2-4$3-${variant}$4-`);
+};
+
+/** With a callback as the last argument, the result comes after a turn. */
+function orCallback(draw: InRun): InRun {
+  return (run, args: unknown[], real) => {
+    const callback = args.at(-1);
+    if (typeof callback !== "function") return draw(run, args as never, real);
+    const result = draw(run, args.slice(0, -1) as never, real);
+    return void setImmediate(() => callback(null, result));
+  };
+}
+
+export function routeChance(): void {
+  wrap(Math, "random", routed((run) => run.numbers.float()));
+  // They differ under jsdom.
+  for (const each of [globalThis.crypto, nodeCrypto.webcrypto]) {
+    wrap(each, "getRandomValues", routed(fresh));
+    wrap(each, "randomUUID", routed(uuid));
+    const held = routed((run, args: unknown[], real) =>
+      run.hold(real(...args) as Promise<unknown>)
+    );
+    for (const name of SUBTLE.split(" ")) wrap(each?.subtle, name, held);
+  }
+  const { randomFillSync } = nodeCrypto;
+  const fill: InRun = (run, args: [Fillable, number?, number?]) => {
+    randomFillSync(...args as Parameters<typeof randomFillSync>);
+    return filled(run, ...args);
+  };
+  wrap(nodeCrypto, "getRandomValues", routed(fresh));
+  wrap(nodeCrypto, "randomUUID", routed(uuid));
+  wrap(nodeCrypto, "randomFillSync", routed(fill));
+  wrap(nodeCrypto, "randomFill", routed(orCallback(fill)));
+  wrap(nodeCrypto, "randomBytes", routed(orCallback(fresh)));
+  wrap(nodeCrypto, "randomInt", routed(orCallback(integer)));
+}

@@ -1,0 +1,35 @@
+/**
+ * `dynamo-simulator/globals`: inside a simulated run, timers, clocks, chance and `fetch` belong to its seed.
+ * Libraries take these functions when they load, so each is wrapped once, and decides at every call.
+ */
+import { ROUTER, type Router, routerOf } from "../../lib/client/ambient.ts";
+import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+import { routeDenoErrors, routeProcessErrors } from "./background_errors.ts";
+import { renewNamedImports } from "./builtins.ts";
+import { routeChance } from "./chance.ts";
+import { routeClocks } from "./clocks.ts";
+import { routeFetch } from "./fetch.ts";
+import { runs } from "./routing.ts";
+import { routeTimers } from "./timers.ts";
+
+/** Fake timers are wrapped too. Chance and `fetch` are wrapped once, so that a user's mock of them stays. */
+function refresh(): void {
+  routeTimers();
+  routeClocks();
+  routeProcessErrors();
+}
+
+// The package has this module twice, for `import` and for `require`.
+if (routerOf() === undefined) {
+  const router: Router<Surroundings> = {
+    current: () => runs.getStore(),
+    enter: (run, act) => runs.run(run, act),
+    refresh,
+  };
+  Object.defineProperty(globalThis, ROUTER, { value: router, configurable: true });
+  refresh();
+  routeChance();
+  routeFetch();
+  routeDenoErrors();
+  renewNamedImports();
+}

@@ -1,0 +1,40 @@
+/** Wraps a function, so that a call goes to the run that it comes from, and otherwise to the function. */
+import { AsyncLocalStorage } from "node:async_hooks";
+import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+
+export type Real = (...args: unknown[]) => unknown;
+/** `real` calls the wrapped function. */
+export type InRun = (run: Surroundings, args: never, real: Real) => unknown;
+
+export const runs = new AsyncLocalStorage<Surroundings>();
+const wrappers = new WeakSet<object>();
+
+/** A socket or a file may outlive the run that opened it, and then has the real timers again. */
+export function liveRun(): Surroundings | undefined {
+  const run = runs.getStore();
+  return run?.isOver ? undefined : run;
+}
+
+/** Does nothing if the owner lacks the function, or has a wrapper already. A proxy keeps its properties. */
+export function wrap(owner: object | undefined, name: string, handler: ProxyHandler<Real>): void {
+  const real = (owner as Record<string, unknown> | undefined)?.[name];
+  if (typeof real !== "function" || wrappers.has(real)) return;
+  const wrapper = new Proxy(real as Real, handler);
+  wrappers.add(wrapper);
+  if (Reflect.set(owner as object, name, wrapper)) return;
+  Reflect.defineProperty(owner as object, name, {
+    value: wrapper,
+    writable: true,
+    configurable: true,
+  });
+}
+
+export function routed(inRun: InRun, runOf: typeof liveRun = liveRun): ProxyHandler<Real> {
+  return {
+    apply(real, self, args) {
+      const run = runOf();
+      if (run === undefined) return Reflect.apply(real, self, args);
+      return inRun(run, args as never, (...given) => Reflect.apply(real, self, given));
+    },
+  };
+}

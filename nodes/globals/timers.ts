@@ -1,0 +1,139 @@
+/** The timers of a run: the global ones, those of `node:timers` and its promises, and `AbortSignal.timeout`. */
+import { promisify } from "node:util";
+import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+import { promises, timers } from "./builtins.ts";
+import { liveRun, type Real, routed, wrap } from "./routing.ts";
+import { VirtualTimer } from "./virtual_timer.ts";
+
+interface TimerOptions {
+  readonly signal?: AbortSignal;
+  readonly ref?: boolean;
+}
+
+/** Not 0, or a loop that yields until a deadline would never reach it. */
+const IMMEDIATE_MS = 0.05;
+
+/** As in Node.js. */
+function delayOf(given: unknown): number {
+  const ms = Math.trunc(Number(given));
+  return ms >= 1 && ms < 2 ** 31 ? ms : 1;
+}
+
+function timer(
+  run: Surroundings,
+  ms: number,
+  act: unknown,
+  args: unknown[],
+  repeats = false,
+): VirtualTimer {
+  if (typeof act !== "function") throw new TypeError("A timer's callback must be a function");
+  const started: VirtualTimer = new VirtualTimer(run, ms, () => act.apply(started, args), repeats);
+  return started;
+}
+
+function pause(
+  run: Surroundings,
+  ms: number,
+  value: unknown,
+  options: TimerOptions = {},
+): Promise<unknown> {
+  const { signal, ref = true } = options;
+  return new Promise((resolve, reject) => {
+    const abort = (): void => {
+      started.close();
+      const error = new Error("The operation was aborted", { cause: signal?.reason });
+      reject(Object.assign(error, { name: "AbortError", code: "ABORT_ERR" }));
+    };
+    const started = new VirtualTimer(run, ms, () => {
+      signal?.removeEventListener("abort", abort);
+      resolve(value);
+    });
+    if (!ref) started.unref();
+    if (signal?.aborted) abort();
+    else signal?.addEventListener("abort", abort, { once: true });
+  });
+}
+
+async function* ticks(
+  run: Surroundings,
+  ms: number,
+  value: unknown,
+  options?: TimerOptions,
+): AsyncGenerator {
+  for (let dueMs = run.readClockUs() / 1_000 + ms;; dueMs += ms) {
+    yield await pause(run, dueMs - run.readClockUs() / 1_000, value, options);
+  }
+}
+
+/** `util.promisify` would otherwise hand out the real promises. */
+function promisified(name: "setTimeout" | "setImmediate"): ProxyHandler<Real> {
+  return { get: (real, key) => key === promisify.custom ? promises[name] : Reflect.get(real, key) };
+}
+
+/** The handle decides, wherever it is cleared. */
+const CLEAR: ProxyHandler<Real> = {
+  apply(real, self, args) {
+    const virtual = VirtualTimer.of(args[0], liveRun());
+    return virtual === undefined ? Reflect.apply(real, self, args) : void virtual.close();
+  },
+};
+
+const WITH_CALLBACKS = Object.entries({
+  setTimeout: {
+    ...routed((run, [act, ms, ...args]: unknown[]) => timer(run, delayOf(ms), act, args)),
+    ...promisified("setTimeout"),
+  },
+  setImmediate: {
+    ...routed((run, [act, ...args]: unknown[]) => timer(run, IMMEDIATE_MS, act, args)),
+    ...promisified("setImmediate"),
+  },
+  setInterval: routed((run, [act, ms, ...args]: unknown[]) =>
+    timer(run, delayOf(ms), act, args, true)
+  ),
+  clearTimeout: CLEAR,
+  clearImmediate: CLEAR,
+  clearInterval: CLEAR,
+});
+
+type Paused = [ms: unknown, value: unknown, options?: TimerOptions];
+
+const WITH_PROMISES = Object.entries({
+  setTimeout: routed((run, [ms, ...rest]: Paused) => pause(run, delayOf(ms), ...rest)),
+  setInterval: routed((run, [ms, ...rest]: Paused) => ticks(run, delayOf(ms), ...rest)),
+  setImmediate: routed((run, args: [unknown, TimerOptions?]) =>
+    pause(run, IMMEDIATE_MS, args[0], args[1])
+  ),
+});
+const WAIT = routed((run, [ms, options]: [unknown, TimerOptions?]) =>
+  pause(run, delayOf(ms), undefined, options)
+);
+const YIELD = routed((run) => pause(run, IMMEDIATE_MS, undefined));
+
+const SIGNAL = routed((run, [ms]: [number], real) => {
+  if (!Number.isSafeInteger(ms) || ms < 0) return real(ms);
+  const controller = new AbortController();
+  const reason = () => new DOMException("The operation was aborted due to timeout", "TimeoutError");
+  new VirtualTimer(run, Math.max(1, ms), () => controller.abort(reason())).unref();
+  return controller.signal;
+});
+
+/** Some fake timers hold these back too. And Node.js forgets the run of a microtask that throws. */
+const MICROTASK = routed((run, [act, ...args]: [Real, ...unknown[]]) => {
+  Promise.resolve().then(() => void act(...args)).catch((error) => {
+    if (!run.fail(error)) throw error;
+  });
+});
+
+export function routeTimers(): void {
+  const { process } = globalThis;
+  for (const [name, handler] of WITH_CALLBACKS) {
+    wrap(globalThis, name, handler);
+    wrap(timers, name, handler);
+  }
+  for (const [name, handler] of WITH_PROMISES) wrap(promises, name, handler);
+  wrap(promises.scheduler, "wait", WAIT);
+  wrap(promises.scheduler, "yield", YIELD);
+  wrap(AbortSignal, "timeout", SIGNAL);
+  wrap(globalThis, "queueMicrotask", MICROTASK);
+  if ("clock" in process.nextTick) wrap(process, "nextTick", MICROTASK);
+}

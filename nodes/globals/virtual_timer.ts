@@ -1,0 +1,76 @@
+/** What `setTimeout`, `setInterval` and `setImmediate` return in a run: a handle like those of Node.js. */
+import { AsyncResource } from "node:async_hooks";
+import type { Wait } from "../../lib/own_code/live_run.ts";
+import type { Surroundings } from "../../lib/own_code/surroundings.ts";
+
+/** Far from the numbers of real and fake timers. */
+const FIRST_NUMBER = 2 ** 50;
+/** For each run, the timers whose number was asked for. */
+const numbered = new WeakMap<Surroundings, VirtualTimer[]>();
+
+export class VirtualTimer {
+  readonly #run: Surroundings;
+  readonly #ms: number;
+  readonly #fire: () => void;
+  /** Null once it is cleared. */
+  #wait: Wait | null;
+  #hasRef = true;
+  #number: number | undefined;
+
+  constructor(run: Surroundings, ms: number, act: () => void, repeats = false) {
+    this.#run = run;
+    this.#ms = ms;
+    // The callback has the application's own async contexts too.
+    const context = new AsyncResource("VirtualTimer");
+    this.#fire = () => {
+      if (repeats) this.refresh();
+      context.runInAsyncScope(act, this);
+    };
+    this.#wait = run.after(ms, this.#fire);
+  }
+
+  /** The timer that this handle or number stands for, unless it is a real one. */
+  static of(handle: unknown, run: Surroundings | undefined): VirtualTimer | undefined {
+    if (handle instanceof VirtualTimer) return handle;
+    if (run === undefined || typeof handle === "object") return undefined;
+    return numbered.get(run)?.[Number(handle) - FIRST_NUMBER];
+  }
+
+  hasRef(): boolean {
+    return this.#hasRef;
+  }
+
+  ref(): this {
+    this.#wait?.keep(this.#hasRef = true);
+    return this;
+  }
+
+  unref(): this {
+    this.#wait?.keep(this.#hasRef = false);
+    return this;
+  }
+
+  refresh(): this {
+    if (this.#wait === null || this.#run.isOver) return this;
+    this.#wait.cancel();
+    this.#wait = this.#run.after(this.#ms, this.#fire);
+    this.#wait.keep(this.#hasRef);
+    return this;
+  }
+
+  close(): this {
+    this.#wait?.cancel();
+    this.#wait = null;
+    return this;
+  }
+
+  [Symbol.toPrimitive](): number {
+    const timers = numbered.get(this.#run) ?? [];
+    numbered.set(this.#run, timers);
+    return this.#number ??= FIRST_NUMBER + timers.push(this) - 1;
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+}
