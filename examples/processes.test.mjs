@@ -1,12 +1,12 @@
-// A test on real node processes. Run it with: node --test processes.test.mjs
+// One test, on real node processes and in the simulator. Run it with: node --test processes.test.mjs
+import "dynamo-simulator/globals";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DynamoClient } from "dynamo-simulator/client";
+import { simulate } from "dynamo-simulator/simulation";
 import { startCluster } from "dynamo-simulator/testing";
 
-test("writes go on while a node is down", async (t) => {
-  const cluster = await startCluster({ nodes: 3, n: 3, r: 2, w: 2 });
-  t.after(() => cluster.stop());
+async function writesWhileDown(cluster) {
   const client = new DynamoClient({ nodes: cluster.urls });
 
   await cluster.kill("n3");
@@ -17,5 +17,13 @@ test("writes go on while a node is down", async (t) => {
   await cluster.kill("n1");
   const read = await client.get("order");
   assert.equal(read.outcome, "ok");
-  assert.equal(new TextDecoder().decode(read.value), "paid");
+  assert.equal(read.text(), "paid");
+}
+
+test("writes go on while a process is down", async (t) => {
+  const cluster = await startCluster({ nodes: 3 });
+  t.after(() => cluster.stop());
+  await writesWhileDown(cluster);
 });
+
+test("and while a simulated node is", () => simulate({ nodes: 3 }, writesWhileDown));
