@@ -145,8 +145,12 @@ export class AmnesiaLog {
     }
   }
 
+  /** A node that waits to be admitted follows the eras too, but no member believes it. */
   private get era(): number {
-    return Math.max(0, ...[...this.disks.values()].map(({ era = 0 }) => era));
+    const admitted = [...this.disks].filter(([id, { members }]) =>
+      this.founders.includes(id) || members.some(({ member }) => member.id === id)
+    );
+    return Math.max(0, ...admitted.map(([, { era = 0 }]) => era));
   }
 
   private knows(node: NodeId, { start, epoch }: RangeRegister): boolean {

@@ -14,7 +14,7 @@ function savedByAll(memory) {
 }
 
 Deno.test("amnesia: only a key's own reaping is forgotten, with the last disk of its era", () => {
-  const log = savedByAll({ era: 3 });
+  const log = savedByAll({ era: 3, members: [{ member: { id: "s1" } }] });
   log.onReaped("k");
   const forgotten = () => ["k", "other"].map((key) => log.wasReapingForgotten(key, 0, 100));
   log.onLost("n1", 10);
