@@ -185,6 +185,14 @@ Deno.test("holes: copies that are destroyed in turn, each after a repair, excuse
   }
 });
 
+Deno.test("holes: a node that was removed once may still leave unreplaced", () => {
+  const scenario = saved("leave_without_a_successor");
+  const [{ node }] = scenario.faults.filter(({ kind }) => kind === "leave");
+  const run = Run.start(parseScenario(scenario));
+  run.driver.record.removals.started(node, "an earlier directory");
+  assert.deepEqual(run.finish().holes.map(({ hole }) => hole), ["left-unreplaced"]);
+});
+
 Deno.test("holes: a restore is noticed if the answer that ends the node's wait tells of it", () => {
   const faults = [{ kind: "restore", atMs: 1_500, node: "n3", agoMs: 1_200, downMs: 0 }];
   assert.deepEqual(recordOf(putAndGet({}, faults)).boots.unnoticed(0, Infinity, true), []);

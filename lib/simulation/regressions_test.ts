@@ -105,6 +105,7 @@ const MENDED = {
   stand_in_owns_unawares:
     "a stand-in tells of its own delete, although the range has become its own",
   suspect_without_peers: "a node stops doubting its disk's age when all who could tell are removed",
+  only_copy_since_a_shrink: "a write that a shrink has left with one copy is lost with it",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */

@@ -34,13 +34,16 @@ export function whyMayBeLost(write: Operation, until: number, { record }: Eviden
   const hasLostAll = shrinks
     .some(({ owners }) => record.copies.mostMissing(write, until, owners) >= owners.length);
   if (destroyed >= w || hasLostAll) return "copies-lost";
+  const wounds = record.copies.woundsOf(write, until);
+  // The copy of a node that was removed counts as destroyed already.
   const unreplaced = shrinks
     .flatMap(({ before, owners }) =>
       before.filter((id) => acks.includes(id) && !owners.includes(id))
     )
-    .filter((id) => !record.removals.has(id));
-  const wasThin = record.copies.woundsOf(write, until)
-    .some(({ isUniform, to }) => !isUniform && shrinks.some(({ at }) => to > at));
+    .filter((id) => !wounds.some(({ node }) => node === id));
+  const wasThin = wounds.some(({ isUniform, to }) =>
+    !isUniform && shrinks.some(({ at }) => to > at)
+  );
   return wasThin && destroyed + unreplaced.length >= w ? "left-unreplaced" : null;
 }
 

@@ -101,6 +101,19 @@ export class AmnesiaLog {
     );
     this.forget(unknown, () => this.founders, at);
     this.forget(registers, ({ owners }) => owners, at);
+    // A backup from a time in which the node was the only member knows nobody to ask.
+    const entryOf = (id: NodeId) => instead.members.find(({ member }) => member.id === id);
+    const isAlone = [...this.founders, ...instead.members.map(({ member }) => member.id)]
+      .every((id) => id === node || ["left", "removed"].includes(entryOf(id)?.memberStatus ?? ""));
+    if (!isAlone) return;
+    const alone = lost.map((register) => ({
+      register,
+      by: [node],
+      isTotal: true,
+      from: at,
+      to: Infinity,
+    }));
+    this.forgotten = [...this.forgotten, ...alone];
   }
 
   onReaped(key: string): void {

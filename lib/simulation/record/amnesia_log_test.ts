@@ -36,3 +36,11 @@ Deno.test("amnesia: a move is not forgotten while a founder can tell of it", () 
   log.onLost("n2", 12);
   assert.equal(log.wasForgotten(START, 0, 100), true);
 });
+
+Deno.test("amnesia: a move is forgotten with a backup in which its node is the only member", () => {
+  for (const memberStatus of ["left", "member"]) {
+    const log = savedByAll({ registers: [register] });
+    log.onLost("n1", 10, { members: [{ member: { id: "n2" }, memberStatus }], registers: [] });
+    assert.equal(log.wasForgotten(START, 0, 100), memberStatus === "left");
+  }
+});

@@ -12,7 +12,7 @@ export interface CopyChange {
   readonly node: NodeId;
   readonly key: string;
   readonly at: number;
-  /** The writes that the record holds, each with its W, or the number of owners if that is less. */
+  /** The writes that the record holds, each with its W, or the fewest owners since then. */
   readonly writes: ReadonlyMap<number, number>;
   /** The writes that each other node holds. */
   readonly others: ReadonlyMap<NodeId, ReadonlySet<number>>;

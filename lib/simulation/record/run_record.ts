@@ -20,7 +20,7 @@ import { DotMap } from "./dot_map.ts";
 import { effectsOf, haveSameDots, type Holding, meaningOf, textOf, versionsOf } from "./holding.ts";
 import { type Fence, RegisterLog } from "./register_log.ts";
 import { RemovalLog } from "./removal_log.ts";
-import type { History } from "../workload/history.ts";
+import type { History, Operation } from "../workload/history.ts";
 import type { Destroyed } from "../world/disk.ts";
 import type { BootStep, Forwarding, Rollback, Suspicion, Witness } from "../world/world.ts";
 
@@ -245,10 +245,15 @@ export class RunRecord implements Witness {
   }
 
   private changeOf(node: number, key: string, lost: Holding, at: number): CopyChange {
-    const owners = this.registers.ownersDuring(positionOf(key), at, at).at(-1) ?? [];
+    const position = positionOf(key);
+    const owners = this.registers.ownersDuring(position, at, at).at(-1) ?? [];
+    const quorumOf = ({ options: { w }, startedAt }: Operation): number =>
+      Math.min(
+        w,
+        ...this.registers.ownersDuring(position, startedAt, at).map(({ length }) => length),
+      );
     const writes = new Map(
-      [...effectsOf(lost, this.history)]
-        .map((id) => [id, Math.min(this.history.get(id).options.w, owners.length || Infinity)]),
+      [...effectsOf(lost, this.history)].map((id) => [id, quorumOf(this.history.get(id))]),
     );
     const others = new Map(
       [...this.holdings.get(key) ?? []]
