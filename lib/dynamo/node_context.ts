@@ -83,7 +83,7 @@ export class NodeContext {
     this.lives = new PeerLives(boot.membership?.peers);
     this.past = new DiskPast(boot, initialConfig, this.membership);
     const isReaping = this.config.reapIntervalMs !== 0;
-    this.diskAge = new DiskAge(boot, this.membership, isReaping, this.past);
+    this.diskAge = new DiskAge(boot, this.membership, isReaping, this.past.isBlank);
     this.registry = new Registry(this, this.membership);
     this.recovery = new RecoveryCore(boot.self, boot, this.membership.isActive(boot.self));
     this.writes = boot.writes;

@@ -193,6 +193,13 @@ Deno.test("holes: a node that was removed once may still leave unreplaced", () =
   assert.deepEqual(run.finish().holes.map(({ hole }) => hole), ["left-unreplaced"]);
 });
 
+Deno.test("holes: a sound disk that its node sets aside excuses no loss", () => {
+  const suspicious = alterReplica(({ node: { diskAge } }) => void (diskAge["mayBeOld"] = true));
+  assert.ok(
+    outcomeOf(saved("joined_through_a_new_disk"), suspicious).includes("kept-copies fails"),
+  );
+});
+
 Deno.test("holes: a restore is noticed if the answer that ends the node's wait tells of it", () => {
   const faults = [{ kind: "restore", atMs: 1_500, node: "n3", agoMs: 1_200, downMs: 0 }];
   assert.deepEqual(recordOf(putAndGet({}, faults)).boots.unnoticed(0, Infinity, true), []);

@@ -98,7 +98,6 @@ const MENDED = {
   delete_lost_with_the_last_member: "a delete is lost with the only owner that a cluster has left",
   two_sources_list_a_key_unknown:
     "a key that is listed without a digest is fetched from every source",
-  backup_meets_a_later_member: "a backup gives nothing to a member that has joined since, unasked",
   receiver_damaged_before_it_owns:
     "a former owner may trust a receiver whose copy is damaged unseen",
   successor_with_the_founding_ring: "a node that replaces another takes no range that has moved on",
@@ -106,6 +105,8 @@ const MENDED = {
     "a stand-in tells of its own delete, although the range has become its own",
   suspect_without_peers: "a node stops doubting its disk's age when all who could tell are removed",
   only_copy_since_a_shrink: "a write that a shrink has left with one copy is lost with it",
+  joined_through_a_new_disk:
+    "new disks that know only each other keep their writes when the others return",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */

@@ -18,7 +18,6 @@ import { isNewer, type Membership } from "../membership/membership.ts";
 import type { MembershipState } from "../membership/membership_state.ts";
 import { type Boot, wasUsed } from "../types/boot.ts";
 import type { MemberStatus, NodeId } from "../types/ids.ts";
-import type { DiskPast } from "./disk_past.ts";
 
 const ERAS_BEHIND_MIN = 2;
 
@@ -26,9 +25,8 @@ export class DiskAge {
   inquiry: { begin(): void; onTold(news: MembershipState): void } | null = null;
   /** Why the node is a suspect, for people; null while it is none. */
   suspicion: string | null = null;
-  /** False for a disk whose era says nothing about its records. */
+  /** False for a disk that has nothing from an earlier start that could be too old. */
   private mayBeOld: boolean;
-  private readonly wasBlank: boolean;
   /** No peer has answered since the start. Other messages may be older than the backup. */
   private awaitsAnswer: boolean;
   /** Peers whose era is not known yet. */
@@ -36,15 +34,14 @@ export class DiskAge {
   /** The peers as of the last news; null if the disk need not wait for their eras. */
   private peers: readonly NodeId[] | null;
 
-  /** `isReaping`: whether this node's settings let tombstones go. */
+  /** `isReaping`: whether this node's settings let tombstones go. `isBlank`: see `DiskPast`. */
   constructor(
     private readonly boot: Boot,
     private readonly membership: Membership,
     isReaping: boolean,
-    private readonly past: Pick<DiskPast, "isBlank">,
+    isBlank: boolean,
   ) {
-    this.wasBlank = past.isBlank;
-    this.mayBeOld = wasUsed(boot) && !past.isBlank;
+    this.mayBeOld = wasUsed(boot) && !isBlank;
     // A node without peers asks nobody.
     this.awaitsAnswer = this.mayBeOld && membership.peers.length > 0 &&
       (isReaping || membership.era > 0);
@@ -119,17 +116,19 @@ export class DiskAge {
   }
 
   /**
-   * News of the membership was merged. Former members are not waited for, but those are that a backup
-   * cannot know of. A new disk is as old as the members that it is filled from, which may be backups.
+   * News of the membership was merged, maybe from the answer of a peer. Former members are not waited for,
+   * but those are that a backup cannot know of.
    */
-  onLearned(isFromAnswer = false): void {
-    const { wasBlank, past, membership, boot, peers } = this;
-    if (peers !== null) this.peers = membership.peers;
-    if (peers !== null && (isFromAnswer || this.unheard.size > 0)) {
-      for (const peer of membership.peers) if (!peers.includes(peer)) this.unheard.add(peer);
+  onLearned(answerer?: NodeId): void {
+    const { membership, peers, unheard } = this;
+    if (peers === null) return;
+    this.peers = membership.peers;
+    if (answerer !== undefined || unheard.size > 0) {
+      for (const peer of membership.peers) if (!peers.includes(peer)) unheard.add(peer);
     }
-    if (wasBlank && !past.isBlank && membership.isActive(boot.self)) this.mayBeOld = true;
-    for (const peer of this.unheard) if (!this.membership.isActive(peer)) this.unheard.delete(peer);
+    for (const peer of unheard) {
+      if (peer === answerer || !membership.isActive(peer)) unheard.delete(peer);
+    }
   }
 
   /** The disk `isEmpty`, or the node is kept out as a removed one, or no member is ahead any more. */

@@ -169,10 +169,38 @@ Deno.test("a node that has started without peers withholds nothing from those th
     { self: "n1", ...LIFE, previous, condition: "whole" },
     membership,
     true,
-    { isBlank: false },
+    false,
   );
   membership.peers = ["n2"];
   assert.equal(age.withholdsFrom("n2", true), false);
+});
+
+Deno.test("a member that has joined since the backup gets nothing until it has answered", () => {
+  const membership = new Membership(new Restarted().replica.initialConfig, "n1");
+  const boot = {
+    self: "n1",
+    ...LIFE,
+    previous: { incarnation: 3, bootNumber: 6 },
+    condition: "whole",
+  } as const;
+  const age = new DiskAge(boot, membership, true, false);
+  const answer = (peer: string, joined: string) => {
+    age.acceptsAnswer(peer, 0);
+    const member = { id: joined, url: `http://${joined}`, weight: 1 };
+    membership.merge({
+      members: [{ member, memberStatus: "member", version: 1 }],
+      tokens: [],
+      registers: [],
+    });
+    age.onLearned();
+    age.onLearned(peer);
+    return age.withholdsFrom(joined, true);
+  };
+  assert.deepEqual([answer("n2", "n8"), answer("n8", "n8"), answer("n9", "n9")], [
+    true,
+    false,
+    false,
+  ]);
 });
 
 Deno.test("a suspect learns where the members are that have joined since, and asks them", () => {

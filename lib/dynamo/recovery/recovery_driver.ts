@@ -233,7 +233,7 @@ export class RecoveryDriver {
       node.past.isBlank = false;
       node.registry.save();
     }
-    node.diskAge.onLearned(true);
+    node.diskAge.onLearned(check.peer);
     if (node.membership.isActive(check.peer)) this.heard.add(check.peer);
     this.lostFences.onHeard();
     this.registration.onCompared(check.peer, check.toldEpoch, reply.membership?.parts ?? []);

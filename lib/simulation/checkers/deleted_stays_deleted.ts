@@ -28,7 +28,7 @@ export const deletedStaysDeleted: Checker = {
       message: `${node} stored ${labelOf(history.get(id))} again after its tombstone was reaped`,
       key: history.get(id).key,
       operations: [id],
-      hole: wasLentByBackup(history.get(id), at, evidence) ? "backup-unnoticed" : undefined,
+      hole: wasLentByBackup(id, at, evidence) ? "backup-unnoticed" : undefined,
     }));
     let examined = 0;
     for (const [key, { deletes }] of writes) {
@@ -47,7 +47,12 @@ export const deletedStaysDeleted: Checker = {
           const message = `${labelOf(put)} is still there at the end, although ${labelOf(by)} ` +
             "had seen it and was acknowledged";
           const excuse = hasSeen ? null : whyMayMiss(put, by, evidence);
-          return judged({ message, key, operations: [id, by.id] }, excuse);
+          const isLent = wasLentByBackup(id, record.copies.revived.get(id)?.at ?? 0, evidence);
+          return judged(
+            { message, key, operations: [id, by.id] },
+            excuse,
+            isLent ? "backup-unnoticed" : null,
+          );
         });
         findings.push(...gravest(returned));
       }
@@ -56,12 +61,15 @@ export const deletedStaysDeleted: Checker = {
   },
 };
 
-/** Whether a backup with the value was in use unnoticed. What was filled from it is set aside with it. */
-function wasLentByBackup({ id, key }: Operation, at: number, evidence: Evidence): boolean {
-  const { record, final, history } = evidence;
-  return !final.get(key)?.some((each) => writesIn(each, history).includes(id)) &&
-    record.boots.unnoticed(at, at, true)
-      .some((backup) => (record.committedAt(id, backup.node) ?? Infinity) < backup.at);
+/** Whether a backup has brought the reaped value back, and was still in use unnoticed. */
+function wasLentByBackup(
+  write: number,
+  at: number,
+  { record: { boots, copies } }: Evidence,
+): boolean {
+  return boots.unnoticed(at, at, true).some((backup) =>
+    copies.broughtBack.get(write)?.includes(backup.at)
+  );
 }
 
 /** Whether the write's quorum and the quorum of the delete's read share a node. */

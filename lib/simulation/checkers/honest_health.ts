@@ -36,7 +36,7 @@ function contradictions(verdict: Verdict, evidence: Evidence): Finding[] {
       key,
       hole,
     }));
-  const lacking = [...copies.gaps.keys()].flatMap((key) => {
+  const lacking = [...copies.gaps.keys()].flatMap((key): Finding[] => {
     const unfit = ownersWithoutData(key, at, at, evidence).filter((id) => running.includes(id));
     const left = steadyOwners(key, at, at, evidence)
       .filter((id) => id !== safeToStop && running.includes(id) && !unfit.includes(id));

@@ -29,6 +29,11 @@ export const keptCopies: Checker = {
       );
     const findings = [
       ...earlyDrops(evidence),
+      // Other checkers take such a disk for one that a fault has destroyed.
+      ...record.setAsideInVain.map(({ node, at }) => ({
+        message:
+          `${node} set its disk aside at ${at} µs, although no disk of the run was an earlier one`,
+      })),
       ...handedOver.flatMap((put) => leftBehind(put, evidence)),
     ];
     return { examined: record.copiesRemoved + handedOver.length, findings };

@@ -90,6 +90,8 @@ export class RunRecord implements Witness {
     readonly isUnaware: boolean;
   }[] = [];
   readonly joins: { readonly node: NodeId; readonly at: number }[] = [];
+  /** Disks that nodes took for outdated, although no earlier disk had been put in any place. */
+  readonly setAsideInVain: { readonly node: NodeId; readonly at: number }[] = [];
   readonly suspicions: Suspicion[] = [];
   readonly forwardings: Forwarding[] = [];
   registers = new RegisterLog();
@@ -132,6 +134,7 @@ export class RunRecord implements Witness {
     copy.sentBeforeDurable.push(...this.sentBeforeDurable);
     copy.acknowledgedBehindFence.push(...this.acknowledgedBehindFence);
     copy.joins.push(...this.joins);
+    copy.setAsideInVain.push(...this.setAsideInVain);
     copy.suspicions.push(...this.suspicions);
     for (const forwarding of this.forwardings) copy.forwardings.push(forwarding);
     copy.registers = this.registers.clone();
@@ -289,6 +292,10 @@ export class RunRecord implements Witness {
     this.registers.diskReplaced(node, document?.marks ?? [], at);
   }
 
+  setAside(node: number, at: number): void {
+    if (this.restoredAt < 0) this.setAsideInVain.push({ node: this.idOf(node), at });
+  }
+
   restored(node: number, rollback: Rollback, at: number): void {
     this.boots.onRestored(node, rollback, at);
   }
@@ -355,7 +362,10 @@ export class RunRecord implements Witness {
   }
 
   private noteCommit(write: number, node: number, at: number, { before }: Holding): void {
-    const { reaped, revived } = this.copies;
+    const { reaped, revived, broughtBack } = this.copies;
+    if (at === this.restoredAt && reaped.has(write)) {
+      broughtBack.set(write, [...broughtBack.get(write) ?? [], at]);
+    }
     const isNew = at !== this.restoredAt && !before?.writes.includes(write);
     if (isNew && reaped.has(write) && !revived.has(write) && !this.expelled.has(node)) {
       revived.set(write, { node: this.idOf(node), at });

@@ -85,6 +85,7 @@ export class Processes {
   renewDisk(machine: Machine, boot: number): void {
     if (!machine.isUp || machine.boot !== boot) return;
     this.stop(machine, 0);
+    this.world.driver.witness?.setAside?.(machine.index, this.world.now);
     machine.wipe(this.diskWatcher(machine));
     this.start(machine);
   }

@@ -167,6 +167,8 @@ export interface Witness {
   ): void;
   /** A backup has taken the place of a node's disk. */
   restored?(node: number, rollback: Rollback, at: number): void;
+  /** A node has found its disk outdated, and goes on with an empty one. */
+  setAside?(node: number, at: number): void;
   booting?(node: number, step: BootStep, at: number): void;
   suspected?(suspicion: Suspicion): void;
   forwarded?(forwarding: Forwarding): void;
