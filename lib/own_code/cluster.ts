@@ -12,6 +12,7 @@ import { isMoving, type Task } from "../simulation/world/tasks.ts";
 import { formatSpan } from "../text/format.ts";
 import type { LiveRun } from "./live_run.ts";
 import { type Exchanged, SimulatedHost, urlOf } from "./simulated_host.ts";
+import type { Ending } from "./tested_part.ts";
 
 /** A cluster in virtual time. Its nodes are named by their ids: `n1`, `n2`, … */
 export interface Cluster {
@@ -83,11 +84,11 @@ const LOOK_MS = [5, 1_000] as const;
 export function clusterOf(
   live: LiveRun,
   exchanged: Exchanged,
-  onFaultsEnded: (by: "heal" | "settle") => void,
+  onFaultsEnded: (by: Ending) => void,
 ): Cluster {
   const { world, scenario, scenario: { spares, convergeWithinMs } } = live;
   const root = SeededRandom.from(scenario.seed).child("program");
-  const random = root.child("random");
+  const [random, looks] = [root.child("random"), root.child("looks")];
   const [crashes, partitions] = [new Set<Fault>(), new Set<Fault>()];
   const killed = new Set<string>();
   let clients = 0;
@@ -107,13 +108,16 @@ export function clusterOf(
   const until = async (what: string, obstacle: () => string | undefined): Promise<void> => {
     if (live.isOver) await sleep(0);
     const endMs = cluster.nowMs + convergeWithinMs;
+    const { history } = live.run.driver;
+    const requestsBefore = history.size;
     for (let pauseMs: number = LOOK_MS[0];; pauseMs = Math.min(LOOK_MS[1], 2 * pauseMs)) {
       const found = obstacle();
       if (found === undefined) return;
       if (cluster.nowMs > endMs) {
         throw new Error(`${what} has not ended after ${formatSpan(convergeWithinMs)}: ${found}`);
       }
-      await sleep(pauseMs);
+      // Even pauses could meet the requests of a heartbeat every time.
+      await sleep(history.size === requestsBefore ? pauseMs : pauseMs * looks.float());
     }
   };
 
@@ -209,7 +213,9 @@ export function clusterOf(
         if ([...world.faults.active.values()].some(({ kind }) => kind !== "leave")) {
           live.end(() => true);
         }
-        return whyUnsettled(live, underWay);
+        const why = whyUnsettled(live, underWay);
+        if (why === undefined) onFaultsEnded("settled");
+        return why;
       });
     },
     sleep,

@@ -56,6 +56,9 @@ export interface FuzzError extends Error {
 }
 
 const NAME_LENGTH_MAX = 100;
+const UNLIKE_THE_WORLD =
+  "If it passes outside a run: here the year is 2025, and a timeout overtakes real I/O " +
+  "such as files and import().";
 
 /**
  * Runs the function for each seed under drawn faults. Rejects with a {@link FuzzError} at the first
@@ -77,11 +80,11 @@ export async function fuzzOn(
   const seeds = fields.integer("seeds", 1, 2 ** 32, 100);
   const from = fields.integer("from", 0, Number.MAX_SAFE_INTEGER - seeds, 1);
   if (fields.has("seed")) fields.fail("seed", "left out: fuzz takes `from` and `seeds`");
-  const { seeds: _seeds, from: _from, kinds = HARMLESS_KINDS, ...scenario } = options;
+  const { kinds = HARMLESS_KINDS } = options;
   if (!Array.isArray(kinds) || !kinds.every((kind) => DRAWABLE_KINDS.includes(kind))) {
     fields.fail("kinds", `a list of some of ${DRAWABLE_KINDS.join(", ")}`);
   }
-  const common = readSetting(scenario, run, platform);
+  const common = readSetting(options, run, platform, ["seeds", "from", "kinds"]);
   const { warnings } = common;
   // Without the import nothing is promised, and a program may count its runs.
   const repeated = routerOf() === undefined ? [] : [0, seeds >> 1, seeds - 1].map((i) => from + i);
@@ -115,6 +118,12 @@ export async function fuzzOn(
   }
   if (kinds.length > 0 && unfaulted > seeds / 2) {
     warnings.add("unfaulted", whyUnfaulted(unfaulted, seeds, operations.total));
+  }
+  if (kinds.length > 0 && unproven === seeds && operations.total > 0) {
+    warnings.add(
+      "unproven",
+      "No write was acknowledged in any seed (unproven), so they show little",
+    );
   }
   return { seeds, unproven, unfaulted, faults, operations, warnings: warnings.texts };
 }
@@ -166,6 +175,7 @@ async function errorOf(
       `  ${formatSpan(fault.atMs)}: ${faultSentence(shortened.get(fault) ?? fault)}`
     ),
     ...requestLines(trial, messageOf(error)),
+    ...faults.length === 0 && routerOf() !== undefined ? [UNLIKE_THE_WORLD] : [],
     ...repeats ? [] : [NOT_REPEATED, ...whyNotRepeated(first, again)],
     `To run it again: fuzz({ from: ${seed}, seeds: 1 }, …)`,
     `To watch it, open this file in the time machine: ${file ?? "(save error.scenario as one)"}`,

@@ -133,6 +133,14 @@ Deno.test("fuzz: setup meets no fault, and its settle() spares the function none
   assert.deepEqual(await unfaulted({ setup, kinds: [] }, tested), [true, false]);
   const recovers = (cluster, client) => tested(cluster, client).then(() => puts(client, 1));
   assert.deepEqual(await unfaulted({ setup }, recovers), [false, false]);
+  const open = (cluster) =>
+    puts(cluster.client(), 6).then(cluster.settle).then(() => puts(cluster.client(), 2));
+  assert.deepEqual(await unfaulted({}, open), [true, true]);
+  const cleansUp = (cluster) =>
+    tested(cluster, cluster.client()).then(() =>
+      Promise.all(["k0", "k1"].map((key) => cluster.client().delete(key)))
+    );
+  assert.deepEqual(await unfaulted({}, cleansUp), [false, false]);
   const ownFault = (cluster, client) => (cluster.crash("n3"), tested(cluster, client));
   assert.deepEqual(await unfaulted({ setup, kinds: [] }, ownFault), [false, false]);
 });
@@ -145,7 +153,8 @@ Deno.test("fuzz: it warns once of a function that returns false, and runs each s
 });
 
 Deno.test("fuzz: seeds without an acknowledged write are counted", async () => {
-  const { unproven } = await fuzz({ seeds: 3 }, (cluster) => cluster.client().get("k"));
+  const { unproven, warnings } = await fuzz({ seeds: 3 }, (cluster) => cluster.client().get("k"));
+  assert.match(warnings.join(), /unproven/);
   assert.equal(unproven, 3);
 });
 

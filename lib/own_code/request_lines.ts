@@ -8,7 +8,7 @@ import type { Trial } from "./trial.ts";
 type Requests = Pick<Trial<unknown>, "operations" | "scenario">;
 
 const LINES_MAX = 12;
-const TEXT_LENGTH_MAX = 60;
+const TEXT_LENGTH_MAX = 100;
 
 /** Of many requests, those that most likely explain an error with this message. */
 export function requestLines(trial: Requests, message: string): string[] {

@@ -31,12 +31,17 @@ export function fieldsOf(input: unknown, program: unknown): Fields {
 }
 
 /** Throws `ScenarioError` or `ConfigError`. The defaults are those of a real cluster. */
-export function readSetting(input: unknown, program: unknown, platform: Platform): Setting {
+export function readSetting(
+  input: unknown,
+  program: unknown,
+  platform: Platform,
+  ownFields: readonly string[] = [],
+): Setting {
   const fields = fieldsOf(input, program);
   for (const name of ["workload", "order", "endWhenIdle"]) {
     if (fields.has(name)) fields.fail(name, "left out, as your function makes the requests");
   }
-  const { setup, ...options } = input as Pick<Setting, "setup">;
+  const { setup } = input as Pick<Setting, "setup">;
   if (setup !== undefined && typeof setup !== "function") fields.fail("setup", "a function");
   const real: Record<string, unknown> = { ...clusterConfig() };
   const background = Object.fromEntries(
@@ -45,10 +50,10 @@ export function readSetting(input: unknown, program: unknown, platform: Platform
   const { length } = parseScenario({ nodes: fields.raw("nodes") }).nodes;
   const n = Math.min(clusterConfig().n, length);
   const given = parseScenario({
-    ...options,
+    ...input as object,
     config: withDefaults(fields.object("config"), { ...background, n }),
     network: withDefaults(fields.object("network"), NETWORK),
-  });
+  }, ["setup", ...ownFields]);
   const spares = fields.has("spares") ? given.spares : sparesFor(given);
   const limit = fields.has("durationMs")
     ? { ms: Math.min(given.durationMs, LIMIT_MS), waits: OPERATIONS_MAX }

@@ -216,6 +216,7 @@ Deno.test("simulate: bad input is refused with its cause", async () => {
   const cases = [
     [{ workload: {} }, () => {}, /workload must be left out/],
     [{ node: 3 }, () => {}, /node/],
+    [{ setUp() {} }, () => {}, /setUp must be left out.* setup, .*a function$/],
     [{ config: { r: 9 } }, () => {}, /config\.r/],
     [() => {}, undefined, /options and then a function/],
     [{}, (c) => c.client({ node: ["n1"] }), /nodes, routing.*a field 'node'/],
@@ -254,12 +255,29 @@ Deno.test("simulate: what the function leaves open runs on, but not for ever", a
     cluster.sleep(50_000).then(() => cluster.client().get("k")).then(() => reads++);
     cluster.sleep(70_000).then(() => reads++);
   });
-  await simulate({ nodes: 1 }, (cluster) => {
+  const { warnings } = await simulate({ nodes: 1 }, (cluster) => {
     (async () => {
       for (;; ticks++) await cluster.sleep(0);
     })();
   });
-  assert.deepEqual([ok, reads, ticks > 1_000 && ticks < 1_100], [true, 1, true]);
+  assert.deepEqual([ok, reads, ticks > 10_000], [true, 1, true]);
+  assert.match(warnings.join(), /amid work/);
+});
+
+Deno.test("simulate: settle() ends beside a heartbeat that is in step with its looks", async () => {
+  await simulate({ nodes: 3, convergeWithinMs: 20_000 }, async (cluster) => {
+    const client = cluster.client({ nodes: ["n1"], rememberContexts: 1 });
+    let isOver = false;
+    cluster.crash("n3");
+    await client.put("k", "v");
+    const settled = cluster.settle().finally(() => isOver = true);
+    // Each look comes just after a put has begun.
+    for (let atMs = cluster.nowMs + 274.5; !isOver; atMs += 1_000) {
+      await cluster.sleep(atMs - cluster.nowMs);
+      client.put("k", "beat");
+    }
+    await settled;
+  });
 });
 
 Deno.test("simulate: a request that was aborted does not prolong the run", async () => {

@@ -16,6 +16,8 @@ export class Surroundings implements AmbientRun {
   failure: { readonly error: unknown } | null = null;
   /** Resolves when the real work has ended that virtual time waits for; null if there is none. */
   held: Promise<unknown> | null = null;
+  /** Called at the run's end. A library resets its state with a brief timer, as lru-cache does its clock. */
+  readonly tidying = new Set<() => void>();
   private readonly root: SeededRandom;
   private hosts = 0;
   private fetchHost: SimulatedHost | null = null;
@@ -42,15 +44,8 @@ export class Surroundings implements AmbientRun {
     );
   }
 
-  /** An error of `act` fails the run. */
   after(ms: number, act: () => void): Wait {
-    return this.live.after(ms, () => {
-      try {
-        act();
-      } catch (error) {
-        this.fail(error);
-      }
-    });
+    return this.live.after(ms, act);
   }
 
   /** False if the run has passed already, so that the error must be reported in another way. */

@@ -11,54 +11,55 @@ interface Phase {
   readonly followsSettle: boolean;
   isSettled: boolean;
   isMet: boolean;
-  writes: number;
+  /** Gets may only check the result, and deletes clean up. */
+  puts: number;
 }
+
+export type Ending = "heal" | "settle" | "settled";
 
 export class TestedPart {
   private readonly phases: Phase[] = [];
-  private isOpen = false;
+  /** What is requested while `settle()` waits is background work. */
+  private last: Ending | "request" = "heal";
 
   /** `hasSetup`: the user has said what the fixture is. */
   constructor(private readonly live: LiveRun, private readonly hasSetup: boolean) {}
 
   get isFaulted(): boolean {
     let [tested] = this.phases;
-    let earlierWrites = 0;
+    let earlierPuts = 0;
     for (const phase of this.phases) {
-      const { writes, followsSettle, isSettled } = phase;
-      const isBetweenSettles = followsSettle && isSettled && !this.hasSetup;
-      if (writes > 0 && (writes >= earlierWrites || isBetweenSettles)) tested = phase;
-      earlierWrites += writes;
+      const { puts, followsSettle, isSettled } = phase;
+      // A single put at the very end may only check that the store has recovered.
+      const followsFixture = followsSettle && !this.hasSetup && (isSettled || puts > 1);
+      if (puts > 0 && (puts > earlierPuts || followsFixture)) tested = phase;
+      earlierPuts += puts;
     }
     return tested?.isMet ?? false;
   }
 
-  onRequest(isWrite: boolean): void {
-    if (!this.isOpen) {
-      const followsSettle = this.phases.at(-1)?.isSettled ?? false;
+  onRequest(isPut: boolean): void {
+    const { phases, last } = this;
+    if (last === "settle") return;
+    if (last !== "request") {
+      const followsSettle = phases.at(-1)?.isSettled ?? false;
       const isMet = this.live.world.faults.active.size > 0;
-      this.phases.push({
-        feltBefore: this.felt,
-        followsSettle,
-        isSettled: false,
-        isMet,
-        writes: 0,
-      });
+      phases.push({ feltBefore: this.felt, followsSettle, isSettled: false, isMet, puts: 0 });
     }
-    this.isOpen = true;
-    if (isWrite) (this.phases.at(-1) as Phase).writes++;
+    this.last = "request";
+    if (isPut) (phases.at(-1) as Phase).puts++;
   }
 
   onAnswer(): void {
-    const last = this.phases.at(-1);
-    if (last !== undefined) last.isMet ||= this.felt > last.feltBefore;
+    const phase = this.phases.at(-1);
+    if (phase !== undefined) phase.isMet ||= this.felt > phase.feltBefore;
   }
 
-  onFaultsEnded(by: "heal" | "settle"): void {
+  onFaultsEnded(by: Ending): void {
     this.onAnswer();
-    this.isOpen = false;
-    const last = this.phases.at(-1);
-    if (last !== undefined) last.isSettled ||= by === "settle";
+    this.last = by;
+    const phase = this.phases.at(-1);
+    if (phase !== undefined) phase.isSettled ||= by === "settle";
   }
 
   private get felt(): number {

@@ -34,8 +34,8 @@ export interface Trial<T> {
 
 /** In real time: how long the program may wait for something outside the simulation. */
 const OUTSIDE_MS = 1_500;
-/** For how long what the function has left open goes on: in virtual time, and in further waits. */
-const AFTERWARDS = { ms: 60_000, waits: 1_000, waitsForEachOpen: 20 };
+/** For how long what the function has left open goes on. Each open wait allows some more of both kinds. */
+const AFTERWARDS = { ms: 60_000, requests: 1_000, timers: 10_000, forEachOpen: 20 };
 
 export async function runTrial<T>(
   setting: Setting,
@@ -54,13 +54,15 @@ export async function runTrial<T>(
   const main = async (): Promise<void> => {
     const fixture = await setup?.(cluster);
     setupRequests = live.run.driver.history.size;
-    live.beforeRequest = (
-      request,
-    ) => (part.onRequest(request.act !== "get"), drawn.onRequest(request));
+    live.beforeRequest = (request) => {
+      part.onRequest(request.act.startsWith("put"));
+      drawn.onRequest(request);
+    };
     live.afterRequest = () => part.onAnswer();
     returned = { value: await program(cluster, fixture as never) };
   };
-  const start = () => main().catch((error) => surroundings.fail(error));
+  // Not at once: the stack of an error would show who called, and differ from that of the next run.
+  const start = () => Promise.resolve().then(main).catch((error) => surroundings.fail(error));
   const router = routerOf<Surroundings>();
   router?.refresh();
   void (router === undefined ? start() : router.enter(surroundings, start));
@@ -76,6 +78,7 @@ export async function runTrial<T>(
   } catch (error) {
     surroundings.fail(error);
   }
+  for (const tidy of [...surroundings.tidying]) tidy();
   drawn.stop();
   const result = live.finish();
   return {
@@ -113,12 +116,27 @@ async function takeTurns(
 }
 
 /** A run owns what it starts: an assertion behind a forgotten `await` is reached too. */
-function runOn(live: LiveRun, surroundings: Surroundings, setting: Setting): Promise<void> {
-  const { ms, waits, waitsForEachOpen } = AFTERWARDS;
+async function runOn(live: LiveRun, surroundings: Surroundings, setting: Setting): Promise<void> {
+  const { ms, requests, timers, forEachOpen } = AFTERWARDS;
+  const { history } = live.run.driver;
+  const more = forEachOpen * live.openWaits;
   const endUs = live.world.now + ms * US_PER_MS;
-  const waitsMax = live.waits + waits + waitsForEachOpen * live.openWaits;
-  const isDone = () => live.openWaits === 0 || live.nextWakeUs > endUs || live.waits > waitsMax;
-  return takeTurns(live, surroundings, setting, isDone);
+  const [requestsMax, waitsMax] = [
+    history.size + requests + more,
+    live.waits + requests + timers + more,
+  ];
+  const isCutOff = (): boolean => history.size > requestsMax || live.waits > waitsMax;
+  await takeTurns(
+    live,
+    surroundings,
+    setting,
+    () => live.openWaits === 0 || live.nextWakeUs > endUs || isCutOff(),
+  );
+  if (!isCutOff()) return;
+  setting.warnings.add(
+    "cut off",
+    `Seed ${live.scenario.seed} was ended amid work that your function has left open. Await it, or stop it`,
+  );
 }
 
 /** Throws if the program seems to wait for ever. */

@@ -2,11 +2,11 @@
 import { Buffer } from "node:buffer";
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
 import { nodeCrypto } from "./builtins.ts";
-import { type InRun, routed, wrap } from "./routing.ts";
+import { type InRun, routed, runs, wrap } from "./routing.ts";
 
 type Fillable = ArrayBufferView & { readonly BYTES_PER_ELEMENT?: number } | ArrayBuffer;
 
-/** They take real time, in which virtual time would race ahead to the next timeout. */
+/** They take real time, as hashing a password does, in which virtual time would race ahead to the next timeout. */
 const SUBTLE = "decrypt deriveBits deriveKey digest encrypt exportKey generateKey importKey sign " +
   "unwrapKey verify wrapKey";
 
@@ -44,6 +44,15 @@ function orCallback(draw: InRun): InRun {
   };
 }
 
+const heldCallback: InRun = (run, args: unknown[], real) => {
+  const callback = args.at(-1);
+  if (typeof callback !== "function") return real(...args);
+  let finish: (results: unknown[]) => void;
+  const work = new Promise<unknown[]>((resolve) => finish = resolve);
+  real(...args.slice(0, -1), (...results: unknown[]) => finish(results));
+  return void run.hold(work).then((results) => callback(...results));
+};
+
 export function routeChance(): void {
   wrap(Math, "random", routed((run) => run.numbers.float()));
   // They differ under jsdom.
@@ -55,9 +64,10 @@ export function routeChance(): void {
     );
     for (const name of SUBTLE.split(" ")) wrap(each?.subtle, name, held);
   }
+  for (const name of ["scrypt", "pbkdf2"]) wrap(nodeCrypto, name, routed(heldCallback));
   const { randomFillSync } = nodeCrypto;
   const fill: InRun = (run, args: [Fillable, number?, number?]) => {
-    randomFillSync(...args as Parameters<typeof randomFillSync>);
+    runs.run(undefined, randomFillSync, ...args as Parameters<typeof randomFillSync>);
     return filled(run, ...args);
   };
   wrap(nodeCrypto, "getRandomValues", routed(fresh));

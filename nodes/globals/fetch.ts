@@ -1,4 +1,5 @@
 /** The `fetch` of a run. It reaches the simulated nodes, and fails as that of Node.js does. */
+import { STATUS_CODES } from "node:http";
 import type { NodeRequest } from "../../lib/client/http.ts";
 import { indented, isPretty } from "../../lib/node_api/http/pretty.ts";
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
@@ -32,6 +33,7 @@ async function simulatedFetch(
   const hasBody = status !== 304;
   const response = new Response(hasBody && request.method !== "HEAD" ? bytes : null, {
     status,
+    statusText: STATUS_CODES[status] ?? "",
     headers: all,
   });
   response.headers.set("x-request-id", headers["x-request-id"] ?? "simulated");

@@ -3,10 +3,10 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import type { Surroundings } from "../../lib/own_code/surroundings.ts";
 
 export type Real = (...args: unknown[]) => unknown;
-/** `real` calls the wrapped function. */
+/** `real` calls the wrapped function, outside the run: it may use other wrapped ones. */
 export type InRun = (run: Surroundings, args: never, real: Real) => unknown;
 
-export const runs = new AsyncLocalStorage<Surroundings>();
+export const runs = new AsyncLocalStorage<Surroundings | undefined>();
 const wrappers = new WeakSet<object>();
 
 /** A socket or a file may outlive the run that opened it, and then has the real timers again. */
@@ -34,7 +34,11 @@ export function routed(inRun: InRun, runOf: typeof liveRun = liveRun): ProxyHand
     apply(real, self, args) {
       const run = runOf();
       if (run === undefined) return Reflect.apply(real, self, args);
-      return inRun(run, args as never, (...given) => Reflect.apply(real, self, given));
+      return inRun(
+        run,
+        args as never,
+        (...given) => runs.run(undefined, Reflect.apply, real, self, given),
+      );
     },
   };
 }

@@ -96,6 +96,7 @@ test("chance belongs to the seed, also in runs at the same time", async () => {
   a.forEach((each, i) => assert.notEqual(each, c[i]));
   assert.match(a[1], /^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/);
   assert.match(a[7], /^0,/);
+  assert.equal(a[8], 1041215206663, "the same in every runtime");
   assert.notDeepEqual(await draw(), await draw());
 });
 
@@ -120,6 +121,7 @@ test("a client in a module serves every run, and a call of crypto.subtle takes n
   const { warnings, operations } = await fuzz({ ...ONE, seeds: 3, kinds: [] }, async () => {
     const signal = AbortSignal.timeout(100);
     const digest = await crypto.subtle.digest("SHA-256", new Uint8Array(1_000_000));
+    await promisify(nodeCrypto.scrypt)("password", "salt", 16);
     assert.equal((await client.put("k", digest, { signal })).outcome, "ok");
   });
   assert.deepEqual([warnings, operations.ok], [[], 3]);
@@ -171,6 +173,12 @@ test("what never ends is no failure, and an unref'd timer prolongs nothing", asy
     for (const end = Date.now() + 1; Date.now() < end;);
   }).catch((error) => error);
   assert.match(message, /waits for the clock in a loop/);
+});
+
+test("a brief timer that resets a module's state fires although the run ends", async () => {
+  let now = 0;
+  await valueOf(() => void setTimeout(() => now = 0, 1, now = performance.now()).unref());
+  assert.equal(now, 0);
 });
 
 test("state in a module is warned of, with the first request that differs", async () => {

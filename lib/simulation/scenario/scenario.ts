@@ -92,8 +92,9 @@ export interface ScenarioInput {
  * Parses a scenario and fills in defaults. Throws {@link ScenarioError}, or `ConfigError` for values
  * that do not fit together, with the field, the value and what is allowed.
  */
-export function parseScenario(input: unknown): Scenario {
+export function parseScenario(input: unknown, ownFields: readonly string[] = []): Scenario {
   const fields = new Fields("", input);
+  for (const name of ownFields) fields.has(name);
   fields.oneOf("format", [SCENARIO_FORMAT], SCENARIO_FORMAT);
   readVersion(fields);
   fields.text("release", /^[\w.+-]{1,64}$/, 'a version such as "1.2.3"', RELEASE);
