@@ -221,7 +221,7 @@ async function failsAlike(project: string, built: string): Promise<void> {
     const printed = tab.waitForEvent("console", (line) => line.type() === "log");
     await tab.goto(`http://127.0.0.1:${site.addr.port}`);
     const text = (await printed).text();
-    assert.match(text, /^eggs is lost\n\nSeed \d+ fails with 1 drawn fault:\n.*network is split/);
+    assert.match(text, /^tea is lost\n\nSeed \d+ fails with 1 drawn fault:\n.*network is split/);
     for (const runtime of RUNTIMES) {
       assert.equal((await runIn(project, runtime, code, { TMPDIR: project })).join("\n"), text);
     }
@@ -273,7 +273,8 @@ function errorsOf(files: readonly string[], options: ts.CompilerOptions): string
 }
 
 const TYPED = `import { DynamoClient, type GetResult, SetWriter } from "dynamo-simulator/client";
-  import { runScenario, type Scenario, simulate } from "dynamo-simulator/simulation";
+  import "dynamo-simulator/globals";
+  import { fuzz, runScenario, type Scenario, simulate } from "dynamo-simulator/simulation";
   import { startCluster } from "dynamo-simulator/testing";
   export async function use(client: DynamoClient): Promise<void> {
     const read: GetResult = await client.get("k", { r: 1 });
@@ -283,6 +284,7 @@ const TYPED = `import { DynamoClient, type GetResult, SetWriter } from "dynamo-s
   }
   simulate({}, (cluster) => use(cluster.client()).then(() => new SetWriter(cluster.client(), "k")));
   startCluster({ n: 1 }).then(({ urls }) => new DynamoClient({ nodes: urls, ca: undefined }));
+  fuzz({ setup: async ({ urls }) => new DynamoClient({ nodes: urls }) }, (_, client) => use(client));
   // @ts-expect-error The nodes are a count.
   startCluster({ nodes: ["n1"] });
   const scenario: Scenario = { faults: [{ kind: "kill", atMs: 0, node: "n1", downMs: 1 }] };
@@ -327,7 +329,7 @@ const NODE_TYPES = `
   declare module "node:assert/strict" {
     const assert: {
       ok(value: unknown, message?: string): asserts value;
-      equal<T>(actual: unknown, expected: T): asserts actual is T;
+      equal<T>(actual: unknown, expected: T, message?: string): asserts actual is T;
       deepEqual<T>(actual: unknown, expected: T): asserts actual is T;
     };
     export default assert;

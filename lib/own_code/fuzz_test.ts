@@ -141,6 +141,11 @@ Deno.test("fuzz: setup meets no fault, and its settle() spares the function none
       Promise.all(["k0", "k1"].map((key) => cluster.client().delete(key)))
     );
   assert.deepEqual(await unfaulted({}, cleansUp), [false, false]);
+  const beats = (cluster) => {
+    const beat = () => cluster.sleep(9_000).then(() => puts(cluster.client(), 1)).then(beat);
+    return (beat(), tested(cluster, cluster.client()));
+  };
+  assert.deepEqual(await unfaulted({}, beats), [false, false]);
   const ownFault = (cluster, client) => (cluster.crash("n3"), tested(cluster, client));
   assert.deepEqual(await unfaulted({ setup, kinds: [] }, ownFault), [false, false]);
 });

@@ -19,7 +19,6 @@ export type Ending = "heal" | "settle" | "settled";
 
 export class TestedPart {
   private readonly phases: Phase[] = [];
-  /** What is requested while `settle()` waits is background work. */
   private last: Ending | "request" = "heal";
 
   /** `hasSetup`: the user has said what the fixture is. */
@@ -38,9 +37,10 @@ export class TestedPart {
     return tested?.isMet ?? false;
   }
 
-  onRequest(isPut: boolean): void {
+  onRequest(isPut: boolean, hasReturned: boolean): void {
     const { phases, last } = this;
-    if (last === "settle") return;
+    // What is requested while `settle()` waits, or after the function, is background work.
+    if (last === "settle" || (hasReturned && phases.length > 0)) return;
     if (last !== "request") {
       const followsSettle = phases.at(-1)?.isSettled ?? false;
       const isMet = this.live.world.faults.active.size > 0;

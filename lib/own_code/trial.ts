@@ -55,7 +55,7 @@ export async function runTrial<T>(
     const fixture = await setup?.(cluster);
     setupRequests = live.run.driver.history.size;
     live.beforeRequest = (request) => {
-      part.onRequest(request.act.startsWith("put"));
+      part.onRequest(request.act.startsWith("put"), returned !== undefined);
       drawn.onRequest(request);
     };
     live.afterRequest = () => part.onAnswer();
