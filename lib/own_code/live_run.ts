@@ -88,12 +88,16 @@ export class LiveRun {
 
   /** The earliest time at which the program can be woken, µs. */
   get nextWakeUs(): number {
-    return this.requests.size > 0 ? this.world.now : this.timers.nextAt ?? Infinity;
+    return this.requests.size > 0 ? this.world.now : this.nextTimerUs;
+  }
+
+  get nextTimerUs(): number {
+    return this.timers.nextAt ?? Infinity;
   }
 
   /** Lets time pass until one timer or answer is due, and hands it over. False if it was cancelled. */
   wakeNext(): boolean {
-    this.runThrough(() => this.timers.nextAt ?? Infinity);
+    this.runThrough(() => this.nextTimerUs);
     const act = this.timers.pop() as () => void;
     this.limits.delete(act);
     this.loose.delete(act);

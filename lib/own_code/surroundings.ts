@@ -16,8 +16,8 @@ export class Surroundings implements AmbientRun {
   failure: { readonly error: unknown } | null = null;
   /** Resolves when the real work has ended that virtual time waits for; null if there is none. */
   held: Promise<unknown> | null = null;
-  /** Called at the run's end. A library resets its state with a brief timer, as lru-cache does its clock. */
-  readonly tidying = new Set<() => void>();
+  /** Even a run that has failed lasts until then, µs: a library resets its state with a timer of 1 ms. */
+  tidiedAtUs = -1;
   private readonly root: SeededRandom;
   private hosts = 0;
   private fetchHost: SimulatedHost | null = null;

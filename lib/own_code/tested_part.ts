@@ -2,6 +2,7 @@
  * Whether a fault has met the part under test. That is what the function does until it first ends all
  * faults. But a function may also write a fixture, settle, and only then begin, when no fault is left.
  */
+import type { Act } from "../simulation/workload/workload_plan.ts";
 import type { LiveRun } from "./live_run.ts";
 
 /** The requests between two ends of all faults. */
@@ -11,8 +12,8 @@ interface Phase {
   readonly followsSettle: boolean;
   isSettled: boolean;
   isMet: boolean;
-  /** Gets may only check the result, and deletes clean up. */
   puts: number;
+  hasWrites: boolean;
 }
 
 export type Ending = "heal" | "settle" | "settled";
@@ -28,26 +29,35 @@ export class TestedPart {
     let [tested] = this.phases;
     let earlierPuts = 0;
     for (const phase of this.phases) {
-      const { puts, followsSettle, isSettled } = phase;
-      // A single put at the very end may only check that the store has recovered.
-      const followsFixture = followsSettle && !this.hasSetup && (isSettled || puts > 1);
-      if (puts > 0 && (puts > earlierPuts || followsFixture)) tested = phase;
+      const { puts, hasWrites, followsSettle, isSettled } = phase;
+      // At the very end, gets and a single put only check the result, and deletes clean up.
+      const followsFixture = followsSettle && !this.hasSetup && (isSettled ? hasWrites : puts > 1);
+      if (followsFixture || (puts > 0 && puts >= earlierPuts)) tested = phase;
       earlierPuts += puts;
     }
     return tested?.isMet ?? false;
   }
 
-  onRequest(isPut: boolean, hasReturned: boolean): void {
+  onRequest(act: Act, hasReturned: boolean): void {
     const { phases, last } = this;
     // What is requested while `settle()` waits, or after the function, is background work.
     if (last === "settle" || (hasReturned && phases.length > 0)) return;
     if (last !== "request") {
       const followsSettle = phases.at(-1)?.isSettled ?? false;
       const isMet = this.live.world.faults.active.size > 0;
-      phases.push({ feltBefore: this.felt, followsSettle, isSettled: false, isMet, puts: 0 });
+      phases.push({
+        feltBefore: this.felt,
+        followsSettle,
+        isSettled: false,
+        isMet,
+        puts: 0,
+        hasWrites: false,
+      });
     }
     this.last = "request";
-    if (isPut) (phases.at(-1) as Phase).puts++;
+    const phase = phases.at(-1) as Phase;
+    phase.hasWrites ||= act !== "get";
+    if (act.startsWith("put")) phase.puts++;
   }
 
   onAnswer(): void {

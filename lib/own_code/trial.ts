@@ -55,7 +55,7 @@ export async function runTrial<T>(
     const fixture = await setup?.(cluster);
     setupRequests = live.run.driver.history.size;
     live.beforeRequest = (request) => {
-      part.onRequest(request.act.startsWith("put"), returned !== undefined);
+      part.onRequest(request.act, returned !== undefined);
       drawn.onRequest(request);
     };
     live.afterRequest = () => part.onAnswer();
@@ -75,10 +75,11 @@ export async function runTrial<T>(
       () => requireWithin(limit, live),
     );
     if (live.openWaits > 0) await runOn(live, surroundings, setting);
+    const { tidiedAtUs } = surroundings;
+    while (live.nextTimerUs <= tidiedAtUs) if (live.wakeNext()) await setting.platform.nextTurn();
   } catch (error) {
     surroundings.fail(error);
   }
-  for (const tidy of [...surroundings.tidying]) tidy();
   drawn.stop();
   const result = live.finish();
   return {

@@ -8,29 +8,24 @@ const FIRST_NUMBER = 2 ** 50;
 /** For each run, the timers whose number was asked for. */
 const numbered = new WeakMap<Surroundings, VirtualTimer[]>();
 
-/** Up to this delay, a timer without a ref still fires when its run ends. */
-const BRIEF_MS = 10;
-
 export class VirtualTimer {
   readonly #run: Surroundings;
   readonly #ms: number;
-  readonly #isBrief: boolean;
+  /** When it is due, if that is within a millisecond; otherwise -1. */
+  readonly #briefDueUs: number;
   readonly #fire: () => void;
   /** Null once it is cleared. */
   #wait: Wait | null;
   #hasRef = true;
-  #hasFired = false;
   #number: number | undefined;
 
   constructor(run: Surroundings, ms: number, act: () => void, repeats = false) {
     this.#run = run;
     this.#ms = ms;
-    this.#isBrief = !repeats && ms <= BRIEF_MS;
+    this.#briefDueUs = !repeats && ms === 1 ? run.readClockUs() + 1_000 : -1;
     // The callback has the application's own async contexts too.
     const context = new AsyncResource("VirtualTimer");
     this.#fire = () => {
-      run.tidying.delete(this.#fire);
-      this.#hasFired = true;
       if (repeats) this.refresh();
       try {
         context.runInAsyncScope(act, this);
@@ -59,7 +54,7 @@ export class VirtualTimer {
 
   unref(): this {
     this.#wait?.keep(this.#hasRef = false);
-    if (this.#isBrief && this.#wait !== null && !this.#hasFired) this.#run.tidying.add(this.#fire);
+    this.#run.tidiedAtUs = Math.max(this.#run.tidiedAtUs, this.#briefDueUs);
     return this;
   }
 
@@ -74,7 +69,6 @@ export class VirtualTimer {
   close(): this {
     this.#wait?.cancel();
     this.#wait = null;
-    this.#run.tidying.delete(this.#fire);
     return this;
   }
 

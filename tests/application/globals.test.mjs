@@ -179,6 +179,9 @@ test("a brief timer that resets a module's state fires although the run ends", a
   let now = 0;
   await valueOf(() => void setTimeout(() => now = 0, 1, now = performance.now()).unref());
   assert.equal(now, 0);
+  const late = (ms) => () => void setTimeout(() => Promise.reject(new Error("late")), ms).unref();
+  await assert.rejects(valueOf(late(1)), /late/);
+  await valueOf(late(2));
 });
 
 test("state in a module is warned of, with the first request that differs", async () => {

@@ -15,6 +15,7 @@ export class ScenarioError extends Error {
 
 /** The value as JSON, shortened for a message. */
 function shown(value: unknown): string {
+  if (typeof value === "number" || typeof value === "bigint") return `${value}`;
   const text = value === undefined ? "missing" : JSON.stringify(value) ?? `a ${typeof value}`;
   return text.length <= 120 ? text : `${text.slice(0, 120)}…`;
 }
