@@ -107,6 +107,7 @@ const MENDED = {
   only_copy_since_a_shrink: "a write that a shrink has left with one copy is lost with it",
   joined_through_a_new_disk:
     "new disks that know only each other keep their writes when the others return",
+  damaged_disk_returns: "a record is destroyed if a disk returns on which it is damaged",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */

@@ -326,13 +326,14 @@ export class SimulatedDisk {
 
   /** Replaces the contents by those of the backup. */
   restore(backup: SimulatedDisk, watcher: DiskWatcher): void {
-    const changed = [...this.records].filter(([key, record]) => backup.records.get(key) !== record)
-      .map(([key]) => key);
+    const readable = [...this.records].filter(([key]) => this.damaged.isReadable(key));
     this.empty();
     this.copyFrom(backup);
     this.damaged.dropCache();
     watcher.replaced?.(this.document, false);
-    for (const key of changed) watcher.destroyed(key, "restored");
+    for (const [key, record] of readable) {
+      if (this.peek(key) !== record) watcher.destroyed(key, "restored");
+    }
     for (const [key, record] of this.records) {
       if (this.damaged.isReadable(key)) watcher.committed(key, record);
     }
