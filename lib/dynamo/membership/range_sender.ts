@@ -51,10 +51,14 @@ export class RangeSender {
 
   /** If this node gives up a range that has no receiver, it fences the range and asks for the step. */
   onStepWithoutReceiver({ range, sender }: OwnerStep): void {
-    const { membership, self } = this.node;
+    const { membership, records, ring, self } = this.node;
     if (sender !== self) return;
+    const { start, end } = ring.range(range);
     if (!membership.isFenced(range)) this.fence(range, null);
-    else if (!this.isFencing(range)) this.askRegisterWriter(range, sender);
+    // A fence that was set again after a lost disk has not waited for the changes under way.
+    else if (!this.isFencing(range) && !records.isBusyWithin(start, end)) {
+      this.askRegisterWriter(range, sender);
+    }
   }
 
   onTick(): void {
