@@ -108,6 +108,9 @@ const MENDED = {
   joined_through_a_new_disk:
     "new disks that know only each other keep their writes when the others return",
   damaged_disk_returns: "a record is destroyed if a disk returns on which it is damaged",
+  leave_behind_a_fence_set_again:
+    "a node on a new disk finishes its stores before it gives a range up",
+  era_back_with_a_held_message: "an era that began before a range was lost may be heard of later",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */

@@ -1,5 +1,5 @@
 /** When a finding is no violation: the promise allows it, or a known hole has caused it. */
-import { positionOf } from "../../dynamo/ring/position.ts";
+import { type Position, positionOf } from "../../dynamo/ring/position.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import { usOf } from "../faults/link_rules.ts";
 import type { Operation } from "../workload/history.ts";
@@ -58,6 +58,18 @@ export function isBehindLostFence(write: Operation, { record }: Evidence): boole
     !owners.includes(id) && !hints.some(({ holder }) => holder === id) &&
     record.amnesia.hadLapsed(id, position, startedAt, endedAt)
   );
+}
+
+/** The nodes that were removed as the last owners of the point, by force and by that time. */
+export function lastOwnersRemoved(
+  position: Position,
+  at: number,
+  { record, scenario }: Evidence,
+): NodeId[] {
+  if (!scenario.faults.some((fault) => fault.kind === "remove" && fault.force)) return [];
+  return record.registers.ownersDuring(position, -1, at).filter((owners) =>
+    owners.every((id) => record.removals.has(id))
+  ).flat();
 }
 
 /** The finding with its excuses: none if the promise allows it, and otherwise in a hole or not. */

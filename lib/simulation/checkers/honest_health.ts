@@ -53,7 +53,11 @@ function contradictions(verdict: Verdict, evidence: Evidence): Finding[] {
 function erasBegun({ record: { copies, verdicts } }: Evidence): Finding[] {
   return copies.losses.flatMap(({ key, from, to }) => {
     const eras = verdicts.filter(({ at }) => at > from && at < to).map(({ era }) => era);
-    const [first = 0] = eras;
+    // A message that was held up may bring back an era that all disks have lost.
+    const first = Math.max(
+      eras[0] ?? 0,
+      ...verdicts.filter(({ at }) => at <= from).map(({ era }) => era),
+    );
     const later = eras.find((era) => era > first + 1);
     const message = `era ${later} began while the range of ${key} was lost, since era ${first}`;
     return later === undefined ? [] : [{ message, key }];

@@ -15,7 +15,7 @@ import {
   labelOf,
 } from "./checker.ts";
 import { hasCommitted } from "./copies.ts";
-import { isBehindLostFence, judged, wasOut, whyMayBeLost } from "./excuses.ts";
+import { isBehindLostFence, judged, lastOwnersRemoved, wasOut, whyMayBeLost } from "./excuses.ts";
 
 export const keptCopies: Checker = {
   name: "kept-copies",
@@ -65,7 +65,12 @@ function leftBehind(put: Operation, evidence: Evidence): Finding[] {
     if (holders.includes(successor) || holders.length >= w) return [];
     const message = `${successor} took the place of ${former} at ${at} µs without ` +
       `${labelOf(put)}, which left ${holders.length} of its ${w} copies on owners`;
-    const excuses = [whyMayBeLost(put, at, evidence), whyNotHandedOn(put, at, evidence)];
+    // A removed owner that returns may hear only from a peer for which the range is still its own.
+    const isRetaken = lastOwnersRemoved(positionOf(key), startedAt, evidence).includes(successor);
+    const excuses = [
+      whyMayBeLost(put, at, evidence),
+      isRetaken ? "range-taken-twice" as const : whyNotHandedOn(put, at, evidence),
+    ];
     return judged({ message, key, operations: [put.id] }, ...excuses);
   });
 }

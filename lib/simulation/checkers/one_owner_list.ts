@@ -8,25 +8,21 @@ import { isWithin } from "../../dynamo/ring/ownership.ts";
 import type { Position } from "../../dynamo/ring/position.ts";
 import type { RangeRegister } from "../../dynamo/ring/ring_state.ts";
 import { always, type Checker, type Finding } from "./checker.ts";
+import { lastOwnersRemoved } from "./excuses.ts";
 
 export const oneOwnerList: Checker = {
   name: "one-owner-list",
   about: "no two nodes ever store different owners of a range for the same epoch",
   asserted: always,
-  check({ record: { registers, removals, amnesia, boots }, nodes, scenario }) {
-    const isForced = scenario.faults.some((fault) => fault.kind === "remove" && fault.force);
-    const isOrphaned = (start: Position, at: number): boolean =>
-      isForced &&
-      registers.ownersDuring(start, -1, at).some((owners) =>
-        owners.every((id) => removals.has(id))
-      );
+  check(evidence) {
+    const { record: { registers, amnesia, boots }, nodes } = evidence;
     const shown = ({ owners, slots }: RangeRegister) =>
       owners.join(", ") + (slots === undefined ? "" : ` (slots ${slots.join(", ")})`);
     const findings = registers.conflicts.map(({ first, second }): Finding => ({
       message: `under epoch ${second.epoch}, the range at ${second.start} belongs to ` +
         `${shown(second)} for ${nodes[second.node]} (${second.at} µs), but to ${shown(first)} ` +
         `for ${nodes[first.node]} (${first.at} µs)`,
-      hole: isOrphaned(second.start, second.at)
+      hole: lastOwnersRemoved(second.start, second.at, evidence).length > 0
         ? "range-taken-twice"
         : amnesia.hadOwnersLapsed(overlapOf(first, second), first.at, second.at)
         ? "owners-forgotten"
