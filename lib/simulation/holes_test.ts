@@ -72,6 +72,7 @@ const MET = {
     "reaping-forgotten in blind-deletes",
   ],
   removed_owner_retakes_its_range: ["range-taken-twice in kept-copies"],
+  delete_left_unreplaced: ["left-unreplaced in blind-deletes"],
   owners_forgotten: ["owners-forgotten in one-owner-list"],
   removal_forgotten_by_all: ["removed-unaware in honest-health"],
   removed_node_takes_a_write: ["removed-unaware in distinct-copies"],

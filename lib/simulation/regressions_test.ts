@@ -111,6 +111,8 @@ const MENDED = {
   leave_behind_a_fence_set_again:
     "a node on a new disk finishes its stores before it gives a range up",
   era_back_with_a_held_message: "an era that began before a range was lost may be heard of later",
+  owner_stands_in_on_a_new_disk: "an owner that has forgotten the ring counts as a stand-in",
+  former_member_with_a_damaged_record: "a disk without a readable record may be set aside",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */

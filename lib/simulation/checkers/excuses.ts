@@ -40,7 +40,7 @@ export function whyMayBeLost(write: Operation, until: number, { record }: Eviden
     .flatMap(({ before, owners }) =>
       before.filter((id) => acks.includes(id) && !owners.includes(id))
     )
-    .filter((id) => !wounds.some(({ node }) => node === id));
+    .filter((id) => !wounds.some(({ node, to }) => node === id && to > until));
   const wasThin = wounds.some(({ isUniform, to }) =>
     !isUniform && shrinks.some(({ at }) => to > at)
   );

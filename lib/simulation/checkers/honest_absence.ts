@@ -3,6 +3,7 @@
  * it takes replicas' copies. Nobody calls a key of a lost range absent. Stand-ins count, and so do
  * owners that merely lag.
  */
+import { positionOf } from "../../dynamo/ring/position.ts";
 import { endOf } from "../faults/faults.ts";
 import { usOf } from "../faults/link_rules.ts";
 import type { Operation } from "../workload/history.ts";
@@ -29,9 +30,13 @@ export const honestAbsence: Checker = {
 
 function problemWith(read: Operation, evidence: Evidence): Finding | null {
   const { key, acks, startedAt, endedAt, returned, options: { r } } = read;
-  const { copies, tombstones } = evidence.record;
+  const { amnesia, copies, registers, tombstones } = evidence.record;
+  // An owner that has lost the ring with its disk takes itself for a stand-in.
+  const standsIn = (id: string): boolean =>
+    read.options.sloppy && amnesia.hadLapsed(id, positionOf(key), startedAt, endedAt) &&
+    registers.initialRing?.primariesOfKey(key).includes(id) === false;
   const unfit = ownersWithoutData(key, startedAt, endedAt, evidence)
-    .find((id) => acks.includes(id));
+    .find((id) => acks.includes(id) && !standsIn(id));
   if (unfit !== undefined) {
     return { message: `counted ${unfit}, which had not got its lost data back` };
   }

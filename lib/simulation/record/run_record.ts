@@ -293,7 +293,8 @@ export class RunRecord implements Witness {
   }
 
   setAside(node: number, at: number): void {
-    if (this.restoredAt < 0) this.setAsideInVain.push({ node: this.idOf(node), at });
+    const hasRecords = [...this.holdings.values()].some((nodes) => nodes.has(node));
+    if (hasRecords && this.restoredAt < 0) this.setAsideInVain.push({ node: this.idOf(node), at });
   }
 
   restored(node: number, rollback: Rollback, at: number): void {
