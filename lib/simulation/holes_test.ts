@@ -73,6 +73,8 @@ const MET = {
   ],
   removed_owner_retakes_its_range: ["range-taken-twice in kept-copies"],
   delete_left_unreplaced: ["left-unreplaced in blind-deletes"],
+  directory_without_an_age_returns: ["backup-unnoticed in deleted-stays-deleted"],
+  move_known_to_one_lost_disk: ["owners-forgotten in honest-absence"],
   owners_forgotten: ["owners-forgotten in one-owner-list"],
   removal_forgotten_by_all: ["removed-unaware in honest-health"],
   removed_node_takes_a_write: ["removed-unaware in distinct-copies"],

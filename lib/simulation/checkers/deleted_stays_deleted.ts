@@ -61,13 +61,13 @@ export const deletedStaysDeleted: Checker = {
   },
 };
 
-/** Whether a backup has brought the reaped value back, and was still in use unnoticed. */
+/** Whether a backup has brought the reaped value back, and its age could not be noticed. */
 function wasLentByBackup(
   write: number,
   at: number,
   { record: { boots, copies } }: Evidence,
 ): boolean {
-  return boots.unnoticed(at, at, true).some((backup) =>
+  return [...boots.unnoticed(at, at, true), ...boots.ageless].some((backup) =>
     copies.broughtBack.get(write)?.includes(backup.at)
   );
 }

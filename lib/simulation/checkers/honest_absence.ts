@@ -38,7 +38,9 @@ function problemWith(read: Operation, evidence: Evidence): Finding | null {
   const unfit = ownersWithoutData(key, startedAt, endedAt, evidence)
     .find((id) => acks.includes(id) && !standsIn(id));
   if (unfit !== undefined) {
-    return { message: `counted ${unfit}, which had not got its lost data back` };
+    const isForgotten = amnesia.hadLapsedAlone(unfit, positionOf(key), startedAt, endedAt);
+    const hole = isForgotten ? "owners-forgotten" : undefined;
+    return { message: `counted ${unfit}, which had not got its lost data back`, hole };
   }
   if (returned.length > 0) return null;
   const full = acks.filter((id) => wasRefusing(id, read, evidence));

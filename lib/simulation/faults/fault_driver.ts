@@ -386,7 +386,10 @@ function putBack(world: World, machine: Machine, { disk, boot }: Backup): void {
   const kept = { dataId, incarnation, writes, bootNumber: disk.lastBoot.bootNumber };
   const bootNumbers = Array
     .from({ length: machine.boot - boot }, (_, i) => machine.bootNumberOf(boot + i + 1));
-  world.driver.witness?.restored?.(machine.index, { kept, bootNumbers }, world.now);
+  const { document, state } = disk;
+  const isUnfilled = state?.condition === "recovering" && state.wasWhole !== true;
+  const isAgeless = isUnfilled && (document === null || document.blank === true);
+  world.driver.witness?.restored?.(machine.index, { kept, bootNumbers, isAgeless }, world.now);
   machine.disk.restore(disk, watcher);
 }
 

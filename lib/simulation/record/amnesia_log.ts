@@ -92,13 +92,19 @@ export class AmnesiaLog {
       this.reapingsLost.set(key, [...this.reapingsLost.get(key) ?? [], at]);
     }
     const lost = registers.filter((register) => !this.knows(node, register));
-    this.lapses = [
-      ...this.lapses,
-      ...lost.map((register) => ({ register, by: [node], from: at, to: Infinity })),
-    ];
     const unknown = lost.filter((register) =>
       ![...this.disks.keys()].some((id) => this.knows(id, register))
     );
+    this.lapses = [
+      ...this.lapses,
+      ...lost.map((register) => ({
+        register,
+        by: [node],
+        isTotal: unknown.includes(register),
+        from: at,
+        to: Infinity,
+      })),
+    ];
     this.forget(unknown, () => this.founders, at);
     this.forget(registers, ({ owners }) => owners, at);
     // A backup from a time in which the node was the only member knows nobody to ask.
@@ -138,6 +144,13 @@ export class AmnesiaLog {
   hadLapsed(node: NodeId, position: Position, since: number, until: number): boolean {
     return this.lapses.some((each) =>
       each.by.includes(node) && concerns(each, position, since, until)
+    );
+  }
+
+  /** Whether in that time the node had forgotten owners of the point that no other disk knew. */
+  hadLapsedAlone(node: NodeId, position: Position, since: number, until: number): boolean {
+    return this.lapses.some((each) =>
+      each.isTotal && each.by.includes(node) && concerns(each, position, since, until)
     );
   }
 

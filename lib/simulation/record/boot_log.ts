@@ -82,6 +82,11 @@ export class BootLog {
     );
   }
 
+  /** The restores whose backups cannot be recognised as outdated. */
+  get ageless(): Pick<Restore, "node" | "at">[] {
+    return this.restores.filter(({ isAgeless }) => isAgeless);
+  }
+
   /**
    * Whether a node that lost its disk at `lostAt` has waited, and still cannot know of its fences.
    * `isMisled`: whether a peer on whose word it relies has been without its own disk since that time.

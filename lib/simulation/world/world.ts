@@ -125,6 +125,8 @@ export interface Rollback {
   readonly kept: Life;
   /** The lives that began between the backup and the restore. */
   readonly bootNumbers: readonly number[];
+  /** A new directory on which no member's answer was saved yet, so its era says nothing. */
+  readonly isAgeless: boolean;
 }
 
 /** A node starts, a boot check begins or ends, any other call fails, or a peer's write arrives. */
