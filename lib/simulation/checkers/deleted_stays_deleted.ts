@@ -67,9 +67,7 @@ function wasLentByBackup(
   at: number,
   { record: { boots, copies } }: Evidence,
 ): boolean {
-  return [...boots.unnoticed(at, at, true), ...boots.ageless].some((backup) =>
-    copies.broughtBack.get(write)?.includes(backup.at)
-  );
+  return boots.isUndated(copies.broughtBack.get(write) ?? [], at);
 }
 
 /** Whether the write's quorum and the quorum of the delete's read share a node. */

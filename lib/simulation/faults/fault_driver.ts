@@ -386,10 +386,15 @@ function putBack(world: World, machine: Machine, { disk, boot }: Backup): void {
   const kept = { dataId, incarnation, writes, bootNumber: disk.lastBoot.bootNumber };
   const bootNumbers = Array
     .from({ length: machine.boot - boot }, (_, i) => machine.bootNumberOf(boot + i + 1));
-  const { document, state } = disk;
+  const { document: saved, state } = disk;
   const isUnfilled = state?.condition === "recovering" && state.wasWhole !== true;
-  const isAgeless = isUnfilled && (document === null || document.blank === true);
-  world.driver.witness?.restored?.(machine.index, { kept, bootNumbers, isAgeless }, world.now);
+  const isAgeless = isUnfilled && (saved === null || saved.blank === true);
+  world.driver.witness?.restored?.(machine.index, {
+    kept,
+    bootNumbers,
+    isAgeless,
+    era: saved?.state.era ?? 0,
+  }, world.now);
   machine.disk.restore(disk, watcher);
 }
 

@@ -32,6 +32,8 @@ interface Restore extends Rollback {
   readonly starts: Start[];
   /** When a peer first answered with a life that the restore has undone. */
   toldAt: number;
+  /** When a peer first answered with an era that shows the backup to be outdated. */
+  outdatedAt: number;
 }
 
 export class BootLog {
@@ -39,7 +41,14 @@ export class BootLog {
   private readonly restores: Restore[] = [];
 
   onRestored(node: number, rollback: Rollback, at: number): void {
-    this.restores.push({ ...rollback, node, at, starts: [], toldAt: Infinity });
+    this.restores.push({
+      ...rollback,
+      node,
+      at,
+      starts: [],
+      toldAt: Infinity,
+      outdatedAt: Infinity,
+    });
   }
 
   onStep(node: number, step: BootStep, at: number): void {
@@ -66,6 +75,9 @@ export class BootLog {
     if (start.unheard.delete(check.peer)) start.hasHeardOfMoves ||= step.views.some(hasChanges);
     for (const restore of this.untold(node)) {
       if (step.remembered !== null && isUndone(step.remembered, restore)) restore.toldAt = at;
+      if (step.views.some(({ era = 0 }) => era >= restore.era + 2)) {
+        restore.outdatedAt = Math.min(restore.outdatedAt, at);
+      }
     }
   }
 
@@ -82,9 +94,20 @@ export class BootLog {
     );
   }
 
-  /** The restores whose backups cannot be recognised as outdated. */
-  get ageless(): Pick<Restore, "node" | "at">[] {
-    return this.restores.filter(({ isAgeless }) => isAgeless);
+  /**
+   * Whether these restores have put back a backup that its node could not know to be outdated at that time.
+   * A directory that returns with a later era than before has heard of that era.
+   */
+  isUndated(restoredAts: readonly number[], at: number): boolean {
+    const unnoticed = this.unnoticed(at, at, true);
+    const restores = this.restores.filter((each) => restoredAts.includes(each.at));
+    const hasAged = restores.some((one) =>
+      restores.some((other) =>
+        other.node === one.node && other.at > one.at && other.era >= one.era + 2
+      )
+    );
+    return !hasAged &&
+      restores.some((each) => each.isAgeless || (unnoticed.includes(each) && at < each.outdatedAt));
   }
 
   /**

@@ -125,6 +125,7 @@ export interface Rollback {
   readonly kept: Life;
   /** The lives that began between the backup and the restore. */
   readonly bootNumbers: readonly number[];
+  readonly era: number;
   /** A new directory on which no member's answer was saved yet, so its era says nothing. */
   readonly isAgeless: boolean;
 }
