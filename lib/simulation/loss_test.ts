@@ -72,6 +72,7 @@ for (const config of [{}, SLOPPY, { readFanout: "quorum" }]) {
       each("get", 2_000),
       each("delete-blind", 2_500),
       each("put", 3_000, { w: 3 }),
+      each("delete-blind", 3_500),
       each("get", 4_000),
       each("get", 9_000),
     ));
@@ -80,8 +81,8 @@ for (const config of [{}, SLOPPY, { readFanout: "quorum" }]) {
     assert.deepEqual(lossOf(clusterViewOf(story.until(8_000))!).starts, []);
     const { violations } = story.end();
     assert.deepEqual(violations, []);
-    const answers = [2_000, 2_500, 3_000, 4_000, 9_000].map(story.answers);
-    assert.deepEqual(answers, [["range-lost"], ["range-lost"], [0], [1], [2]]);
+    const answers = [2_000, 2_500, 3_000, 3_500, 4_000, 9_000].map(story.answers);
+    assert.deepEqual(answers, [["range-lost"], ["range-lost"], [0], ["range-lost"], [1], [2]]);
   });
 }
 

@@ -79,10 +79,14 @@ export class GetCoordinator {
       this.surePrimaries >= this.primariesNeeded;
   }
 
-  /** The answers that do not count while no value is found, as they cannot say that there is none. */
+  /**
+   * The answers that do not count, as they cannot say what the key lacks. A get may return the values that
+   * it finds. A delete must find all of them, and in a lost range some may be on a missing disk.
+   */
   private get doubtful(): NonNullable<ReplicaResponses["doubts"]> {
     const { doubts } = this.responses;
-    return doubts === null || valuesOf(this.merged).length > 0 ? NO_DOUBTS : doubts;
+    if (doubts === null || valuesOf(this.merged).length === 0) return doubts ?? NO_DOUBTS;
+    return this.purpose === "delete" ? doubts.filter(({ doubt }) => doubt === "lost") : NO_DOUBTS;
   }
 
   private get surePrimaries(): number {
@@ -91,7 +95,7 @@ export class GetCoordinator {
     return answeredPrimaries - doubtful.filter(({ primary }) => primary).length;
   }
 
-  /** True if no value is found, and an owner says that the key's range is lost. */
+  /** True if the read cannot end because an owner says that the key's range is lost. */
   get isLost(): boolean {
     return this.doubtful.some(({ doubt }) => doubt === "lost");
   }
@@ -163,9 +167,12 @@ export class GetCoordinator {
 
   failure(): DynamoError {
     if (this.isLost) {
-      const message = `No value of '${this.key}' was found, but its range is lost: none of its ` +
-        "owners has a disk that was ever complete. Start one of them on its earlier disk, or " +
-        "accept the loss with `admin accept-loss`";
+      const what = valuesOf(this.merged).length === 0
+        ? `No value of '${this.key}' was found, but`
+        : `Only a delete with a context can remove values of '${this.key}', because`;
+      const message = `${what} its range is lost: none of its owners has a disk that was ever ` +
+        "complete. Start one of them on its earlier disk, or accept the loss with " +
+        "`admin accept-loss`";
       return { code: "range-lost", message, definite: true };
     }
     const answered = this.responses.answered - this.doubtful.length;
