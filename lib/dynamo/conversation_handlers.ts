@@ -12,7 +12,7 @@ import type { ConfirmCall } from "./membership/register_confirmations.ts";
 import type { NodeContext } from "./node_context.ts";
 import type { Parts } from "./parts.ts";
 import type { AgeQuestion } from "./recovery/age_inquiry.ts";
-import type { KeyLookup } from "./recovery/lost_keys.ts";
+import type { KeyLookup } from "./repair/lost_keys.ts";
 import type { BootCheck } from "./recovery/recovery_driver.ts";
 import type { Exchange, KeyRepair } from "./repair/exchange.ts";
 import type { HintDelivery } from "./repair/handoff.ts";

@@ -7,7 +7,7 @@ import { RangeSender } from "./membership/range_sender.ts";
 import { RegisterWriter } from "./membership/register_writer.ts";
 import type { NodeContext } from "./node_context.ts";
 import { AgeInquiry } from "./recovery/age_inquiry.ts";
-import { LostKeys } from "./recovery/lost_keys.ts";
+import { LostKeys } from "./repair/lost_keys.ts";
 import { RecoveryDriver } from "./recovery/recovery_driver.ts";
 import { AntiEntropy } from "./repair/anti_entropy.ts";
 import { Handoff } from "./repair/handoff.ts";
