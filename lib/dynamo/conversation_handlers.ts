@@ -11,9 +11,8 @@ import type { KeyPull, RangeTransfer } from "./membership/range_transfer.ts";
 import type { ConfirmCall } from "./membership/register_confirmations.ts";
 import type { NodeContext } from "./node_context.ts";
 import type { Parts } from "./parts.ts";
-import type { AgeQuestion } from "./recovery/age_inquiry.ts";
 import type { KeyLookup } from "./repair/lost_keys.ts";
-import type { BootCheck } from "./recovery/recovery_driver.ts";
+import type { BootCheck } from "./recovery/boot_checks.ts";
 import type { Exchange, KeyRepair } from "./repair/exchange.ts";
 import type { HintDelivery } from "./repair/handoff.ts";
 import type { ReapCall } from "./repair/reaping.ts";
@@ -40,7 +39,6 @@ type AnyCoordinator =
   | ConfirmCall
   | OrphanCall
   | BootCheck
-  | AgeQuestion
   | KeyLookup
   | ReadRepair;
 
@@ -207,13 +205,8 @@ const HANDLERS: {
     onTimeout: ({ lostKeys }, { coordinator }) => lostKeys.end(coordinator, null),
   },
   "boot-check": background(
-    ({ recoveryDriver }, conversation, reply) =>
-      recoveryDriver.onReply(conversation, conversation.coordinator, reply),
-    ({ recoveryDriver }, check) => recoveryDriver.onFailed(check),
-  ),
-  "disk-age": background(
-    ({ ageInquiry }, { coordinator }, reply) => ageInquiry.onReply(coordinator, reply),
-    ({ ageInquiry }, question) => ageInquiry.onReply(question, null),
+    ({ recoveryDriver }, { coordinator }, reply) => recoveryDriver.onReply(coordinator, reply),
+    ({ recoveryDriver }, check) => recoveryDriver.onReply(check, null),
   ),
 };
 

@@ -92,9 +92,9 @@ const HANDLERS: Readonly<Record<DiskUser, DiskHandler>> = {
     "scanned": ({ lostKeys }, page) => lostKeys.onScanned(page),
     "storage-failed": ({ lostKeys }, { id }) => lostKeys.onScanFailed(id),
   },
-  "age-inquiry": {
-    "scanned": ({ ageInquiry }, page) => ageInquiry.onScanned(page),
-    "storage-failed": ({ ageInquiry }, { id }) => ageInquiry.onScanFailed(id),
+  "disk-age": {
+    "scanned": ({ recoveryDriver }, page) => recoveryDriver.age.onScanned(page),
+    "storage-failed": ({ recoveryDriver }, { id }) => recoveryDriver.age.onScanFailed(id),
   },
 };
 
@@ -147,6 +147,8 @@ function carryOut(parts: Parts, action: Afterwards): void {
       return parts.rangeReceiver.onFilled(action.transfer);
     case "fenced":
       return parts.rangeSender.onFenced(action.mark);
+    case "disk-state":
+      return parts.recoveryDriver.disk.onDocumentSaved();
     case "reconcile":
       return gossipDriver.tellDifference(action);
   }

@@ -11,7 +11,6 @@ export type Due =
       | "recovery"
       | "reap"
       | "era"
-      | "disk-age"
       | "membership";
   }
   /** The answers that a read waits for are late: it asks replicas that it has held back. */

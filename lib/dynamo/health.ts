@@ -4,8 +4,10 @@
  */
 import type { Position } from "./ring/position.ts";
 import type { Ring } from "./ring/ring.ts";
+import type { DiskName } from "./types/boot.ts";
 import type { ClusterConfig } from "./types/config.ts";
 import type { MemberStatus, NodeId } from "./types/ids.ts";
+import { compareText } from "./util/compare.ts";
 
 /** What a member says of itself. Nodes of earlier releases leave out the optional fields. */
 export interface MemberReport {
@@ -14,7 +16,10 @@ export interface MemberReport {
   readonly memberStatus?: MemberStatus | null | undefined;
   readonly recovery: {
     readonly status: string;
+    readonly ranges?: number | undefined;
     readonly neverComplete?: readonly Position[] | undefined;
+    readonly doubtful?: readonly Position[] | undefined;
+    readonly missing?: readonly DiskName[] | undefined;
   };
   /** True while its store takes no new key, not even from other replicas. */
   readonly refusesCopies?: boolean | undefined;
@@ -73,6 +78,29 @@ export function lossOf({ ranges, members }: ClusterView): Loss {
   };
 }
 
+/** The ranges that are not lost, and may lack acknowledged writes that only missing disks have. */
+export interface InDoubt {
+  readonly starts: readonly Position[];
+  /** Their part of the ring, 0 to 1. */
+  readonly share: number;
+  /** The disks that the cluster waits for, also for lost ranges. Sorted by node. */
+  readonly missing: readonly DiskName[];
+}
+
+/** One member's word is enough: the others may not have heard yet. */
+export function doubtOf(view: ClusterView): InDoubt {
+  const reports = [...view.members.values()].flatMap((report) => report?.recovery ?? []);
+  const doubtful = new Set(reports.flatMap(({ doubtful = [] }) => doubtful));
+  if (doubtful.size > 0) { for (const start of lossOf(view).starts) doubtful.delete(start); }
+  const disks = reports.flatMap(({ missing = [] }) => missing)
+    .map((disk) => [`${disk.id} ${disk.dataId}`, disk] as const);
+  return {
+    starts: [...doubtful].toSorted(),
+    share: shareOf(view.ranges.filter(({ start }) => doubtful.has(start))),
+    missing: [...new Map(disks)].toSorted(([a], [b]) => compareText(a, b)).map(([, disk]) => disk),
+  };
+}
+
 /** The warnings with which a member serves, but its cluster is not healthy. */
 const GRAVE_WARNINGS: ReadonlyMap<string, string> = new Map([
   ["keys-at-limit", "has reached its limit of keys"],
@@ -81,8 +109,9 @@ const GRAVE_WARNINGS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * Empty if the cluster is healthy: no range is lost, every member serves with all its data and reaches
- * the others, transfers go on, and no second cluster is in sight.
+ * Empty if the cluster is healthy: no range is lost or in doubt, removed nodes are made up for, every
+ * member serves with all its data and reaches the others, transfers go on, and no second cluster is in
+ * sight. Then any one disk may be replaced.
  */
 export function whyUnhealthy(view: ClusterView): string[] {
   const { members } = view;
@@ -92,7 +121,8 @@ export function whyUnhealthy(view: ClusterView): string[] {
     const state = stateOf(report);
     if (state !== null) return [`${id} ${state}`];
     // The other owners of its ranges have them, and it has yet to copy them.
-    const isBehind = report?.recovery.neverComplete?.some((start) => !lost.has(start)) === true;
+    const { neverComplete = [], ranges = 0 } = report?.recovery ?? {};
+    const isBehind = ranges > 0 || neverComplete.some((start) => !lost.has(start));
     const grave = new Set(report?.warningCodes?.flatMap((code) => GRAVE_WARNINGS.get(code) ?? []));
     return [...isBehind ? ["is recovering"] : [], ...grave].map((fault) => `${id} ${fault}`);
   });
@@ -103,8 +133,14 @@ export function whyUnhealthy(view: ClusterView): string[] {
     [...members.values()].some((report) =>
       Object.entries(report?.peers ?? {}).some(([id, { up }]) => !up && Boolean(members.get(id)))
     );
+  const thin = view.ranges
+    .filter(({ start, primaries }) => !lost.has(start) && primaries.some((id) => !members.has(id)));
+  const counted = ({ length }: readonly unknown[], state: string): string[] =>
+    length === 0 ? [] : [`${length} ${length === 1 ? "range is" : "ranges are"} ${state}`];
   return [
-    ...lost.size === 0 ? [] : [`${lost.size} ${lost.size === 1 ? "range is" : "ranges are"} lost`],
+    ...counted(loss.starts, "lost"),
+    ...counted(doubtOf(view).starts, "in doubt"),
+    ...counted(thin, "being copied after a removal"),
     ...faults,
     ...isCut ? ["some members do not reach each other"] : [],
   ];

@@ -94,7 +94,13 @@ Deno.test("health: each fault alone makes a cluster unhealthy", () => {
     [{ n1: { warningCodes: ["unreachable"] } }, ["n1 is not reached by its peers"]],
     [{ n1: { warningCodes: ["transfer-stalled"] } }, ["n1 has transfers that cannot end"]],
     [{ n1: { warningCodes: ["other-cluster"] } }, ["n1 is in contact with a second cluster"]],
-    [{ n1: cutFrom("n4"), n4: "removed" }, []],
+    [{ n1: cutFrom("n4"), n4: "removed" }, ["1 range is being copied after a removal"]],
+    [{ n1: { recovery: { status: "settled", ranges: 1 } } }, ["n1 is recovering"]],
+    [{ n1: { recovery: { status: "settled", doubtful: ["b"] } } }, ["1 range is in doubt"]],
+    [{ ...B_IS_LOST, n1: { recovery: { status: "settled", doubtful: ["a", "b"] } } }, [
+      "1 range is lost",
+      "1 range is in doubt",
+    ]],
   ];
   for (const [changes, reasons] of cases) {
     deepEqual(whyUnhealthy(viewWith(changes)), reasons, JSON.stringify(changes));

@@ -54,9 +54,9 @@ Deno.test("a node alone: a damaged record is given up, as nobody else can have i
   assert.equal(replica.conversationsOpen, 0);
 });
 
-Deno.test("a node alone: on an empty disk it serves as soon as it has registered the directory", () => {
+Deno.test("a node alone: on an empty disk it is settled as soon as it has registered the directory", () => {
   const { replica, step, begun } = restarted("d2");
-  assert.equal(replica.isReady, false);
+  assert.equal(replica.recovery.status, "recovering");
   for (let saves = begun, round = 0; saves.length > 0; round++) {
     assert.ok(round < 100, "there is an end to what it saves");
     saves = saves.flatMap((effect) =>

@@ -19,14 +19,11 @@ import { Outbox } from "./outbox.ts";
 import { DiskLatency } from "./records/disk_latency.ts";
 import { HintBook } from "./records/hints.ts";
 import { LocalRecords } from "./records/local_records.ts";
-import { DiskAge } from "./recovery/disk_age.ts";
-import { DiskPast } from "./recovery/disk_past.ts";
 import { PeerLives } from "./recovery/lives.ts";
-import { RecoveryCore } from "./recovery/recovery_core.ts";
+import { Recovery } from "./recovery/recovery.ts";
 import { TombstoneWatch } from "./repair/tombstone_watch.ts";
 import { TreeKeeper } from "./repair/tree_keeper.ts";
 import { KnownForwards } from "./requests/forward_core.ts";
-import type { Interval } from "./ring/ownership.ts";
 import type { Ring } from "./ring/ring.ts";
 import type { Boot } from "./types/boot.ts";
 import type { ClusterConfig } from "./types/config.ts";
@@ -52,9 +49,7 @@ export class NodeContext {
   readonly trees: TreeKeeper;
   readonly tombstones: TombstoneWatch;
   readonly disk: DiskLatency;
-  readonly recovery: RecoveryCore;
-  readonly past: DiskPast;
-  readonly diskAge: DiskAge;
+  readonly recovery: Recovery;
   readonly removal: Removal;
   /** The last known life of each peer: it tells a peer that has started on an older disk. */
   readonly lives: PeerLives;
@@ -81,11 +76,8 @@ export class NodeContext {
     this.membership = new Membership(initialConfig, boot.self, boot.membership);
     this.conversations = new Conversations(this.membership);
     this.lives = new PeerLives(boot.membership?.peers);
-    this.past = new DiskPast(boot, initialConfig, this.membership);
-    const isReaping = this.config.reapIntervalMs !== 0;
-    this.diskAge = new DiskAge(boot, this.membership, isReaping, this.past.isBlank);
+    this.recovery = new Recovery(boot, initialConfig, this.membership);
     this.registry = new Registry(this, this.membership);
-    this.recovery = new RecoveryCore(boot.self, boot, this.membership.isActive(boot.self));
     this.writes = boot.writes;
     this.incarnation = boot.incarnation;
     this.actors = new Actors(boot);
@@ -113,19 +105,9 @@ export class NodeContext {
     return this.membership.peers;
   }
 
-  /**
-   * The ring has changed: a range that became this node's own without a transfer must be merged
-   * from its other owners.
-   */
   onRing(before: Ring, after: Ring): void {
     this.removal.onRing();
     this.conversations.onRing();
-    this.past.onRing(before, after);
-    this.diskAge.onLearned();
-    // On a disk that was replaced or restored, marks describe an earlier state and do not count.
-    const isFilled = (part: Interval) =>
-      this.recovery.cause === null && this.membership.isFilled(part);
-    const isGone = (node: NodeId): boolean => this.membership.isGone(node);
-    this.recovery.onRing(before, after, isFilled, isGone, (start) => this.past.lacks(start));
+    this.recovery.onRing(before, after);
   }
 }

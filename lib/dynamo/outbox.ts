@@ -31,7 +31,7 @@ export type DiskUser =
   | "range-receiver"
   | "orphaned-replicas"
   | "lost-keys"
-  | "age-inquiry";
+  | "disk-age";
 
 export class Outbox {
   /** The time of the step under way. */

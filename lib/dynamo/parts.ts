@@ -6,7 +6,6 @@ import { RangeReceiver } from "./membership/range_receiver.ts";
 import { RangeSender } from "./membership/range_sender.ts";
 import { RegisterWriter } from "./membership/register_writer.ts";
 import type { NodeContext } from "./node_context.ts";
-import { AgeInquiry } from "./recovery/age_inquiry.ts";
 import { LostKeys } from "./repair/lost_keys.ts";
 import { RecoveryDriver } from "./recovery/recovery_driver.ts";
 import { AntiEntropy } from "./repair/anti_entropy.ts";
@@ -32,7 +31,6 @@ export class Parts {
   readonly orphanedReplicas: OrphanedReplicas;
   readonly acts: MembershipActs;
   readonly recoveryDriver: RecoveryDriver;
-  readonly ageInquiry: AgeInquiry;
   readonly lostKeys: LostKeys;
 
   constructor(readonly node: NodeContext) {
@@ -57,8 +55,7 @@ export class Parts {
       this.registerWriter,
       orphanedReplicas,
     );
-    this.recoveryDriver = new RecoveryDriver(node, gossipDriver, rangeReceiver);
-    this.ageInquiry = new AgeInquiry(node, this.recoveryDriver);
+    this.recoveryDriver = new RecoveryDriver(node, gossipDriver, rangeReceiver, this.acts);
     this.lostKeys = new LostKeys(node, this.reads);
     this.writes.forwardDriver = this.forwardDriver;
     const { handoff, antiEntropy, reaping, acts, recoveryDriver } = this;

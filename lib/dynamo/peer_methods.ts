@@ -5,7 +5,6 @@
  */
 import type { Parts } from "./parts.ts";
 import type { Change } from "./records/record_changes.ts";
-import { answerBootCheck } from "./recovery/boot_answers.ts";
 import { refusal } from "./types/errors.ts";
 import type { NodeId } from "./types/ids.ts";
 import type { PeerMethod, PeerRequest, RequestOf } from "./types/peer_messages.ts";
@@ -61,8 +60,7 @@ export const PEER_METHODS: { readonly [M in PeerMethod]: PeerMethodEntry<M> } = 
   "boot.check": {
     legs: OTHER,
     removed: "answered",
-    answer: ({ node, recoveryDriver }, id, request, from) =>
-      answerBootCheck(node, recoveryDriver, id, from, request),
+    answer: ({ recoveryDriver }, id, request, from) => recoveryDriver.onAsked(id, from, request),
   },
   "membership": {
     legs: OTHER,
@@ -121,7 +119,7 @@ export function answerPeer(parts: Parts, id: number, from: NodeId, request: Peer
     ? request.request.method === "get"
     : method.showsDisk === true;
   if (error !== null) node.out.refuse(id, error);
-  else if (showsDisk && node.diskAge.withholdsFrom(from, parts.recoveryDriver.isReady)) {
+  else if (showsDisk && node.recovery.withholdsFrom(from)) {
     const why =
       `${node.self} has just started: it does not know yet whether its disk is up to date`;
     node.out.refuse(id, refusal("recovering", why));

@@ -45,7 +45,6 @@ const OWN_WORK: ReadonlySet<Due["kind"]> = new Set<Due["kind"]>([
   "anti-entropy",
   "scrub",
   "reap",
-  "recovery",
 ]);
 const REST_MS = 1_000;
 
@@ -109,7 +108,7 @@ export class Replica {
         else if (event.request.method === "anti-entropy") {
           this.parts.antiEntropy.orders.onRequest(event.id, event.request);
         } else if (event.request.method === "loss.accept") {
-          this.parts.recoveryDriver.lostRanges.accept(event.id, event.request.ranges);
+          this.parts.recoveryDriver.acceptLoss(event.id, event.request.ranges);
         } else this.parts.acts.onOrder(event.id, event.request);
         break;
       case "reply":
@@ -138,7 +137,7 @@ export class Replica {
    * start.
    */
   get isReady(): boolean {
-    return this.parts.recoveryDriver.isReady;
+    return this.node.recovery.isReady;
   }
 
   /**
@@ -146,36 +145,36 @@ export class Replica {
    * observation `disk-outdated` follows when the other owners have answered.
    */
   get diskSuspicion(): string | null {
-    return this.node.diskAge.suspicion;
+    return this.node.recovery.suspicion;
   }
 
   /** Whether the peer gets nothing from this disk yet, as it has not told its era since the start. */
   withholdsFrom(peer: NodeId): boolean {
-    return this.node.diskAge.withholdsFrom(peer, this.isReady);
+    return this.node.recovery.withholdsFrom(peer);
   }
 
   /** Why nobody may read this disk, which may hold keys that were deleted since; otherwise null. */
   get whyDiskWithheld(): string | null {
-    const { removal, diskAge, self } = this.node;
+    const { removal, recovery, self } = this.node;
     return removal.whyRefused(null)?.message ??
-      (diskAge.withholdsFrom(self, this.isReady)
+      (recovery.withholdsFrom(self)
         ? `${self} does not know yet whether its disk is up to date`
         : null);
   }
 
-  /** The starts of this node's ranges that are lost, as far as it knows: see `lost_ranges.ts`. */
+  /** The starts of this node's ranges that are lost, as far as it knows: see `holdings.ts`. */
   get lostRanges(): Position[] {
-    return this.parts.recoveryDriver.lostRanges.starts;
+    return this.parts.recoveryDriver.copying.lost;
   }
 
   /** The ranges that this node owns, has not fenced, and holds completely. */
   get completeRanges(): Interval[] {
-    const { ring, membership, ownership, past, recovery, self } = this.node;
+    const { ring, membership, ownership, recovery, self } = this.node;
     if (!recovery.knowsItsRanges) return [];
     return ring.rangesOf(self)
       .filter((range) => !membership.isFenced(range) && ownership.isRangeComplete(range))
       .map((range) => ring.range(range))
-      .filter(({ start }) => !past.lacks(start))
+      .filter(({ start }) => !recovery.holdings.wasNeverComplete(start))
       .map(({ start, end }) => ({ start, end }));
   }
 
@@ -190,7 +189,7 @@ export class Replica {
 
   /** This start of the node, as peers are told of it. */
   get life(): Life {
-    return this.parts.recoveryDriver.life;
+    return this.parts.recoveryDriver.disk.life;
   }
 
   /** The last life of a peer that it has heard of. */
@@ -352,9 +351,6 @@ export class Replica {
           break;
         case "recovery":
           this.parts.recoveryDriver.onTick();
-          break;
-        case "disk-age":
-          this.parts.ageInquiry.onTick();
           break;
         case "membership":
           this.parts.acts.onTick();

@@ -30,10 +30,16 @@ const recovery = z.object(
         "the disk was replaced or restored, and is filled from peers",
     ),
     cause: oneOf(["replaced", "restored"]).nullable(),
-    ranges: integer("The ranges whose data may be incomplete"),
+    ranges: integer("The ranges that it still has to copy from their other owners"),
     waitingFor: nodeIds(),
     neverComplete: z.array(position)
       .describe("The starts of its ranges that this disk has never had whole").exactOptional(),
+    doubtful: z.array(position).describe(
+      "The starts of the cluster's ranges that may lack writes, as W of their disks were missing at once",
+    ).exactOptional(),
+    missing: z.array(z.object({ id: nodeId, dataId: text() }))
+      .describe("The missing disks of those ranges: the node, and its data directory")
+      .exactOptional(),
   } satisfies FieldsOf<RecoveryState>,
 ).describe("Whether the node's answers count for reads, and the peers that it waits for");
 

@@ -1,6 +1,7 @@
 /** What `admin` would see of a simulated cluster, and how its operator accepts a loss. */
 import {
   type ClusterView,
+  doubtOf,
   lossOf,
   type MemberReport,
   rangeViewsOf,
@@ -68,11 +69,14 @@ export function verdictOn(world: World, turn: number): Verdict | null {
   };
 }
 
-/** Does what `admin accept-loss` does; false if no range is lost. */
+/** Does what `admin accept-loss` does; false if no range is lost or in doubt. */
 export function acceptLoss(world: World): boolean {
-  const owners = world.machines.filter(({ replica }) => replica?.recovery.neverComplete);
+  const owners = world.machines.filter(({ replica }) => {
+    const { neverComplete, doubtful } = replica?.recovery ?? {};
+    return neverComplete !== undefined || doubtful !== undefined;
+  });
   const view = owners.length === 0 ? null : clusterViewOf(world);
-  const ranges = view === null ? [] : lossOf(view).starts;
+  const ranges = view === null ? [] : [...lossOf(view).starts, ...doubtOf(view).starts];
   if (ranges.length === 0) return false;
   world.driver.witness?.lossAccepted?.(world.now);
   for (const { index: node, boot } of owners) {

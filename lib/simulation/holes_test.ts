@@ -45,12 +45,7 @@ const cut = (a, b, atMs, forMs) => ({
 
 const MET = {
   restored_while_nobody_remembers: ["backup-unnoticed in quorum-reads"],
-  delete_reads_an_unnoticed_backup: [
-    "backup-unnoticed in deleted-stays-deleted",
-    "backup-unnoticed in blind-deletes",
-  ],
   fence_lost_with_all_who_knew: ["fence-lost in fences-hold"],
-  fence_lost_and_move_heard_late: ["fence-lost in fences-hold"],
   fence_lost_and_counted_as_owner: ["fence-lost in fences-hold", "fence-lost in distinct-copies"],
   range_taken_twice: ["range-taken-twice in one-owner-list"],
   former_owner_writes_alone: ["fence-lost in quorum-reads"],
@@ -62,7 +57,6 @@ const MET = {
   directory_back_unnoticed: ["backup-unnoticed in quorum-reads"],
   epoch_used_again_after_a_restore: ["backup-unnoticed in one-owner-list"],
   fence_lost_and_told_too_late: ["fence-lost in fences-hold"],
-  fence_lost_with_the_register_writer: ["fence-lost in fences-hold"],
   joined_beside_unnoticed_backups: ["backup-unnoticed in deleted-stays-deleted"],
   restored_after_a_wipe: ["backup-unnoticed in quorum-reads"],
   removal_lost_with_a_restore: ["backup-unnoticed in one-owner-list"],
@@ -73,7 +67,6 @@ const MET = {
   ],
   removed_owner_retakes_its_range: ["range-taken-twice in kept-copies"],
   delete_left_unreplaced: ["left-unreplaced in blind-deletes"],
-  directory_without_an_age_returns: ["backup-unnoticed in deleted-stays-deleted"],
   move_known_to_one_lost_disk: ["owners-forgotten in honest-absence"],
   owners_forgotten: ["owners-forgotten in one-owner-list"],
   removal_forgotten_by_all: ["removed-unaware in honest-health"],
@@ -106,8 +99,8 @@ const restored = (...more) =>
   ]);
 
 Deno.test("holes: a backup is excused only if no peer has told its node of later changes", () => {
-  const credulous = alterReplica(({ parts: { recoveryDriver }, node: { recovery } }) => {
-    recoveryDriver["assess"] = () => recovery.onReport("disk");
+  const credulous = alterReplica(({ parts: { recoveryDriver } }) => {
+    recoveryDriver["assess"] = () => true;
   });
   assert.deepEqual(outcomeOf(restored()), []);
   assert.deepEqual(outcomeOf(restored(), credulous), ["quorum-reads fails"]);
@@ -116,7 +109,9 @@ Deno.test("holes: a backup is excused only if no peer has told its node of later
 });
 
 Deno.test("holes: a backup is not excused if its node trusts it without any answer", () => {
-  const hasty = alterReplica(({ node: { recovery } }) => void recovery.advance("confirmed"));
+  const hasty = alterReplica(({ node: { recovery } }) =>
+    void recovery.apply({ kind: "all-answered" })
+  );
   const alone = putAndGet({ r: 1, w: 3 }, [
     { kind: "restore", atMs: 1_600, node: "n3", agoMs: 1_200, downMs: 50 },
     cut(["n3"], ["n1", "n2"], 1_500, 3_000),
@@ -154,8 +149,8 @@ Deno.test("holes: a lost fence is not excused if its node does not wait, or igno
       ),
     },
   });
-  const impatient = alterReplica(({ parts: { recoveryDriver } }) => {
-    Object.defineProperty(recoveryDriver["lostFences"], "mayBeNeeded", { value: false });
+  const impatient = alterReplica(({ node: { recovery: { rollCall } } }) => {
+    Object.defineProperty(rollCall, "clientsWaitUntil", { get: () => null, set: () => {} });
   });
   const deaf = alterReplica(({ parts: { recoveryDriver } }) => {
     recoveryDriver["lostFences"]["fence"] = () => {};
@@ -198,7 +193,9 @@ Deno.test("holes: a node that was removed once may still leave unreplaced", () =
 });
 
 Deno.test("holes: a sound disk that its node sets aside excuses no loss", () => {
-  const suspicious = alterReplica(({ node: { diskAge } }) => void (diskAge["mayBeOld"] = true));
+  const suspicious = alterReplica(({ node: { recovery } }) => {
+    if (recovery.trust.age === "blank") recovery["current"] = { ...recovery.trust, age: "used" };
+  });
   assert.ok(
     outcomeOf(saved("joined_through_a_new_disk"), suspicious).includes("kept-copies fails"),
   );

@@ -106,7 +106,7 @@ const MENDED = {
   suspect_without_peers: "a node stops doubting its disk's age when all who could tell are removed",
   only_copy_since_a_shrink: "a write that a shrink has left with one copy is lost with it",
   joined_through_a_new_disk:
-    "new disks that know only each other keep their writes when the others return",
+    "new disks that know only each other keep their writes, also through a restart",
   damaged_disk_returns: "a record is destroyed if a disk returns on which it is damaged",
   leave_behind_a_fence_set_again:
     "a node on a new disk finishes its stores before it gives a range up",

@@ -1,4 +1,4 @@
-/** What a node and `admin` say of lost ranges (`lib/dynamo/recovery/lost_ranges.ts`). */
+/** What a node and `admin` say of lost ranges (`lib/dynamo/recovery/holdings.ts`). */
 import type { Loss } from "../../lib/dynamo/health.ts";
 import type { Replica } from "../../lib/dynamo/replica.ts";
 import type { Warning } from "../../lib/node_api/warnings.ts";

@@ -18,7 +18,7 @@ import type {
   MemberEntry,
   MembershipDocument,
 } from "../../lib/dynamo/membership/membership_state.ts";
-import { DiskPast } from "../../lib/dynamo/recovery/disk_past.ts";
+import { Recovery } from "../../lib/dynamo/recovery/recovery.ts";
 import { ConfigError, fixedPart } from "../../lib/dynamo/types/config.ts";
 import type { Member, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
@@ -230,11 +230,18 @@ function storedForm(
   // The peer may have told of ranges that were cut, or that this disk has never had.
   const known = new Membership(initialConfig, self, stored);
   const before = known.ring;
-  const past = new DiskPast({ ...disk, self, membership: stored }, initialConfig, known);
+  const recovery = new Recovery({ ...disk, self, membership: stored }, initialConfig, known);
   known.merge(document.state);
-  past.onRing(before, known.ring);
-  const { neverComplete: _, ...rest } = stored ?? document;
-  return { ...rest, ...document, ...past.document() };
+  recovery.onRing(before, known.ring);
+  const { neverComplete, unreplaced, blank } = recovery.document();
+  const isListed = stored?.neverComplete !== undefined || (neverComplete?.length ?? 0) > 0;
+  return {
+    ...stored,
+    ...document,
+    ...isListed && neverComplete && { neverComplete },
+    ...unreplaced && { unreplaced },
+    ...blank && { blank },
+  };
 }
 
 function withNothingComplete(membership: Membership, id: NodeId): MembershipDocument {

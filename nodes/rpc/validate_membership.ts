@@ -39,10 +39,33 @@ export function validateDocument(given: unknown): Invalid {
   if (!isObject(given)) return "it must be an object";
   return validateMembership(given["state"]) ??
     validateItems("marks", given["marks"], PLACES_LIMIT, isMark) ??
-    validateStarts(given["neverComplete"]) ??
-    (given["peers"] === undefined
+    validateStarts(given["neverComplete"]) ?? validateDoubts(given["doubts"]) ??
+    validateDisks("peers", given["peers"]) ?? validateDisks("unreplaced", given["unreplaced"]) ??
+    validateItems("olderThan", given["olderThan"] ?? [], MEMBERS_LIMIT, isCount) ??
+    (given["replaced"] === undefined || isLife(given["replaced"])
       ? null
-      : validateItems("peers", given["peers"], MEMBERS_LIMIT, isPeerLife));
+      : "replaced must be a life");
+}
+
+/** The record of ranges in doubt, which may be left out. */
+export function validateDoubts(given: unknown): Invalid {
+  if (given === undefined) return null;
+  if (!isObject(given)) return "doubts must be an object";
+  return validateItems("open doubts", given["open"], PLACES_LIMIT, isDoubt) ??
+    validateItems("ended doubts", given["ended"], PLACES_LIMIT, isVersionName);
+}
+
+function isDoubt(given: unknown): boolean {
+  const isRange = (range: unknown): boolean =>
+    isObject(range) && isPosition(range["start"]) && isPosition(range["end"]);
+  return isObject(given) && isVersionName(given["id"]) && isCount(given["w"]) &&
+    isCount(given["version"]) && validateDisks("disks", given["disks"] ?? null) === null &&
+    validateItems("ranges", given["ranges"], PLACES_LIMIT, isRange) === null;
+}
+
+/** Lives with the ids of their nodes, which may be left out. */
+export function validateDisks(name: string, given: unknown = []): Invalid {
+  return validateItems(name, given, MEMBERS_LIMIT, isPeerLife);
 }
 
 /** The starts of ranges, which may be left out. */

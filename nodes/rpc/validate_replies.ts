@@ -6,6 +6,8 @@ import {
   isLife,
   isRangeRegister,
   isVersionName,
+  validateDisks,
+  validateDoubts,
   validateMembership,
   validateStarts,
 } from "./validate_membership.ts";
@@ -29,6 +31,8 @@ import {
   validateSiblings,
 } from "../codec/validation.ts";
 
+const WRONG_W = "w must be a whole number from 0";
+
 type Given = Record<string, unknown>;
 
 /** The validation of each kind of reply. Calls that are refused are answered as JSON-RPC errors. */
@@ -45,12 +49,13 @@ const VALIDATORS: Record<Exclude<PeerReply["status"], "error">, (given: Given) =
   "gossip": ({ newer, wanted, membership }) =>
     validateList("newer", newer, isStateLine) ?? validateList("wanted", wanted, isNodeId) ??
       validateDigests(membership),
-  "boot": ({ remembered, life, lifeStatus, membership, neverComplete }) => {
+  "boot": ({ remembered, life, lifeStatus, membership, neverComplete, doubts, w = 0 }) => {
+    if (!isCount(w)) return WRONG_W;
     if (remembered !== null && !isLife(remembered)) {
       return "remembered must be null or a life of the caller";
     }
     return isLife(life) && isLifeStatus(lifeStatus)
-      ? validateDifference(membership) ?? validateStarts(neverComplete)
+      ? validateDifference(membership) ?? validateStarts(neverComplete) ?? validateDoubts(doubts)
       : "life and lifeStatus must be those of the answering node";
   },
   "membership": ({ state }) => validateMembership(state),
@@ -63,11 +68,13 @@ const VALIDATORS: Record<Exclude<PeerReply["status"], "error">, (given: Given) =
   "roots": ({ differing, unknown }) =>
     validateList("differing", differing, isCount) ?? validateList("unknown", unknown, isCount),
   "tree": ({ children }) => validateList("children", children, areChildren),
-  "keys": ({ keys, next, bootNumber = 0 }) =>
-    !isCount(bootNumber)
+  "keys": ({ keys, next, bootNumber = 0, missing, w = 0 }) =>
+    !isCount(w)
+      ? WRONG_W
+      : !isCount(bootNumber)
       ? "bootNumber must be a whole number from 0"
       : next === null || isPlace(next)
-      ? validateList("keys", keys, isKeyDigest)
+      ? validateList("keys", keys, isKeyDigest) ?? validateDisks("missing", missing)
       : "next must be null or a key and its position",
 };
 

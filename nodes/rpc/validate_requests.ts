@@ -13,6 +13,8 @@ import {
   isNodeIdOrNull,
   isPosition,
   isVersionName,
+  validateDisks,
+  validateDoubts,
   validateMembership,
 } from "./validate_membership.ts";
 import {
@@ -60,13 +62,15 @@ const VALIDATORS: Record<PeerMethod, (params: Params) => Invalid> = {
   "gossip": ({ digest, membership }) =>
     isVersionName(membership) ? validateList("digest", digest, isDigestLine) : WRONG_VERSION,
   "gossip.states": ({ states }) => validateList("states", states, isStateLine),
-  "boot.check": ({ life, status, membership, era }) => {
+  "boot.check": ({ life, status, membership, era, doubts }) => {
     if (era !== undefined && !isCount(era)) return "era must be a whole number from 0";
     if (!isLife(life)) {
       return "life must have a dataId, and incarnation, bootNumber and writes as whole numbers from 0";
     }
     if (!isLifeStatus(status)) return "status must be unconfirmed, recovering or settled";
-    return arePartDigests(membership) ? null : "membership must be digests of its parts";
+    return arePartDigests(membership)
+      ? validateDoubts(doubts)
+      : "membership must be digests of its parts";
   },
   "membership": ({ state, parts }) =>
     validateMembership(state) ??
@@ -76,7 +80,7 @@ const VALIDATORS: Record<PeerMethod, (params: Params) => Invalid> = {
     if (listedBy !== undefined && !isCount(listedBy)) return WRONG_LIFE;
     if (purpose !== undefined && purpose !== "recovery") return "purpose can only be recovery";
     if (after !== null && !isPlace(after)) return "after must be null or a key and its position";
-    return validatePlace(params);
+    return validatePlace(params) ?? validateDisks("missing", params["missing"]);
   },
   "range.fence": validatePlace,
   "range.advance": (params) =>

@@ -28,9 +28,9 @@ const REQUESTS: readonly Bug[] = [{
 const RECOVERY: readonly Bug[] = [{
   name: "restart-ends-refill",
   about: "a restored disk is taken for complete if its node restarts during the refill",
-  file: "recovery/recovery_driver.ts",
-  text: 'boot.condition === "recovering"',
-  replacement: 'recovery.cause === "restored"',
+  file: "recovery/recovery.ts",
+  text: 'condition === "recovering" || stored?.replaced !== undefined',
+  replacement: "false",
   checker: "quorum-reads",
   steps: [[500, "put", "n1"], [4_000, "get", "n2"]],
   faults: [

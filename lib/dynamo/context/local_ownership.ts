@@ -1,10 +1,9 @@
 /** Tells what this node may do with a key, and which other nodes a request for the key goes to. */
-import type { DiskPast } from "../recovery/disk_past.ts";
 import type { Liveness } from "./liveness.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { Registry } from "../membership/registry.ts";
 import type { Outbox } from "../outbox.ts";
-import type { RecoveryCore } from "../recovery/recovery_core.ts";
+import type { Recovery } from "../recovery/recovery.ts";
 import { type Health, type Place, Placement } from "../ring/placement.ts";
 import { type Position, positionOf } from "../ring/position.ts";
 import type { Ring } from "../ring/ring.ts";
@@ -17,10 +16,8 @@ interface Context {
   readonly out: Outbox;
   readonly membership: Membership;
   readonly registry: Registry;
-  readonly recovery: RecoveryCore;
-  readonly past: DiskPast;
+  readonly recovery: Recovery;
   readonly ring: Ring;
-  readonly peers: readonly NodeId[];
   readonly liveness: Liveness;
 }
 
@@ -39,10 +36,11 @@ export class LocalOwnership {
 
   /** True if this node owns the key, and the key's range was never complete on its disk. */
   wasNeverComplete(key: string): boolean {
-    const { past, ring, self } = this.node;
-    if (past.isEmpty) return false;
+    const { recovery: { holdings }, ring, self } = this.node;
+    if (holdings.isAllComplete) return false;
     const range = ring.rangeOfKey(key);
-    return past.lacks(ring.range(range).start) && ring.primaries(range).includes(self);
+    return holdings.wasNeverComplete(ring.range(range).start) &&
+      ring.primaries(range).includes(self);
   }
 
   /** Returns the durable register of the key's range, for a peer; empty while it is the initial one. */
@@ -79,15 +77,12 @@ export class LocalOwnership {
 
   /** Says why the data for the key is not complete, in words for people. */
   whyIncomplete(key: string): string {
-    const { cause } = this.node.recovery;
+    const { cause, waitingFor } = this.node.recovery;
     if (cause === null) {
       return `${this.node.self} has just started: no peer has confirmed yet that its data is complete`;
     }
-    const missing = this.node.recovery.hasReport("membership")
-      ? this.node.recovery.waitingFor()
-      : this.node.peers;
     return `The disk of ${this.node.self} was ${cause}, and '${key}' may be missing until its data is ` +
-      `copied from ${missing.join(", ")}`;
+      `copied from ${waitingFor.join(", ")}`;
   }
 
   /** True if this node serves the key as its own: an owner that has not fenced itself. */

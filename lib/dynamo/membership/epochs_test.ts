@@ -30,7 +30,7 @@ const NOTHING: MembershipState = { members: [], tokens: [], registers: [] };
 
 /** A life of the range's register writer on a disk that was filled anew. */
 class FilledAnew {
-  readonly harness = new ReplicaHarness(FIRST, QUIET, { refilled: true });
+  readonly harness = new ReplicaHarness(FIRST, QUIET, { condition: "recovering" });
 
   constructor() {
     this.harness.step({ kind: "start" });
@@ -45,9 +45,7 @@ class FilledAnew {
       harness.pass(250);
       harness.saved();
       for (const { id } of harness.take("save-disk-state")) harness.step({ kind: "stored", id });
-      for (const { id } of harness.take("scan")) {
-        harness.step({ kind: "scanned", id, records: [], next: null });
-      }
+      this.copy();
       for (const { id, to } of harness.calls("boot.check")) {
         if (to === silent) continue;
         const theirs = known(to);
@@ -56,6 +54,16 @@ class FilledAnew {
         harness.step({ kind: "reply", id, reply });
       }
     }
+  }
+
+  /** The disk and the other owners have no records. */
+  private copy(): void {
+    const { harness } = this;
+    const [scans, calls] = [harness.take("scan"), harness.calls("range.keys")];
+    for (const { id } of scans) harness.step({ kind: "scanned", id, records: [], next: null });
+    const reply = { status: "keys", keys: [], next: null } as const;
+    for (const { id } of calls) harness.step({ kind: "reply", id, reply });
+    if (scans.length + calls.length > 0) this.copy();
   }
 
   get told(): MembershipState {

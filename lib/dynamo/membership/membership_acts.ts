@@ -79,7 +79,7 @@ export class MembershipActs {
       isUp: (id: string) => node.liveness.isUp(id),
       isRecovering: (id: string) =>
         id === node.self
-          ? node.recovery.isFilling
+          ? node.recovery.cause !== null
           : this.gossipDriver.statusOf(id) === "recovering",
       dataIdOf: (id: string) => this.gossipDriver.dataIdOf(id),
     };
@@ -161,6 +161,12 @@ export class MembershipActs {
     this.schedule();
   }
 
+  /** Has every record of this disk offered to its owners. True once they all have confirmed. */
+  offerRecords(): boolean {
+    this.wake();
+    return this.orphanedReplicas.offerAll();
+  }
+
   onRing(): void {
     this.stayUntilDone();
     this.wake();
@@ -179,7 +185,7 @@ export class MembershipActs {
     if (entry?.memberStatus !== "left") return;
     const wasOwn = earlier?.memberStatus !== "left" && earlier?.member.dataId === boot.dataId;
     const hasServed = (earlier?.memberStatus === "member" || earlier?.memberStatus === "leaving") &&
-      recovery.roundEndsAt === null;
+      recovery.isReady;
     if (!wasOwn && !hasServed && ring.rangesOf(self).length === 0) return;
     const member = wasOwn ? earlier.member : entry.member;
     const leaving = {

@@ -1,8 +1,9 @@
 /** The membership as plain data: spread by gossip, kept on disks. `membership.ts` works on it. */
 import type { Position } from "../ring/position.ts";
 import type { LocalMark, RangeRegister, Token } from "../ring/ring_state.ts";
-import type { Member, MemberStatus } from "../types/ids.ts";
-import type { PeerLife } from "../types/life.ts";
+import type { DoubtRecord, MissingDisk } from "../types/doubt.ts";
+import type { Member, MemberStatus, Micros } from "../types/ids.ts";
+import type { Life, PeerLife } from "../types/life.ts";
 
 export interface MemberEntry {
   readonly member: Member;
@@ -47,7 +48,14 @@ export interface MembershipDocument {
   readonly marks: readonly LocalMark[];
   /** The last lives of the other members that this node has heard of; absent where there are none. */
   readonly peers?: readonly PeerLife[];
-  /** See `disk_past.ts`. */
+  /** See `holdings.ts`. */
   readonly neverComplete?: readonly Position[];
+  readonly unreplaced?: readonly MissingDisk[];
+  /** See `trust.ts`. */
   readonly blank?: true;
+  readonly replaced?: Life;
+  readonly olderThan?: readonly number[];
+  /** See `doubts.ts`. */
+  readonly doubts?: DoubtRecord;
+  readonly returnedAt?: Micros;
 }

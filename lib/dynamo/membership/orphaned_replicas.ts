@@ -5,6 +5,8 @@
  *
  * It scans its disk page by page after a restart and after its ranges have changed, and again until a
  * whole pass has found nothing that had to stay. The end of a hint needs no scan.
+ *
+ * A disk that was missing offers its own records in the same way, and keeps them (`recovery/copying.ts`).
  */
 import type { NodeContext } from "../node_context.ts";
 import { withEra } from "../repair/era.ts";
@@ -59,6 +61,8 @@ export class OrphanedReplicas {
   private isDirty: boolean;
   /** Ranges have moved since the node was last clean. A leave may wait for the scan, so it is not paced. */
   private isAfterMove = false;
+  /** How far the offer of all records has come. Once in a start is enough. */
+  private offer: "none" | "under-way" | "done" = "none";
   private scan: number | null = null;
   private lookedAt: Micros = 0;
   private lookedIn = 0;
@@ -103,6 +107,15 @@ export class OrphanedReplicas {
     if (this.isClean) this.isAfterMove = false;
     if (this.delivered.size >= DELIVERED_MAX) this.isDirty = true;
     else this.delivered.set(key, this.copyOf({ key, siblings }, this.node.membership.era));
+  }
+
+  /** Begins to offer every record to its owners. True once they all have confirmed. */
+  offerAll(): boolean {
+    if (this.offer === "none") {
+      this.offer = "under-way";
+      this.isDirty = this.isAfterMove = true;
+    } else if (this.isClean) this.offer = "done";
+    return this.offer === "done";
   }
 
   /** A copy may have been left behind: the disk has to be scanned again. */
@@ -170,13 +183,20 @@ export class OrphanedReplicas {
    * well.
    */
   private consider(record: StoredRecord): void {
-    if (record.hintFor !== undefined || !this.node.ownership.isForeign(record.key)) return;
-    this.copies.set(record.key, this.copyOf(record, this.lookedIn));
+    if (!this.mayGo(record) && this.offer !== "under-way") return;
+    const copy = this.copyOf(record, this.lookedIn);
+    if (copy.waiting.size > 0) this.copies.set(record.key, copy);
+  }
+
+  private mayGo({ key, hintFor }: StoredRecord): boolean {
+    return hintFor === undefined && this.node.ownership.isForeign(key);
   }
 
   private copyOf(record: StoredRecord, era: number): Copy {
     const digest = hexOf(recordDigest(record.key, record.siblings));
-    return { record, digest, era, waiting: new Set(this.node.ring.primariesOfKey(record.key)) };
+    const waiting = new Set(this.node.ring.primariesOfKey(record.key));
+    waiting.delete(this.node.self);
+    return { record, digest, era, waiting };
   }
 
   private askOwners(): void {
@@ -246,6 +266,7 @@ export class OrphanedReplicas {
     copy.waiting.delete(owner);
     if (copy.waiting.size > 0) return;
     this.copies.delete(key);
+    if (!this.mayGo(copy.record)) return;
     node.counters.orphansDropped++;
     if (node.records.change(key, { kind: "let-go", digest: copy.digest }, node.out)) {
       this.leaving.add(key);

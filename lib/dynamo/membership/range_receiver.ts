@@ -6,10 +6,12 @@
  */
 import type { Conversation } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
+import { W_MIN } from "../recovery/doubts.ts";
 import { hexOf, recordDigest } from "../repair/merkle.ts";
-import { isWithin } from "../ring/ownership.ts";
+import { type Interval, isWithin } from "../ring/ownership.ts";
 import { type Position, positionOf } from "../ring/position.ts";
 import type { OwnerStep } from "../ring/ring.ts";
+import type { MissingDisk } from "../types/doubt.ts";
 import type { NodeId } from "../types/ids.ts";
 import type { PeerReply, PeerRequest } from "../types/peer_messages.ts";
 import type { KeyDigest, KeyPlace, StoredRecord } from "../types/records.ts";
@@ -27,17 +29,22 @@ interface Listing {
   readonly end: Position;
   /** Keys that other nodes may have in a version that this node's disk lacks. */
   readonly sent: readonly string[];
-  readonly isIncomplete: boolean;
+  /** What the disk lacked when the request came. */
+  readonly lacks: Pick<PeerReply & { status: "keys" }, "incomplete" | "missing" | "w">;
 }
 
-/** Who is told that a range was merged from one of its owners. */
-interface RecoveredListener {
-  onRangeMerged(start: Position, owner: NodeId, wasComplete: boolean): void;
-  onRangeFailed(start: Position, owner: NodeId): void;
+/** The part that counts missing disks, and has ranges merged from their other owners. */
+interface RecoveryPart {
+  readonly copying: {
+    missingIn(start: Position): MissingDisk[];
+    onListed(range: Interval, peer: NodeId, missing: readonly MissingDisk[]): void;
+    count(range: Interval, seen: readonly MissingDisk[]): void;
+  };
+  onCopied(transfer: RangeTransfer, owner: NodeId, isMerged: boolean): void;
 }
 
 export class RangeReceiver {
-  onRecovered: RecoveredListener | null = null;
+  recovery: RecoveryPart | null = null;
   private readonly underWay = new Map<Position, number>();
   /** Own pages being read, by scan. */
   private readonly scans = new Map<number, number>();
@@ -150,8 +157,16 @@ export class RangeReceiver {
       refuseMoved(this.node, request, start, end, why);
       return;
     }
-    const sent = this.node.records.keysSentWithin(start, end);
-    const listing = { request, start, end, sent, isIncomplete: this.node.past.lacks(start) };
+    const { records, recovery } = this.node;
+    const { holdings, doubts: { w } } = recovery;
+    const missing = recovery.makesUpFor(start);
+    const lacks = {
+      ...(holdings.wasNeverComplete(start) ? { incomplete: true } as const : {}),
+      ...(missing.length === 0 ? {} : { missing }),
+      ...(w === W_MIN ? {} : { w }),
+    };
+    this.recovery?.copying.onListed(asked, from, asked.missing ?? []);
+    const listing = { request, start, end, sent: records.keysSentWithin(start, end), lacks };
     this.listings.set(this.scanRange({ start, end }, after), listing);
   }
 
@@ -170,9 +185,7 @@ export class RangeReceiver {
     if (range === null || !owners.includes(node.self)) {
       return `${node.self} does not hold it at this epoch`;
     }
-    if (node.past.isPresumedFirst && node.recovery.roundEndsAt !== null) {
-      return `${node.self} has yet to hear whether this is its first disk`;
-    }
+    if (!node.recovery.isReady) return `${node.self} has yet to hear whether this is its last disk`;
     if (asked.purpose === "recovery") {
       // Another recovering owner takes what is here, complete or not: two of them must not wait for
       // each other.
@@ -204,9 +217,8 @@ export class RangeReceiver {
       const known = records.filter(({ key }) => !listing.sent.includes(key));
       const all = [...known, ...unknown.map((key) => ({ key, siblings: [] }))];
       const keys = digestsWithin(all, listing.start, listing.end);
-      const incomplete = listing.isIncomplete ? { incomplete: true } as const : {};
       const { out, boot: { bootNumber } } = this.node;
-      out.respond(listing.request, { status: "keys", keys, next, bootNumber, ...incomplete });
+      out.respond(listing.request, { status: "keys", keys, next, bootNumber, ...listing.lacks });
     }
     const found = this.takeScan(id);
     if (found === undefined) return;
@@ -255,7 +267,9 @@ export class RangeReceiver {
       return;
     }
     const { start, end, epoch, after, mergedFrom, sameLife } = transfer;
-    const list = { method: "range.keys", start, end, epoch, after, ...sameLife } as const;
+    const missing = this.recovery?.copying.missingIn(start) ?? [];
+    const own = { ...sameLife, ...(missing.length === 0 ? {} : { missing }) };
+    const list = { method: "range.keys", start, end, epoch, after, ...own } as const;
     this.node.calls.ask(
       conversation,
       source,
@@ -278,8 +292,13 @@ export class RangeReceiver {
       for (const part of node.ring.partsOf(transfer)) {
         const range = node.ring.rangeAt(part.start);
         if (node.ring.epochOf(range) !== epoch) continue;
-        if (transfer.hasCompleteSource) node.past.onComplete(part.start);
-        else node.past.onTakenIncomplete(node.ring.range(range).start);
+        const { hasCompleteSource, isSenderAlive, missing } = transfer;
+        const whole = node.ring.range(range);
+        node.recovery.holdings.setComplete(
+          hasCompleteSource ? part.start : whole.start,
+          hasCompleteSource,
+        );
+        if (!isSenderAlive) this.recovery?.copying.count(whole, missing);
       }
       const mark = { start, end, epoch, mark: "filled" } as const;
       node.registry.mark(mark, { kind: "filled", transfer: transfer.id });
@@ -302,6 +321,7 @@ export class RangeReceiver {
 
   onReply(conversation: Conversation, transfer: RangeTransfer, reply: PeerReply): void {
     if (reply.status === "keys") {
+      this.node.recovery.doubts.onPeerW(reply.w);
       transfer.onPage(reply);
       this.pump(conversation, transfer);
     } else if (reply.status === "stored" && transfer.phase === "fencing") {
@@ -376,12 +396,10 @@ export class RangeReceiver {
    * again. `isMerged`: for a recovering node, everything that the owner holds was merged.
    */
   private end(transfer: RangeTransfer, isMerged = false): void {
-    const { id, start, mergedFrom, hasCompleteSource } = transfer;
+    const { id, start, mergedFrom } = transfer;
     this.node.conversations.end(id);
     this.underWay.delete(start);
-    if (mergedFrom === null) return;
-    if (isMerged) this.onRecovered?.onRangeMerged(start, mergedFrom, hasCompleteSource);
-    else this.onRecovered?.onRangeFailed(start, mergedFrom);
+    if (mergedFrom !== null) this.recovery?.onCopied(transfer, mergedFrom, isMerged);
   }
 
   private find(id: number) {

@@ -254,6 +254,9 @@ Deno.test("ranges: a node lists its keys for the receiver that it knows of, and 
   assert.equal(why(owner, stranger, recover), `'${stranger}' does not own it as far as known`);
   cluster.restart(sender, { previous: { incarnation: 4, bootNumber: 1 } });
   tell(cluster, afterLeave(replica, "n1", sender, false).state());
+  assert.equal(why(sender, receiver), `${sender} has yet to hear whether this is its last disk`);
+  cluster.down.add(owner).add(third).add(receiver).add(stranger);
+  cluster.at(sender).pass(1_000);
   assert.equal(why(sender, receiver), `the disk of ${sender} may lack something`);
 });
 

@@ -7,12 +7,13 @@
  * register writer to advance the register. Where the sender is dead, it copies from every surviving owner
  * instead, and there is no sender to fence.
  *
- * An owner that recovers copies in the same way what another owner holds (`recovery_core.ts`): nothing is
+ * An owner that recovers copies in the same way what another owner holds (`holdings.ts`): nothing is
  * fenced, and no register changes.
  */
 import { hexOf, recordDigest, type TreeHash } from "../repair/merkle.ts";
 import type { Position } from "../ring/position.ts";
 import type { TransferPhase } from "../types/admin.ts";
+import type { MissingDisk } from "../types/doubt.ts";
 import type { Micros, NodeId } from "../types/ids.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
 import type { KeyDigest, KeyPlace } from "../types/records.ts";
@@ -51,6 +52,8 @@ export class RangeTransfer {
   sources: NodeId[];
   /** Whether all was copied from a source whose disk has ever been complete. */
   hasCompleteSource = false;
+  /** The missing disks that the sources have named. */
+  readonly missing: MissingDisk[] = [];
   /** Goes with every further call of this pass over the source, so that one disk answers them all. */
   sameLife: { readonly listedBy?: number } = {};
   private isSourceIncomplete = false;
@@ -118,7 +121,11 @@ export class RangeTransfer {
   }
 
   /** A page of a source's keys: queues those that this node does not hold yet. */
-  onPage({ keys, next, incomplete, bootNumber }: PeerReply & { status: "keys" }): void {
+  onPage(
+    { keys, next, incomplete, bootNumber, missing = [] }: PeerReply & { status: "keys" },
+  ): void {
+    // A source that ends its own copy between two pages has not had all for the first.
+    if (this.after === null) this.missing.push(...missing);
     this.isSourceIncomplete ||= incomplete === true;
     if (bootNumber !== undefined) this.sameLife = { listedBy: bootNumber };
     this.after = next;

@@ -97,9 +97,11 @@ export class RegisterWriter {
    */
   isKnownTo(nodes: readonly NodeId[]): boolean {
     const { membership, recovery, self } = this.node;
-    if (recovery.isRefilled) return false;
+    if (recovery.isUnregistered) return false;
     if (membership.entry(self)?.epochsFrom === undefined) return true;
-    return nodes.every((id) => id === self || !membership.isActive(id) || recovery.knownBy.has(id));
+    return nodes.every((id) =>
+      id === self || !membership.isActive(id) || recovery.rollCall.knownBy.has(id)
+    );
   }
 
   /**

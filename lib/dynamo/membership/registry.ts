@@ -6,8 +6,6 @@
  * is durable waits here ({@link Afterwards}), as data, because the state can be cloned.
  */
 import type { Outbox } from "../outbox.ts";
-import type { DiskAge } from "../recovery/disk_age.ts";
-import type { DiskPast } from "../recovery/disk_past.ts";
 import type { PeerLives } from "../recovery/lives.ts";
 import type { Ring } from "../ring/ring.ts";
 import type { LocalMark } from "../ring/ring_state.ts";
@@ -18,7 +16,7 @@ import type { PeerReply } from "../types/peer_messages.ts";
 import { assert } from "../util/assert.ts";
 import type { Membership } from "./membership.ts";
 import type { MembershipDifference } from "./membership_difference.ts";
-import type { MembershipState } from "./membership_state.ts";
+import type { MembershipDocument, MembershipState } from "./membership_state.ts";
 
 /** A part that must hear when the ring changes. */
 interface RingListener {
@@ -34,6 +32,8 @@ export type Afterwards =
   /** A transfer's range is complete, and marked as filled. */
   | { readonly kind: "filled"; readonly transfer: number }
   | { readonly kind: "fenced"; readonly mark: LocalMark }
+  /** The disk's condition may be saved. */
+  | { readonly kind: "disk-state" }
   /** The peer had another view: it is sent what it does not know. */
   | { readonly kind: "reconcile"; readonly peer: NodeId; readonly theirs: MembershipDifference };
 
@@ -42,8 +42,7 @@ interface RegistryOwner {
   readonly self: NodeId;
   readonly config: { readonly timeoutMs: number };
   readonly lives: PeerLives;
-  readonly diskAge: Pick<DiskAge, "learnable">;
-  readonly past: Pick<DiskPast, "document">;
+  readonly recovery: { document(): Partial<MembershipDocument> };
   readonly out: Outbox;
 }
 
@@ -67,6 +66,8 @@ interface Waiting {
 export const TOLD_MAX = 64;
 
 export class Registry {
+  /** Says what may be learned of news: see `disk_age.ts`. */
+  screen: { learnable(news: MembershipState): MembershipState } | null = null;
   private readonly listeners: RingListener[] = [];
   private isSaving = false;
   /** Saved with the save under way. */
@@ -105,7 +106,7 @@ export class Registry {
   /** Merges news and saves it; true when any was new. `afterwards` happens once it is durable. */
   learn(news: MembershipState, ...afterwards: readonly Afterwards[]): boolean {
     const { membership } = this;
-    const state = this.node.diskAge.learnable(news);
+    const state = this.screen?.learnable(news) ?? news;
     const before = membership.ring;
     const memberStatuses = new Map(
       state.members.map(({ member: { id } }) => [id, membership.memberStatus(id)]),
@@ -144,7 +145,7 @@ export class Registry {
     this.isDirty = false;
     this.current = this.next;
     this.next = [];
-    const known = { ...this.membership.document(), ...this.node.past.document() };
+    const known = { ...this.membership.document(), ...this.node.recovery.document() };
     this.savingView = this.view(known.state);
     const peers = this.node.lives.listToSave(this.membership.peers);
     this.isSaving = true;

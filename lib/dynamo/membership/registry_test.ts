@@ -21,8 +21,7 @@ function world() {
     self: "n1",
     config,
     lives: new PeerLives(),
-    past: { document: () => ({}) },
-    diskAge: { learnable: (news: MembershipState) => news },
+    recovery: { document: () => ({}) },
     out: {
       save: (document: unknown) => saves.push({ id: saves.length + 1, document }),
       emit: (observation: unknown) => emitted.push(observation),

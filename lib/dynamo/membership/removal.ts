@@ -24,7 +24,7 @@ interface RemovalOwner {
   readonly self: NodeId;
   readonly boot: { readonly dataId: string };
   readonly membership: Membership;
-  readonly diskAge: { readonly suspicion: string | null };
+  readonly recovery: { readonly suspicion: string | null };
   readonly out: Outbox;
 }
 
@@ -43,7 +43,7 @@ export class Removal {
 
   /** Whether this node takes part in nothing. */
   get isOut(): boolean {
-    return this.reason !== null || this.node.diskAge.suspicion !== null;
+    return this.reason !== null || this.node.recovery.suspicion !== null;
   }
 
   /** Looks at what the membership says of this node and its directory. */
@@ -81,7 +81,7 @@ export class Removal {
     const isGone = from !== null && this.node.membership.isGone(from);
     const reason = this.reason ?? (isGone ? wasRemoved(from) : null);
     if (reason !== null) return refusal("removed", reason);
-    const { suspicion } = this.node.diskAge;
+    const { suspicion } = this.node.recovery;
     return suspicion === null ? null : refusal("recovering", suspicion);
   }
 

@@ -192,6 +192,7 @@ Deno.test("boot checks: people are told which peers a node waits for", () => {
   node.answer("n2", null);
   assert.deepEqual(node.replica.recovery.waitingFor, ["n3", "n4", "n5"], "they may remember more");
   node.answer("n3", LATER);
+  node.fail("n4", "n5");
   assert.deepEqual(node.replica.recovery.waitingFor, PEERS, "each owner may hold what is lost");
 
   const sole = new Started(REPLACED, { n: 1, r: 1, w: 1 });
@@ -240,6 +241,7 @@ Deno.test("boot checks: what is remembered of another directory says nothing abo
 Deno.test("boot checks: the state of the disk is saved once at a time, and then the newest", () => {
   const node = new Started(REPLACED);
   node.questions();
+  node.saved();
   const { id } = node.one("save-disk-state");
   for (const incarnation of [7, 8]) {
     node.answer(incarnation === 7 ? "n2" : "n3", { ...LAST, incarnation });
@@ -287,6 +289,7 @@ Deno.test("recovery: as many ranges are copied at once as may be transferred", (
   const node = new Started(RESTARTED, { transfersMax: 3 });
   node.questions();
   node.answer("n2", LATER);
+  node.fail("n3", "n4", "n5");
   assert.equal(node.take("scan").length, 3);
 });
 
@@ -308,23 +311,23 @@ Deno.test("recovery: a disk that was completed is not taken for an old one again
   assert.equal(node.replica.recovery.cause, null);
 });
 
-Deno.test("recovery: a range that a node owns without having copied it is copied first", () => {
-  const node = new Started({});
+Deno.test("recovery: a range that a node owns without having copied it shows that its disk is another", () => {
+  const node = new Started(RESTARTED);
+  node.settle(LAST);
   const foreign = Array.from(ring.ranges).find((each) => !ring.primaries(each).includes("n1")) ?? 0;
   const owners = ["n1", ...ring.primaries(foreign).slice(1)];
   node.learn({ registers: [{ ...ring.register(foreign), owners, epoch: 2 }] });
+  node.saved();
+  assert.equal(node.replica.recovery.cause, "restored");
   const { id, state } = node.one("save-disk-state");
   assert.equal(state.condition, "recovering", "a restart must know it");
   node.step({ kind: "stored", id });
-  node.saved();
-  node.learn({ registers: [{ ...ring.register(ring.rangesOf("n1")[0] ?? 0), epoch: 2 }] });
   node.copy();
-  assert.equal(node.saw("caught-up"), false, "a restart would forget what is not saved");
+  assert.deepEqual(node.take("save-disk-state"), [], "a restart would forget what is not saved");
   node.saved();
-  assert.equal(node.saw("caught-up"), true);
-  assert.equal(node.one("save-disk-state").state.condition, "whole");
-  node.hear(LATER);
-  assert.equal(node.replica.recovery.cause, "restored", "the other ranges may lack something");
+  assert.deepEqual([node.status, node.saw("caught-up")], ["recovering", false]);
+  node.keep();
+  assert.deepEqual([node.status, node.saw("caught-up")], ["settled", true]);
 });
 
 Deno.test("recovery: a member registers a directory that the membership does not know", () => {
@@ -345,9 +348,9 @@ Deno.test("registration: a sole owner waits for one peer, and a leaving one then
     const membership = new Membership(node.replica.initialConfig, "n2");
     if (isLeaving) membership.merge(changeBy({ kind: "leave", node: "n1" }, membership));
     node.answer("n2", null, membership.state());
+    node.fail("n3", "n4", "n5");
     const entry = node.replica.membership.entry("n1");
     assert.deepEqual([entry?.version, (entry?.epochsFrom ?? 1) > 1], [isLeaving ? 3 : 2, true]);
-    node.fail("n3", "n4", "n5");
     node.keep();
     node.saved();
     node.pass(250);

@@ -8,106 +8,71 @@
  * only members of era e + 2 or later once it has agreed to that tombstone's removal.
  *
  * The disk's era is the only evidence, so the node never adopts an era that is two ahead. It becomes a
- * *suspect* instead, and takes part in nothing until `age_inquiry.ts` has decided. Before it knows a
- * peer's era it gives that peer no record. What it sends by itself carries its era, and is refused.
+ * *suspect* instead, and asks every peer for its view and the state of its disk until it can decide. Two
+ * kinds of disks lag and go on: one without records, and one of a removed node, which stays out anyway.
+ * Any other is outdated, and the host is told once.
  *
  * A former member is not asked about tombstones, so it adopts no era at all. Otherwise its disk would
  * look recent, should it ever take a member's place again.
  */
-import { isNewer, type Membership } from "../membership/membership.ts";
+import { isNewer, Membership } from "../membership/membership.ts";
 import type { MembershipState } from "../membership/membership_state.ts";
-import { type Boot, wasUsed } from "../types/boot.ts";
+import type { NodeContext } from "../node_context.ts";
+import type { Event } from "../types/events.ts";
 import type { MemberStatus, NodeId } from "../types/ids.ts";
+import type { BootAnswer } from "./boot_checks.ts";
+import type { TrustEvent } from "./trust.ts";
 
 const ERAS_BEHIND_MIN = 2;
 
+/** What a suspect knows so far. */
+interface Inquiry {
+  /** This node's view of the membership, merged with those of its peers. */
+  readonly view: Membership;
+  /** What each peer last said. */
+  readonly answers: Map<NodeId, BootAnswer>;
+  /** Null until the disk was looked at. */
+  hasRecords: boolean | null;
+  scan: number | null;
+}
+
 export class DiskAge {
-  inquiry: { begin(): void; onTold(news: MembershipState): void } | null = null;
-  /** Why the node is a suspect, for people; null while it is none. */
-  suspicion: string | null = null;
-  /** False for a disk that has nothing from an earlier start that could be too old. */
-  private mayBeOld: boolean;
-  /** No peer has answered since the start. Other messages may be older than the backup. */
-  private awaitsAnswer: boolean;
-  /** Peers whose era is not known yet. */
-  private readonly unheard: Set<NodeId>;
-  /** The peers as of the last news; null if the disk need not wait for their eras. */
-  private peers: readonly NodeId[] | null;
+  private inquiry: Inquiry | null = null;
 
-  /** `isReaping`: whether this node's settings let tombstones go. `isBlank`: see `DiskPast`. */
   constructor(
-    private readonly boot: Boot,
-    private readonly membership: Membership,
-    isReaping: boolean,
-    isBlank: boolean,
-  ) {
-    this.mayBeOld = wasUsed(boot) && !isBlank;
-    // A node without peers asks nobody.
-    this.awaitsAnswer = this.mayBeOld && membership.peers.length > 0 &&
-      (isReaping || membership.era > 0);
-    this.unheard = new Set(this.awaitsAnswer ? membership.peers : []);
-    this.peers = this.awaitsAnswer ? membership.peers : null;
-  }
-
-  /** Whether the disk may be too old, and no peer could say so yet. */
-  get isUnchecked(): boolean {
-    return this.awaitsAnswer && this.membership.peers.length > 0;
-  }
+    private readonly node: NodeContext,
+    private readonly driver: { on(event: TrustEvent): void },
+  ) {}
 
   /** Whether a member of that era shows that the disk has lost one. */
   isBehind(era = 0): boolean {
-    return this.mayBeOld && era >= this.membership.era + ERAS_BEHIND_MIN;
-  }
-
-  /**
-   * Whether the peer must get nothing from this disk yet. The first to answer may have lost its own era,
-   * so nobody gets anything until all have had their time to answer (`isReady`).
-   */
-  withholdsFrom(peer: NodeId, isReady: boolean): boolean {
-    return this.isUnchecked || (this.unheard.size > 0 && (!isReady || this.unheard.has(peer)));
+    return era >= this.node.membership.era + ERAS_BEHIND_MIN;
   }
 
   /** Takes note of a peer's era. False if the node is a suspect. */
   accepts(era: number | undefined, status = this.statusAfter([])): boolean {
-    // A removed node stays out anyway.
-    if (this.suspicion === null && status !== "removed" && this.isBehind(era)) {
-      this.suspicion = `The disk of ${this.boot.self} is older than the last reaping of ` +
-        `tombstones (it is of era ${this.membership.era}, the cluster of era ${era}), and may ` +
-        "hold keys that were deleted since";
-      this.inquiry?.begin();
+    const { membership, recovery, self } = this.node;
+    if (status !== "removed" && this.isBehind(era)) {
+      const reason = `The disk of ${self} is older than the last reaping of tombstones (it is of ` +
+        `era ${membership.era}, the cluster of era ${era}), and may hold keys that were deleted since`;
+      this.driver.on({ kind: "behind", reason });
     }
-    return this.suspicion === null;
-  }
-
-  /** The same for the era in a peer's own boot check. */
-  onAsked(peer: NodeId, era: number | undefined): void {
-    if (this.accepts(era)) this.unheard.delete(peer);
-  }
-
-  /** The same for a peer's answer to a boot check, with the era if it is a later one. */
-  acceptsAnswer(peer: NodeId, era: number | undefined): boolean {
-    if (!this.accepts(era)) return false;
-    this.awaitsAnswer = false;
-    this.unheard.delete(peer);
-    return true;
+    return recovery.suspicion === null;
   }
 
   /** What may be learned of news of the membership. Late messages must not raise the era step by step. */
   learnable(news: MembershipState): MembershipState {
     if (news.era === undefined) return news;
     const status = this.statusAfter(news.members);
-    if (this.accepts(news.era, status)) {
-      const isFormer = status === "left" || status === "removed";
-      return isFormer || this.isUnchecked ? { ...news, era: 0 } : news;
-    }
-    this.inquiry?.onTold(news);
-    return { members: [], tokens: [], registers: [] };
+    if (!this.accepts(news.era, status)) return this.addressesIn(news);
+    const isFormer = status === "left" || status === "removed";
+    return isFormer || this.node.recovery.isAgeUnchecked ? { ...news, era: 0 } : news;
   }
 
   /** The status of this node with this directory, once these entries are merged. */
   private statusAfter(entries: MembershipState["members"]): MemberStatus | undefined {
-    const { self, dataId } = this.boot;
-    const known = this.membership.entry(self);
+    const { membership, boot: { self, dataId } } = this.node;
+    const known = membership.entry(self);
     const told = entries.find(({ member }) => member.id === self);
     const entry = told !== undefined && (known === undefined || isNewer(told, known))
       ? told
@@ -115,28 +80,92 @@ export class DiskAge {
     return entry?.removedData?.includes(dataId) === true ? "removed" : entry?.memberStatus;
   }
 
-  /**
-   * News of the membership was merged, maybe from the answer of a peer. Former members are not waited for,
-   * but those are that a backup cannot know of.
-   */
-  onLearned(answerer?: NodeId): void {
-    const { membership, peers, unheard } = this;
-    if (peers === null) return;
-    this.peers = membership.peers;
-    if (answerer !== undefined || unheard.size > 0) {
-      for (const peer of membership.peers) if (!peers.includes(peer)) unheard.add(peer);
-    }
-    for (const peer of unheard) {
-      if (peer === answerer || !membership.isActive(peer)) unheard.delete(peer);
-    }
+  // The inquiry of a suspect ----------------------------------------------------------------------
+
+  inquire(): void {
+    const { initialConfig, self, membership } = this.node;
+    const view = new Membership(initialConfig, self, membership.document());
+    this.inquiry = { view, answers: new Map(), hasRecords: null, scan: null };
+    this.goOn();
   }
 
-  /** The disk `isEmpty`, or the node is kept out as a removed one, or no member is ahead any more. */
-  clear(isEmpty: boolean): void {
-    this.suspicion = null;
-    if (!isEmpty) return;
-    this.mayBeOld = this.awaitsAnswer = false;
-    this.unheard.clear();
-    this.peers = null;
+  /** A suspect learns only who the other members are: its host needs their addresses. */
+  private addressesIn(news: MembershipState): MembershipState {
+    this.inquiry?.view.merge(news);
+    const members = news.members.filter(({ member }) => member.id !== this.node.self);
+    return { members: this.inquiry === null ? [] : members, tokens: [], registers: [] };
   }
+
+  onAnswer(peer: NodeId, answer: BootAnswer): void {
+    const state = answer.membership?.state;
+    if (state !== undefined) this.node.registry.learn(this.addressesIn(state));
+    this.inquiry?.answers.set(peer, answer);
+    this.decide();
+  }
+
+  /** Looks at the disk if that is still to do. And the peers that it waits for may have been removed. */
+  goOn(): void {
+    const { inquiry } = this;
+    if (inquiry?.hasRecords === null) inquiry.scan ??= this.node.out.scan("disk-age", {}, null, 1);
+    this.decide();
+  }
+
+  onScanned({ id, records, cached, damaged, keyless, next }: Event & { kind: "scanned" }): void {
+    if (this.inquiry?.scan !== id) return;
+    this.inquiry.hasRecords = next !== null ||
+      [records, cached, damaged, keyless].some((found) => (found?.length ?? 0) > 0);
+    this.decide();
+  }
+
+  onScanFailed(id: number): void {
+    if (this.inquiry?.scan === id) this.inquiry.scan = null;
+  }
+
+  private decide(): void {
+    if (this.inquiry === null) return;
+    const { recovery, registry, out, boot: { self, dataId } } = this.node;
+    const { view, answers, hasRecords } = this.inquiry;
+    // Only an answer brings the whole view of a member that is ahead.
+    const isShown = answers.values().some((answer) => this.isBehind(eraOf(answer)));
+    // The disks that were ahead may all be gone. Another start would find no evidence either.
+    const isRefuted = !isShown && view.peers.every((peer) => answers.has(peer));
+    if (!(isShown || isRefuted) || hasRecords === null) return;
+    const isRemoved = view.isGone(self) || view.entry(self)?.removedData?.includes(dataId) === true;
+    if (isRefuted || !hasRecords || isRemoved) {
+      this.inquiry = null;
+      this.driver.on({ kind: "cleared", isEmpty: !hasRecords });
+      registry.learn(isRefuted ? { ...view.state(), era: 0 } : view.state());
+      return;
+    }
+    const refillable = isRefillable(self, this.inquiry);
+    if (refillable === null) return;
+    this.inquiry = null;
+    this.driver.on({ kind: "condemned" });
+    out.emit({ type: "disk-outdated", refillable, reason: recovery.suspicion ?? "" });
+  }
+}
+
+function eraOf({ membership }: BootAnswer): number {
+  return membership?.state.era ?? 0;
+}
+
+/**
+ * Whether each range of the node has another owner with a complete disk; null while that cannot be
+ * told. An owner that recovers is not waited for, because it waits for this node.
+ */
+function isRefillable(self: NodeId, { view, answers }: Inquiry): boolean | null {
+  const { ring } = view;
+  const lacking = new Map([...answers].map(([id, each]) => [id, new Set(each.neverComplete)]));
+  let verdict: boolean | null = true;
+  for (const range of ring.rangesOf(self)) {
+    const others = ring.primaries(range).filter((id) => id !== self && !view.isGone(id));
+    const lacks = (id: NodeId): boolean =>
+      answers.get(id)?.lifeStatus === "recovering" ||
+      lacking.get(id)?.has(ring.range(range).start) === true;
+    if (others.every(lacks)) return false;
+    const isComplete = (id: NodeId, answer = answers.get(id)): boolean =>
+      answer?.lifeStatus === "settled" && eraOf(answer) >= view.era - 1 && !lacks(id);
+    if (!others.some((id) => isComplete(id))) verdict = null;
+  }
+  return verdict;
 }

@@ -1,14 +1,12 @@
 /** What a node does whose disk lags in eras, and which disks may lag. */
 import assert from "node:assert/strict";
 import { changeBy, IDS, inAllParts, KEY, ReplicaHarness } from "../../../tests/replica_harness.ts";
-import { Membership } from "../membership/membership.ts";
 import type { MembershipState } from "../membership/membership_state.ts";
 import type { Boot } from "../types/boot.ts";
 import type { ClusterConfig } from "../types/config.ts";
 import type { NodeId } from "../types/ids.ts";
 import type { LifeStatus } from "../types/life.ts";
 import type { PeerRequest } from "../types/peer_messages.ts";
-import { DiskAge } from "./disk_age.ts";
 
 const NOTHING: MembershipState = { members: [], tokens: [], registers: [] };
 const PEERS = IDS.slice(1);
@@ -118,7 +116,7 @@ Deno.test("the only owner of a range cannot be refilled", () => {
 const filling = (blank: boolean): Partial<Boot> => ({
   dataId: "d2",
   condition: "recovering",
-  membership: { state: NOTHING, marks: [], ...blank && { blank } },
+  membership: { state: NOTHING, marks: [], neverComplete: [], ...blank && { blank } },
 });
 
 Deno.test("an empty disk may lag, and so may a new one that has met no member", () => {
@@ -160,47 +158,27 @@ Deno.test("no era is confirmed to a node that may not know of a new member", () 
   assert.equal(node.refusalOf("n2", { ...mark, plan: "another" }), "ring-moved");
 });
 
+const joined = (id: NodeId): MembershipState => ({
+  ...NOTHING,
+  members: [{ member: { id, url: `http://${id}`, weight: 1 }, memberStatus: "member", version: 1 }],
+});
+
 Deno.test("a node that has started without peers withholds nothing from those that join", () => {
-  const { initialConfig } = new Restarted().replica;
-  const alone = { ...initialConfig, members: initialConfig.members.slice(0, 1) };
-  const membership = new Membership(alone, "n1");
-  const previous = { incarnation: 3, bootNumber: 6 };
-  const age = new DiskAge(
-    { self: "n1", ...LIFE, previous, condition: "whole" },
-    membership,
-    true,
-    false,
-  );
-  membership.peers = ["n2"];
-  assert.equal(age.withholdsFrom("n2", true), false);
+  const members = new Restarted().replica.membership.entries().slice(1)
+    .map((entry) => ({ ...entry, memberStatus: "left", version: 2 } as const));
+  const node = new Restarted({ membership: { state: { ...ofEra(OWN_ERA), members }, marks: [] } });
+  node.refusalOf("n8", { method: "membership", state: joined("n8") });
+  assert.equal(node.replica.withholdsFrom("n8"), false);
 });
 
 Deno.test("a member that has joined since the backup gets nothing until it has answered", () => {
-  const membership = new Membership(new Restarted().replica.initialConfig, "n1");
-  const boot = {
-    self: "n1",
-    ...LIFE,
-    previous: { incarnation: 3, bootNumber: 6 },
-    condition: "whole",
-  } as const;
-  const age = new DiskAge(boot, membership, true, false);
-  const answer = (peer: string, joined: string) => {
-    age.acceptsAnswer(peer, 0);
-    const member = { id: joined, url: `http://${joined}`, weight: 1 };
-    membership.merge({
-      members: [{ member, memberStatus: "member", version: 1 }],
-      tokens: [],
-      registers: [],
-    });
-    age.onLearned();
-    age.onLearned(peer);
-    return age.withholdsFrom(joined, true);
-  };
-  assert.deepEqual([answer("n2", "n8"), answer("n8", "n8"), answer("n9", "n9")], [
-    true,
-    false,
-    false,
-  ]);
+  const node = new Restarted();
+  node.answer(PEERS, joined("n8"));
+  node.pass(500);
+  assert.deepEqual(["n2", "n8"].map((id) => node.replica.withholdsFrom(id)), [false, true]);
+  node.answer(["n8"], NOTHING);
+  node.refusalOf("n2", { method: "membership", state: joined("n9") });
+  assert.deepEqual(["n8", "n9"].map((id) => node.replica.withholdsFrom(id)), [false, false]);
 });
 
 Deno.test("a suspect learns where the members are that have joined since, and asks them", () => {

@@ -1,57 +1,85 @@
 /**
  * The state of this node's own disk (incarnation and condition): what should be durable, and what
- * is. One save at a time, always of the newest. Only what is durable is told to others.
+ * is. One save at a time, always of the newest. Only what is durable is told to others: otherwise two
+ * boots could use one incarnation.
  */
 import type { NodeContext } from "../node_context.ts";
-import type { DiskState } from "../types/boot.ts";
+import type { DiskCondition, DiskState } from "../types/boot.ts";
+import type { Life, LifeStatus } from "../types/life.ts";
 import { assert } from "../util/assert.ts";
+import { counts, isFilling, servingOf } from "./trust.ts";
 
-/** A directory that never belonged to a member has no condition. */
-type DiskKnowledge = Pick<DiskState, "incarnation"> & Partial<DiskState>;
+interface DiskKnowledge {
+  readonly incarnation: number;
+  /** A directory that never belonged to a member has none. */
+  readonly condition: DiskCondition | undefined;
+}
 
 export class DiskStateKeeper {
   wanted: DiskKnowledge;
   saved: DiskKnowledge;
   private saving: DiskKnowledge | null = null;
+  /** Saves of the membership document that have to end first. */
+  private documentsAwaited = 0;
 
   constructor(private readonly node: NodeContext) {
-    const { incarnation, condition, refilled } = node.boot;
-    this.saved = condition === undefined
-      ? { incarnation }
-      : refilled === undefined
-      ? { incarnation, condition }
-      : { incarnation, condition, refilled };
-    this.wanted = this.saved;
+    const { incarnation, condition } = node.boot;
+    this.wanted = this.saved = { incarnation, condition };
   }
 
+  get life(): Life {
+    const { incarnation, writes, boot: { dataId, bootNumber } } = this.node;
+    return { dataId, incarnation, bootNumber, writes };
+  }
+
+  /** What peers are told of the disk. */
+  get status(): LifeStatus {
+    if (this.saved.condition === "recovering") return "recovering";
+    const serving = servingOf(this.node.recovery.trust);
+    const isSettled = counts(serving) && !isFilling(serving) && this.saved.condition === "whole";
+    return isSettled ? "settled" : "unconfirmed";
+  }
+
+  /** Whether the disk says that it is whole, and has all that this rests on. */
+  get isDurablyWhole(): boolean {
+    return this.saved.condition === "whole" && this.documentsAwaited === 0 &&
+      this.saving === null && isSame(this.wanted, this.saved);
+  }
+
+  /**
+   * A condition is saved after the membership document, which has what belongs to it: the disk's age, what
+   * it lacks, its fences.
+   */
   save(change: Partial<DiskState>): void {
-    this.wanted = { ...this.wanted, ...change };
-    const { wanted: { incarnation }, saved } = this;
-    assert(
-      incarnation >= saved.incarnation,
-      "an incarnation never goes down",
-      saved.incarnation,
-      incarnation,
-    );
+    const { wanted: earlier, node: { registry, recovery } } = this;
+    this.wanted = { ...earlier, ...change };
+    const { incarnation, condition } = this.wanted;
+    const { incarnation: saved } = this.saved;
+    assert(incarnation >= saved, "an incarnation never goes down", saved, incarnation);
+    if (
+      condition !== earlier.condition && (recovery.trust.age !== "first" || !registry.isDurable)
+    ) {
+      this.documentsAwaited++;
+      registry.save();
+      registry.afterwards({ kind: "disk-state" });
+    }
     this.saveNext();
   }
 
-  /** The node has registered anew: what it may have forgotten does not matter any more. */
-  endRefill(): void {
-    const { refilled: _, ...wanted } = this.wanted;
-    this.wanted = wanted;
+  onDocumentSaved(): void {
+    this.documentsAwaited--;
     this.saveNext();
   }
 
   /** Saves what is not saved yet, now or when the save under way has ended. */
   saveNext(): void {
     const { wanted } = this;
-    const { condition } = wanted;
+    const { incarnation, condition } = wanted;
+    if (this.saving !== null || this.documentsAwaited > 0 || isSame(wanted, this.saved)) return;
     // A node that is not a member stores nothing: this can wait until it is one.
-    if (this.saving !== null || condition === undefined || isSame(wanted, this.saved)) return;
+    if (condition === undefined) return;
     this.saving = wanted;
-    const wasWhole = condition === "recovering" && this.node.past.wasWhole;
-    this.node.out.saveDiskState({ ...wanted, condition, ...(wasWhole ? { wasWhole } : {}) });
+    this.node.out.saveDiskState({ incarnation, condition });
   }
 
   onSaved(): void {
@@ -68,6 +96,5 @@ export class DiskStateKeeper {
 }
 
 function isSame(a: DiskKnowledge, b: DiskKnowledge): boolean {
-  return a.incarnation === b.incarnation && a.condition === b.condition &&
-    a.refilled === b.refilled;
+  return a.incarnation === b.incarnation && a.condition === b.condition;
 }

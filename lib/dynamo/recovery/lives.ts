@@ -7,9 +7,10 @@
  * node uses the same number again, so each boot also draws a random number; and a backup of the
  * last life is recognised by the number of changes that the disk has taken.
  */
+import type { Membership } from "../membership/membership.ts";
 import type { Boot } from "../types/boot.ts";
 import type { NodeId } from "../types/ids.ts";
-import type { Life, LifeStatus, PeerLife } from "../types/life.ts";
+import { type Life, type LifeStatus, type PeerLife, UNKNOWN_DIRECTORY } from "../types/life.ts";
 
 /** What a peer's memory of a life says about a disk. */
 type Verdict =
@@ -35,8 +36,21 @@ export function verdictOf(remembered: Life, boot: Boot): Verdict {
   return isSameDirectory ? "same" : "unrelated";
 }
 
-function isLater(life: Life, known: Life): boolean {
-  return life.incarnation > known.incarnation;
+/** Of two lives of which only the directories are known, the one that was heard of last counts as later. */
+export function isLater(life: Life, known: Life): boolean {
+  const order = life.incarnation - known.incarnation || life.writes - known.writes;
+  return order > 0 || (known.incarnation === 0 && life.dataId !== known.dataId);
+}
+
+/** Stands for the last life of a directory of which only the id is known, or not even that. */
+export function lifeOfDirectory(dataId = UNKNOWN_DIRECTORY): Life {
+  return { dataId, incarnation: 0, bootNumber: 0, writes: 0 };
+}
+
+/** The disks of those of the nodes that were removed. */
+export function removedDisks(membership: Membership, nodes: readonly NodeId[]): PeerLife[] {
+  return nodes.filter((id) => membership.isGone(id))
+    .map((id) => ({ id, ...lifeOfDirectory(membership.entry(id)?.removedData?.at(-1)) }));
 }
 
 /**
@@ -87,7 +101,7 @@ export class PeerLives {
       if (incarnation > known.incarnation) this.isChanged = true;
       return false;
     }
-    if (status === "unconfirmed" || (known !== undefined && !isLater(life, known))) return false;
+    if (status === "unconfirmed" || life.incarnation <= (known?.incarnation ?? -1)) return false;
     this.lives.set(id, life);
     return this.isChanged = true;
   }

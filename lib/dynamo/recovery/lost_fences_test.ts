@@ -66,12 +66,19 @@ function replaced() {
       from,
       request: { method: "membership", state: stateIn(epoch) },
     });
-  return { bench, ring, put, answer, tell };
+  /** Clients wait no longer for the peers that have not answered. */
+  const wait = () => {
+    bench.pass(500);
+    drain(bench);
+  };
+  return { bench, ring, put, answer, tell, wait };
 }
 
 Deno.test("a replaced disk takes writes only under a new epoch: it may have promised a fence", () => {
-  const { bench, ring, put, answer, tell } = replaced();
+  const { bench, ring, put, answer, tell, wait } = replaced();
   answer(FIRST, 1);
+  assert.deepEqual(put(), ["recovering"]);
+  wait();
   assert.deepEqual(put(), ["wrong-owner"]);
 
   bench.pass(1_100);
@@ -85,8 +92,9 @@ Deno.test("a replaced disk takes writes only under a new epoch: it may have prom
 });
 
 Deno.test("an epoch that may be older than the replaced disk lifts no fence", () => {
-  const { put, answer, tell } = replaced();
+  const { put, answer, tell, wait } = replaced();
   answer(SECOND, 1);
+  wait();
   tell(SECOND, 2);
   assert.deepEqual(put(), ["wrong-owner"], "the register writer has not answered yet");
   answer(FIRST, 3);
@@ -109,5 +117,5 @@ Deno.test("a disk that gossip shows to be an old copy takes no more writes at on
   const later = lineOf({ id: THIRD, ...last, writes: 99, heartbeat: 9, intervalMs: 1_000 });
   bench.asked(FIRST, { method: "gossip.states", states: [later] });
   const refused = bench.asked(SECOND, put);
-  assert.ok(refused?.status === "error" && refused.error.code === "wrong-owner");
+  assert.ok(refused?.status === "error" && refused.error.code === "recovering");
 });

@@ -131,9 +131,10 @@ Deno.test("a disk that is older than a peer remembers recovers, and saves that b
   bench.step({ kind: "start" });
   const asked = callsOf(bench, "boot.check");
   answer(bench, asked.get(SECOND), memory({ ...REMEMBERED, writes: 41 }));
+  assert.deepEqual(bench.take("save-disk-state"), [], "first it saves which disk is missing");
+  bench.saved();
   const save = bench.one("save-disk-state");
-  const recovering = { incarnation: 4, condition: "recovering", refilled: true };
-  assert.deepEqual(save.state, { ...recovering, wasWhole: true });
+  assert.deepEqual(save.state, { incarnation: 4, condition: "recovering" });
   answer(bench, asked.get(THIRD), memory(REMEMBERED));
   assert.equal(bench.replica.recovery.cause, "restored", "a peer that knows less does not undo it");
   const another = IDS.find((id) => ![FIRST, SECOND, THIRD].includes(id)) as string;
@@ -174,6 +175,7 @@ Deno.test("a node chooses a higher incarnation than a peer remembers, and saves 
 Deno.test("an incarnation whose save fails is not sent, and is saved again", () => {
   const bench = new ReplicaHarness(FIRST, {}, { dataId: "d2", incarnation: 1, bootNumber: 9 });
   bench.step({ kind: "start" });
+  bench.saved();
   const save = bench.one("save-disk-state");
   bench.step({ kind: "storage-failed", id: save.id, reason: "full" });
   assert.equal(bench.replica.recovery.status, "recovering");
@@ -375,6 +377,7 @@ Deno.test("a replaced disk accepts no writes of a range that it may have fenced"
     ...memory(REMEMBERED),
     membership: inAllParts(planned),
   });
+  for (const call of asked.values()) fail(bench, call, true);
   drain(bench);
   bench.take("respond");
   const put = { method: "replica.put", key: KEY, siblings: VALUE, purpose: "replicate" } as const;

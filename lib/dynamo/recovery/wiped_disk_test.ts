@@ -165,20 +165,8 @@ Deno.test("wiped disk: what was copied before a range got a new owner does not c
   assert.equal(node.replica.recovery.status, "settled");
 });
 
-Deno.test("wiped disk: one that was filled anew says so in all that it saves later", () => {
-  for (const refilled of [undefined, true] as const) {
-    const previous = { incarnation: 3, bootNumber: 6 };
-    const boot = { bootNumber: 7, writes: 40, previous };
-    const node = new ReplicaHarness(
-      WIPED,
-      CONFIG,
-      refilled === undefined ? boot : { ...boot, refilled },
-    );
-    node.step({ kind: "start" });
-    const remembered = { dataId: "d1", incarnation: 5, bootNumber: 6, writes: 38 };
-    const reply = { status: "boot", remembered, life: remembered, lifeStatus: "settled" } as const;
-    node.step({ kind: "reply", id: node.calls("boot.check")[0]?.id ?? 0, reply });
-    const { state } = node.one("save-disk-state");
-    assert.deepEqual([state.incarnation, state.refilled], [6, refilled]);
-  }
+Deno.test("wiped disk: one that an older release has filled, and not registered, is filled again", () => {
+  const node = new ReplicaHarness(WIPED, CONFIG, { refilled: true });
+  node.step({ kind: "start" });
+  assert.equal(node.replica.recovery.status, "recovering");
 });

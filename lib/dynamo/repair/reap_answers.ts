@@ -4,7 +4,6 @@
  */
 import type { NodeContext } from "../node_context.ts";
 import { isDeleted, isSame } from "../records/stored_state.ts";
-import { holdsErasBack } from "../recovery/lost_ranges.ts";
 import { refusal } from "../types/errors.ts";
 import { MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { PeerReply, RequestOf, RoundAnswer } from "../types/peer_messages.ts";
@@ -108,8 +107,8 @@ export class ReapAnswers {
       this.node.out.refuse(asker.request, refusal("ring-moved", why));
       return;
     }
-    if ("request" in asker && holdsErasBack(this.node)) {
-      const why = `${this.node.self} cannot confirm era ${era}: an earlier disk of it may return`;
+    if ("request" in asker && this.node.recovery.holdsErasBack(this.node.out.now)) {
+      const why = `${this.node.self} cannot confirm era ${era}: a missing disk may return`;
       this.node.out.refuse(asker.request, refusal("recovering", why));
       return;
     }

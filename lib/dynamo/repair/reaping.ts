@@ -32,7 +32,6 @@
  */
 import type { NodeContext } from "../node_context.ts";
 import { isDeleted } from "../records/stored_state.ts";
-import { holdsErasBack } from "../recovery/lost_ranges.ts";
 import { MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { PeerReply, PeerRequest } from "../types/peer_messages.ts";
 import type { KeyDigest, KeyPlace, StoredRecord } from "../types/records.ts";
@@ -219,7 +218,8 @@ export class Reaping {
   private markNext(): void {
     const { node } = this;
     const { membership } = node;
-    if (this.rounds.length === 0 || !this.canAskAll || holdsErasBack(node)) return;
+    if (this.rounds.length === 0 || !this.canAskAll) return;
+    if (node.recovery.holdsErasBack(node.out.now)) return;
     const { era, plan } = this.reached;
     if (era >= membership.era && plan === membership.planVersion) {
       node.registry.learn({ members: [], tokens: [], registers: [], era: membership.era + 1 });

@@ -10,7 +10,7 @@ import type { MembershipAct, MembershipPlan } from "./membership_plan.ts";
 export type AdminRequest =
   | ExchangeOrder
   | MembershipOrder
-  /** Ends the state of lost ranges, named by their starts, as far as this node owns them. */
+  /** Ends the loss of this node's ranges with these starts, and each doubt whose ranges are all named. */
   | { readonly method: "loss.accept"; readonly ranges: readonly Position[] };
 
 export type MembershipOrder =
@@ -81,7 +81,7 @@ export type AdminReply =
   | { readonly status: "plan"; readonly plan: MembershipPlan }
   | { readonly status: "committed"; readonly plan: MembershipPlan }
   | (TransfersState & { readonly status: "transfers" })
-  /** The ranges that were lost on this node. Their other owners follow by themselves. */
+  /** The ranges that were lost on this node, or in doubt. The other nodes follow by themselves. */
   | { readonly status: "accepted"; readonly ranges: readonly Position[] }
   | {
     readonly status: "anti-entropy";

@@ -14,13 +14,6 @@ export interface DiskState {
   /** The number of this start; the next one has a higher number. */
   readonly incarnation: number;
   readonly condition: DiskCondition;
-  /**
-   * The disk was replaced or restored: its node may have forgotten what it decided, and has not
-   * registered anew yet.
-   */
-  readonly refilled?: true;
-  /** The disk recovers, and was complete at an earlier time: see `disk_past.ts`. */
-  readonly wasWhole?: true;
 }
 
 /** Numbers of boots are below this. */
@@ -41,9 +34,9 @@ export interface Boot {
   readonly previous?: { readonly incarnation: number; readonly bootNumber: number };
   /** The disk was used by a release whose starts no peer remembers, so there is no `previous`. */
   readonly migrated?: true;
-  /** Absent until it was checked once. See `recovery_core.ts`. */
+  /** Absent until it was checked once. See `trust.ts`. */
   readonly condition?: DiskCondition;
-  /** See {@link DiskState}. */
+  /** Only older releases write these two: see `older_releases.ts`. */
   readonly refilled?: true;
   readonly wasWhole?: true;
   /** The membership as the disk remembers it; absent until it differs from the initial one. */
@@ -54,21 +47,26 @@ export interface Boot {
   readonly idsFrom?: number;
 }
 
-/** True if the disk was a member's at an earlier start. Then it may be an old backup. */
-export function wasUsed({ previous, migrated, condition }: Boot): boolean {
-  return condition !== undefined && (previous !== undefined || migrated === true);
-}
-
 export type RecoveryCause = "replaced" | "restored";
+
+/** A node, and a data directory that it has had. */
+export interface DiskName {
+  readonly id: NodeId;
+  readonly dataId: string;
+}
 
 /** The state of recovery, for `/status`. */
 export interface RecoveryState {
   readonly status: "settled" | "unconfirmed" | "recovering";
   readonly cause: RecoveryCause | null;
-  /** Ranges that are not complete yet. */
+  /** Ranges that are still to be copied from their other owners. */
   readonly ranges: number;
   /** Nodes whose answer or data is waited for. */
   readonly waitingFor: readonly NodeId[];
   /** The starts of this node's ranges that were never complete on its disk; absent if there is none. */
   readonly neverComplete?: readonly Position[];
+  /** The starts of the cluster's ranges that are in doubt or lost with W disks; absent if there is none. */
+  readonly doubtful?: readonly Position[];
+  /** The disks that those wait for. */
+  readonly missing?: readonly DiskName[];
 }

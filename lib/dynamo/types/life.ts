@@ -10,6 +10,9 @@ export interface Life {
   readonly writes: number;
 }
 
+/** In place of the id of a data directory that nobody knows. */
+export const UNKNOWN_DIRECTORY = "unknown";
+
 /**
  * `unconfirmed`: no peer has said yet that it knows of no later life. `recovering`: the node knows that
  * its disk lacks something. `settled`: neither.

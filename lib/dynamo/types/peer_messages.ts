@@ -10,6 +10,7 @@ import type { TreeHash, TreeNode } from "../repair/merkle.ts";
 import type { Position } from "../ring/position.ts";
 import type { Siblings } from "../versions/versions.ts";
 import type { ClientReply, ClientRequest, ErrorReply } from "./client_messages.ts";
+import type { DoubtRecord, MissingDisk } from "./doubt.ts";
 import type { NodeId } from "./ids.ts";
 import type { Life, LifeStatus } from "./life.ts";
 import type { Doubt, KeyDigest, KeyPlace } from "./records.ts";
@@ -76,6 +77,7 @@ export type PeerRequest =
     readonly membership: PartDigests;
     /** The sender's era; absent while it is 0. See `disk_age.ts`. */
     readonly era?: number;
+    readonly doubts?: DoubtRecord;
   }
   /**
    * News of the membership. With `parts`, the state is all that the sender knows in them, and is
@@ -100,6 +102,8 @@ export type PeerRequest =
     readonly purpose?: "recovery";
     /** The `bootNumber` with which the earlier pages came. Another life refuses. */
     readonly listedBy?: number;
+    /** The missing disks that the asker makes up for. */
+    readonly missing?: readonly MissingDisk[];
   }
   /** A receiver asks the sender to fence the range; answered once the fence is durable. */
   | {
@@ -218,9 +222,12 @@ export type PeerReply =
     readonly life: Life;
     readonly lifeStatus: LifeStatus;
     readonly membership?: MembershipDifference;
-    /** What its own disk lacks: see `disk_past.ts`. */
+    /** What its own disk lacks: see `holdings.ts` and `trust.ts`. */
     readonly neverComplete?: readonly Position[];
     readonly blank?: true;
+    readonly doubts?: DoubtRecord;
+    /** The smallest W that it knows of; absent if that is 2 or less. */
+    readonly w?: number;
   }
   | { readonly status: "membership"; readonly state: MembershipState }
   | { readonly status: "missing"; readonly keys: readonly string[] }
@@ -240,6 +247,9 @@ export type PeerReply =
     readonly incomplete?: true;
     /** For `range.keys`: the life that lists. The next one may have another disk, without these keys. */
     readonly bootNumber?: number;
+    /** For `range.keys`: the missing disks that this one has yet to make up for, and `w` as in `boot`. */
+    readonly missing?: readonly MissingDisk[];
+    readonly w?: number;
   }
   | {
     readonly status: "reap";

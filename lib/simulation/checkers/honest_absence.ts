@@ -1,7 +1,7 @@
 /**
  * Checker: an owner's answer counts only while its disk counts for reads, and its "absent" only while
  * it takes replicas' copies. Nobody calls a key of a lost range absent. Stand-ins count, and so do
- * owners that merely lag.
+ * owners that merely lag. Nor does anybody acknowledge a delete without a context there.
  */
 import { positionOf } from "../../dynamo/ring/position.ts";
 import { endOf } from "../faults/faults.ts";
@@ -24,7 +24,7 @@ export const honestAbsence: Checker = {
       const message = `${labelOf(read)} ${problem.message}`;
       return [{ ...problem, message, key: read.key, operations: [read.id] }];
     });
-    return { examined: reads.length, findings };
+    return { examined: reads.length, findings: [...findings, ...blindInLostRanges(evidence)] };
   },
 };
 
@@ -62,6 +62,22 @@ function problemWith(read: Operation, evidence: Evidence): Finding | null {
   // A removed node that is cut off answers from its old disk.
   const hole = acks.some((id) => wasOut(id, read, evidence)) ? "removed-unaware" : undefined;
   return isLost ? { message: "was absent, but its range was lost", hole } : null;
+}
+
+/** Such a delete would be undone by the disks that return. Stand-ins cannot know of the loss. */
+function blindInLostRanges(evidence: Evidence): Finding[] {
+  return evidence.record.copies.losses.flatMap(({ key, from, to }) =>
+    (evidence.writes.get(key)?.deletes ?? [])
+      .filter(({ blind, outcome, options, startedAt, endedAt }) =>
+        blind && outcome === "ok" && !options.sloppy && from < startedAt && to > endedAt
+      )
+      .map((each): Finding => ({
+        message: `${labelOf(each)} was acknowledged, but its range was lost`,
+        key,
+        operations: [each.id],
+        hole: each.acks.some((id) => wasOut(id, each, evidence)) ? "removed-unaware" : undefined,
+      }))
+  );
 }
 
 /** Whether an owner without a record of the key would have refused one during all of the read. */

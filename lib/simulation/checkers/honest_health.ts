@@ -1,21 +1,35 @@
 /**
  * Checker: the verdicts of `health.ts` agree with the disks. "Healthy" means that no range is lost and
  * no owner is without its data. "Safe to stop" means that every key keeps R and W owners with their
- * data. And while a range is lost no era begins, or a disk that returns would be outdated.
+ * data. Doubts are raised where they are due, and nowhere else (`honest_doubt.ts`). And while a range is
+ * lost or in doubt no era begins, or a disk that returns would be outdated.
  */
 import type { Verdict } from "../cluster_view.ts";
+import type { Shortage } from "../record/copy_log.ts";
 import { type Checker, type Evidence, type Finding, isExact } from "./checker.ts";
 import { ownersWithoutData, steadyOwners } from "./copies.ts";
+import { dueDoubts, falseDoubts, missedDoubts } from "./honest_doubt.ts";
 import { gravest, wasOut } from "./excuses.ts";
 
 export const honestHealth: Checker = {
   name: "honest-health",
-  about: '"Healthy" and "safe to stop" agree with the disks, and eras wait for a lost range',
+  about:
+    '"Healthy", "safe to stop" and doubts agree with the disks, and eras wait for missing ones',
   asserted: isExact,
   check(evidence) {
     const { verdicts } = evidence.record;
-    const findings = verdicts.flatMap((verdict) => gravest(contradictions(verdict, evidence)));
-    return { examined: verdicts.length, findings: [...findings, ...erasBegun(evidence)] };
+    const due = dueDoubts(evidence);
+    const findings = verdicts.flatMap((verdict) =>
+      gravest([...contradictions(verdict, evidence), ...missedDoubts(verdict, due, evidence)])
+    );
+    const awaited = [
+      ...evidence.record.copies.losses,
+      ...due.filter((each) => mayReturn(each, evidence)),
+    ];
+    return {
+      examined: verdicts.length,
+      findings: [...findings, ...falseDoubts(evidence), ...erasBegun(awaited, evidence)],
+    };
   },
 };
 
@@ -49,9 +63,18 @@ function contradictions(verdict: Verdict, evidence: Evidence): Finding[] {
   return [...lost, ...lacking].map((finding) => ({ ...finding, at }));
 }
 
+/** No era waits for a removed node's disk, and nobody waits for one whose loss is not known. */
+function mayReturn({ key, nodes, since, to, isLast }: Shortage, evidence: Evidence): boolean {
+  const owners = steadyOwners(key, since, to, evidence);
+  return !isLast && nodes.every((id) => owners.includes(id) && !evidence.record.removals.has(id));
+}
+
 /** All members may have confirmed an era just before the loss, so one more may begin. */
-function erasBegun({ record: { copies, verdicts } }: Evidence): Finding[] {
-  return copies.losses.flatMap(({ key, from, to }) => {
+function erasBegun(
+  periods: readonly Pick<Shortage, "key" | "from" | "to">[],
+  { record: { verdicts } }: Evidence,
+): Finding[] {
+  return periods.flatMap(({ key, from, to }) => {
     const eras = verdicts.filter(({ at }) => at > from && at < to).map(({ era }) => era);
     // A message that was held up may bring back an era that all disks have lost.
     const first = Math.max(
@@ -59,7 +82,7 @@ function erasBegun({ record: { copies, verdicts } }: Evidence): Finding[] {
       ...verdicts.filter(({ at }) => at <= from).map(({ era }) => era),
     );
     const later = eras.find((era) => era > first + 1);
-    const message = `era ${later} began while the range of ${key} was lost, since era ${first}`;
+    const message = `era ${later} began while disks with ${key} were missing, since era ${first}`;
     return later === undefined ? [] : [{ message, key }];
   }).slice(0, 1);
 }

@@ -387,8 +387,7 @@ function putBack(world: World, machine: Machine, { disk, boot }: Backup): void {
   const bootNumbers = Array
     .from({ length: machine.boot - boot }, (_, i) => machine.bootNumberOf(boot + i + 1));
   const { document: saved, state } = disk;
-  const isUnfilled = state?.condition === "recovering" && state.wasWhole !== true;
-  const isAgeless = isUnfilled && (saved === null || saved.blank === true);
+  const isAgeless = saved === null ? state === null : saved.blank === true;
   world.driver.witness?.restored?.(machine.index, {
     kept,
     bootNumbers,

@@ -5,30 +5,32 @@ import { MembershipActs } from "../../dynamo/membership/membership_acts.ts";
 import type { MemberEntry } from "../../dynamo/membership/membership_state.ts";
 import { Registry } from "../../dynamo/membership/registry.ts";
 import { DiskStateKeeper } from "../../dynamo/recovery/disk_state.ts";
-import { type BootCheck, RecoveryDriver } from "../../dynamo/recovery/recovery_driver.ts";
+import { RecoveryDriver } from "../../dynamo/recovery/recovery_driver.ts";
 import { GetCoordinator } from "../../dynamo/requests/get_coordinator.ts";
 import { Reads } from "../../dynamo/requests/reads.ts";
-import type { DiskState, RecoveryCause } from "../../dynamo/types/boot.ts";
+import type { DiskState } from "../../dynamo/types/boot.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import { alterReplica, whileReplaced } from "./patches.ts";
 
 /** A node with a new disk treats a peer that does not answer as one without data. */
 export const silenceCountsAsCaughtUp = () =>
   alterReplica(({ parts: { recoveryDriver } }) => {
-    recoveryDriver.onFailed = function (this: RecoveryDriver, check: BootCheck) {
-      const recovery = this["recovery"];
-      recovery.onReport("membership");
-      for (const [start] of recovery.entries()) recovery.onMerged(start, check.peer);
-      RecoveryDriver.prototype.onFailed.call(this, check);
+    recoveryDriver.onReply = function (this: RecoveryDriver, check, reply) {
+      const { rollCall, holdings } = this["node"].recovery;
+      if (reply === null) {
+        rollCall.isAnswered = true;
+        for (const start of holdings.copies.keys()) holdings.onMerged(start, check.peer, false, []);
+      }
+      RecoveryDriver.prototype.onReply.call(this, check, reply);
     };
   });
 
 /** A node trusts a disk that is older than what its peers remember of it. */
 export const oldDiskTrusted = () =>
   alterReplica(({ parts: { recoveryDriver } }) => {
-    recoveryDriver["begin"] = function (this: RecoveryDriver, cause: RecoveryCause) {
-      if (cause === "restored") this["recovery"].onReport("disk");
-      else RecoveryDriver.prototype["begin"].call(this, cause);
+    recoveryDriver.on = function (this: RecoveryDriver, event) {
+      const isRestored = event.kind === "other-disk" && event.cause === "restored";
+      RecoveryDriver.prototype.on.call(this, isRestored ? { kind: "remembered" } : event);
     };
   });
 
@@ -76,7 +78,7 @@ export const toldBeforeDurable = () =>
 /** A node with a new disk starts its incarnations anew, whatever its peers remember. */
 export const incarnationForgotten = () =>
   alterReplica(({ parts: { recoveryDriver } }) => {
-    recoveryDriver["disk"].save = function (this: DiskStateKeeper, change: Partial<DiskState>) {
+    recoveryDriver.disk.save = function (this: DiskStateKeeper, change: Partial<DiskState>) {
       const { incarnation } = this.saved;
       DiskStateKeeper.prototype.save.call(this, { ...change, incarnation });
     };

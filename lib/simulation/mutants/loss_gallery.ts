@@ -1,12 +1,12 @@
 /** Mutants that lose a write, revive a deleted one or hide a loss when two things go wrong at once. */
 import type { OrphanedReplicas } from "../../dynamo/membership/orphaned_replicas.ts";
 import { LocalRecords } from "../../dynamo/records/local_records.ts";
-import { DiskAge } from "../../dynamo/recovery/disk_age.ts";
-import { RecoveryDriver } from "../../dynamo/recovery/recovery_driver.ts";
-import { ReapAnswers } from "../../dynamo/repair/reap_answers.ts";
-import { Reaping } from "../../dynamo/repair/reaping.ts";
+import { Copying } from "../../dynamo/recovery/copying.ts";
+import { Holdings } from "../../dynamo/recovery/holdings.ts";
+import { lifeOfDirectory } from "../../dynamo/recovery/lives.ts";
+import { Recovery } from "../../dynamo/recovery/recovery.ts";
 import type { Mutant } from "./mutant.ts";
-import { alterReplica, whileReplaced } from "./patches.ts";
+import { alterReplica } from "./patches.ts";
 
 export const LOSS_MUTANTS: readonly Mutant[] = [
   {
@@ -35,9 +35,9 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
     seeds: 40,
     limits: { style: "aimed", kinds: ["unmount", "wipe"] },
     createHook: () =>
-      alterReplica(({ parts: { recoveryDriver } }) => {
-        recoveryDriver.onRangeMerged = function (this: RecoveryDriver, start, owner) {
-          RecoveryDriver.prototype.onRangeMerged.call(this, start, owner, true);
+      alterReplica(({ node: { recovery: { holdings } } }) => {
+        holdings.onMerged = function (this: Holdings, start, owner, _isComplete, seen) {
+          Holdings.prototype.onMerged.call(this, start, owner, true, seen);
         };
       }),
   },
@@ -50,28 +50,53 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
     seeds: 40,
     limits: { style: "aimed", kinds: ["unmount", "wipe"] },
     createHook: () =>
-      alterReplica(({ node: { past } }) => {
-        Object.defineProperty(past, "neverComplete", { value: [], enumerable: true });
+      alterReplica(({ node: { recovery: { holdings } } }) => {
+        Object.defineProperty(holdings, "neverComplete", { value: [], enumerable: true });
+      }),
+  },
+  {
+    name: "missing-disks-uncounted",
+    about: "a node that copies a range again does not count the other disks that are missing",
+    story:
+      "Two nodes start before their volumes are mounted, and are refilled by a third that has " +
+      "lagged. The cluster is healthy, and acknowledged keys are absent.",
+    caughtBy: "honest-health",
+    seeds: 40,
+    limits: { style: "aimed", kinds: ["unmount", "wipe"] },
+    createHook: () =>
+      alterReplica(({ parts: { recoveryDriver: { copying } } }) => {
+        copying.count = () => {};
+      }),
+  },
+  {
+    name: "doubt-for-one-disk",
+    about: "a node counts an owner that is down as a missing disk",
+    story: "One disk is replaced while another node restarts. No write is in danger, but reaping " +
+      "stops until somebody accepts a loss, and soon everybody accepts without reading.",
+    caughtBy: "honest-health",
+    seeds: 40,
+    limits: { style: "aimed", kinds: ["crash", "wipe"] },
+    createHook: () =>
+      alterReplica(({ parts: { recoveryDriver: { copying } } }) => {
+        copying.count = function (this: Copying, range, seen) {
+          const { liveness, recovery: { holdings } } = this["node"];
+          const down = holdings.othersAt(range.start).filter((id) => !liveness.isUp(id));
+          const disks = down.map((id) => ({ id, ...lifeOfDirectory() }));
+          Copying.prototype.count.call(this, range, [...seen, ...disks]);
+        };
       }),
   },
   {
     name: "eras-pass-a-loss",
-    about: "tombstones are reaped while a range is lost",
+    about: "tombstones are reaped while a range is lost or in doubt",
     story: "Two eras later the missing disks return. They are set aside as outdated, with the " +
       "only copies of their keys.",
     caughtBy: "honest-health",
     seeds: 40,
     limits: { style: "aimed", kinds: ["unmount", "wipe"] },
     createHook: () =>
-      alterReplica(({ parts: { reaping } }) => {
-        reaping["markNext"] = function (this: Reaping) {
-          const mark = () => Reaping.prototype["markNext"].call(this);
-          whileReplaced(this["node"].past, "neverComplete", [], mark);
-        };
-        reaping.answers.onMark = function (this: ReapAnswers, asker, request) {
-          const answer = () => ReapAnswers.prototype.onMark.call(this, asker, request);
-          whileReplaced(this["node"].past, "neverComplete", [], answer);
-        };
+      alterReplica(({ node: { recovery } }) => {
+        recovery.holdsErasBack = () => false;
       }),
   },
   {
@@ -83,8 +108,9 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
     seeds: 250,
     limits: { style: "aimed", kinds: ["crash", "remove", "return"] },
     createHook: () =>
-      alterReplica(({ node: { past, boot } }) => {
-        if (boot.condition === undefined && boot.membership !== undefined) past["starts"].clear();
+      alterReplica(({ node: { recovery: { holdings }, boot } }) => {
+        if (boot.condition !== undefined || boot.membership === undefined) return;
+        for (const start of holdings.neverComplete) holdings.setComplete(start, true);
       }),
   },
   {
@@ -111,10 +137,11 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
     seeds: 40,
     limits: { style: "old-directory" },
     createHook: () =>
-      alterReplica(({ node: { diskAge } }) => {
-        diskAge["statusAfter"] = () => "member";
-        diskAge.clear = function (this: DiskAge) {
-          DiskAge.prototype.clear.call(this, true);
+      alterReplica(({ node: { recovery }, parts: { recoveryDriver: { age } } }) => {
+        age["statusAfter"] = () => "member";
+        recovery.apply = function (this: Recovery, event) {
+          const given = event.kind === "cleared" ? { ...event, isEmpty: true } : event;
+          return Recovery.prototype.apply.call(this, given);
         };
       }),
   },
@@ -127,8 +154,9 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
     seeds: 40,
     limits: { style: "half-filled-directory" },
     createHook: () =>
-      alterReplica(({ node: { diskAge, boot, membership } }) => {
-        if (boot.condition === "recovering" && membership.era === 0) diskAge.clear(true);
+      alterReplica(({ node: { recovery, boot, membership } }) => {
+        if (boot.condition !== "recovering" || membership.era > 0) return;
+        recovery["current"] = { ...recovery.trust, age: "new" };
       }),
   },
   {

@@ -11,8 +11,8 @@ export const oldCopiesAccepted = () =>
 
 /** A disk is used, however many eras it is behind. */
 export const oldBackupUsed = () =>
-  alterReplica(({ node: { diskAge } }) => {
-    diskAge.isBehind = () => false;
+  alterReplica(({ parts: { recoveryDriver } }) => {
+    recoveryDriver.age.isBehind = () => false;
   });
 
 /** A member agrees to every tombstone's removal, whatever it holds. */

@@ -146,7 +146,7 @@ export const servedBehindFence = () =>
 /** A node decreases its incarnation by one whenever it saves the state of its disk. */
 export const incarnationTakenBack = () =>
   alterReplica(({ parts: { recoveryDriver } }) => {
-    recoveryDriver["disk"].save = function (this: DiskStateKeeper, change: Partial<DiskState>) {
+    recoveryDriver.disk.save = function (this: DiskStateKeeper, change: Partial<DiskState>) {
       const incarnation = this.saved.incarnation - 1;
       DiskStateKeeper.prototype.save.call(this, { ...change, incarnation });
     };

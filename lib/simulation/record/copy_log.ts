@@ -50,6 +50,15 @@ interface Gap extends Period {
   readonly keepers: Map<NodeId, number>;
 }
 
+/** The disks of these nodes had the write, and were missing at once from `from` on. */
+export interface Shortage extends Period {
+  readonly nodes: readonly NodeId[];
+  /** When the first of them went. */
+  readonly since: number;
+  /** They had its last copies. Otherwise the others had yet to copy it from the last of them. */
+  readonly isLast: boolean;
+}
+
 /** A record's versions: the writes whose values it has, and a name for each tombstone. */
 export interface Versions {
   readonly values: readonly number[];
@@ -74,6 +83,7 @@ export class CopyLog {
   readonly gaps = new Map<string, Gap[]>();
   /** A write was on all owners, and is on no disk. No disk can be complete, so its range is lost. */
   readonly losses: Period[] = [];
+  readonly shortages: Shortage[] = [];
   /** Writes whose tombstones were reaped. */
   readonly reaped = new Set<number>();
   /** Those of them that have come back with an earlier disk, with the times. */
@@ -119,6 +129,7 @@ export class CopyLog {
       isUniform,
     };
     this.wounds.set(key, [...this.wounds.get(key) ?? [], wound]);
+    if (how === "wiped") this.noteUncopied(node, key, at);
     this.endKeeping(node, key, at);
     for (const [write, w] of writes) {
       if (holdersOf(write, change).length === 0) this.onVanished(write, w, change);
@@ -131,6 +142,21 @@ export class CopyLog {
     const destroyed = this.missing(write, change);
     this.vanished.add(write);
     if (destroyed.length >= w) this.excused.set(write, destroyed);
+    const disks = destroyed.filter(({ how }) => how !== "damaged");
+    const since = Math.min(...disks.map(({ at }) => at));
+    const period = { key: change.key, write, from: change.at, to: Infinity };
+    this.shortages.push({ ...period, nodes: disks.map(({ node }) => node), since, isLast: true });
+  }
+
+  /** The node loses its disk. Owners that have lost theirs may not have copied the key from it yet. */
+  private noteUncopied(node: NodeId, key: string, at: number): void {
+    const open = (this.gaps.get(key) ?? [])
+      .filter(({ to, keepers }) => to > at && keepers.get(node) === Infinity);
+    const [first] = open;
+    if (first === undefined) return;
+    const nodes = [...new Set([...open.map((gap) => gap.node), node])];
+    const period = { key, write: first.write, from: at, to: Infinity };
+    this.shortages.push({ ...period, nodes, since: first.from, isLast: false });
   }
 
   /** The destroyed copies of the write that are not made up for: the last one of each node. */
@@ -195,7 +221,8 @@ export class CopyLog {
       this.excused.delete(write);
     }
     end(this.gaps.get(key)?.filter((gap) => gap.node === node) ?? [], at);
-    end(this.losses.filter(({ write }) => writes.has(write)), at);
+    const vanished = [...this.losses, ...this.shortages.filter(({ isLast }) => isLast)];
+    end(vanished.filter(({ write }) => writes.has(write)), at);
   }
 
   /** An earlier disk of the node is back. It may be complete, and lack later writes nevertheless. */

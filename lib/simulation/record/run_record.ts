@@ -16,6 +16,7 @@ import { AmnesiaLog } from "./amnesia_log.ts";
 import { BootLog } from "./boot_log.ts";
 import type { Verdict } from "../cluster_view.ts";
 import { type CopyChange, CopyLog } from "./copy_log.ts";
+import { DoubtLog } from "./doubt_log.ts";
 import { DotMap } from "./dot_map.ts";
 import { effectsOf, haveSameDots, type Holding, meaningOf, textOf, versionsOf } from "./holding.ts";
 import { type Fence, RegisterLog } from "./register_log.ts";
@@ -98,6 +99,7 @@ export class RunRecord implements Witness {
   removals = new RemovalLog();
   boots = new BootLog();
   amnesia = new AmnesiaLog();
+  doubts = new DoubtLog();
   /** The number of messages that were checked for such state. */
   messagesChecked = 0;
   /** When an earlier disk was last put in place. Its records count as committed at that time. */
@@ -141,6 +143,7 @@ export class RunRecord implements Witness {
     copy.removals = this.removals.clone();
     copy.boots = deepClone(this.boots);
     copy.amnesia = this.amnesia.clone();
+    copy.doubts = deepClone(this.doubts);
     copy.messagesChecked = this.messagesChecked;
     for (const node of this.expelled) copy.expelled.add(node);
     return copy;
@@ -197,6 +200,7 @@ export class RunRecord implements Witness {
 
   disowned(node: number, at: number): void {
     this.expelled.add(node);
+    this.doubts.swaps.push({ node: this.idOf(node), at, isEarlier: false });
     this.amnesia.onLost(this.idOf(node), at);
     for (const [key, nodes] of this.holdings) {
       if (nodes.has(node)) this.destroyed(node, key, "disowned", at);
@@ -234,6 +238,7 @@ export class RunRecord implements Witness {
 
   lossAccepted(at: number): void {
     this.copies.endLosses(at);
+    this.doubts.acceptances.push(at);
   }
 
   private idOf(node: number): NodeId {
@@ -273,7 +278,8 @@ export class RunRecord implements Witness {
   saved(node: number, document: MembershipDocument, at: number): void {
     this.registers.note(node, document, at);
     this.removals.note(node, document);
-    const { state } = document;
+    const { state, doubts } = document;
+    this.doubts.onSaved(doubts, at);
     if (!this.expelled.has(node)) this.amnesia.onSaved(this.idOf(node), state, at);
   }
 
@@ -287,6 +293,7 @@ export class RunRecord implements Witness {
       this.restoredAt = at;
       this.copies.onDiskReturned(this.idOf(node), at);
     }
+    this.doubts.swaps.push({ node: this.idOf(node), at, isEarlier: !isEmpty });
     this.removals.replaced(node, document);
     this.amnesia.onLost(this.idOf(node), at, this.expelled.has(node) ? undefined : document?.state);
     this.registers.diskReplaced(node, document?.marks ?? [], at);

@@ -381,8 +381,6 @@ export class SimulatedDisk {
         ? {}
         : { previous: { incarnation: before, bootNumber: lastBoot.bootNumber } }),
       ...(state === null ? {} : { condition: state.condition }),
-      ...(state?.refilled === true ? { refilled: true } : {}),
-      ...(state?.wasWhole === true ? { wasWhole: true } : {}),
       ...(this.document === null ? {} : { membership: this.document }),
       hints: this.hintCounts(),
     };

@@ -2,7 +2,7 @@
  * The identity of a store: a data id from its creation, an incarnation that increases at every opening,
  * and a random number for each opening. A node's dots and messages carry them, so data from an earlier
  * opening is not mistaken for data of this one. The document also holds the condition of the disk (see
- * `lib/dynamo/recovery/recovery_core.ts`).
+ * `lib/dynamo/recovery/trust.ts`).
  */
 import {
   type Boot,
@@ -30,6 +30,7 @@ interface IdentityDocument {
   readonly incarnation: number;
   readonly bootNumber: number;
   readonly condition?: DiskCondition;
+  /** Only older releases write these two. */
   readonly refilled?: true;
   readonly wasWhole?: true;
   /** No peer can remember an earlier opening: the store was migrated, and has not saved a state since. */

@@ -46,7 +46,7 @@ export function identityCases(on: Register): void {
       assert.deepEqual(store.opening.previous, { incarnation, bootNumber });
       assert.equal(store.condition, undefined, "the disk does not belong to a member yet");
       const raised = store.incarnation + 5;
-      await store.saveDiskState({ incarnation: raised, condition: "recovering", refilled: true });
+      await store.saveDiskState({ incarnation: raised, condition: "recovering" });
       assert.equal(store.condition, "recovering");
       assert.equal(store.incarnation, raised - 5, "this opening keeps its incarnation");
     });
@@ -55,11 +55,10 @@ export function identityCases(on: Register): void {
     assert.equal(crashed.opening.previous?.incarnation, opening.incarnation + 6);
     assert.ok(crashed.incarnation > opening.incarnation + 6, "higher than the saved incarnation");
     // Saving a lower incarnation does not decrease it.
-    await crashed.saveDiskState({ incarnation: 1, condition: "whole", refilled: true });
+    await crashed.saveDiskState({ incarnation: 1, condition: "whole" });
     await disk.crash(crashed);
     await withStore(disk, (store) => {
       assert.equal(store.condition, "whole");
-      assert.equal(store.opening.refilled, true);
       assert.ok(store.incarnation > crashed.incarnation);
       return Promise.resolve();
     });

@@ -1,0 +1,105 @@
+/**
+ * Sends and answers boot checks. A node asks what a peer remembers of it, and gets the peer's view of the
+ * membership and the state of its disk. The same call carries doubts, and without gossip also news of the
+ * node's life.
+ */
+import { differingParts, entriesIn, partDigestsOf } from "../membership/membership_difference.ts";
+import type { NodeContext } from "../node_context.ts";
+import { withEra } from "../repair/era.ts";
+import type { NodeId } from "../types/ids.ts";
+import type { Life, LifeStatus } from "../types/life.ts";
+import type { PeerReply, RequestOf } from "../types/peer_messages.ts";
+import type { DiskStateKeeper } from "./disk_state.ts";
+import { W_MIN } from "./doubts.ts";
+import { toldEpochOf } from "./registration.ts";
+
+export class BootCheck {
+  readonly kind = "boot-check";
+  constructor(
+    readonly id: number,
+    readonly peer: NodeId,
+    /** See `registration.ts`. */
+    readonly toldEpoch: number | undefined,
+    readonly hasNews: boolean,
+  ) {}
+}
+
+export type BootAnswer = PeerReply & { readonly status: "boot" };
+
+export class BootChecks {
+  constructor(private readonly node: NodeContext, private readonly disk: DiskStateKeeper) {}
+
+  /** Asks those of the peers to which no call is open. */
+  ask(peers: Iterable<NodeId>): void {
+    const { node, disk } = this;
+    const { calls, config, out, recovery: { rollCall, doubts, suspicion } } = node;
+    const { state } = node.registry.durable;
+    for (const peer of [...peers]) {
+      if (rollCall.asked.has(peer)) continue;
+      rollCall.asked.add(peer);
+      const hasNews = rollCall.untold.delete(peer);
+      const check = new BootCheck(out.nextId(), peer, toldEpochOf(node), hasNews);
+      const { record } = doubts;
+      const request: RequestOf<"boot.check"> = {
+        method: "boot.check",
+        life: disk.life,
+        status: suspicion === null ? disk.status : "unconfirmed",
+        membership: partDigestsOf(state),
+        ...(record === undefined ? {} : { doubts: record }),
+      };
+      const conversation = node.conversations.add(check, { kind: "self" });
+      calls.send(conversation, peer, withEra(request, state.era), config.timeoutMs);
+      calls.watch(check.id, out.now, config.timeoutMs);
+    }
+  }
+
+  /** Sends each of the peers a check that was made after the latest news. */
+  tell(peers: readonly NodeId[]): void {
+    for (const peer of peers) this.node.recovery.rollCall.untold.add(peer);
+    this.ask(peers);
+  }
+
+  /** The call is over. Without gossip, a peer is told again until it has answered with the same view. */
+  end({ id, peer, hasNews }: BootCheck, answer: BootAnswer | null): void {
+    const { conversations, config, peers, recovery: { rollCall } } = this.node;
+    conversations.end(id);
+    rollCall.asked.delete(peer);
+    const isTold = answer !== null && answer.membership === undefined;
+    const mustRepeat = hasNews && !isTold && config.gossipIntervalMs === 0;
+    if (mustRepeat && peers.includes(peer)) rollCall.untold.add(peer);
+  }
+
+  answer(request: number, from: NodeId, asked: RequestOf<"boot.check">): void {
+    const { node, disk } = this;
+    const { registry, recovery: { trust, suspicion, holdings: { neverComplete }, doubts } } = node;
+    const { state } = registry.durable;
+    const { record, w } = doubts;
+    const parts = differingParts(partDigestsOf(state), asked.membership);
+    const reply: BootAnswer = {
+      status: "boot",
+      remembered: node.lives.of(from),
+      life: disk.life,
+      lifeStatus: suspicion === null ? disk.status : "recovering",
+      ...(neverComplete.length === 0 ? {} : { neverComplete }),
+      ...(trust.age === "blank" && (state.era ?? 0) === 0 ? { blank: true } : {}),
+      ...(parts.length === 0 ? {} : { membership: { parts, state: entriesIn(state, parts) } }),
+      ...(record === undefined ? {} : { doubts: record }),
+      ...(w === W_MIN ? {} : { w }),
+    };
+    this.noteLife(from, asked.life, asked.status);
+    // Without gossip the peer does not tell it again, so the answer must wait until it is durable here.
+    // With gossip nothing was noted, and a full disk must not hold up a peer that takes no write meanwhile.
+    const isNoted = node.config.gossipIntervalMs === 0 && asked.status !== "unconfirmed";
+    if (!isNoted || registry.isDurable) node.out.respond(request, reply);
+    else registry.afterwards({ kind: "respond", request, reply });
+  }
+
+  /**
+   * Remembers what a peer has told in a check. With gossip this is left to gossip: if a late message
+   * from an earlier life is remembered, the node hears of it too and raises its incarnation.
+   */
+  noteLife(peer: NodeId, life: Life, status: LifeStatus): void {
+    const { config, liveness } = this.node;
+    if (config.gossipIntervalMs === 0) liveness.noteLife(peer, life, status);
+  }
+}

@@ -1,0 +1,147 @@
+/**
+ * The ranges of the cluster that are in doubt: W of their disks were missing before they had been copied
+ * again, so acknowledged writes may be only on those disks.
+ *
+ * A doubt gains ranges, its disks come back, and it ends. None of that is ever undone, so records merge in
+ * any order, and a node that has missed the end cannot bring a doubt back.
+ */
+import { type Interval, isWithin } from "../ring/ownership.ts";
+import type { Position } from "../ring/position.ts";
+import type { Ring } from "../ring/ring.ts";
+import type { DoubtRecord, MissingDisk, RangeDoubt } from "../types/doubt.ts";
+import { compareText } from "../util/compare.ts";
+import { fingerprintOfAll } from "../util/fingerprint.ts";
+
+/** A write with w = 1 is lost with any one disk. Nobody could replace a disk if that were a doubt. */
+export const W_MIN = 2;
+/** A doubt that has been forgotten is also unknown to every disk that is not outdated. */
+const ENDED_MAX = 8_192;
+
+export class Doubts {
+  private readonly open: Map<string, RangeDoubt>;
+  private readonly ended: Set<string>;
+  /** The smallest W of the members that this node has heard of since its start. */
+  w: number;
+
+  constructor(stored: DoubtRecord | undefined, w: number) {
+    this.open = new Map(stored?.open.map((doubt) => [doubt.id, doubt]));
+    this.ended = new Set(stored?.ended);
+    this.w = Math.max(W_MIN, w);
+  }
+
+  /** A peer tells of its W only if that is above the least. */
+  onPeerW(w = W_MIN): void {
+    this.w = Math.max(W_MIN, Math.min(this.w, w));
+  }
+
+  get areOpen(): boolean {
+    return this.open.size > 0;
+  }
+
+  /** Undefined if there never was a doubt. */
+  get record(): DoubtRecord | undefined {
+    if (this.open.size + this.ended.size === 0) return undefined;
+    return { open: [...this.open.values()], ended: [...this.ended] };
+  }
+
+  /** The disks that open doubts wait for. */
+  get missing(): MissingDisk[] {
+    return distinct([...this.open.values()].flatMap(missingOf));
+  }
+
+  /** The starts of the ring's ranges that are in doubt, sorted. */
+  startsIn(ring: Ring): Position[] {
+    return [...new Set([...this.open.values()].flatMap((doubt) => startsOf(doubt, ring)))]
+      .toSorted();
+  }
+
+  /**
+   * `finder` has found these disks missing while it copied the range. Says whether that is a `new` doubt,
+   * or makes one `wider`; null if it is neither.
+   */
+  raise(finder: string, found: readonly MissingDisk[], range: Interval): "new" | "wider" | null {
+    const { w } = this;
+    const disks = distinct(found);
+    if (nodesOf(disks) < w) return null;
+    const id = fingerprintOfAll([{ finder, w }], disks);
+    const { ranges = [], version = 0 } = this.open.get(id) ?? {};
+    const isKnown = ranges.some(({ start, end }) => isWithin(range.start, start, end));
+    if (isKnown || this.ended.has(id)) return null;
+    this.open.set(id, { id, w, disks, ranges: withRange(ranges, range), version: version + 1 });
+    return version === 0 ? "new" : "wider";
+  }
+
+  /** Merges what a peer knows; true if any of it was new. */
+  merge({ open, ended }: DoubtRecord): boolean {
+    const before = JSON.stringify(this.record);
+    for (const id of ended) if (this.open.has(id) || this.ended.size < ENDED_MAX) this.end(id);
+    for (const theirs of open) {
+      if (this.ended.has(theirs.id)) continue;
+      const own = this.open.get(theirs.id) ?? theirs;
+      const [latest, other] = own.version >= theirs.version ? [own, theirs] : [theirs, own];
+      this.update(latest, (_, i) => other.disks[i]?.isBack === true);
+    }
+    return JSON.stringify(this.record) !== before;
+  }
+
+  /** The owners have all that these disks held. */
+  onBack(isBack: (disk: MissingDisk) => boolean): void {
+    for (const doubt of this.open.values()) this.update(doubt, isBack);
+  }
+
+  /** Ends the doubts of which all ranges are named, and returns the starts of those ranges. */
+  accept(named: ReadonlySet<Position>, ring: Ring): Position[] {
+    return [...this.open.values()].flatMap((doubt) => {
+      const starts = startsOf(doubt, ring);
+      if (!starts.every((start) => named.has(start))) return [];
+      this.end(doubt.id);
+      return starts;
+    });
+  }
+
+  private update(doubt: RangeDoubt, isBack: (disk: MissingDisk, i: number) => boolean): void {
+    const disks = doubt.disks.map((disk, i): MissingDisk =>
+      isBack(disk, i) ? { ...disk, isBack: true } : disk
+    );
+    const updated = { ...doubt, disks };
+    if (nodesOf(missingOf(updated)) < doubt.w) this.end(doubt.id);
+    else this.open.set(doubt.id, updated);
+  }
+
+  private end(id: string): void {
+    this.open.delete(id);
+    this.ended.add(id);
+    const [oldest = id] = this.ended;
+    if (this.ended.size > ENDED_MAX) this.ended.delete(oldest);
+  }
+}
+
+function missingOf({ disks }: RangeDoubt): MissingDisk[] {
+  return disks.filter(({ isBack }) => isBack !== true);
+}
+
+/** One node has one copy of a write, however many disks it has had. */
+function nodesOf(disks: readonly MissingDisk[]): number {
+  return new Set(disks.map(({ id }) => id)).size;
+}
+
+/** Sorted by node. */
+function distinct(disks: readonly MissingDisk[]): MissingDisk[] {
+  const named = disks.map((disk) =>
+    [`${disk.id} ${disk.dataId} ${disk.bootNumber}`, disk] as const
+  );
+  return [...new Map(named)].toSorted(([a], [b]) => compareText(a, b)).map(([, disk]) => disk);
+}
+
+function startsOf({ ranges }: RangeDoubt, ring: Ring): Position[] {
+  return ranges.flatMap((range) => ring.partsOf(range))
+    .map(({ start }) => ring.range(ring.rangeAt(start)).start);
+}
+
+/** Neighbours are joined, so that a doubt about a ring of thousands of ranges stays small. */
+function withRange(ranges: readonly Interval[], { start, end }: Interval): Interval[] {
+  const left = ranges.find((each) => each.end === start);
+  const right = ranges.find((each) => each.start === end && each !== left);
+  const others = ranges.filter((each) => each !== left && each !== right);
+  return [...others, { start: left?.start ?? start, end: right?.end ?? end }];
+}

@@ -1,0 +1,216 @@
+/**
+ * What this disk holds of each range: whether it was ever complete here, and which owners it still has to
+ * be copied from. An owner that cannot be reached may hold the only other copy of something, so a copy
+ * waits until that owner is back or removed.
+ *
+ * Empty disks that copy from each other prove nothing. A range becomes complete only by a copy from a disk
+ * on which it was, or because an operator accepts the loss.
+ */
+import type { Membership } from "../membership/membership.ts";
+import type { MembershipDocument } from "../membership/membership_state.ts";
+import type { Position } from "../ring/position.ts";
+import type { Ring } from "../ring/ring.ts";
+import type { MissingDisk } from "../types/doubt.ts";
+import type { NodeId } from "../types/ids.ts";
+import { removedDisks } from "./lives.ts";
+
+/** The gravest first. */
+const REASONS = ["refill", "new-owner", "removal", "loss"] as const;
+
+/** One range being copied from all its other owners. */
+interface Copy {
+  /**
+   * - `refill`: this disk has taken the place of another, and counts for no read of the range.
+   * - `new-owner`: the range was never complete here, and has an owner that may have it. It counts for no
+   *   read either, because the refill may have run under an outdated ring.
+   * - `removal`: an owner was removed and has no successor, so some writes have one copy less.
+   * - `loss`: the range was never complete here, and another owner has it.
+   */
+  readonly reason: (typeof REASONS)[number];
+  /** The owners that are left, the next one first. */
+  readonly sources: readonly NodeId[];
+  /** The removed disks that a `removal` makes up for. */
+  readonly removed: readonly MissingDisk[];
+  /** The disks that other owners were making up for when they were copied from. */
+  readonly seen: readonly MissingDisk[];
+  readonly hasCompleteSource: boolean;
+}
+
+type Stored = Pick<MembershipDocument, "neverComplete" | "unreplaced">;
+
+export class Holdings {
+  /** By the start of the range, in the order in which they are tried. */
+  readonly copies = new Map<Position, Copy>();
+  /** The starts of ranges that this node owns or has copied, and that were never complete here. */
+  private incomplete: Set<Position>;
+
+  /** `isComplete`: whether the disk has its ranges if it lists none. */
+  constructor(
+    private readonly membership: Membership,
+    private readonly self: NodeId,
+    { neverComplete, unreplaced = [] }: Stored,
+    isComplete: boolean,
+  ) {
+    this.incomplete = new Set(neverComplete ?? (isComplete ? [] : this.owned));
+    // Owners go without a successor only where every member owns every range.
+    if (unreplaced.length === 0) return;
+    for (const start of this.owned) this.begin(start, "removal", { removed: unreplaced });
+  }
+
+  private get owned(): Position[] {
+    const { ring } = this.membership;
+    return ring.rangesOf(this.self).map((range) => ring.range(range).start);
+  }
+
+  /** The other owners of the range, without removed ones. */
+  othersAt(start: Position): NodeId[] {
+    const { membership, self } = this;
+    return membership.ring.primaries(membership.ring.rangeAt(start))
+      .filter((id) => id !== self && !membership.isGone(id));
+  }
+
+  /** The starts of the ranges that this node owns and that were never complete on this disk. */
+  get neverComplete(): Position[] {
+    return this.isAllComplete ? [] : this.owned.filter((start) => this.wasNeverComplete(start));
+  }
+
+  get isAllComplete(): boolean {
+    return this.incomplete.size === 0;
+  }
+
+  wasNeverComplete(start: Position): boolean {
+    return this.incomplete.has(start);
+  }
+
+  setComplete(start: Position, isComplete: boolean): void {
+    if (isComplete) this.incomplete.delete(start);
+    else this.incomplete.add(start);
+  }
+
+  /** What was taken for this disk's own was another one's. */
+  forget(): void {
+    this.incomplete = new Set(this.owned);
+  }
+
+  /** Whether a copy keeps the range from reads. */
+  isFilling(start: Position): boolean {
+    const reason = this.copies.get(start)?.reason;
+    return reason === "refill" || reason === "new-owner";
+  }
+
+  get hasRefills(): boolean {
+    return this.copies.values().some(({ reason }) => reason === "refill");
+  }
+
+  /** `missingWith`: the missing disks that an owner is known to have made up for from this one. */
+  refill(missingWith: (owner: NodeId) => readonly MissingDisk[]): void {
+    for (const start of this.owned) {
+      this.begin(start, "refill", { seen: this.othersAt(start).flatMap(missingWith) });
+    }
+  }
+
+  begin(start: Position, reason: Copy["reason"], known: Partial<Copy> = {}): void {
+    const fresh = {
+      sources: this.othersAt(start),
+      removed: [],
+      seen: [],
+      hasCompleteSource: false,
+    };
+    this.copies.set(start, { ...fresh, ...known, reason });
+  }
+
+  /** Everything that the owner held of the range is on this disk. */
+  onMerged(
+    start: Position,
+    owner: NodeId,
+    isComplete: boolean,
+    seen: readonly MissingDisk[],
+  ): void {
+    const copy = this.copies.get(start);
+    if (copy === undefined) return;
+    // A refill keeps the range from reads by itself. Others may still lose their disks before it ends.
+    if (isComplete && copy.reason === "refill") this.setComplete(start, true);
+    this.copies.set(start, {
+      ...copy,
+      sources: copy.sources.filter((id) => id !== owner),
+      seen: [...copy.seen, ...seen],
+      hasCompleteSource: copy.hasCompleteSource || isComplete,
+    });
+  }
+
+  /** Copying from the owner has failed: other ranges and other owners are tried first. */
+  onFailed(start: Position, owner: NodeId): void {
+    const copy = this.copies.get(start);
+    if (copy === undefined || !copy.sources.includes(owner)) return;
+    const others = copy.sources.filter((id) => id !== owner);
+    this.copies.delete(start);
+    this.copies.set(start, { ...copy, sources: [...others, owner] });
+  }
+
+  /** Ends a copy that has no source left. */
+  end(start: Position): void {
+    if (this.copies.get(start)?.hasCompleteSource === true) this.setComplete(start, true);
+    this.copies.delete(start);
+  }
+
+  /**
+   * Ranges have changed owners, were cut or were joined. Each new one gets what its parts had. What this
+   * node has taken over is complete, and what it owns in any other way lacks everything.
+   *
+   * A disk that `isFilling` trusts no mark of a transfer, which may be of an earlier state, and also copies
+   * from owners that are new to it: its ring may have been out of date.
+   */
+  onRing(before: Ring, after: Ring, isFilling: boolean): void {
+    const { membership, self, incomplete } = this;
+    const copies = new Map(this.copies);
+    this.copies.clear();
+    this.incomplete = new Set();
+    for (const range of incomplete.size === 0 ? after.rangesOf(self) : after.ranges) {
+      const owners = after.primaries(range);
+      const { start } = after.range(range);
+      const parts = before.partsOf(after.range(range)).map((part) => {
+        const former = before.rangeAt(part.start);
+        const had = before.primaries(former);
+        const isUncopied = !had.includes(self) && owners.includes(self) &&
+          !membership.isFilled(part);
+        return { at: before.range(former).start, had, isUncopied };
+      });
+      const isIncomplete = parts.some(({ at, had, isUncopied }) =>
+        isUncopied || (incomplete.has(at) && (owners.includes(self) || !had.includes(self)))
+      );
+      if (isIncomplete) this.incomplete.add(start);
+      if (!owners.includes(self)) continue;
+      const earlier = parts.flatMap(({ at }) => copies.get(at) ?? []);
+      const hasNewOwner = parts.some(({ had }) => owners.some((id) => !had.includes(id)));
+      const dropped = parts.filter(({ had }) => had.includes(self) && had.length > owners.length)
+        .flatMap(({ had }) => removedDisks(membership, had.filter((id) => !owners.includes(id))));
+      const removed = [...earlier.flatMap((copy) => copy.removed), ...dropped];
+      const isRefill = parts.some(({ isUncopied }) => isUncopied) || (isFilling && hasNewOwner);
+      const isUnsure = isIncomplete && hasNewOwner &&
+        parts.some(({ had }) => had.includes(self));
+      const reason = REASONS.find((each) =>
+        earlier.some((copy) => copy.reason === each) ||
+        {
+          "refill": isRefill,
+          "new-owner": isUnsure,
+          "removal": removed.length > 0,
+          "loss": false,
+        }[each]
+      );
+      if (reason === undefined) continue;
+      // A new owner may hold more than the one before it, so only an unchanged range keeps its progress.
+      const [kept] = parts.length === 1 && parts[0]?.had.join() === owners.join() ? earlier : [];
+      const sources = (kept?.sources ?? this.othersAt(start)).filter((id) =>
+        !membership.isGone(id)
+      );
+      this.begin(start, reason, { ...kept, sources, removed: reason === "refill" ? [] : removed });
+    }
+  }
+
+  document(): Stored {
+    const removed = this.copies.values().flatMap((copy) => copy.removed);
+    const unreplaced = [...new Map(removed.map((disk) => [disk.id, disk])).values()];
+    const neverComplete = [...this.incomplete].toSorted();
+    return unreplaced.length === 0 ? { neverComplete } : { neverComplete, unreplaced };
+  }
+}

@@ -1,0 +1,209 @@
+/**
+ * What this node knows of its disk, and what follows from that for the other parts. They only read it;
+ * `recovery_driver.ts` brings the events.
+ */
+import type { Membership } from "../membership/membership.ts";
+import type { MembershipDocument } from "../membership/membership_state.ts";
+import type { Position } from "../ring/position.ts";
+import type { Ring } from "../ring/ring.ts";
+import type { Boot, RecoveryCause } from "../types/boot.ts";
+import type { ClusterConfig } from "../types/config.ts";
+import type { MissingDisk } from "../types/doubt.ts";
+import { type Micros, MICROS_PER_MS, type NodeId } from "../types/ids.ts";
+import type { InitialClusterConfig } from "../types/initial_config.ts";
+import { Doubts } from "./doubts.ts";
+import { Holdings } from "./holdings.ts";
+import { lifeOfDirectory } from "./lives.ts";
+import {
+  isUnregistered,
+  isUnremembered,
+  type OlderFields,
+  wasEverWhole,
+} from "./older_releases.ts";
+import { RollCall } from "./roll_call.ts";
+import {
+  type Age,
+  counts,
+  isFilling,
+  knowsItsRanges,
+  next,
+  servingOf,
+  type Trust,
+  type TrustEffect,
+  type TrustEvent,
+} from "./trust.ts";
+
+/** What a start finds on the disk. */
+type Found =
+  & Pick<Boot, "self" | "dataId">
+  & OlderFields
+  & { readonly [Name in "previous" | "membership"]?: Boot[Name] | undefined };
+
+export class Recovery {
+  readonly holdings: Holdings;
+  readonly doubts: Doubts;
+  readonly rollCall = new RollCall();
+  /** When a missing disk last came back. It may lag, so the others get a grace time to follow it. */
+  returnedAt: Micros | undefined;
+  private current: Trust;
+  private readonly config: ClusterConfig;
+
+  constructor(
+    private readonly boot: Found,
+    initialConfig: InitialClusterConfig,
+    private readonly membership: Membership,
+  ) {
+    const { self, membership: stored } = boot;
+    const isFirst = isCalledFirst(boot, initialConfig, membership);
+    this.config = initialConfig.config;
+    this.current = trustAtStart(boot, membership, isFirst);
+    this.holdings = new Holdings(membership, self, stored ?? {}, isFirst || wasEverWhole(boot));
+    this.doubts = new Doubts(stored?.doubts, this.config.w);
+    this.returnedAt = stored?.returnedAt;
+  }
+
+  get trust(): Trust {
+    return this.current;
+  }
+
+  /** The only way in which the trust changes. */
+  apply(event: TrustEvent): readonly TrustEffect[] {
+    const [trust, ...effects] = next(this.current, event);
+    this.current = trust;
+    return effects;
+  }
+
+  onRing(before: Ring, after: Ring): void {
+    this.holdings.onRing(before, after, this.cause !== null);
+    this.rollCall.keepOnly(this.membership.peers);
+  }
+
+  /** True if clients may ask: every peer has had its time to answer, or there was no need to. */
+  get isReady(): boolean {
+    return this.rollCall.clientsWaitUntil === null;
+  }
+
+  /** Why data is missing; null if none is known to be. */
+  get cause(): RecoveryCause | null {
+    const serving = servingOf(this.current);
+    return isFilling(serving) ? serving.cause : null;
+  }
+
+  /** Why the node serves nothing, if its disk seems older than the last reaping; otherwise null. */
+  get suspicion(): string | null {
+    return "reason" in this.current ? this.current.reason : null;
+  }
+
+  get knowsItsRanges(): boolean {
+    return knowsItsRanges(servingOf(this.current));
+  }
+
+  /** True if the node may have forgotten registers that it advanced, and so must advance no other. */
+  get isUnregistered(): boolean {
+    const { state } = servingOf(this.current);
+    return state === "replaced" || state === "registering";
+  }
+
+  /** True if the disk counts for reads of the range that starts there. */
+  isComplete(start: Position): boolean {
+    return counts(servingOf(this.current)) && !this.holdings.isFilling(start);
+  }
+
+  /** With all peers out of reach, a disk that none has confirmed serves R = 1, which promises little. */
+  mayAnswerAlone(start: Position): boolean {
+    return this.current.state === "alone" && !this.holdings.isFilling(start);
+  }
+
+  /** The nodes whose answers or data the disk needs before it counts for all reads, sorted. */
+  get waitingFor(): NodeId[] {
+    const { rollCall, holdings, membership: { peers } } = this;
+    if (!counts(servingOf(this.current))) return rollCall.unheardOf(peers).toSorted();
+    return [...new Set(holdings.copies.values().flatMap(({ sources }) => sources))].toSorted();
+  }
+
+  /** Whether the disk may be an outdated backup, and some peer could still say so. */
+  private get isAgeOpen(): boolean {
+    const { config, membership, rollCall } = this;
+    return this.current.age === "used" && rollCall.progress !== "complete" &&
+      membership.peers.length > 0 && (config.reapIntervalMs !== 0 || membership.era > 0);
+  }
+
+  /** Whether no peer could say so yet. Other messages than answers may be older than the backup. */
+  get isAgeUnchecked(): boolean {
+    return this.isAgeOpen && !this.rollCall.isAnswered;
+  }
+
+  /**
+   * Whether the node must get nothing from this disk yet, as it may be ahead. The first to answer may have
+   * lost its own era, so nobody gets anything until all have had their time to answer.
+   */
+  withholdsFrom(id: NodeId): boolean {
+    const { rollCall, membership: { peers } } = this;
+    return this.isAgeOpen &&
+      (!this.isReady || !rollCall.isAnswered || (peers.includes(id) && !rollCall.heard.has(id)));
+  }
+
+  /** True while a missing disk may have the only copies of some writes: two eras would outdate it. */
+  holdsErasBack(now: Micros): boolean {
+    const { doubts, holdings, returnedAt = -Infinity, config } = this;
+    return this.cause !== null || doubts.areOpen || holdings.neverComplete.length > 0 ||
+      Math.abs(now - returnedAt) < config.tombstoneGraceMs * MICROS_PER_MS;
+  }
+
+  /** The missing disks that this one has yet to make up for in the range. */
+  makesUpFor(start: Position): readonly MissingDisk[] {
+    const { self: id, dataId } = this.boot;
+    const serving = servingOf(this.current);
+    const copy = this.holdings.copies.get(start);
+    if (copy?.reason !== "refill") return copy?.removed ?? [];
+    if (!isFilling(serving) || serving.replaced === null) return [];
+    // The last disk may have been an unfinished one itself. Then the registered one is missing too.
+    const registered = this.membership.entry(id)?.member.dataId ?? dataId;
+    const isEarlier = registered !== dataId && registered !== serving.replaced.dataId;
+    return [serving.replaced, ...isEarlier ? [lifeOfDirectory(registered)] : []]
+      .map((life) => ({ id, ...life }));
+  }
+
+  /** This part of the membership document. It is durable together with the ring. */
+  document(): Partial<MembershipDocument> {
+    const { current: { age, olderThan }, doubts: { record }, holdings, returnedAt } = this;
+    const serving = servingOf(this.current);
+    const replaced = isFilling(serving) ? serving.replaced : null;
+    return {
+      // Without the list, the next start finds again that only the configuration vouches for the disk.
+      ...(age === "first" && holdings.isAllComplete && holdings.copies.size === 0
+        ? {}
+        : holdings.document()),
+      ...(age === "blank" && this.membership.era === 0 ? { blank: true } : {}),
+      ...(replaced === null ? {} : { replaced }),
+      ...(olderThan.length === 0 ? {} : { olderThan }),
+      ...(record === undefined ? {} : { doubts: record }),
+      ...(returnedAt === undefined ? {} : { returnedAt }),
+    };
+  }
+}
+
+/** Whether only the initial configuration vouches for the disk. One written by hand names no directories. */
+function isCalledFirst(boot: Found, { members }: InitialClusterConfig, known: Membership): boolean {
+  const { self, dataId, membership: stored } = boot;
+  return !wasEverWhole(boot) && stored?.neverComplete === undefined &&
+    [members.find(({ id }) => id === self), known.entry(self)?.member]
+      .every((member) => member !== undefined && (member.dataId ?? dataId) === dataId);
+}
+
+function trustAtStart(boot: Found, membership: Membership, isFirst: boolean): Trust {
+  const { self, dataId, condition, previous, membership: stored } = boot;
+  // A member's disk may also have been copied during its first start, before it had a condition.
+  const wasUsed = (condition !== undefined || membership.isActive(self)) &&
+    (previous !== undefined || isUnremembered(boot));
+  // A host may have stored a peer's view before the node's first step, which lists no ranges.
+  const isUndated = stored?.neverComplete === undefined && membership.era === 0;
+  const isBlank = stored?.blank === true || (isUndated && !isFirst && !wasEverWhole(boot));
+  const age: Age = isBlank ? "blank" : wasUsed ? "used" : isFirst ? "first" : "new";
+  const known = { age, olderThan: stored?.olderThan ?? [] };
+  if (condition === "recovering" || stored?.replaced !== undefined || isUnregistered(boot)) {
+    const cause = membership.entry(self)?.member.dataId === dataId ? "restored" : "replaced";
+    return { ...known, state: "replaced", cause, replaced: stored?.replaced ?? null };
+  }
+  return { ...known, state: wasUsed ? "unconfirmed" : "whole" };
+}

@@ -1,0 +1,124 @@
+/** The table of `docs/design.md` is the machine: each pair of a state and an event, listed or not. */
+import assert from "node:assert/strict";
+import { counts, knowsItsRanges, next, servingOf, type Trust, type TrustEvent } from "./trust.ts";
+
+const PAGE = Deno.readTextFileSync(new URL("../../../docs/design.md", import.meta.url));
+const LIFE = { dataId: "d1", incarnation: 3, bootNumber: 6, writes: 38 };
+const USED = { age: "used", olderThan: [] } as const;
+const REFILL = { ...USED, cause: "restored", replaced: null } as const;
+const OUT = { ...USED, reason: "why", earlier: { state: "answered" } } as const;
+
+const STATES: { [Name in Trust["state"]]: Trust } = {
+  unconfirmed: { ...USED, state: "unconfirmed" },
+  alone: { ...USED, state: "alone" },
+  answered: { ...USED, state: "answered" },
+  remembered: { ...USED, state: "remembered" },
+  whole: { ...USED, state: "whole" },
+  replaced: { ...REFILL, state: "replaced" },
+  registering: { ...REFILL, state: "registering" },
+  refilling: { ...REFILL, state: "refilling" },
+  copied: { ...REFILL, state: "copied" },
+  refilled: { ...REFILL, state: "refilled" },
+  suspect: { ...OUT, state: "suspect" },
+  outdated: { ...OUT, state: "outdated" },
+};
+
+const DETAILS: { [Kind in TrustEvent["kind"]]: object } = {
+  "answered": {},
+  "unanswered": {},
+  "remembered": {},
+  "told": {},
+  "all-answered": {},
+  "other-disk": { cause: "replaced", life: LIFE },
+  "range-uncopied": { cause: "restored", life: LIFE },
+  "owners-answered": {},
+  "copied": {},
+  "saved": {},
+  "dated": {},
+  "behind": { reason: "why" },
+  "cleared": { isEmpty: false },
+  "condemned": {},
+};
+
+const eventOf = (kind: string, more = {}) =>
+  ({ kind, ...DETAILS[kind as TrustEvent["kind"]], ...more }) as TrustEvent;
+const namesIn = (cell = "") => [...cell.matchAll(/`([a-z-]+)`/g)].map(([, name]) => name as string);
+
+/** The cells of the table that has this heading in its first column. */
+function table(heading: string): string[][] {
+  const lines = PAGE.slice(PAGE.search(new RegExp(`^\\| ${heading} +\\|`, "m"))).split("\n\n")[0];
+  return (lines ?? "").split("\n").slice(2).map((line) => line.split("|").slice(1, -1));
+}
+
+Deno.test("trust: every state and event lead where the design says", () => {
+  const listed = new Map<string, string[]>();
+  for (const [from, event, to, effects] of table("state")) {
+    const states = from?.includes("any but")
+      ? Object.keys(STATES).filter((name) => !namesIn(from).includes(name))
+      : namesIn(from);
+    const [target = OUT.earlier.state] = namesIn(to);
+    for (const state of states) {
+      listed.set(`${state} ${namesIn(event)}`, [target, ...namesIn(effects)]);
+    }
+  }
+  for (const [name, trust] of Object.entries(STATES)) {
+    for (const kind of Object.keys(DETAILS)) {
+      const [{ state }, ...effects] = next(trust, eventOf(kind));
+      const pair = `${name} ${kind}`;
+      assert.deepEqual([state, ...effects], listed.get(pair) ?? [name], pair);
+      listed.delete(pair);
+    }
+  }
+  assert.deepEqual([...listed.keys()], [], "rows of states or events that do not exist");
+});
+
+Deno.test("trust: each state serves what the design says", () => {
+  const rows = table("in the states");
+  assert.deepEqual(
+    rows.flatMap(([names]) => namesIn(names)).toSorted(),
+    Object.keys(STATES).toSorted(),
+  );
+  for (const [names, writes = "", reads = ""] of rows) {
+    for (const name of namesIn(names)) {
+      const trust = STATES[name as Trust["state"]];
+      const isIn = !("earlier" in trust);
+      assert.equal(isIn && knowsItsRanges(servingOf(trust)), writes.trim() !== "no", name);
+      assert.equal(isIn && counts(servingOf(trust)), /^ (yes|in each)/.test(reads), name);
+    }
+  }
+});
+
+Deno.test("trust: only a used disk can be behind, and an empty one is none", () => {
+  for (const age of ["first", "blank", "new"] as const) {
+    const trust = { ...STATES.whole, age };
+    assert.deepEqual(next(trust, eventOf("behind")), [trust]);
+    assert.equal(next(trust, eventOf("dated"))[0].age, age === "blank" ? "new" : age);
+  }
+  const ages = [true, false].map((isEmpty) =>
+    next(STATES.suspect, eventOf("cleared", { isEmpty }))
+  );
+  assert.deepEqual(ages.map(([{ age }]) => age), ["new", "used"]);
+});
+
+Deno.test("trust: a founder's disk forgets that it was complete as soon as an earlier one is known", () => {
+  for (const name of ["whole", "refilling", "refilled"] as const) {
+    const first = { ...STATES[name], age: "first" } as const;
+    const [{ state, age }, ...effects] = next(first, eventOf("other-disk"));
+    assert.deepEqual([state, age, effects], ["replaced", "blank", ["forget", "refill"]]);
+    assert.equal(next(first, eventOf("other-disk", { life: null }))[0].age, "first");
+  }
+});
+
+Deno.test("trust: the missing disk is the latest that peers tell of, and is made up for once", () => {
+  const lives = [LIFE, { ...LIFE, writes: 99 }, { ...LIFE, incarnation: 2, bootNumber: 5 }];
+  const trust = lives
+    .reduce((state, life) => next(state, eventOf("other-disk", { life }))[0], STATES.answered);
+  assert.deepEqual(trust, {
+    ...STATES.replaced,
+    cause: "replaced",
+    replaced: lives[1],
+    olderThan: [6, 5],
+  });
+  const restarted = { ...STATES.unconfirmed, olderThan: trust.olderThan };
+  assert.deepEqual(next(restarted, eventOf("other-disk")), [restarted]);
+});

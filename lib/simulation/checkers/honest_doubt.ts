@@ -1,0 +1,82 @@
+/**
+ * A part of the checker `honest-health`. A cluster is not healthy after W disks of a range were missing at
+ * once. And no doubt arises if each disk went missing only after "Healthy". In between, either is right.
+ */
+import { positionOf } from "../../dynamo/ring/position.ts";
+import type { NodeId } from "../../dynamo/types/ids.ts";
+import type { Verdict } from "../cluster_view.ts";
+import type { Shortage } from "../record/copy_log.ts";
+import type { Evidence, Finding } from "./checker.ts";
+import { steadyOwners } from "./copies.ts";
+import { wasOut } from "./excuses.ts";
+
+/** The times in which a doubt is due, whatever the nodes say. */
+export function dueDoubts(evidence: Evidence): Shortage[] {
+  const { history, record: { copies, doubts, registers, tombstones }, scenario: { config } } =
+    evidence;
+  const w = Math.max(2, config.w);
+  return copies.shortages.flatMap((shortage) => {
+    const { key, write, nodes, since, from, isLast } = shortage;
+    const put = history.get(write);
+    const owners = registers.ownersDuring(positionOf(key), put.startedAt, put.endedAt).flat();
+    const wasOnOwners = put.outcome === "ok" && put.endedAt < since && put.options.w >= w &&
+      put.hints.length === 0 && put.acks.every((id) => owners.includes(id) && nodes.includes(id));
+    // The log cannot always tell whether a tombstone stands for the write.
+    const mayBeDeleted = (tombstones.get(key) ?? Infinity) <= from;
+    if (nodes.length < w || (isLast && (mayBeDeleted || !wasOnOwners))) return [];
+    // Any earlier disk may be the missing one. If the write is gone, it has to bring the write.
+    const returns = doubts.swaps.filter((swap) => swap.isEarlier && !isLast).map(({ at }) => at);
+    const to = Math.min(
+      shortage.to,
+      ...[...doubts.acceptances, ...returns].filter((at) => at >= since),
+    );
+    return to > from ? [{ ...shortage, to }] : [];
+  });
+}
+
+export function missedDoubts(
+  { at, isHealthy, running }: Verdict,
+  due: readonly Shortage[],
+  evidence: Evidence,
+): Finding[] {
+  if (!isHealthy) return [];
+  const { boots, removals } = evidence.record;
+  return due.filter(({ from, to }) => from < at && to > at).flatMap(
+    ({ key, nodes, since, isLast }) => {
+      // A node that takes a slot over may have copied the range in time.
+      const owners = steadyOwners(key, since, at, evidence).filter((id) => !removals.has(id));
+      if (!isLast && !nodes.every((id) => owners.includes(id))) return [];
+      const message = `at ${at} µs the cluster was healthy, but the disks of ${nodes.join(", ")} ` +
+        `had been missing at once, with their copies of ${key}`;
+      const hole =
+        boots.unnoticed(at, at, true).some(({ node }) => nodes.includes(idOf(node, evidence)))
+          ? "backup-unnoticed"
+          : running.some((id) => wasOut(id, { startedAt: since, endedAt: at }, evidence))
+          ? "removed-unaware"
+          : undefined;
+      return [{ message, key, at, hole }];
+    },
+  );
+}
+
+export function falseDoubts(evidence: Evidence): Finding[] {
+  const { boots, doubts, verdicts } = evidence.record;
+  // Nobody can wait for a disk whose loss no node knows of.
+  const healthyAt = verdicts
+    .filter(({ at, isHealthy }) => isHealthy && boots.unnoticed(at, at, true).length === 0)
+    .map(({ at }) => at);
+  const hasty = doubts.swaps.find((swap, i) =>
+    doubts.swaps.slice(0, i).some((earlier) =>
+      earlier.node !== swap.node && !healthyAt.some((at) => at > earlier.at && at < swap.at)
+    )
+  );
+  return [...doubts.raised.values()].filter(({ at }) => at < (hasty?.at ?? Infinity))
+    .map(({ nodes, at }) => ({
+      message: `at ${at} µs a range was in doubt for the disks of ${nodes.join(", ")}, although ` +
+        'no disk had gone missing between the loss of another and "Healthy"',
+    })).slice(0, 1);
+}
+
+function idOf(node: number, { nodes }: Evidence): NodeId {
+  return nodes[node] as NodeId;
+}
