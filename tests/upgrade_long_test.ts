@@ -22,7 +22,7 @@ const CLIENTS = 4;
 const TOKEN = { DYNAMO_KV_TOKEN: "the-token-of-the-clients" };
 const SETTLE_MS = 60_000;
 
-for (const release of ["04a3087", "e82594cd"] as const) {
+for (const release of ["04a3087", "e82594cd", "650abf37"] as const) {
   Deno.test(`upgrade: three nodes of ${release} are upgraded one by one, and lose no write`, async (t) => {
     await withRelease(release, async (project) => {
       const released = join(project, "cli", "node.ts");

@@ -1,63 +1,12 @@
 /** Two things go wrong at once: what is lost, what clients are told, and how it ends. */
 import assert from "node:assert/strict";
+import { each, KEYS, play, scenarioOf } from "../../tests/story.ts";
 import { lossOf } from "../dynamo/health.ts";
 import { clusterViewOf } from "./cluster_view.ts";
 import { runScenario as runPublished } from "./mod.ts";
-import { mutantNamed } from "./mutants/mutants.ts";
-import { Run } from "./run.ts";
-import { parseScenario } from "./scenario/scenario.ts";
 
-const KEYS = Array.from({ length: 20 }, (_, i) => `k${i}`);
-const CONFIG = {
-  n: 3,
-  r: 2,
-  w: 2,
-  partitions: 8,
-  gossipIntervalMs: 200,
-  antiEntropyIntervalMs: 500,
-};
 const SLOPPY = { sloppy: true, hintedHandoff: true };
 const THREE = ["n1", "n2", "n3"];
-
-/** The act for every key, at n1. */
-const each = (act: string, atMs: number, options = {}, keys = KEYS) =>
-  keys.map((key, i) => ({
-    atUs: (atMs + 5 * i) * 1_000,
-    client: 0,
-    act,
-    key,
-    node: "n1",
-    options,
-  }));
-
-function scenarioOf(nodes: number, config: object, faults: object[], ...operations: object[][]) {
-  const workload = { kind: "script", clients: 1, operations: operations.flat() };
-  return { nodes, config: { ...CONFIG, ...config }, faults, workload } as never;
-}
-
-function play(scenario: never, mutant?: string) {
-  const hook = mutant === undefined ? {} : { hook: mutantNamed(mutant)?.createHook() as never };
-  const run = Run.start(parseScenario(scenario), hook);
-  return {
-    run,
-    until(ms: number) {
-      while ((run.simulation.nextAt ?? 0) < ms * 1_000) run.step();
-      return run.simulation;
-    },
-    end() {
-      while (!run.advance(100_000));
-      return run.result();
-    },
-    /** The distinct answers to the operations that began within half a second: values, or why not. */
-    answers: (atMs: number) => [
-      ...new Set(
-        run.driver.history.operations
-          .filter(({ startedAt }) => startedAt >= atMs * 1_000 && startedAt < (atMs + 500) * 1_000)
-          .map(({ outcome, reason, returned }) => outcome === "ok" ? returned.length : reason),
-      ),
-    ],
-  };
-}
 
 const unmounted = (forMs: number) =>
   THREE.map((node, i) => ({ kind: "unmount", atMs: 1_000, node, forMs: forMs + 300 * i }));

@@ -77,7 +77,7 @@ export class BootChecks {
     const parts = differingParts(partDigestsOf(state), asked.membership);
     const reply: BootAnswer = {
       status: "boot",
-      remembered: node.lives.of(from),
+      remembered: node.lives.toTell(from, asked.life),
       life: disk.life,
       lifeStatus: suspicion === null ? disk.status : "recovering",
       ...(neverComplete.length === 0 ? {} : { neverComplete }),

@@ -73,6 +73,8 @@ export function witnessesOf(
 /** The last lives of peers that this node has heard of. A small part of its durable state. */
 export class PeerLives {
   private readonly lives = new Map<NodeId, Life>();
+  /** The life before each of them. Gossip may bring a new one before its node could ask about the last. */
+  private readonly earlier = new Map<NodeId, Life>();
   /** Something must be made durable at once: a new start, not only more changes. */
   isChanged = false;
   /** Something is not durable: more changes at least. */
@@ -84,6 +86,12 @@ export class PeerLives {
 
   of(id: NodeId): Life | null {
     return this.lives.get(id) ?? null;
+  }
+
+  /** What to tell a node that asks in this life: the last other one, which can show a backup for one. */
+  toTell(id: NodeId, { bootNumber }: Life): Life | null {
+    const last = this.of(id);
+    return last?.bootNumber === bootNumber ? this.earlier.get(id) ?? last : last;
   }
 
   /**
@@ -102,13 +110,16 @@ export class PeerLives {
       return false;
     }
     if (status === "unconfirmed" || life.incarnation <= (known?.incarnation ?? -1)) return false;
+    if (known !== undefined) this.earlier.set(id, known);
     this.lives.set(id, life);
     return this.isChanged = true;
   }
 
   /** Forgets all other nodes. */
   keepOnly(nodes: ReadonlySet<NodeId>): void {
-    for (const id of this.lives.keys()) if (!nodes.has(id)) this.lives.delete(id);
+    for (const lives of [this.lives, this.earlier]) {
+      for (const id of lives.keys()) if (!nodes.has(id)) lives.delete(id);
+    }
   }
 
   /** The lives of these nodes, for a save that begins now. */

@@ -59,13 +59,15 @@ export class RecoveryDriver {
     gossipDriver.onOwnLife = this;
   }
 
-  /** For `/status`. A disk is settled only when a restart would find it so, and nobody waits for it. */
+  /** For `/status`. A disk is settled when it serves, a restart would find it so, and nobody waits for it. */
   get state(): RecoveryState {
-    const { recovery, ring } = this.node;
+    const { membership, recovery, ring } = this.node;
     const { doubts, holdings: { neverComplete, copies }, waitingFor } = recovery;
     const serving = servingOf(recovery.trust);
     const isDone = serving.state === "whole" || serving.state === "refilled";
-    const isSettled = isDone && !this.copying.isAwaited;
+    const awaitsEpochs = serving.state === "refilled" && membership.hasFences &&
+      ring.steps.length === 0;
+    const isSettled = isDone && !awaitsEpochs && !this.copying.isAwaited;
     const missing = new Map(doubts.missing.map(({ id, dataId }) => [id + dataId, { id, dataId }]));
     return {
       status: isSettled ? "settled" : isDone || "cause" in serving ? "recovering" : "unconfirmed",

@@ -25,7 +25,7 @@ export function dueDoubts(evidence: Evidence): Shortage[] {
     const mayBeDeleted = (tombstones.get(key) ?? Infinity) <= from;
     if (nodes.length < w || (isLast && (mayBeDeleted || !wasOnOwners))) return [];
     // Any earlier disk may be the missing one. If the write is gone, it has to bring the write.
-    const returns = doubts.swaps.filter((swap) => swap.isEarlier && !isLast).map(({ at }) => at);
+    const returns = isLast ? [] : doubts.returns.map(({ at }) => at);
     const to = Math.min(
       shortage.to,
       ...[...doubts.acceptances, ...returns].filter((at) => at >= since),
@@ -40,7 +40,7 @@ export function missedDoubts(
   evidence: Evidence,
 ): Finding[] {
   if (!isHealthy) return [];
-  const { boots, removals } = evidence.record;
+  const { boots, doubts, removals } = evidence.record;
   return due.filter(({ from, to }) => from < at && to > at).flatMap(
     ({ key, nodes, since, isLast }) => {
       // A node that takes a slot over may have copied the range in time.
@@ -48,12 +48,15 @@ export function missedDoubts(
       if (!isLast && !nodes.every((id) => owners.includes(id))) return [];
       const message = `at ${at} µs the cluster was healthy, but the disks of ${nodes.join(", ")} ` +
         `had been missing at once, with their copies of ${key}`;
-      const hole =
-        boots.unnoticed(at, at, true).some(({ node }) => nodes.includes(idOf(node, evidence)))
-          ? "backup-unnoticed"
-          : running.some((id) => wasOut(id, { startedAt: since, endedAt: at }, evidence))
-          ? "removed-unaware"
-          : undefined;
+      const isUnnoticed = doubts.hasPassedForMissing(nodes, since, at) ||
+        boots.unnoticed(at, at, true).some(({ node }) =>
+          nodes.includes(evidence.nodes[node] as NodeId)
+        );
+      const hole = isUnnoticed
+        ? "backup-unnoticed"
+        : running.some((id) => wasOut(id, { startedAt: since, endedAt: at }, evidence))
+        ? "removed-unaware"
+        : undefined;
       return [{ message, key, at, hole }];
     },
   );
@@ -71,12 +74,11 @@ export function falseDoubts(evidence: Evidence): Finding[] {
     )
   );
   return [...doubts.raised.values()].filter(({ at }) => at < (hasty?.at ?? Infinity))
-    .map(({ nodes, at }) => ({
-      message: `at ${at} µs a range was in doubt for the disks of ${nodes.join(", ")}, although ` +
+    .map(({ disks, at }) => ({
+      message:
+        `at ${at} µs a range was in doubt for the disks of ${
+          disks.map(({ id }) => id).join(", ")
+        }, although ` +
         'no disk had gone missing between the loss of another and "Healthy"',
     })).slice(0, 1);
-}
-
-function idOf(node: number, { nodes }: Evidence): NodeId {
-  return nodes[node] as NodeId;
 }

@@ -1,18 +1,39 @@
 /** When disks went missing, when nodes began to doubt ranges, and when the operator gave them up. */
-import type { DoubtRecord } from "../../dynamo/types/doubt.ts";
+import type { DoubtRecord, MissingDisk } from "../../dynamo/types/doubt.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
+import type { Life } from "../../dynamo/types/life.ts";
+
+interface Swap {
+  readonly node: NodeId;
+  readonly at: number;
+}
 
 export class DoubtLog {
-  /** `isEarlier`: the node got a disk that it had before, and not an empty one. */
-  readonly swaps: { readonly node: NodeId; readonly at: number; readonly isEarlier: boolean }[] =
-    [];
+  /** A node has got another disk, or was removed with its own. */
+  readonly swaps: Swap[] = [];
+  /** Those in which it got an earlier disk, with the last life of that. */
+  readonly returns: (Swap & { readonly kept: Life })[] = [];
   readonly acceptances: number[] = [];
-  /** By id, when each doubt was first on a disk, and whose disks it names. */
-  readonly raised = new Map<string, { readonly nodes: readonly NodeId[]; readonly at: number }>();
+  /** By id, when each doubt was first on a disk. */
+  readonly raised = new Map<
+    string,
+    { readonly disks: readonly MissingDisk[]; readonly at: number }
+  >();
 
   onSaved(record: DoubtRecord | undefined, at: number): void {
     for (const { id, disks } of record?.open ?? []) {
-      if (!this.raised.has(id)) this.raised.set(id, { nodes: disks.map((disk) => disk.id), at });
+      if (!this.raised.has(id)) this.raised.set(id, { disks, at });
     }
+  }
+
+  /** Whether one of the nodes got a backup in that time that no doubt could tell from its missing disk. */
+  hasPassedForMissing(nodes: readonly NodeId[], since: number, until: number): boolean {
+    const named = [...this.raised.values()].flatMap(({ disks }) => disks);
+    return this.returns.some(({ node, at, kept }) =>
+      nodes.includes(node) && at > since && at < until &&
+      named.some(({ id, dataId, writes }) =>
+        id === node && dataId === kept.dataId && writes <= kept.writes
+      )
+    );
   }
 }

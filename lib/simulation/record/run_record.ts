@@ -200,7 +200,7 @@ export class RunRecord implements Witness {
 
   disowned(node: number, at: number): void {
     this.expelled.add(node);
-    this.doubts.swaps.push({ node: this.idOf(node), at, isEarlier: false });
+    this.doubts.swaps.push({ node: this.idOf(node), at });
     this.amnesia.onLost(this.idOf(node), at);
     for (const [key, nodes] of this.holdings) {
       if (nodes.has(node)) this.destroyed(node, key, "disowned", at);
@@ -293,7 +293,7 @@ export class RunRecord implements Witness {
       this.restoredAt = at;
       this.copies.onDiskReturned(this.idOf(node), at);
     }
-    this.doubts.swaps.push({ node: this.idOf(node), at, isEarlier: !isEmpty });
+    this.doubts.swaps.push({ node: this.idOf(node), at });
     this.removals.replaced(node, document);
     this.amnesia.onLost(this.idOf(node), at, this.expelled.has(node) ? undefined : document?.state);
     this.registers.diskReplaced(node, document?.marks ?? [], at);
@@ -306,6 +306,7 @@ export class RunRecord implements Witness {
 
   restored(node: number, rollback: Rollback, at: number): void {
     this.boots.onRestored(node, rollback, at);
+    this.doubts.returns.push({ node: this.idOf(node), at, kept: rollback.kept });
   }
 
   booting(node: number, step: BootStep, at: number): void {
