@@ -19,7 +19,7 @@ export const silenceCountsAsCaughtUp = () =>
       const { rollCall, holdings } = this["node"].recovery;
       if (reply === null) {
         rollCall.isAnswered = true;
-        for (const start of holdings.copies.keys()) holdings.onMerged(start, check.peer, false, []);
+        for (const start of holdings.copies.keys()) holdings.onMerged(start, check.peer, true, []);
       }
       RecoveryDriver.prototype.onReply.call(this, check, reply);
     };
