@@ -1,6 +1,6 @@
 /** W disks of a range are missing at once: when that is a doubt, what waits for it, and how it ends. */
 import assert from "node:assert/strict";
-import { each, play, scenarioOf } from "../../tests/story.ts";
+import { each, play, scenarioOf } from "../../tests/scripted_run.ts";
 import { doubtOf, whyUnhealthy } from "../dynamo/health.ts";
 import { clusterViewOf } from "./cluster_view.ts";
 

@@ -133,14 +133,14 @@ export class Copying {
     return recovery.holdings.neverComplete.filter((start) => recovery.isComplete(start));
   }
 
-  /** Once a second, asks the other owners of lost ranges, and the next peer if there is `anyNews`. */
-  poll(anyNews: boolean): void {
+  /** Once a second, asks the other owners of lost ranges, and if `inTurn` also the next peer. */
+  poll(inTurn: boolean): void {
     const { out: { now }, peers, recovery: { holdings } } = this.node;
     // A clock that was set back must not hold the questions up.
     if (Math.abs(now - this.polledAt) < POLL_EVERY_MS * MICROS_PER_MS) return;
     this.polledAt = now;
     const owners = new Set(this.lost.flatMap((start) => holdings.othersAt(start)));
-    const turn = anyNews ? this.polls++ % peers.length : -1;
+    const turn = inTurn ? this.polls++ % peers.length : -1;
     this.checks.ask(peers.filter((peer, i) => i === turn || owners.has(peer)));
   }
 

@@ -36,6 +36,16 @@ interface Copy {
   readonly hasCompleteSource: boolean;
 }
 
+/** A piece of a range, as it was under the ring before. */
+interface Part {
+  /** Its owners. */
+  readonly had: readonly NodeId[];
+  /** It has become this node's own without a transfer. */
+  readonly isUncopied: boolean;
+  readonly isIncomplete: boolean;
+  readonly copy: Copy | undefined;
+}
+
 type Stored = Pick<MembershipDocument, "neverComplete" | "unreplaced">;
 
 export class Holdings {
@@ -156,9 +166,6 @@ export class Holdings {
   /**
    * Ranges have changed owners, were cut or were joined. Each new one gets what its parts had. What this
    * node has taken over is complete, and what it owns in any other way lacks everything.
-   *
-   * A disk that `isFilling` trusts no mark of a transfer, which may be of an earlier state, and also copies
-   * from owners that are new to it: its ring may have been out of date.
    */
   onRing(before: Ring, after: Ring, isFilling: boolean): void {
     const { membership, self, incomplete } = this;
@@ -166,45 +173,54 @@ export class Holdings {
     this.copies.clear();
     this.incomplete = new Set();
     for (const range of incomplete.size === 0 ? after.rangesOf(self) : after.ranges) {
-      const owners = after.primaries(range);
-      const { start } = after.range(range);
-      const parts = before.partsOf(after.range(range)).map((part) => {
+      const isOwned = after.primaries(range).includes(self);
+      const parts = before.partsOf(after.range(range)).map((part): Part => {
         const former = before.rangeAt(part.start);
-        const had = before.primaries(former);
-        const isUncopied = !had.includes(self) && owners.includes(self) &&
-          !membership.isFilled(part);
-        return { at: before.range(former).start, had, isUncopied };
+        const [had, { start }] = [before.primaries(former), before.range(former)];
+        const isUncopied = isOwned && !had.includes(self) && !membership.isFilled(part);
+        const wasGivenUp = !isOwned && had.includes(self);
+        const isIncomplete = isUncopied || (incomplete.has(start) && !wasGivenUp);
+        return { had, isUncopied, isIncomplete, copy: copies.get(start) };
       });
-      const isIncomplete = parts.some(({ at, had, isUncopied }) =>
-        isUncopied || (incomplete.has(at) && (owners.includes(self) || !had.includes(self)))
-      );
-      if (isIncomplete) this.incomplete.add(start);
-      if (!owners.includes(self)) continue;
-      const earlier = parts.flatMap(({ at }) => copies.get(at) ?? []);
-      const hasNewOwner = parts.some(({ had }) => owners.some((id) => !had.includes(id)));
-      const dropped = parts.filter(({ had }) => had.includes(self) && had.length > owners.length)
-        .flatMap(({ had }) => removedDisks(membership, had.filter((id) => !owners.includes(id))));
-      const removed = [...earlier.flatMap((copy) => copy.removed), ...dropped];
-      const isRefill = parts.some(({ isUncopied }) => isUncopied) || (isFilling && hasNewOwner);
-      const isUnsure = isIncomplete && hasNewOwner &&
-        parts.some(({ had }) => had.includes(self));
-      const reason = REASONS.find((each) =>
-        earlier.some((copy) => copy.reason === each) ||
-        {
-          "refill": isRefill,
-          "new-owner": isUnsure,
-          "removal": removed.length > 0,
-          "loss": false,
-        }[each]
-      );
-      if (reason === undefined) continue;
-      // A new owner may hold more than the one before it, so only an unchanged range keeps its progress.
-      const [kept] = parts.length === 1 && parts[0]?.had.join() === owners.join() ? earlier : [];
-      const sources = (kept?.sources ?? this.othersAt(start)).filter((id) =>
-        !membership.isGone(id)
-      );
-      this.begin(start, reason, { ...kept, sources, removed: reason === "refill" ? [] : removed });
+      const { start } = after.range(range);
+      if (parts.some(({ isIncomplete }) => isIncomplete)) this.incomplete.add(start);
+      if (isOwned) this.copyAfter(parts, start, after.primaries(range), isFilling);
     }
+  }
+
+  /**
+   * Begins the copy that a range with these parts needs, if any. A disk that `isFilling` trusts no mark
+   * of a transfer, and copies from owners that are new to it: its ring may have been out of date.
+   */
+  private copyAfter(
+    parts: readonly Part[],
+    start: Position,
+    owners: readonly NodeId[],
+    isFilling: boolean,
+  ): void {
+    const { membership, self } = this;
+    const hasNewOwner = ({ had }: Part): boolean => owners.some((id) => !had.includes(id));
+    const removedFrom = ({ had, copy }: Part): MissingDisk[] => [
+      ...copy?.removed ?? [],
+      ...had.includes(self) && had.length > owners.length
+        ? removedDisks(membership, had.filter((id) => !owners.includes(id)))
+        : [],
+    ];
+    const needs: Record<Copy["reason"], (part: Part) => boolean> = {
+      "refill": (part) => part.isUncopied || (isFilling && hasNewOwner(part)),
+      "new-owner": (part) => part.isIncomplete && part.had.includes(self) && hasNewOwner(part),
+      "removal": (part) => removedFrom(part).length > 0,
+      "loss": () => false,
+    };
+    const reason = REASONS
+      .find((each) => parts.some((part) => part.copy?.reason === each || needs[each](part)));
+    if (reason === undefined) return;
+    // A new owner may hold more than the one before it, so only an unchanged range keeps its progress.
+    const [{ had, copy }] = parts as [Part];
+    const kept = parts.length === 1 && had.join() === owners.join() ? copy : undefined;
+    const sources = (kept?.sources ?? this.othersAt(start)).filter((id) => !membership.isGone(id));
+    const removed = reason === "refill" ? [] : parts.flatMap(removedFrom);
+    this.begin(start, reason, { ...kept, sources, removed });
   }
 
   document(): Stored {

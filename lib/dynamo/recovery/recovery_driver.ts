@@ -73,7 +73,7 @@ export class RecoveryDriver {
       status: isSettled ? "settled" : isDone || "cause" in serving ? "recovering" : "unconfirmed",
       cause: !isDone && "cause" in serving ? serving.cause : null,
       ranges: copies.size,
-      waitingFor: isSettled || waitingFor.length > 0 ? waitingFor : unawareOf(this.node),
+      waitingFor: isSettled || waitingFor.length > 0 ? waitingFor : membership.peers,
       ...(neverComplete.length === 0 ? {} : { neverComplete }),
       ...(doubts.areOpen
         ? { doubtful: doubts.startsIn(ring), missing: [...missing.values()] }
@@ -93,15 +93,14 @@ export class RecoveryDriver {
 
   private carryOut(effect: TrustEffect): void {
     const { node } = this;
-    const { recovery: { holdings, cause, trust }, out } = node;
+    const { recovery, out } = node;
+    const { holdings, cause } = recovery;
     switch (effect) {
       case "forget":
         return holdings.forget();
       case "refill":
         // A disk that is used again may be the one under a mount point, and the other one may return.
-        if (cause === "replaced" && trust.age === "used" && holdings.isAllComplete) {
-          node.recovery.returnedAt = out.now;
-        }
+        if (cause === "replaced" && node.boot.condition === "whole") recovery.returnedAt = out.now;
         this.copying.refill();
         this.disk.save({ condition: "recovering" });
         if (cause !== null) out.emit({ type: "recovering", cause });

@@ -66,7 +66,7 @@ export type TrustEvent =
  * - `refill`: all ranges are to be copied from their other owners.
  * - `fence`, `register`: see `lost_fences.ts` and `registration.ts`.
  * - `report`: people are told of the new state.
- * - `inquire`: see `age_inquiry.ts`.
+ * - `inquire`: see `disk_age.ts`.
  */
 export type TrustEffect = "forget" | "refill" | "fence" | "register" | "report" | "inquire";
 
