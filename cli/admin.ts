@@ -83,7 +83,11 @@ withNewNode(
     url,
   })),
 );
-plannedVerb("accept-loss", "give up the missing data of lost ranges", acceptLoss);
+plannedVerb(
+  "accept-loss",
+  "give up the missing data of ranges that are lost or in doubt",
+  acceptLoss,
+);
 verb("transfers", "show the data that is still to move", transfers)
   .option("--watch", "follow it to the end, with the time left");
 verb("repair", "compare all replicas, and repair what differs", repair);

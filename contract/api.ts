@@ -4,6 +4,7 @@
  */
 import type { AutoscaleSettings, LiveDecision } from "../lib/autoscale/live_settings.ts";
 import type { MemberReport } from "../lib/dynamo/health.ts";
+import type { MissingDisk } from "../lib/node_api/losses.ts";
 import type { RingState } from "../lib/dynamo/ring/ring_state.ts";
 import type { AntiEntropyState } from "../lib/dynamo/types/admin.ts";
 import type { LoadFindings } from "../lib/experiments/load/load_run.ts";
@@ -98,15 +99,17 @@ export interface ChangePlan
   readonly goes: NodeId | null;
 }
 
-/** The ranges of which no owner has a disk that was ever complete. */
+/** The ranges that are lost, or those that are in doubt. */
 export interface LostRanges {
-  /** Accepts the loss of exactly these ranges. */
+  /** Accepts the loss of exactly the ranges of both kinds. */
   readonly planId: string;
   readonly ranges: number;
   /** Their part of the ring, 0 to 1. */
   readonly share: number;
-  /** Their owners. An earlier disk of one of a range's owners would bring it back. */
+  /** The members whose earlier disks would help. Of lost ranges, their owners. */
   readonly waitingFor: readonly NodeId[];
+  /** The missing disks of both kinds, as far as the nodes can name them. */
+  readonly missing: readonly MissingDisk[];
 }
 
 export interface ClusterSummary {
@@ -127,6 +130,8 @@ export interface ClusterSummary {
   readonly nodes: readonly NodeView[];
   /** Null if no range is known to be lost. */
   readonly lost: LostRanges | null;
+  /** Null if none is known to be in doubt. */
+  readonly doubtful: LostRanges | null;
 }
 
 export interface ClusterDetail extends ClusterSummary {
@@ -239,8 +244,8 @@ export type LiveMessage =
   /** Owners of ranges have changed. */
   | { readonly event: "ring"; readonly data: RingState }
   | { readonly event: "transfers"; readonly data: TransfersView }
-  /** Other ranges are lost than before. */
-  | { readonly event: "lost"; readonly data: Pick<ClusterSummary, "lost"> }
+  /** Other ranges are lost or in doubt than before. */
+  | { readonly event: "lost"; readonly data: Pick<ClusterSummary, "lost" | "doubtful"> }
   /** All of it, once at the beginning. */
   | { readonly event: "history"; readonly data: ClusterHistory }
   | { readonly event: "sample"; readonly data: Sample }

@@ -66,6 +66,13 @@ Deno.test("lost ranges: three of five nodes lose their disks", (t) =>
         await Promise.all(victims.map((id) => cluster.restart(id)));
         await untilSettled();
       };
+      const mount = async (id: string) => {
+        const { data } = cluster.node(id);
+        await cluster.kill(id);
+        await Deno.remove(data, { recursive: true });
+        await Deno.rename(join(volumes, id), data);
+        await cluster.restart(id);
+      };
       const untilLogged = (line: string) =>
         until(line, () => new RegExp(`^${first} \\| .*${line}`, "m").test(log));
       const whyNoRefillOfFirst = async () => {
@@ -88,6 +95,8 @@ Deno.test("lost ranges: three of five nodes lose their disks", (t) =>
         deepEqual((await read())["range-lost"], lostKeys, "a restart proves nothing");
         equal((await put(url, key, "new", { query: "w=3" })).status, 200);
         equal((await get(url, key)).text, "new");
+        const deleted = await call(`${url}/kv/${key}`, { method: "DELETE" });
+        match(deleted.json.type, /range-lost$/, "it would leave the value on the volumes");
         for (const probe of ["", "?quorum", "?started"]) {
           equal((await call(`${cluster.node(first).url}/ready${probe}`)).status, 200, probe);
         }
@@ -124,17 +133,21 @@ Deno.test("lost ranges: three of five nodes lose their disks", (t) =>
       });
 
       await t.step("one volume brings all keys back, with the new write as a sibling", async () => {
-        const { data } = cluster.node(second);
-        await cluster.kill(second);
-        await Deno.remove(data, { recursive: true });
-        await Deno.rename(join(volumes, second), data);
-        await cluster.restart(second);
+        await mount(second);
         await untilLogged("no range of the node is lost: it has copied them");
-        await until("the cluster is healthy", async () => (await run("status")).code === 0);
+        await untilSettled();
         deepEqual({ ...await read() }, { "200": others([key]), "300": [key] });
         const { siblings } = (await get(url, key)).json;
         deepEqual(siblings.map(({ value }) => value).toSorted(), ["new", "old"]);
         equal(await whyNoRefillOfFirst(), "");
+      });
+
+      await t.step("the ranges are in doubt until a second volume is back", async () => {
+        const { lostRanges, doubtfulRanges, missingDisks } = await json(1, "status");
+        deepEqual([lostRanges, doubtfulRanges > 0], [0, true]);
+        deepEqual(missingDisks.map(({ id }) => id), [first, third]);
+        await mount(third);
+        await until("the cluster is healthy", async () => (await run("status")).code === 0);
         equal((await json(0, "accept-loss", "--yes")).committed, false);
       });
 

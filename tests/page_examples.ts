@@ -137,6 +137,7 @@ export function nodeView(id: string, change: Partial<NodeView> = {}): NodeView {
 export function clusterDetail(change: Partial<ClusterDetail> = {}): ClusterDetail {
   return {
     lost: null,
+    doubtful: null,
     id: "a",
     state: "running",
     failure: null,

@@ -1,9 +1,8 @@
-/** `admin accept-loss`: show what is lost, ask, and give the missing data up on each owner. */
+/** `admin accept-loss`: show what is lost or in doubt, ask, and give the missing data up. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { ClusterError } from "../../cluster/client/cluster_error.ts";
-import { acceptOnOwners, survey } from "../../cluster/client/loss.ts";
-import type { Loss } from "../../lib/dynamo/health.ts";
-import type { Position } from "../../lib/dynamo/ring/position.ts";
+import { acceptOnMembers, survey } from "../../cluster/client/loss.ts";
+import { awaitedNodes, type Losses, namesOf, startsOf } from "../../lib/node_api/losses.ts";
 import { extentOf } from "../../nodes/host/loss.ts";
 import type { Access } from "./access.ts";
 import { type ChangeFlags, confirm } from "./changes.ts";
@@ -14,67 +13,102 @@ import { print, report } from "./output.ts";
 const POLL_MS = 200;
 /** The command gives up after so long without progress. */
 const STALL_MS = 15_000;
+const UNPLANNED = "That was not in the plan: run the command again";
 
 export async function acceptLoss(
   access: Access,
   { yes = false, dryRun = false }: ChangeFlags,
 ): Promise<number> {
-  const { cluster, loss } = await survey(access, await access.members());
+  const { cluster, view, losses } = await survey(access, await access.members());
   const warnings = cluster.unreached.map(({ id }) =>
     `${id} does not answer, so its disk is not known: start it, or remove it if it is gone for good`
   );
+  const isCopying = cluster.reached.some(({ status }) => status.recovery.ranges > 0) ||
+    view.ranges.some(({ primaries }) => primaries.some((id) => !view.members.has(id)));
+  if (isCopying) warnings.push("ranges are still being copied, so more may come into doubt");
   const warned = warnings.map((warning) => `Warning: ${warning}`);
   const finish = (committed: boolean, ...lines: string[]): number => {
-    report(access.isJson, { ...lossFields(loss), warnings, committed }, lines);
+    report(access.isJson, { ...lossFields(losses), warnings, committed }, lines);
     return 0;
   };
-  if (loss.starts.length === 0) return finish(false, ...warned, "No range is known to be lost.");
-  const lines = [...describe(loss), ...warned];
+  if (startsOf(losses).length === 0) {
+    return finish(false, ...warned, "No range is known to be lost or in doubt.");
+  }
+  const lines = [...describe(losses), ...warned];
   if (!access.isJson) print(...lines);
   if (dryRun) return finish(false, "Dry run: nothing has changed.");
   if (!yes) await confirm(access.isJson ? lines : []);
-  await acceptAll(access, cluster, new Set(loss.starts));
-  return finish(true, "Committed. No range is lost. `import` restores keys from an export.");
+  const { missing } = await acceptAll(access, cluster, losses);
+  if (missing.length === 0) {
+    return finish(
+      true,
+      "Committed. No range is lost or in doubt. `import` restores keys from an export.",
+    );
+  }
+  const rest = `ranges are in doubt for the disks of ${namesOf(missing)}. ${UNPLANNED}`;
+  warnings.push(rest);
+  return finish(true, "Committed. No range is lost.", `Warning: ${rest}`);
 }
 
-function describe({ starts, share, waitingFor }: Loss): string[] {
+function describe(losses: Losses): string[] {
+  const { lost, doubtful, missing } = losses;
+  const ranges = lost.starts.length + doubtful.starts.length;
+  const nodes = awaitedNodes(losses).join(", ");
   return [
-    `Plan: give up the missing data of ${extentOf(starts.length, share)}.`,
+    `Plan: give up the missing data of ${extentOf(ranges, lost.share + doubtful.share)}.`,
     "",
-    "Keys that were written there since the loss stay. All other keys there become absent.",
-    ...waitingFor.length === 0 ? [] : [
-      `This cannot be undone. If an earlier disk of one of ${waitingFor.join(", ")} has these ` +
-      "ranges, start its node on it instead.",
-    ],
+    ...[
+      lost.starts.length > 0 &&
+      `Lost: ${extentOf(lost.starts.length, lost.share)}. Keys that were written there since the ` +
+        "loss stay. All other keys there become absent.",
+      doubtful.starts.length > 0 &&
+      `In doubt: ${extentOf(doubtful.starts.length, doubtful.share)}. Their keys stay as they ` +
+        "are now. Writes and deletes that only the missing disks have are given up.",
+      missing.length > 0 &&
+      `Missing disks: ${namesOf(missing)}. Reaping goes on, which makes them outdated.`,
+      nodes && `This cannot be undone. If an earlier disk of one of ${nodes} has these ranges, ` +
+        "start its node on it instead.",
+    ].flatMap((line) => line || []),
   ];
 }
 
 /**
  * Looks again before each round: a disk may have returned while the operator read the plan, and after
- * a forced removal a range has no owner until a transfer gives it one.
+ * a forced removal a range has no owner until a transfer gives it one. A doubt grows while ranges are
+ * copied, so its plan is the missing disks. Returns what is left, which is a doubt about other disks.
  */
-async function acceptAll(
-  access: Access,
-  cluster: Members,
-  planned: ReadonlySet<Position>,
-): Promise<void> {
+async function acceptAll(access: Access, cluster: Members, plan: Losses): Promise<Losses> {
+  const planned = new Set(plan.lost.starts);
   let progress = { left: Infinity, atMs: 0 };
   for (let failures: string[] = [];; await sleep(POLL_MS)) {
     const now = await survey(access, await findAgain(access, cluster));
     ({ cluster } = now);
-    const { starts, share } = now.loss;
-    const due = starts.filter((start) => planned.has(start));
+    const { lost, doubtful, missing } = now.losses;
+    const due = lost.starts.filter((start) => planned.has(start));
+    const isPlanned = due.length === lost.starts.length &&
+      missing.every(({ id, dataId }) =>
+        plan.missing.some((it) => it.id === id && it.dataId === dataId)
+      );
+    const doubts = isPlanned ? doubtful.starts : [];
     // An owner that has missed the order copies from one that has got it.
     const lacking = cluster.reached.flatMap(({ status }) => status.recovery.neverComplete ?? []);
-    const left = new Set([...due, ...lacking.filter((start) => planned.has(start))]).size;
-    if (left < progress.left) progress = { left, atMs: performance.now() };
+    const left = new Set([
+      ...due,
+      ...doubts,
+      ...lacking.filter((start) => planned.has(start)),
+    ]).size;
+    // Until the doubt has ended, the owners' copying is the progress.
+    const work = left + lacking.length;
+    if (work < progress.left) progress = { left: work, atMs: performance.now() };
     if (left === 0 || performance.now() - progress.atMs > STALL_MS) {
-      if (starts.length === 0) return;
-      const why = due.length === 0
-        ? "That was not in the plan: run the command again"
-        : failures.join("; ") || "No member has taken that over yet: see `transfers`";
-      throw new ClusterError("failed", `still lost: ${extentOf(starts.length, share)}. ${why}`);
+      if (lost.starts.length + doubts.length === 0) return now.losses;
+      const [state, { starts, share }, waits] = lost.starts.length > 0
+        ? ["lost", lost, "No member has taken that over yet: see `transfers`"]
+        : ["in doubt", doubtful, "Their owners have yet to copy them: see `status`"];
+      const why = due.length + doubts.length === 0 ? UNPLANNED : failures.join("; ") || waits;
+      throw new ClusterError("failed", `still ${state}: ${extentOf(starts.length, share)}. ${why}`);
     }
-    failures = (await acceptOnOwners(access, cluster, due)).map(({ message }) => message);
+    const refusals = await acceptOnMembers(access, cluster.reached, due, doubts);
+    failures = refusals.map(({ message }) => message);
   }
 }

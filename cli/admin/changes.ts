@@ -1,10 +1,11 @@
 /** `admin join`, `leave`, `remove` and `replace`: show the plan, ask, and commit it. */
 import { onceBelievedDown } from "../../cluster/client/cluster_client.ts";
 import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
-import { survey } from "../../cluster/client/loss.ts";
+import { type Survey, survey } from "../../cluster/client/loss.ts";
 import type { ActName, PlanFields } from "../../lib/client/node_requests.ts";
-import type { Loss } from "../../lib/dynamo/health.ts";
 import { isPlanOutdated } from "../../lib/dynamo/membership/act_refusals.ts";
+import { W_MIN } from "../../lib/dynamo/recovery/doubts.ts";
+import { type Losses, startsOf } from "../../lib/node_api/losses.ts";
 import type { Shape } from "../../lib/node_api/routes.ts";
 import { commandLine } from "../../lib/text/command.ts";
 import { formatBytes, formatShare, plural } from "../../lib/text/format.ts";
@@ -41,8 +42,12 @@ export async function change(
   }
   const makePlan = () => access.plan(planner.url, act, { ...subject, weight, zone, force });
   const answer = await onceBelievedDown(makePlan, () => isDead).catch(explainPlan);
-  const { loss } = await survey(access, cluster);
-  const warnings = [...waits(cluster, act, subject), ...awaited(loss, act, subject)];
+  const found = await survey(access, cluster);
+  const warnings = [
+    ...waits(cluster, act, subject),
+    ...awaited(found.losses, act, subject),
+    ...act === "remove" || act === "replace" ? doubted(found, subject) : [],
+  ];
   const plan = { ...answer, warnings: [...answer.warnings ?? [], ...warnings] };
   const lines = describe(act, subject, plan);
   if (!access.isJson) print(...lines);
@@ -69,14 +74,34 @@ function waits({ unreached }: Members, act: ActName, { node }: PlanFields): stri
     .map(({ id }) => `${id} does not answer: transfers may wait until it is back or removed`);
 }
 
-/** Warns if the node that goes may have the disk that would end a loss. Only owners know of one. */
-function awaited({ waitingFor }: Loss, act: ActName, { node }: PlanFields): string[] {
-  if (node === undefined || !waitingFor.includes(node)) return [];
-  const consequence = act === "leave"
+/** Warns if the node that goes may have the disk that would end a loss or a doubt. */
+function awaited({ lost, missing }: Losses, act: ActName, { node = "" }: PlanFields): string[] {
+  const ownsLost = lost.waitingFor.includes(node);
+  if (!ownsLost && !missing.some(({ id }) => id === node)) return [];
+  const why = ownsLost ? "owns lost ranges" : "has a missing disk that ranges in doubt wait for";
+  const consequence = act === "leave" && ownsLost
     ? "`status` then names the new owners, which never had the data"
     : "no disk of it can return afterwards";
+  return [`${node} ${why}, and ${consequence}. If it has an earlier disk, start it on that first`];
+}
+
+/** Warns of the ranges of which W disks are missing once the node's is. Its last ones are lost instead. */
+function doubted({ cluster, view, losses }: Survey, { node = "" }: PlanFields): string[] {
+  const w = Math.max(W_MIN, Math.min(...cluster.reached.map(({ status }) => status.config.w)));
+  const known = new Set(startsOf(losses));
+  const isGone = (id: string) => id === node || !view.members.has(id);
+  const isMissing = (id: string) =>
+    isGone(id) || cluster.reached.some((each) => each.id === id && each.status.recovery.cause);
+  const ranges = view.ranges.filter(({ start, primaries }) =>
+    !known.has(start) && primaries.includes(node) && !primaries.every(isGone) &&
+    primaries.filter(isMissing).length >= w
+  );
+  if (ranges.length === 0) return [];
+  const extent = extentOf(ranges.length, ranges.reduce((sum, { share }) => sum + share, 0));
   return [
-    `${node} owns lost ranges, and ${consequence}. If it has an earlier disk, start it on that first`,
+    `this puts up to ${extent} in doubt, as ${w} of their disks are then missing, which may have ` +
+    `the only copies of acknowledged writes. If ${node} can still start on its disk, do that ` +
+    "instead. Otherwise the cluster is not healthy until `accept-loss`",
   ];
 }
 

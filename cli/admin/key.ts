@@ -27,7 +27,7 @@ export async function showKey(access: Access, key: string): Promise<number> {
     const rule = `a key must have 1 to ${KEY_BYTES_MAX} bytes of UTF-8, and cannot be '.' or '..'`;
     throw new ClusterError("refused", rule);
   }
-  const { cluster: { members, reached }, view, loss } = await survey(
+  const { cluster: { members, reached }, view, losses } = await survey(
     access,
     await access.members(),
   );
@@ -44,15 +44,21 @@ export async function showKey(access: Access, key: string): Promise<number> {
     .filter(({ owner, siblings }) => owner || siblings?.length !== 0)
     .sort((a, b) => Number(b.owner) - Number(a.owner));
   const [consistent, verdict] = verdictOf(nodes);
-  const lost = loss.starts.includes(view.ranges[place.partition]?.start ?? "");
-  report(access.isJson, { key, range: place.partition, owners, consistent, lost, nodes }, [
+  const start = view.ranges[place.partition]?.start ?? "";
+  const lost = losses.lost.starts.includes(start);
+  const doubtful = losses.doubtful.starts.includes(start);
+  const state = lost ? "lost" : doubtful && "in doubt";
+  const facts = { key, range: place.partition, owners, consistent, lost, doubtful, nodes };
+  report(access.isJson, facts, [
     `Key ${JSON.stringify(key)} is in range ${place.partition}, owned by ${owners.join(", ")}.`,
     "",
     ...table(["NODE", "ROLE", "VERSION", "WRITTEN", "TYPE", "VALUE"], nodes.flatMap(rowsOf)),
     "",
     ...nodes.flatMap(({ id, error }) => error === null ? [] : `${id}: ${error}`),
     verdict,
-    ...lost ? ["Its range is lost: a missing disk may have versions of it. See `status`."] : [],
+    ...state
+      ? [`Its range is ${state}: a missing disk may have versions of it. See \`status\`.`]
+      : [],
   ]);
   return consistent && !lost ? 0 : EXIT_UNWELL;
 }

@@ -1,17 +1,30 @@
-/** How `admin` reports lost ranges. */
-import type { Loss } from "../../lib/dynamo/health.ts";
+/** How `admin` reports ranges that are lost or in doubt. */
+import { awaitedNodes, type Losses, namesOf, startsOf } from "../../lib/node_api/losses.ts";
 import { extentOf, waysOut } from "../../nodes/host/loss.ts";
 
-/** The loss in a result of `--json`. */
-export function lossFields({ starts, share, waitingFor }: Loss): object {
-  return { lostRanges: starts.length, lostShare: share, lostWaitingFor: waitingFor };
+/** The losses in a result of `--json`. */
+export function lossFields({ lost, doubtful, missing }: Losses): object {
+  return {
+    lostRanges: lost.starts.length,
+    lostShare: lost.share,
+    lostWaitingFor: lost.waitingFor,
+    doubtfulRanges: doubtful.starts.length,
+    doubtfulShare: doubtful.share,
+    missingDisks: missing,
+  };
 }
 
-/** What is lost, and what to do. Empty if nothing is. */
-export function lossLines(loss: Loss): string[] {
-  if (loss.starts.length === 0) return [];
+/** What is lost or in doubt, and what to do. Empty if nothing is. */
+export function lossLines(losses: Losses): string[] {
+  if (startsOf(losses).length === 0) return [];
+  const { lost, doubtful, missing } = losses;
   return [
-    `Lost: ${extentOf(loss.starts.length, loss.share)}. A get that finds nothing there fails.`,
-    `${waysOut(loss)}.`,
-  ];
+    lost.starts.length > 0 &&
+    `Lost: ${extentOf(lost.starts.length, lost.share)}. A get that finds nothing there fails.`,
+    doubtful.starts.length > 0 &&
+    `In doubt: ${extentOf(doubtful.starts.length, doubtful.share)}. Acknowledged writes may be ` +
+      "only on the missing disks, so a get there may find an older value, or none.",
+    missing.length > 0 && `Missing disks: ${namesOf(missing)}. Reaping has stopped.`,
+    `${waysOut(awaitedNodes(losses))}.`,
+  ].flatMap((line) => line || []);
 }

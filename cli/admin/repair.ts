@@ -29,7 +29,7 @@ interface Outcome {
 }
 
 export async function repair(access: Access): Promise<number> {
-  const { cluster: { members }, loss } = await survey(access, await access.members());
+  const { cluster: { members }, losses } = await survey(access, await access.members());
   const startedAtMs = performance.now();
   const nodes: Outcome[] = [];
   const failures: ClusterError[] = [];
@@ -54,14 +54,14 @@ export async function repair(access: Access): Promise<number> {
   const found = complete && nodes.every(({ rangesDiffering }) => rangesDiffering === 0)
     ? "all replicas were equal"
     : `${plural(keysRepaired, "copy of a key", "copies of keys")} repaired`;
-  report(access.isJson, { complete, keysRepaired, ...lossFields(loss), nodes }, [
+  report(access.isJson, { complete, keysRepaired, ...lossFields(losses), nodes }, [
     ...table(["NODE", ...numeric], rows, numeric),
     "",
     ...nodes.flatMap(({ id, problems }) => problems.map((problem) => `${id}: ${problem}`)),
     `${complete ? "Done in" : "Incomplete after"} ${took}: ${found}.`,
-    ...lossLines(loss),
+    ...lossLines(losses),
   ]);
-  return complete && loss.starts.length === 0 ? 0 : EXIT_UNWELL;
+  return complete && losses.lost.starts.length === 0 ? 0 : EXIT_UNWELL;
 }
 
 async function compare(access: Access, url: string, status: NodeStatus): Promise<Comparison> {

@@ -44,7 +44,7 @@ export async function status(access: Access, flags: { readonly strict?: true }):
     if (kind !== "refused") report(access.isJson, nothing, []);
     throw error;
   });
-  const { cluster, view, loss } = await survey(access, found);
+  const { cluster, view, losses } = await survey(access, found);
   const { cluster: name, clusterId = null, config: { n, r, w } } = cluster.reached[0].status;
   const transfers = await transfersOf(access, cluster);
   const shareOf = (id: string): number =>
@@ -71,7 +71,7 @@ export async function status(access: Access, flags: { readonly strict?: true }):
   const warnings = nodes.flatMap(({ id, warnings, warningCodes }) =>
     warnings.map((warning, i) => `${id}: ${warning} [${warningCodes[i]}]`)
   );
-  const facts = { cluster: name, clusterId, n, r, w, transfersLeft, ...lossFields(loss) };
+  const facts = { cluster: name, clusterId, n, r, w, transfersLeft, ...lossFields(losses) };
   const verdict = [
     healthy ? "Healthy: all members are up and ready." : `Not healthy: ${faults.join(", ")}.`,
     ...Math.min(n, nodes.length) === 1 ? ["Each key has only one copy."] : [],
@@ -87,7 +87,7 @@ export async function status(access: Access, flags: { readonly strict?: true }):
     "",
     ...warnings,
     ...transfersLeft ? [`${plural(transfersLeft, "transfer")} left.`] : [],
-    ...lossLines(loss),
+    ...lossLines(losses),
     ...exposureLines(nodes),
     verdict.join(" "),
   ]);

@@ -53,16 +53,16 @@ export async function transfers(
   const cluster = await access.members();
   if (watch) return await follow(access, cluster);
   const state = await readTransfers(access, cluster);
-  const { loss } = await survey(access, cluster);
+  const { losses } = await survey(access, cluster);
   const header = ["RANGE", "FROM", "TO", "PHASE", "KEYS"];
   const rows = state.moving.map(({ range, from, to, phase, keys }) =>
     [range, from ?? "-", to ?? "-", phase, keys.toLocaleString("en")].map(String)
   );
-  report(access.isJson, { ...state, ...lossFields(loss) }, [
+  report(access.isJson, { ...state, ...lossFields(losses) }, [
     ...rows.length === 0 ? [] : [...table(header, rows, ["RANGE", "KEYS"]), ""],
     sentence(state, null),
     ...state.warnings,
-    ...lossLines(loss),
+    ...lossLines(losses),
   ]);
   return !state.done && state.unreachable.length > 0 ? EXIT_UNWELL : 0;
 }
@@ -72,7 +72,12 @@ async function follow(access: Access, cluster: Members): Promise<number> {
   let start = { left: -1, atMs: 0 };
   let last = { left: 0, facts: "", atMs: 0 };
   for (;;) {
-    const state = await readTransfers(access, cluster);
+    let state = await readTransfers(access, cluster);
+    if (state.done) {
+      cluster = await findAgain(access, cluster);
+      const left = copiesLeft(cluster);
+      state = { ...state, left, done: left === 0 };
+    }
     const { left, done } = state;
     const atMs = performance.now();
     // Another change of the membership starts the estimate anew.
@@ -84,11 +89,11 @@ async function follow(access: Access, cluster: Members): Promise<number> {
     if (!isStuck || atMs - last.atMs >= SILENCE_MS) {
       // Warnings may say why nothing moves, and an estimate from earlier progress would mislead.
       const [estimate, warnings] = isStuck ? [null, state.warnings] : [msLeft, []];
-      const loss = done ? (await survey(access, cluster)).loss : null;
-      report(access.isJson, { ...state, msLeft: estimate, ...loss && lossFields(loss) }, [
+      const losses = done ? (await survey(access, cluster)).losses : null;
+      report(access.isJson, { ...state, msLeft: estimate, ...losses && lossFields(losses) }, [
         sentence(state, estimate),
         ...warnings,
-        ...loss === null ? [] : lossLines(loss),
+        ...losses === null ? [] : lossLines(losses),
       ]);
       last = { left, facts, atMs };
     }
@@ -96,6 +101,16 @@ async function follow(access: Access, cluster: Members): Promise<number> {
     await sleep(POLL_MS);
     cluster = await findAgain(access, cluster);
   }
+}
+
+/**
+ * What survivors still copy from each other, where a removed owner has no successor. They would wait for
+ * a member that is down, and a watch does not.
+ */
+function copiesLeft({ reached, unreached }: Members): number {
+  if (unreached.length > 0) return 0;
+  return reached.map(({ status }) => status.recovery)
+    .reduce((sum, { status, ranges }) => status === "settled" ? sum + ranges : sum, 0);
 }
 
 function sentence({ done, left, leaving, unreachable }: Transfers, msLeft: number | null): string {

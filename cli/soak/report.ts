@@ -4,7 +4,7 @@ import type { Availability, Share } from "../../cluster/soak/availability.ts";
 import { ACT_NAMES, ACTS, isOperatorAct } from "../../cluster/soak/acts.ts";
 import type { FailedAct } from "../../cluster/soak/operator.ts";
 import type { SoakReport } from "../../cluster/soak/run.ts";
-import { formatSeconds } from "../../lib/text/format.ts";
+import { formatSeconds, plural } from "../../lib/text/format.ts";
 
 const SHOWN_MAX = 10;
 
@@ -37,13 +37,22 @@ export function describe(report: SoakReport): string {
       shareOf(attempts.whole.gets, attempts.whole.puts, attempts.cut.gets, attempts.cut.puts)
     } succeeded at the first node asked, or the next`,
     `  suspicions    ${report.falseSuspicions} of nodes that nothing had happened to`,
-    ...report.lostRangesAccepted === 0 ? [] : [
-      `  lost ranges   ${report.lostRangesAccepted} after the load; their loss was accepted`,
-    ],
+    ...acceptedOf(report).map((text) => `  given up      ${text} after the load`),
     "",
     `Checked after ${rounds === 1 ? "the load" : "each round"}, on the nodes' disks:`,
     ...checks(report),
   ].join("\n");
+}
+
+/** The ranges whose loss was accepted, such as "3 ranges in doubt". */
+export function acceptedOf(
+  counts: Pick<SoakReport, "lostRangesAccepted" | "doubtfulRangesAccepted">,
+): string[] {
+  return Object.entries({
+    "lost": counts.lostRangesAccepted,
+    "in doubt": counts.doubtfulRangesAccepted,
+  })
+    .flatMap(([state, count]) => count === 0 ? [] : `${plural(count, "range")} ${state}`);
 }
 
 function unservedLines(unserved: SoakReport["availability"]["unserved"]): string[] {

@@ -15,6 +15,7 @@ import {
 import { formatSeconds } from "../../lib/text/format.ts";
 import { EXIT_REFUSED, fail } from "../options.ts";
 import { describeChecks, describeUnproven } from "../simulation_report.ts";
+import { acceptedOf } from "./report.ts";
 
 /** Exits with 2 when real processes cannot run the scenario. */
 export async function runScenarioFile(
@@ -51,6 +52,7 @@ export function describeLiveRun(scenario: Scenario, result: LiveRunResult): stri
     `${indeterminate} indeterminate`,
     `faults: ${happened.join(", ") || "none"}`,
     ...(acts.length === 0 ? [] : [`accepted: ${acts.join(", ")}`]),
+    ...acceptedOf(result).map((text) => `given up: ${text}`),
     ...result.skipped.map(({ index, kind, why }) => `skipped: faults[${index}] (${kind}): ${why}`),
     converged
       ? `converged ${formatSeconds(tookMs)} after healing`

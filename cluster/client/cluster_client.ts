@@ -129,10 +129,10 @@ export class ClusterClient {
     return null;
   }
 
-  /** Gives up the missing data of the lost ranges with these starts, on one of their owners. */
-  async acceptLoss(owner: Target, ranges: readonly Position[]): Promise<void> {
+  /** Gives up the missing data of the ranges with these starts, on one member. */
+  async acceptLoss(member: Target, ranges: readonly Position[]): Promise<void> {
     const question = { body: { ranges }, timeoutMs: this.#changeTimeoutMs };
-    await this.ask(owner, "POST /membership/accept-loss", question);
+    await this.ask(member, "POST /membership/accept-loss", question);
   }
 
   /** The progress of membership changes, as the node knows it. */

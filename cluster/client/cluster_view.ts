@@ -5,10 +5,11 @@
 import type { Position } from "../../lib/dynamo/ring/position.ts";
 import { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
+import type { Losses } from "../../lib/node_api/losses.ts";
 import type { NodeApi, NodeStatus, Shape } from "../../lib/node_api/routes.ts";
 import { type ClusterClient, type NodeAddress, ringStateOf } from "./cluster_client.ts";
 import { asFailure, ClusterError } from "./cluster_error.ts";
-import { acceptOnOwners, type Survey, survey } from "./loss.ts";
+import { acceptOnMembers, type Survey, survey } from "./loss.ts";
 import { findMembers } from "./members.ts";
 
 /** The membership as one node knows it. */
@@ -122,16 +123,18 @@ export class ClusterView {
     return await this.client.ask(this.cluster.node(id), "POST /anti-entropy", { body });
   }
 
-  /** The starts of the lost ranges. */
-  async lostRanges(): Promise<readonly Position[]> {
-    return (await this.survey())?.loss.starts ?? [];
+  /** Null while there is no view of the cluster. */
+  async losses(): Promise<Losses | null> {
+    return (await this.survey())?.losses ?? null;
   }
 
-  /** Does what `admin accept-loss` does, once. Returns the number of ranges that were lost. */
-  async acceptLoss(): Promise<number> {
+  /** Does what `admin accept-loss` does, once. Returns the starts of the ranges that it has found. */
+  async acceptLoss(): Promise<Record<"lost" | "doubtful", readonly Position[]>> {
     const found = await this.survey();
-    if (found !== null) await acceptOnOwners(this.client, found.cluster, found.loss.starts);
-    return found?.loss.starts.length ?? 0;
+    const lost = found?.losses.lost.starts ?? [];
+    const doubtful = found?.losses.doubtful.starts ?? [];
+    await acceptOnMembers(this.client, found?.cluster.reached ?? [], lost, doubtful);
+    return { lost, doubtful };
   }
 
   /** Null while no member answers, or the members disagree about the ring. */

@@ -1,15 +1,16 @@
-/** A cluster's lost ranges. Only its owners know that a range is lost, so all members are asked. */
-import { type ClusterView, type Loss, lossOf } from "../../lib/dynamo/health.ts";
+/** A cluster's ranges that are lost or in doubt. Only its owners know of a lost one, so all are asked. */
+import type { ClusterView, MemberReport } from "../../lib/dynamo/health.ts";
 import type { Position } from "../../lib/dynamo/ring/position.ts";
+import { type Losses, lossesOf } from "../../lib/node_api/losses.ts";
 import type { ClusterClient } from "./cluster_client.ts";
 import { asFailure, type ClusterError } from "./cluster_error.ts";
 import { findAgain, type Members } from "./members.ts";
 
-/** The members' states and a ring that fit together, and the loss that they show. */
+/** The members' states and a ring that fit together, and the losses that they show. */
 export interface Survey {
   readonly cluster: Members;
   readonly view: ClusterView;
-  readonly loss: Loss;
+  readonly losses: Losses;
 }
 
 /**
@@ -28,21 +29,28 @@ export async function survey(client: ClusterClient, found: Members): Promise<Sur
   const cluster = { ...asked, members };
   const reports = members.map((each) => [each.id, "status" in each ? each.status : null] as const);
   const view = { ranges: ring.ranges, members: new Map(reports) };
-  return { cluster, view, loss: lossOf(view) };
+  return { cluster, view, losses: lossesOf(view) };
 }
 
 /**
- * Tells each owner that answers to give up these lost ranges. Returns the owners' failures, and throws
- * one for which the input is to blame, such as a wrong secret.
+ * Tells these members to give up the lost ranges, and to end the doubts about the others. Returns their
+ * failures, and throws one for which the input is to blame, such as a wrong secret.
  */
-export async function acceptOnOwners(
+export async function acceptOnMembers(
   client: ClusterClient,
-  { reached }: Members,
-  starts: readonly Position[],
+  members: readonly {
+    readonly url: string;
+    readonly status: Pick<MemberReport, "recovery"> | null;
+  }[],
+  lost: readonly Position[],
+  doubtful: readonly Position[],
 ): Promise<ClusterError[]> {
-  const lost = new Set(starts);
-  const answers = await Promise.all(reached.map(({ url, status: { recovery } }) => {
-    const ranges = recovery.neverComplete?.filter((start) => lost.has(start)) ?? [];
+  const answers = await Promise.all(members.map(({ url, status }) => {
+    const { neverComplete = [], doubtful: known = [] } = status?.recovery ?? {};
+    // A member that has yet to copy a range in doubt would take it for complete. It hears from the others.
+    const isBehind = !new Set(neverComplete).isDisjointFrom(new Set(doubtful));
+    const named = new Set([...lost, ...isBehind ? [] : doubtful]);
+    const ranges = [...named.intersection(new Set([...neverComplete, ...known]))];
     return ranges.length === 0 ? undefined : client.acceptLoss(url, ranges).catch(asFailure);
   }));
   const failures = answers.flatMap((answer) => answer ?? []);

@@ -69,6 +69,9 @@ export interface LiveRunResult {
   readonly faults: Readonly<Partial<Record<FaultKind, number>>>;
   /** Membership changes that the cluster committed; others were not possible. */
   readonly committed: Readonly<Partial<Record<ActKind, number>>>;
+  /** Ranges whose loss a fault accepted, or the run itself after the load. */
+  readonly lostRangesAccepted: number;
+  readonly doubtfulRangesAccepted: number;
   readonly skipped: readonly SkippedFault[];
   readonly loadMs: number;
   readonly convergence: Convergence;
@@ -135,13 +138,19 @@ async function carryOut(
   const startedMs = performance.now();
   const nowUs = () => Math.round((performance.now() - startedMs) * 1_000);
   const clientLinks = new LinkFaults(random.child("client links"), nowUs);
+  const accepted = { lost: new Set<string>(), doubtful: new Set<string>() };
+  const acceptLoss = async () => {
+    const { lost, doubtful } = await view.acceptLoss();
+    for (const start of lost) accepted.lost.add(start);
+    for (const start of doubtful) accepted.doubtful.add(start);
+  };
   const faults = new ScenarioFaults({
     cluster,
     scenario,
     clientLinks,
     nowUs,
     random: random.child("membership"),
-    acceptLoss: () => view.acceptLoss(),
+    acceptLoss,
     onFault: (fault, begins) => onFault?.(fault, begins, nowUs() / 1_000),
   });
   const urlOf = (node: NodeId) => cluster.node(node).url;
@@ -172,14 +181,14 @@ async function carryOut(
     followed.ring = settling?.views[0]?.ring ?? followed.ring;
     const { ring } = followed;
     // Every disk that will ever return is back.
-    await view.acceptLoss();
+    await acceptLoss();
     const convergence = await untilConverged(
       view,
       [...clients.keys],
       scenario.convergeWithinMs - (settling?.tookMs ?? 0),
       async (keys) => {
         // A wiped node may have learnt only now which ranges it owns.
-        await view.acceptLoss();
+        await acceptLoss();
         if (!healsItself(scenario)) await readAll(ring, urlOf, keys);
       },
     );
@@ -195,6 +204,8 @@ async function carryOut(
       ...figures,
       faults: injected,
       committed,
+      lostRangesAccepted: accepted.lost.size,
+      doubtfulRangesAccepted: accepted.doubtful.size,
       loadMs,
       convergence,
     };

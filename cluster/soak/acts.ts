@@ -37,7 +37,7 @@ const ABOUT_LISTED_ACTS = {
 export const REFUSED_ACTS = {
   ...UNSUPPORTED,
   "accept-loss":
-    "a soak destroys no range, and after each round it accepts the loss of any that is lost",
+    "a soak destroys no range, and after each round it accepts the loss of any that is lost or in doubt",
 } as const;
 
 /** The acts of `--acts all`, and what they do. */

@@ -30,7 +30,7 @@ async function isRedundant(view: ClusterView): Promise<boolean> {
       view.membership(id),
     ]);
     const kept = Object.values(hints).reduce((sum, count) => sum + count, 0);
-    return kept === 0 && recovery.status === "settled" && !isMoving;
+    return kept === 0 && recovery.status === "settled" && recovery.ranges === 0 && !isMoving;
   }));
   if (!states.every(Boolean)) return false;
   const comparisons = await Promise.all(running.map((id) => view.antiEntropy(id)));

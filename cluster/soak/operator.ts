@@ -4,7 +4,9 @@
  * full member again. The first failed check ends the acts.
  */
 import { setTimeout as delay } from "node:timers/promises";
+import { W_MIN } from "../../lib/dynamo/recovery/doubts.ts";
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
+import { startsOf } from "../../lib/node_api/losses.ts";
 import type { SeededRandom } from "../../lib/random/seeded.ts";
 import { forEachConcurrently } from "../client/convergence.ts";
 import type { ClusterView } from "../client/cluster_view.ts";
@@ -253,19 +255,18 @@ export class Operator {
         throw new CheckFailure(`${member.id} calls a stored key absent`);
       }
     };
-    const hasLoss = async () => (await view.lostRanges()).length > 0;
     const isLost = nodes.length === (await view.primaries(UNMOUNTED_KEY)).length;
+    const isInDoubt = nodes.length >= Math.max(W_MIN, cluster.initialConfig.config.w);
     await this.withoutVolumes(nodes, async () => {
       await this.probes.until(async () => {
         await requireNotAbsent();
-        return !isLost || await hasLoss() ? null : "no node tells of a lost range";
+        const { lost, missing = [] } = await view.losses() ?? {};
+        if (isLost && !lost?.starts.length) return "no node tells of a lost range";
+        return isInDoubt && missing.length === 0 ? "no node tells of a range in doubt" : null;
       });
       await this.wait();
       await requireNotAbsent();
     });
-    await this.probes.until(async () =>
-      await hasLoss() ? "a range is lost with all volumes back" : null
-    );
     await requireNotAbsent();
   }
 
@@ -298,6 +299,11 @@ export class Operator {
     } finally {
       await Promise.all([...missing.keys()].map(mount));
     }
+    await this.probes.until(async () => {
+      const losses = await this.options.view.losses();
+      const isWhole = losses !== null && startsOf(losses).length === 0;
+      return isWhole ? null : "a range is lost or in doubt with all volumes back";
+    });
   }
 
   private async restoreOldBackup(node: HandStartedNode): Promise<void> {

@@ -97,6 +97,8 @@ export interface SoakReport {
   readonly convergence: Convergence;
   /** Ranges that were still lost after the load. Their loss was accepted, which excuses no lost write. */
   readonly lostRangesAccepted: number;
+  /** The same for ranges that were in doubt. */
+  readonly doubtfulRangesAccepted: number;
   readonly keysChecked: number;
   readonly verdict: Verdict;
   /** The operator's act whose check has failed, which ends a soak. */
@@ -173,7 +175,7 @@ class Soak {
   private readonly history: SoakHistory | null;
   private failedAct: FailedAct | null = null;
   private loadMs = 0;
-  private lostRangesAccepted = 0;
+  private readonly accepted = { lostRangesAccepted: 0, doubtfulRangesAccepted: 0 };
 
   constructor(private readonly options: SoakOptions) {
     this.random = SeededRandom.from(options.seed);
@@ -337,7 +339,9 @@ class Soak {
     this.loadMs += Math.round(performance.now() - startedMs);
     options.onHealing?.();
     const moves = await part.untilMoved();
-    this.lostRangesAccepted += await view.acceptLoss();
+    const { lost, doubtful } = await view.acceptLoss();
+    this.accepted.lostRangesAccepted += lost.length;
+    this.accepted.doubtfulRangesAccepted += doubtful.length;
     const { written } = ledger;
     const settleMs = options.settleMs - (moves?.tookMs ?? 0);
     const convergence = await untilConverged(view, written, settleMs);
@@ -373,7 +377,7 @@ class Soak {
       falseSuspicions: this.watches.reduce((sum, { count }) => sum + count, 0),
       moves: moves ?? null,
       convergence: convergence as Convergence,
-      lostRangesAccepted: this.lostRangesAccepted,
+      ...this.accepted,
       keysChecked: ends.reduce((sum, end) => sum + end.keysChecked, 0),
       verdict,
       failedAct,

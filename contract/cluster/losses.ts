@@ -1,17 +1,22 @@
-/** Which ranges are lost, or would be, by the verdict that `admin` and the simulator use. */
-import { type Loss, lossOf, type MemberReport, rangeViewsOf } from "../../lib/dynamo/health.ts";
+/** Which ranges are lost or in doubt, or would be lost, by the verdict that `admin` and the simulator use. */
+import { type MemberReport, rangeViewsOf } from "../../lib/dynamo/health.ts";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import type { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
-import type { LostRanges, NodeView } from "../api.ts";
+import { awaitedNodes, type Losses, lossesOf } from "../../lib/node_api/losses.ts";
+import type { ClusterSummary, LostRanges, NodeView } from "../api.ts";
 
-export function currentLoss(ring: Ring, nodes: readonly NodeView[]): Loss {
+export function currentLosses(ring: Ring, nodes: readonly NodeView[]): Losses {
   return lossWith(ring, nodes, ({ state, status }) => state === "running" ? status : null);
 }
 
-export function lostRangesOf({ starts, share, waitingFor }: Loss): LostRanges | null {
-  if (starts.length === 0) return null;
-  return { planId: positionOf(starts.join()), ranges: starts.length, share, waitingFor };
+export function shownLosses(losses: Losses | null): Pick<ClusterSummary, "lost" | "doubtful"> {
+  if (losses === null) return { lost: null, doubtful: null };
+  const { lost, doubtful, missing } = losses;
+  const planId = positionOf(JSON.stringify([lost.starts, doubtful.starts, missing]));
+  const shown = ({ starts, share }: typeof doubtful, waitingFor: readonly NodeId[]) =>
+    starts.length === 0 ? null : { planId, ranges: starts.length, share, waitingFor, missing };
+  return { lost: shown(lost, lost.waitingFor), doubtful: shown(doubtful, awaitedNodes(losses)) };
 }
 
 /** The ranges that only this node's disk has complete; null if there are none. */
@@ -23,8 +28,8 @@ export function lossByWipe(
   const neverComplete = ring.rangesOf(id).map((range) => ring.range(range).start);
   const wiped = { ready: true, recovery: { status: "recovering", neverComplete }, peers: {} };
   // A node that is down still has the disk that its last status describes.
-  const before = lossWith(ring, nodes, ({ status }) => status);
-  const after = lossWith(ring, nodes, (node) => node.id === id ? wiped : node.status);
+  const before = lossWith(ring, nodes, ({ status }) => status).lost;
+  const after = lossWith(ring, nodes, (node) => node.id === id ? wiped : node.status).lost;
   const ranges = after.starts.length - before.starts.length;
   return ranges > 0 ? { ranges, share: after.share - before.share } : null;
 }
@@ -33,7 +38,7 @@ function lossWith(
   ring: Ring,
   nodes: readonly NodeView[],
   reportOf: (node: NodeView) => MemberReport | null,
-): Loss {
+): Losses {
   const ranges = rangeViewsOf(ring);
-  return lossOf({ ranges, members: new Map(nodes.map((node) => [node.id, reportOf(node)])) });
+  return lossesOf({ ranges, members: new Map(nodes.map((node) => [node.id, reportOf(node)])) });
 }

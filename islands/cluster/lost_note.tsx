@@ -1,23 +1,38 @@
-/** The lost ranges, and the way to accept their loss: it is shown first, and then confirmed. */
+/** The ranges that are lost or in doubt, and the way to accept their loss: shown first, then confirmed. */
 import { ActForm } from "../../components/act_form.tsx";
+import { namesOf } from "../../lib/node_api/losses.ts";
 import { commandLine } from "../../lib/text/command.ts";
 import { formatRanges } from "../../lib/text/format.ts";
 import { Acting } from "./acting.tsx";
 import type { ModelProps } from "./cluster_model.ts";
 
 export function LostNote({ model }: ModelProps) {
-  const { id, lost, isAttached } = model.cluster.value;
-  if (lost === null) return null;
-  const { planId, waitingFor } = lost;
+  const { id, lost, doubtful, isAttached } = model.cluster.value;
+  // The ranges in doubt also wait for all that the lost ones wait for.
+  const shown = doubtful ?? lost;
+  if (shown === null) return null;
+  const { planId, waitingFor, missing } = shown;
   const busy = model.busy.value;
   return (
     <div class="trouble lost">
       <p role="alert">
-        <strong>Lost: {formatRanges(lost)}.</strong>{" "}
-        No owner has a disk that was ever complete, so a get that finds no value there fails. Puts
-        still work. The cluster waits for earlier disks of{" "}
-        {waitingFor.join(", ")}. Bring them back one node at a time, so that each can copy what was
-        written since.
+        {lost !== null && (
+          <>
+            <strong>Lost: {formatRanges(lost)}.</strong>{" "}
+            No owner has a disk that was ever complete, so a get that finds no value there fails.
+            Puts still work.{" "}
+          </>
+        )}
+        {doubtful !== null && (
+          <>
+            <strong>In doubt: {formatRanges(doubtful)}.</strong>{" "}
+            Acknowledged writes may be only on the missing disks.{" "}
+          </>
+        )}
+        {missing.length > 0 && `Missing: ${namesOf(missing)}. Reaping has stopped. `}
+        {waitingFor.length > 0 &&
+          `The cluster waits for earlier disks of ${waitingFor.join(", ")}. Bring them back one ` +
+            "node at a time, so that each can copy what was written since."}
         {isAttached && (
           <>
             {" "}If they are gone for good, run <code>{commandLine("admin accept-loss")}</code>.
@@ -25,7 +40,7 @@ export function LostNote({ model }: ModelProps) {
         )}
       </p>
       {!isAttached && (
-        // The key closes the confirmation when other ranges are lost than it has shown.
+        // The key closes the confirmation when the ranges are other ones than it has shown.
         <details class="confirm" key={planId}>
           <summary>Accept the loss …</summary>
           <Acting model={model}>
@@ -35,9 +50,11 @@ export function LostNote({ model }: ModelProps) {
               onAct={() => void model.acceptLoss(planId)}
             >
               <p>
-                What the owners hold of {formatRanges(lost)}{" "}
-                will count as complete, and every key that they lack as absent. This cannot be
-                undone.
+                {lost !== null &&
+                  `What the owners hold of ${formatRanges(lost)} will count as complete, and ` +
+                    "every key that they lack as absent. "}
+                {doubtful !== null && "Writes that only the missing disks have are given up. "}
+                This cannot be undone.
               </p>
               <button
                 type="submit"

@@ -126,9 +126,11 @@ export const Transfers = z.object(
 
 export const AcceptLossRequest = request({
   ranges: z.array(position, "a list of starts of ranges, as in /ring")
-    .describe("The starts of the lost ranges"),
+    .describe("The starts of the ranges that are lost or in doubt"),
 });
 
 export const AcceptedLoss = z.object({
-  accepted: z.array(position).describe("Those of them that were lost on this node"),
+  accepted: z.array(position).describe(
+    "Those of them that were lost on this node, or whose doubt has ended",
+  ),
 });

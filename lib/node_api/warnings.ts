@@ -8,6 +8,7 @@ export const WARNING_CODES = [
   "store-set-aside",
   "outdated-store",
   "ranges-lost",
+  "ranges-in-doubt",
   "keys-near-limit",
   "keys-at-limit",
   "copies-refused",

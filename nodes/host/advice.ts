@@ -27,5 +27,5 @@ export function rescueAdvice(url: string): string {
   return "If the file was only renamed, rename it back. Otherwise, before you stop the node, save " +
     `the keys with '${admin} export --url ${url} --out FILE' and the secret. Then start the node ` +
     `on an empty directory, and when it is ready run '${admin} import --url ${url} --in FILE'. ` +
-    `If ranges are lost after that, run '${admin} accept-loss --url ${url}'`;
+    `If ranges are lost or in doubt after that, run '${admin} accept-loss --url ${url}'`;
 }

@@ -8,7 +8,7 @@ import type { Observation } from "../../lib/dynamo/types/observations.ts";
 import { formatSeconds } from "../../lib/text/format.ts";
 import type { NodeLog } from "../system/log.ts";
 import { siblingWarnings } from "./fitness.ts";
-import { lossWarnings, ownLoss } from "./loss.ts";
+import { lossWarnings, ownLosses } from "./loss.ts";
 import type { NodeService } from "./node_service.ts";
 
 /** Some states change without an event, such as a disk that has room again. */
@@ -19,6 +19,21 @@ const STEADY_MS = 2_000;
 const UNCONFIRMED_MS = 5_000;
 /** What comes and goes, such as siblings or failed accesses, is over after so long without it. */
 const PAUSE_MS = 60_000;
+
+/** For a loss and a doubt: the warning, the line at the end, and its reason if nobody accepted it here. */
+const LOSSES = [{
+  condition: "loss",
+  ranges: "lost",
+  code: "ranges-lost",
+  over: "no range of the node is lost",
+  why: "it has copied them from a complete disk, or has handed them over",
+}, {
+  condition: "doubt",
+  ranges: "doubtful",
+  code: "ranges-in-doubt",
+  over: "no range is in doubt",
+  why: "enough disks are back, or the loss was accepted at another member",
+}] as const;
 
 const RECOVERY_CAUSES = {
   replaced: "the disk is new or was replaced",
@@ -38,6 +53,7 @@ type Condition =
   | "storage"
   | "recovery"
   | "loss"
+  | "doubt"
   | "unconfirmed"
   | "outdated"
   | "transfers"
@@ -55,8 +71,8 @@ export class ChangeLog {
   private accessFailedAt = -Infinity;
   /** What the present transfers have brought to this node. */
   private taken = { ranges: 0, keys: 0 };
-  /** How many of the lost ranges the log has told of. */
-  private lostTold = 0;
+  /** How many ranges that are lost, or in doubt, the log has told of. */
+  private readonly told = { loss: 0, doubt: 0 };
 
   /** The node must not have taken its first step. */
   constructor(private readonly node: NodeService, private readonly log: NodeLog) {
@@ -95,10 +111,10 @@ export class ChangeLog {
         );
       }
       case "loss-accepted":
-        log.warn(`an operator has accepted the loss of ${observation.ranges} of its ranges`, {
+        log.warn(`an operator has accepted the loss of ${observation.ranges} ranges`, {
           event: "loss-accepted",
         });
-        return this.lookAtLoss("the loss was accepted");
+        return this.lookAtLosses("the loss was accepted");
       case "range-taken":
         this.taken.ranges++;
         this.taken.keys += observation.keys;
@@ -121,7 +137,7 @@ export class ChangeLog {
     const { replica, uptimeMs } = this.node;
     this.lookAtStorage();
     this.lookAtTransfers();
-    this.lookAtLoss("it has copied them from a complete disk, or has handed them over");
+    this.lookAtLosses();
     const { status, waitingFor } = replica.recovery;
     if (replica.diskSuspicion !== null) {
       // Mostly the other owners answer at once, and the start says what became of the disk.
@@ -140,18 +156,22 @@ export class ChangeLog {
     }
   }
 
-  /** Recovery and transfers find lost ranges one by one: one line tells of the first, one of all. */
-  private lookAtLoss(whyOver: string): void {
-    const { replica } = this.node;
-    const loss = ownLoss(replica);
-    const { length } = loss.starts;
+  /** Recovery and transfers find such ranges one by one: one line tells of the first, one of all. */
+  private lookAtLosses(whyOver?: string): void {
+    const { node: { replica }, told } = this;
+    const losses = ownLosses(replica);
     const isFinal = replica.recovery.status === "settled" && replica.ring.steps.length === 0;
-    const isNews = length > this.lostTold && (isFinal || this.lostTold === 0);
-    if (isNews || length < this.lostTold) this.lostTold = length;
-    if (length === 0) return this.end("loss", `no range of the node is lost: ${whyOver}`);
-    if (!isNews) return;
-    if (!this.since.has("loss")) this.since.set("loss", performance.now());
-    for (const { text } of lossWarnings(loss)) this.log.error(text, { event: "loss-began" });
+    for (const { condition, ranges, code, over, why } of LOSSES) {
+      const { length } = losses[ranges].starts;
+      const isNews = length > told[condition] && (isFinal || told[condition] === 0);
+      if (isNews || length < told[condition]) told[condition] = length;
+      if (length === 0) this.end(condition, `${over}: ${whyOver ?? why}`);
+      if (!isNews) continue;
+      if (!this.since.has(condition)) this.since.set(condition, performance.now());
+      for (const { text } of lossWarnings(losses).filter((each) => each.code === code)) {
+        this.log.error(text, { event: `${condition}-began` });
+      }
+    }
   }
 
   private lookAtStorage(): void {

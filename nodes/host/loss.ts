@@ -1,19 +1,29 @@
-/** What a node and `admin` say of lost ranges (`lib/dynamo/recovery/holdings.ts`). */
-import type { Loss } from "../../lib/dynamo/health.ts";
+/** What a node and `admin` say of ranges that are lost or in doubt (`lib/dynamo/recovery`). */
+import type { Position } from "../../lib/dynamo/ring/position.ts";
 import type { Replica } from "../../lib/dynamo/replica.ts";
+import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import { type Losses, namesOf } from "../../lib/node_api/losses.ts";
 import type { Warning } from "../../lib/node_api/warnings.ts";
 import { commandLine } from "../../lib/text/command.ts";
 import { wordFor } from "../../lib/text/format.ts";
 
-/** The lost ranges among those that the node owns. It knows nothing of the others. */
-export function ownLoss({ lostRanges: starts, membership }: Replica): Loss {
+/**
+ * The lost ranges among those that the node owns, and the cluster's ranges in doubt. Here those include
+ * lost ones, which only their owners can tell apart.
+ */
+export function ownLosses({ lostRanges, recovery, membership }: Replica): Losses {
   const { ring } = membership;
-  const ranges = starts.map((start) => ring.rangeAt(start));
-  const owners = new Set(ranges.flatMap((range) => ring.primaries(range)));
-  return {
+  const { doubtful = [], missing = [] } = recovery;
+  const measured = (starts: readonly Position[]) => ({
     starts,
-    share: ranges.reduce((sum, range) => sum + ring.shareOf(range), 0),
-    waitingFor: [...owners].filter((id) => membership.isActive(id)).toSorted(),
+    share: starts.reduce((sum, start) => sum + ring.shareOf(ring.rangeAt(start)), 0),
+  });
+  const owners = new Set(lostRanges.flatMap((start) => ring.primaries(ring.rangeAt(start))));
+  const waitingFor = [...owners].filter((id) => membership.isActive(id)).toSorted();
+  return {
+    lost: { ...measured(lostRanges), waitingFor },
+    doubtful: measured(doubtful),
+    missing: missing.map((disk) => ({ ...disk, removed: !membership.isActive(disk.id) })),
   };
 }
 
@@ -24,25 +34,33 @@ export function extentOf(ranges: number, share: number): string {
 }
 
 /**
- * The ways to end a loss, without the last full stop. After a removal the owners are the survivors, which
- * have no earlier disk.
+ * The ways to end a loss or a doubt, without the last full stop. After a removal the owners are the
+ * survivors, which have no earlier disk.
  */
-export function waysOut({ waitingFor }: Loss): string {
+export function waysOut(waitingFor: readonly NodeId[]): string {
   const rest =
     `If a removed node's disk is left, import what '${commandLine("admin export --store")}' ` +
     `saves of it. Give up what stays missing with '${commandLine("admin accept-loss")}'`;
-  if (waitingFor.length === 0) return `All its owners were removed. ${rest}`;
-  return `The cluster waits for any earlier disks of ${
-    waitingFor.join(", ")
-  }: start each owner or ` +
-    "former owner that has one on that disk, one at a time. Move its present directory aside " +
-    `first, which has the writes since the loss. ${rest}`;
+  if (waitingFor.length === 0) return `A removed node cannot start on its disk again. ${rest}`;
+  const nodes = waitingFor.join(", ");
+  return `The cluster waits for any earlier disks of ${nodes}: start each owner or former owner ` +
+    "that has one on that disk, one at a time, and wait for its /ready?quorum. Move its present " +
+    `directory aside first, which has the writes since the loss. ${rest}`;
 }
 
-/** Empty if none of the node's ranges is lost. */
-export function lossWarnings(loss: Loss): Warning[] {
-  if (loss.starts.length === 0) return [];
-  const text = `the node owns ${extentOf(loss.starts.length, loss.share)} whose data is lost: no ` +
-    `owner has a disk that was ever complete. ${waysOut(loss)}`;
-  return [{ code: "ranges-lost", text }];
+/** Empty if none of the node's ranges is lost, and none of the cluster's is in doubt. */
+export function lossWarnings({ lost, doubtful, missing }: Losses): Warning[] {
+  const warnings: Warning[] = [];
+  if (lost.starts.length > 0) {
+    const text = `the node owns ${extentOf(lost.starts.length, lost.share)} whose data is lost: ` +
+      `no owner has a disk that was ever complete. ${waysOut(lost.waitingFor)}`;
+    warnings.push({ code: "ranges-lost", text });
+  }
+  if (doubtful.starts.length > 0) {
+    const text = `${extentOf(doubtful.starts.length, doubtful.share)} may lack acknowledged ` +
+      `writes that are only on the missing disks of ${namesOf(missing)}. Reaping has stopped. ` +
+      `'${commandLine("admin status")}' says what to do`;
+    warnings.push({ code: "ranges-in-doubt", text });
+  }
+  return warnings;
 }

@@ -17,7 +17,7 @@ import type { Counters } from "../../lib/dynamo/counters.ts";
 import type { Durations } from "../../lib/experiments/stats/latency_counts.ts";
 import { WARNING_CODES } from "../../lib/node_api/warnings.ts";
 import { VERSION } from "../system/version.ts";
-import { ownLoss } from "./loss.ts";
+import { ownLosses } from "./loss.ts";
 import type { NodeService } from "./node_service.ts";
 import { openFiles, openFilesMax } from "./open_files.ts";
 import { metricBuckets } from "./request_meter.ts";
@@ -110,9 +110,22 @@ function addState(registry: Registry, service: NodeService): void {
     status !== "settled",
   );
   gauge(registry, "dynamo_recovery_ranges_left", "Ranges that are not complete yet", ranges);
-  const { starts, share } = ownLoss(service.replica);
-  gauge(registry, "dynamo_lost_ranges", "This node's ranges that are lost", starts.length);
-  gauge(registry, "dynamo_lost_ring_ratio", "Their share of the ring, 0 to 1", share);
+  const { lost, doubtful, missing } = ownLosses(service.replica);
+  gauge(registry, "dynamo_lost_ranges", "This node's ranges that are lost", lost.starts.length);
+  gauge(registry, "dynamo_lost_ring_ratio", "Their share of the ring, 0 to 1", lost.share);
+  gauge(
+    registry,
+    "dynamo_doubtful_ranges",
+    "The cluster's ranges in doubt",
+    doubtful.starts.length,
+  );
+  const disks = new Gauge({
+    name: "dynamo_missing_disk",
+    help: "1 for each disk that ranges in doubt wait for",
+    labelNames: ["owner", "directory"],
+    registers: [registry],
+  });
+  for (const { id, dataId } of missing) disks.set({ owner: id, directory: dataId }, 1);
   const warnings = new Gauge({
     name: "dynamo_warnings",
     help: "The warnings in /status, by code",

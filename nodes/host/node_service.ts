@@ -30,7 +30,7 @@ import { copyWarnings, siblingWarnings } from "./fitness.ts";
 import { Host } from "./host.ts";
 import { KeyLimit } from "./key_limit.ts";
 import { type GateOptions, KvGate } from "./kv_gate.ts";
-import { lossWarnings, ownLoss } from "./loss.ts";
+import { lossWarnings, ownLosses } from "./loss.ts";
 import { clusterIdsOf, openMethodsOf } from "./node_identity.ts";
 import { type ContactListener, PeerContacts } from "./peer_contacts.ts";
 import { callBack, Reachability } from "./reachability.ts";
@@ -324,7 +324,7 @@ export class NodeService {
     const { replica, config } = this;
     return [
       ...this.storageWarnings,
-      ...lossWarnings(ownLoss(replica)),
+      ...lossWarnings(ownLosses(replica)),
       ...this.keyLimit.warnings,
       ...this.options.warnings?.(namesKeys) ?? [],
       ...copyWarnings(config, this.members.length),

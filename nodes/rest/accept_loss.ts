@@ -1,4 +1,4 @@
-/** `/membership/accept-loss`: the operator gives up the missing data of lost ranges. */
+/** `/membership/accept-loss`: the operator gives up the missing data of ranges. */
 import type { NodeService } from "../host/node_service.ts";
 import { problemOf } from "../http/problems.ts";
 import { askReplica } from "./ask_replica.ts";
@@ -11,12 +11,13 @@ export function acceptLossRoutes(service: NodeService): JsonRoutes {
   return {
     "POST /membership/accept-loss": {
       access: "secret",
-      summary: "Give up the missing data of lost ranges",
+      summary: "Give up the missing data of ranges that are lost or in doubt",
       description:
-        "What this node holds of the ranges counts as complete from then on, so a key that it " +
-        "lacks is absent. Ranges that are complete on this node, or that it does not own, are " +
-        "skipped. Send the request to each owner, and name only ranges that all their owners list " +
-        "in `recovery.neverComplete` of `/status`. `admin accept-loss` does both.",
+        "What this node holds of the named ranges in its `recovery.neverComplete` of `/status` " +
+        "counts as complete from then on, so a key that it lacks is absent. Send the request to " +
+        "each owner, and name only ranges that all their owners list there. A doubt ends, for " +
+        "the whole cluster, if all its ranges are named: name all of `recovery.doubtful`, at a " +
+        "member that has copied them. `admin accept-loss` does all that.",
       body: { example: { ranges: ["0".repeat(32)] }, required: true, bytesMax: BODY_BYTES_MAX },
       answers: {
         200: "The acceptance is durable",

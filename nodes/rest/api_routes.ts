@@ -80,7 +80,7 @@ function eventRoutes(service: NodeService): RouteTable {
         "since 1970), and `peer`, if present, is another node involved. A slow reader loses events; " +
         "then an event `dropped` says how many. Events name keys: if the node has a token for `/kv`, " +
         "they need that token or the cluster's secret. The event `loss-accepted` has `ranges`: how " +
-        "many of the node's lost ranges an operator has given up.",
+        "many ranges, lost or in doubt, an operator has given up at this node.",
       answers: {
         200: {
           description: "A stream without an end",

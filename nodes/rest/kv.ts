@@ -37,7 +37,8 @@ const FAILURES: Readonly<Record<number, Answer>> = {
   503:
     "Too few replicas answered, or the node is overloaded or stopping; see `definite`. Recovering " +
     "replicas do not count for reads: `detail` names them and the nodes that they wait for. A get " +
-    "that finds nothing in a lost range is the problem `range-lost`: the key may be on a missing disk",
+    "that finds nothing in a lost range is the problem `range-lost`: the key may be on a missing " +
+    "disk. So is every delete without a context there",
 };
 
 export function kvRoutes(service: NodeService): RouteTable {

@@ -21,6 +21,8 @@ interface LogSettings {
 export const LOG_EVENTS = [
   ...(["storage", "recovery", "loss", "unconfirmed", "transfers", "siblings", "key-limit"] as const)
     .flatMap((condition) => [`${condition}-began`, `${condition}-ended`] as const),
+  "doubt-began",
+  "doubt-ended",
   "outdated-began",
   "loss-accepted",
   "member",

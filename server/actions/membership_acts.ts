@@ -1,8 +1,10 @@
 /** Plans, commits and follows membership changes, for the API and the forms. */
 import type { ClusterTransfers } from "../../cluster/client/cluster_client.ts";
 import { asFailure } from "../../cluster/client/cluster_error.ts";
-import type { ChangePlan, LostRanges } from "../../contract/api.ts";
+import { acceptOnMembers } from "../../cluster/client/loss.ts";
+import type { ChangePlan, ClusterSummary, LostRanges } from "../../contract/api.ts";
 import type { ChangeRequest } from "../../cluster/launcher/launcher.ts";
+import type { Losses } from "../../lib/node_api/losses.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import { requireNode } from "../clusters/launched_cluster.ts";
 import type { ClusterRegistry, Registered } from "../clusters/registry.ts";
@@ -38,33 +40,44 @@ export async function transfersOf({ live }: Registered): Promise<ClusterTransfer
   return await asProblem(() => live.requireRunning().transfers());
 }
 
+/** The lost ranges, which may be none, and those in doubt. */
+type Acceptance = LostRanges & Pick<ClusterSummary, "doubtful">;
+
 /** What accepting the loss would give up. Throws a 409 {@link ProblemError} if that is nothing. */
-export async function planAcceptance({ live }: Registered): Promise<LostRanges> {
+export async function planAcceptance({ live }: Registered): Promise<Acceptance> {
   live.requireLaunched("accept a loss");
   await live.refreshAnew();
-  const { lost } = live.summary();
-  if (lost === null) throw new ProblemError("conflict", "Cannot accept a loss: no range is lost");
-  return lost;
+  const { lost, doubtful } = live.summary();
+  if (lost !== null) return { ...lost, doubtful };
+  if (doubtful !== null) return { ...doubtful, ranges: 0, share: 0, waitingFor: [], doubtful };
+  throw new ProblemError("conflict", "Cannot accept a loss: no range is lost or in doubt");
 }
 
-/** Accepts the loss; with `planId` only if the same ranges are still lost. Throws {@link ProblemError}. */
-export async function acceptLoss(registered: Registered, planId?: string): Promise<LostRanges> {
+/** Accepts the loss; with `planId` only if the ranges are still the same. Throws {@link ProblemError}. */
+export async function acceptLoss(registered: Registered, planId?: string): Promise<Acceptance> {
   const { live } = registered;
   const plan = await planAcceptance(registered);
   if (planId !== undefined && planId !== plan.planId) {
     throw new ProblemError(
       "conflict",
-      "Cannot accept the loss: the lost ranges are not those of the plan. Look at them again",
+      "Cannot accept the loss: the ranges are not those of the plan. Look at them again",
     );
   }
-  const { starts } = live.loss;
+  const { lost, doubtful } = live.losses as Losses;
   const { client } = live.requireLaunched("accept a loss");
   // An owner that is down copies the ranges from the others when it is back.
-  const owners = live.summary().nodes.filter(({ id, state }) =>
-    state === "running" && plan.waitingFor.includes(id)
-  );
-  await asProblem(() => Promise.all(owners.map((owner) => client.acceptLoss(owner, starts))));
+  const running = live.summary().nodes.filter(({ state }) => state === "running");
+  await asProblem(async () => {
+    const [failure] = await acceptOnMembers(client, running, lost.starts, doubtful.starts);
+    if (failure !== undefined) throw failure;
+  });
   await live.refreshAnew();
+  if (live.summary().doubtful?.planId === plan.planId) {
+    throw new ProblemError(
+      "conflict",
+      "Cannot accept the loss yet: the owners still copy the ranges",
+    );
+  }
   return plan;
 }
 

@@ -248,12 +248,21 @@ const Node = z.object({
 }).openapi("Node");
 
 export const LostRanges = z.object({
-  planId: z.string().openapi({ description: "Accepts the loss of exactly these ranges" }),
+  planId: z.string().openapi({
+    description: "Accepts the loss of exactly the ranges that are now lost or in doubt",
+  }),
   ranges: z.number(),
   share: z.number().openapi({ description: "Their fraction of the ring, 0 to 1" }),
   waitingFor: z.array(z.string()).openapi({
-    description: "Their owners. An earlier disk of one of a range's owners would bring it back",
+    description: "The members whose earlier disks would help. Of lost ranges, their owners",
   }),
+  missing: z.array(z.object({ id: z.string(), dataId: z.string(), removed: z.boolean() })).openapi({
+    description: "The missing disks: the node, its data directory, and whether it is no member now",
+  }),
+});
+
+export const doubtful = LostRanges.nullable().openapi({
+  description: "The ranges that may lack writes which only missing disks have; null if none",
 });
 
 export const Cluster = z.object({
@@ -275,6 +284,7 @@ export const Cluster = z.object({
   lost: LostRanges.nullable().openapi({
     description: "The ranges of which no owner has a disk that was ever complete; null if none",
   }),
+  doubtful,
 }).openapi("Cluster");
 
 export const ClusterWithRing = Cluster.extend({

@@ -20,8 +20,8 @@ import type {
 } from "../../contract/api.ts";
 import { NO_HISTORY } from "../../contract/cluster/cluster_history.ts";
 import { describeFault } from "../../contract/cluster/fault_words.ts";
-import { currentLoss, lostRangesOf } from "../../contract/cluster/losses.ts";
-import type { Loss } from "../../lib/dynamo/health.ts";
+import { currentLosses, shownLosses } from "../../contract/cluster/losses.ts";
+import type { Losses } from "../../lib/node_api/losses.ts";
 import { Ring } from "../../lib/dynamo/ring/ring.ts";
 import { type ClusterConfig, clusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
@@ -61,8 +61,8 @@ export class LiveCluster {
   /** Resolves when the cluster is running or has failed to start. Never rejects. */
   readonly settled: Promise<void>;
   readonly autoscaling: Autoscaling;
-  /** The lost ranges, as of the last poll. */
-  loss: Loss = { starts: [], share: 0, waitingFor: [] };
+  /** The ranges that are lost or in doubt, as of the last poll. */
+  losses: Losses | null = null;
   #state: ClusterState = "starting";
   #failure: string | null = null;
   #cluster: LaunchedCluster | AttachedCluster | null = null;
@@ -168,7 +168,7 @@ export class LiveCluster {
       loss: this.options.loss ?? 0,
       warnings: this.#warnings(),
       nodes: this.#nodes(),
-      lost: lostRangesOf(this.loss),
+      ...shownLosses(this.losses),
     };
   }
 
@@ -382,12 +382,11 @@ export class LiveCluster {
     const updates = await this.#moves.look(nodes, ringVersions);
     this.#recorder?.markRing(ring, this.#moves.ring);
     this.#recorder?.markTransfers(transfers, this.#moves.transfers);
-    const { config, nodes: members, lost: before } = this.summary();
-    this.loss = currentLoss(Ring.over(this.#moves.ring, config.n), members);
-    const lost = lostRangesOf(this.loss);
-    if (JSON.stringify(lost) !== JSON.stringify(before)) {
-      updates.push({ event: "lost", data: { lost } });
-    }
+    const { config, nodes: members } = this.summary();
+    const before = JSON.stringify(shownLosses(this.losses));
+    this.losses = currentLosses(Ring.over(this.#moves.ring, config.n), members);
+    const data = shownLosses(this.losses);
+    if (JSON.stringify(data) !== before) updates.push({ event: "lost", data });
     return updates;
   }
 

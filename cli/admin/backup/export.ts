@@ -20,6 +20,9 @@ export interface ExportFlags {
   readonly complete?: boolean;
 }
 
+const IN_DOUBT = "ranges are in doubt: the export lacks any writes that only the missing disks " +
+  "have. See `status`, and keep the earlier exports";
+
 /** A cluster or a store. */
 interface Source {
   readonly head: Head;
@@ -36,6 +39,7 @@ export async function exportCluster(access: Access, flags: ExportFlags): Promise
   const { cluster, clusterId, config } = status;
   // A node that another cluster claims is exported alone, which must not pass for that cluster's backup.
   const doubts = members.length === 1 && !status.ready ? status.warnings : [];
+  const inDoubt = reached.some((member) => member.status.recovery.doubtful) ? [IN_DOUBT] : [];
   const claimed = reached.filter((member) => member.status.claimed);
   if (flags.complete && claimed.length > 0) {
     throw incomplete(claimed.map(({ id }) => `${id} is claimed by another cluster`));
@@ -56,7 +60,7 @@ export async function exportCluster(access: Access, flags: ExportFlags): Promise
       { missingRanges: rangesAt(ring, reader.gaps), damagedRecords: reader.damaged };
     return {
       gaps: { unreachable, ...lacking },
-      warnings: [...replaced, ...doubts, ...missed, ...missed.length > 0 ? [certain] : []],
+      warnings: [replaced, doubts, inDoubt, missed, missed.length > 0 ? [certain] : []].flat(),
     };
   };
   const head = { cluster, clusterId, startedAt, ...settings };

@@ -267,7 +267,7 @@ export function describe(event: ProtocolEvent): { kind: FeedKind; text: string }
     case "loss-accepted":
       return {
         kind: "node",
-        text: `gave up the missing keys of ${plural(event.ranges, "lost range")}`,
+        text: `gave up the missing keys of ${plural(event.ranges, "range")}`,
       };
     case "boot-checked":
       return {

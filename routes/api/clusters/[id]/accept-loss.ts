@@ -2,7 +2,7 @@ import { jsonAnswer } from "../../../../nodes/http/json_answer.ts";
 import { acceptLoss, planAcceptance } from "../../../../server/actions/membership_acts.ts";
 import { parseQuery } from "../../../../server/api/input.ts";
 import { type OperationsOf, problemResponses, response } from "../../../../server/api/operation.ts";
-import { ClusterParams, LostRanges } from "../../../../server/api/schemas.ts";
+import { ClusterParams, doubtful, LostRanges } from "../../../../server/api/schemas.ts";
 import { ChangeQuery } from "../../../../server/api/schemas_membership.ts";
 import { clusterOf, define } from "../../../../server/define.ts";
 
@@ -17,16 +17,19 @@ export const handler = define.handlers({
 
 export const openapi: OperationsOf<typeof handler> = {
   POST: {
-    summary:
-      "Give up the missing data of lost ranges. A key that is not found there is then absent",
+    summary: "Give up the missing data of ranges that are lost or in doubt",
     request: { params: ClusterParams, query: ChangeQuery },
     responses: {
-      ...response(200, "The ranges that were given up; with plan=true, that would be", LostRanges),
+      ...response(
+        200,
+        "The lost ranges that were given up, and those in doubt; with plan=true, that would be",
+        LostRanges.extend({ doubtful }),
+      ),
       ...problemResponses({
         400: "A parameter is invalid",
         404: "No such cluster",
         409:
-          "No range is lost, the lost ranges are not those of the plan, or the cluster is attached",
+          "No range is lost or in doubt, they are not those of the plan or are still being copied, or the cluster is attached",
         502: "An owner did not answer",
       }),
     },
