@@ -151,6 +151,15 @@ const STORIES: readonly (ClusterShape & { name: string; outages: readonly Outage
         await cluster.untilWell();
       },
     }, {
+      what: "two start on empty disks",
+      alert: "DynamoRangesInDoubt",
+      labels: 'owner="n3",directory=~".+"',
+      cause: async (cluster) => {
+        await cluster.end(cluster.ids);
+        for (const id of ["n2", "n3"]) cluster.emptyDisk(id);
+        for (const id of cluster.ids) cluster.start(id);
+      },
+    }, {
       what: "each has another secret",
       alert: "DynamoClusterDown",
       cause: async (cluster) => {

@@ -49,6 +49,15 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations: { summary: "No owner has the data of some ranges. Run admin status." }
+      # Every member names the same disks, so there is one alert for each disk.
+      - alert: DynamoRangesInDoubt
+        expr: group by (job, cluster, owner, directory) (dynamo_missing_disk)
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            Acknowledged writes may be only on the missing disk of {{ $labels.owner }}
+            (directory {{ $labels.directory }}). Reaping has stopped. Run admin status.
       - alert: DynamoPeerDown
         expr: dynamo_peer_up == 0
         for: 5m
@@ -144,7 +153,7 @@ groups:
       # The codes that are left out have rules of their own.
       - alert: DynamoWarning
         expr: >-
-          dynamo_warnings{code!~"storage-failing|store-gone|record-unreadable|ranges-lost|keys-.*-limit|certificate-expir.*"}
+          dynamo_warnings{code!~"storage-failing|store-gone|record-unreadable|ranges-lost|ranges-in-doubt|keys-.*-limit|certificate-expir.*"}
           > 0
         for: 5m
         labels: { severity: warning }

@@ -76,6 +76,25 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'dynamo_missing_disk{node="n1",owner="n2",directory="d2"}', values: 1x60 }
+      - { series: 'dynamo_missing_disk{node="n2",owner="n2",directory="d2"}', values: 1x60 }
+    alert_rule_test:
+      - alertname: DynamoRangesInDoubt
+        eval_time: 1h
+        exp_alerts:
+          - exp_labels: { owner: n2, directory: d2, severity: critical }
+            exp_annotations:
+              summary: >-
+                Acknowledged writes may be only on the missing disk of n2 (directory d2).
+                Reaping has stopped. Run admin status.
+  - interval: 1m
+    input_series:
+      - { series: 'dynamo_missing_disk{owner="n2",directory="d2"}', values: 1x30 stale }
+    alert_rule_test:
+      - { alertname: DynamoRangesInDoubt, eval_time: 1h, exp_alerts: [] }
+
+  - interval: 1m
+    input_series:
       - { series: dynamo_peer_up, values: 0x60 }
     alert_rule_test:
       - alertname: DynamoPeerDown
