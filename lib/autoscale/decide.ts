@@ -132,6 +132,10 @@ function whyNotShrink(situation: Situation, ahead: Load): string | null {
   if (sample.transfers !== "none") return " until the transfers have ended";
   // A leave takes a replica away from keys that may be short of one already.
   if (sample.unhealthy.length > 0) return ` until ${sample.unhealthy.join(", ")} can serve again`;
+  // The disk of a node that has left cannot come back.
+  if (sample.awaited) {
+    return ` while ranges in doubt wait for disks of ${sample.awaited.join(", ")}`;
+  }
   if (serving > policy.nodesMax) return null;
   // A hot key that has moved to a new node shows after a load window.
   if (recent.some(({ joining }) => joining.length > 0)) return " until the new nodes are measured";

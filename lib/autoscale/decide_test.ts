@@ -121,6 +121,7 @@ const CASES: readonly (readonly [string, Sample[], Partial<Policy>, number, RegE
   ["a leave is named", even(4, [5], { ...MOVING, leaving: ["n5"] }), {}, 4, /until n5 has left/],
   ["no step down near the end of growth", lasting([100, 13, 13, 13, 13, 13]), {}, 6, /uneven/],
   ["no step down while unhealthy", even(8, [5, 5, 5], ILL), {}, 8, /until n2 can serve/],
+  ["no step down in doubt", even(8, [5, 5, 5], { awaited: ["n2"] }), {}, 8, /for disks of n2/],
   ["a step up while unhealthy", samplesOf([[100, 0, 100, 100]], ILL), {}, 6, /nodes\.$/],
   ["the upper bound", even(4, [900]), {}, 10, /upper bound is 10/],
   ["the lower bound", even(4, [0, 0, 0]), {}, 4, /lower bound is 4/],

@@ -13,7 +13,7 @@ export interface NodeReport {
   readonly pid: number;
   readonly uptimeMs: number;
   readonly ready: boolean;
-  readonly recovery: { readonly status: string };
+  readonly recovery: { readonly status: string; readonly missing?: readonly { id: NodeId }[] };
   readonly peers: Readonly<Record<NodeId, { readonly up: boolean }>>;
   readonly requests: { readonly offered?: number; readonly asReplica?: number };
   readonly counters: Readonly<Record<"keysTaken" | "rangesAdvanced" | "hintsDelivered", number>>;
@@ -48,6 +48,8 @@ export interface Sample extends Pick<Reading, "atMs" | "members" | "zones" | "le
   readonly down: readonly NodeId[];
   /** Members that are down, are believed down, or do not have their data. */
   readonly unhealthy: readonly NodeId[];
+  /** Members whose earlier disks ranges in doubt wait for. */
+  readonly awaited?: readonly NodeId[];
 }
 
 /** Remembers the last reading, since rates count from there. */
@@ -93,6 +95,8 @@ function sampleOf(reading: Reading, earlier: Reading["reports"]): Omit<Sample, "
   const isHealthy = (id: NodeId) =>
     reports.get(id)?.ready === true && reports.get(id)?.recovery.status === "settled" &&
     members.every((peer) => reports.get(peer)?.peers[id]?.up !== false);
+  const missing = [...reports.values()].flatMap(({ recovery }) => recovery.missing ?? []);
+  const awaited = members.filter((id) => missing.some((disk) => disk.id === id));
   // A transfer that waits for a dead node starts again and again, and copies the latest writes each time.
   const hasMoved = rates.some(({ keys, ranges, hints }) =>
     ranges > 0 || keys + hints > 0 && down.length === 0
@@ -111,5 +115,6 @@ function sampleOf(reading: Reading, earlier: Reading["reports"]): Omit<Sample, "
     transfers: receivers.length + leaving.length === 0 ? "none" : hasMoved ? "moving" : "waiting",
     down,
     unhealthy: members.filter((id) => !isHealthy(id)),
+    ...awaited.length > 0 && { awaited },
   };
 }
