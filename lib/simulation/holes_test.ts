@@ -45,6 +45,11 @@ const cut = (a, b, atMs, forMs) => ({
 
 const MET = {
   restored_while_nobody_remembers: ["backup-unnoticed in quorum-reads"],
+  delete_reads_an_unnoticed_backup: [
+    "backup-unnoticed in deleted-stays-deleted",
+    "backup-unnoticed in blind-deletes",
+  ],
+  directory_without_an_age_returns: ["backup-unnoticed in deleted-stays-deleted"],
   fence_lost_with_all_who_knew: ["fence-lost in fences-hold"],
   fence_lost_and_counted_as_owner: ["fence-lost in fences-hold", "fence-lost in distinct-copies"],
   range_taken_twice: ["range-taken-twice in one-owner-list"],

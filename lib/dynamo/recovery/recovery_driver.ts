@@ -123,11 +123,8 @@ export class RecoveryDriver {
     this.announce();
     if (recovery.trust.state === "replaced") this.carryOut("refill");
     this.judgeDirectory();
-    if (recovery.trust.state !== "whole") {
-      if (peers.length > 0) {
-        recovery.rollCall.clientsWaitUntil = out.now + config.patienceMs * MICROS_PER_MS;
-      }
-      this.callRoll();
+    if (recovery.trust.state !== "whole" && peers.length > 0) {
+      recovery.rollCall.clientsWaitUntil = out.now + config.patienceMs * MICROS_PER_MS;
     }
     this.goOn();
   }
@@ -315,6 +312,7 @@ export class RecoveryDriver {
     const { node, disk } = this;
     const { membership, recovery } = node;
     const { rollCall, holdings } = recovery;
+    if (rollCall.progress === "none" && this.needsAnswers) this.callRoll();
     this.endRollCall();
     if (node.removal.isOut) return this.wake();
     const isTold = rollCall.isAnswered || node.peers.length === 0;
