@@ -2,9 +2,10 @@
 import type { Conversation, Conversations } from "../conversations.ts";
 import type { Due } from "../due.ts";
 import type { Outbox } from "../outbox.ts";
+import { withEra } from "../repair/era.ts";
 import type { ClusterConfig } from "../types/config.ts";
 import { type Micros, MICROS_PER_MS, type NodeId } from "../types/ids.ts";
-import type { PeerRequest } from "../types/peer_messages.ts";
+import type { PeerRequest, RequestOf } from "../types/peer_messages.ts";
 import type { Deadlines } from "../util/deadlines.ts";
 import { requestBytes } from "../versions/message_bytes.ts";
 
@@ -27,6 +28,19 @@ export class Calls {
     const id = this.node.out.call(to, request, timeoutMs);
     this.node.conversations.addCall(id, conversation, to, this.node.out.now, requestBytes(request));
     return id;
+  }
+
+  /**
+   * Sends a record that the conversation has read. It carries the conversation's era, so that a late
+   * copy cannot bring a deleted key back: see `reaping.ts`.
+   */
+  sendRecord(
+    conversation: Conversation,
+    to: NodeId,
+    put: RequestOf<"replica.put">,
+    timeoutMs = this.node.config.timeoutMs,
+  ): void {
+    this.send(conversation, to, withEra(put, conversation.era), timeoutMs);
   }
 
   /** Makes one call of background work that may need many: each has a timeout of its own. */

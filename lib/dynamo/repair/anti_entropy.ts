@@ -13,7 +13,6 @@ import type { PeerReply, PeerRequest, RequestOf } from "../types/peer_messages.t
 import type { KeyPlace, StoredRecord } from "../types/records.ts";
 import { assert } from "../util/assert.ts";
 import { sameSiblings } from "../versions/versions.ts";
-import { withEra } from "./era.ts";
 import { Exchange, GROUP_RANGES, KeyRepair } from "./exchange.ts";
 import { ExchangeOrders } from "./exchange_orders.ts";
 import { ExchangeTurns } from "./exchange_turns.ts";
@@ -303,14 +302,8 @@ export class AntiEntropy {
     repair: KeyRepair,
     siblings: StoredRecord["siblings"],
   ): void {
-    const { node } = this;
     const put = { method: "replica.put", key: repair.key, siblings, purpose: "repair" } as const;
-    node.calls.send(
-      conversation,
-      repair.peer,
-      withEra(put, conversation.era),
-      node.config.timeoutMs,
-    );
+    this.node.calls.sendRecord(conversation, repair.peer, put);
   }
 
   finishRepair(repair: KeyRepair, wentWell: boolean): void {

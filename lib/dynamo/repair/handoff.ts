@@ -18,7 +18,6 @@ import { shuffled } from "../types/random.ts";
 import type { KeyPlace, StoredRecord } from "../types/records.ts";
 import { assert } from "../util/assert.ts";
 import type { Siblings } from "../versions/versions.ts";
-import { withEra } from "./era.ts";
 
 const PAGE_KEYS = 64;
 /**
@@ -175,7 +174,7 @@ export class Handoff {
       delivery.siblings = siblings;
       delivery.to = to;
       const put = { method: "replica.put", key, siblings, purpose: "handoff" } as const;
-      node.calls.send(conversation, to, withEra(put, conversation.era), node.config.timeoutMs);
+      node.calls.sendRecord(conversation, to, put);
     }
   }
 

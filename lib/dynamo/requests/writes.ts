@@ -10,7 +10,6 @@
 import type { Conversation, Origin } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
 import type { StorageCompletion } from "../records/record_changes.ts";
-import { withEra } from "../repair/era.ts";
 import type { Health, Place } from "../ring/placement.ts";
 import type { DeleteRequest, PutRequest } from "../types/client_messages.ts";
 import { type DynamoError, refusal } from "../types/errors.ts";
@@ -155,8 +154,7 @@ export class Writes {
       ...(place.standsInFor === null ? {} : { hintFor: place.standsInFor }),
       ...(isBuffered ? { buffered: true as const } : {}),
     };
-    const dated = withEra(request, conversation.era);
-    this.node.calls.send(conversation, place.node, dated, put.options.timeoutMs);
+    this.node.calls.sendRecord(conversation, place.node, request, put.options.timeoutMs);
   }
 
   /** A node cannot take the write or was silent for too long: another stands in. */
