@@ -16,6 +16,7 @@ import type { BootCheck } from "./recovery/boot_checks.ts";
 import type { Exchange, KeyRepair } from "./repair/exchange.ts";
 import type { HintDelivery } from "./repair/handoff.ts";
 import type { ReapCall } from "./repair/reaping.ts";
+import type { RecordRescue } from "./requests/damaged_records.ts";
 import type { ForwardCore } from "./requests/forward_core.ts";
 import type { GetCoordinator } from "./requests/get_coordinator.ts";
 import type { PutCoordinator } from "./requests/put_coordinator.ts";
@@ -28,6 +29,7 @@ type AnyCoordinator =
   | GetCoordinator
   | PutCoordinator
   | ForwardCore
+  | RecordRescue
   | HintDelivery
   | GossipRound
   | Exchange
@@ -134,6 +136,10 @@ const HANDLERS: {
   "read-repair": background(
     ({ reads }, { coordinator }) => reads.repairs.end(coordinator),
     ({ reads }, repair) => reads.repairs.end(repair),
+  ),
+  "record-rescue": background(
+    ({ damagedRecords }, { coordinator }, reply) => damagedRecords.onReply(coordinator, reply),
+    ({ damagedRecords }, rescue) => damagedRecords.onFailed(rescue),
   ),
   "gossip": {
     ...background<GossipRound>(

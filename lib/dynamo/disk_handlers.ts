@@ -126,7 +126,7 @@ function afterDamageCheck(
     const lookedUp = parts.lostKeys.keysAt(keyless);
     const keys = [...page.damaged ?? [], ...lookedUp ?? []];
     for (const key of cached) records.change(key, { kind: "rewrite" }, out);
-    for (const key of keys) parts.reads.noteDamaged(key);
+    for (const key of keys) parts.damagedRecords.noteDamaged(key);
     for (const key of [...cached, ...keys]) trees.onUnreadable(positionOf(key));
     for (const position of keyless) trees.onUnreadable(position);
     handle(parts, page, { keys, areKeysKnown: lookedUp !== null });

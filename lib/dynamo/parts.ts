@@ -12,6 +12,7 @@ import { AntiEntropy } from "./repair/anti_entropy.ts";
 import { Handoff } from "./repair/handoff.ts";
 import { Reaping } from "./repair/reaping.ts";
 import { Coordination } from "./requests/coordination.ts";
+import { DamagedRecords } from "./requests/damaged_records.ts";
 import { ForwardDriver } from "./requests/forward_driver.ts";
 import type { Reads } from "./requests/reads.ts";
 import type { Writes } from "./requests/writes.ts";
@@ -20,6 +21,7 @@ export class Parts {
   readonly coordination: Coordination;
   readonly reads: Reads;
   readonly writes: Writes;
+  readonly damagedRecords: DamagedRecords;
   readonly forwardDriver: ForwardDriver;
   readonly gossipDriver: GossipDriver;
   readonly handoff: Handoff;
@@ -37,6 +39,7 @@ export class Parts {
     this.coordination = new Coordination(node);
     this.reads = this.coordination.reads;
     this.writes = this.coordination.writes;
+    this.damagedRecords = new DamagedRecords(node);
     this.forwardDriver = new ForwardDriver(node, this.coordination);
     this.gossipDriver = new GossipDriver(node);
     this.handoff = new Handoff(node);
@@ -56,7 +59,7 @@ export class Parts {
       orphanedReplicas,
     );
     this.recoveryDriver = new RecoveryDriver(node, gossipDriver, rangeReceiver, this.acts);
-    this.lostKeys = new LostKeys(node, this.reads);
+    this.lostKeys = new LostKeys(node, this.damagedRecords);
     this.writes.forwardDriver = this.forwardDriver;
     const { handoff, antiEntropy, reaping, acts, recoveryDriver } = this;
     const { trees } = node;

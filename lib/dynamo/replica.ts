@@ -341,7 +341,7 @@ export class Replica {
           break;
         case "scrub":
           this.parts.antiEntropy.onScrubTick();
-          this.parts.reads.recoverAgain();
+          this.parts.damagedRecords.recoverAgain();
           break;
         case "reap":
           this.parts.reaping.onTick();

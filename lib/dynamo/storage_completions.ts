@@ -41,8 +41,8 @@ export class StorageCompletions {
           break;
         case "unreadable":
           if (completion.read?.kind === "request" && completion.read.withSent === true) {
-            this.parts.reads.recoverAfterPause(completion.key);
-          } else this.parts.reads.recover(completion.key);
+            this.parts.damagedRecords.recoverAfterPause(completion.key);
+          } else this.parts.damagedRecords.recover(completion.key);
           break;
       }
     }
@@ -131,10 +131,10 @@ export class StorageCompletions {
         this.parts.acts.wake();
         break;
       case "rewrite":
-        this.parts.reads.onRecovered(key, false);
+        this.parts.damagedRecords.onRecovered(key, false);
         break;
       case "recover":
-        this.parts.reads.onRecovered(key, change.siblings.length + siblings.length === 0);
+        this.parts.damagedRecords.onRecovered(key, change.siblings.length + siblings.length === 0);
         break;
     }
   }
@@ -173,7 +173,7 @@ export class StorageCompletions {
       case "rewrite":
         break;
       case "recover":
-        this.parts.reads.onNotRecovered(key);
+        this.parts.damagedRecords.onNotRecovered(key);
         break;
     }
   }

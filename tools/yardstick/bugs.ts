@@ -37,9 +37,9 @@ const REQUESTS: readonly Bug[] = [{
 }, {
   name: "damage-healed-from-one",
   about: "a damaged record is replaced by the first answer of another owner",
-  file: "requests/reads.ts",
-  text: "{ r: others.length, pr: others.length }",
-  replacement: "{ r: 1, pr: 1 }",
+  file: "requests/damaged_records.ts",
+  text: "--rescue.pending > 0",
+  replacement: "false",
   checker: "quorum-reads",
   steps: [[500, "put", "n1"], [1_500, "get", "n2"], [2_000, "get", "n2"]],
   faults: [

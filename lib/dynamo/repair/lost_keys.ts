@@ -8,7 +8,7 @@
  * meets the record asks again.
  */
 import type { NodeContext } from "../node_context.ts";
-import type { Reads } from "../requests/reads.ts";
+import type { DamagedRecords } from "../requests/damaged_records.ts";
 import { type Position, positionAfter, positionOf } from "../ring/position.ts";
 import { refusal } from "../types/errors.ts";
 import type { Event } from "../types/events.ts";
@@ -36,7 +36,7 @@ export class LostKeys {
     { readonly request: number; readonly ringVersion: string }
   >();
 
-  constructor(private readonly node: NodeContext, private readonly reads: Reads) {}
+  constructor(private readonly node: NodeContext, private readonly damaged: DamagedRecords) {}
 
   /** The keys of the damaged records at these positions; null while some have to be looked up. */
   keysAt(positions: readonly Position[]): string[] | null {
@@ -82,7 +82,7 @@ export class LostKeys {
     this.isAsking = false;
     if (this.wanted.delete(position) && keys !== null) {
       this.found.set(position, keys);
-      for (const key of keys) this.reads.noteDamaged(key);
+      for (const key of keys) this.damaged.noteDamaged(key);
     }
     this.askNext();
   }

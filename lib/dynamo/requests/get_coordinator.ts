@@ -16,8 +16,8 @@ import { contextOf, type Siblings, valuesOf, type Versioning } from "../versions
 import { ReplicaResponses, tooFew } from "./replica_responses.ts";
 import type { ResolvedOptions } from "./request_options.ts";
 
-/** Why a record is read: for a client, before a delete that came without context, or to heal a damaged one. */
-export type ReadPurpose = "get" | "delete" | "recover";
+/** Why a record is read: for a client, or ahead of a delete that came without a context. */
+export type ReadPurpose = "get" | "delete";
 
 /** An error message names this many recovering replicas, with this many characters for each. */
 const RECOVERIES_TOLD = 3;
@@ -49,7 +49,7 @@ export class GetCoordinator {
     readonly purpose: ReadPurpose,
     readonly options: ResolvedOptions,
     readonly startedAt: Micros,
-    readonly placement: Placement | null,
+    readonly placement: Placement,
     versioning: Versioning,
   ) {
     this.responses = new ReplicaResponses(startedAt);

@@ -1,34 +1,22 @@
 /**
  * How a replica carries out reads: it asks, lets `GetCoordinator` decide, answers, and repairs. A
- * delete without a context and the repair of a damaged record start with a read too.
+ * delete without a context starts with a read too.
  */
 import type { Conversation, Origin } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
-import type { Health, Place, Placement } from "../ring/placement.ts";
+import type { Health, Place } from "../ring/placement.ts";
 import type { ClientRequest, DeleteRequest } from "../types/client_messages.ts";
-import type { ErrorCode } from "../types/errors.ts";
-import { type Micros, MICROS_PER_MS, type NodeId } from "../types/ids.ts";
+import type { NodeId } from "../types/ids.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
 import type { Doubt, StoredRecord } from "../types/records.ts";
 import { contextOf, type Siblings } from "../versions/versions.ts";
 import { GetCoordinator, type ReadPurpose } from "./get_coordinator.ts";
 import { ReadFanout } from "./read_fanout.ts";
 import { ReadRepairs } from "./read_repairs.ts";
-import { type ResolvedOptions, resolveOptions } from "./request_options.ts";
+import type { ResolvedOptions } from "./request_options.ts";
 import { reasonOf, type Writes } from "./writes.ts";
 
-function hasFailedAs(reply: PeerReply, code: ErrorCode): boolean {
-  return reply.status === "error" && reply.error.code === code;
-}
-
-/** Damaged records that are remembered for another try; a read finds those beyond. */
-const DAMAGED_MAX = 1_000;
-
 export class Reads {
-  private readonly recoveryDriver = new Set<string>();
-  /** Damaged records that are still to be replaced, and when the others were last asked for each. */
-  private readonly damaged = new Map<string, Micros>();
-
   private readonly fanout: ReadFanout;
   readonly repairs: ReadRepairs;
 
@@ -40,115 +28,22 @@ export class Reads {
   /** Reads for a client; `delete` goes on to write a tombstone over what was read. */
   coordinate(
     request: ClientRequest,
-    purpose: "get" | "delete",
+    purpose: ReadPurpose,
     options: ResolvedOptions,
     origin: Origin,
   ): void {
     const placement = this.node.ownership.placement(request.key, options.sloppy);
-    const conversation = this.open(request, purpose, options, placement, origin);
-    conversation.coordinator.holdsBack = this.fanout.drawHoldsBack();
-    for (const place of placement.first(this.node.liveness.health)) {
-      this.include(conversation, place);
-    }
-    this.askReserve(conversation, conversation.coordinator);
-  }
-
-  /**
-   * Replaces a damaged record by the merge of what *every* other primary holds: one missing answer
-   * could be the one that mattered. Until then its reads fail, and are never taken for absent. If
-   * none of them holds anything, the record is given up.
-   *
-   * A write that was committed here counts this copy, and may not have reached the others yet: they
-   * are asked when it has.
-   */
-  recover(key: string): void {
-    if (this.recoveryDriver.has(key)) return;
-    if (this.writes.isSpreading(key)) {
-      this.onNotRecovered(key);
-      return;
-    }
-    this.recoveryDriver.add(key);
-    const others = this.otherHolders(key);
-    if (others.length === 0) {
-      this.replaceDamaged(key, []);
-      return;
-    }
-    this.remember(key, this.node.out.now);
-    const all = { r: others.length, pr: others.length };
-    const options = { ...resolveOptions({}, this.node.config), ...all };
-    const origin: Origin = { kind: "self" };
-    const conversation = this.open({ method: "get", key }, "recover", options, null, origin);
-    for (const node of others) {
-      this.ask(conversation, { node, primary: true, standsInFor: null, slot: null });
-    }
-  }
-
-  /** For damage that a peer's repair has found: two damaged owners would set each other off for ever. */
-  recoverAfterPause(key: string): void {
-    const { out: { now }, config } = this.node;
-    const sinceUs = Math.abs(now - (this.damaged.get(key) ?? -Infinity));
-    if (sinceUs >= config.patienceMs * MICROS_PER_MS) this.recover(key);
-  }
-
-  /**
-   * The other primaries. A sole primary asks all members: a former owner or a stand-in may have the
-   * only copy that is left, and not have handed it over yet.
-   */
-  private otherHolders(key: string): readonly NodeId[] {
-    const { self, membership, peers } = this.node;
-    const primaries = this.node.ownership.primariesOf(key)
-      .filter((node) => node !== self && !membership.isGone(node));
-    return primaries.length > 0 ? primaries : peers;
-  }
-
-  private replaceDamaged(key: string, siblings: Siblings): void {
-    const { records, out } = this.node;
-    if (!records.change(key, { kind: "recover", siblings }, out)) this.onNotRecovered(key);
-  }
-
-  /** A scan has found a damaged record: it is replaced at the next look. */
-  noteDamaged(key: string): void {
-    if (this.node.ownership.isPrimaryOf(key)) this.remember(key);
-  }
-
-  /**
-   * Replaces the damaged records that a scan has found, or that could not be replaced as an owner was
-   * away. Nothing else would: where the other owners have nothing, no comparison finds a difference.
-   */
-  recoverAgain(): void {
-    for (const key of this.damaged.keys()) this.recover(key);
-  }
-
-  onNotRecovered(key: string): void {
-    this.recoveryDriver.delete(key);
-    this.remember(key);
-  }
-
-  private remember(key: string, askedAt = this.damaged.get(key) ?? -Infinity): void {
-    if (this.damaged.size < DAMAGED_MAX || this.damaged.has(key)) this.damaged.set(key, askedAt);
-  }
-
-  /** The record is readable again. `isLost`: nobody had anything to replace it. */
-  onRecovered(key: string, isLost: boolean): void {
-    this.recoveryDriver.delete(key);
-    this.damaged.delete(key);
-    this.node.counters.recovered++;
-    this.node.out.emit({ type: "recovered", key, ...(isLost ? { isLost } : {}) });
-  }
-
-  private open(
-    request: ClientRequest,
-    purpose: ReadPurpose,
-    options: ResolvedOptions,
-    placement: Placement | null,
-    origin: Origin,
-  ): Conversation & { coordinator: GetCoordinator } {
     const { node } = this;
     const { now } = node.out;
     const id = node.out.nextId();
     const get = new GetCoordinator(id, request, purpose, options, now, placement, node.versioning);
     node.calls.watch(id, now, options.timeoutMs);
-    return node.conversations.add(get, origin);
+    const conversation = node.conversations.add(get, origin);
+    conversation.coordinator.holdsBack = this.fanout.drawHoldsBack();
+    for (const place of placement.first(this.node.liveness.health)) {
+      this.include(conversation, place);
+    }
+    this.askReserve(conversation, conversation.coordinator);
   }
 
   private ask(conversation: Conversation & { coordinator: GetCoordinator }, place: Place): void {
@@ -159,9 +54,7 @@ export class Reads {
       node.records.read(get.key, { kind: "conversation", conversation: get.id }, node.out);
     } else {
       if (!node.liveness.isUp(place.node)) get.suspects.push(place.node);
-      const call = get.purpose === "recover"
-        ? { method: "replica.get", key: get.key, purpose: "repair" } as const
-        : place.primary
+      const call = place.primary
         ? { method: "replica.get", key: get.key } as const
         : { method: "replica.get", key: get.key, standIn: true } as const;
       node.calls.send(conversation, place.node, call, get.options.timeoutMs);
@@ -216,7 +109,7 @@ export class Reads {
     from: NodeId,
     mayAsk?: Health,
   ): boolean {
-    if (get.repliedAt !== null || get.placement === null) return false;
+    if (get.repliedAt !== null) return false;
     const isOver = !get.responses.isPending(from);
     const place = this.node.ownership.replacement(get.placement, get.key, from, isOver, mayAsk);
     if (place !== undefined) this.include({ ...conversation, coordinator: get }, place);
@@ -250,15 +143,11 @@ export class Reads {
   }
 
   onReply(conversation: Conversation, get: GetCoordinator, from: NodeId, reply: PeerReply): void {
-    const { now } = this.node.out;
     if (reply.status === "record") {
       this.fanout.noteWait(get, from);
       this.onRecord(conversation, get, from, reply.siblings, reply.doubt);
-    } else if (get.purpose === "recover" && hasFailedAs(reply, "record-damaged")) {
-      // It has nothing to give either: each damaged copy would wait for the other.
-      get.addReply(from, [], now);
     } else {
-      const isRecovering = hasFailedAs(reply, "recovering");
+      const isRecovering = reply.status === "error" && reply.error.code === "recovering";
       this.onFailed(conversation, get, from, reasonOf(reply), isRecovering);
     }
     this.onProgress(conversation, get);
@@ -271,8 +160,7 @@ export class Reads {
     siblings: Siblings,
     doubt: Doubt | undefined,
   ): void {
-    // The repair of a damaged record takes whatever the other owners have.
-    get.addReply(from, siblings, this.node.out.now, get.purpose === "recover" ? undefined : doubt);
+    get.addReply(from, siblings, this.node.out.now, doubt);
     // A stand-in has taken the copy that a full owner refused.
     if (doubt === "full" && get.responses.isPrimary(from)) this.replace(conversation, get, from);
   }
@@ -338,31 +226,22 @@ export class Reads {
 
   private onEnough(conversation: Conversation, get: GetCoordinator): void {
     get.repliedAt = this.node.out.now;
-    switch (get.purpose) {
-      case "get":
-        this.node.requests.finish(conversation, get.reply(this.node.self));
-        break;
-      case "delete": {
-        const request = get.request as DeleteRequest;
-        const context = contextOf(get.merged);
-        this.writes.start(request, context, get.options, get.startedAt, conversation.origin);
-        break;
-      }
-      case "recover":
-        if (this.node.conversations.hasOutdated(get.id)) this.onNotRecovered(get.key);
-        else this.replaceDamaged(get.key, get.merged);
+    if (get.purpose === "get") this.node.requests.finish(conversation, get.reply(this.node.self));
+    else {
+      const request = get.request as DeleteRequest;
+      const context = contextOf(get.merged);
+      this.writes.start(request, context, get.options, get.startedAt, conversation.origin);
     }
   }
 
   private fail(conversation: Conversation, get: GetCoordinator): void {
     get.repliedAt = this.node.out.now;
-    if (get.purpose === "recover") this.onNotRecovered(get.key);
-    else this.node.requests.finish(conversation, { status: "error", error: get.failure() });
+    this.node.requests.finish(conversation, { status: "error", error: get.failure() });
   }
 
   /** All replicas have answered or time is up: now stale ones are repaired. */
   private conclude(get: GetCoordinator): void {
-    if (get.purpose !== "recover" && this.node.config.readRepair) {
+    if (this.node.config.readRepair) {
       for (const node of get.stale()) this.repairs.repair(get, node);
     }
     if (get.purpose === "get") {

@@ -196,13 +196,6 @@ export class Writes {
     this.onProgress(conversation, put);
   }
 
-  /** Whether a write of the key that began here may still be on its way to other replicas. */
-  isSpreading(key: string): boolean {
-    return this.node.conversations.some((coordinator) =>
-      coordinator instanceof PutCoordinator && coordinator.key === key
-    );
-  }
-
   /** The coordinator could not commit, or was not allowed to. Others may have the write if it tried. */
   onChangeFailed(id: number, error: DynamoError): void {
     const conversation = this.node.conversations.find(id, PutCoordinator);
