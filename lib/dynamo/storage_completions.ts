@@ -149,7 +149,7 @@ export class StorageCompletions {
     switch (change.kind) {
       case "write":
         if (full === undefined) this.parts.writes.onChangeFailed(change.conversation, error);
-        else this.parts.writes.onDiskFull(change.conversation, error, full.context);
+        else this.parts.coordination.fullDisk.stepAside(change.conversation, error, full.context);
         break;
       case "merge":
         if (change.repair !== undefined) this.parts.antiEntropy.onMergeFailed(change.repair);

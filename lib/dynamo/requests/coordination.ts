@@ -5,6 +5,7 @@
 import type { Origin } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
 import type { ClientRequest } from "../types/client_messages.ts";
+import { FullDisk } from "./full_disk.ts";
 import { Reads } from "./reads.ts";
 import { resolveOptions } from "./request_options.ts";
 import { Writes } from "./writes.ts";
@@ -12,10 +13,12 @@ import { Writes } from "./writes.ts";
 export class Coordination {
   readonly reads: Reads;
   readonly writes: Writes;
+  readonly fullDisk: FullDisk;
 
   constructor(private readonly node: NodeContext) {
     this.writes = new Writes(node);
     this.reads = new Reads(node, this.writes);
+    this.fullDisk = new FullDisk(node, this.writes);
   }
 
   start(request: ClientRequest, origin: Origin): void {

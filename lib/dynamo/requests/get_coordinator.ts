@@ -7,22 +7,17 @@
  */
 import type { Place, Placement } from "../ring/placement.ts";
 import type { ClientRequest, ReadReply } from "../types/client_messages.ts";
-import type { DynamoError } from "../types/errors.ts";
 import type { Micros, NodeId } from "../types/ids.ts";
 import type { Doubt } from "../types/records.ts";
 import { assert } from "../util/assert.ts";
 import { merged } from "../versions/sound.ts";
 import { contextOf, type Siblings, valuesOf, type Versioning } from "../versions/versions.ts";
-import { ReplicaResponses, tooFew } from "./replica_responses.ts";
+import { type DoubtfulAnswers, doubtfulAnswers } from "./doubtful_answers.ts";
+import { ReplicaResponses } from "./replica_responses.ts";
 import type { ResolvedOptions } from "./request_options.ts";
 
 /** Why a record is read: for a client, or ahead of a delete that came without a context. */
 export type ReadPurpose = "get" | "delete";
-
-/** An error message names this many recovering replicas, with this many characters for each. */
-const RECOVERIES_TOLD = 3;
-const REASON_MAX = 300;
-const NO_DOUBTS: never[] = [];
 
 export class GetCoordinator {
   readonly kind = "get";
@@ -74,34 +69,22 @@ export class GetCoordinator {
    * primary is left to wait for, and "absent" needs a reply of at least one primary.
    */
   get enough(): boolean {
-    const { doubtful } = this;
-    return this.counted - doubtful.length >= this.options.r &&
+    return this.counted - this.doubts.nodes.length >= this.options.r &&
       this.surePrimaries >= this.primariesNeeded;
   }
 
-  /**
-   * The answers that do not count, as they cannot say what the key lacks. A get may return the values that
-   * it finds. A delete must find all of them, and in a lost range some may be on a missing disk.
-   */
-  private get doubtful(): NonNullable<ReplicaResponses["doubts"]> {
-    const { doubts } = this.responses;
-    if (doubts === null || valuesOf(this.merged).length === 0) return doubts ?? NO_DOUBTS;
-    return this.purpose === "delete" ? doubts.filter(({ doubt }) => doubt === "lost") : NO_DOUBTS;
+  /** The answers that cannot say what the key lacks, and so do not count. Mostly there are none. */
+  get doubts(): DoubtfulAnswers {
+    return doubtfulAnswers(this.responses, this.merged, this.purpose);
   }
 
-  private get surePrimaries(): number {
-    const { doubtful, responses: { answeredPrimaries } } = this;
-    if (doubtful.length === 0) return answeredPrimaries;
-    return answeredPrimaries - doubtful.filter(({ primary }) => primary).length;
-  }
-
-  /** True if the read cannot end because an owner says that the key's range is lost. */
-  get isLost(): boolean {
-    return this.doubtful.some(({ doubt }) => doubt === "lost");
+  /** Primaries whose answers count. */
+  get surePrimaries(): number {
+    return this.responses.answeredPrimaries - this.doubts.primaries;
   }
 
   private get primariesNeeded(): number {
-    return Math.max(this.options.pr, this.merged.length === 0 || this.isLost ? 1 : 0);
+    return Math.max(this.options.pr, this.merged.length === 0 || this.doubts.isLost ? 1 : 0);
   }
 
   /** The replicas whose answers the read relies on: asked, and neither late nor believed down. */
@@ -115,7 +98,7 @@ export class GetCoordinator {
     if (this.reserve.length === 0) return undefined;
     const { responses } = this;
     const awaited = this.awaited();
-    const copies = responses.answered - responses.emptyStandIns - this.doubtful.length +
+    const copies = responses.answered - responses.emptyStandIns - this.doubts.nodes.length +
       awaited.length;
     const primaries = this.surePrimaries +
       awaited.filter((node) => responses.isPrimary(node)).length;
@@ -127,12 +110,12 @@ export class GetCoordinator {
   get hopeless(): boolean {
     const { answered, pending } = this.responses;
     // A client may write at once to a lost range, and must not wait for replicas that are late.
-    return pending === 0 || (this.isLost && this.awaited().length === 0)
+    return pending === 0 || (this.doubts.isLost && this.awaited().length === 0)
       ? !this.enough
       : answered + pending < this.options.r || this.lacksPrimaries;
   }
 
-  private get lacksPrimaries(): boolean {
+  get lacksPrimaries(): boolean {
     const { answeredPrimaries, pendingPrimaries } = this.responses;
     return answeredPrimaries + pendingPrimaries < this.options.pr;
   }
@@ -163,47 +146,6 @@ export class GetCoordinator {
       answerers: [...answerers],
       replicas: this.options.traced ? this.responses.traces() : [],
     };
-  }
-
-  failure(): DynamoError {
-    if (this.isLost) {
-      const what = valuesOf(this.merged).length === 0
-        ? `No value of '${this.key}' was found, but`
-        : `Only a delete with a context can remove values of '${this.key}', because`;
-      const message = `${what} its range is lost: none of its owners has a disk that was ever ` +
-        "complete. Start one of them on its earlier disk, or accept the loss with " +
-        "`admin accept-loss`";
-      return { code: "range-lost", message, definite: true };
-    }
-    const answered = this.responses.answered - this.doubtful.length;
-    const answeredPrimaries = this.surePrimaries;
-    const { r, pr } = this.options;
-    // Where primaries are lacking it is given up before R is in, though R could still be had.
-    const lacksR = answered < r && !this.lacksPrimaries;
-    const needed = lacksR ? r : Math.max(1, pr);
-    const got = lacksR ? answered : answeredPrimaries;
-    const message = lacksR
-      ? `${tooFew(got, needed, "reply", `R=${r}`)} for '${this.key}'`
-      : pr === 0
-      ? `No primary of '${this.key}' replied, and only a primary can say that it is absent`
-      : `${tooFew(got, needed, "reply", `PR=${pr}`, "from primaries")} for '${this.key}'`;
-    return {
-      code: "quorum-not-met",
-      message: [message, ...this.recoveries()].join(". "),
-      definite: true,
-      needed,
-      got,
-      unreachable: this.responses.missing(),
-    };
-  }
-
-  /** Why recovering and full replicas did not count, for the error message. */
-  private recoveries(): string[] {
-    const full = this.doubtful.map(({ node }) =>
-      `${node} has no room for new keys, so it cannot say that the key is absent`
-    );
-    return [...this.responses.recoveries, ...full].slice(0, RECOVERIES_TOLD)
-      .map((reason) => reason.length > REASON_MAX ? `${reason.slice(0, REASON_MAX)}…` : reason);
   }
 
   /** Primaries whose answer differs from the merge of all answers. */

@@ -7,8 +7,6 @@
  * (a, 5) must learn of whatever became of (a, 4) as well. And a dot that was sent but is lost here in a
  * crash is not issued again, because each boot has actors of its own (`NodeContext.mayReuse`).
  *
- * A coordinator whose disk turns out to be full counts as a replica that has failed: W others are needed.
- *
  * Pure bookkeeping: `Writes` sends, this decides. A delete is a write of a tombstone.
  */
 import type { Placement } from "../ring/placement.ts";
@@ -17,7 +15,7 @@ import type { DynamoError } from "../types/errors.ts";
 import type { Micros, NodeId } from "../types/ids.ts";
 import { assert } from "../util/assert.ts";
 import type { CausalContext, Siblings } from "../versions/versions.ts";
-import { ReplicaResponses, tooFew } from "./replica_responses.ts";
+import { ReplicaResponses } from "./replica_responses.ts";
 import type { ResolvedOptions } from "./request_options.ts";
 
 export class PutCoordinator {
@@ -27,8 +25,8 @@ export class PutCoordinator {
   replyContext: CausalContext | null = null;
   /** All siblings of the key after the write, for the other replicas. Empty until they may have them. */
   siblings: Siblings = [];
-  /** Why this node has no copy, if its disk was full. */
-  diskError: DynamoError | null = null;
+  /** Why this node has no copy, if the write goes on without one: then W others are needed. */
+  ownError: DynamoError | null = null;
   /** When the client had its answer. */
   repliedAt: Micros | null = null;
 
@@ -70,7 +68,7 @@ export class PutCoordinator {
       (answered + pending < this.options.w || this.lacksPrimaries);
   }
 
-  private get lacksPrimaries(): boolean {
+  get lacksPrimaries(): boolean {
     const { answeredPrimaries, pendingPrimaries } = this.responses;
     return answeredPrimaries + pendingPrimaries < this.options.pw;
   }
@@ -96,27 +94,6 @@ export class PutCoordinator {
       acks,
       hints: this.placement.hintsAt(acks),
       replicas: this.options.traced ? this.responses.traces() : [],
-    };
-  }
-
-  /** Too few acknowledged; the write may exist where it was sent, so it is never definite. */
-  failure(): DynamoError {
-    const { answered, answeredPrimaries } = this.responses;
-    const { w, pw } = this.options;
-    if (this.diskError !== null && answered === 0) return this.diskError;
-    // Where primaries are lacking it is given up before W is in, though W could still be had.
-    const lacksW = answered < w && !this.lacksPrimaries;
-    const [needed, got] = lacksW ? [w, answered] : [pw, answeredPrimaries];
-    const arrived = lacksW
-      ? tooFew(got, needed, "acknowledgement", `W=${w}`)
-      : tooFew(got, needed, "acknowledgement", `PW=${pw}`, "from primaries");
-    return {
-      code: "quorum-not-met",
-      message: `${arrived}: '${this.key}' may have been written on some replicas`,
-      definite: false,
-      needed,
-      got,
-      unreachable: this.responses.missing(),
     };
   }
 }

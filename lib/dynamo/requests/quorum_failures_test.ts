@@ -9,6 +9,7 @@ import { clusterConfig } from "../types/config.ts";
 import { EMPTY_CONTEXT, type Siblings, versioning } from "../versions/versions.ts";
 import { GetCoordinator } from "./get_coordinator.ts";
 import { PutCoordinator } from "./put_coordinator.ts";
+import { readFailure, writeFailure } from "./quorum_failures.ts";
 import { resolveOptions } from "./request_options.ts";
 
 const config = clusterConfig({ n: 3, r: 2, w: 2 });
@@ -32,6 +33,10 @@ function get(pr: number): GetCoordinator {
   return new GetCoordinator(1, request, "get", options, 0, placement, versioning("dvv"));
 }
 
+function failureOf(coordinator: GetCoordinator | PutCoordinator) {
+  return coordinator.kind === "get" ? readFailure(coordinator) : writeFailure(coordinator);
+}
+
 /** One primary has answered, two have failed, and two fallbacks are asked instead. */
 function isolate({ responses }: PutCoordinator | GetCoordinator): void {
   for (const [slot, node] of ["a", "b", "c"].entries()) {
@@ -48,14 +53,14 @@ Deno.test("a request that cannot reach PW or PR fails and names it, even if W or
   for (const coordinator of [put(2), get(2)]) {
     isolate(coordinator);
     assert.equal(coordinator.hopeless, true);
-    const { message, needed, got } = coordinator.failure();
+    const { message, needed, got } = failureOf(coordinator);
     assert.match(
       message,
       /^Only 1 of the 2 (acknowledgements|replies) from primaries needed \(P[WR]=2\) arrived/,
     );
     assert.deepEqual([needed, got], [2, 1]);
     coordinator.addFailure("d", "gone", 0);
-    assert.equal(coordinator.failure().message, message, "two could still answer");
+    assert.equal(failureOf(coordinator).message, message, "two could still answer");
   }
 });
 
@@ -68,7 +73,7 @@ Deno.test("a request that cannot reach W or R fails and names it", () => {
     coordinator.addFailure("e", "gone", 0);
     assert.equal(coordinator.hopeless, true);
     assert.match(
-      coordinator.failure().message,
+      failureOf(coordinator).message,
       /^Only 1 of the 2 (acknowledgements|replies) needed \([WR]=2\) arrived/,
     );
   }
@@ -107,7 +112,7 @@ Deno.test("a read without an answer of a primary cannot say that the key is abse
   read.addReply("e", [], 1);
   read.addFailure("a", "x".repeat(300), 1, true);
   assert.deepEqual([read.enough, read.hopeless], [false, true]);
-  const { message, needed, got, unreachable, definite } = read.failure();
+  const { message, needed, got, unreachable, definite } = failureOf(read);
   const absent = "No primary of 'k' replied, and only a primary can say that it is absent";
   assert.equal(message, `${absent}. ${"x".repeat(300)}`);
   assert.deepEqual([needed, got, unreachable, definite], [1, 0, ["a"], true]);
@@ -120,7 +125,7 @@ Deno.test("an error names three recovering replicas, each with at most 300 chara
     read.addFailure(node, node.repeat(slot === 0 ? 301 : 2), 1, true);
   }
   assert.equal(
-    read.failure().message,
+    failureOf(read).message,
     `Only 0 of the 2 replies needed (R=2) arrived for 'k'. ${"a".repeat(300)}…. bb. cc`,
   );
 });
@@ -135,10 +140,10 @@ Deno.test("at the timeout, the error names what was still missing", () => {
     responses.add({ node: "d", primary: false, slot: null }, 0);
     responses.answer("a", HELD, 1);
     assert.deepEqual([coordinator.enough, coordinator.hopeless], [false, false]);
-    assert.match(coordinator.failure().message, /^Only 1 of the 2 \w+ needed \([RW]=2\)/);
+    assert.match(failureOf(coordinator).message, /^Only 1 of the 2 \w+ needed \([RW]=2\)/);
     responses.answer("d", HELD, 1);
     assert.deepEqual([coordinator.enough, coordinator.hopeless], [false, false]);
-    assert.match(coordinator.failure().message, /^Only 1 of the 2 \w+ from primaries needed/);
+    assert.match(failureOf(coordinator).message, /^Only 1 of the 2 \w+ from primaries needed/);
     responses.answer("b", HELD, 1);
     assert.equal(coordinator.enough, true);
   }
@@ -167,7 +172,7 @@ Deno.test("a write is acknowledged only once its coordinator has committed it", 
   assert.deepEqual([write.enough, write.settled], [true, false]);
   assert.deepEqual(write.reply("a").acks, ["a", "b"]);
   write.addFailure("c", "gone", 2);
-  assert.deepEqual([write.settled, write.failure().unreachable], [true, ["c"]]);
+  assert.deepEqual([write.settled, failureOf(write).unreachable], [true, ["c"]]);
 });
 
 Deno.test("a failed read says what recovering replicas wait for, and nothing of other failures", () => {

@@ -10,11 +10,13 @@ import type { NodeId } from "../types/ids.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
 import type { Doubt, StoredRecord } from "../types/records.ts";
 import { contextOf, type Siblings } from "../versions/versions.ts";
+import { isFullOwner, mayAnswerAlone } from "./disk_limits.ts";
 import { GetCoordinator, type ReadPurpose } from "./get_coordinator.ts";
+import { readFailure, reasonOf } from "./quorum_failures.ts";
 import { ReadFanout } from "./read_fanout.ts";
 import { ReadRepairs } from "./read_repairs.ts";
 import type { ResolvedOptions } from "./request_options.ts";
-import { reasonOf, type Writes } from "./writes.ts";
+import type { Writes } from "./writes.ts";
 
 export class Reads {
   private readonly fanout: ReadFanout;
@@ -161,8 +163,7 @@ export class Reads {
     doubt: Doubt | undefined,
   ): void {
     get.addReply(from, siblings, this.node.out.now, doubt);
-    // A stand-in has taken the copy that a full owner refused.
-    if (doubt === "full" && get.responses.isPrimary(from)) this.replace(conversation, get, from);
+    if (isFullOwner(get, from, doubt)) this.replace(conversation, get, from);
   }
 
   onCallFailed(conversation: Conversation, get: GetCoordinator, to: NodeId, reason: string): void {
@@ -190,22 +191,10 @@ export class Reads {
     doubt?: Doubt,
   ): void {
     const { node } = this;
-    if (node.ownership.isCompleteFor(get.key) || this.mayAnswerAlone(get)) {
+    if (node.ownership.isCompleteFor(get.key) || mayAnswerAlone(node, get)) {
       this.onRecord(conversation, get, node.self, record?.siblings ?? [], doubt);
     } else this.onFailed(conversation, get, node.self, node.ownership.whyIncomplete(get.key), true);
     this.onProgress(conversation, get);
-  }
-
-  /**
-   * Whether a disk that no peer could confirm is enough. It is not where writes wait for all owners: then
-   * even a strict read of one copy promises the latest write, and the disk may be an old backup.
-   */
-  private mayAnswerAlone({ key, options }: GetCoordinator): boolean {
-    const { config, recovery, ring } = this.node;
-    const range = ring.rangeOfKey(key);
-    const owners = ring.primaries(range).length;
-    const promisesLatest = !options.sloppy && owners > 1 && config.w >= owners;
-    return options.r === 1 && !promisesLatest && recovery.mayAnswerAlone(ring.range(range).start);
   }
 
   onTimeout(conversation: Conversation, get: GetCoordinator): void {
@@ -236,7 +225,7 @@ export class Reads {
 
   private fail(conversation: Conversation, get: GetCoordinator): void {
     get.repliedAt = this.node.out.now;
-    this.node.requests.finish(conversation, { status: "error", error: get.failure() });
+    this.node.requests.finish(conversation, { status: "error", error: readFailure(get) });
   }
 
   /** All replicas have answered or time is up: now stale ones are repaired. */
@@ -245,7 +234,7 @@ export class Reads {
       for (const node of get.stale()) this.repairs.repair(get, node);
     }
     if (get.purpose === "get") {
-      const failure = get.isLost ? "range-lost" : "quorum-not-met";
+      const failure = get.doubts.isLost ? "range-lost" : "quorum-not-met";
       const outcome = !get.enough ? failure : get.merged.length === 0 ? "absent" : "ok";
       this.node.requests.report(get, "get", outcome, get.options.r);
     }

@@ -1,11 +1,7 @@
 /**
- * How a replica carries out writes: it commits and sends, lets `PutCoordinator` decide, and answers.
- *
- * A node whose disk is full steps aside. A write that has not left the node is passed on to another
- * owner, as if it had never begun here. One that was sent while it was stored must not be made again,
- * so it goes on without this node's copy. That costs an actor, so `LocalRecords` sends nothing ahead
- * from then on unless no other node can coordinate. Every write tries the disk first, so the node is
- * back at work as soon as it has room.
+ * How a replica carries out writes: it commits and sends, lets `PutCoordinator` decide, and answers
+ * (SOSP 2007, section 4.5). In place of a replica that fails or is silent it asks a stand-in, which
+ * keeps the record with a hint (section 4.6).
  */
 import type { Conversation, Origin } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
@@ -16,7 +12,9 @@ import { type DynamoError, refusal } from "../types/errors.ts";
 import type { Micros, NodeId } from "../types/ids.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
 import type { CausalContext, Siblings } from "../versions/versions.ts";
+import { mustWriteIfFull } from "./disk_limits.ts";
 import { PutCoordinator } from "./put_coordinator.ts";
+import { reasonOf, writeFailure } from "./quorum_failures.ts";
 import type { ResolvedOptions } from "./request_options.ts";
 
 /** A tombstone has no bytes; on the wire a version always has a content type. */
@@ -72,8 +70,7 @@ export class Writes {
       contentType: isPut ? request.contentType : TOMBSTONE_CONTENT_TYPE,
       hintFor: own.standsInFor,
       buffered: this.node.config.durability === "buffered" && this.node.config.n > 1,
-      isLastResort: isLastResort(origin) ||
-        (this.node.records.storeFailure === "full" && !this.hasOtherOwner(request.key)),
+      isLastResort: mustWriteIfFull(this.node, request.key, origin),
     }, this.node.out);
     if (taken) this.node.calls.watch(id, startedAt, options.timeoutMs);
     else {
@@ -91,15 +88,8 @@ export class Writes {
     return isPrimary || sloppy;
   }
 
-  private hasOtherOwner(key: string): boolean {
-    const { node } = this;
-    return node.ownership.primariesOf(key).some((owner) =>
-      owner !== node.self && node.liveness.isUp(owner)
-    );
-  }
-
   /** Another node has to make the write. A node that has forwarded it is told `why`. */
-  private passOn(
+  passOn(
     request: PutRequest | DeleteRequest,
     startedAt: Micros,
     origin: Origin,
@@ -205,33 +195,15 @@ export class Writes {
     this.refuse(conversation, put, error);
   }
 
-  /** The coordinator's disk had no room. `context` is the client's, should the write succeed. */
-  onDiskFull(id: number, error: DynamoError, context: CausalContext | null): void {
-    const { conversations, self } = this.node;
-    const conversation = conversations.find(id, PutCoordinator);
-    if (conversation === undefined) return;
-    const { coordinator: put, origin } = conversation;
-    if (put.siblings.length > 0) {
-      put.replyContext = context;
-      put.diskError = error;
-      this.onCallFailed(conversation, put, self, error.message);
-    } else if (error.definite && !isLastResort(origin)) {
-      conversations.end(id);
-      // After `overloaded`, nodes of every release ask the next owner.
-      const why = refusal("overloaded", `The disk of ${self} is full`);
-      this.passOn({ ...put.request, context: put.context }, put.startedAt, origin, why);
-    } else this.onChangeFailed(id, error);
-  }
-
   onTimeout(conversation: Conversation, put: PutCoordinator): void {
-    if (put.repliedAt === null) this.fail(conversation, put, put.failure());
+    if (put.repliedAt === null) this.fail(conversation, put, writeFailure(put));
     this.conclude(put);
   }
 
   private onProgress(conversation: Conversation, put: PutCoordinator): void {
     if (put.repliedAt === null) {
       if (put.enough) this.acknowledge(conversation, put);
-      else if (put.hopeless) this.fail(conversation, put, put.failure());
+      else if (put.hopeless) this.fail(conversation, put, writeFailure(put));
     }
     if (put.settled) this.conclude(put);
   }
@@ -254,18 +226,9 @@ export class Writes {
 
   private conclude(
     put: PutCoordinator,
-    outcome: "ok" | DynamoError["code"] = put.enough ? "ok" : put.failure().code,
+    outcome: "ok" | DynamoError["code"] = put.enough ? "ok" : writeFailure(put).code,
   ): void {
     this.node.requests.report(put, put.request.method, outcome, put.options.w);
     this.node.conversations.end(put.id);
   }
-}
-
-function isLastResort(origin: Origin): boolean {
-  return origin.kind === "client" && origin.isLastResort === true;
-}
-
-/** Why a peer's answer counts as a failure, for error messages. */
-export function reasonOf(reply: PeerReply): string {
-  return reply.status === "error" ? reply.error.message : `unexpected answer '${reply.status}'`;
 }

@@ -1,4 +1,5 @@
 /** Mutants that fail puts which other nodes could take, and the scenarios that show them. */
+import type { FullDisk } from "../../dynamo/requests/full_disk.ts";
 import { Writes } from "../../dynamo/requests/writes.ts";
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import type { Fault } from "../faults/faults.ts";
@@ -8,9 +9,9 @@ import { at } from "./scenarios.ts";
 
 /** A put fails when the disk of its coordinator is full. */
 export const fullDiskCoordinates = () =>
-  alterReplica(({ parts: { writes } }) => {
-    writes.onDiskFull = function (this: Writes, id, error) {
-      this.onChangeFailed(id, error);
+  alterReplica(({ parts: { coordination: { fullDisk } } }) => {
+    fullDisk.stepAside = function (this: FullDisk, id, error) {
+      this["writes"].onChangeFailed(id, error);
     };
   });
 

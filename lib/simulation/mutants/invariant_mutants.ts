@@ -13,6 +13,7 @@ import type { KeyRepair } from "../../dynamo/repair/exchange.ts";
 import { Handoff, type HintDelivery } from "../../dynamo/repair/handoff.ts";
 import { MerkleTree } from "../../dynamo/repair/merkle.ts";
 import { KnownForwards } from "../../dynamo/requests/forward_core.ts";
+import { writeFailure } from "../../dynamo/requests/quorum_failures.ts";
 import { Writes } from "../../dynamo/requests/writes.ts";
 import type { ClientReply } from "../../dynamo/types/client_messages.ts";
 import type { PeerReply } from "../../dynamo/types/peer_messages.ts";
@@ -33,7 +34,7 @@ export const repliedAfterEnd = () =>
   alterReplica(({ parts: { writes } }) => {
     writes.onTimeout = function (this: Writes, conversation, put) {
       this["conclude"](put, put.enough ? "ok" : "quorum-not-met");
-      if (put.repliedAt === null) this["fail"](conversation, put, put.failure());
+      if (put.repliedAt === null) this["fail"](conversation, put, writeFailure(put));
     };
   });
 

@@ -1,0 +1,88 @@
+/** What a client is told when its request has not met its quorum. */
+import type { DynamoError } from "../types/errors.ts";
+import type { PeerReply } from "../types/peer_messages.ts";
+import { valuesOf } from "../versions/versions.ts";
+import type { GetCoordinator } from "./get_coordinator.ts";
+import type { PutCoordinator } from "./put_coordinator.ts";
+
+/** An error message names this many recovering replicas, with this many characters for each. */
+const RECOVERIES_TOLD = 3;
+const REASON_MAX = 300;
+
+/** Too few acknowledged; the write may exist where it was sent, so it is never definite. */
+export function writeFailure(put: PutCoordinator): DynamoError {
+  const { answered, answeredPrimaries } = put.responses;
+  const { w, pw } = put.options;
+  if (put.ownError !== null && answered === 0) return put.ownError;
+  // Where primaries are lacking it is given up before W is in, though W could still be had.
+  const lacksW = answered < w && !put.lacksPrimaries;
+  const [needed, got] = lacksW ? [w, answered] : [pw, answeredPrimaries];
+  const arrived = lacksW
+    ? tooFew(got, needed, "acknowledgement", `W=${w}`)
+    : tooFew(got, needed, "acknowledgement", `PW=${pw}`, "from primaries");
+  return {
+    code: "quorum-not-met",
+    message: `${arrived}: '${put.key}' may have been written on some replicas`,
+    definite: false,
+    needed,
+    got,
+    unreachable: put.responses.missing(),
+  };
+}
+
+export function readFailure(get: GetCoordinator): DynamoError {
+  const { key, doubts, responses, options: { r, pr } } = get;
+  if (doubts.isLost) {
+    const what = valuesOf(get.merged).length === 0
+      ? `No value of '${key}' was found, but`
+      : `Only a delete with a context can remove values of '${key}', because`;
+    const message = `${what} its range is lost: none of its owners has a disk that was ever ` +
+      "complete. Start one of them on its earlier disk, or accept the loss with " +
+      "`admin accept-loss`";
+    return { code: "range-lost", message, definite: true };
+  }
+  const answered = responses.answered - doubts.nodes.length;
+  // Where primaries are lacking it is given up before R is in, though R could still be had.
+  const lacksR = answered < r && !get.lacksPrimaries;
+  const [needed, got] = lacksR ? [r, answered] : [Math.max(1, pr), get.surePrimaries];
+  const message = lacksR
+    ? `${tooFew(got, needed, "reply", `R=${r}`)} for '${key}'`
+    : pr === 0
+    ? `No primary of '${key}' replied, and only a primary can say that it is absent`
+    : `${tooFew(got, needed, "reply", `PR=${pr}`, "from primaries")} for '${key}'`;
+  return {
+    code: "quorum-not-met",
+    message: [message, ...whyUncounted(get)].join(". "),
+    definite: true,
+    needed,
+    got,
+    unreachable: responses.missing(),
+  };
+}
+
+/** Why recovering and full replicas did not count. */
+function whyUncounted({ doubts, responses }: GetCoordinator): string[] {
+  const full = doubts.nodes.map((node) =>
+    `${node} has no room for new keys, so it cannot say that the key is absent`
+  );
+  return [...responses.recoveries, ...full].slice(0, RECOVERIES_TOLD)
+    .map((reason) => reason.length > REASON_MAX ? `${reason.slice(0, REASON_MAX)}…` : reason);
+}
+
+/** Why a quorum was not met: `Only 1 of the 2 replies needed (R=2) arrived`. */
+function tooFew(
+  got: number,
+  needed: number,
+  what: "acknowledgement" | "reply",
+  option: string,
+  whose?: string,
+): string {
+  const noun = needed === 1 ? what : what === "reply" ? "replies" : `${what}s`;
+  const from = whose === undefined ? "" : ` ${whose}`;
+  return `Only ${got} of the ${needed} ${noun}${from} needed (${option}) arrived`;
+}
+
+/** Why a peer's answer counts as a failure, for error messages. */
+export function reasonOf(reply: PeerReply): string {
+  return reply.status === "error" ? reply.error.message : `unexpected answer '${reply.status}'`;
+}
