@@ -14,12 +14,12 @@ import { Reaping } from "./repair/reaping.ts";
 import { Coordination } from "./requests/coordination.ts";
 import { DamagedRecords } from "./requests/damaged_records.ts";
 import { ForwardDriver } from "./requests/forward_driver.ts";
-import type { Reads } from "./requests/reads.ts";
+import type { ReadFanout } from "./requests/read_fanout.ts";
 import type { Writes } from "./requests/writes.ts";
 
 export class Parts {
   readonly coordination: Coordination;
-  readonly reads: Reads;
+  readonly reads: ReadFanout;
   readonly writes: Writes;
   readonly damagedRecords: DamagedRecords;
   readonly forwardDriver: ForwardDriver;

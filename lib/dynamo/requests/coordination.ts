@@ -6,18 +6,18 @@ import type { Origin } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
 import type { ClientRequest } from "../types/client_messages.ts";
 import { FullDisk } from "./full_disk.ts";
-import { Reads } from "./reads.ts";
+import { ReadFanout } from "./read_fanout.ts";
 import { resolveOptions } from "./request_options.ts";
 import { Writes } from "./writes.ts";
 
 export class Coordination {
-  readonly reads: Reads;
+  readonly reads: ReadFanout;
   readonly writes: Writes;
   readonly fullDisk: FullDisk;
 
   constructor(private readonly node: NodeContext) {
     this.writes = new Writes(node);
-    this.reads = new Reads(node, this.writes);
+    this.reads = new ReadFanout(node, this.writes);
     this.fullDisk = new FullDisk(node, this.writes);
   }
 

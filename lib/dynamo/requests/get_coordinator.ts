@@ -1,7 +1,6 @@
 /**
  * One read, coordinated: ask the first N nodes, merge what R of them answer, reply, then go on
- * listening so that stale replicas can be repaired (SOSP 2007, sections 4.5 and 5). Under
- * `readFanout: quorum` some of the N are held in reserve: see `read_fanout.ts`.
+ * listening so that stale replicas can be repaired (SOSP 2007, sections 4.5 and 5).
  *
  * Pure bookkeeping: `Reads` sends, this decides.
  */
@@ -28,15 +27,10 @@ export class GetCoordinator {
   repliedAt: Micros | null = null;
   /** Replicas that were believed down already when they were asked. */
   readonly suspects: NodeId[] = [];
-  /** Whether replicas are asked only when they are needed. */
-  holdsBack = false;
-  /** The places that are held back, the next to be asked first. */
-  readonly reserve: Place[] = [];
   /** Replicas whose answers are late. Their answers still count, but the read does not rely on them. */
   readonly late: NodeId[] = [];
-  /** When the answers that the read relies on will be late; null while no deadline is set. */
-  lateAt: Micros | null = null;
-  private readonly versioning: Versioning;
+  /** The places that are not asked yet; null where all N are asked at once, as in the paper. */
+  reserve: { readonly places: Place[]; lateAt: Micros | null } | null = null;
 
   constructor(
     readonly id: number,
@@ -45,10 +39,9 @@ export class GetCoordinator {
     readonly options: ResolvedOptions,
     readonly startedAt: Micros,
     readonly placement: Placement,
-    versioning: Versioning,
+    private readonly versioning: Versioning,
   ) {
     this.responses = new ReplicaResponses(startedAt);
-    this.versioning = versioning;
   }
 
   get key(): string {
@@ -83,7 +76,7 @@ export class GetCoordinator {
     return this.responses.answeredPrimaries - this.doubts.primaries;
   }
 
-  private get primariesNeeded(): number {
+  get primariesNeeded(): number {
     return Math.max(this.options.pr, this.merged.length === 0 || this.doubts.isLost ? 1 : 0);
   }
 
@@ -93,20 +86,7 @@ export class GetCoordinator {
       .filter((node) => !this.late.includes(node) && !this.suspects.includes(node));
   }
 
-  /** Takes the next place from the reserve, unless the awaited answers would be {@link enough}. */
-  takeNeeded(): Place | undefined {
-    if (this.reserve.length === 0) return undefined;
-    const { responses } = this;
-    const awaited = this.awaited();
-    const copies = responses.answered - responses.emptyStandIns - this.doubts.nodes.length +
-      awaited.length;
-    const primaries = this.surePrimaries +
-      awaited.filter((node) => responses.isPrimary(node)).length;
-    const isCovered = copies >= this.options.r && primaries >= this.primariesNeeded;
-    return isCovered ? undefined : this.reserve.shift();
-  }
-
-  /** Too few are left to answer for {@link enough} ever to hold. Call {@link takeNeeded} first. */
+  /** Too few are left to answer for {@link enough} ever to hold. */
   get hopeless(): boolean {
     const { answered, pending } = this.responses;
     // A client may write at once to a lost range, and must not wait for replicas that are late.
@@ -124,7 +104,7 @@ export class GetCoordinator {
     const { answered, emptyStandIns, pendingPrimaries, passedOverPrimaries } = this.responses;
     if (emptyStandIns === 0) return answered;
     const isPrimaryLeft = pendingPrimaries > passedOverPrimaries ||
-      this.reserve.some((place) => place.primary);
+      this.reserve?.places.some((place) => place.primary);
     return isPrimaryLeft ? answered - emptyStandIns : answered;
   }
 

@@ -1,6 +1,7 @@
 /**
- * How a replica carries out reads: it asks, lets `GetCoordinator` decide, answers, and repairs. A
- * delete without a context starts with a read too.
+ * How a replica carries out reads: it asks, lets `GetCoordinator` decide, answers, and repairs the
+ * replicas that were stale (SOSP 2007, sections 4.5 and 5). A delete without a context starts with a
+ * read too.
  */
 import type { Conversation, Origin } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
@@ -13,17 +14,14 @@ import { contextOf, type Siblings } from "../versions/versions.ts";
 import { isFullOwner, mayAnswerAlone } from "./disk_limits.ts";
 import { GetCoordinator, type ReadPurpose } from "./get_coordinator.ts";
 import { readFailure, reasonOf } from "./quorum_failures.ts";
-import { ReadFanout } from "./read_fanout.ts";
 import { ReadRepairs } from "./read_repairs.ts";
 import type { ResolvedOptions } from "./request_options.ts";
 import type { Writes } from "./writes.ts";
 
 export class Reads {
-  private readonly fanout: ReadFanout;
   readonly repairs: ReadRepairs;
 
-  constructor(private readonly node: NodeContext, private readonly writes: Writes) {
-    this.fanout = new ReadFanout(node);
+  constructor(protected readonly node: NodeContext, private readonly writes: Writes) {
     this.repairs = new ReadRepairs(node);
   }
 
@@ -34,23 +32,24 @@ export class Reads {
     options: ResolvedOptions,
     origin: Origin,
   ): void {
-    const placement = this.node.ownership.placement(request.key, options.sloppy);
     const { node } = this;
     const { now } = node.out;
+    const placement = node.ownership.placement(request.key, options.sloppy);
     const id = node.out.nextId();
     const get = new GetCoordinator(id, request, purpose, options, now, placement, node.versioning);
     node.calls.watch(id, now, options.timeoutMs);
-    const conversation = node.conversations.add(get, origin);
-    conversation.coordinator.holdsBack = this.fanout.drawHoldsBack();
-    for (const place of placement.first(this.node.liveness.health)) {
-      this.include(conversation, place);
-    }
-    this.askReserve(conversation, conversation.coordinator);
+    this.askFirst(node.conversations.add(get, origin), get);
   }
 
-  private ask(conversation: Conversation & { coordinator: GetCoordinator }, place: Place): void {
+  /** Asks the first N healthy nodes of the preference list. */
+  protected askFirst(conversation: Conversation, get: GetCoordinator): void {
+    for (const place of get.placement.first(this.node.liveness.health)) {
+      this.ask(conversation, get, place);
+    }
+  }
+
+  protected ask(conversation: Conversation, get: GetCoordinator, place: Place): void {
     const { node } = this;
-    const get = conversation.coordinator;
     get.responses.add(place, node.out.now);
     if (place.node === node.self) {
       node.records.read(get.key, { kind: "conversation", conversation: get.id }, node.out);
@@ -63,47 +62,6 @@ export class Reads {
     }
   }
 
-  /**
-   * Asks the place, or holds it back. This node's own copy is never held back: it costs no message, and
-   * no peer would refuse a late read of it after the range has moved.
-   */
-  private include(
-    conversation: Conversation & { coordinator: GetCoordinator },
-    place: Place,
-  ): void {
-    const get = conversation.coordinator;
-    if (get.holdsBack && place.node !== this.node.self) this.fanout.holdBack(get, place);
-    else this.ask(conversation, place);
-  }
-
-  /** Asks as many of the reserve as the read needs, and sets the time at which they will be late. */
-  private askReserve(conversation: Conversation, get: GetCoordinator): void {
-    const heldBack = get.reserve.length;
-    if (heldBack === 0) return;
-    for (let place = get.takeNeeded(); place !== undefined; place = get.takeNeeded()) {
-      this.ask({ ...conversation, coordinator: get }, place);
-    }
-    const [next] = get.reserve;
-    const isWatched = get.lateAt !== null && get.reserve.length === heldBack;
-    if (next === undefined || isWatched) return;
-    get.lateAt = this.node.out.now + this.fanout.lateAfterUs(get, next);
-    this.node.deadlines.add(get.lateAt, { kind: "read-late", conversation: get.id });
-  }
-
-  /** A deadline of {@link askReserve} has come. The read may be over, or have a later one. */
-  onLate(id: number): void {
-    const conversation = this.node.conversations.find(id, GetCoordinator);
-    if (conversation === undefined) return;
-    const get = conversation.coordinator;
-    if (get.lateAt === null || this.node.out.now < get.lateAt) return;
-    get.lateAt = null;
-    for (const replica of get.awaited()) {
-      get.late.push(replica);
-      this.fanout.noteWait(get, replica);
-    }
-    this.onProgress(conversation, get);
-  }
-
   /** A node cannot answer or was silent for too long: another stands in. */
   private replace(
     conversation: Conversation,
@@ -114,7 +72,7 @@ export class Reads {
     if (get.repliedAt !== null) return false;
     const isOver = !get.responses.isPending(from);
     const place = this.node.ownership.replacement(get.placement, get.key, from, isOver, mayAsk);
-    if (place !== undefined) this.include({ ...conversation, coordinator: get }, place);
+    if (place !== undefined) this.ask(conversation, get, place);
     return place !== undefined;
   }
 
@@ -146,7 +104,6 @@ export class Reads {
 
   onReply(conversation: Conversation, get: GetCoordinator, from: NodeId, reply: PeerReply): void {
     if (reply.status === "record") {
-      this.fanout.noteWait(get, from);
       this.onRecord(conversation, get, from, reply.siblings, reply.doubt);
     } else {
       const isRecovering = reply.status === "error" && reply.error.code === "recovering";
@@ -171,14 +128,13 @@ export class Reads {
     this.onProgress(conversation, get);
   }
 
-  private onFailed(
+  protected onFailed(
     conversation: Conversation,
     get: GetCoordinator,
     node: NodeId,
     reason: string,
     isRecovering = false,
   ): void {
-    this.fanout.noteFailure(node);
     get.addFailure(node, reason, this.node.out.now, isRecovering);
     this.replace(conversation, get, node);
   }
@@ -202,13 +158,10 @@ export class Reads {
     this.conclude(get);
   }
 
-  private onProgress(conversation: Conversation, get: GetCoordinator): void {
+  protected onProgress(conversation: Conversation, get: GetCoordinator): void {
     if (get.repliedAt === null) {
       if (get.enough) this.onEnough(conversation, get);
-      else {
-        this.askReserve(conversation, get);
-        if (get.hopeless) this.fail(conversation, get);
-      }
+      else if (get.hopeless) this.fail(conversation, get);
     }
     if (get.settled) this.conclude(get);
   }
@@ -228,7 +181,7 @@ export class Reads {
     this.node.requests.finish(conversation, { status: "error", error: readFailure(get) });
   }
 
-  /** All replicas have answered or time is up: now stale ones are repaired. */
+  /** All replicas have answered or time is up: the stale ones are repaired. */
   private conclude(get: GetCoordinator): void {
     if (this.node.config.readRepair) {
       for (const node of get.stale()) this.repairs.repair(get, node);

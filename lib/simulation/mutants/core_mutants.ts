@@ -7,7 +7,7 @@ import { Registry } from "../../dynamo/membership/registry.ts";
 import { DiskStateKeeper } from "../../dynamo/recovery/disk_state.ts";
 import { RecoveryDriver } from "../../dynamo/recovery/recovery_driver.ts";
 import { GetCoordinator } from "../../dynamo/requests/get_coordinator.ts";
-import { Reads } from "../../dynamo/requests/reads.ts";
+import { ReadFanout } from "../../dynamo/requests/read_fanout.ts";
 import type { DiskState } from "../../dynamo/types/boot.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import { alterReplica, whileReplaced } from "./patches.ts";
@@ -51,11 +51,11 @@ export const heartbeatsImpatient = () =>
 /** A read that asks R replicas takes a late one for empty, and does not ask the next. */
 export const lateMeansAbsent = () =>
   alterReplica(({ parts: { reads } }) => {
-    reads.onLate = function (this: Reads, id: number) {
+    reads.onLate = function (this: ReadFanout, id: number) {
       const { conversations, out } = this["node"];
       const get = conversations.find(id, GetCoordinator)?.coordinator;
       for (const replica of get?.awaited() ?? []) get?.addReply(replica, [], out.now);
-      Reads.prototype.onLate.call(this, id);
+      ReadFanout.prototype.onLate.call(this, id);
     };
   });
 
