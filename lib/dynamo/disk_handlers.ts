@@ -53,8 +53,8 @@ const HANDLERS: Readonly<Record<DiskUser, DiskHandler>> = {
     "storage-failed": ({ recoveryDriver }) => recoveryDriver.onSaveFailed(),
   },
   "handoff": {
-    "hints-scanned": ({ handoff }, { id, places }) => handoff.onScanned(id, places),
-    "storage-failed": ({ handoff }, { id }) => handoff.onScanFailed(id),
+    "hints-scanned": ({ handoff }, { id, places }) => handoff.runs.onScanned(id, places),
+    "storage-failed": ({ handoff }, { id }) => handoff.runs.onScanFailed(id),
   },
   "trees": {
     "scanned": afterDamageCheck(({ node }, { id, records, next }) => {

@@ -181,7 +181,7 @@ const REPAIR: readonly Bug[] = [{
 }, {
   name: "failed-scan-ends-handoff",
   about: "hints are never delivered after one scan for them has failed",
-  file: "repair/handoff.ts",
+  file: "repair/hint_runs.ts",
   text: "if (run !== undefined) this.runs.delete(run.target);",
   replacement: "if (run !== undefined) run.queue = [];",
   checker: "convergence",

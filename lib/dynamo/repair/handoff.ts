@@ -3,10 +3,9 @@
  * section 4.6). The hint ends when an owner has committed the record. That owner may have had it
  * already, so the copy stays until every owner has it: see `orphaned_replicas.ts`.
  *
- * One run a target goes through the index page by page with a bounded number under way; the receiver
- * bounds what it takes from all holders together, so that a node that has just come back is not
- * overloaded by all hints at once. A hint too old for its target goes to another owner of the
- * key instead: expiry ends the waiting, never the copy.
+ * The receiver bounds what it takes from all holders together, so that a node that has just come back
+ * does not get all hints at once. A hint too old for its target goes to another owner of the key
+ * instead: expiry ends the waiting, never the copy.
  */
 import type { Conversation } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
@@ -14,12 +13,10 @@ import { hintOf } from "../records/hints.ts";
 import { refusal } from "../types/errors.ts";
 import { type Micros, MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { PeerReply, PeerRequest } from "../types/peer_messages.ts";
-import { shuffled } from "../types/random.ts";
 import type { KeyPlace, StoredRecord } from "../types/records.ts";
-import { assert } from "../util/assert.ts";
 import type { Siblings } from "../versions/versions.ts";
+import { HintRuns, type Run } from "./hint_runs.ts";
 
-const PAGE_KEYS = 64;
 /**
  * While a target is down, its hints are scanned for expired ones this many times in `hintTtlMs`.
  */
@@ -36,59 +33,34 @@ export class HintDelivery {
   }
 }
 
-/** One pass over all that is held for a target. */
-interface Run {
-  readonly target: NodeId;
-  /** The page under way, or the last one. */
-  scan: number;
-  /** `HintBook.added` when the scan left: an empty page proves nothing about later hints. */
-  addedBefore: number;
-  /** Keys of the page that are still to be sent. */
-  queue: KeyPlace[];
-  /** Where the page ends that comes before the next one; null when no other follows. */
-  after: KeyPlace | null;
-  underWay: number;
-}
-
 export class Handoff {
-  private readonly runs = new Map<NodeId, Run>();
+  /** Finds the hints on the disk, and sets the pace of their delivery. */
+  readonly runs: HintRuns;
   /** When the hints of a target that is down are looked at again. */
   private readonly expiryLooks = new Map<NodeId, Micros>();
-  /**
-   * The hint that ended the last run for a target. The next run begins behind it: a target may refuse
-   * some of its keys for long, and must get the others.
-   */
-  private readonly refused = new Map<NodeId, KeyPlace>();
   /** Other nodes' deliveries that are not committed here yet. */
   private readonly receiving = new Set<number>();
 
-  constructor(private readonly node: NodeContext) {}
+  constructor(private readonly node: NodeContext) {
+    this.runs = new HintRuns(node, this);
+  }
 
-  /** Targets may own other ranges now, or none: hints for them are looked at again. */
+  /** After a change of the ring, targets may own other ranges: hints for them are looked at again. */
   onRing(): void {
     this.expiryLooks.clear();
-    this.refused.clear();
+    this.runs.onRing();
   }
 
   /** Starts a run for every target that can be served. */
   onTick(): void {
     const { node } = this;
-    const { isPacing } = node.hedges;
-    const targets = [...node.hints.targets()];
-    // A delivery can fail after its target has been removed, and then no further run begins.
-    for (const target of this.refused.keys()) {
-      if (!targets.includes(target)) this.refused.delete(target);
-    }
-    for (const target of isPacing ? shuffled(node.random, targets) : targets) {
-      if (isPacing && this.runs.size > 0) break;
-      if (!this.runs.has(target) && this.isDue(target)) this.begin(target);
-    }
+    this.runs.beginDue();
     const at = node.out.now + node.config.handoffIntervalMs * MICROS_PER_MS;
     node.deadlines.add(at, { kind: "handoff" });
   }
 
   /** Whether the target can be served, or its hints may have to go to another owner. */
-  private isDue(target: NodeId): boolean {
+  isDue(target: NodeId): boolean {
     const { node } = this;
     return node.liveness.isUp(target) || !node.membership.isActive(target) ||
       this.isTimeToLook(target);
@@ -101,60 +73,13 @@ export class Handoff {
     return true;
   }
 
-  private begin(target: NodeId): void {
-    const after = this.refused.get(target) ?? null;
-    this.refused.delete(target);
-    this.runs.set(target, { target, ...this.scan(target, after), queue: [], after, underWay: 0 });
-  }
-
-  private scan(target: NodeId, after: KeyPlace | null): Pick<Run, "scan" | "addedBefore"> {
-    const { out, hints } = this.node;
-    return { scan: out.scanHints(target, after, PAGE_KEYS), addedBefore: hints.added };
-  }
-
-  private runOf(scan: number): Run | undefined {
-    return [...this.runs.values()].find((run) => run.scan === scan);
-  }
-
-  onScanned(id: number, places: readonly KeyPlace[]): void {
-    const run = this.runOf(id);
-    if (run === undefined) return;
-    const { hints } = this.node;
-    if (places.length === 0 && run.after === null && run.addedBefore === hints.added) {
-      hints.settle(run.target);
-    }
-    run.queue = [...places];
-    run.after = places[PAGE_KEYS - 1] ?? null;
-    this.pump(run);
-  }
-
-  onScanFailed(id: number): void {
-    const run = this.runOf(id);
-    if (run !== undefined) this.runs.delete(run.target);
-  }
-
-  private pump(run: Run): void {
+  /** Reads the record that a hint is for. */
+  deliver(run: Run, place: KeyPlace): void {
     const { node } = this;
-    const { handoffSendMax, timeoutMs } = node.config;
-    while (run.underWay < handoffSendMax) {
-      if (node.hedges.yieldsTo(run.target)) Object.assign(run, { queue: [], after: null });
-      if (run.underWay > 0 && (!node.conversations.hasRoom || node.hedges.isPacing)) break;
-      const place = run.queue.shift();
-      if (place === undefined) break;
-      run.underWay++;
-      assert(
-        run.underWay <= handoffSendMax,
-        "hints on their way stay within handoffSendMax",
-        run.underWay,
-      );
-      const delivery = new HintDelivery(node.out.nextId(), run, place);
-      node.conversations.add(delivery, { kind: "self" });
-      node.calls.watch(delivery.id, node.out.now, timeoutMs);
-      node.records.read(place.key, { kind: "conversation", conversation: delivery.id }, node.out);
-    }
-    if (run.underWay > 0) return;
-    if (run.after === null) this.runs.delete(run.target);
-    else Object.assign(run, this.scan(run.target, run.after));
+    const delivery = new HintDelivery(node.out.nextId(), run, place);
+    node.conversations.add(delivery, { kind: "self" });
+    node.calls.watch(delivery.id, node.out.now, node.config.timeoutMs);
+    node.records.read(place.key, { kind: "conversation", conversation: delivery.id }, node.out);
   }
 
   onRead(conversation: Conversation, delivery: HintDelivery, record: StoredRecord | null): void {
@@ -213,10 +138,7 @@ export class Handoff {
 
   /** The receiver has enough for now, or does not answer: the others wait for the next look. */
   onFailed(delivery: HintDelivery): void {
-    const { run, place } = delivery;
-    run.queue = [];
-    run.after = null;
-    this.refused.set(run.target, place);
+    this.runs.stopAt(delivery.run, delivery.place);
     this.finish(delivery);
   }
 
@@ -227,9 +149,7 @@ export class Handoff {
 
   private finish({ id, run }: HintDelivery): void {
     this.node.conversations.end(id);
-    run.underWay--;
-    assert(run.underWay >= 0, "hints on their way are never negative", run.target, run.underWay);
-    this.pump(run);
+    this.runs.onDeliveryOver(run);
   }
 
   // The receiving end -----------------------------------------------------------------------------

@@ -1,0 +1,127 @@
+/**
+ * Which hints `Handoff` delivers next. One run for each target goes through the disk's index of hints
+ * page by page, with a bounded number under way. After an overload there is one run at a time, and
+ * one hint: see `hedges.ts`.
+ */
+import type { NodeContext } from "../node_context.ts";
+import type { NodeId } from "../types/ids.ts";
+import { shuffled } from "../types/random.ts";
+import type { KeyPlace } from "../types/records.ts";
+import { assert } from "../util/assert.ts";
+
+const PAGE_KEYS = 64;
+
+/** One pass over all that is held for a target. */
+export interface Run {
+  readonly target: NodeId;
+  /** The page under way, or the last one. */
+  scan: number;
+  /** `HintBook.added` when the scan left: an empty page proves nothing about later hints. */
+  addedBefore: number;
+  /** Keys of the page that are still to be sent. */
+  queue: KeyPlace[];
+  /** Where the page ends that comes before the next one; null when no other follows. */
+  after: KeyPlace | null;
+  underWay: number;
+}
+
+interface Courier {
+  isDue(target: NodeId): boolean;
+  /** Ends with a call of {@link HintRuns.onDeliveryOver}, whatever the outcome. */
+  deliver(run: Run, place: KeyPlace): void;
+}
+
+export class HintRuns {
+  private readonly runs = new Map<NodeId, Run>();
+  /**
+   * The hint that ended the last run for a target. The next run begins behind it: a target may refuse
+   * some of its keys for long, and must get the others.
+   */
+  private readonly refused = new Map<NodeId, KeyPlace>();
+
+  constructor(private readonly node: NodeContext, private readonly courier: Courier) {}
+
+  onRing(): void {
+    this.refused.clear();
+  }
+
+  beginDue(): void {
+    const { node } = this;
+    const { isPacing } = node.hedges;
+    const targets = [...node.hints.targets()];
+    // A delivery can fail after its target has been removed, and then no further run begins.
+    for (const target of this.refused.keys()) {
+      if (!targets.includes(target)) this.refused.delete(target);
+    }
+    for (const target of isPacing ? shuffled(node.random, targets) : targets) {
+      if (isPacing && this.runs.size > 0) break;
+      if (!this.runs.has(target) && this.courier.isDue(target)) this.begin(target);
+    }
+  }
+
+  private begin(target: NodeId): void {
+    const after = this.refused.get(target) ?? null;
+    this.refused.delete(target);
+    this.runs.set(target, { target, ...this.scan(target, after), queue: [], after, underWay: 0 });
+  }
+
+  private scan(target: NodeId, after: KeyPlace | null): Pick<Run, "scan" | "addedBefore"> {
+    const { out, hints } = this.node;
+    return { scan: out.scanHints(target, after, PAGE_KEYS), addedBefore: hints.added };
+  }
+
+  private runOf(scan: number): Run | undefined {
+    return [...this.runs.values()].find((run) => run.scan === scan);
+  }
+
+  onScanned(id: number, places: readonly KeyPlace[]): void {
+    const run = this.runOf(id);
+    if (run === undefined) return;
+    const { hints } = this.node;
+    if (places.length === 0 && run.after === null && run.addedBefore === hints.added) {
+      hints.settle(run.target);
+    }
+    run.queue = [...places];
+    run.after = places[PAGE_KEYS - 1] ?? null;
+    this.pump(run);
+  }
+
+  onScanFailed(id: number): void {
+    const run = this.runOf(id);
+    if (run !== undefined) this.runs.delete(run.target);
+  }
+
+  private pump(run: Run): void {
+    const { node } = this;
+    const { handoffSendMax } = node.config;
+    while (run.underWay < handoffSendMax) {
+      if (node.hedges.yieldsTo(run.target)) Object.assign(run, { queue: [], after: null });
+      if (run.underWay > 0 && (!node.conversations.hasRoom || node.hedges.isPacing)) break;
+      const place = run.queue.shift();
+      if (place === undefined) break;
+      run.underWay++;
+      assert(
+        run.underWay <= handoffSendMax,
+        "hints on their way stay within handoffSendMax",
+        run.underWay,
+      );
+      this.courier.deliver(run, place);
+    }
+    if (run.underWay > 0) return;
+    if (run.after === null) this.runs.delete(run.target);
+    else Object.assign(run, this.scan(run.target, run.after));
+  }
+
+  /** The target has not taken this hint: the run ends with those that are under way. */
+  stopAt(run: Run, place: KeyPlace): void {
+    run.queue = [];
+    run.after = null;
+    this.refused.set(run.target, place);
+  }
+
+  onDeliveryOver(run: Run): void {
+    run.underWay--;
+    assert(run.underWay >= 0, "hints on their way are never negative", run.target, run.underWay);
+    this.pump(run);
+  }
+}
