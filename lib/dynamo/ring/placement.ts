@@ -44,30 +44,6 @@ export class Placement {
   }
 
   /**
-   * The owner that has succeeded `node`, which refused, since the request began: the one that has its
-   * slot now, however many owners have changed. Undefined when there is none.
-   */
-  successorOf(node: NodeId, ring: Ring, range: number): Place | undefined {
-    const owners = ring.primaries(range);
-    if (!this.primaries.includes(node) || owners.includes(node)) return undefined;
-    const slot = this.slotOf(node) as number;
-    const heir = owners[ring.slots(range).indexOf(slot)];
-    const isNew = heir !== undefined && !this.primaries.includes(heir) &&
-      this.placeOf(heir) === undefined;
-    const successor = isNew ? heir : undefined;
-    if (successor !== undefined) {
-      this.holders = [successor, ...this.holders];
-      this.slots = [slot, ...this.slots];
-    }
-    this.ring = ring;
-    this.range = range;
-    this.primaries = this.primaries.flatMap((primary) =>
-      primary !== node ? [primary] : successor === undefined ? [] : [successor]
-    );
-    return successor === undefined ? undefined : this.take(successor, null);
-  }
-
-  /**
    * The first N healthy nodes. Where there are not enough, primaries that are believed down are
    * used too. Under a strict quorum, all primaries.
    */
@@ -115,10 +91,6 @@ export class Placement {
     return hints;
   }
 
-  private slotOf(node: NodeId): number | undefined {
-    return this.slots[this.holders.indexOf(node)];
-  }
-
   private placeOf(node: NodeId): Place | undefined {
     for (const place of this.places) {
       if (place.node === node) return place;
@@ -135,15 +107,6 @@ export class Placement {
     return next === undefined ? undefined : this.take(next, primary);
   }
 
-  /**
-   * Whether the node has come to own the key under other slots than those that this request began
-   * with. It cannot be told whose copy it has, so it could be counted twice.
-   */
-  private isRenumbered(node: NodeId): boolean {
-    const slot = this.ring.slotOf(this.range, node);
-    return slot !== undefined && !this.holders.includes(node) && seriesOf([slot]) !== this.series;
-  }
-
   private isStoodInFor(primary: NodeId): boolean {
     return this.places.some((place) => place.standsInFor === primary);
   }
@@ -156,5 +119,44 @@ export class Placement {
     const place = { node, primary, standsInFor, slot };
     this.places.push(place);
     return place;
+  }
+
+  // Owners that change while the request is under way: see `membership` ---------------------------
+
+  /**
+   * The owner that has succeeded `node`, which refused, since the request began: the one that has its
+   * slot now, however many owners have changed. Undefined when there is none.
+   */
+  successorOf(node: NodeId, ring: Ring, range: number): Place | undefined {
+    const owners = ring.primaries(range);
+    if (!this.primaries.includes(node) || owners.includes(node)) return undefined;
+    const slot = this.slotOf(node) as number;
+    const heir = owners[ring.slots(range).indexOf(slot)];
+    const isNew = heir !== undefined && !this.primaries.includes(heir) &&
+      this.placeOf(heir) === undefined;
+    const successor = isNew ? heir : undefined;
+    if (successor !== undefined) {
+      this.holders = [successor, ...this.holders];
+      this.slots = [slot, ...this.slots];
+    }
+    this.ring = ring;
+    this.range = range;
+    this.primaries = this.primaries.flatMap((primary) =>
+      primary !== node ? [primary] : successor === undefined ? [] : [successor]
+    );
+    return successor === undefined ? undefined : this.take(successor, null);
+  }
+
+  /**
+   * Whether the node has come to own the key under other slots than those that this request began
+   * with. It cannot be told whose copy it has, so it could be counted twice.
+   */
+  private isRenumbered(node: NodeId): boolean {
+    const slot = this.ring.slotOf(this.range, node);
+    return slot !== undefined && !this.holders.includes(node) && seriesOf([slot]) !== this.series;
+  }
+
+  private slotOf(node: NodeId): number | undefined {
+    return this.slots[this.holders.indexOf(node)];
   }
 }

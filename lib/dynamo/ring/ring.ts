@@ -84,29 +84,101 @@ export class Ring {
       : [];
   }
 
-  /** Equal on two nodes exactly when their rings are: 12 hex digits of a digest. */
-  get version(): string {
-    const { partitioning, partitions, tokens, members, segments } = this.state;
-    return this.cachedVersion ??= md5(
-      [partitioning, partitions, fingerprintOfAll(tokens, members, segments ?? [])].join(),
-    ).slice(0, 12);
+  // From a key to its nodes (sections 4.2 and 4.3) ------------------------------------------------
+
+  rangeOfKey(key: string): number {
+    return this.rangeAt(positionOf(key));
+  }
+
+  rangeAt(position: Position): number {
+    return (lastAtOrBelow(this.starts, position) + this.starts.length) % this.starts.length;
   }
 
   /**
-   * The index over a ring, made once for each state: the simulated nodes of one cluster share it.
+   * The owners of the range now, in the order of the preference list: N distinct nodes, or all when
+   * there are fewer.
    */
-  static over(state: RingState, n: number): Ring {
-    const known = indexes.get(state);
-    if (known !== undefined && known.n === n) return known;
-    const made = new Ring(state, n);
-    indexes.set(state, made);
-    return made;
+  primaries(range: number): readonly NodeId[] {
+    return this.state.segments?.[range]?.owners ?? this.planned(range);
   }
 
-  /** A ring never changes, so a copied replica shares it. */
-  clone(): Ring {
-    return this;
+  primariesOfKey(key: string): readonly NodeId[] {
+    return this.primaries(this.rangeOfKey(key));
   }
+
+  /** Every node, ranked: the primaries, then the fallbacks in the order they are asked. */
+  preferenceList(range: number): readonly NodeId[] {
+    const primaries = this.primaries(range);
+    const others = this.walk(range, this.state.members.length)
+      .filter((id) => !primaries.includes(id));
+    return [...primaries, ...others];
+  }
+
+  /**
+   * Who should own it according to the tokens: the first N distinct nodes clockwise (SOSP 2007,
+   * section 4.3).
+   */
+  planned(range: number): readonly NodeId[] {
+    const cached = this.plannedByRange[range];
+    if (cached !== undefined) return cached;
+    const planned = this.zoneCount > 1 ? this.zonedPrimaries(range) : this.walk(range, this.n);
+    assert(
+      new Set(planned).size ===
+        Math.min(this.n, this.holderCount, this.zoneCount > 1 ? this.zones.size : Infinity),
+      "N distinct nodes should own a range",
+      this.n,
+      planned,
+    );
+    this.plannedByRange[range] = planned;
+    return planned;
+  }
+
+  /** Nodes with at least one token. */
+  private get holderCount(): number {
+    return this.cachedHolders ??= new Set(this.state.tokens.map(({ owner }) => owner)).size;
+  }
+
+  /** Distinct owners clockwise, until there are `count`. */
+  private walk(range: number, count: number): NodeId[] {
+    const found = new Set<NodeId>();
+    for (const owner of this.ownersClockwise(range)) {
+      found.add(owner);
+      if (found.size >= count) break;
+    }
+    return [...found];
+  }
+
+  private zonedPrimaries(range: number): NodeId[] {
+    const { members, zoneRule } = this.state;
+    return ownersAmong(this.walk(range, members.length), this.n, this.zones, zoneRule);
+  }
+
+  private *ownersClockwise(range: number): Generator<NodeId> {
+    const { tokens } = this.state;
+    const first = this.firstTokenOf(range);
+    for (let step = 0; step < tokens.length; step++) {
+      const token = tokens[(first + step) % tokens.length];
+      if (token !== undefined) yield token.owner;
+    }
+  }
+
+  private firstTokenOf(range: number): number {
+    switch (this.state.partitioning) {
+      case "equal-partitions":
+        return range;
+      case "random-tokens":
+        // Past every token, the walk goes on at the first.
+        return lastAtOrBelow(this.tokenPositions, this.starts[range] as Position) + 1;
+      case "random-tokens-equal-partitions": {
+        // The last partition ends where the circle starts: at the first token.
+        const { end } = this.range(range);
+        const positions = this.tokenPositions;
+        return lastIndexWhere(positions.length, (i) => (positions[i] as Position) < end) + 1;
+      }
+    }
+  }
+
+  // Ranges, and the ring as a whole ---------------------------------------------------------------
 
   get rangeCount(): number {
     return this.starts.length;
@@ -137,14 +209,6 @@ export class Ring {
     return shareBetween(start, end);
   }
 
-  rangeOfKey(key: string): number {
-    return this.rangeAt(positionOf(key));
-  }
-
-  rangeAt(position: Position): number {
-    return (lastAtOrBelow(this.starts, position) + this.starts.length) % this.starts.length;
-  }
-
   /** The parts of an interval that lie in different ranges, in order; equal ends are the circle. */
   partsOf({ start, end }: Interval): Interval[] {
     const cuts = [start];
@@ -157,13 +221,31 @@ export class Ring {
     return cuts.map((cut, i) => ({ start: cut, end: cuts[i + 1] ?? end }));
   }
 
-  /**
-   * The owners of the range now, in the order of the preference list: N distinct nodes, or all when
-   * there are fewer.
-   */
-  primaries(range: number): readonly NodeId[] {
-    return this.state.segments?.[range]?.owners ?? this.planned(range);
+  /** Equal on two nodes exactly when their rings are: 12 hex digits of a digest. */
+  get version(): string {
+    const { partitioning, partitions, tokens, members, segments } = this.state;
+    return this.cachedVersion ??= md5(
+      [partitioning, partitions, fingerprintOfAll(tokens, members, segments ?? [])].join(),
+    ).slice(0, 12);
   }
+
+  /**
+   * The index over a ring, made once for each state: the simulated nodes of one cluster share it.
+   */
+  static over(state: RingState, n: number): Ring {
+    const known = indexes.get(state);
+    if (known !== undefined && known.n === n) return known;
+    const made = new Ring(state, n);
+    indexes.set(state, made);
+    return made;
+  }
+
+  /** A ring never changes, so a copied replica shares it. */
+  clone(): Ring {
+    return this;
+  }
+
+  // Owners that change while a node joins or leaves: see `membership` -----------------------------
 
   /** The slots of {@link primaries}: see {@link RangeRegister}. */
   slots(range: number): readonly number[] {
@@ -197,30 +279,6 @@ export class Ring {
     let free = firstOfSeries(seriesOf(taken));
     while (taken.includes(free)) free++;
     return this.after(step).map((owner) => this.slotOf(range, owner) ?? inherited ?? free);
-  }
-
-  /**
-   * Who should own it according to the tokens: the first N distinct nodes clockwise (SOSP 2007,
-   * section 4.3).
-   */
-  planned(range: number): readonly NodeId[] {
-    const cached = this.plannedByRange[range];
-    if (cached !== undefined) return cached;
-    const planned = this.zoneCount > 1 ? this.zonedPrimaries(range) : this.walk(range, this.n);
-    assert(
-      new Set(planned).size ===
-        Math.min(this.n, this.holderCount, this.zoneCount > 1 ? this.zones.size : Infinity),
-      "N distinct nodes should own a range",
-      this.n,
-      planned,
-    );
-    this.plannedByRange[range] = planned;
-    return planned;
-  }
-
-  /** Nodes with at least one token. */
-  private get holderCount(): number {
-    return this.cachedHolders ??= new Set(this.state.tokens.map(({ owner }) => owner)).size;
   }
 
   /** How often an owner of the range has changed, from 1. */
@@ -275,58 +333,6 @@ export class Ring {
     if (receiver !== null) owners.push(receiver);
     const rank = (id: NodeId) => (planned.indexOf(id) + planned.length + 1) % (planned.length + 1);
     return owners.toSorted((a, b) => rank(a) - rank(b));
-  }
-
-  primariesOfKey(key: string): readonly NodeId[] {
-    return this.primaries(this.rangeOfKey(key));
-  }
-
-  /** Every node, ranked: the primaries, then the fallbacks in the order they are asked. */
-  preferenceList(range: number): readonly NodeId[] {
-    const primaries = this.primaries(range);
-    const others = this.walk(range, this.state.members.length)
-      .filter((id) => !primaries.includes(id));
-    return [...primaries, ...others];
-  }
-
-  /** Distinct owners clockwise, until there are `count`. */
-  private walk(range: number, count: number): NodeId[] {
-    const found = new Set<NodeId>();
-    for (const owner of this.ownersClockwise(range)) {
-      found.add(owner);
-      if (found.size >= count) break;
-    }
-    return [...found];
-  }
-
-  private zonedPrimaries(range: number): NodeId[] {
-    const { members, zoneRule } = this.state;
-    return ownersAmong(this.walk(range, members.length), this.n, this.zones, zoneRule);
-  }
-
-  private *ownersClockwise(range: number): Generator<NodeId> {
-    const { tokens } = this.state;
-    const first = this.firstTokenOf(range);
-    for (let step = 0; step < tokens.length; step++) {
-      const token = tokens[(first + step) % tokens.length];
-      if (token !== undefined) yield token.owner;
-    }
-  }
-
-  private firstTokenOf(range: number): number {
-    switch (this.state.partitioning) {
-      case "equal-partitions":
-        return range;
-      case "random-tokens":
-        // Past every token, the walk goes on at the first.
-        return lastAtOrBelow(this.tokenPositions, this.starts[range] as Position) + 1;
-      case "random-tokens-equal-partitions": {
-        // The last partition ends where the circle starts: at the first token.
-        const { end } = this.range(range);
-        const positions = this.tokenPositions;
-        return lastIndexWhere(positions.length, (i) => (positions[i] as Position) < end) + 1;
-      }
-    }
   }
 }
 

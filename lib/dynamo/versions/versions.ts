@@ -35,9 +35,6 @@ export const VERSION_MODES: readonly VersionMode[] = ["dvv", "vector-clock", "lw
 /** The vector clock's length limit, the paper's suggested 10 (section 4.4). */
 export const CLOCK_ENTRIES_MAX = 10;
 
-/** With so many entries and dots a version's past is worth forgetting: see `reaping.ts`. */
-export const PAST_MAX = 32;
-
 /** Dots that a context may hold outside its clock; past it the oldest are forgotten (see below). */
 export const DETACHED_DOTS_MAX = 32;
 
@@ -225,39 +222,6 @@ function filtered(siblings: Siblings, isLeft: (version: Version) => boolean): Si
   return siblings.every(isLeft) ? siblings : siblings.filter(isLeft);
 }
 
-/**
- * The siblings without what their writers had seen. Only for siblings of which no predecessor exists
- * anywhere any more (`reaping.ts`): then nothing is left that a clock could tell apart.
- */
-export function withoutPast(siblings: Siblings): Siblings {
-  return siblings.map(({ value, contentType, dot, stampUs }) => (
-    { value, contentType, dot, clock: EMPTY_CLOCK, stampUs }
-  ));
-}
-
-/** How many actors and dots the version names as seen. */
-export function pastOf({ clock, dots }: Version): number {
-  return clock.length + (dots?.length ?? 0);
-}
-
-/** Where another replica has forgotten a version's past, it is forgotten here too. */
-function withoutForgotten(siblings: Siblings, others: Siblings): Siblings {
-  for (const version of siblings) {
-    if (!isForgotten(version, others)) continue;
-    return siblings.map((each) =>
-      isForgotten(each, others) ? withoutPast([each])[0] as Version : each
-    );
-  }
-  return siblings;
-}
-
-function isForgotten(version: Version, others: Siblings): boolean {
-  for (const other of others) {
-    if (sameDot(other.dot, version.dot) && pastOf(other) < pastOf(version)) return true;
-  }
-  return false;
-}
-
 /** The versions that no writer of the others had seen; the same array when all are left. */
 function withoutObsolete(siblings: Siblings, others: Siblings): Siblings {
   for (const version of siblings) {
@@ -367,4 +331,42 @@ function sorted(versions: Version[]): Siblings {
     compareDots(a.dot, b.dot) ||
     compareText(JSON.stringify(a.clock), JSON.stringify(b.clock))
   );
+}
+
+// Not in the paper: the eras of `reaping.ts` let a version forget its past ------------------------
+
+/** With so many entries and dots a version's past is worth forgetting: see `reaping.ts`. */
+export const PAST_MAX = 32;
+
+/**
+ * The siblings without what their writers had seen. Only for siblings of which no predecessor exists
+ * anywhere any more (`reaping.ts`): then nothing is left that a clock could tell apart.
+ */
+export function withoutPast(siblings: Siblings): Siblings {
+  return siblings.map(({ value, contentType, dot, stampUs }) => (
+    { value, contentType, dot, clock: EMPTY_CLOCK, stampUs }
+  ));
+}
+
+/** How many actors and dots the version names as seen. */
+export function pastOf({ clock, dots }: Version): number {
+  return clock.length + (dots?.length ?? 0);
+}
+
+/** Where another replica has forgotten a version's past, it is forgotten here too. */
+function withoutForgotten(siblings: Siblings, others: Siblings): Siblings {
+  for (const version of siblings) {
+    if (!isForgotten(version, others)) continue;
+    return siblings.map((each) =>
+      isForgotten(each, others) ? withoutPast([each])[0] as Version : each
+    );
+  }
+  return siblings;
+}
+
+function isForgotten(version: Version, others: Siblings): boolean {
+  for (const other of others) {
+    if (sameDot(other.dot, version.dot) && pastOf(other) < pastOf(version)) return true;
+  }
+  return false;
 }
