@@ -72,11 +72,14 @@ function run({ nodes, config, putShare, queueMax, isForwarded }: Case) {
   }
   cluster.spawn(load());
   cluster.run();
+  const hintsHeld = () =>
+    cluster.ids.flatMap((_, index) =>
+      Object.values(cluster.simulation.machine(index).replica?.stats().hints ?? { down: 1 })
+    );
+  const hintsUnderLoad = hintsHeld().reduce((sum, count) => sum + count, 0);
   cluster.runFor(180_000);
-  const hints = cluster.ids.flatMap((_, index) =>
-    Object.values(cluster.simulation.machine(index).replica?.stats().hints ?? { down: 1 })
-  );
-  return { slow: periods.map((all) => all.filter(Boolean).length / all.length), hints };
+  const slow = periods.map((all) => all.filter(Boolean).length / all.length);
+  return { slow, hintsUnderLoad, hints: hintsHeld() };
 }
 
 const USUAL = {
@@ -118,6 +121,17 @@ for (const each of CASES) {
     assert.deepEqual(hints.filter((count) => count > 0), []);
   });
 }
+
+Deno.test("the hints of an overload are worked off while the usual load goes on", () => {
+  const { hintsUnderLoad } = run({ ...USUAL, name: "a long queue", queueMax: 400 });
+  assert.ok(hintsUnderLoad < 100, `${hintsUnderLoad} hints`);
+});
+
+Deno.test("hints for many targets do not prolong an overload", () => {
+  const config = { w: 3, partitions: 160 };
+  const { slow } = run({ ...USUAL, name: "twenty nodes", nodes: 20, putShare: 1, config });
+  assert.ok(slow.slice(SPIKE + 2, SPIKE + 8).every((share) => share < 0.02), slow.join(" "));
+});
 
 const FAR = {
   nodes: 6,

@@ -16,16 +16,26 @@ import type { ClusterConfig } from "../types/config.ts";
 import { type Micros, MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { Liveness } from "./liveness.ts";
 
-/** So many slow peers mean overload, as do two if no other is up. Fewer are hidden by stand-ins. */
+/**
+ * So many slow peers mean overload. Fewer are slow machines, which stand-ins are there to hide. Two
+ * are enough if no other is up, or a cluster of three would never notice an overload.
+ */
 const SLOW_PEERS = 3;
-/** In `timeoutMs`: how long a peer's delay is remembered. */
+/**
+ * In `timeoutMs`: how long a peer's delay is remembered. Otherwise peers that were slow at different
+ * times add up to an overload, and a peer that is not called again stays busy and gets no hints.
+ */
 const DELAY_TIMEOUTS = 5;
-/** In `timeoutMs`: how long a node stays cautious after an overload, while the queues drain. */
+/** In `timeoutMs`: how long a node stays cautious. Hedges would refill queues that still drain. */
 const CAUTION_TIMEOUTS = 30;
-/** A prompt node answers this many times within the time that a request has waited. */
+/**
+ * A stand-in for a peer that still answers must be this many times quicker than the request has
+ * waited. One that is only quick enough for the timeout does the work twice, and the overload stays.
+ */
 const PROMPT_FACTOR = 3;
-/** A peer is busy if its answers take a tenth of the patience, and twice as long as its quickest. */
+/** A peer is not busy below this many times its quickest answer, or a distant one gets no hints. */
 const BUSY_PER_QUICKEST = 2;
+/** Nor below this fraction of the patience, or the short queues of a usual load hold hints back. */
 const BUSY_PER_PATIENCE = 10;
 
 interface Context {
@@ -51,14 +61,17 @@ export class Hedges {
     return this.timeoutsSince(this.overloadedAt) < CAUTION_TIMEOUTS;
   }
 
-  /** True until the hints of an overload are worked off: they go one record at a time. */
+  /**
+   * True until the hints of an overload are worked off, which can outlast the caution. They go one
+   * record at a time, to one target at a time: all at once would renew the overload.
+   */
   get isPacing(): boolean {
     return this.isOverloaded || this.timeoutsSince(this.yieldedAt) < CAUTION_TIMEOUTS;
   }
 
   /**
-   * Whether background work leaves the peer alone for now, so that its queue can drain. A distant
-   * peer is not busy. And the limit grows while the pacing lasts, so hints are never held for good.
+   * Whether background work leaves the peer alone, so that its queue can drain. The limit grows while
+   * the pacing lasts, so that hints also cross links that always seem overloaded.
    */
   yieldsTo(peer: NodeId): boolean {
     const { quickestUs } = this.node.conversations.signsOf(peer);
@@ -73,11 +86,12 @@ export class Hedges {
   noteLate(peer: NodeId, sentAt: Micros): void {
     const { conversations, liveness, peers, out: { now } } = this.node;
     const earlierUs = this.delayUs(peer);
+    // Under overload an answer may never come, so the wait counts as the delay.
     if (now - sentAt > earlierUs) conversations.noteDelay(peer, sentAt, now);
     // A link with jitter delays single answers. A queue delays one after the other.
     if (earlierUs < this.patienceUs) return;
-    // A client's timeout may be too short for any answer.
-    if (conversations.signsOf(peer).heardAt <= sentAt || now - sentAt < this.patienceUs) return;
+    // A peer that is not heard from may be cut off, and its hints must not be paced.
+    if (conversations.signsOf(peer).heardAt <= sentAt) return;
     const others = this.slow.filter((each) =>
       each.peer !== peer && this.timeoutsSince(each.at) < DELAY_TIMEOUTS
     );
@@ -115,14 +129,11 @@ export class Hedges {
     if (!this.isOverloaded) return () => true;
     const { conversations, out: { now } } = this.node;
     const { heardAt, answeredAt } = conversations.signsOf(late);
-    const isLastLook = endsAt - now <= this.patienceUs;
-    // It may be cut off. Beyond the quorum, its copy can wait until that is more certain.
-    if (heardAt <= sentAt) return () => now < endsAt && (lacksQuorum || isLastLook);
+    // It may be cut off. Beyond the quorum, its copy can wait for the last look before the timeout.
+    if (heardAt <= sentAt) return () => lacksQuorum || endsAt - now <= this.patienceUs;
     // If it answers other calls it will probably answer this one, so only a much quicker node pays.
     // If it only calls, it may be cut off in one direction.
-    const withinUs = answeredAt > sentAt && !isLastLook
-      ? (now - sentAt) / PROMPT_FACTOR
-      : endsAt - now;
+    const withinUs = answeredAt > sentAt ? (now - sentAt) / PROMPT_FACTOR : endsAt - now;
     return (other) => lacksQuorum && this.delayUs(other) < withinUs;
   }
 
@@ -136,7 +147,7 @@ export class Hedges {
     return this.node.config.patienceMs * MICROS_PER_MS;
   }
 
-  /** The clock may have been set back. */
+  /** A clock that is set back must not make an overload recent for as long. */
   private timeoutsSince(at: Micros): number {
     return Math.abs(this.node.out.now - at) / (this.node.config.timeoutMs * MICROS_PER_MS);
   }
