@@ -23,7 +23,8 @@ function start(faults: readonly object[], more: object = {}) {
     while (run.simulation.now < untilMs * 1_000) run.step();
     const sums = { skipped: 0, stored: 0, held: 0 };
     for (const node of nodes) {
-      const { counters, hints } = run.simulation.machine(NODES.indexOf(node)).replica!.stats();
+      const { counters, hints } = run.simulation.machine(Number(node.slice(1)) - 1).replica!
+        .stats();
       sums.skipped += counters.hedgesSkipped;
       sums.stored += counters.hintsStored;
       for (const count of Object.values(hints)) sums.held += count;
@@ -77,18 +78,15 @@ Deno.test("distant peers get their hints soon after an overload", () => {
   assert.ok(held < stored / 5, `${held} of ${stored} hints`);
 });
 
-Deno.test("peers get their hints after an overload although nothing else calls them", () => {
-  const { skipped, held } = start([CRASH, ALL_LATE], {
-    config: { ...CONFIG, gossipIntervalMs: 5_000, antiEntropyIntervalMs: 0 },
-    workload: {
-      clients: 4,
-      operations: 1_200,
-      keys: 3_000,
-      acts: { put: 1 },
-      openLoop: true,
-      think: "50",
-    },
-  })(40_000);
+Deno.test("peers get their hints after an overload although no request calls them again", () => {
+  const nodes = Array.from({ length: 24 }, (_, i) => `n${i + 1}`);
+  const puts = { clients: 4, operations: 4_000, keys: 3_000, acts: { put: 1 } };
+  const at = start([{ ...ALL_LATE, atMs: 7_000, forMs: 6_000, latency: "uniform(300,700)" }], {
+    nodes: nodes.length,
+    config: { ...CONFIG, partitions: 96 },
+    workload: { ...puts, openLoop: true, think: "12" },
+  });
+  const { skipped, held } = at(45_000, nodes);
   assert.ok(skipped > 0);
   assert.equal(held, 0);
 });
