@@ -137,10 +137,12 @@ const HANDLERS: {
     ({ reads }, { coordinator }) => reads.repairs.end(coordinator),
     ({ reads }, repair) => reads.repairs.end(repair),
   ),
-  "record-rescue": background(
-    ({ damagedRecords }, { coordinator }, reply) => damagedRecords.onReply(coordinator, reply),
-    ({ damagedRecords }, rescue) => damagedRecords.onFailed(rescue),
-  ),
+  "record-rescue": {
+    onReply: ({ damagedRecords }, { coordinator }, reply) =>
+      damagedRecords.onReply(coordinator, reply),
+    onFailed: ({ damagedRecords }, { coordinator }) => damagedRecords.onReply(coordinator, null),
+    onTimeout: ({ damagedRecords }, { coordinator }) => damagedRecords.end(coordinator, false),
+  },
   "gossip": {
     ...background<GossipRound>(
       ({ gossipDriver }, conversation, reply) =>

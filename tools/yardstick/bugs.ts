@@ -38,8 +38,8 @@ const REQUESTS: readonly Bug[] = [{
   name: "damage-healed-from-one",
   about: "a damaged record is replaced by the first answer of another owner",
   file: "requests/damaged_records.ts",
-  text: "--rescue.pending > 0",
-  replacement: "false",
+  text: "rescue.answered === rescue.asked",
+  replacement: "rescue.answered === 1",
   checker: "quorum-reads",
   steps: [[500, "put", "n1"], [1_500, "get", "n2"], [2_000, "get", "n2"]],
   faults: [

@@ -17,7 +17,9 @@ const DAMAGED_MAX = 1_000;
 export class RecordRescue {
   readonly kind = "record-rescue";
   merged: Siblings = [];
-  constructor(readonly id: number, readonly key: string, public pending: number) {}
+  answered = 0;
+  failed = 0;
+  constructor(readonly id: number, readonly key: string, readonly asked: number) {}
 }
 
 export class DamagedRecords {
@@ -80,25 +82,24 @@ export class DamagedRecords {
     return primaries.length > 0 ? primaries : peers;
   }
 
-  onReply(rescue: RecordRescue, reply: PeerReply): void {
-    const { conversations, versioning } = this.node;
-    // Another damaged copy counts as empty, or each would wait for the other.
-    const isDamaged = reply.status === "error" && reply.error.code === "record-damaged";
-    if ((reply.status !== "record" && !isDamaged) || conversations.hasOutdated(rescue.id)) {
-      this.onFailed(rescue);
-      return;
-    }
-    if (reply.status === "record") {
-      rescue.merged = merged(versioning, rescue.merged, reply.siblings);
-    }
-    if (--rescue.pending > 0) return;
-    conversations.end(rescue.id);
-    this.replace(rescue.key, rescue.merged);
+  /** `reply` is null where the call has failed. */
+  onReply(rescue: RecordRescue, reply: PeerReply | null): void {
+    if (reply?.status === "record") {
+      rescue.merged = merged(this.node.versioning, rescue.merged, reply.siblings);
+      rescue.answered++;
+    } else if (reply?.status === "error" && reply.error.code === "record-damaged") {
+      // It has nothing to give either: each damaged copy would wait for the other.
+      rescue.answered++;
+    } else rescue.failed++;
+    const isWhole = rescue.answered === rescue.asked;
+    if (isWhole || rescue.answered + rescue.failed === rescue.asked) this.end(rescue, isWhole);
   }
 
-  onFailed({ id, key }: RecordRescue): void {
-    this.node.conversations.end(id);
-    this.onNotRecovered(key);
+  end({ id, key, merged }: RecordRescue, isWhole: boolean): void {
+    const { conversations } = this.node;
+    if (isWhole && !conversations.hasOutdated(id)) this.replace(key, merged);
+    else this.onNotRecovered(key);
+    conversations.end(id);
   }
 
   private replace(key: string, siblings: Siblings): void {
