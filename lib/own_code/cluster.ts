@@ -41,7 +41,10 @@ export interface Cluster {
   join(): Promise<string>;
   /** Resolves when the node has begun to hand its data over. It is switched off after that. */
   leave(id: string): Promise<void>;
-  /** Ends all faults, and resolves when all nodes are up, no data moves and all replicas are equal. */
+  /**
+   * Ends all faults, and resolves when all nodes are up, no data moves and all replicas are equal. It
+   * accepts the loss of ranges that stay in doubt.
+   */
   settle(): Promise<void>;
   sleep(ms: number): Promise<void>;
   /** Like `Math.random`, but from the seed. */
@@ -77,6 +80,8 @@ const CLIENT_OPTIONS: readonly string[] = [
 
 const URLS_UNROUTED =
   'fetch and DynamoClient reach cluster.urls only after import "dynamo-simulator/globals"';
+
+const IN_DOUBT = "ranges are in doubt";
 
 /** The pause between two looks at the cluster grows from the first to the second. */
 const LOOK_MS = [5, 1_000] as const;
@@ -214,6 +219,8 @@ export function clusterOf(
           live.end(() => true);
         }
         const why = whyUnsettled(live, underWay);
+        // Every disk that will ever return is back, and nobody else could end the doubt.
+        if (why === IN_DOUBT) live.begin({ kind: "accept-loss" });
         if (why === undefined) onFaultsEnded("settled");
         return why;
       });
@@ -257,7 +264,13 @@ function whyUnsettled(live: LiveRun, underWay: ReadonlySet<Task>): string | unde
   const [held] = hintsHeld(world);
   const noHandoff = hintedHandoff ? "" : ", and hintedHandoff is off";
   if (held !== undefined) return `${held.node} holds hints for ${held.target}${noHandoff}`;
-  return membersOf(live).map((id) => whyNotServing(live, id)).find(Boolean) ?? unsettled(world)[0];
+  const unready = membersOf(live).map((id) => whyNotServing(live, id)).find(Boolean);
+  if (unready !== undefined) return unready;
+  const states = world.machines.flatMap(({ id, replica }) =>
+    replica?.membership.isActive(id) ? replica.recovery : []
+  );
+  const isCopied = states.every(({ status, ranges }) => status === "settled" && ranges === 0);
+  return isCopied && states.some(({ doubtful }) => doubtful) ? IN_DOUBT : unsettled(world)[0];
 }
 
 function whyNotServing(live: LiveRun, id: string): string | undefined {

@@ -203,6 +203,17 @@ Deno.test("simulate: code that waits for ever is told so", async () => {
   );
 });
 
+Deno.test("simulate: settle() ends a doubt that no disk can end", async () => {
+  const faults = ["n1", "n2"].map((node) => ({ kind: "wipe", node, atMs: 3_000, downMs: 1 }));
+  await simulate({ nodes: 3, faults }, async (cluster) => {
+    await cluster.client().put("k", "v", { w: 3 });
+    cluster.crash("n3");
+    await cluster.sleep(4_000);
+    await cluster.settle();
+    assert.equal((await cluster.client().get("k")).found, true);
+  });
+});
+
 Deno.test("simulate: it rejects with the very error, which says if the seed did not repeat", async () => {
   const error = new Error("mine");
   await assert.rejects(simulate({}, () => Promise.reject(error)), (thrown) => thrown === error);
