@@ -84,6 +84,9 @@ function ClusterItem({ cluster }: { readonly cluster: ClusterSummary }) {
         )}
       </p>
       {cluster.lost !== null && <p class="problem">Lost: {formatRanges(cluster.lost)}</p>}
+      {cluster.doubtful !== null && (
+        <p class="problem">In doubt: {formatRanges(cluster.doubtful)}</p>
+      )}
       {cluster.failure !== null && (
         <div class="problem">
           <FailureText text={cluster.failure} />

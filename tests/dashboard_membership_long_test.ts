@@ -133,7 +133,11 @@ Deno.test("a dead node is removed, and another one replaced, each after its plan
         for (const id of ["n3", "n4"]) await act(page, "Wipe", id, "up");
         await page.click(".disc[aria-label^='n5, ']");
         await page.waitForSelector(`${inMenu("Restart")}:enabled`);
-        assert.equal(await page.locator(".lost").count(), 0, "n5 still has its disk");
+        assert.equal(
+          await page.locator(".lost :text('Lost:')").count(),
+          0,
+          "n5 still has its disk",
+        );
         await page.click(".node-menu summary:text-is('Wipe …')");
         await page.waitForSelector(`.node-menu .confirm :text('This loses ${extent}.')`);
         await checkPage(page, "before a wipe that loses ranges", ".node-menu");
@@ -167,6 +171,32 @@ Deno.test("a dead node is removed, and another one replaced, each after its plan
         await page.waitForSelector(`.outcome h3:text-is('No such key: ${key}')`);
       },
     );
+
+    await t.step("two disks that are missing at once leave ranges in doubt", async () => {
+      const api = `${dashboard.url}/api/clusters/demo`;
+      // The refills cannot end while the third owner is down.
+      await kill("n5");
+      for (const id of ["n3", "n4"]) {
+        const wiped = await fetch(`${api}/nodes/${id}/wipe`, { method: "POST" });
+        assert.ok(wiped.ok, await wiped.text());
+      }
+      await act(page, "Restart", "n5", "up");
+      await until("the refills have ended", async () => {
+        const { nodes }: ClusterDetail = await (await fetch(api)).json();
+        return nodes.every(({ status }) => status?.recovery.status === "settled");
+      });
+      const { lost, doubtful }: ClusterDetail = await (await fetch(api)).json();
+      assert.deepEqual([lost, doubtful?.missing.map(({ id }) => id)], [null, ["n3", "n4"]]);
+      await page.waitForSelector(`.lost :text('In doubt: ${formatRanges(doubtful)}.')`);
+      assert.match(
+        await page.innerText(".lost"),
+        /n3 \(directory \w+\), n4 .* Reaping has stopped/,
+      );
+      await page.click(".lost summary");
+      await checkPage(page, "ranges in doubt");
+      await page.click(".lost button");
+      await page.waitForSelector(".lost", { state: "detached" });
+    });
   });
 });
 
