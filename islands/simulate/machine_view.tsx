@@ -10,7 +10,7 @@ import { ChangePanel, MessagePanel } from "./change_panel.tsx";
 import { ClientLog } from "./client_log.tsx";
 import { Controls, Instant, useKeys } from "./controls.tsx";
 import { MessageKinds } from "./message_kinds.tsx";
-import { lastingActs } from "./node_acts.ts";
+import { acceptLoss, lastingActs } from "./node_acts.ts";
 import { RunStage } from "./run_stage.tsx";
 import { BeliefsPanel, KeysPanel, MarksPanel } from "./panels.tsx";
 import { type InLesson, RunPanel } from "./run_panel.tsx";
@@ -88,6 +88,9 @@ export function MachineView({ machine, run, lesson, isDrawer = false, onCloseWhy
                   layer="partitions"
                   acts={lesson === undefined && side === "main"
                     ? lastingActs(machine, view)
+                    : undefined}
+                  onAcceptLoss={lesson === undefined && side === "main"
+                    ? () => acceptLoss(machine)
                     : undefined}
                 />
               )}

@@ -23,6 +23,12 @@ export function lastingActs(machine: TimeMachine, { scenario, processes }: RunVi
   };
 }
 
+/** Does what `admin accept-loss` does, at the instant that is shown. */
+export function acceptLoss(machine: TimeMachine): void {
+  machine.addFault({ kind: "accept-loss", atMs: nextMs(machine) });
+  machine.goTo(nextMs(machine) * 1_000);
+}
+
 /** Short faults, as a lesson's judge expects them. `isAllowed` is asked for each act and node. */
 export function timedActs(
   machine: TimeMachine,

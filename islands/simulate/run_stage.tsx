@@ -7,6 +7,7 @@ import type { NodeActs } from "../../components/stage/node_acts.ts";
 import { Partitions } from "../../components/stage/partitions.tsx";
 import { Stage } from "../../components/stage/stage.tsx";
 import { Ring } from "../../lib/dynamo/ring/ring.ts";
+import { LossNote } from "./loss_note.tsx";
 import type { Side } from "./timeline/protocol.ts";
 import { differingNodes, keysToShow, Scenes } from "./timeline/scene.ts";
 import type { RunProps, TimeMachine } from "./timeline/session.ts";
@@ -15,6 +16,8 @@ import { type Happening, storyOf } from "./timeline/story.ts";
 interface RunStageProps extends RunProps {
   readonly side?: Side;
   readonly acts?: NodeActs | undefined;
+  /** Without it, a loss is only shown. */
+  readonly onAcceptLoss?: (() => void) | undefined;
   /** `partitions` draws the hash space around the nodes. */
   readonly layer?: "partitions" | ((layout: Layout) => ComponentChildren) | undefined;
   readonly hasBand?: boolean;
@@ -78,6 +81,7 @@ export function RunStage(props: RunStageProps) {
       {story !== undefined && (
         <p class="stage-sentence" role="status">{story.findLast((each) => each.at <= at)?.text}</p>
       )}
+      {frame.losses && <LossNote losses={frame.losses} onAccept={props.onAcceptLoss} />}
       {key !== about && key !== null && keys.length > 1 && (
         <KeyChoice keys={keys} shown={key} machine={machine} />
       )}

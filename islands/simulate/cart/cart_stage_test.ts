@@ -64,6 +64,20 @@ Deno.test("stage: the address holds the plot, and a wrong one is told what is wr
   assert.throws(() => readPlot("?r=many"), /r must be a whole number from 1 to 9: it is 'many'/);
 });
 
+Deno.test("stage: it shows ranges in doubt and lost ones, until their loss is accepted", async () => {
+  const losses = ({ frames }) => frames.main.value.losses;
+  assert.equal(losses((await after("wipe.n1 wipe.n2")).machine), undefined, "one after another");
+  const wipes = "crash.n1 crash.n2 crash.n3 wipe.n1 wipe.n2";
+  for (const [clicks, lost] of [[wipes, 0], [`${wipes} wipe.n3`, 1]]) {
+    const { machine, click, stage } = await after(`${clicks} restart.n1 restart.n2 restart.n3`);
+    assert.deepEqual([losses(machine).lost, losses(machine).doubtful > 0], [lost, true]);
+    assert.deepEqual(losses(machine).missing.slice(0, 2), ["n1", "n2"]);
+    await click("accept");
+    assert.equal(losses(machine), undefined);
+    assert.deepEqual(readPlot(queryOf(stage.plot.value)), stage.plot.value);
+  }
+});
+
 Deno.test("stage: n1 to n9 follow the cart in their order, and the first N own it", async () => {
   for (const count of [1, 3, 5, 9]) {
     const { scene } = await after("", `?nodes=${count}`);

@@ -45,7 +45,14 @@ export function CartView({ stage, run, isOpen, onToggle, head, onward, examples 
     <div class={`cart ${isOpen ? "is-open" : ""} ${isExplaining ? "is-explaining" : ""}`}>
       {head}
       <figure>
-        <RunStage machine={machine} run={run} acts={acts} told={staging.happenings} about={CART} />
+        <RunStage
+          machine={machine}
+          run={run}
+          acts={acts}
+          onAcceptLoss={() => stage.act("accept")}
+          told={staging.happenings}
+          about={CART}
+        />
       </figure>
       <div
         class="cart-people"

@@ -14,7 +14,7 @@ export interface Knobs {
 
 const OF_SHOPPERS = ["add", "read"] as const;
 const OF_NODES = ["crash", "restart", "pause", "resume", "move", "wipe", "remove"] as const;
-const OTHERS = ["split", "heal", "join", "traffic", "quiet"] as const;
+const OTHERS = ["split", "heal", "join", "traffic", "quiet", "accept"] as const;
 
 export interface Act {
   /** Whole virtual ms. */

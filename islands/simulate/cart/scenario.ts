@@ -86,6 +86,9 @@ export class Staging {
     } else if (kind === "join") {
       const join = this.faults.find((fault) => fault.kind === "join" && fault.atMs === atMs);
       if (join?.kind === "join") tell(`${join.node} ${TOLD.join}.`);
+    } else if (kind === "accept") {
+      this.faults = [...this.faults, { kind: "accept-loss", atMs }];
+      tell("An operator gives up what only the missing disks have.");
     } else if (kind === "split" || kind === "heal") {
       this.faults = now.splitOff(kind === "split" ? this.smallerHalf(now.members) : []);
       tell(this.networkAt(atMs));

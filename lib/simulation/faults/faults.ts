@@ -160,7 +160,7 @@ export type MembershipFault =
    */
   | Happens & { readonly kind: "return"; readonly node: string; readonly rebuilt?: true };
 
-/** An operator accepts the loss of the ranges that are lost at this time. */
+/** An operator accepts the loss of the ranges that are lost or in doubt at this time. */
 type AcceptLoss = Happens & { readonly kind: "accept-loss" };
 
 export type Fault = LinkFault | MachineFault | MembershipFault | AcceptLoss;
@@ -216,7 +216,7 @@ export const FAULTS: Readonly<Record<FaultKind, FaultAbout>> = {
   "return": about("membership", "a removed node joins again, first with its old disk"),
   "unmount": about("disk", "a node runs on an empty directory until its disk is back", true),
   "key-limit": about("disk", "a node stores no further key"),
-  "accept-loss": about("membership", "an operator gives up the ranges that are lost"),
+  "accept-loss": about("membership", "an operator gives up the ranges that are lost or in doubt"),
 };
 
 export const FAULT_KINDS = Object.keys(FAULTS) as FaultKind[];

@@ -137,7 +137,7 @@ function whatHappens(fault: Fault): string {
     case "unmount":
       return `${fault.node} runs on an empty directory, as its disk is not mounted`;
     case "accept-loss":
-      return "An operator accepts the loss of the ranges that are lost";
+      return "An operator accepts the loss of the ranges that are lost or in doubt";
     case "disk-corrupt":
       return `${
         fault.records === 1 ? "A record becomes" : `Up to ${fault.records} records become`

@@ -2,9 +2,11 @@
  * The state of a cluster at one instant, as plain data for drawing: what is true, and what each node
  * believes.
  */
+import { doubtOf, lossOf } from "../../dynamo/health.ts";
 import type { RingState } from "../../dynamo/ring/ring_state.ts";
 import type { MemberStatus } from "../../dynamo/types/ids.ts";
 import type { Siblings } from "../../dynamo/versions/versions.ts";
+import { clusterViewOf } from "../cluster_view.ts";
 import { areEqual, holdingsOf } from "../healing.ts";
 import type { Run } from "../run.ts";
 import type { Machine } from "../world/machine.ts";
@@ -82,6 +84,12 @@ export interface Frame {
   /** How many keys there are, and how many have owners that differ. */
   readonly keyCount: number;
   readonly divergentCount: number;
+  /** How many ranges `admin status` would call lost and in doubt, and whose disks are missing. */
+  readonly losses?: {
+    readonly lost: number;
+    readonly doubtful: number;
+    readonly missing: string[];
+  };
 }
 
 const KEYS_MAX = 200;
@@ -109,7 +117,20 @@ export function frameOf({ simulation, driver }: Run, at: number, things: Things)
     }),
     keyCount: keys.length,
     divergentCount: keys.filter(({ isEqual }) => !isEqual).length,
+    ...lossesIn(simulation),
   };
+}
+
+function lossesIn(world: Run["simulation"]): Pick<Frame, "losses"> {
+  const isAny = world.machines.some(({ replica }) =>
+    replica?.recovery.doubtful ?? replica?.recovery.neverComplete
+  );
+  const view = isAny ? clusterViewOf(world) : null;
+  if (view === null) return {};
+  const { starts: { length: doubtful }, missing } = doubtOf(view);
+  const lost = lossOf(view).starts.length;
+  if (lost + doubtful === 0) return {};
+  return { losses: { lost, doubtful, missing: [...new Set(missing.map(({ id }) => id))] } };
 }
 
 function nodeFrameOf(machine: Machine, ids: readonly string[]): NodeFrame {
