@@ -107,6 +107,9 @@ const MENDED = {
   only_copy_since_a_shrink: "a write that a shrink has left with one copy is lost with it",
   joined_through_a_new_disk:
     "new disks that know only each other keep their writes, also through a restart",
+  readmitted_after_healthy: "a removed disk that was made up for counts for no later doubt",
+  removed_life_in_a_backup:
+    "a life that only a peer's old backup remembers makes no disk an older one",
   damaged_disk_returns: "a record is destroyed if a disk returns on which it is damaged",
   leave_behind_a_fence_set_again:
     "a node on a new disk finishes its stores before it gives a range up",

@@ -93,7 +93,7 @@ const TUNED: Readonly<Record<string, readonly string[]>> = {
   "context/liveness.ts": ["DOUBTS_PER_PATIENCE = 50", "SILENCES_PER_PATIENCE = 5"],
   "outbox.ts": ["now: Micros = 0;", "private lastId = 0;"],
   "recovery/lives.ts": ["INCARNATION_MAX = 33_554_432", "WITNESSES_MAX = 16"],
-  "recovery/recovery_driver.ts": ["TICK_MS = 250", "private untoldSince = 0;"],
+  "recovery/recovery_driver.ts": ["TICK_MS = 250"],
   "replica.ts": ["OVERDUE_US = 50", "REST_MS = 1_000", "boot.idsFrom ?? 0"],
   "records/local_records.ts": ["WORKS_KEPT = 64", "WORKS_KEPT + 2 * this.worksBusy"],
   "repair/exchange.ts": ["NODES_PER_CALL = 64", "private level = 0;", "private depth = 0;"],
@@ -254,11 +254,6 @@ export const EQUIVALENTS: readonly Equivalent[] = [
     file: "gossip/failure_detector.ts",
     code: "exponent > 0",
     reason: "At 0 both formulas give the same.",
-  },
-  {
-    file: "recovery/recovery_driver.ts",
-    code: "check.id > this.untoldSince",
-    reason: "Ids are distinct.",
   },
   {
     file: "ring/initial_ring.ts",

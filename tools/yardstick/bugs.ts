@@ -84,8 +84,8 @@ const RECOVERY: readonly Bug[] = [{
   name: "new-ring-ends-refill",
   about: "a change of the ring makes a node forget which of its ranges it has yet to refill",
   file: "recovery/holdings.ts",
-  text: "copies.get(at) ?? []",
-  replacement: "this.copies.get(at) ?? []",
+  text: "new Map(this.copies)",
+  replacement: "this.copies",
   checker: "quorum-reads",
   steps: [[500, "put", "n1"], [4_000, "get", "n2"]],
   faults: [

@@ -47,7 +47,7 @@ const RECOVERY: readonly Bug[] = [{
   replacement: ";",
   checker: "convergence",
   steps: [[500, "put", "n1"], [3_000, "get", "n2"]],
-  faults: [wiped("n2", 1_000), failing("stores", "n2", 1_010, 500)],
+  faults: [wiped("n2", 1_000), failing("stores", "n2", 1_050.05, 500)],
 }];
 
 const MEMBERSHIP: readonly Bug[] = [{

@@ -273,6 +273,11 @@ export class Membership {
     this.setMarks((ownership) => ownership.mark(mark));
   }
 
+  /** The marks of transfers are of an earlier state of the disk. */
+  forgetFilled(): void {
+    if (this.changed !== null) this.setMarks((ownership) => ownership.tidy(() => true));
+  }
+
   private setMarks(set: (ownership: Ownership) => void): void {
     const { ownership } = this.changed ??= this.begin();
     const before = [...ownership.list];

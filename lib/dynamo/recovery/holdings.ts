@@ -21,8 +21,8 @@ const REASONS = ["refill", "new-owner", "removal", "loss"] as const;
 interface Copy {
   /**
    * - `refill`: this disk has taken the place of another, and counts for no read of the range.
-   * - `new-owner`: the range was never complete here, and has an owner that may have it. It counts for no
-   *   read either, because the refill may have run under an outdated ring.
+   * - `new-owner`: the range has got an owner while this disk is filled, or before it was ever complete
+   *   here. It counts for no read either: the copy may have run under an outdated ring.
    * - `removal`: an owner was removed and has no successor, so some writes have one copy less.
    * - `loss`: the range was never complete here, and another owner has it.
    */
@@ -108,12 +108,13 @@ export class Holdings {
     return reason === "refill" || reason === "new-owner";
   }
 
-  get hasRefills(): boolean {
-    return this.copies.values().some(({ reason }) => reason === "refill");
+  hasCopyFor(...reasons: readonly Copy["reason"][]): boolean {
+    return this.copies.values().some(({ reason }) => reasons.includes(reason));
   }
 
   /** `missingWith`: the missing disks that an owner is known to have made up for from this one. */
   refill(missingWith: (owner: NodeId) => readonly MissingDisk[]): void {
+    this.membership.forgetFilled();
     for (const start of this.owned) {
       this.begin(start, "refill", { seen: this.othersAt(start).flatMap(missingWith) });
     }
@@ -188,10 +189,7 @@ export class Holdings {
     }
   }
 
-  /**
-   * Begins the copy that a range with these parts needs, if any. A disk that `isFilling` trusts no mark
-   * of a transfer, and copies from owners that are new to it: its ring may have been out of date.
-   */
+  /** Begins the copy that a range with these parts needs, if any. */
   private copyAfter(
     parts: readonly Part[],
     start: Position,
@@ -199,7 +197,6 @@ export class Holdings {
     isFilling: boolean,
   ): void {
     const { membership, self } = this;
-    const hasNewOwner = ({ had }: Part): boolean => owners.some((id) => !had.includes(id));
     const removedFrom = ({ had, copy }: Part): MissingDisk[] => [
       ...copy?.removed ?? [],
       ...had.includes(self) && had.length > owners.length
@@ -207,8 +204,9 @@ export class Holdings {
         : [],
     ];
     const needs: Record<Copy["reason"], (part: Part) => boolean> = {
-      "refill": (part) => part.isUncopied || (isFilling && hasNewOwner(part)),
-      "new-owner": (part) => part.isIncomplete && part.had.includes(self) && hasNewOwner(part),
+      "refill": (part) => part.isUncopied,
+      "new-owner": ({ had, isIncomplete }) =>
+        (isFilling || isIncomplete) && had.includes(self) && owners.some((id) => !had.includes(id)),
       "removal": (part) => removedFrom(part).length > 0,
       "loss": () => false,
     };

@@ -91,7 +91,7 @@ Deno.test("holdings: a range with a new owner is copied again from all, also if 
     for (const owner of done) disk.holdings.onMerged(START, owner, true, []);
     if (done.length === 2) disk.holdings.end(START);
     disk.own(["n1", ONE, STRANGER]);
-    assert.deepEqual(disk.copyAt(), ["refill", ONE, STRANGER]);
+    assert.deepEqual(disk.copyAt(), [done.length === 2 ? "new-owner" : "refill", ONE, STRANGER]);
   }
 });
 
@@ -112,7 +112,7 @@ Deno.test("holdings: a newly owned range is complete only if it was taken over w
       registers: [{ ...FOREIGN, owners: ["n1", ...FOREIGN.owners.slice(1)], epoch: 2 }],
     });
     const { holdings } = disk;
-    assert.deepEqual([holdings.hasRefills, holdings.neverComplete], [
+    assert.deepEqual([holdings.hasCopyFor("refill"), holdings.neverComplete], [
       !isFilled,
       isFilled ? [] : [FOREIGN.start],
     ]);

@@ -169,7 +169,7 @@ export class RecoveryDriver {
     }
     // An id that is admitted again before its removal has ended still owns ranges.
     const inherits = this.disk.wanted.condition === undefined && holdings.neverComplete.length > 0;
-    if ((inherits || holdings.hasRefills) && this.node.recovery.cause === null) {
+    if ((inherits || holdings.hasCopyFor("refill")) && this.node.recovery.cause === null) {
       const cause = trust.age === "used" ? "restored" : "replaced";
       const life = lifeOfDirectory(entry.removedData?.at(-1));
       this.on({ kind: "range-uncopied", cause, life });
@@ -191,8 +191,11 @@ export class RecoveryDriver {
     if (incarnation >= this.disk.wanted.incarnation) {
       this.disk.save({ incarnation: incarnation + 1 });
     }
+    const entry = membership.entry(self);
+    // An old backup of a peer may remember a directory that was removed before this one was admitted.
+    if (entry?.removedData?.includes(dataId) === true && recovery.cause === null) return false;
     // A node that founded its cluster alone, and has an empty disk, is in its own new configuration.
-    const isFoundedAnew = boot.previous === undefined && membership.entry(self)?.version === 1;
+    const isFoundedAnew = boot.previous === undefined && entry?.version === 1;
     if (verdict === "older") this.on({ kind: "other-disk", cause: "restored", life });
     else if (verdict === "unrelated" && (isFoundedAnew || recovery.cause === "replaced")) {
       this.on({ kind: "other-disk", cause: "replaced", life });
@@ -322,7 +325,7 @@ export class RecoveryDriver {
       this.on({ kind: "owners-answered" });
     }
     if (counts(servingOf(recovery.trust))) this.copying.goOn();
-    if (!holdings.hasRefills) this.on({ kind: "copied" });
+    if (!holdings.hasCopyFor("refill", "new-owner")) this.on({ kind: "copied" });
     if (recovery.cause === null && (node.isMember || disk.wanted.condition !== undefined)) {
       disk.save({ condition: "whole" });
     }

@@ -51,10 +51,9 @@ export class Ownership {
    * Drops marks that have served their purpose, and boundaries that separate nothing. That a range
    * was filled matters until this node has heard that it is an owner.
    */
-  tidy(): void {
-    const isSpent = ({ filled, owners }: Segment) => filled === true && owners.includes(this.self);
+  tidy(isSpent = ({ owners }: Segment): boolean => owners.includes(this.self)): void {
     this.segments = this.joined(this.segments.map((segment) => {
-      if (!isSpent(segment)) return segment;
+      if (segment.filled !== true || !isSpent(segment)) return segment;
       const { filled: _, ...rest } = segment;
       return rest;
     }));

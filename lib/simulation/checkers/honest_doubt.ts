@@ -63,7 +63,7 @@ export function missedDoubts(
 }
 
 export function falseDoubts(evidence: Evidence): Finding[] {
-  const { boots, doubts, verdicts } = evidence.record;
+  const { boots, doubts, removals, verdicts } = evidence.record;
   // Nobody can wait for a disk whose loss no node knows of.
   const healthyAt = verdicts
     .filter(({ at, isHealthy }) => isHealthy && boots.unnoticed(at, at, true).length === 0)
@@ -74,6 +74,8 @@ export function falseDoubts(evidence: Evidence): Finding[] {
     )
   );
   return [...doubts.raised.values()].filter(({ at }) => at < (hasty?.at ?? Infinity))
+    // A removed founder that starts on an empty disk looks like one more replacement.
+    .filter(({ disks, isBlind }) => !isBlind || !disks.some(({ id }) => removals.has(id)))
     .map(({ disks, at }) => ({
       message:
         `at ${at} µs a range was in doubt for the disks of ${

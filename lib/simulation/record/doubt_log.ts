@@ -1,5 +1,6 @@
 /** When disks went missing, when nodes began to doubt ranges, and when the operator gave them up. */
-import type { DoubtRecord, MissingDisk } from "../../dynamo/types/doubt.ts";
+import type { MembershipDocument } from "../../dynamo/membership/membership_state.ts";
+import type { MissingDisk } from "../../dynamo/types/doubt.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import type { Life } from "../../dynamo/types/life.ts";
 
@@ -8,21 +9,26 @@ interface Swap {
   readonly at: number;
 }
 
+/** A doubt, when it was first on a disk. */
+interface Raised {
+  readonly disks: readonly MissingDisk[];
+  readonly at: number;
+  /** That disk had met only other empty ones, so it knew of no change of the members. */
+  readonly isBlind: boolean;
+}
+
 export class DoubtLog {
   /** A node has got another disk, or was removed with its own. */
   readonly swaps: Swap[] = [];
   /** Those in which it got an earlier disk, with the last life of that. */
   readonly returns: (Swap & { readonly kept: Life })[] = [];
   readonly acceptances: number[] = [];
-  /** By id, when each doubt was first on a disk. */
-  readonly raised = new Map<
-    string,
-    { readonly disks: readonly MissingDisk[]; readonly at: number }
-  >();
+  /** By id. */
+  readonly raised = new Map<string, Raised>();
 
-  onSaved(record: DoubtRecord | undefined, at: number): void {
-    for (const { id, disks } of record?.open ?? []) {
-      if (!this.raised.has(id)) this.raised.set(id, { disks, at });
+  onSaved({ doubts, blank }: MembershipDocument, at: number): void {
+    for (const { id, disks } of doubts?.open ?? []) {
+      if (!this.raised.has(id)) this.raised.set(id, { disks, at, isBlind: blank === true });
     }
   }
 

@@ -278,8 +278,8 @@ export class RunRecord implements Witness {
   saved(node: number, document: MembershipDocument, at: number): void {
     this.registers.note(node, document, at);
     this.removals.note(node, document);
-    const { state, doubts } = document;
-    this.doubts.onSaved(doubts, at);
+    const { state } = document;
+    this.doubts.onSaved(document, at);
     if (!this.expelled.has(node)) this.amnesia.onSaved(this.idOf(node), state, at);
   }
 
