@@ -73,6 +73,10 @@ const MET = {
   removed_owner_retakes_its_range: ["range-taken-twice in kept-copies"],
   delete_left_unreplaced: ["left-unreplaced in blind-deletes"],
   move_known_to_one_lost_disk: ["owners-forgotten in honest-absence"],
+  refilled_by_a_removed_founder: [
+    "owners-forgotten in honest-absence",
+    "owners-forgotten in honest-health",
+  ],
   owners_forgotten: ["owners-forgotten in one-owner-list"],
   removal_forgotten_by_all: ["removed-unaware in honest-health"],
   removed_node_takes_a_write: ["removed-unaware in distinct-copies"],

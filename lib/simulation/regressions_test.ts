@@ -110,6 +110,8 @@ const MENDED = {
   readmitted_after_healthy: "a removed disk that was made up for counts for no later doubt",
   removed_life_in_a_backup:
     "a life that only a peer's old backup remembers makes no disk an older one",
+  owner_again_without_a_transfer:
+    "a range that comes back with a later register is no missing disk",
   damaged_disk_returns: "a record is destroyed if a disk returns on which it is damaged",
   leave_behind_a_fence_set_again:
     "a node on a new disk finishes its stores before it gives a range up",

@@ -311,19 +311,32 @@ Deno.test("recovery: a disk that was completed is not taken for an old one again
   assert.equal(node.replica.recovery.cause, null);
 });
 
-Deno.test("recovery: a range that a node owns without having copied it shows that its disk is another", () => {
-  const node = new Started(RESTARTED);
-  node.settle(LAST);
+Deno.test("recovery: a range that a node owns without having copied it is fenced, and copied first", () => {
+  const node = new Started({});
   const foreign = Array.from(ring.ranges).find((each) => !ring.primaries(each).includes("n1")) ?? 0;
   const owners = ["n1", ...ring.primaries(foreign).slice(1)];
   node.learn({ registers: [{ ...ring.register(foreign), owners, epoch: 2 }] });
-  node.saved();
-  assert.equal(node.replica.recovery.cause, "restored");
-  const { id, state } = node.one("save-disk-state");
-  assert.equal(state.condition, "recovering", "a restart must know it");
+  const { id, document } = node.one("save");
+  assert.deepEqual(document.neverComplete, [ring.range(foreign).start], "a restart must know it");
   node.step({ kind: "stored", id });
+  const { membership, recovery: { status, cause, ranges } } = node.replica;
+  assert.deepEqual([status, cause, ranges, membership.isFenced(foreign)], [
+    "recovering",
+    null,
+    1,
+    true,
+  ]);
   node.copy();
-  assert.deepEqual(node.take("save-disk-state"), [], "a restart would forget what is not saved");
+  assert.deepEqual([node.status, node.replica.recovery.neverComplete], ["settled", undefined]);
+});
+
+Deno.test("recovery: a disk is settled only when a restart would find it so", () => {
+  const node = new Started(RESTARTED);
+  for (const peer of node.questions()) node.answer(peer, LATER);
+  node.saved();
+  node.keep();
+  node.copy();
+  assert.deepEqual(node.take("save-disk-state"), [], "the document comes first");
   node.saved();
   assert.deepEqual([node.status, node.saw("caught-up")], ["recovering", false]);
   node.keep();

@@ -21,8 +21,9 @@ const REASONS = ["refill", "new-owner", "removal", "loss"] as const;
 interface Copy {
   /**
    * - `refill`: this disk has taken the place of another, and counts for no read of the range.
-   * - `new-owner`: the range has got an owner while this disk is filled, or before it was ever complete
-   *   here. It counts for no read either: the copy may have run under an outdated ring.
+   * - `new-owner`: a register has made this node an owner without a transfer, as when it has won over an
+   *   unheard one. Or the range has got another owner before it was complete here, so an earlier copy may
+   *   have run under an outdated ring. It counts for no read either.
    * - `removal`: an owner was removed and has no successor, so some writes have one copy less.
    * - `loss`: the range was never complete here, and another owner has it.
    */
@@ -204,9 +205,11 @@ export class Holdings {
         : [],
     ];
     const needs: Record<Copy["reason"], (part: Part) => boolean> = {
-      "refill": (part) => part.isUncopied,
-      "new-owner": ({ had, isIncomplete }) =>
-        (isFilling || isIncomplete) && had.includes(self) && owners.some((id) => !had.includes(id)),
+      "refill": ({ isUncopied }) => isUncopied && isFilling,
+      "new-owner": ({ had, isUncopied, isIncomplete }) =>
+        isUncopied ||
+        ((isFilling || isIncomplete) && had.includes(self) &&
+          owners.some((id) => !had.includes(id))),
       "removal": (part) => removedFrom(part).length > 0,
       "loss": () => false,
     };

@@ -112,7 +112,7 @@ Deno.test("holdings: a newly owned range is complete only if it was taken over w
       registers: [{ ...FOREIGN, owners: ["n1", ...FOREIGN.owners.slice(1)], epoch: 2 }],
     });
     const { holdings } = disk;
-    assert.deepEqual([holdings.hasCopyFor("refill"), holdings.neverComplete], [
+    assert.deepEqual([holdings.isFilling(FOREIGN.start), holdings.neverComplete], [
       !isFilled,
       isFilled ? [] : [FOREIGN.start],
     ]);

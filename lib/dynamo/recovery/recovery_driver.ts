@@ -62,12 +62,14 @@ export class RecoveryDriver {
   /** For `/status`. A disk is settled when it serves, a restart would find it so, and nobody waits for it. */
   get state(): RecoveryState {
     const { membership, recovery, ring } = this.node;
-    const { doubts, holdings: { neverComplete, copies }, waitingFor } = recovery;
+    const { doubts, holdings, waitingFor } = recovery;
+    const { neverComplete, copies } = holdings;
     const serving = servingOf(recovery.trust);
     const isDone = serving.state === "whole" || serving.state === "refilled";
     const awaitsEpochs = serving.state === "refilled" && membership.hasFences &&
       ring.steps.length === 0;
-    const isSettled = isDone && !awaitsEpochs && !this.copying.isAwaited;
+    const isSettled = isDone && !awaitsEpochs && !holdings.hasCopyFor("new-owner") &&
+      !this.copying.isAwaited;
     const missing = new Map(doubts.missing.map(({ id, dataId }) => [id + dataId, { id, dataId }]));
     return {
       status: isSettled ? "settled" : isDone || "cause" in serving ? "recovering" : "unconfirmed",
@@ -159,7 +161,7 @@ export class RecoveryDriver {
 
   /** Compares this disk with what the membership says of its node. */
   private judgeDirectory(): void {
-    const { membership, boot, self, removal, recovery: { holdings, trust } } = this.node;
+    const { membership, boot, self, removal, recovery: { holdings } } = this.node;
     const entry = membership.entry(self);
     if (removal.isRemoved || entry === undefined || !this.node.isMember) return;
     const { dataId } = entry.member;
@@ -168,11 +170,9 @@ export class RecoveryDriver {
       this.on({ kind: "other-disk", cause: "replaced", life });
     }
     // An id that is admitted again before its removal has ended still owns ranges.
-    const inherits = this.disk.wanted.condition === undefined && holdings.neverComplete.length > 0;
-    if ((inherits || holdings.hasCopyFor("refill")) && this.node.recovery.cause === null) {
-      const cause = trust.age === "used" ? "restored" : "replaced";
+    if (this.disk.wanted.condition === undefined && holdings.neverComplete.length > 0) {
       const life = lifeOfDirectory(entry.removedData?.at(-1));
-      this.on({ kind: "range-uncopied", cause, life });
+      this.on({ kind: "other-disk", cause: "replaced", life });
     }
   }
 

@@ -53,11 +53,7 @@ export type Trust = (Serving | Out) & {
 
 export type TrustEvent =
   | { readonly kind: keyof typeof STEPS | "dated" | "condemned" }
-  | {
-    readonly kind: "other-disk" | "range-uncopied";
-    readonly cause: RecoveryCause;
-    readonly life: Life | null;
-  }
+  | { readonly kind: "other-disk"; readonly cause: RecoveryCause; readonly life: Life | null }
   | { readonly kind: "behind"; readonly reason: string }
   | { readonly kind: "cleared"; readonly isEmpty: boolean };
 
@@ -99,7 +95,6 @@ export function next(trust: Trust, event: TrustEvent): Outcome {
   }
   switch (event.kind) {
     case "other-disk":
-    case "range-uncopied":
       return withOtherDisk(trust, event);
     case "dated":
       return [age === "blank" ? { ...trust, age: "new" } : trust];
@@ -122,7 +117,7 @@ export function next(trust: Trust, event: TrustEvent): Outcome {
 
 function withOtherDisk(
   trust: Trust & Serving,
-  { kind, cause, life }: TrustEvent & { kind: "other-disk" | "range-uncopied" },
+  { cause, life }: TrustEvent & { kind: "other-disk" },
 ): Outcome {
   const wasKnown = life !== null && trust.olderThan.includes(life.bootNumber);
   const olderThan = wasKnown || life === null || life.bootNumber === 0
@@ -134,10 +129,7 @@ function withOtherDisk(
   }
   // A peer that lags may still tell of a life that an earlier refill has made up for.
   if (!("cause" in trust)) return wasKnown ? [trust] : [begun, "refill"];
-  if (kind === "range-uncopied" && !isFilling(trust)) {
-    return [{ ...begun, cause: trust.cause, replaced: trust.replaced ?? life }, "refill"];
-  }
-  const isLatest = kind === "other-disk" && isFilling(trust) && life !== null &&
+  const isLatest = isFilling(trust) && life !== null &&
     (trust.replaced === null || isLater(life, trust.replaced));
   if (isLatest) return [{ ...trust, replaced: life, olderThan }];
   return [olderThan === trust.olderThan ? trust : { ...trust, olderThan }];

@@ -30,7 +30,6 @@ const DETAILS: { [Kind in TrustEvent["kind"]]: object } = {
   "told": {},
   "all-answered": {},
   "other-disk": { cause: "replaced", life: LIFE },
-  "range-uncopied": { cause: "restored", life: LIFE },
   "owners-answered": {},
   "copied": {},
   "saved": {},

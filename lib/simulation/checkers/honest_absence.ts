@@ -38,7 +38,9 @@ function problemWith(read: Operation, evidence: Evidence): Finding | null {
   const unfit = ownersWithoutData(key, startedAt, endedAt, evidence)
     .find((id) => acks.includes(id) && !standsIn(id));
   if (unfit !== undefined) {
-    const isForgotten = amnesia.hadLapsedAlone(unfit, positionOf(key), startedAt, endedAt);
+    // It may also have been refilled by former owners, while nobody knew better.
+    const isForgotten = amnesia.hadLapsedAlone(unfit, positionOf(key), startedAt, endedAt) ||
+      amnesia.wasForgotten(positionOf(key), 0, endedAt);
     const hole = isForgotten ? "owners-forgotten" : undefined;
     return { message: `counted ${unfit}, which had not got its lost data back`, hole };
   }
