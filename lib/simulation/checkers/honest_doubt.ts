@@ -6,7 +6,7 @@ import { positionOf } from "../../dynamo/ring/position.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import type { Verdict } from "../cluster_view.ts";
 import type { Shortage } from "../record/copy_log.ts";
-import type { Evidence, Finding } from "./checker.ts";
+import type { Evidence, Finding, Hole } from "./checker.ts";
 import { steadyOwners } from "./copies.ts";
 import { wasOut } from "./excuses.ts";
 
@@ -35,31 +35,53 @@ export function dueDoubts(evidence: Evidence): Shortage[] {
 }
 
 export function missedDoubts(
-  { at, isHealthy, running }: Verdict,
+  verdict: Verdict,
   due: readonly Shortage[],
   evidence: Evidence,
 ): Finding[] {
-  if (!isHealthy) return [];
-  const { boots, doubts, removals } = evidence.record;
-  return due.filter(({ from, to }) => from < at && to > at).flatMap(
-    ({ key, nodes, since, isLast }) => {
-      // A node that takes a slot over may have copied the range in time.
-      const owners = steadyOwners(key, since, at, evidence).filter((id) => !removals.has(id));
-      if (!isLast && !nodes.every((id) => owners.includes(id))) return [];
-      const message = `at ${at} µs the cluster was healthy, but the disks of ${nodes.join(", ")} ` +
-        `had been missing at once, with their copies of ${key}`;
-      const isUnnoticed = doubts.hasPassedForMissing(nodes, since, at) ||
-        boots.unnoticed(at, at, true).some(({ node }) =>
-          nodes.includes(evidence.nodes[node] as NodeId)
-        );
-      const hole = isUnnoticed
-        ? "backup-unnoticed"
-        : running.some((id) => wasOut(id, { startedAt: since, endedAt: at }, evidence))
-        ? "removed-unaware"
-        : undefined;
-      return [{ message, key, at, hole }];
-    },
+  const { at, isHealthy } = verdict;
+  return due.filter(({ from, to }) => isHealthy && from < at && to > at)
+    .filter((shortage) => shortage.isLast || hasSteadyOwners(shortage, at, evidence))
+    .map((shortage) => ({
+      message:
+        `at ${at} µs the cluster was healthy, but the disks of ${shortage.nodes.join(", ")} ` +
+        `had been missing at once, with their copies of ${shortage.key}`,
+      key: shortage.key,
+      at,
+      hole: whyUnseen(shortage, verdict, evidence),
+    }));
+}
+
+/** Otherwise a node that has taken a slot over may have copied the range in time. */
+export function hasSteadyOwners(
+  { key, nodes, since }: Shortage,
+  until: number,
+  evidence: Evidence,
+): boolean {
+  const owners = steadyOwners(key, since, until, evidence);
+  return nodes.every((id) => owners.includes(id) && !evidence.record.removals.has(id));
+}
+
+/** The hole in which no member could know that one of the disks was missing with its copy. */
+function whyUnseen(
+  { key, nodes, since }: Shortage,
+  { at, running }: Verdict,
+  evidence: Evidence,
+): Hole | undefined {
+  const { boots, doubts, registers, removals } = evidence.record;
+  const isUnnoticed = doubts.hasPassedForMissing(nodes, since, at) ||
+    boots.unnoticed(at, at, true).some(({ node }) =>
+      nodes.includes(evidence.nodes[node] as NodeId)
+    );
+  if (isUnnoticed) return "backup-unnoticed";
+  if (running.some((id) => wasOut(id, { startedAt: since, endedAt: at }, evidence))) {
+    return "removed-unaware";
+  }
+  const hasLeft = registers.changesAfter(positionOf(key), 0).some(({ before, owners }) =>
+    owners.length < before.length &&
+    nodes.some((id) => before.includes(id) && !owners.includes(id) && !removals.has(id))
   );
+  return hasLeft ? "left-unreplaced" : undefined;
 }
 
 export function falseDoubts(evidence: Evidence): Finding[] {

@@ -8,7 +8,7 @@ import type { Verdict } from "../cluster_view.ts";
 import type { Shortage } from "../record/copy_log.ts";
 import { type Checker, type Evidence, type Finding, isExact } from "./checker.ts";
 import { ownersWithoutData, steadyOwners } from "./copies.ts";
-import { dueDoubts, falseDoubts, missedDoubts } from "./honest_doubt.ts";
+import { dueDoubts, falseDoubts, hasSteadyOwners, missedDoubts } from "./honest_doubt.ts";
 import { gravest, wasOut } from "./excuses.ts";
 
 export const honestHealth: Checker = {
@@ -22,9 +22,10 @@ export const honestHealth: Checker = {
     const findings = verdicts.flatMap((verdict) =>
       gravest([...contradictions(verdict, evidence), ...missedDoubts(verdict, due, evidence)])
     );
+    // No era waits for a removed node's disk, or for a backup that nobody knows of.
     const awaited = [
       ...evidence.record.copies.losses,
-      ...due.filter((each) => mayReturn(each, evidence)),
+      ...due.filter((each) => !each.isLast && hasSteadyOwners(each, each.to, evidence)),
     ];
     return {
       examined: verdicts.length,
@@ -61,12 +62,6 @@ function contradictions(verdict: Verdict, evidence: Evidence): Finding[] {
     return [{ message, key, hole: isMiscounted ? hole : undefined }];
   });
   return [...lost, ...lacking].map((finding) => ({ ...finding, at }));
-}
-
-/** No era waits for a removed node's disk, and nobody waits for one whose loss is not known. */
-function mayReturn({ key, nodes, since, to, isLast }: Shortage, evidence: Evidence): boolean {
-  const owners = steadyOwners(key, since, to, evidence);
-  return !isLast && nodes.every((id) => owners.includes(id) && !evidence.record.removals.has(id));
 }
 
 /** All members may have confirmed an era just before the loss, so one more may begin. */
