@@ -10,7 +10,7 @@ interface LossNoteProps {
 export function LossNote({ losses: { lost, doubtful, missing }, onAccept }: LossNoteProps) {
   const are = (count: number) => plural(count, "range is", "ranges are");
   return (
-    <div class="problem stage-loss">
+    <div class="problem">
       <p role="status">
         {lost > 0 && <strong>{`${are(lost)} lost. `}</strong>}
         {doubtful > 0 && <strong>{`${are(doubtful)} in doubt. `}</strong>}

@@ -36,7 +36,7 @@ export function awaitedNodes({ lost, missing }: Losses): NodeId[] {
   return [...new Set([...lost.waitingFor, ...returning])];
 }
 
-/** For example "n2 (directory 5f0c…), n3 (directory unknown, node removed)". */
+/** For example "n2 (directory v7f2o5yg), n3 (directory unknown, node removed)". */
 export function namesOf(disks: readonly MissingDisk[]): string {
   return disks.map(({ id, dataId, removed }) =>
     `${id} (directory ${dataId}${removed ? ", node removed" : ""})`

@@ -79,7 +79,7 @@ Deno.test("every kind of event becomes a sentence", () => {
     [{ ...from, type: "recovering", cause: "replaced" }, "node", /has a new, empty disk/],
     [{ ...from, type: "recovering", cause: "restored" }, "node", /older copy of its disk/],
     [{ ...from, type: "caught-up" }, "node", /has all that the other owners hold/],
-    [{ ...from, type: "loss-accepted", ranges: 2 }, "node", /gave up .* of 2 lost ranges/],
+    [{ ...from, type: "loss-accepted", ranges: 2 }, "node", /gave up .* of 2 ranges/],
     [{ ...from, type: "boot-checked", heard: [] }, "node", /no peer has answered/],
     [{ ...from, type: "boot-checked", heard: ["n2", "n3"] }, "node", /heard from n2, n3/],
   ];
