@@ -88,6 +88,11 @@ Deno.test("ranges in doubt: n1 lags, and n2 and n3 start without their volumes",
           );
         }
         await untilLogged(`missing disks of ${names}\\. Reaping has stopped`);
+        equal(
+          log.match(/^n1 \| .*may lack acknowledged writes/gm)?.length,
+          1,
+          "not for each range",
+        );
       });
 
       await t.step("the volumes end the doubt, and all keys are back", async () => {

@@ -23,13 +23,11 @@ const PAUSE_MS = 60_000;
 /** For a loss and a doubt: the warning, the line at the end, and its reason if nobody accepted it here. */
 const LOSSES = [{
   condition: "loss",
-  ranges: "lost",
   code: "ranges-lost",
   over: "no range of the node is lost",
   why: "it has copied them from a complete disk, or has handed them over",
 }, {
   condition: "doubt",
-  ranges: "doubtful",
   code: "ranges-in-doubt",
   over: "no range is in doubt",
   why: "enough disks are back, or the loss was accepted at another member",
@@ -71,7 +69,7 @@ export class ChangeLog {
   private accessFailedAt = -Infinity;
   /** What the present transfers have brought to this node. */
   private taken = { ranges: 0, keys: 0 };
-  /** How many ranges that are lost, or in doubt, the log has told of. */
+  /** How many lost ranges, and how many missing disks, the log has told of. */
   private readonly told = { loss: 0, doubt: 0 };
 
   /** The node must not have taken its first step. */
@@ -156,13 +154,17 @@ export class ChangeLog {
     }
   }
 
-  /** Recovery and transfers find such ranges one by one: one line tells of the first, one of all. */
+  /**
+   * Recovery and transfers find such ranges one by one: one line tells of the first, one of all. A node
+   * cannot know when others have found all ranges in doubt, so it tells of further disks instead.
+   */
   private lookAtLosses(whyOver?: string): void {
     const { node: { replica }, told } = this;
     const losses = ownLosses(replica);
     const isFinal = replica.recovery.status === "settled" && replica.ring.steps.length === 0;
-    for (const { condition, ranges, code, over, why } of LOSSES) {
-      const { length } = losses[ranges].starts;
+    const counts = { loss: losses.lost.starts.length, doubt: losses.missing.length };
+    for (const { condition, code, over, why } of LOSSES) {
+      const length = counts[condition];
       const isNews = length > told[condition] && (isFinal || told[condition] === 0);
       if (isNews || length < told[condition]) told[condition] = length;
       if (length === 0) this.end(condition, `${over}: ${whyOver ?? why}`);
