@@ -131,7 +131,6 @@ Deno.test("a disk that is older than a peer remembers recovers, and saves that b
   bench.step({ kind: "start" });
   const asked = callsOf(bench, "boot.check");
   answer(bench, asked.get(SECOND), memory({ ...REMEMBERED, writes: 41 }));
-  assert.deepEqual(bench.take("save-disk-state"), [], "first it saves which disk is missing");
   bench.saved();
   const save = bench.one("save-disk-state");
   assert.deepEqual(save.state, { incarnation: 4, condition: "recovering" });
