@@ -70,30 +70,41 @@ Deno.test("ranges in doubt: n1 lags, and n2 and n3 start without their volumes",
         match(out, /^Not healthy: 8 ranges are in doubt/m);
       });
 
-      await t.step("other verbs, metrics and the log tell of it, and refuse nothing", async () => {
-        equal((await json(0, "repair")).doubtfulRanges, 8);
-        equal((await json(0, "transfers")).doubtfulRanges, 8);
-        equal((await json(0, "key", "key-0")).doubtful, true);
-        const { code, err } = await run("export", "--complete", "--out", join(volumes, "export"));
-        equal(code, 0);
-        match(err, /^warning: ranges are in doubt/m);
-        match((await json(0, "leave", "n2", "--dry-run")).warnings.join(), /n2 has a missing disk/);
-        doesNotMatch((await json(0, "leave", "n1", "--dry-run")).warnings.join(), /missing disk/);
-        const { text } = await call(`${url}/metrics`);
-        match(text, /^dynamo_doubtful_ranges\{.*\} 8$/m);
-        for (const { id, dataId } of disks) {
+      await t.step(
+        "other verbs, metrics and the log tell of it, and keep an earlier export",
+        async () => {
+          equal((await json(0, "repair")).doubtfulRanges, 8);
+          equal((await json(0, "transfers")).doubtfulRanges, 8);
+          equal((await json(0, "key", "key-0")).doubtful, true);
+          const { code, err } = await run("export", "--complete", "--out", join(volumes, "export"));
+          equal(code, 0);
+          match(err, /^warning: ranges are in doubt/m);
+          const again = await run("export", "--complete", "--out", join(volumes, "export"));
+          deepEqual([again.code, /may have writes that the cluster lacks/.test(again.err)], [
+            1,
+            true,
+          ]);
           match(
-            text,
-            new RegExp(`^dynamo_missing_disk\\{owner="${id}",directory="${dataId}"`, "m"),
+            (await json(0, "leave", "n2", "--dry-run")).warnings.join(),
+            /n2 has a missing disk/,
           );
-        }
-        await untilLogged(`missing disks of ${names}\\. Reaping has stopped`);
-        equal(
-          log.match(/^n1 \| .*may lack acknowledged writes/gm)?.length,
-          1,
-          "not for each range",
-        );
-      });
+          doesNotMatch((await json(0, "leave", "n1", "--dry-run")).warnings.join(), /missing disk/);
+          const { text } = await call(`${url}/metrics`);
+          match(text, /^dynamo_doubtful_ranges\{.*\} 8$/m);
+          for (const { id, dataId } of disks) {
+            match(
+              text,
+              new RegExp(`^dynamo_missing_disk\\{owner="${id}",directory="${dataId}"`, "m"),
+            );
+          }
+          await untilLogged(`missing disks of ${names}\\. Reaping has stopped`);
+          equal(
+            log.match(/^n1 \| .*may lack acknowledged writes/gm)?.length,
+            1,
+            "not for each range",
+          );
+        },
+      );
 
       await t.step("the volumes end the doubt, and all keys are back", async () => {
         for (const id of VICTIMS) {

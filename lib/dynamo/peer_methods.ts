@@ -45,7 +45,10 @@ export const PEER_METHODS: { readonly [M in PeerMethod]: PeerMethodEntry<M> } = 
   "gossip.counts": {
     legs: OTHER,
     removed: "answered",
-    answer: ({ gossipDriver }, id, request) => gossipDriver.onCounts(id, request),
+    answer: ({ node, gossipDriver }, id, request, from) => {
+      node.recovery.doubts.onPeerW(from, request.w);
+      gossipDriver.onCounts(id, request);
+    },
   },
   "gossip": {
     legs: OTHER,

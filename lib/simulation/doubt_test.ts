@@ -26,7 +26,9 @@ function afterLag(faults: object[], { nodes = 3, config = {}, endMs = 20_000 } =
     at("n2", each("put", 500)),
     each("get", endMs, STRICT),
   );
-  const story = play({ ...scenario, spares: [{ id: "s1" }, { id: "s2" }] } as never);
+  const story = play(
+    { ...scenario, spares: ["s1", "s2", "s3", "s4"].map((id) => ({ id })) } as never,
+  );
   const view = (ms: number) => clusterViewOf(story.until(ms))!;
   return {
     ...story,
@@ -149,7 +151,43 @@ Deno.test("a refilled disk is settled only when the fences that it has set again
   assert.deepEqual([...states].slice(-2), ["recovering true", "settled false"]);
 });
 
-Deno.test("doubt: with W = 3 it takes three disks", () => {
-  const story = afterLag([wipe("n2", 1_500), wipe("n3", 1_500)], { config: { w: 3 } });
-  assert.equal(story.isHealthy(5_000), true);
+Deno.test("doubt: with W = 3 it takes three disks, or a member whose W is not known", () => {
+  for (const fault of [wipe, remove]) {
+    const story = afterLag([fault("n2", 5_000), fault("n3", 5_000)], {
+      nodes: 5,
+      config: { w: 3 },
+    });
+    assert.equal(story.isHealthy(9_000), true, fault.name);
+  }
+  const down = { kind: "crash", atMs: 4_000, node: "n5", downMs: 3_000 };
+  const story = afterLag([down, wipe("n2", 5_000), wipe("n3", 5_000)], {
+    nodes: 5,
+    config: { w: 3 },
+  });
+  assert.deepEqual(story.missing(9_000), ["n2", "n3"]);
+});
+
+Deno.test("doubt: a volume that remembers more starts of a lost disk raises no second one", () => {
+  const restarts = [500, 700].map((atMs) => ({ kind: "restart", atMs: atMs + 150, node: "n2" }));
+  const story = afterLag([
+    ...restarts,
+    wipe("n2", 1_050),
+    unmount("n3", 1_050, 6_000),
+    { kind: "restart", atMs: 4_000, node: "n2" },
+  ], { config: { gossipIntervalMs: 50 } });
+  assert.deepEqual([story.missing(5_900), story.isHealthy(9_000)], [["n2", "n3"], true]);
+});
+
+Deno.test("doubt: a lost range that has all new owners is whole when the volumes of its former ones are back", () => {
+  const volumes = ["n1", "n2", "n3"].map((node, i) => unmount(node, 2_000, 12_000 + 2_000 * i));
+  const joins = ["s1", "s2", "s3", "s4"].map((node, i) => ({
+    kind: "join",
+    atMs: 4_000 + 1_500 * i,
+    node,
+  }));
+  const story = afterLag([...volumes, ...joins], { config: { partitions: 32 } });
+  const { ranges } = clusterViewOf(story.until(11_000))!;
+  assert.ok(ranges.some(({ primaries }) => primaries.every((id) => id.startsWith("s"))));
+  assert.equal(story.isHealthy(19_000), true);
+  assert.deepEqual(story.values(), [1]);
 });

@@ -78,6 +78,7 @@ const MET = {
     "owners-forgotten in honest-health",
   ],
   leaving_disk_lost_without_a_doubt: ["left-unreplaced in honest-health"],
+  copy_left_with_a_removed_node: ["removed-unaware in no-lost-write"],
   owners_forgotten: ["owners-forgotten in one-owner-list"],
   removal_forgotten_by_all: ["removed-unaware in honest-health"],
   removed_node_takes_a_write: ["removed-unaware in distinct-copies"],

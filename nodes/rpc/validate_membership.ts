@@ -25,6 +25,8 @@ const MEMBER_STATUSES: Record<MemberStatus, true> = {
   removed: true,
 };
 
+export const WRONG_W = "w must be a whole number from 0";
+
 export function validateMembership(given: unknown): Invalid {
   if (!isObject(given)) return "a membership must be an object";
   const { members, tokens, registers, era } = given;

@@ -10,6 +10,7 @@ import {
   validateDoubts,
   validateMembership,
   validateStarts,
+  WRONG_W,
 } from "./validate_membership.ts";
 import {
   areChildren,
@@ -30,8 +31,6 @@ import {
   validateContext,
   validateSiblings,
 } from "../codec/validation.ts";
-
-const WRONG_W = "w must be a whole number from 0";
 
 type Given = Record<string, unknown>;
 
@@ -68,10 +67,8 @@ const VALIDATORS: Record<Exclude<PeerReply["status"], "error">, (given: Given) =
   "roots": ({ differing, unknown }) =>
     validateList("differing", differing, isCount) ?? validateList("unknown", unknown, isCount),
   "tree": ({ children }) => validateList("children", children, areChildren),
-  "keys": ({ keys, next, bootNumber = 0, missing, w = 0 }) =>
-    !isCount(w)
-      ? WRONG_W
-      : !isCount(bootNumber)
+  "keys": ({ keys, next, bootNumber = 0, missing }) =>
+    !isCount(bootNumber)
       ? "bootNumber must be a whole number from 0"
       : next === null || isPlace(next)
       ? validateList("keys", keys, isKeyDigest) ?? validateDisks("missing", missing)

@@ -16,6 +16,7 @@ import {
   validateDisks,
   validateDoubts,
   validateMembership,
+  WRONG_W,
 } from "./validate_membership.ts";
 import {
   type Invalid,
@@ -52,7 +53,8 @@ const VALIDATORS: Record<PeerMethod, (params: Params) => Invalid> = {
     return purpose === undefined || purpose === "repair" ? null : "purpose can only be repair";
   },
   "replica.put": validatePut,
-  "gossip.counts": ({ fingerprint, counts, membership }) => {
+  "gossip.counts": ({ fingerprint, counts, membership, w = 0 }) => {
+    if (!isCount(w)) return WRONG_W;
     if (typeof fingerprint !== "string" || !HASH.test(fingerprint)) {
       return "fingerprint must be that of the states that the sender knows";
     }
@@ -62,7 +64,8 @@ const VALIDATORS: Record<PeerMethod, (params: Params) => Invalid> = {
   "gossip": ({ digest, membership }) =>
     isVersionName(membership) ? validateList("digest", digest, isDigestLine) : WRONG_VERSION,
   "gossip.states": ({ states }) => validateList("states", states, isStateLine),
-  "boot.check": ({ life, status, membership, era, doubts }) => {
+  "boot.check": ({ life, status, membership, era, doubts, w = 0 }) => {
+    if (!isCount(w)) return WRONG_W;
     if (era !== undefined && !isCount(era)) return "era must be a whole number from 0";
     if (!isLife(life)) {
       return "life must have a dataId, and incarnation, bootNumber and writes as whole numbers from 0";

@@ -44,7 +44,7 @@ export async function exportCluster(access: Access, flags: ExportFlags): Promise
   if (flags.complete && claimed.length > 0) {
     throw incomplete(claimed.map(({ id }) => `${id} is claimed by another cluster`));
   }
-  const replaced = await replacementWarnings(clusterId, flags);
+  const replaced = await replacementWarnings(clusterId, inDoubt.length > 0, flags);
   const settings = SETTINGS.parse(config);
   const ring = flags.partial ? await access.ask(url, "GET /ring") : null;
   const reader = new RingReader(access, members, versioning(settings.mode), flags.partial);
@@ -70,9 +70,17 @@ export async function exportCluster(access: Access, flags: ExportFlags): Promise
 /** Nodes that all start without their volumes found an empty cluster, whose export is complete too. */
 async function replacementWarnings(
   clusterId: string | undefined,
+  isInDoubt: boolean,
   { out, complete }: ExportFlags,
 ): Promise<string[]> {
   const earlier = out === "-" ? undefined : await clusterIdAt(out);
+  if (complete && isInDoubt && earlier !== undefined) {
+    throw new ClusterError(
+      "failed",
+      `ranges are in doubt, and ${out} may have writes that the cluster lacks. See \`status\`, and ` +
+        "choose another file",
+    );
+  }
   if (earlier === undefined || clusterId === undefined || earlier === clusterId) return [];
   const whose = `an export of the cluster with the id ${earlier}, and this one has ${clusterId}`;
   if (!complete) return [`${out} was ${whose}`];

@@ -203,7 +203,12 @@ export class GossipDriver {
     const { states, fingerprint } = gossip.known();
     const membership = node.registry.durable.version;
     const counts = textOf(states);
-    this.begin(peer, { method: "gossip.counts", fingerprint, counts, membership }, states);
+    const { toldW } = node.recovery.doubts;
+    this.begin(
+      peer,
+      { method: "gossip.counts", fingerprint, counts, membership, ...toldW },
+      states,
+    );
     node.counters.gossipRounds++;
   }
 

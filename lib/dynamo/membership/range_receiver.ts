@@ -6,7 +6,6 @@
  */
 import type { Conversation } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
-import { W_MIN } from "../recovery/doubts.ts";
 import { hexOf, recordDigest } from "../repair/merkle.ts";
 import { type Interval, isWithin } from "../ring/ownership.ts";
 import { type Position, positionOf } from "../ring/position.ts";
@@ -30,7 +29,7 @@ interface Listing {
   /** Keys that other nodes may have in a version that this node's disk lacks. */
   readonly sent: readonly string[];
   /** What the disk lacked when the request came. */
-  readonly lacks: Pick<PeerReply & { status: "keys" }, "incomplete" | "missing" | "w">;
+  readonly lacks: Pick<PeerReply & { status: "keys" }, "incomplete" | "missing">;
 }
 
 /** The part that counts missing disks, and has ranges merged from their other owners. */
@@ -158,12 +157,10 @@ export class RangeReceiver {
       return;
     }
     const { records, recovery } = this.node;
-    const { holdings, doubts: { w } } = recovery;
     const missing = recovery.makesUpFor(start);
     const lacks = {
-      ...(holdings.wasNeverComplete(start) ? { incomplete: true } as const : {}),
+      ...(recovery.holdings.wasNeverComplete(start) ? { incomplete: true } as const : {}),
       ...(missing.length === 0 ? {} : { missing }),
-      ...(w === W_MIN ? {} : { w }),
     };
     this.recovery?.copying.onListed(asked, from, asked.missing ?? []);
     const listing = { request, start, end, sent: records.keysSentWithin(start, end), lacks };
@@ -321,7 +318,6 @@ export class RangeReceiver {
 
   onReply(conversation: Conversation, transfer: RangeTransfer, reply: PeerReply): void {
     if (reply.status === "keys") {
-      this.node.recovery.doubts.onPeerW(reply.w);
       transfer.onPage(reply);
       this.pump(conversation, transfer);
     } else if (reply.status === "stored" && transfer.phase === "fencing") {

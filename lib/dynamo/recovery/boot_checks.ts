@@ -10,7 +10,6 @@ import type { NodeId } from "../types/ids.ts";
 import type { Life, LifeStatus } from "../types/life.ts";
 import type { PeerReply, RequestOf } from "../types/peer_messages.ts";
 import type { DiskStateKeeper } from "./disk_state.ts";
-import { W_MIN } from "./doubts.ts";
 import { toldEpochOf } from "./registration.ts";
 
 export class BootCheck {
@@ -46,6 +45,7 @@ export class BootChecks {
         status: suspicion === null ? disk.status : "unconfirmed",
         membership: partDigestsOf(state),
         ...(record === undefined ? {} : { doubts: record }),
+        ...doubts.toldW,
       };
       const conversation = node.conversations.add(check, { kind: "self" });
       calls.send(conversation, peer, withEra(request, state.era), config.timeoutMs);
@@ -73,7 +73,7 @@ export class BootChecks {
     const { node, disk } = this;
     const { registry, recovery: { trust, suspicion, holdings: { neverComplete }, doubts } } = node;
     const { state } = registry.durable;
-    const { record, w } = doubts;
+    const { record } = doubts;
     const parts = differingParts(partDigestsOf(state), asked.membership);
     const reply: BootAnswer = {
       status: "boot",
@@ -84,8 +84,9 @@ export class BootChecks {
       ...(trust.age === "blank" && (state.era ?? 0) === 0 ? { blank: true } : {}),
       ...(parts.length === 0 ? {} : { membership: { parts, state: entriesIn(state, parts) } }),
       ...(record === undefined ? {} : { doubts: record }),
-      ...(w === W_MIN ? {} : { w }),
+      ...doubts.toldW,
     };
+    doubts.onPeerW(from, asked.w);
     this.noteLife(from, asked.life, asked.status);
     // Without gossip the peer does not tell it again, so the answer must wait until it is durable here.
     // With gossip nothing was noted, and a full disk must not hold up a peer that takes no write meanwhile.

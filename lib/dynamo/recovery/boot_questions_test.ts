@@ -230,12 +230,16 @@ Deno.test("boot checks: what is remembered of another directory says nothing abo
   assert.equal(joined.replica.recovery.cause, null);
   for (let failures = 0; failures < 3; failures++) {
     const { id, state } = joined.one("save-disk-state");
-    assert.deepEqual(state, { incarnation: 8, condition: "whole" }, "no incarnation is used twice");
+    assert.deepEqual(
+      state,
+      { incarnation: 107, condition: "whole" },
+      "no incarnation is used twice",
+    );
     joined.step({ kind: "storage-failed", id, reason: "full" });
     joined.pass(250);
   }
   joined.keep();
-  assert.equal(joined.replica.life.incarnation, 8);
+  assert.equal(joined.replica.life.incarnation, 107);
 });
 
 Deno.test("boot checks: the state of the disk is saved once at a time, and then the newest", () => {
@@ -243,12 +247,12 @@ Deno.test("boot checks: the state of the disk is saved once at a time, and then 
   node.questions();
   node.saved();
   const { id } = node.one("save-disk-state");
-  for (const incarnation of [7, 8]) {
+  for (const incarnation of [7, 200]) {
     node.answer(incarnation === 7 ? "n2" : "n3", { ...LAST, incarnation });
   }
   assert.deepEqual(node.take("save-disk-state"), []);
   node.step({ kind: "stored", id, writes: 70 });
-  assert.equal(node.one("save-disk-state").state.incarnation, 9);
+  assert.equal(node.one("save-disk-state").state.incarnation, 300);
   assert.equal(node.replica.life.writes, 0, "only records count as changes");
 });
 

@@ -9,9 +9,10 @@ import type { RangeTransfer } from "../membership/range_transfer.ts";
 import type { NodeContext } from "../node_context.ts";
 import type { Interval } from "../ring/ownership.ts";
 import type { Position } from "../ring/position.ts";
-import type { MissingDisk } from "../types/doubt.ts";
+import type { DoubtRecord, MissingDisk } from "../types/doubt.ts";
 import { type Micros, MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { BootChecks } from "./boot_checks.ts";
+import { W_MIN } from "./doubts.ts";
 import { removedDisks, verdictOf } from "./lives.ts";
 
 const POLL_EVERY_MS = 1_000;
@@ -96,7 +97,10 @@ export class Copying {
   count(range: Interval, seen: readonly MissingDisk[]): void {
     const { boot: { self, incarnation, bootNumber }, recovery, registry, peers } = this.node;
     const missing = [...this.missingIn(range.start), ...seen];
-    const news = recovery.doubts.raise(`${self} ${incarnation} ${bootNumber}`, missing, range);
+    if (missing.length < W_MIN) return;
+    const others = [...peers, ...missing.map(({ id }) => id).filter((id) => id !== self)];
+    const finder = `${self} ${incarnation} ${bootNumber}`;
+    const news = recovery.doubts.raise(finder, missing, range, recovery.doubts.smallestW(others));
     if (news !== null) registry.save();
     if (news === "new") this.checks.tell(peers);
   }
@@ -125,6 +129,20 @@ export class Copying {
     recovery.returnedAt = out.now;
     registry.save();
     this.checks.tell(peers);
+  }
+
+  /**
+   * Merges a peer's doubts; true if any of it was new. A lost range whose doubts have all ended has what
+   * it will ever get, even if that came from disks of former owners.
+   */
+  learn(record: DoubtRecord): boolean {
+    const { recovery, ring } = this.node;
+    const { doubts, holdings } = recovery;
+    const doubted = new Set(holdings.isAllComplete ? [] : doubts.startsIn(ring));
+    if (!doubts.merge(record)) return false;
+    for (const start of doubted.size === 0 ? [] : doubts.startsIn(ring)) doubted.delete(start);
+    for (const start of this.lost) if (doubted.has(start)) holdings.setComplete(start, true);
+    return true;
   }
 
   /** The starts of this node's ranges that are lost: it has copied from all other owners, in vain. */

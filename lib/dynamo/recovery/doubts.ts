@@ -9,6 +9,7 @@ import { type Interval, isWithin } from "../ring/ownership.ts";
 import type { Position } from "../ring/position.ts";
 import type { Ring } from "../ring/ring.ts";
 import type { DoubtRecord, MissingDisk, RangeDoubt } from "../types/doubt.ts";
+import type { NodeId } from "../types/ids.ts";
 import { compareText } from "../util/compare.ts";
 import { fingerprintOfAll } from "../util/fingerprint.ts";
 
@@ -20,18 +21,28 @@ const ENDED_MAX = 8_192;
 export class Doubts {
   private readonly open: Map<string, RangeDoubt>;
   private readonly ended: Set<string>;
-  /** The smallest W of the members that this node has heard of since its start. */
-  w: number;
+  /** The W that each peer has last told since the start, also if it was removed since. */
+  private told: readonly (readonly [NodeId, number])[] = [];
 
-  constructor(stored: DoubtRecord | undefined, w: number) {
+  constructor(stored: DoubtRecord | undefined, private readonly ownW: number) {
     this.open = new Map(stored?.open.map((doubt) => [doubt.id, doubt]));
     this.ended = new Set(stored?.ended);
-    this.w = Math.max(W_MIN, w);
   }
 
-  /** A peer tells of its W only if that is above the least. */
-  onPeerW(w = W_MIN): void {
-    this.w = Math.max(W_MIN, Math.min(this.w, w));
+  /** For a message to a peer. Most clusters have the least W, and say nothing. */
+  get toldW(): { readonly w?: number } {
+    return this.ownW > W_MIN ? { w: this.ownW } : {};
+  }
+
+  onPeerW(peer: NodeId, w = W_MIN): void {
+    if (this.ownW <= W_MIN) return;
+    this.told = [...this.told.filter(([id]) => id !== peer), [peer, w]];
+  }
+
+  /** The smallest W of this node and of those. One that has not told its own may have the least. */
+  smallestW(nodes: readonly NodeId[]): number {
+    const told = new Map(this.told);
+    return Math.max(W_MIN, Math.min(this.ownW, ...nodes.map((id) => told.get(id) ?? W_MIN)));
   }
 
   get areOpen(): boolean {
@@ -59,8 +70,12 @@ export class Doubts {
    * `finder` has found these disks missing while it copied the range. Says whether that is a `new` doubt,
    * or makes one `wider`; null if it is neither.
    */
-  raise(finder: string, found: readonly MissingDisk[], range: Interval): "new" | "wider" | null {
-    const { w } = this;
+  raise(
+    finder: string,
+    found: readonly MissingDisk[],
+    range: Interval,
+    w: number,
+  ): "new" | "wider" | null {
     const disks = distinct(found);
     if (nodesOf(disks) < w) return null;
     const id = fingerprintOfAll([{ finder, w }], disks);

@@ -14,21 +14,34 @@ const disk = (id: string, dataId = "d1") => ({
 
 function raised(finder: string, nodes: string[], ranges: number[], w = 2): Doubts {
   const doubts = new Doubts(undefined, w);
-  for (const range of ranges) doubts.raise(finder, nodes.map((id) => disk(id)), ring.range(range));
+  for (const range of ranges) {
+    doubts.raise(
+      finder,
+      nodes.map((id) => disk(id)),
+      ring.range(range),
+      w,
+    );
+  }
   return doubts;
 }
 
-Deno.test("doubts: it takes the disks of W nodes, and of at least two", () => {
-  const isRaised = (w: number, peerW: number | undefined, disks: ReturnType<typeof disk>[]) => {
-    const doubts = new Doubts(undefined, w);
-    doubts.onPeerW(peerW);
-    return doubts.raise("a", disks, ring.range(0)) === "new";
-  };
+Deno.test("doubts: it takes the disks of W nodes", () => {
+  const isRaised = (w: number, disks: ReturnType<typeof disk>[]) =>
+    new Doubts(undefined, w).raise("a", disks, ring.range(0), w) === "new";
   const two = [disk("n2"), disk("n3")];
-  assert.equal(isRaised(1, 1, [disk("n2")]), false);
-  assert.equal(isRaised(2, 2, [disk("n2"), disk("n2", "d2")]), false);
-  assert.deepEqual([isRaised(2, 3, two), isRaised(3, 3, two)], [true, false]);
-  assert.equal(isRaised(3, undefined, two), true, "a peer has a smaller W");
+  assert.equal(isRaised(2, [disk("n2"), disk("n2", "d2")]), false);
+  assert.deepEqual([isRaised(2, two), isRaised(3, two)], [true, false]);
+});
+
+Deno.test("doubts: W is the smallest of the nodes', at least two, and two if one has not told", () => {
+  assert.equal(new Doubts(undefined, 1).smallestW([]), 2);
+  const doubts = new Doubts(undefined, 4);
+  doubts.onPeerW("n2", 3);
+  doubts.onPeerW("n3", 5);
+  const smallest = () => [["n3"], ["n2", "n3"], ["n3", "n4"]].map((ids) => doubts.smallestW(ids));
+  assert.deepEqual(smallest(), [4, 3, 2]);
+  doubts.onPeerW("n2", undefined);
+  assert.deepEqual(smallest(), [4, 2, 2]);
 });
 
 Deno.test("doubts: neighbouring ranges are kept as one, up to the whole ring", () => {
@@ -74,7 +87,7 @@ Deno.test("doubts: one is given up only with all its ranges, and then for good",
   assert.deepEqual(doubts.accept(new Set(starts(0, 1, 5)), ring), starts(0, 5));
   const restarted = new Doubts(doubts.record, 2);
   restarted.merge(earlier);
-  assert.equal(restarted.raise("a", [disk("n2"), disk("n3")], ring.range(9)), null);
+  assert.equal(restarted.raise("a", [disk("n2"), disk("n3")], ring.range(9), 2), null);
   assert.equal(restarted.areOpen, false);
-  assert.equal(restarted.raise("b", [disk("n2"), disk("n3")], ring.range(9)), "new");
+  assert.equal(restarted.raise("b", [disk("n2"), disk("n3")], ring.range(9), 2), "new");
 });

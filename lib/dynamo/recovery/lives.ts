@@ -59,6 +59,12 @@ export function removedDisks(membership: Membership, nodes: readonly NodeId[]): 
  */
 export const INCARNATION_MAX = 33_554_432;
 
+/**
+ * Another directory may have been started more often than the peers that answer know. So its successor
+ * leaves a gap, or a later word of those starts would make it look like the older disk.
+ */
+export const STARTS_UNHEARD_MAX = 100;
+
 const WITNESSES_MAX = 16;
 
 /** The peers that are told of a node's life where there is no gossip: the next ones by id. */

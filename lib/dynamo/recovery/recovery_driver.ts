@@ -19,7 +19,13 @@ import { type BootAnswer, type BootCheck, BootChecks } from "./boot_checks.ts";
 import { Copying } from "./copying.ts";
 import { DiskAge } from "./disk_age.ts";
 import { DiskStateKeeper } from "./disk_state.ts";
-import { INCARNATION_MAX, lifeOfDirectory, verdictOf, witnessesOf } from "./lives.ts";
+import {
+  INCARNATION_MAX,
+  lifeOfDirectory,
+  STARTS_UNHEARD_MAX,
+  verdictOf,
+  witnessesOf,
+} from "./lives.ts";
 import { LostFences } from "./lost_fences.ts";
 import { isUnremembered } from "./older_releases.ts";
 import {
@@ -189,7 +195,9 @@ export class RecoveryDriver {
     const verdict = verdictOf(life, boot);
     if (verdict === "current" || incarnation >= INCARNATION_MAX) return false;
     if (incarnation >= this.disk.wanted.incarnation) {
-      this.disk.save({ incarnation: incarnation + 1 });
+      this.disk.save({
+        incarnation: incarnation + (dataId === boot.dataId ? 1 : STARTS_UNHEARD_MAX),
+      });
     }
     const entry = membership.entry(self);
     // An old backup of a peer may remember a directory that was removed before this one was admitted.
@@ -238,7 +246,7 @@ export class RecoveryDriver {
     const isMember = membership.isActive(peer);
     if (isMember) {
       rollCall.heard.add(peer);
-      doubts.onPeerW(answer.w);
+      doubts.onPeerW(peer, answer.w);
       // A former member follows no eras.
       if (answer.blank !== true) this.on({ kind: "dated" });
     }
@@ -254,7 +262,7 @@ export class RecoveryDriver {
 
   private learnDoubts(peer: NodeId, record: DoubtRecord | undefined): void {
     const { boot, membership, registry, recovery: { doubts } } = this.node;
-    if (record === undefined || !membership.isActive(peer) || !doubts.merge(record)) return;
+    if (record === undefined || !membership.isActive(peer) || !this.copying.learn(record)) return;
     registry.save();
     // They may name a life of this directory that no peer remembers any more.
     for (const disk of doubts.missing) {

@@ -164,10 +164,10 @@ Deno.test("a node chooses a higher incarnation than a peer remembers, and saves 
     drain(bench);
     answer(bench, asked.get(SECOND), memory({ ...REMEMBERED, incarnation }));
     const save = bench.one("save-disk-state");
-    assert.equal(save.state.incarnation, incarnation + 1);
+    assert.equal(save.state.incarnation, incarnation + 100);
     assert.equal(bench.replica.life.incarnation, 1);
     bench.step({ kind: "stored", id: save.id });
-    assert.equal(bench.replica.life.incarnation, incarnation + 1);
+    assert.equal(bench.replica.life.incarnation, incarnation + 100);
   }
 });
 

@@ -58,6 +58,8 @@ export type PeerRequest =
     readonly fingerprint: string;
     readonly counts: CountsText;
     readonly membership: string;
+    /** The sender's W, here and in boot checks; absent if that is 2 or less. See `doubts.ts`. */
+    readonly w?: number;
   }
   /**
    * Push-pull, first half: what the sender knows of whom, and which view of the membership it has.
@@ -78,6 +80,7 @@ export type PeerRequest =
     /** The sender's era; absent while it is 0. See `disk_age.ts`. */
     readonly era?: number;
     readonly doubts?: DoubtRecord;
+    readonly w?: number;
   }
   /**
    * News of the membership. With `parts`, the state is all that the sender knows in them, and is
@@ -226,7 +229,6 @@ export type PeerReply =
     readonly neverComplete?: readonly Position[];
     readonly blank?: true;
     readonly doubts?: DoubtRecord;
-    /** The smallest W that it knows of; absent if that is 2 or less. */
     readonly w?: number;
   }
   | { readonly status: "membership"; readonly state: MembershipState }
@@ -247,9 +249,8 @@ export type PeerReply =
     readonly incomplete?: true;
     /** For `range.keys`: the life that lists. The next one may have another disk, without these keys. */
     readonly bootNumber?: number;
-    /** For `range.keys`: the missing disks that this one has yet to make up for, and `w` as in `boot`. */
+    /** For `range.keys`: the missing disks that this one has yet to make up for. */
     readonly missing?: readonly MissingDisk[];
-    readonly w?: number;
   }
   | {
     readonly status: "reap";

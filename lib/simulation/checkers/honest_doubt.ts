@@ -24,6 +24,8 @@ export function dueDoubts(evidence: Evidence): Shortage[] {
     // The log cannot always tell whether a tombstone stands for the write.
     const mayBeDeleted = (tombstones.get(key) ?? Infinity) <= from;
     if (nodes.length < w || (isLast && (mayBeDeleted || !wasOnOwners))) return [];
+    const last = nodes.at(-1) as NodeId;
+    if (!isLast && nodes.some((id) => doubts.hasListed(id, last, since, from))) return [];
     // Any earlier disk may be the missing one. If the write is gone, it has to bring the write.
     const returns = isLast ? [] : doubts.returns.map(({ at }) => at);
     const to = Math.min(
@@ -90,12 +92,16 @@ export function falseDoubts(evidence: Evidence): Finding[] {
   const healthyAt = verdicts
     .filter(({ at, isHealthy }) => isHealthy && boots.unnoticed(at, at, true).length === 0)
     .map(({ at }) => at);
+  const expelled = evidence.scenario.faults
+    .flatMap((fault) => "alive" in fault && fault.alive === true ? [fault.node] : []);
   const hasty = doubts.swaps.find((swap, i) =>
     doubts.swaps.slice(0, i).some((earlier) =>
       earlier.node !== swap.node && !healthyAt.some((at) => at > earlier.at && at < swap.at)
     )
   );
   return [...doubts.raised.values()].filter(({ at }) => at < (hasty?.at ?? Infinity))
+    // A node that is removed while it runs counts from a commit that the log hears of only later.
+    .filter(({ disks }) => !disks.some(({ id }) => expelled.includes(id)))
     // A removed founder that starts on an empty disk looks like one more replacement.
     .filter(({ disks, isBlind }) => !isBlind || !disks.some(({ id }) => removals.has(id)))
     .map(({ disks, at }) => ({

@@ -2,6 +2,7 @@
  * Checker 1: no acknowledged write is lost. At the end it, or a write that supersedes it, is on
  * every owner. Exceptions: a delete removed it, or faults destroyed W of its copies before a repair.
  */
+import { positionOf } from "../../dynamo/ring/position.ts";
 import type { DestroyedCopy } from "../record/copy_log.ts";
 import type { Operation } from "../workload/history.ts";
 import { Deleted } from "./causality.ts";
@@ -33,9 +34,7 @@ export const noLostWrite: Checker = {
           }
           const message = `${labelOf(put)} was acknowledged by ${put.acks.join(", ")}, but ` +
             `${holding.node} has neither it nor a write that supersedes it`;
-          const hole = put.acks.every((id) => wasOut(id, put, evidence))
-            ? "removed-unaware"
-            : undefined;
+          const hole = wasLeftToRemoved(put, evidence) ? "removed-unaware" : undefined;
           findings.push({ message, key, operations: [put.id, ...held], hole });
         }
       }
@@ -43,6 +42,16 @@ export const noLostWrite: Checker = {
     return { examined, findings, excuses: [...excused.values()] };
   },
 };
+
+/** Whether all who acknowledged the write were removed, or have left it to an owner that was. */
+function wasLeftToRemoved(put: Operation, evidence: Evidence): boolean {
+  const { key, acks, startedAt, endedAt } = put;
+  const isOut = (id: string): boolean => wasOut(id, put, evidence);
+  const owners = evidence.record.registers.ownersDuring(positionOf(key), startedAt, endedAt).flat();
+  const hasLeft = (id: string): boolean =>
+    !evidence.final.get(key)?.some(({ node }) => node === id);
+  return acks.every((id) => isOut(id) || (hasLeft(id) && owners.some(isOut)));
+}
 
 const FATES: Readonly<Record<DestroyedCopy["how"], string>> = {
   wiped: "lost its disk",

@@ -26,6 +26,21 @@ export class DoubtLog {
   /** By id. */
   readonly raised = new Map<string, Raised>();
 
+  /** When a node has asked another for the keys of a range, by their ids. */
+  private readonly listings = new Map<string, number[]>();
+
+  onListing(node: NodeId, source: NodeId, at: number): void {
+    const times = this.listings.get(`${node} ${source}`);
+    if (times === undefined) this.listings.set(`${node} ${source}`, [at]);
+    else times.push(at);
+  }
+
+  /** Whether the node began to copy from the source in that time. Its records may still be on their way. */
+  hasListed(node: NodeId, source: NodeId, since: number, until: number): boolean {
+    return this.listings.get(`${node} ${source}`)?.some((at) => at >= since && at <= until) ??
+      false;
+  }
+
   onSaved({ doubts, blank }: MembershipDocument, at: number): void {
     for (const { id, disks } of doubts?.open ?? []) {
       if (!this.raised.has(id)) this.raised.set(id, { disks, at, isBlind: blank === true });

@@ -236,6 +236,10 @@ export class RunRecord implements Witness {
     }
   }
 
+  listing(node: NodeId, source: NodeId, at: number): void {
+    this.doubts.onListing(node, source, at);
+  }
+
   lossAccepted(at: number): void {
     this.copies.endLosses(at);
     this.doubts.acceptances.push(at);

@@ -239,6 +239,9 @@ export class Processes {
             world.now,
           );
         }
+        if (effect.request.method === "range.keys") {
+          world.driver.witness?.listing?.(machine.id, effect.to, world.now);
+        }
         world.router.call(machine, effect);
         break;
       case "respond":

@@ -190,6 +190,8 @@ export interface Witness {
   removalCommitted?(node: NodeId, dataId: string): void;
   /** A running node was removed: until it joins again, what its disk holds counts for nobody. */
   disowned?(node: number, at: number): void;
+  /** A node asks the source for the keys of a range. */
+  listing?(node: NodeId, source: NodeId, at: number): void;
   joined?(node: number, at: number): void;
   /** An operator accepts the loss of all ranges that are lost. */
   lossAccepted?(at: number): void;
