@@ -147,7 +147,7 @@ Deno.test("ranges in doubt: two dead nodes are removed, and the loss is accepted
     await Promise.all(["n3", "n4"].map((id) => cluster.kill(id)));
     doesNotMatch((await json(0, "remove", "n3", "--yes")).warnings.join(), /in doubt/);
     const { warnings } = await json(0, "remove", "n4", "--yes");
-    const [, foreseen] = /this puts up to (\d) ranges? .* in doubt/.exec(warnings.join()) ?? [];
+    const [, foreseen] = /this may put (\d) ranges? .* in doubt/.exec(warnings.join()) ?? [];
     equal((await json(0, "transfers", "--watch")).doubtfulRanges, Number(foreseen));
     const { missingDisks } = await json(1, "status");
     deepEqual(missingDisks.map(({ id, removed }) => [id, removed]), [["n3", true], ["n4", true]]);

@@ -85,21 +85,20 @@ function awaited({ lost, missing }: Losses, act: ActName, { node = "" }: PlanFie
   return [`${node} ${why}, and ${consequence}. If it has an earlier disk, start it on that first`];
 }
 
-/** Warns of the ranges of which W disks are missing once the node's is. Its last ones are lost instead. */
+/** Warns of the ranges of which W disks may be missing once the node's is: its own W is not known. */
 function doubted({ cluster, view, losses }: Survey, { node = "" }: PlanFields): string[] {
-  const w = Math.max(W_MIN, Math.min(...cluster.reached.map(({ status }) => status.config.w)));
   const known = new Set(startsOf(losses));
   const isGone = (id: string) => id === node || !view.members.has(id);
   const isMissing = (id: string) =>
     isGone(id) || cluster.reached.some((each) => each.id === id && each.status.recovery.cause);
   const ranges = view.ranges.filter(({ start, primaries }) =>
     !known.has(start) && primaries.includes(node) && !primaries.every(isGone) &&
-    primaries.filter(isMissing).length >= w
+    primaries.filter(isMissing).length >= W_MIN
   );
   if (ranges.length === 0) return [];
   const extent = extentOf(ranges.length, ranges.reduce((sum, { share }) => sum + share, 0));
   return [
-    `this puts up to ${extent} in doubt, as ${w} of their disks are then missing, which may have ` +
+    `this may put ${extent} in doubt, as several of their disks are then missing, which may have ` +
     `the only copies of acknowledged writes. If ${node} can still start on its disk, do that ` +
     "instead. Otherwise the cluster is not healthy until `accept-loss`",
   ];

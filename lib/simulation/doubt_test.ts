@@ -1,6 +1,6 @@
 /** W disks of a range are missing at once: when that is a doubt, what waits for it, and how it ends. */
 import assert from "node:assert/strict";
-import { each, play, scenarioOf } from "../../tests/scripted_run.ts";
+import { each, KEYS, play, scenarioOf } from "../../tests/scripted_run.ts";
 import { doubtOf, whyUnhealthy } from "../dynamo/health.ts";
 import { clusterViewOf } from "./cluster_view.ts";
 
@@ -149,6 +149,21 @@ Deno.test("a refilled disk is settled only when the fences that it has set again
     states.add(`${recovery.status} ${membership.hasFences}`);
   }
   assert.deepEqual([...states].slice(-2), ["recovering true", "settled false"]);
+});
+
+Deno.test("doubt: stand-ins alone acknowledge no delete without a context in a lost range", () => {
+  const config = { sloppy: true, hintedHandoff: true };
+  const { ring } = play(scenarioOf(5, config, [])).run.simulation;
+  const owners = KEYS.map((key) => ring.primariesOfKey(key)).find((ids) => !ids.includes("n1"))!;
+  const keys = KEYS.filter((key) => ring.primariesOfKey(key).every((id) => owners.includes(id)));
+  const faults = owners.flatMap((node) => [
+    wipe(node, 1_000),
+    { kind: "crash", atMs: 3_000, node, downMs: 6_000 },
+  ]);
+  const acts = [each("put", 6_000, {}, keys), each("delete-blind", 7_000, {}, keys)];
+  const story = play(scenarioOf(5, config, faults, each("put", 100), ...acts));
+  story.end();
+  assert.deepEqual([6_000, 7_000].map(story.answers), [[0], ["quorum-not-met"]]);
 });
 
 Deno.test("doubt: with W = 3 it takes three disks, or a member whose W is not known", () => {

@@ -112,6 +112,8 @@ const MENDED = {
     "a life that only a peer's old backup remembers makes no disk an older one",
   owner_again_without_a_transfer:
     "a range that comes back with a later register is no missing disk",
+  removed_during_a_refill:
+    "a disk that is refilled makes up for an owner that is removed meanwhile",
   damaged_disk_returns: "a record is destroyed if a disk returns on which it is damaged",
   leave_behind_a_fence_set_again:
     "a node on a new disk finishes its stores before it gives a range up",

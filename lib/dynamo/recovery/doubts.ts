@@ -66,6 +66,14 @@ export class Doubts {
       .toSorted();
   }
 
+  /** Whether the disks of so many nodes are missing at the position. */
+  areMissingAt(position: Position, nodes: number): boolean {
+    return this.open.values().some((doubt) =>
+      nodesOf(missingOf(doubt)) >= nodes &&
+      doubt.ranges.some(({ start, end }) => isWithin(position, start, end))
+    );
+  }
+
   /**
    * `finder` has found these disks missing while it copied the range. Says whether that is a `new` doubt,
    * or makes one `wider`; null if it is neither.

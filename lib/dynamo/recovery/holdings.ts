@@ -30,7 +30,7 @@ interface Copy {
   readonly reason: (typeof REASONS)[number];
   /** The owners that are left, the next one first. */
   readonly sources: readonly NodeId[];
-  /** The removed disks that a `removal` makes up for. */
+  /** The removed disks without a successor that it makes up for. */
   readonly removed: readonly MissingDisk[];
   /** The disks that other owners were making up for when they were copied from. */
   readonly seen: readonly MissingDisk[];
@@ -46,6 +46,9 @@ interface Part {
   readonly isIncomplete: boolean;
   readonly copy: Copy | undefined;
 }
+
+/** How far a refill is. While the disk is `untold`, a ring may show removals that were made up for long ago. */
+type Stage = "untold" | "filling" | "done";
 
 type Stored = Pick<MembershipDocument, "neverComplete" | "unreplaced">;
 
@@ -169,7 +172,7 @@ export class Holdings {
    * Ranges have changed owners, were cut or were joined. Each new one gets what its parts had. What this
    * node has taken over is complete, and what it owns in any other way lacks everything.
    */
-  onRing(before: Ring, after: Ring, isFilling: boolean): void {
+  onRing(before: Ring, after: Ring, stage: Stage): void {
     const { membership, self, incomplete } = this;
     const copies = new Map(this.copies);
     this.copies.clear();
@@ -186,7 +189,7 @@ export class Holdings {
       });
       const { start } = after.range(range);
       if (parts.some(({ isIncomplete }) => isIncomplete)) this.incomplete.add(start);
-      if (isOwned) this.copyAfter(parts, start, after.primaries(range), isFilling);
+      if (isOwned) this.copyAfter(parts, start, after.primaries(range), stage);
     }
   }
 
@@ -195,9 +198,10 @@ export class Holdings {
     parts: readonly Part[],
     start: Position,
     owners: readonly NodeId[],
-    isFilling: boolean,
+    stage: Stage,
   ): void {
     const { membership, self } = this;
+    const isFilling = stage !== "done";
     const removedFrom = ({ had, copy }: Part): MissingDisk[] => [
       ...copy?.removed ?? [],
       ...had.includes(self) && had.length > owners.length
@@ -220,7 +224,7 @@ export class Holdings {
     const [{ had, copy }] = parts as [Part];
     const kept = parts.length === 1 && had.join() === owners.join() ? copy : undefined;
     const sources = (kept?.sources ?? this.othersAt(start)).filter((id) => !membership.isGone(id));
-    const removed = reason === "refill" ? [] : parts.flatMap(removedFrom);
+    const removed = stage === "untold" ? [] : parts.flatMap(removedFrom);
     this.begin(start, reason, { ...kept, sources, removed });
   }
 

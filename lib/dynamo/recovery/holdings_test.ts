@@ -30,7 +30,7 @@ class Disk {
   learn(state: Partial<MembershipState>): void {
     const { ring } = this.membership;
     this.membership.merge({ members: [], tokens: [], registers: [], ...state });
-    this.holdings.onRing(ring, this.membership.ring, this.isReplaced);
+    this.holdings.onRing(ring, this.membership.ring, this.isReplaced ? "filling" : "done");
   }
 
   own(owners: NodeId[], epoch = 2, start = START): void {

@@ -74,7 +74,8 @@ export class Recovery {
   }
 
   onRing(before: Ring, after: Ring): void {
-    this.holdings.onRing(before, after, this.cause !== null);
+    const stage = this.cause === null ? "done" : this.knowsItsRanges ? "filling" : "untold";
+    this.holdings.onRing(before, after, stage);
     this.rollCall.keepOnly(this.membership.peers);
   }
 
@@ -155,13 +156,15 @@ export class Recovery {
     const { self: id, dataId } = this.boot;
     const serving = servingOf(this.current);
     const copy = this.holdings.copies.get(start);
-    if (copy?.reason !== "refill") return copy?.removed ?? [];
-    if (!isFilling(serving) || serving.replaced === null) return [];
+    const removed = copy?.removed ?? [];
+    if (copy?.reason !== "refill" || !isFilling(serving) || serving.replaced === null) {
+      return removed;
+    }
     // The last disk may have been an unfinished one itself. Then the registered one is missing too.
     const registered = this.membership.entry(id)?.member.dataId ?? dataId;
     const isEarlier = registered !== dataId && registered !== serving.replaced.dataId;
-    return [serving.replaced, ...isEarlier ? [lifeOfDirectory(registered)] : []]
-      .map((life) => ({ id, ...life }));
+    const own = [serving.replaced, ...isEarlier ? [lifeOfDirectory(registered)] : []];
+    return [...own.map((life) => ({ id, ...life })), ...removed];
   }
 
   /** This part of the membership document. It is durable together with the ring. */

@@ -130,9 +130,14 @@ function shouldSucceed(
     startedAt: startedAt - usOf(RECOVERY_ROUNDS * config.gossipIntervalMs),
     endedAt,
   };
+  // So is a node whose new disk had no room for the incarnation that makes its heartbeats count.
+  const unheard = nodesOf(faults.filter((fault) => isFullDuring(fault, lately.startedAt, endedAt)))
+    .intersection(
+      nodesOf(faults.filter(({ kind, atMs }) => kind === "wipe" && usOf(atMs) <= endedAt)),
+    );
   return [node, ...reached].every((from) => {
     const able = replicas.filter((id) =>
-      !unable.has(id) && cutsBetween(from, id, lately, faults).length === 0
+      !unable.has(id) && !unheard.has(id) && cutsBetween(from, id, lately, faults).length === 0
     );
     const silent = replicas.filter((id) => slow.has(id) || isSilentlyCut(from, id, put, faults));
     return able.length >= options.w && silent.length <= silentMax(put, scenario);

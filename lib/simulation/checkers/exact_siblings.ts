@@ -13,6 +13,7 @@ import {
   readable,
   writesIn,
 } from "./checker.ts";
+import { hadOwnerOut } from "./excuses.ts";
 
 export const exactSiblings: Checker = {
   name: "exact-siblings",
@@ -103,6 +104,7 @@ function dropped(key: string, { puts, deletes }: KeyWrites, evidence: Evidence):
           `a write that supersedes it`,
         key,
         operations: [put.id, ...held],
+        hole: hadOwnerOut(put, evidence) ? "removed-unaware" as const : undefined,
       }));
   });
 }

@@ -93,6 +93,13 @@ function isFromRemovedNode(read: Operation, evidence: Evidence): boolean {
   return only !== undefined && others.length === 0 && wasOut(only, read, evidence);
 }
 
+/** Whether an owner of the key during the write had been removed, and may not have known it. */
+export function hadOwnerOut(write: Operation, evidence: Evidence): boolean {
+  const { key, startedAt, endedAt } = write;
+  return evidence.record.registers.ownersDuring(positionOf(key), startedAt, endedAt).flat()
+    .some((id) => wasOut(id, write, evidence));
+}
+
 /** Whether the node's removal had begun by the period's end, and it had not joined again since. */
 export function wasOut(
   id: NodeId,

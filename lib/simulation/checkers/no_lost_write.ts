@@ -2,12 +2,19 @@
  * Checker 1: no acknowledged write is lost. At the end it, or a write that supersedes it, is on
  * every owner. Exceptions: a delete removed it, or faults destroyed W of its copies before a repair.
  */
-import { positionOf } from "../../dynamo/ring/position.ts";
 import type { DestroyedCopy } from "../record/copy_log.ts";
 import type { Operation } from "../workload/history.ts";
 import { Deleted } from "./causality.ts";
-import { type Checker, type Finding, isExact, labelOf, readable, writesIn } from "./checker.ts";
-import { wasOut } from "./excuses.ts";
+import {
+  type Checker,
+  type Evidence,
+  type Finding,
+  isExact,
+  labelOf,
+  readable,
+  writesIn,
+} from "./checker.ts";
+import { hadOwnerOut, wasOut } from "./excuses.ts";
 
 export const noLostWrite: Checker = {
   name: "no-lost-write",
@@ -45,12 +52,10 @@ export const noLostWrite: Checker = {
 
 /** Whether all who acknowledged the write were removed, or have left it to an owner that was. */
 function wasLeftToRemoved(put: Operation, evidence: Evidence): boolean {
-  const { key, acks, startedAt, endedAt } = put;
-  const isOut = (id: string): boolean => wasOut(id, put, evidence);
-  const owners = evidence.record.registers.ownersDuring(positionOf(key), startedAt, endedAt).flat();
-  const hasLeft = (id: string): boolean =>
-    !evidence.final.get(key)?.some(({ node }) => node === id);
-  return acks.every((id) => isOut(id) || (hasLeft(id) && owners.some(isOut)));
+  const owners = evidence.final.get(put.key)?.map(({ node }) => node) ?? [];
+  return put.acks.every((id) =>
+    wasOut(id, put, evidence) || (!owners.includes(id) && hadOwnerOut(put, evidence))
+  );
 }
 
 const FATES: Readonly<Record<DestroyedCopy["how"], string>> = {
