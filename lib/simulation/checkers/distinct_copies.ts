@@ -7,8 +7,15 @@ import { positionOf } from "../../dynamo/ring/position.ts";
 import type { RangeRegister } from "../../dynamo/ring/ring_state.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import type { Operation } from "../workload/history.ts";
-import { always, type Checker, type Finding, labelOf } from "./checker.ts";
-import { isBehindLostFence, wasOut } from "./excuses.ts";
+import {
+  always,
+  type Checker,
+  type Evidence,
+  type Finding,
+  type Hole,
+  labelOf,
+} from "./checker.ts";
+import { isBehindLostFence, isTakenByBackup, wasOut } from "./excuses.ts";
 
 export const distinctCopies: Checker = {
   name: "distinct-copies",
@@ -33,9 +40,8 @@ export const distinctCopies: Checker = {
       const hasVacancy = (during[0] as RangeRegister).owners.length < scenario.config.n;
       const isVacant = hasVacancy &&
         problemWith(operation, during, (id) => wasOut(id, operation, evidence)) === null;
-      const isUnfenced = isBehindLostFence(operation, evidence);
       const isUnaware = isVacant || operation.acks.every((id) => wasOut(id, operation, evidence));
-      const hole = isUnaware ? "removed-unaware" : isUnfenced ? "fence-lost" : undefined;
+      const hole = isUnaware ? "removed-unaware" : whyUnfenced(operation, evidence);
       const message = `${labelOf(operation)} ${problem}; the owners were ${
         during.map(({ epoch, owners }) => `${owners.join(", ")} (epoch ${epoch})`).join(", then ")
       }`;
@@ -44,6 +50,11 @@ export const distinctCopies: Checker = {
     return { examined, findings };
   },
 };
+
+function whyUnfenced(write: Operation, evidence: Evidence): Hole | undefined {
+  if (isBehindLostFence(write, evidence)) return "fence-lost";
+  return isTakenByBackup(write, evidence) ? "backup-unnoticed" : undefined;
+}
 
 function problemWith(
   { acks, hints, options: { w, pw } }: Operation,

@@ -119,7 +119,7 @@ export function wasOut(
  * their nodes could not know of. Such a node has answered the read, or may have handed the range on.
  */
 function isHiddenByBackups(write: Operation, read: Operation, evidence: Evidence): boolean {
-  const { record: { boots, copies, registers }, nodes, scenario } = evidence;
+  const { record: { boots, copies }, nodes, scenario } = evidence;
   const { kind, key, acks, startedAt, endedAt, options: { r } } = read;
   const n = ownersCount(evidence);
   // Where writes wait for all owners, a node answers no strict read without a peer's word.
@@ -130,11 +130,8 @@ function isHiddenByBackups(write: Operation, read: Operation, evidence: Evidence
   )
     // The history does not say whom a delete has read from.
     .filter(({ node }) => kind === "delete" || acks.includes(nodes[node] as NodeId));
-  // Its earlier disk also says that it owns ranges which it has given up since.
-  const owners = registers.ownersDuring(positionOf(key), startedAt, endedAt).flat();
-  if (kind === "get" && answered.some(({ node }) => !owners.includes(nodes[node] as NodeId))) {
-    return true;
-  }
+  if (kind === "get" && isFormerOwnerAmong(answered, read, evidence)) return true;
+  if (isTakenByBackup(write, evidence)) return true;
   const replaced = boots.unnoticed(0, endedAt, false).filter(({ node, at }) =>
     !steadyOwners(key, at, endedAt, evidence).includes(nodes[node] as NodeId)
   );
@@ -143,6 +140,25 @@ function isHiddenByBackups(write: Operation, read: Operation, evidence: Evidence
     wounds.some((each) => each.node === nodes[node] && each.from <= at && each.to > at)
   );
   return write.options.w - new Set(hidden.map(({ node }) => node)).size + r <= n;
+}
+
+/** Whether a former owner has counted for the write, on an earlier disk that nobody could tell it of. */
+export function isTakenByBackup(write: Operation, evidence: Evidence): boolean {
+  const { acks, hints, startedAt, endedAt, options: { w } } = write;
+  const owners = acks.filter((id) => !hints.some(({ holder }) => holder === id));
+  const restored = evidence.record.boots.unnoticed(startedAt, endedAt, w === 1)
+    .filter(({ node }) => owners.includes(evidence.nodes[node] as NodeId));
+  return isFormerOwnerAmong(restored, write, evidence);
+}
+
+/** An earlier disk also says that its node owns the ranges which it has given up since. */
+function isFormerOwnerAmong(
+  restored: readonly { readonly node: number }[],
+  { key, startedAt, endedAt }: Operation,
+  { record, nodes }: Evidence,
+): boolean {
+  const owners = record.registers.ownersDuring(positionOf(key), startedAt, endedAt).flat();
+  return restored.some(({ node }) => !owners.includes(nodes[node] as NodeId));
 }
 
 /**
