@@ -33,8 +33,7 @@ export const olderRegisterWins = () =>
     ownership.merge = function (this: Ownership, register: RangeRegister) {
       this.split(register.start);
       this.split(register.end);
-      const { owners, epoch } = register;
-      this["eachIn"](register, ({ start }) => ({ start, owners, epoch }));
+      this["eachIn"](register, (segment) => this["succeed"](segment, register));
       return true;
     };
   });
