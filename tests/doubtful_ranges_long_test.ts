@@ -79,11 +79,16 @@ Deno.test("ranges in doubt: n1 lags, and n2 and n3 start without their volumes",
           const { code, err } = await run("export", "--complete", "--out", join(volumes, "export"));
           equal(code, 0);
           match(err, /^warning: ranges are in doubt/m);
-          const again = await run("export", "--complete", "--out", join(volumes, "export"));
-          deepEqual([again.code, /may have writes that the cluster lacks/.test(again.err)], [
-            1,
-            true,
-          ]);
+          const earlier = Deno.readTextFileSync(join(volumes, "export"));
+          Deno.writeTextFileSync(
+            join(volumes, "no-id"),
+            earlier.replace(/"clusterId":"[^"]+",/, ""),
+          );
+          for (const file of ["export", "no-id"]) {
+            const again = await run("export", "--complete", "--out", join(volumes, file));
+            equal(again.code, 1, file);
+            match(again.err, /may have writes that the cluster lacks/);
+          }
           match(
             (await json(0, "leave", "n2", "--dry-run")).warnings.join(),
             /n2 has a missing disk/,

@@ -8,7 +8,7 @@ import type { KeyVersions } from "../../../nodes/backup/messages.ts";
 import { showProgress } from "../../progress.ts";
 import type { Access } from "../access.ts";
 import { log, print } from "../output.ts";
-import { clusterIdAt, ExportText, type Gaps, type Head, SETTINGS } from "./file_format.ts";
+import { ExportText, type Gaps, type Head, headAt, SETTINGS } from "./file_format.ts";
 import { streamsInto, writeOutput } from "./files.ts";
 import { gapWarnings } from "./gaps.ts";
 import { RingReader } from "./ring_reader.ts";
@@ -73,14 +73,15 @@ async function replacementWarnings(
   isInDoubt: boolean,
   { out, complete }: ExportFlags,
 ): Promise<string[]> {
-  const earlier = out === "-" ? undefined : await clusterIdAt(out);
-  if (complete && isInDoubt && earlier !== undefined) {
+  const head = out === "-" ? undefined : await headAt(out);
+  if (complete && isInDoubt && head !== undefined) {
     throw new ClusterError(
       "failed",
       `ranges are in doubt, and ${out} may have writes that the cluster lacks. See \`status\`, and ` +
         "choose another file",
     );
   }
+  const earlier = head?.clusterId;
   if (earlier === undefined || clusterId === undefined || earlier === clusterId) return [];
   const whose = `an export of the cluster with the id ${earlier}, and this one has ${clusterId}`;
   if (!complete) return [`${out} was ${whose}`];

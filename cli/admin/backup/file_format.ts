@@ -80,8 +80,8 @@ export class ExportText {
   }
 }
 
-/** The id of the cluster whose export is at `path`; undefined if there is no such file, or it has none. */
-export async function clusterIdAt(path: string): Promise<string | undefined> {
+/** The head of the export at `path`; undefined if there is none. */
+export async function headAt(path: string): Promise<Head | undefined> {
   try {
     // Reading a pipe or a device would take data away, or never end.
     if (!(await Deno.stat(path)).isFile) return undefined;
@@ -89,7 +89,7 @@ export async function clusterIdAt(path: string): Promise<string | undefined> {
     const start = new Uint8Array(HEAD_BYTES_MAX);
     await file.read(start);
     const [line = ""] = new TextDecoder("utf-8", { ignoreBOM: true }).decode(start).split("\n");
-    return HEAD.parse(JSON.parse(line.trim())).clusterId;
+    return HEAD.parse(JSON.parse(line.trim()));
   } catch {
     return undefined;
   }

@@ -61,7 +61,8 @@ export const INCARNATION_MAX = 33_554_432;
 
 /**
  * Another directory may have been started more often than the peers that answer know. So its successor
- * leaves a gap, or a later word of those starts would make it look like the older disk.
+ * leaves a gap, or a later word of those starts would make it look like the older disk. After still more
+ * unheard starts, a volume that returns is taken for a backup, and a doubt may have to be accepted.
  */
 export const STARTS_UNHEARD_MAX = 100;
 
