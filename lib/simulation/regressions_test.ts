@@ -114,6 +114,8 @@ const MENDED = {
     "a range that comes back with a later register is no missing disk",
   removed_during_a_refill:
     "a disk that is refilled makes up for an owner that is removed meanwhile",
+  new_owner_wiped_before_it_hears:
+    "an owner that does not know that it is one answers as a stand-in",
   damaged_disk_returns: "a record is destroyed if a disk returns on which it is damaged",
   leave_behind_a_fence_set_again:
     "a node on a new disk finishes its stores before it gives a range up",

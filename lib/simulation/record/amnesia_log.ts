@@ -95,9 +95,12 @@ export class AmnesiaLog {
     const unknown = lost.filter((register) =>
       ![...this.disks.keys()].some((id) => this.knows(id, register))
     );
+    // A new owner may lose its copy of a range before it has heard that the move is done.
+    const unheard = disks.flatMap((disk) => disk.registers)
+      .filter((register) => register.owners.includes(node) && !this.knows(node, register));
     this.lapses = [
       ...this.lapses,
-      ...lost.map((register) => ({
+      ...[...lost, ...unheard].map((register) => ({
         register,
         by: [node],
         isTotal: unknown.includes(register),
