@@ -64,6 +64,10 @@ const MET = {
   fence_lost_and_told_too_late: ["fence-lost in fences-hold"],
   joined_beside_unnoticed_backups: ["backup-unnoticed in deleted-stays-deleted"],
   former_owner_returns_on_its_old_disk: ["backup-unnoticed in quorum-reads"],
+  superseded_put_on_a_disk_without_an_age: [
+    "backup-unnoticed in exact-siblings",
+    "backup-unnoticed in deleted-stays-deleted",
+  ],
   restored_after_a_wipe: ["backup-unnoticed in quorum-reads"],
   removal_lost_with_a_restore: ["backup-unnoticed in one-owner-list"],
   forgotten_removal_makes_a_stop_safe: ["removed-unaware in honest-health"],

@@ -131,6 +131,7 @@ const UNPROVEN = [
   "two_lives_of_one_incarnation",
   "key_lost_with_its_only_record",
   "removal_of_a_node_that_runs_again",
+  "new_owner_wiped_before_it_hears",
 ];
 
 function replay(name: string) {

@@ -16,7 +16,7 @@ import {
   ownersCount,
   writesIn,
 } from "./checker.ts";
-import { gravest, judged, whyMayBeLost, whyMayMiss } from "./excuses.ts";
+import { gravest, judged, wasLentByBackup, whyMayBeLost, whyMayMiss } from "./excuses.ts";
 
 export const deletedStaysDeleted: Checker = {
   name: "deleted-stays-deleted",
@@ -60,15 +60,6 @@ export const deletedStaysDeleted: Checker = {
     return { examined, findings };
   },
 };
-
-/** Whether a backup has brought the reaped value back, and its age could not be noticed. */
-function wasLentByBackup(
-  write: number,
-  at: number,
-  { record: { boots, copies } }: Evidence,
-): boolean {
-  return boots.isUndated(copies.broughtBack.get(write) ?? [], at);
-}
 
 /** Whether the write's quorum and the quorum of the delete's read share a node. */
 function mustHaveRead(deletion: Operation, put: Operation, evidence: Evidence): boolean {

@@ -22,7 +22,10 @@ export function whyMayMiss(write: Operation, read: Operation, evidence: Evidence
   if (lost !== null) return lost;
   if (read.kind === "get" && isFromRemovedNode(read, evidence)) return "removed-unaware";
   if (isBehindLostFence(write, evidence)) return "fence-lost";
-  return isHiddenByBackups(write, read, evidence) ? "backup-unnoticed" : null;
+  const isRevived = read.returned.some((id) =>
+    evidence.causality.covers(write.id, id) && wasLentByBackup(id, read.endedAt, evidence)
+  );
+  return isRevived || isHiddenByBackups(write, read, evidence) ? "backup-unnoticed" : null;
 }
 
 /** Why no owner may have the write by then. One that leaves unreplaced hands its copy over later. */
@@ -149,6 +152,15 @@ export function isTakenByBackup(write: Operation, evidence: Evidence): boolean {
   const restored = evidence.record.boots.unnoticed(startedAt, endedAt, w === 1)
     .filter(({ node }) => owners.includes(evidence.nodes[node] as NodeId));
   return isFormerOwnerAmong(restored, write, evidence);
+}
+
+/** Whether a backup has brought the reaped value back, and its age could not be noticed. */
+export function wasLentByBackup(
+  write: number,
+  at: number,
+  { record: { boots, copies } }: Evidence,
+): boolean {
+  return boots.isUndated(copies.broughtBack.get(write) ?? [], at);
 }
 
 /** An earlier disk also says that its node owns the ranges which it has given up since. */
