@@ -68,6 +68,11 @@ const MET = {
     "backup-unnoticed in exact-siblings",
     "backup-unnoticed in deleted-stays-deleted",
   ],
+  vanished_put_on_a_disk_without_an_age: [
+    "backup-unnoticed in quorum-reads",
+    "backup-unnoticed in deleted-stays-deleted",
+    "backup-unnoticed in honest-health",
+  ],
   restored_after_a_wipe: ["backup-unnoticed in quorum-reads"],
   removal_lost_with_a_restore: ["backup-unnoticed in one-owner-list"],
   forgotten_removal_makes_a_stop_safe: ["removed-unaware in honest-health"],

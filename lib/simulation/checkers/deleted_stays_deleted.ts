@@ -24,11 +24,11 @@ export const deletedStaysDeleted: Checker = {
   asserted: isExact,
   check(evidence) {
     const { history, causality, writes, final, record } = evidence;
-    const findings: Finding[] = [...record.copies.revived].map(([id, { node, at }]) => ({
+    const findings: Finding[] = [...record.copies.revived].map(([id, { node }]) => ({
       message: `${node} stored ${labelOf(history.get(id))} again after its tombstone was reaped`,
       key: history.get(id).key,
       operations: [id],
-      hole: wasLentByBackup(id, at, evidence) ? "backup-unnoticed" : undefined,
+      hole: wasLentByBackup(id, evidence) ? "backup-unnoticed" : undefined,
     }));
     let examined = 0;
     for (const [key, { deletes }] of writes) {
@@ -47,7 +47,7 @@ export const deletedStaysDeleted: Checker = {
           const message = `${labelOf(put)} is still there at the end, although ${labelOf(by)} ` +
             "had seen it and was acknowledged";
           const excuse = hasSeen ? null : whyMayMiss(put, by, evidence);
-          const isLent = wasLentByBackup(id, record.copies.revived.get(id)?.at ?? 0, evidence);
+          const isLent = wasLentByBackup(id, evidence);
           return judged(
             { message, key, operations: [id, by.id] },
             excuse,

@@ -64,7 +64,7 @@ function hasReachedCluster(write: number, { record, notRemoved }: Evidence): boo
 /** Writes that are still there although a write that took effect supersedes them. */
 function survivors(key: string, { puts }: KeyWrites, evidence: Evidence): Finding[] {
   const { causality, final, history, record } = evidence;
-  const { vanished, earlyDrops, revived } = record.copies;
+  const { vanished, earlyDrops } = record.copies;
   // `kept_copies.ts` judges whether its last holder might drop it.
   const isDropped = (id: number): boolean =>
     earlyDrops.some(({ write, left }) => write === id && left === 0);
@@ -79,9 +79,7 @@ function survivors(key: string, { puts }: KeyWrites, evidence: Evidence): Findin
         `supersedes it took effect`,
       key,
       operations: [id, ...effective.filter((p) => causality.covers(p.id, id)).map((p) => p.id)],
-      hole: wasLentByBackup(id, revived.get(id)?.at ?? 0, evidence)
-        ? "backup-unnoticed" as const
-        : undefined,
+      hole: wasLentByBackup(id, evidence) ? "backup-unnoticed" as const : undefined,
     }))
   );
 }

@@ -23,7 +23,7 @@ export function whyMayMiss(write: Operation, read: Operation, evidence: Evidence
   if (read.kind === "get" && isFromRemovedNode(read, evidence)) return "removed-unaware";
   if (isBehindLostFence(write, evidence)) return "fence-lost";
   const isRevived = read.returned.some((id) =>
-    evidence.causality.covers(write.id, id) && wasLentByBackup(id, read.endedAt, evidence)
+    evidence.causality.covers(write.id, id) && wasLentByBackup(id, evidence)
   );
   return isRevived || isHiddenByBackups(write, read, evidence) ? "backup-unnoticed" : null;
 }
@@ -157,10 +157,9 @@ export function isTakenByBackup(write: Operation, evidence: Evidence): boolean {
 /** Whether a backup has brought the reaped value back, and its age could not be noticed. */
 export function wasLentByBackup(
   write: number,
-  at: number,
   { record: { boots, copies } }: Evidence,
 ): boolean {
-  return boots.isUndated(copies.broughtBack.get(write) ?? [], at);
+  return boots.isUndated(copies.broughtBack.get(write) ?? [], copies.revived.get(write)?.at ?? 0);
 }
 
 /** An earlier disk also says that its node owns the ranges which it has given up since. */

@@ -375,8 +375,8 @@ export class RunRecord implements Witness {
   }
 
   private noteCommit(write: number, node: number, at: number, { before }: Holding): void {
-    const { reaped, revived, broughtBack } = this.copies;
-    if (at === this.restoredAt && reaped.has(write)) {
+    const { reaped, revived, broughtBack, vanished } = this.copies;
+    if (at === this.restoredAt && (reaped.has(write) || vanished.has(write))) {
       broughtBack.set(write, [...broughtBack.get(write) ?? [], at]);
     }
     const isNew = at !== this.restoredAt && !before?.writes.includes(write);
