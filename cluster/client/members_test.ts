@@ -59,8 +59,8 @@ function find(changes: Changes, from = "n1"): Promise<Members> {
 Deno.test("members: states from before a transfer do not hide a lost range", async () => {
   const early = await find({ n2: { ringVersion: "0" } });
   const lacks = { recovery: { status: "settled", waitingFor: [], neverComplete: ["n1"] } };
-  const { loss } = await survey(accessTo({ n2: lacks, n3: lacks, n4: lacks }), early);
-  assert.deepEqual(loss, { starts: ["n1"], share: 0.25, waitingFor: ["n2", "n3", "n4"] });
+  const { losses } = await survey(accessTo({ n2: lacks, n3: lacks, n4: lacks }), early);
+  assert.deepEqual(losses.lost, { starts: ["n1"], share: 0.25, waitingFor: ["n2", "n3", "n4"] });
 });
 
 Deno.test("members: a node that says that it has left counts only while it owns ranges", async () => {
