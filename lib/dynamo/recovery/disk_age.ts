@@ -126,7 +126,7 @@ export class DiskAge {
     const { recovery, registry, out, boot: { self, dataId } } = this.node;
     const { view, answers, hasRecords } = this.inquiry;
     // Only an answer brings the whole view of a member that is ahead.
-    const isShown = answers.values().some((answer) => this.isBehind(eraOf(answer)));
+    const isShown = [...answers.values()].some((answer) => this.isBehind(eraOf(answer)));
     // The disks that were ahead may all be gone. Another start would find no evidence either.
     const isRefuted = !isShown && view.peers.every((peer) => answers.has(peer));
     if (!(isShown || isRefuted) || hasRecords === null) return;

@@ -68,7 +68,7 @@ export class Doubts {
 
   /** Whether the disks of so many nodes are missing at the position. */
   areMissingAt(position: Position, nodes: number): boolean {
-    return this.open.values().some((doubt) =>
+    return [...this.open.values()].some((doubt) =>
       nodesOf(missingOf(doubt)) >= nodes &&
       doubt.ranges.some(({ start, end }) => isWithin(position, start, end))
     );

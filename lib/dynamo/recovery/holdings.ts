@@ -113,7 +113,8 @@ export class Holdings {
   }
 
   hasCopyFor(...reasons: readonly Copy["reason"][]): boolean {
-    return this.copies.values().some(({ reason }) => reasons.includes(reason));
+    for (const { reason } of this.copies.values()) if (reasons.includes(reason)) return true;
+    return false;
   }
 
   /** `missingWith`: the missing disks that an owner is known to have made up for from this one. */
@@ -229,7 +230,7 @@ export class Holdings {
   }
 
   document(): Stored {
-    const removed = this.copies.values().flatMap((copy) => copy.removed);
+    const removed = [...this.copies.values()].flatMap((copy) => copy.removed);
     const unreplaced = [...new Map(removed.map((disk) => [disk.id, disk])).values()];
     const neverComplete = [...this.incomplete].toSorted();
     return unreplaced.length === 0 ? { neverComplete } : { neverComplete, unreplaced };

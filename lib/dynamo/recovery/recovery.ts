@@ -119,7 +119,7 @@ export class Recovery {
   get waitingFor(): NodeId[] {
     const { rollCall, holdings, membership: { peers } } = this;
     if (!counts(servingOf(this.current))) return rollCall.unheardOf(peers).toSorted();
-    return [...new Set(holdings.copies.values().flatMap(({ sources }) => sources))].toSorted();
+    return [...new Set([...holdings.copies.values()].flatMap(({ sources }) => sources))].toSorted();
   }
 
   /** Whether the disk may be an outdated backup, and some peer could still say so. */

@@ -131,10 +131,11 @@ function shouldSucceed(
     endedAt,
   };
   // So is a node whose new disk had no room for the incarnation that makes its heartbeats count.
-  const unheard = nodesOf(faults.filter((fault) => isFullDuring(fault, lately.startedAt, endedAt)))
-    .intersection(
-      nodesOf(faults.filter(({ kind, atMs }) => kind === "wipe" && usOf(atMs) <= endedAt)),
-    );
+  const wiped = nodesOf(
+    faults.filter(({ kind, atMs }) => kind === "wipe" && usOf(atMs) <= endedAt),
+  );
+  const filled = nodesOf(faults.filter((fault) => isFullDuring(fault, lately.startedAt, endedAt)));
+  const unheard = new Set([...wiped].filter((id) => filled.has(id)));
   return [node, ...reached].every((from) => {
     const able = replicas.filter((id) =>
       !unable.has(id) && !unheard.has(id) && cutsBetween(from, id, lately, faults).length === 0
