@@ -144,6 +144,16 @@ Deno.test("boot checks: the first round ends with the last open call, once the d
   assert.equal(node.replica.conversationsOpen, 0);
 });
 
+Deno.test("boot checks: a new disk is ready only after the patience, while a peer is missing", () => {
+  const node = new Started(REPLACED);
+  node.questions();
+  node.answer("n2", null);
+  node.fail("n3", "n4", "n5");
+  assert.equal(node.replica.isReady, false);
+  node.pass(node.replica.config.patienceMs);
+  assert.equal(node.replica.isReady, true);
+});
+
 Deno.test("boot checks: without gossip any answer is enough, as few peers were ever told anything", () => {
   for (const isAnswered of [true, false]) {
     const node = new Started(RESTARTED, { gossipIntervalMs: 0 });

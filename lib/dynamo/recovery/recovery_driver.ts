@@ -327,7 +327,9 @@ export class RecoveryDriver {
     this.endRollCall();
     if (node.removal.isOut) return this.wake();
     const isTold = rollCall.isAnswered || node.peers.length === 0;
-    if (recovery.isReady) this.on({ kind: isTold ? "told" : "unanswered" });
+    // A disk that is known to be another one has no later life to wait for, only the open calls.
+    const hasWaited = recovery.isReady || (recovery.trust.state === "replaced" && rollCall.isQuiet);
+    if (hasWaited) this.on({ kind: isTold ? "told" : "unanswered" });
     if (membership.era > 0) this.on({ kind: "dated" });
     if (recovery.isUnregistered && node.isMember && unawareOf(node).length === 0) {
       this.on({ kind: "owners-answered" });
@@ -347,7 +349,7 @@ export class RecoveryDriver {
 
   /**
    * Clients wait until all peers have answered, or for the patience. It is enough that no call is open if
-   * a peer remembers the disk, or has answered a node that knows its disk to be another one.
+   * a peer remembers the disk.
    */
   private endRollCall(): void {
     const { out, peers, removal, recovery: { rollCall, trust: { state } } } = this.node;
@@ -356,8 +358,7 @@ export class RecoveryDriver {
       this.on({ kind: "all-answered" });
     }
     if (rollCall.clientsWaitUntil === null) return;
-    const isEnough = rollCall.asked.size === 0 && rollCall.isAnswered &&
-      (state === "remembered" || state === "replaced");
+    const isEnough = rollCall.isQuiet && state === "remembered";
     const isOver = rollCall.progress === "complete" || out.now >= rollCall.clientsWaitUntil;
     if (!isEnough && !isOver && !removal.isOut) return;
     rollCall.clientsWaitUntil = null;

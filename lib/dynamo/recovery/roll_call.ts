@@ -20,6 +20,11 @@ export class RollCall {
   /** These have yet to be told of news. */
   readonly untold = new Set<NodeId>();
 
+  /** Whether a node has answered, and no call is open. */
+  get isQuiet(): boolean {
+    return this.isAnswered && this.asked.size === 0;
+  }
+
   unheardOf(peers: readonly NodeId[]): NodeId[] {
     return peers.filter((peer) => !this.heard.has(peer));
   }
