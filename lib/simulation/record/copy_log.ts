@@ -86,9 +86,9 @@ export class CopyLog {
   readonly shortages: Shortage[] = [];
   /** Writes whose tombstones were reaped. */
   readonly reaped = new Set<number>();
-  /** Those of them that have come back with an earlier disk, with the times. */
+  /** Reaped or vanished writes that have come back with an earlier disk, with the times. */
   readonly broughtBack = new Map<number, readonly number[]>();
-  /** Those of them that a node has stored again, with the first such node and the time. */
+  /** Reaped writes that a node has stored again, with the first such node and the time. */
   readonly revived = new Map<number, { readonly node: NodeId; readonly at: number }>();
   /** By key, the writes that all owners had, and that have since gone only with whole disks. */
   private readonly everywhere = new Map<string, Set<number>>();
