@@ -17,11 +17,10 @@ import {
   type Threshold,
   THRESHOLD_FORMAT,
 } from "../lib/experiments/load/thresholds.ts";
-import { quoted } from "../lib/experiments/report/shell_text.ts";
 import { KEY_PATTERNS, type KeyPattern } from "../lib/experiments/workload/keys.ts";
 import type { CurveOptions } from "../lib/experiments/workload/curve_csv.ts";
 import { CURVE_FILE, CURVE_FORMAT, parseCurve } from "../lib/random/load_curve.ts";
-import { commandLine } from "../lib/text/command.ts";
+import { commandLine, quoted } from "../lib/text/command.ts";
 import { addCurveFlags, curveText } from "./curve_file.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { onInterrupt } from "./interrupts.ts";

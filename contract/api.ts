@@ -3,8 +3,8 @@
  * events of `/api/clusters/{id}/events`. A name ends with its unit.
  */
 import type { AutoscaleSettings, LiveDecision } from "../lib/autoscale/live_settings.ts";
-import type { MemberReport } from "../lib/dynamo/health.ts";
-import type { MissingDisk } from "../lib/node_api/losses.ts";
+import type { MemberReport } from "../lib/health/health.ts";
+import type { MissingDisk } from "../lib/health/losses.ts";
 import type { RingState } from "../lib/dynamo/ring/ring_state.ts";
 import type { AntiEntropyState } from "../lib/dynamo/types/admin.ts";
 import type { LoadFindings } from "../lib/experiments/load/load_run.ts";

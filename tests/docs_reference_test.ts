@@ -1,7 +1,7 @@
 /** The reference pages list what the code has. */
 import assert from "node:assert/strict";
 import { ADMIN_WARNING_CODES } from "../cli/admin/member_warnings.ts";
-import { WARNING_CODES } from "../lib/node_api/warnings.ts";
+import { WARNING_CODES } from "../lib/health/warnings.ts";
 import { PROBLEM_CODES, statusOf } from "../nodes/http/problems.ts";
 import { withNode } from "../nodes/rest/rest_under_test.ts";
 import { LOG_EVENTS } from "../nodes/system/log.ts";

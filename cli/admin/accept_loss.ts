@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { ClusterError } from "../../cluster/client/cluster_error.ts";
 import { acceptOnMembers, survey } from "../../cluster/client/loss.ts";
-import { awaitedNodes, type Losses, namesOf, startsOf } from "../../lib/node_api/losses.ts";
+import { awaitedNodes, type Losses, namesOf, startsOf } from "../../lib/health/losses.ts";
 import { extentOf } from "../../nodes/host/loss.ts";
 import type { Access } from "./access.ts";
 import { type ChangeFlags, confirm } from "./changes.ts";

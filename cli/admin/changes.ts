@@ -5,7 +5,7 @@ import { type Survey, survey } from "../../cluster/client/loss.ts";
 import type { ActName, PlanFields } from "../../lib/client/node_requests.ts";
 import { isPlanOutdated } from "../../lib/dynamo/membership/act_refusals.ts";
 import { W_MIN } from "../../lib/dynamo/recovery/doubts.ts";
-import { type Losses, startsOf } from "../../lib/node_api/losses.ts";
+import { type Losses, startsOf } from "../../lib/health/losses.ts";
 import type { Shape } from "../../lib/node_api/routes.ts";
 import { commandLine } from "../../lib/text/command.ts";
 import { formatBytes, formatShare, plural } from "../../lib/text/format.ts";

@@ -1,5 +1,5 @@
 /** How `admin` reports ranges that are lost or in doubt. */
-import { awaitedNodes, type Losses, namesOf, startsOf } from "../../lib/node_api/losses.ts";
+import { awaitedNodes, type Losses, namesOf, startsOf } from "../../lib/health/losses.ts";
 import { extentOf, waysOut } from "../../nodes/host/loss.ts";
 
 /** The losses in a result of `--json`. */

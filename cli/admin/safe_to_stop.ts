@@ -10,7 +10,7 @@ import {
   hasLostFile,
   LOST_FILE,
   shortfallWithout,
-} from "../../lib/dynamo/health.ts";
+} from "../../lib/health/health.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import { formatShare, plural } from "../../lib/text/format.ts";
 import { type Access, EXIT_UNWELL } from "./access.ts";

@@ -1,7 +1,7 @@
 /** `admin status`: a row for each member, and whether the cluster is healthy. */
 import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
 import { survey } from "../../cluster/client/loss.ts";
-import { whyUnhealthy } from "../../lib/dynamo/health.ts";
+import { whyUnhealthy } from "../../lib/health/health.ts";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
 import type { KvAccess } from "../../lib/node_api/kv_access.ts";
 import type { NodeStatus } from "../../lib/node_api/routes.ts";

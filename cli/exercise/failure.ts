@@ -1,9 +1,8 @@
 /** Runs clusters with a student's function, and tells the first failure in words. */
 import { join } from "node:path";
-import { quoted } from "../../lib/experiments/report/shell_text.ts";
 import { runScenario } from "../../lib/simulation/run.ts";
 import { formatScenario, type Scenario } from "../../lib/simulation/scenario/scenario.ts";
-import { commandLine } from "../../lib/text/command.ts";
+import { commandLine, quoted } from "../../lib/text/command.ts";
 import { explain } from "../fuzz/explain.ts";
 import { CallError, type Solution, type Step } from "./step.ts";
 

@@ -5,7 +5,7 @@
 import type { Position } from "../../lib/dynamo/ring/position.ts";
 import { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
-import type { Losses } from "../../lib/node_api/losses.ts";
+import type { Losses } from "../../lib/health/losses.ts";
 import type { NodeApi, NodeStatus, Shape } from "../../lib/node_api/routes.ts";
 import { type ClusterClient, type NodeAddress, ringStateOf } from "./cluster_client.ts";
 import { asFailure, ClusterError } from "./cluster_error.ts";

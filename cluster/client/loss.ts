@@ -1,7 +1,7 @@
 /** A cluster's ranges that are lost or in doubt. Only its owners know of a lost one, so all are asked. */
-import type { ClusterView, MemberReport } from "../../lib/dynamo/health.ts";
+import type { ClusterView, MemberReport } from "../../lib/health/health.ts";
 import type { Position } from "../../lib/dynamo/ring/position.ts";
-import { type Losses, lossesOf } from "../../lib/node_api/losses.ts";
+import { type Losses, lossesOf } from "../../lib/health/losses.ts";
 import type { ClusterClient } from "./cluster_client.ts";
 import { asFailure, type ClusterError } from "./cluster_error.ts";
 import { findAgain, type Members } from "./members.ts";

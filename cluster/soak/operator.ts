@@ -6,7 +6,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { W_MIN } from "../../lib/dynamo/recovery/doubts.ts";
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
-import { startsOf } from "../../lib/node_api/losses.ts";
+import { startsOf } from "../../lib/health/losses.ts";
 import type { SeededRandom } from "../../lib/random/seeded.ts";
 import { forEachConcurrently } from "../client/convergence.ts";
 import type { ClusterView } from "../client/cluster_view.ts";

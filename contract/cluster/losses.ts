@@ -1,9 +1,9 @@
 /** Which ranges are lost or in doubt, or would be lost, by the verdict that `admin` and the simulator use. */
-import { type MemberReport, rangeViewsOf } from "../../lib/dynamo/health.ts";
+import { type MemberReport, rangeViewsOf } from "../../lib/health/health.ts";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import type { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
-import { awaitedNodes, type Losses, lossesOf } from "../../lib/node_api/losses.ts";
+import { awaitedNodes, type Losses, lossesOf } from "../../lib/health/losses.ts";
 import type { ClusterSummary, LostRanges, NodeView } from "../api.ts";
 
 export function currentLosses(ring: Ring, nodes: readonly NodeView[]): Losses {

@@ -9,11 +9,10 @@ import {
   SETTING_GROUPS,
   type SettingGroup,
 } from "../../lib/config/cluster_settings.ts";
-import { quoted } from "../../lib/experiments/report/shell_text.ts";
 import { withoutUnit } from "../../lib/random/duration.ts";
 import { LOSS_MAX } from "../../lib/config/cluster_fits.ts";
 import { type ClusterConfig, clusterConfig } from "../../lib/dynamo/types/config.ts";
-import { commandLine } from "../../lib/text/command.ts";
+import { commandLine, quoted } from "../../lib/text/command.ts";
 import type { Problem } from "../api.ts";
 import { errorsByField, type FieldDeclaration, type FieldValues } from "./fields.ts";
 

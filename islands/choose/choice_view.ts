@@ -20,8 +20,7 @@ import {
 } from "../../lib/experiments/choose/words.ts";
 import type { SummaryPart } from "../../lib/experiments/experiment.ts";
 import { ParameterError } from "../../lib/experiments/parameters.ts";
-import { quoted } from "../../lib/experiments/report/shell_text.ts";
-import { commandLine } from "../../lib/text/command.ts";
+import { commandLine, quoted } from "../../lib/text/command.ts";
 
 export type ChoiceView =
   | { readonly errors: FieldValues }

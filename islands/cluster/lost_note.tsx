@@ -1,6 +1,6 @@
 /** The ranges that are lost or in doubt, and the way to accept their loss: shown first, then confirmed. */
 import { ActForm } from "../../components/act_form.tsx";
-import { namesOf } from "../../lib/node_api/losses.ts";
+import { namesOf } from "../../lib/health/losses.ts";
 import { commandLine } from "../../lib/text/command.ts";
 import { formatRanges } from "../../lib/text/format.ts";
 import { Acting } from "./acting.tsx";

@@ -1,7 +1,7 @@
 /** What a node reports about itself: `/status`, `/latencies`, `/health` and `/ready`. */
 import * as z from "zod";
 import type { Counters, PeerHealth } from "../dynamo/counters.ts";
-import type { MemberReport } from "../dynamo/health.ts";
+import type { MemberReport } from "../health/health.ts";
 import type { RecoveryState } from "../dynamo/types/boot.ts";
 import type { ClusterConfig } from "../dynamo/types/config.ts";
 import { antiEntropyState } from "./anti_entropy.ts";

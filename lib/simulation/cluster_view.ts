@@ -7,7 +7,7 @@ import {
   rangeViewsOf,
   shortfallWithout,
   whyUnhealthy,
-} from "../dynamo/health.ts";
+} from "../health/health.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
 import type { Machine } from "./world/machine.ts";
 import type { World } from "./world/world.ts";

@@ -1,7 +1,7 @@
 /** W disks of a range are missing at once: when that is a doubt, what waits for it, and how it ends. */
 import assert from "node:assert/strict";
 import { each, KEYS, play, scenarioOf } from "../../tests/scripted_run.ts";
-import { doubtOf, whyUnhealthy } from "../dynamo/health.ts";
+import { doubtOf, whyUnhealthy } from "../health/health.ts";
 import { clusterViewOf } from "./cluster_view.ts";
 
 const REAPING = { tombstoneGraceMs: 2_000, reapIntervalMs: 100, timeoutMs: 100 };

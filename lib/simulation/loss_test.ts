@@ -1,7 +1,7 @@
 /** Two things go wrong at once: what is lost, what clients are told, and how it ends. */
 import assert from "node:assert/strict";
 import { each, KEYS, play, scenarioOf } from "../../tests/scripted_run.ts";
-import { lossOf } from "../dynamo/health.ts";
+import { lossOf } from "../health/health.ts";
 import { clusterViewOf } from "./cluster_view.ts";
 import { runScenario as runPublished } from "./mod.ts";
 

@@ -15,3 +15,8 @@ export const PACKAGE_HEADER = "const DYNAMO_PACKAGE = true;\n";
 export function commandLine(words: string): string {
   return `${typeof DYNAMO_PACKAGE === "undefined" ? "deno task" : "dynamo"} ${words}`;
 }
+
+/** The text as one argument of a shell command. */
+export function quoted(text: string): string {
+  return /^[\w./=,:+-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
+}

@@ -1,6 +1,6 @@
 /** Tells which `DYNAMO_*` variables a node has taken, and which it does not know. It shows no values. */
 import { distance } from "fastest-levenshtein";
-import type { Warning } from "../../lib/node_api/warnings.ts";
+import type { Warning } from "../../lib/health/warnings.ts";
 import { type GivenFlags, VARIABLES } from "./given_flags.ts";
 import { RING_SEED_VARIABLE } from "../system/ring_seed.ts";
 

@@ -2,7 +2,7 @@
 import type { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
-import type { Warning } from "../../lib/node_api/warnings.ts";
+import type { Warning } from "../../lib/health/warnings.ts";
 import { plural } from "../../lib/text/format.ts";
 import { joinFlags, moreCopiesAdvice } from "./advice.ts";
 

@@ -11,7 +11,7 @@ import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import type { Boot } from "../../lib/dynamo/types/boot.ts";
 import type { ClientRequest } from "../../lib/dynamo/types/client_messages.ts";
 import { type DynamoError, refusal } from "../../lib/dynamo/types/errors.ts";
-import type { Warning } from "../../lib/node_api/warnings.ts";
+import type { Warning } from "../../lib/health/warnings.ts";
 import type { NodeLog } from "../system/log.ts";
 import type { RecordStore } from "../storage/storage.ts";
 

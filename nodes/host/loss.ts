@@ -2,8 +2,8 @@
 import type { Position } from "../../lib/dynamo/ring/position.ts";
 import type { Replica } from "../../lib/dynamo/replica.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
-import { type Losses, namesOf } from "../../lib/node_api/losses.ts";
-import type { Warning } from "../../lib/node_api/warnings.ts";
+import { type Losses, namesOf } from "../../lib/health/losses.ts";
+import type { Warning } from "../../lib/health/warnings.ts";
 import { commandLine } from "../../lib/text/command.ts";
 import { wordFor } from "../../lib/text/format.ts";
 

@@ -15,7 +15,7 @@ import {
 } from "../../lib/deprecated_names.ts";
 import type { Counters } from "../../lib/dynamo/counters.ts";
 import type { Durations } from "../../lib/experiments/stats/latency_counts.ts";
-import { WARNING_CODES } from "../../lib/node_api/warnings.ts";
+import { WARNING_CODES } from "../../lib/health/warnings.ts";
 import { VERSION } from "../system/version.ts";
 import { ownLosses } from "./loss.ts";
 import type { NodeService } from "./node_service.ts";

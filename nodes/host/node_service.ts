@@ -10,7 +10,7 @@ import type { ClientReply, ClientRequest } from "../../lib/dynamo/types/client_m
 import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { Member, MemberStatus, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
-import type { Warning } from "../../lib/node_api/warnings.ts";
+import type { Warning } from "../../lib/health/warnings.ts";
 import type { Legs } from "../../lib/random/latency.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { Faults } from "../faults/faults.ts";

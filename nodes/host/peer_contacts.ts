@@ -7,7 +7,7 @@ import { type ClusterConfig, tunablePart } from "../../lib/dynamo/types/config.t
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import type { Observation } from "../../lib/dynamo/types/observations.ts";
-import type { Warning, WarningCode } from "../../lib/node_api/warnings.ts";
+import type { Warning, WarningCode } from "../../lib/health/warnings.ts";
 import { commandLine } from "../../lib/text/command.ts";
 import type { NodeLog } from "../system/log.ts";
 import { type Envelope, type Handshake, type Introduction, shown } from "../rpc/messages.ts";

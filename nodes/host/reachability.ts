@@ -4,7 +4,7 @@
  * the node asks some peers to call it back, and they tell why they cannot.
  */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
-import type { Warning } from "../../lib/node_api/warnings.ts";
+import type { Warning } from "../../lib/health/warnings.ts";
 import { askNode, OneShotCallError } from "../rpc/one_shot_call.ts";
 import { isNodeUrl } from "../rpc/validate_membership.ts";
 import type { NodeLog } from "../system/log.ts";

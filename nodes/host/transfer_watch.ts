@@ -4,7 +4,7 @@
  */
 import type { Replica } from "../../lib/dynamo/replica.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
-import type { Warning } from "../../lib/node_api/warnings.ts";
+import type { Warning } from "../../lib/health/warnings.ts";
 import { commandLine } from "../../lib/text/command.ts";
 import { formatSeconds, plural } from "../../lib/text/format.ts";
 

@@ -1,5 +1,5 @@
 /** Reads a running node's credentials again, and warns of those that end or that it could not take. */
-import type { Warning } from "../../lib/node_api/warnings.ts";
+import type { Warning } from "../../lib/health/warnings.ts";
 import type { NodeFlags } from "../config/flags.ts";
 import { dateText } from "../system/certificate_dates.ts";
 import type { NodeLog } from "../system/log.ts";

@@ -2,7 +2,7 @@
  * Looks for nodes of `--peers` that have a cluster of their own, as after a trial start on two machines.
  * Neither cluster lists the other's node, so neither calls the other, and each would look healthy.
  */
-import type { Warning } from "../../lib/node_api/warnings.ts";
+import type { Warning } from "../../lib/health/warnings.ts";
 import type { ListedPeer } from "../config/peer_list.ts";
 import type { NodeService } from "../host/node_service.ts";
 import { mergeAdvice } from "../host/advice.ts";

@@ -1,5 +1,5 @@
 /** One life of a node: it serves on an open store, as its setup says, until it is stopped. */
-import type { Warning } from "../../lib/node_api/warnings.ts";
+import type { Warning } from "../../lib/health/warnings.ts";
 import type { Legs } from "../../lib/random/latency.ts";
 import { ChangeLog } from "../host/change_log.ts";
 import { type JoinAttributes, NodeService } from "../host/node_service.ts";

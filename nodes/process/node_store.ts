@@ -1,7 +1,7 @@
 /** Opens a node's store. A damaged file gives way to an empty one only if peers can refill that. */
 import { basename } from "node:path";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
-import type { Warning } from "../../lib/node_api/warnings.ts";
+import type { Warning } from "../../lib/health/warnings.ts";
 import { joinFlags } from "../host/advice.ts";
 import { recordsMaxFor } from "../host/key_limit.ts";
 import { exists, outdatedFiles } from "../storage/disk/kv_file.ts";

@@ -4,7 +4,7 @@ import { asFailure } from "../../cluster/client/cluster_error.ts";
 import { acceptOnMembers } from "../../cluster/client/loss.ts";
 import type { ChangePlan, ClusterSummary, LostRanges } from "../../contract/api.ts";
 import type { ChangeRequest } from "../../cluster/launcher/launcher.ts";
-import type { Losses } from "../../lib/node_api/losses.ts";
+import type { Losses } from "../../lib/health/losses.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 import { requireNode } from "../clusters/launched_cluster.ts";
 import type { ClusterRegistry, Registered } from "../clusters/registry.ts";

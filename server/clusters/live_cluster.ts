@@ -21,7 +21,7 @@ import type {
 import { NO_HISTORY } from "../../contract/cluster/cluster_history.ts";
 import { describeFault } from "../../contract/cluster/fault_words.ts";
 import { currentLosses, shownLosses } from "../../contract/cluster/losses.ts";
-import type { Losses } from "../../lib/node_api/losses.ts";
+import type { Losses } from "../../lib/health/losses.ts";
 import { Ring } from "../../lib/dynamo/ring/ring.ts";
 import { type ClusterConfig, clusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";

@@ -1,6 +1,6 @@
 /** The advice in sentences and tables, the same in a terminal and on the page. */
 import { clusterConfig } from "../../dynamo/types/config.ts";
-import { commandLine } from "../../text/command.ts";
+import { commandLine, quoted } from "../../text/command.ts";
 import {
   formatCount,
   formatMs,
@@ -10,7 +10,6 @@ import {
   plural,
 } from "../../text/format.ts";
 import type { Row, SummaryPart } from "../experiment.ts";
-import { quoted } from "../report/shell_text.ts";
 import {
   type Advice,
   type Candidate,

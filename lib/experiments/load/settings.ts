@@ -4,9 +4,8 @@
  */
 import { parseCurve } from "../../random/load_curve.ts";
 import { SeededRandom } from "../../random/seeded.ts";
-import { commandLine } from "../../text/command.ts";
+import { commandLine, quoted } from "../../text/command.ts";
 import { plural } from "../../text/format.ts";
-import { quoted } from "../report/shell_text.ts";
 import { inOrder, keyChooser, type KeyPattern } from "../workload/keys.ts";
 import { COUNT_MAX, type LoadOptions } from "../workload/load.ts";
 import { YCSB } from "../workload/mixes.ts";

@@ -4,7 +4,7 @@
  */
 import { z } from "zod";
 import { RELEASE } from "../../simulation/scenario/release.ts";
-import { commandLine } from "../../text/command.ts";
+import { commandLine, quoted } from "../../text/command.ts";
 import {
   type Experiment,
   type Findings,
@@ -16,7 +16,6 @@ import {
   type SummaryPart,
 } from "../experiment.ts";
 import type { RunPlan } from "../run_plan.ts";
-import { quoted } from "./shell_text.ts";
 import { forgetsForwards, FORWARDS_FORGOTTEN } from "../../random/latency.ts";
 
 const cell = z.union([z.string(), z.number(), z.boolean(), z.null()]);

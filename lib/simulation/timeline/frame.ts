@@ -2,7 +2,7 @@
  * The state of a cluster at one instant, as plain data for drawing: what is true, and what each node
  * believes.
  */
-import { doubtOf, lossOf } from "../../dynamo/health.ts";
+import { doubtOf, lossOf } from "../../health/health.ts";
 import type { RingState } from "../../dynamo/ring/ring_state.ts";
 import type { MemberStatus } from "../../dynamo/types/ids.ts";
 import type { Siblings } from "../../dynamo/versions/versions.ts";

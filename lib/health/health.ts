@@ -2,12 +2,12 @@
  * The verdicts "Healthy" and "safe to stop", from what the members say of themselves. `admin`, the
  * dashboard and the simulator share them, and the simulator holds them against the disks.
  */
-import type { Position } from "./ring/position.ts";
-import type { Ring } from "./ring/ring.ts";
-import type { DiskName } from "./types/boot.ts";
-import type { ClusterConfig } from "./types/config.ts";
-import type { MemberStatus, NodeId } from "./types/ids.ts";
-import { compareText } from "./util/compare.ts";
+import type { Position } from "../dynamo/ring/position.ts";
+import type { Ring } from "../dynamo/ring/ring.ts";
+import type { DiskName } from "../dynamo/types/boot.ts";
+import type { ClusterConfig } from "../dynamo/types/config.ts";
+import type { MemberStatus, NodeId } from "../dynamo/types/ids.ts";
+import { compareText } from "../dynamo/util/compare.ts";
 
 /** What a member says of itself. Nodes of earlier releases leave out the optional fields. */
 export interface MemberReport {

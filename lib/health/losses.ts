@@ -1,5 +1,5 @@
 /** What `accept-loss` gives up: the ranges that are lost or in doubt, by their members' statuses. */
-import { type ClusterView, doubtOf, type InDoubt, type Loss, lossOf } from "../dynamo/health.ts";
+import { type ClusterView, doubtOf, type InDoubt, type Loss, lossOf } from "./health.ts";
 import type { Position } from "../dynamo/ring/position.ts";
 import type { DiskName } from "../dynamo/types/boot.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
