@@ -3,6 +3,7 @@
  * events of `/api/clusters/{id}/events`. A name ends with its unit.
  */
 import type { AutoscaleSettings, LiveDecision } from "../lib/autoscale/live_settings.ts";
+import type { Finding } from "../lib/health/findings.ts";
 import type { MemberReport } from "../lib/health/health.ts";
 import type { MissingDisk } from "../lib/health/losses.ts";
 import type { RingState } from "../lib/dynamo/ring/ring_state.ts";
@@ -48,7 +49,8 @@ type ShownField =
   | "warnings";
 
 /** The part of a node's `GET /status` that the pages show. */
-export interface NodeStatus extends Omit<MemberReport, "peers">, Pick<StatusAnswer, ShownField> {
+export interface NodeStatus
+  extends Omit<MemberReport, "peers" | "warnings">, Pick<StatusAnswer, ShownField> {
   readonly repairs: RepairView;
   /** Client requests per second since the previous status; 0 in the first one. */
   readonly servedPerSecond: number;
@@ -97,6 +99,8 @@ export interface ChangePlan
   readonly comes: NodeId | null;
   /** The node that goes; null if none does. */
   readonly goes: NodeId | null;
+  /** Of a plan that is not committed: what it can destroy, and what it may wait for. */
+  readonly warnings?: readonly string[];
 }
 
 /** The ranges that are lost, or those that are in doubt. */
@@ -132,7 +136,11 @@ export interface ClusterSummary {
   readonly lost: LostRanges | null;
   /** Null if none is known to be in doubt. */
   readonly doubtful: LostRanges | null;
+  /** What `admin status` would say, the gravest first. */
+  readonly findings: readonly Finding[];
 }
+
+export type Diagnosis = Pick<ClusterSummary, "lost" | "doubtful" | "findings">;
 
 export interface ClusterDetail extends ClusterSummary {
   /** Tokens and owners as one of the nodes reports them; null until the cluster runs. */
@@ -244,8 +252,8 @@ export type LiveMessage =
   /** Owners of ranges have changed. */
   | { readonly event: "ring"; readonly data: RingState }
   | { readonly event: "transfers"; readonly data: TransfersView }
-  /** Other ranges are lost or in doubt than before. */
-  | { readonly event: "lost"; readonly data: Pick<ClusterSummary, "lost" | "doubtful"> }
+  /** Other ranges are lost or in doubt, or the findings have changed. */
+  | { readonly event: "lost"; readonly data: Diagnosis }
   /** All of it, once at the beginning. */
   | { readonly event: "history"; readonly data: ClusterHistory }
   | { readonly event: "sample"; readonly data: Sample }

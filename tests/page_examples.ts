@@ -138,6 +138,7 @@ export function clusterDetail(change: Partial<ClusterDetail> = {}): ClusterDetai
   return {
     lost: null,
     doubtful: null,
+    findings: [],
     id: "a",
     state: "running",
     failure: null,

@@ -2,13 +2,13 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { ClusterError } from "../../cluster/client/cluster_error.ts";
 import { acceptOnMembers, survey } from "../../cluster/client/loss.ts";
-import { awaitedNodes, type Losses, namesOf, startsOf } from "../../lib/health/losses.ts";
-import { extentOf } from "../../nodes/host/loss.ts";
+import { type Losses, namesOf, startsOf } from "../../lib/health/losses.ts";
+import { formatRanges } from "../../lib/text/format.ts";
 import type { Access } from "./access.ts";
 import { type ChangeFlags, confirm } from "./changes.ts";
-import { lossFields } from "./loss.ts";
+import { lossFields } from "./findings.ts";
 import { findAgain, type Members } from "../../cluster/client/members.ts";
-import { print, report } from "./output.ts";
+import { print, report, wrapped } from "./output.ts";
 
 const POLL_MS = 200;
 /** The command gives up after so long without progress. */
@@ -21,7 +21,7 @@ export async function acceptLoss(
 ): Promise<number> {
   const { cluster, view, losses } = await survey(access, await access.members());
   const warnings = cluster.unreached.map(({ id }) =>
-    `${id} does not answer, so its disk is not known: start it, or remove it if it is gone for good`
+    `${id} does not answer, so its disk is not known: see \`status\``
   );
   const isCopying = cluster.reached.some(({ status }) => status.recovery.ranges > 0) ||
     view.ranges.some(({ primaries }) => primaries.some((id) => !view.members.has(id)));
@@ -34,7 +34,7 @@ export async function acceptLoss(
   if (startsOf(losses).length === 0) {
     return finish(false, ...warned, "No range is known to be lost or in doubt.");
   }
-  const lines = [...describe(losses), ...warned];
+  const lines = [...describe(losses), ...warned].flatMap((line) => line ? wrapped(line) : line);
   if (!access.isJson) print(...lines);
   if (dryRun) return finish(false, "Dry run: nothing has changed.");
   if (!yes) await confirm(access.isJson ? lines : []);
@@ -53,21 +53,26 @@ export async function acceptLoss(
 function describe(losses: Losses): string[] {
   const { lost, doubtful, missing } = losses;
   const ranges = lost.starts.length + doubtful.starts.length;
-  const nodes = awaitedNodes(losses).join(", ");
   return [
-    `Plan: give up the missing data of ${extentOf(ranges, lost.share + doubtful.share)}.`,
+    `Plan: give up the missing data of ${
+      formatRanges({ ranges, share: lost.share + doubtful.share })
+    }.`,
     "",
     ...[
       lost.starts.length > 0 &&
-      `Lost: ${extentOf(lost.starts.length, lost.share)}. Keys that were written there since the ` +
+      `Lost: ${
+          formatRanges({ ranges: lost.starts.length, share: lost.share })
+        }. Keys that were written there since the ` +
         "loss stay. All other keys there become absent.",
       doubtful.starts.length > 0 &&
-      `In doubt: ${extentOf(doubtful.starts.length, doubtful.share)}. Their keys stay as they ` +
+      `In doubt: ${
+          formatRanges({ ranges: doubtful.starts.length, share: doubtful.share })
+        }. Their keys stay as they ` +
         "are now. Writes and deletes that only the missing disks have are given up.",
       missing.length > 0 &&
       `Missing disks: ${namesOf(missing)}. Reaping goes on, which makes them outdated.`,
-      nodes && `This cannot be undone. If an earlier disk of one of ${nodes} has these ranges, ` +
-        "start its node on it instead.",
+      "This cannot be undone. Keep every disk and export that you still have: `status` says how " +
+      "to merge them first.",
     ].flatMap((line) => line || []),
   ];
 }
@@ -106,7 +111,10 @@ async function acceptAll(access: Access, cluster: Members, plan: Losses): Promis
         ? ["lost", lost, "No member has taken that over yet: see `transfers`"]
         : ["in doubt", doubtful, "Their owners have yet to copy them: see `status`"];
       const why = due.length + doubts.length === 0 ? UNPLANNED : failures.join("; ") || waits;
-      throw new ClusterError("failed", `still ${state}: ${extentOf(starts.length, share)}. ${why}`);
+      throw new ClusterError(
+        "failed",
+        `still ${state}: ${formatRanges({ ranges: starts.length, share })}. ${why}`,
+      );
     }
     const refusals = await acceptOnMembers(access, cluster.reached, due, doubts);
     failures = refusals.map(({ message }) => message);

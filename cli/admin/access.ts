@@ -66,6 +66,8 @@ export class Access extends ClusterClient {
   readonly urls: readonly string[];
   readonly isJson: boolean;
   readonly secret: string | undefined;
+  /** What another command needs beside `--url` to reach the cluster. */
+  readonly flags: readonly string[];
   /** The host names whose addresses are known. */
   readonly #resolved = new Set<string>();
 
@@ -80,6 +82,10 @@ export class Access extends ClusterClient {
     this.urls = url;
     this.isJson = json;
     this.secret = secret;
+    this.flags = [
+      ...secretFile === undefined ? [] : ["--secret-file", secretFile],
+      ...ca === undefined ? [] : ["--ca", ca],
+    ];
   }
 
   /** The first lookup of a name has the resolver's time limits, and not that of the request. */

@@ -1,18 +1,16 @@
 /** `admin join`, `leave`, `remove` and `replace`: show the plan, ask, and commit it. */
 import { onceBelievedDown } from "../../cluster/client/cluster_client.ts";
 import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
-import { type Survey, survey } from "../../cluster/client/loss.ts";
+import { survey } from "../../cluster/client/loss.ts";
 import type { ActName, PlanFields } from "../../lib/client/node_requests.ts";
 import { isPlanOutdated } from "../../lib/dynamo/membership/act_refusals.ts";
-import { W_MIN } from "../../lib/dynamo/recovery/doubts.ts";
-import { type Losses, startsOf } from "../../lib/health/losses.ts";
+import { risksOf } from "../../lib/health/risks.ts";
 import type { Shape } from "../../lib/node_api/routes.ts";
-import { commandLine } from "../../lib/text/command.ts";
 import { formatBytes, formatShare, plural } from "../../lib/text/format.ts";
-import { extentOf } from "../../nodes/host/loss.ts";
 import type { Access } from "./access.ts";
-import { memberNamed, type Members } from "../../cluster/client/members.ts";
-import { log, print, report, table } from "./output.ts";
+import { memberNamed } from "../../cluster/client/members.ts";
+import { askerOf } from "./findings.ts";
+import { log, print, report, table, wrapped } from "./output.ts";
 
 export interface ChangeFlags {
   readonly weight?: number;
@@ -43,11 +41,8 @@ export async function change(
   const makePlan = () => access.plan(planner.url, act, { ...subject, weight, zone, force });
   const answer = await onceBelievedDown(makePlan, () => isDead).catch(explainPlan);
   const found = await survey(access, cluster);
-  const warnings = [
-    ...waits(cluster, act, subject),
-    ...awaited(found.losses, act, subject),
-    ...act === "remove" || act === "replace" ? doubted(found, subject) : [],
-  ];
+  const goes = subject.node ?? null;
+  const warnings = risksOf(found.view, askerOf(access, found), { ...answer, act, goes });
   const plan = { ...answer, warnings: [...answer.warnings ?? [], ...warnings] };
   const lines = describe(act, subject, plan);
   if (!access.isJson) print(...lines);
@@ -63,45 +58,8 @@ export async function change(
     plan.ranges === 0
       ? "Committed. No data moves."
       : "Committed. The data moves in the background: `transfers --watch` follows it.",
-    ...plan.lost === undefined ? [] : ["Then `accept-loss` makes the missing keys absent."],
   ]);
   return 0;
-}
-
-/** Warns of members that do not answer, because the transfers of their ranges may wait for them. */
-function waits({ unreached }: Members, act: ActName, { node }: PlanFields): string[] {
-  return unreached.filter(({ id }) => id !== node || act === "leave")
-    .map(({ id }) => `${id} does not answer: transfers may wait until it is back or removed`);
-}
-
-/** Warns if the node that goes may have the disk that would end a loss or a doubt. */
-function awaited({ lost, missing }: Losses, act: ActName, { node = "" }: PlanFields): string[] {
-  const ownsLost = lost.waitingFor.includes(node);
-  if (!ownsLost && !missing.some(({ id }) => id === node)) return [];
-  const why = ownsLost ? "owns lost ranges" : "has a missing disk that ranges in doubt wait for";
-  const consequence = act === "leave" && ownsLost
-    ? "`status` then names the new owners, which never had the data"
-    : "no disk of it can return afterwards";
-  return [`${node} ${why}, and ${consequence}. If it has an earlier disk, start it on that first`];
-}
-
-/** Warns of the ranges of which W disks may be missing once the node's is: its own W is not known. */
-function doubted({ cluster, view, losses }: Survey, { node = "" }: PlanFields): string[] {
-  const known = new Set(startsOf(losses));
-  const isGone = (id: string) => id === node || !view.members.has(id);
-  const isMissing = (id: string) =>
-    isGone(id) || cluster.reached.some((each) => each.id === id && each.status.recovery.cause);
-  const ranges = view.ranges.filter(({ start, primaries }) =>
-    !known.has(start) && primaries.includes(node) && !primaries.every(isGone) &&
-    primaries.filter(isMissing).length >= W_MIN
-  );
-  if (ranges.length === 0) return [];
-  const extent = extentOf(ranges.length, ranges.reduce((sum, { share }) => sum + share, 0));
-  return [
-    `this may put ${extent} in doubt, as several of their disks are then missing, which may have ` +
-    `the only copies of acknowledged writes. If ${node} can still start on its disk, do that ` +
-    "instead. Otherwise the cluster is not healthy until `accept-loss`",
-  ];
 }
 
 function describe(act: ActName, { node, url }: PlanFields, plan: Plan): string[] {
@@ -125,12 +83,7 @@ function describe(act: ActName, { node, url }: PlanFields, plan: Plan): string[]
     "",
     `To be copied: ${plural(plan.copies, "range")}, about ${plural(plan.keys, "key")} ` +
     `(${formatBytes(plan.bytes)}).`,
-    ...plan.lost === undefined ? [] : [
-      `To be lost: ${extentOf(plan.lost.ranges, plan.lost.share)}, of which ${node} is the last ` +
-      "owner. Once it is removed, it cannot start on its disk again. You can still import what " +
-      `'${commandLine("admin export --store")}' saves of that disk.`,
-    ],
-    ...(plan.warnings ?? []).map((warning) => `Warning: ${warning}`),
+    ...(plan.warnings ?? []).flatMap((warning) => wrapped(`Warning: ${warning}.`)),
   ];
 }
 

@@ -1,10 +1,9 @@
 /** The warnings of `admin status` that no node can raise about itself. */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { NodeStatus } from "../../lib/node_api/routes.ts";
-import { commandLine } from "../../lib/text/command.ts";
 import { plural } from "../../lib/text/format.ts";
 
-/** docs/monitoring.md explains each. `unknown` stands for the warnings of a node that has no codes. */
+/** docs/recovery.md explains each. `unknown` stands for the warnings of a node that has no codes. */
 export const ADMIN_WARNING_CODES = [
   "down",
   "not-ready",
@@ -24,7 +23,6 @@ export interface AdminWarning {
 interface Holder extends Pick<NodeStatus, "keys" | "hints"> {
   readonly id: NodeId;
   readonly share: number;
-  readonly config: { readonly antiEntropyIntervalMs: number };
 }
 
 /** A member lags far behind if it lacks this share of its keys, and at least so many. */
@@ -54,13 +52,7 @@ export function lagWarnings(member: Holder, all: readonly Holder[]): AdminWarnin
     ...hints >= far ? [`others keep ${plural(hints, "hint")} for it`] : [],
   ];
   if (facts.length === 0) return [];
-  // Without anti-entropy the nodes keep no trees, which a repair needs.
-  const cure = all.some(({ config }) => config.antiEntropyIntervalMs === 0)
-    ? `'${commandLine("admin export")}' and an import of that file bring`
-    : `'${commandLine("admin repair")}' brings`;
-  const text = `it lags far behind: ${facts.join(", and ")}. ${cure} it up to date; if it falls ` +
-    "behind again, look at its disk and its network";
-  return [{ code: "lagging", text }];
+  return [{ code: "lagging", text: `it lags far behind: ${facts.join(", and ")}` }];
 }
 
 function sum(numbers: readonly number[]): number {

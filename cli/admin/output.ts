@@ -34,6 +34,28 @@ export function report(isJson: boolean, result: object, lines: readonly string[]
   write(Deno.stdout, isJson ? [JSON.stringify(result)] : lines);
 }
 
+/** The width of a paragraph where there is no terminal, and the most that is easy to read. */
+const COLUMNS = 100;
+
+function columns(): number {
+  const told = Deno.stdout.isTerminal()
+    ? Deno.consoleSize().columns
+    : Number(Deno.env.get("COLUMNS"));
+  return told > 0 ? Math.min(told, COLUMNS) : COLUMNS;
+}
+
+/** The lines of a paragraph, all but the first indented. A command in backticks stays on one line. */
+export function wrapped(text: string, indent = "", width: number = columns()): string[] {
+  const lines: string[] = [];
+  for (const word of printable(text).match(/(?:`[^`]*`|[^ ])+/g) ?? []) {
+    const last = lines.at(-1);
+    if (last === undefined) lines.push(indent + word);
+    else if (last.length + 1 + word.length > width) lines.push(`  ${word}`);
+    else lines[lines.length - 1] = `${last} ${word}`;
+  }
+  return lines;
+}
+
 /** The lines of a table. The columns named in `numeric` are aligned to the right. */
 export function table(
   header: readonly string[],

@@ -9,7 +9,7 @@ import type { NodeStatus, Shape } from "../../lib/node_api/routes.ts";
 import { formatAbout, plural } from "../../lib/text/format.ts";
 import { showProgress } from "../progress.ts";
 import { type Access, EXIT_UNWELL } from "./access.ts";
-import { lossFields, lossLines } from "./loss.ts";
+import { findingLines, graveFindings, lossFields } from "./findings.ts";
 import { printable, report, table } from "./output.ts";
 
 const POLL_MS = 1_000;
@@ -29,7 +29,8 @@ interface Outcome {
 }
 
 export async function repair(access: Access): Promise<number> {
-  const { cluster: { members }, losses } = await survey(access, await access.members());
+  const surveyed = await survey(access, await access.members());
+  const { cluster: { members }, losses } = surveyed;
   const startedAtMs = performance.now();
   const nodes: Outcome[] = [];
   const failures: ClusterError[] = [];
@@ -59,7 +60,7 @@ export async function repair(access: Access): Promise<number> {
     "",
     ...nodes.flatMap(({ id, problems }) => problems.map((problem) => `${id}: ${problem}`)),
     `${complete ? "Done in" : "Incomplete after"} ${took}: ${found}.`,
-    ...lossLines(losses),
+    ...findingLines(graveFindings(access, surveyed)),
   ]);
   return complete && losses.lost.starts.length === 0 ? 0 : EXIT_UNWELL;
 }

@@ -7,8 +7,8 @@
 import { survey } from "../../cluster/client/loss.ts";
 import {
   type ClusterView,
-  hasLostFile,
-  LOST_FILE,
+  conditionOf,
+  CONDITIONS,
   shortfallWithout,
 } from "../../lib/health/health.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
@@ -48,8 +48,8 @@ export function whyNotSafe(
   const others = cluster.reached.map((member) => member.id).filter((other) => other !== id);
   for (const member of cluster.reached) {
     const { recovery, hints } = member.status;
-    if (member.id === id && hasLostFile(member.status)) {
-      reasons.push(`${id} ${LOST_FILE}: export the keys first, as its warning in the status says`);
+    if (member.id === id && conditionOf(member.status) === "store-gone") {
+      reasons.push(`${id} ${CONDITIONS["store-gone"]}: save the keys first, as \`status\` says`);
     }
     if (recovery.status !== "settled") {
       const awaited = recovery.waitingFor.join(", ");

@@ -1,13 +1,13 @@
 /** `admin status`: a row for each member, and whether the cluster is healthy. */
 import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
 import { survey } from "../../cluster/client/loss.ts";
-import { whyUnhealthy } from "../../lib/health/health.ts";
+import { findingsOf, isHealthy, NO_ANSWER } from "../../lib/health/findings.ts";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
 import type { KvAccess } from "../../lib/node_api/kv_access.ts";
 import type { NodeStatus } from "../../lib/node_api/routes.ts";
-import { formatBytes, formatShare, plural, wordFor } from "../../lib/text/format.ts";
+import { formatBytes, formatShare, plural } from "../../lib/text/format.ts";
 import { type Access, EXIT_UNWELL } from "./access.ts";
-import { lossFields, lossLines } from "./loss.ts";
+import { askerOf, findingLines, lossFields } from "./findings.ts";
 import {
   cutOffFrom,
   findMembers,
@@ -40,11 +40,12 @@ export async function status(access: Access, flags: { readonly strict?: true }):
   const found = await findMembers(access, access.urls).catch((error) => {
     // A script that reads the object gets one also when the whole cluster is down.
     const { kind, message } = asFailure(error);
-    const nothing = { healthy: false, nodes: [], error: message };
-    if (kind !== "refused") report(access.isJson, nothing, []);
+    const nothing = { healthy: false, nodes: [], findings: [NO_ANSWER], error: message };
+    if (kind !== "refused") report(access.isJson, nothing, findingLines([NO_ANSWER]).slice(1));
     throw error;
   });
-  const { cluster, view, losses } = await survey(access, found);
+  const surveyed = await survey(access, found);
+  const { cluster, view, losses } = surveyed;
   const { cluster: name, clusterId = null, config: { n, r, w } } = cluster.reached[0].status;
   const transfers = await transfersOf(access, cluster);
   const shareOf = (id: string): number =>
@@ -64,34 +65,31 @@ export async function status(access: Access, flags: { readonly strict?: true }):
     const warned = warningFields([{ code: "down", text: member.failure.message }]);
     return { ...known, state: "down", ...unknown, ...warned };
   }));
-  const faults = whyUnhealthy(view);
+  const reports = nodes.map(({ id, warnings, warningCodes }) => {
+    const own = view.members.get(id);
+    return [id, own ? { ...own, warnings, warningCodes } : null] as const;
+  });
+  const findings = findingsOf({ ...view, members: new Map(reports) }, askerOf(access, surveyed));
   const lefts = [...transfers.values()].flatMap((each) => "left" in each ? each.left : []);
   const transfersLeft = lefts.length === 0 ? null : Math.max(...lefts);
-  const healthy = faults.length === 0;
-  const warnings = nodes.flatMap(({ id, warnings, warningCodes }) =>
-    warnings.map((warning, i) => `${id}: ${warning} [${warningCodes[i]}]`)
-  );
+  const healthy = isHealthy(findings);
   const facts = { cluster: name, clusterId, n, r, w, transfersLeft, ...lossFields(losses) };
-  const verdict = [
-    healthy ? "Healthy: all members are up and ready." : `Not healthy: ${faults.join(", ")}.`,
-    ...Math.min(n, nodes.length) === 1 ? ["Each key has only one copy."] : [],
-    ...healthy && warnings.length > 0
-      ? [`See the ${wordFor(warnings.length, "warning")} above.`]
-      : [],
+  const notes = [
+    ...transfersLeft ? [`${plural(transfersLeft, "transfer")} left.`] : [],
+    ...exposureLines(nodes),
+    ...nodes.length === 1 ? ["Each key has only one copy."] : [],
+    ...healthy ? ["Healthy: all members are up and ready."] : [],
   ];
-  report(access.isJson, { healthy, ...facts, nodes }, [
+  report(access.isJson, { healthy, ...facts, findings, nodes }, [
     `Cluster ${name}: ${plural(nodes.length, "member")}, N=${n} R=${r} W=${w}` +
     (clusterId === null ? "" : `, id ${clusterId}`),
     "",
     ...tableOf(nodes),
-    "",
-    ...warnings,
-    ...transfersLeft ? [`${plural(transfersLeft, "transfer")} left.`] : [],
-    ...lossLines(losses),
-    ...exposureLines(nodes),
-    verdict.join(" "),
+    ...notes.length > 0 ? ["", ...notes] : [],
+    ...findingLines(findings),
   ]);
-  return healthy && !(flags.strict && warnings.length > 0) ? 0 : EXIT_UNWELL;
+  const isWarned = nodes.some(({ warnings }) => warnings.length > 0);
+  return healthy && !(flags.strict && isWarned) ? 0 : EXIT_UNWELL;
 }
 
 /** A cluster is healthy in spite of these, as it gets a token or TLS node by node. */

@@ -1,11 +1,11 @@
 /** `admin transfers`: how far the data has moved after a change of the membership. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { ClusterError } from "../../cluster/client/cluster_error.ts";
-import { survey } from "../../cluster/client/loss.ts";
+import { type Survey, survey } from "../../cluster/client/loss.ts";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
 import { formatAbout, plural } from "../../lib/text/format.ts";
 import { type Access, EXIT_UNWELL } from "./access.ts";
-import { lossFields, lossLines } from "./loss.ts";
+import { findingLines, graveFindings, lossFields } from "./findings.ts";
 import { findAgain, type Members } from "../../cluster/client/members.ts";
 import { report, table } from "./output.ts";
 
@@ -53,16 +53,15 @@ export async function transfers(
   const cluster = await access.members();
   if (watch) return await follow(access, cluster);
   const state = await readTransfers(access, cluster);
-  const { losses } = await survey(access, cluster);
+  const found = await survey(access, cluster);
   const header = ["RANGE", "FROM", "TO", "PHASE", "KEYS"];
   const rows = state.moving.map(({ range, from, to, phase, keys }) =>
     [range, from ?? "-", to ?? "-", phase, keys.toLocaleString("en")].map(String)
   );
-  report(access.isJson, { ...state, ...lossFields(losses) }, [
+  report(access.isJson, { ...state, ...lossFields(found.losses) }, [
     ...rows.length === 0 ? [] : [...table(header, rows, ["RANGE", "KEYS"]), ""],
     sentence(state, null),
-    ...state.warnings,
-    ...lossLines(losses),
+    ...adviceLines(access, found),
   ]);
   return !state.done && state.unreachable.length > 0 ? EXIT_UNWELL : 0;
 }
@@ -71,6 +70,7 @@ export async function transfers(
 async function follow(access: Access, cluster: Members): Promise<number> {
   let start = { left: -1, atMs: 0 };
   let last = { left: 0, facts: "", atMs: 0 };
+  let advised = "";
   for (;;) {
     let state = await readTransfers(access, cluster);
     if (state.done) {
@@ -87,20 +87,27 @@ async function follow(access: Access, cluster: Members): Promise<number> {
     const facts = sentence(state, null);
     const isStuck = facts === last.facts;
     if (!isStuck || atMs - last.atMs >= SILENCE_MS) {
-      // Warnings may say why nothing moves, and an estimate from earlier progress would mislead.
-      const [estimate, warnings] = isStuck ? [null, state.warnings] : [msLeft, []];
-      const losses = done ? (await survey(access, cluster)).losses : null;
-      report(access.isJson, { ...state, msLeft: estimate, ...losses && lossFields(losses) }, [
+      // Findings may say why nothing moves, and an estimate from earlier progress would mislead.
+      const estimate = isStuck ? null : msLeft;
+      const found = done || isStuck ? await survey(access, cluster) : null;
+      const advice = found === null ? [] : adviceLines(access, found);
+      const losses = done && found !== null && lossFields(found.losses);
+      report(access.isJson, { ...state, msLeft: estimate, ...losses }, [
         sentence(state, estimate),
-        ...warnings,
-        ...losses === null ? [] : lossLines(losses),
+        ...`${advice}` === advised ? [] : advice,
       ]);
+      if (found !== null) advised = `${advice}`;
       last = { left, facts, atMs };
     }
     if (done) return 0;
     await sleep(POLL_MS);
     cluster = await findAgain(access, cluster);
   }
+}
+
+/** The copying itself is what this command tells of. */
+function adviceLines(access: Access, found: Survey): string[] {
+  return findingLines(graveFindings(access, found).filter(({ code }) => code !== "copying"));
 }
 
 /**

@@ -1,17 +1,27 @@
 /** Which ranges are lost or in doubt, or would be lost, by the verdict that `admin` and the simulator use. */
-import { type MemberReport, rangeViewsOf } from "../../lib/health/health.ts";
+import {
+  type ClusterView,
+  lossOf,
+  type MemberReport,
+  rangeViewsOf,
+} from "../../lib/health/health.ts";
 import { positionOf } from "../../lib/dynamo/ring/position.ts";
 import type { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
-import { awaitedNodes, type Losses, lossesOf } from "../../lib/health/losses.ts";
+import { awaitedNodes, type Losses } from "../../lib/health/losses.ts";
 import type { ClusterSummary, LostRanges, NodeView } from "../api.ts";
 
-export function currentLosses(ring: Ring, nodes: readonly NodeView[]): Losses {
-  return lossWith(ring, nodes, ({ state, status }) => state === "running" ? status : null);
+export function clusterViewOf(
+  ring: Ring,
+  nodes: readonly NodeView[],
+  reportOf: (node: NodeView) => MemberReport | null = ({ state, status }) =>
+    state === "running" ? status : null,
+): ClusterView {
+  const members = new Map(nodes.map((node) => [node.id, reportOf(node)]));
+  return { ranges: rangeViewsOf(ring), members };
 }
 
-export function shownLosses(losses: Losses | null): Pick<ClusterSummary, "lost" | "doubtful"> {
-  if (losses === null) return { lost: null, doubtful: null };
+export function shownLosses(losses: Losses): Pick<ClusterSummary, "lost" | "doubtful"> {
   const { lost, doubtful, missing } = losses;
   const planId = positionOf(JSON.stringify([lost.starts, doubtful.starts, missing]));
   const shown = ({ starts, share }: typeof doubtful, waitingFor: readonly NodeId[]) =>
@@ -28,17 +38,8 @@ export function lossByWipe(
   const neverComplete = ring.rangesOf(id).map((range) => ring.range(range).start);
   const wiped = { ready: true, recovery: { status: "recovering", neverComplete }, peers: {} };
   // A node that is down still has the disk that its last status describes.
-  const before = lossWith(ring, nodes, ({ status }) => status).lost;
-  const after = lossWith(ring, nodes, (node) => node.id === id ? wiped : node.status).lost;
+  const before = lossOf(clusterViewOf(ring, nodes, ({ status }) => status));
+  const after = lossOf(clusterViewOf(ring, nodes, (node) => node.id === id ? wiped : node.status));
   const ranges = after.starts.length - before.starts.length;
   return ranges > 0 ? { ranges, share: after.share - before.share } : null;
-}
-
-function lossWith(
-  ring: Ring,
-  nodes: readonly NodeView[],
-  reportOf: (node: NodeView) => MemberReport | null,
-): Losses {
-  const ranges = rangeViewsOf(ring);
-  return lossesOf({ ranges, members: new Map(nodes.map((node) => [node.id, reportOf(node)])) });
 }

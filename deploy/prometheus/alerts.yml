@@ -92,7 +92,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations: {
-          summary: "The disk is full or fails, or the store is gone. Read GET /status before a restart.",
+          summary: "The disk is full or fails, or the store is gone. Run admin status before a restart.",
         }
       - alert: DynamoCommitsSlow
         expr: >-
@@ -109,17 +109,17 @@ groups:
         expr: dynamo_keys / dynamo_keys_max >= 0.9
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: "The node will soon refuse new keys. Add nodes or memory." }
+        annotations: { summary: "The node will soon refuse new keys. Run admin status." }
       - alert: DynamoKeysAtLimit
         expr: dynamo_keys >= dynamo_keys_max
         for: 1m
         labels: { severity: critical }
-        annotations: { summary: "The node refuses new keys. Add nodes or memory." }
+        annotations: { summary: "The node refuses new keys. Run admin status." }
       - alert: DynamoRecoveryStuck
         expr: dynamo_recovering == 1 and changes(dynamo_recovery_ranges_left[15m]) == 0
         for: 15m
         labels: { severity: warning }
-        annotations: { summary: "Recovery makes no progress. GET /status says for whom it waits." }
+        annotations: { summary: "Recovery makes no progress. Run admin status." }
       - alert: DynamoTransfersStuck
         expr: dynamo_transfers_left > 0 and changes(dynamo_transfers_left[15m]) == 0
         for: 15m
@@ -144,12 +144,12 @@ groups:
           and ignoring (file, code) dynamo_warnings{code="certificate-expiring"} > 0
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: "A certificate ends soon. GET /status has the steps." }
+        annotations: { summary: "A certificate ends soon. Run admin status." }
       # The last value counts, because Prometheus itself refuses a node whose certificate has expired.
       - alert: DynamoCertificateExpired
         expr: last_over_time(dynamo_certificate_expiry_timestamp_seconds[1h]) < time()
         labels: { severity: critical }
-        annotations: { summary: "A certificate has expired. GET /status has the steps." }
+        annotations: { summary: "A certificate has expired. Run admin status." }
       # The codes that are left out have rules of their own.
       - alert: DynamoWarning
         expr: >-
@@ -157,4 +157,4 @@ groups:
           > 0
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: "The node has a warning. GET /status has its text." }
+        annotations: { summary: "The node has a warning. Run admin status." }

@@ -196,7 +196,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations: {
-              summary: "The disk is full or fails, or the store is gone. Read GET /status before a restart.",
+              summary: "The disk is full or fails, or the store is gone. Run admin status before a restart.",
             }
   - interval: 1m
     input_series:
@@ -246,7 +246,7 @@ tests:
         eval_time: 1h
         exp_alerts:
           - exp_labels: { severity: warning }
-            exp_annotations: { summary: "The node will soon refuse new keys. Add nodes or memory." }
+            exp_annotations: { summary: "The node will soon refuse new keys. Run admin status." }
   - interval: 1m
     input_series:
       - { series: dynamo_keys, values: 80x60 }
@@ -264,7 +264,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations: {
-              summary: "Recovery makes no progress. GET /status says for whom it waits.",
+              summary: "Recovery makes no progress. Run admin status.",
             }
   - interval: 1m
     input_series:
@@ -422,7 +422,7 @@ tests:
         eval_time: 1h
         exp_alerts:
           - exp_labels: { severity: critical }
-            exp_annotations: { summary: "The node refuses new keys. Add nodes or memory." }
+            exp_annotations: { summary: "The node refuses new keys. Run admin status." }
   - interval: 1m
     input_series:
       - { series: dynamo_keys, values: 99x60 }
@@ -441,7 +441,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations: {
-              summary: "A certificate ends soon. GET /status has the steps.",
+              summary: "A certificate ends soon. Run admin status.",
             }
   - interval: 1m
     input_series:
@@ -459,7 +459,7 @@ tests:
         eval_time: 1h
         exp_alerts:
           - exp_labels: { severity: critical }
-            exp_annotations: { summary: "A certificate has expired. GET /status has the steps." }
+            exp_annotations: { summary: "A certificate has expired. Run admin status." }
   # It was renewed.
   - interval: 1m
     input_series:
@@ -475,7 +475,7 @@ tests:
         eval_time: 1h
         exp_alerts:
           - exp_labels: { code: single-copy, severity: warning }
-            exp_annotations: { summary: "The node has a warning. GET /status has its text." }
+            exp_annotations: { summary: "The node has a warning. Run admin status." }
   - interval: 1m
     input_series:
       - { series: 'dynamo_warnings{code="single-copy"}', values: 0x60 }

@@ -9,7 +9,7 @@ import { ProblemNote } from "../../components/problem_note.tsx";
 import { numberColumn, Table } from "../../components/table.tsx";
 import type { ChangePlan } from "../../contract/api.ts";
 import { commandLine } from "../../lib/text/command.ts";
-import { formatBytes, formatCount, formatRanges, plural, wordFor } from "../../lib/text/format.ts";
+import { formatBytes, formatCount, plural, wordFor } from "../../lib/text/format.ts";
 import {
   type BalanceRow,
   balanceRows,
@@ -19,6 +19,7 @@ import {
   rangesTouched,
 } from "./change_model.ts";
 import type { ModelProps } from "./cluster_model.ts";
+import { Worded } from "./findings.tsx";
 
 export function ChangePanel({ model }: ModelProps) {
   const { planned, problem, busy, requested } = model.change;
@@ -119,12 +120,11 @@ function Plan({ model, plan }: ModelProps & { readonly plan: ChangePlan }) {
           </>
         )}
       </p>
-      {plan.lost !== undefined && (
-        <p class="problem">
-          <strong>This loses {formatRanges(plan.lost)}.</strong> {plan.goes}{" "}
-          is their last owner with complete data. To keep them, restart it instead.
+      {plan.warnings?.map((text) => (
+        <p class="problem" key={text}>
+          <strong>Warning:</strong> <Worded text={text} />.
         </p>
-      )}
+      ))}
       <div class="plan-ways">
         <ActForm action={`${base}/commit`} fields={{ planId }} onAct={() => void change.commit()}>
           <button

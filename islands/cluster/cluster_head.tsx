@@ -4,6 +4,7 @@ import { ConfigFacts } from "../../components/config_facts.tsx";
 import { plural } from "../../lib/text/format.ts";
 import { Acting } from "./acting.tsx";
 import type { ModelProps } from "./cluster_model.ts";
+import { FindingsFold } from "./findings.tsx";
 
 export function ClusterHead({ model }: ModelProps) {
   const cluster = model.cluster.value;
@@ -25,6 +26,7 @@ export function ClusterHead({ model }: ModelProps) {
           <ConfigFacts cluster={cluster} />
         </div>
       </details>
+      <FindingsFold model={model} />
       <Acting model={model}>
         <ClusterActs cluster={cluster} onAct={(act) => void model.actOnAll(act)} />
       </Acting>

@@ -1,6 +1,6 @@
 /**
- * The verdicts "Healthy" and "safe to stop", from what the members say of themselves. `admin`, the
- * dashboard and the simulator share them, and the simulator holds them against the disks.
+ * What the members' reports say of the ranges: which are lost or in doubt, and whether a member may stop.
+ * `admin`, the dashboard and the simulator share this, and the simulator holds it against the disks.
  */
 import type { Position } from "../dynamo/ring/position.ts";
 import type { Ring } from "../dynamo/ring/ring.ts";
@@ -8,15 +8,19 @@ import type { DiskName } from "../dynamo/types/boot.ts";
 import type { ClusterConfig } from "../dynamo/types/config.ts";
 import type { MemberStatus, NodeId } from "../dynamo/types/ids.ts";
 import { compareText } from "../dynamo/util/compare.ts";
+import type { WarningCode } from "./warnings.ts";
 
 /** What a member says of itself. Nodes of earlier releases leave out the optional fields. */
 export interface MemberReport {
   readonly ready: boolean;
+  /** Names its data directory. */
+  readonly dataId?: string | undefined;
   /** Its own status in its own view; null on an empty disk that has not heard of its cluster. */
   readonly memberStatus?: MemberStatus | null | undefined;
   readonly recovery: {
     readonly status: string;
     readonly ranges?: number | undefined;
+    readonly waitingFor?: readonly NodeId[] | undefined;
     readonly neverComplete?: readonly Position[] | undefined;
     readonly doubtful?: readonly Position[] | undefined;
     readonly missing?: readonly DiskName[] | undefined;
@@ -25,11 +29,14 @@ export interface MemberReport {
   readonly refusesCopies?: boolean | undefined;
   /** True while another cluster lists it as a member, and may have keys that it calls absent. */
   readonly claimed?: boolean | undefined;
+  readonly kvAccess?: string | undefined;
+  readonly warnings?: readonly string[] | undefined;
+  /** The code of each warning, in the same order. */
   readonly warningCodes?: readonly string[] | undefined;
   readonly peers: Readonly<Record<NodeId, { readonly up: boolean }>>;
 }
 
-interface RangeView {
+export interface RangeView {
   readonly start: Position;
   /** Its part of the ring, 0 to 1. */
   readonly share: number;
@@ -101,51 +108,6 @@ export function doubtOf(view: ClusterView): InDoubt {
   };
 }
 
-/** The warnings with which a member serves, but its cluster is not healthy. */
-const GRAVE_WARNINGS: ReadonlyMap<string, string> = new Map([
-  ["keys-at-limit", "has reached its limit of keys"],
-  ["other-cluster", "is in contact with a second cluster"],
-  ["transfer-stalled", "has transfers that cannot end"],
-]);
-
-/**
- * Empty if the cluster is healthy: no range is lost or in doubt, removed nodes are made up for, every
- * member serves with all its data and reaches the others, transfers go on, and no second cluster is in
- * sight. Then any one disk may be replaced.
- */
-export function whyUnhealthy(view: ClusterView): string[] {
-  const { members } = view;
-  const loss = lossOf(view);
-  const lost = new Set(loss.starts);
-  const faults = [...members].flatMap(([id, report]) => {
-    const state = stateOf(report);
-    if (state !== null) return [`${id} ${state}`];
-    // The other owners of its ranges have them, and it has yet to copy them.
-    const { neverComplete = [], ranges = 0 } = report?.recovery ?? {};
-    const isBehind = ranges > 0 || neverComplete.some((start) => !lost.has(start));
-    const grave = new Set(report?.warningCodes?.flatMap((code) => GRAVE_WARNINGS.get(code) ?? []));
-    return [...isBehind ? ["is recovering"] : [], ...grave].map((fault) => `${id} ${fault}`);
-  });
-  // A peer that is heard of counts as up, even if no call gets through to it.
-  const isOneWay = faults.length === 0 &&
-    [...members.values()].some((report) => report?.warningCodes?.includes("peer-unreachable"));
-  const isCut = isOneWay ||
-    [...members.values()].some((report) =>
-      Object.entries(report?.peers ?? {}).some(([id, { up }]) => !up && Boolean(members.get(id)))
-    );
-  const thin = view.ranges
-    .filter(({ start, primaries }) => !lost.has(start) && primaries.some((id) => !members.has(id)));
-  const counted = ({ length }: readonly unknown[], state: string): string[] =>
-    length === 0 ? [] : [`${length} ${length === 1 ? "range is" : "ranges are"} ${state}`];
-  return [
-    ...counted(loss.starts, "lost"),
-    ...counted(doubtOf(view).starts, "in doubt"),
-    ...counted(thin, "being copied after a removal"),
-    ...faults,
-    ...isCut ? ["some members do not reach each other"] : [],
-  ];
-}
-
 /** What would be missing without a member. */
 interface Shortfall {
   /** The owners that the default quorums need. */
@@ -167,9 +129,12 @@ export function shortfallWithout(
 ): Shortfall | null {
   const needed = Math.max(r, w, pr, pw);
   const lacks = lackingIn(members);
-  const whyNot = (owner: NodeId, start: Position): string | null =>
-    !members.has(owner) ? "was removed" : stateOf(members.get(owner) ?? null) ??
-      (lacks(owner, start) ? "lacks the data of some ranges" : null);
+  const whyNot = (owner: NodeId, start: Position): string | null => {
+    if (!members.has(owner)) return "was removed";
+    const condition = conditionOf(members.get(owner) ?? null);
+    if (condition !== null) return CONDITIONS[condition];
+    return lacks(owner, start) ? "lacks the data of some ranges" : null;
+  };
   const causes = new Set<string>();
   const short = ranges.filter(({ start, primaries }) => {
     const others = primaries.filter((owner) => owner !== id);
@@ -182,23 +147,35 @@ export function shortfallWithout(
   return { needed, share: shareOf(short), causes: [...causes].toSorted() };
 }
 
-export const LOST_FILE = "has lost its store's file";
+/** Why a member's disk does not count for all requests, as the rest of a sentence. */
+export const CONDITIONS = {
+  "down": "is down",
+  "store-gone": "has lost its store's file",
+  "claimed": "is claimed by another cluster",
+  "storage-failing": "cannot write to its disk",
+  "refused": "is refused by its peers",
+  "withheld": "has no token",
+  "not-ready": "is not ready",
+  "unreachable": "is not reached by its peers",
+  "copies-refused": "refuses new keys",
+  "recovering": "is recovering",
+} as const;
 
-/** Such a member still serves reads, from a file that ends with its process. */
-export function hasLostFile({ warningCodes }: MemberReport): boolean {
-  return warningCodes?.includes("store-gone") === true;
-}
+export type Condition = keyof typeof CONDITIONS;
 
-/** Why the member's disk does not count for all reads, as the rest of a sentence; null if it does. */
-function stateOf(report: MemberReport | null): string | null {
-  if (report === null) return "is down";
-  if (hasLostFile(report)) return LOST_FILE;
-  if (!report.ready) return "is not ready";
-  if (report.claimed === true) return "is claimed by another cluster";
-  if (report.warningCodes?.includes("unreachable") === true) return "is not reached by its peers";
-  if (!servesAsMember(report)) return "does not serve as a member";
-  if (report.recovery.status !== "settled") return `is ${report.recovery.status}`;
-  return report.refusesCopies === true ? "refuses new keys" : null;
+/** The one that explains the others; null if the member is well. */
+export function conditionOf(report: MemberReport | null): Condition | null {
+  if (report === null) return "down";
+  const warns = (code: WarningCode): boolean => report.warningCodes?.includes(code) === true;
+  if (warns("store-gone")) return "store-gone";
+  if (report.claimed === true) return "claimed";
+  if (warns("storage-failing")) return "storage-failing";
+  if (!report.ready && warns("peer-unreachable")) return "refused";
+  if (warns("unreachable")) return "unreachable";
+  if (report.kvAccess === "withheld" || report.kvAccess === "undecided") return "withheld";
+  if (!report.ready || !servesAsMember(report)) return "not-ready";
+  if (report.refusesCopies === true) return "copies-refused";
+  return report.recovery.status === "settled" ? null : "recovering";
 }
 
 /** A node that does not take itself for a member owns nothing, so it lists nothing that it lacks. */
@@ -208,13 +185,16 @@ function servesAsMember(report: MemberReport | null): boolean {
   return memberStatus === "member" || memberStatus === "leaving";
 }
 
-function lackingIn(members: ClusterView["members"]): (id: NodeId, start: Position) => boolean {
+/** Whether the range was never complete on the member's disk. */
+export function lackingIn(
+  members: ClusterView["members"],
+): (id: NodeId, start: Position) => boolean {
   const starts = new Map(
     [...members].map(([id, report]) => [id, new Set(report?.recovery.neverComplete)]),
   );
   return (id, start) => starts.get(id)?.has(start) === true;
 }
 
-function shareOf(ranges: readonly RangeView[]): number {
+export function shareOf(ranges: readonly RangeView[]): number {
   return ranges.reduce((sum, { share }) => sum + share, 0);
 }

@@ -1,6 +1,9 @@
-/** The warnings of a node. Scripts and alerts go by the code; the text is for people, and may change. */
+/**
+ * The warnings of a node. They say what it sees, and `findings.ts` says what to do. Scripts and alerts go
+ * by the code; the text is for people, and may change.
+ */
 
-/** docs/monitoring.md explains each. */
+/** docs/recovery.md explains each. */
 export const WARNING_CODES = [
   "storage-failing",
   "store-gone",

@@ -6,8 +6,9 @@ import {
   type MemberReport,
   rangeViewsOf,
   shortfallWithout,
-  whyUnhealthy,
 } from "../health/health.ts";
+import { findingsOf, isHealthy } from "../health/findings.ts";
+import type { Replica } from "../dynamo/replica.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
 import type { Machine } from "./world/machine.ts";
 import type { World } from "./world/world.ts";
@@ -21,7 +22,11 @@ export function clusterViewOf(world: World): ClusterView | null {
   if (first === undefined || running.some(({ ring }) => ring.version !== first.ring.version)) {
     return null;
   }
-  const { ring, membership } = first;
+  return viewAt(world, first);
+}
+
+/** With the ring and the members that this replica knows. */
+export function viewAt(world: World, { ring, membership }: Replica): ClusterView {
   const ranges = rangeViewsOf(ring);
   const members = world.machines.filter(({ id }) => membership.isActive(id));
   return { ranges, members: new Map(members.map((each) => [each.id, reportOf(each)])) };
@@ -32,6 +37,7 @@ function reportOf({ id, replica, disk, boot, listeningBoot }: Machine): MemberRe
   const { isReady, diskSuspicion, recovery } = replica;
   return {
     ready: isReady && diskSuspicion === null,
+    dataId: disk.dataId,
     memberStatus: replica.membership.memberStatus(id),
     recovery,
     refusesCopies: disk.refusesNewKeys,
@@ -58,7 +64,7 @@ export function verdictOn(world: World, turn: number): Verdict | null {
   const id = members[turn % members.length] as NodeId;
   return {
     at: world.now,
-    isHealthy: whyUnhealthy(view).length === 0,
+    isHealthy: isHealthy(findingsOf(view, world.initialConfig)),
     safeToStop: shortfallWithout(id, view, world.initialConfig.config) === null ? id : null,
     running: members.filter((each) => view.members.get(each) !== null),
     era: Math.max(

@@ -4,20 +4,19 @@ import type { ClusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { Warning } from "../../lib/health/warnings.ts";
 import { plural } from "../../lib/text/format.ts";
-import { joinFlags, moreCopiesAdvice } from "./advice.ts";
 
 /** Warns if a cluster of so many members keeps fewer copies than people would assume. */
 export function copyWarnings({ n, r, w }: ClusterConfig, members: number): Warning[] {
   if (n === 1 && members > 1) {
     const text =
       `N is 1: each key is on only one of the ${members} members, and is lost with that member's ` +
-      `disk. ${moreCopiesAdvice()}`;
+      "disk";
     return [{ code: "single-copy", text }];
   }
   if (members >= n) return [];
   const failing = members < Math.max(r, w) ? `, and requests need R=${r} and W=${w} of them` : "";
   const text = `N is ${n}, but the cluster has only ${plural(members, "member")}: ` +
-    `there are fewer than ${n} copies of each key${failing}. Start more nodes, each with a new --id, its own --url and ${joinFlags()}`;
+    `there are fewer than ${n} copies of each key${failing}`;
   return [{ code: "too-few-members", text }];
 }
 
@@ -30,8 +29,7 @@ export function siblingWarnings(
   if (crowded.length === 0) return [];
   const shown = crowded.slice(0, 3).map((key) => `'${key.slice(0, 60)}'`).join(", ");
   const examples = namesKeys ? `, for example ${shown}` : "";
-  const text = `${crowded.length} keys have ${siblingsWarn} siblings or more${examples}: ` +
-    "clients should send the context of their last read with each write";
+  const text = `${crowded.length} keys have ${siblingsWarn} siblings or more${examples}`;
   return [{ code: "many-siblings", text }];
 }
 

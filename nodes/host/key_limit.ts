@@ -16,8 +16,6 @@ import type { NodeLog } from "../system/log.ts";
 import type { RecordStore } from "../storage/storage.ts";
 
 const WARNING_SHARE = 0.9;
-const WAY_OUT = "Add nodes, restart this one with more memory or a higher --keys-max, or delete " +
-  "keys: a deleted key counts until its tombstone is reaped";
 
 /** How many records the store of a node with this limit takes. */
 export function recordsMaxFor(keysMax: number): number {
@@ -42,12 +40,12 @@ export class KeyLimit {
     const holds = `the node holds ${keys} keys of at most ${this.keysMax}`;
     if (keys >= recordsMaxFor(this.keysMax)) {
       const text = `${holds}, and refuses new ones even from its peers, so no transfer to it and ` +
-        "no refill can end. Restart it with more memory or a higher --keys-max";
+        "no refill can end";
       return [{ code: "copies-refused", text }];
     }
     return keys < this.keysMax
-      ? [{ code: "keys-near-limit", text: `${holds}, and will soon refuse new ones. ${WAY_OUT}` }]
-      : [{ code: "keys-at-limit", text: `${holds}, and refuses new ones. ${WAY_OUT}` }];
+      ? [{ code: "keys-near-limit", text: `${holds}, and will soon refuse new ones` }]
+      : [{ code: "keys-at-limit", text: `${holds}, and refuses new ones` }];
   }
 
   /** Logs each change of the key count's state: near the limit, at it, full, or back to normal. */
@@ -82,7 +80,7 @@ export class KeyLimit {
     // Only an owner knows whether the key is new. Another node forwards the put.
     return ring.primaries(ring.rangeOfKey(key)).includes(self) && refusal(
       "too-many-keys",
-      `Cannot store a new key, as ${self} has reached its limit of ${this.keysMax} keys. ${WAY_OUT}`,
+      `Cannot store a new key, as ${self} has reached its limit of ${this.keysMax} keys`,
     );
   }
 }

@@ -51,12 +51,10 @@ export interface GateOptions {
 
 const ASK_AGAIN_MS = 1_000;
 const PROBE_MS = 20_000;
-const FLAGS = "--kv-token-file or DYNAMO_KV_TOKEN, or with --no-kv-token to serve every client";
 const WHY_CLOSED: Readonly<Partial<Record<KvAccess, string>>> = {
   undecided: "the node has a new disk and no token, so it serves no key until a member has said " +
-    `that the cluster needs none. If the others stay down, start it with ${FLAGS}`,
-  withheld: "a member has required a token, and the node has none, so it serves no key. " +
-    `Start it with ${FLAGS}`,
+    "that the cluster needs none",
+  withheld: "a member has required a token, and the node has none, so it serves no key",
 };
 
 export class KvGate {
@@ -106,7 +104,7 @@ export class KvGate {
     this.answers.set(peer, known);
     if (known === "token") {
       this.state = "withheld";
-      const text = `'${peer}' requires a token, so this node serves no key. Start it with ${FLAGS}`;
+      const text = `'${peer}' requires a token, so this node serves no key`;
       this.options.log?.error(text, { event: "withheld", peer });
       this.onWithheld();
     }

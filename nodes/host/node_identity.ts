@@ -22,7 +22,9 @@ import {
   validateStarts,
 } from "../rpc/validate_membership.ts";
 import { isNodeId, isObject } from "../codec/validation.ts";
-import { joinFlags } from "./advice.ts";
+
+/** A node takes either flag, and refuses both together. The manual's nodes have `--peers`. */
+export const JOIN_FLAGS = "the cluster's --peers (or, without that flag, --join URL)";
 
 /** The answer to `initial-config`. */
 interface InitialConfigAnswer {
@@ -179,5 +181,5 @@ export function initialConfigDifference(
   }
   const isOther = isOtherFounding(clusterIdsOf(own, state), clusterIds);
   if (initialConfigId === initialConfigIdOf(own) && !isOther) return null;
-  return `it was founded apart from this one: start it on an empty directory, with ${joinFlags()}`;
+  return `it was founded apart from this one: start it on an empty directory, with ${JOIN_FLAGS}`;
 }

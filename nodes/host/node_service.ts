@@ -23,7 +23,6 @@ import { envelopeOf } from "../rpc/messages.ts";
 import type { PeerCaller } from "../rpc/peer_caller.ts";
 import { RpcServer } from "../rpc/server.ts";
 import type { RecordStore } from "../storage/storage.ts";
-import { rescueAdvice } from "./advice.ts";
 import { DurableMembership } from "./durable_membership.ts";
 import { EventStream } from "./event_stream.ts";
 import { copyWarnings, siblingWarnings } from "./fitness.ts";
@@ -301,13 +300,11 @@ export class NodeService {
     return this.store.failure ?? this.faults?.diskFailure ?? null;
   }
 
-  /** The same as a warning, with the way out where the store does not know it. */
+  /** The same as a warning. */
   get storageWarnings(): Warning[] {
     if (this.storageFailure === null) return [];
     const text = `the storage fails: ${this.storageFailure}`;
-    return this.store.isGone
-      ? [{ code: "store-gone", text: `${text}. ${rescueAdvice(this.self.url)}` }]
-      : [{ code: "storage-failing", text }];
+    return [{ code: this.store.isGone ? "store-gone" : "storage-failing", text }];
   }
 
   /** Messages that injected latency and faults hold back. */

@@ -8,14 +8,12 @@ import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import type { Observation } from "../../lib/dynamo/types/observations.ts";
 import type { Warning, WarningCode } from "../../lib/health/warnings.ts";
-import { commandLine } from "../../lib/text/command.ts";
 import type { NodeLog } from "../system/log.ts";
 import { type Envelope, type Handshake, type Introduction, shown } from "../rpc/messages.ts";
 import type { PeerCaller } from "../rpc/peer_caller.ts";
 import { ADDRESS_CHANGED, STILL_CONNECTING, TLS_FAILED } from "../rpc/peer_caller.ts";
 import { isNodeUrl } from "../rpc/validate_membership.ts";
 import { isObject } from "../codec/validation.ts";
-import { joinFlags, mergeAdvice } from "./advice.ts";
 import type { KvGate } from "./kv_gate.ts";
 import { isOtherFounding, whyLacksZoneRule } from "./node_identity.ts";
 
@@ -225,11 +223,7 @@ export class PeerContacts implements Handshake {
     const { claimant, node } = this;
     if (claimant === null || node.peerIds.length > 0) return null;
     return `the cluster of ${claimant} lists '${node.self.id}' as a member, but this node is a ` +
-      "cluster of its own, so it refuses clients. Export still works: save its keys with " +
-      `'${commandLine("admin")} export --url ${node.self.url} --out FILE', start it on the ` +
-      `member's own --kv or an empty one, with ${joinFlags(claimant)}, and run ` +
-      `'${commandLine("admin")} import --url ${claimant} --in FILE'. If it is not that member, ` +
-      "give it another --port";
+      "cluster of its own, so it refuses clients";
   }
 
   get warnings(): Warning[] {
@@ -273,8 +267,7 @@ export class PeerContacts implements Handshake {
       .map(([name, own]) => `${name} is ${shown(theirs[name])} there and ${own} here`);
     const difference = differences.length === 0
       ? null
-      : `'${peer}' has other settings: ${differences.join(", ")}. Each node follows its own; ` +
-        "restart one of them with the flags that make them equal";
+      : `'${peer}' has other settings: ${differences.join(", ")}`;
     const contact = this.contactOf(peer);
     if (difference === contact.difference) return;
     const log = this.listener?.log;
@@ -285,11 +278,9 @@ export class PeerContacts implements Handshake {
 
   /** Both clusters hear it from each other, so it takes no side. */
   private warningOf(stranger: Envelope & Introduction): string {
-    return `'${stranger.sender}' of another cluster, at ${
-      originOf(stranger) ?? "an unknown URL"
-    }, ` +
-      `takes this node for its member '${this.node.self.id}', and is refused. ${mergeAdvice()}. ` +
-      "To keep both clusters, give this node another --port";
+    const origin = originOf(stranger) ?? "an unknown URL";
+    return `'${stranger.sender}' of another cluster, at ${origin}, takes this node for its member ` +
+      `'${this.node.self.id}', and is refused`;
   }
 
   private onStranger(stranger: Envelope & Introduction): void {

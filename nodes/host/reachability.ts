@@ -109,8 +109,7 @@ export class Reachability {
   get warnings(): Warning[] {
     if (this.failures.length === 0) return [];
     const causes = this.failures.map(({ peer, reason }) => `'${peer}': ${reason}`).join("; ");
-    const text = `peers cannot reach this node at ${this.node.self.url} (${causes}). Correct its ` +
-      "URL (its entry in --peers, or --url), its --host, its certificate or the firewall";
+    const text = `peers cannot reach this node at ${this.node.self.url} (${causes})`;
     return [{ code: "unreachable", text }];
   }
 }

@@ -5,7 +5,6 @@
 import type { Replica } from "../../lib/dynamo/replica.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { Warning } from "../../lib/health/warnings.ts";
-import { commandLine } from "../../lib/text/command.ts";
 import { formatSeconds, plural } from "../../lib/text/format.ts";
 
 interface OwnNode {
@@ -49,15 +48,10 @@ export class TransferWatch {
     const owners = [...new Set(steps.flatMap(({ range }) => replica.ring.primaries(range)))]
       .filter((id) => id !== self && replica.membership.isActive(id)).toSorted();
     const down = owners.filter((id) => peers[id]?.up === false);
-    const advice = down.length > 0
-      ? `It cannot reach ${
-        down.join(", ")
-      }: start each, or remove one that is gone for good with ` +
-        `'${commandLine("admin")} remove ID'`
-      : `The warnings and logs of ${[self, ...owners].join(", ")} may say why, such as a full ` +
-        "disk or a damaged record";
     const text = `${plural(steps.length, "transfer")} of this node cannot end: nothing has moved ` +
-      `for ${formatSeconds(stalledMs)}. ${advice}`;
+      `for ${formatSeconds(stalledMs)}${
+        down.length > 0 ? `, and it cannot reach ${down.join(", ")}` : ""
+      }`;
     return [{ code: "transfer-stalled", text }];
   }
 }

@@ -15,12 +15,8 @@ import { changesBetween, type Credentials, logReading, readCredentials } from ".
 const NOTICE_SHARE = 1 / 3;
 const NOTICE_MS_MAX = 30 * 86_400_000;
 const LOOK_AGAIN_MS = 1_000;
-const RENEWAL = "Replace it and send SIGHUP. If the new one is self-signed or has a new issuer, " +
-  "first add that to --ca on all nodes, and send them SIGHUP";
 const VERSION_1 = "is of X.509 version 1. Under Deno before 2.9.10, a false server can show a " +
-  "copy of it without having its key, and get the secret and the token. Issue one with a " +
-  "subjectAltName from a new CA, and take the old CA out of every --ca, as a copy works for as " +
-  "long as that is trusted. Then change the secret and the token";
+  "copy of it without having its key, and get the secret and the token";
 
 interface WatchedNode {
   readonly log: () => NodeLog;
@@ -50,8 +46,10 @@ export class CredentialsWatch {
 
   get warnings(): Warning[] {
     if (this.failure === null) return certificateWarnings(this.certificates);
-    const text = `${this.failure}. Correct the files before a restart, and send SIGHUP again`;
-    return [...certificateWarnings(this.certificates), { code: "reload-failed", text }];
+    return [...certificateWarnings(this.certificates), {
+      code: "reload-failed",
+      text: this.failure,
+    }];
   }
 
   /** One file that cannot work keeps all old values. */
@@ -104,9 +102,9 @@ function dateWarnings(certificate: CertificateInUse): Warning[] {
   const [fault, leftMs] = [whyOutOfDate(certificate), endsAtMs - Date.now()];
   if (fault === null) {
     const noticeMs = Math.min(NOTICE_SHARE * (endsAtMs - startsAtMs), NOTICE_MS_MAX);
-    const text = `${name} expires on ${dateText(endsAtMs)}. ${RENEWAL}`;
+    const text = `${name} expires on ${dateText(endsAtMs)}`;
     return leftMs < noticeMs ? [{ code: "certificate-expiring", text }] : [];
   }
-  const text = `${fault}, so new connections fail. Check the machine's clock. ${RENEWAL}`;
+  const text = `${fault}, so new connections fail`;
   return [{ code: leftMs < 0 ? "certificate-expired" : "certificate-not-yet-valid", text }];
 }

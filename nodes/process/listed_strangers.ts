@@ -5,7 +5,6 @@
 import type { Warning } from "../../lib/health/warnings.ts";
 import type { ListedPeer } from "../config/peer_list.ts";
 import type { NodeService } from "../host/node_service.ts";
-import { mergeAdvice } from "../host/advice.ts";
 import type { NodeLog } from "../system/log.ts";
 import { askCluster } from "./ask_peers.ts";
 import { belongsTo } from "./cluster_choice.ts";
@@ -33,7 +32,7 @@ export class ListedStrangers {
       this.warnings = answers.filter((each) => each.kind === "cluster" && !belongsTo(disk, each))
         .map(({ url }) => ({
           code: "other-cluster",
-          text: `${url} of --peers is a node of another cluster. ${mergeAdvice()}`,
+          text: `${url} of --peers is a node of another cluster`,
         }));
       for (const { text } of this.warnings) {
         if (!told.includes(text)) log.warn(text, { event: "stranger" });

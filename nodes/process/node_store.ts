@@ -2,9 +2,10 @@
 import { basename } from "node:path";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import type { Warning } from "../../lib/health/warnings.ts";
-import { joinFlags } from "../host/advice.ts";
+import { commandLine, quoted } from "../../lib/text/command.ts";
 import { recordsMaxFor } from "../host/key_limit.ts";
-import { exists, outdatedFiles } from "../storage/disk/kv_file.ts";
+import { JOIN_FLAGS } from "../host/node_identity.ts";
+import { asideName, exists, outdatedFiles, renamesOf } from "../storage/disk/kv_file.ts";
 import { CACHE_BYTES_MAX, openStorage } from "../storage/open_storage.ts";
 import { type RecordStore, StorageError, type StorageReport } from "../storage/storage.ts";
 import type { NoRefill } from "./ask_peers.ts";
@@ -34,10 +35,6 @@ export interface NodeStore {
   /** For `/status`: files that were set aside and still exist, and records that are still damaged. */
   readonly warnings: (namesKeys: boolean) => Warning[];
 }
-
-/** A key that only an outdated file has was either deleted and reaped, or is the last copy. */
-const KEEP_OUTDATED = "That file may hold the only copy of some writes: keep it, here or " +
-  "elsewhere, unless you are sure that no key is missing";
 
 const WARNINGS_MAX = 20;
 /** Other reports are warnings. `change_log.ts` tells when writes begin to fail and when they work again. */
@@ -78,7 +75,7 @@ export async function openNodeStore(options: StoreOptions): Promise<NodeStore> {
       warnings: (namesKeys) => [
         ...earlier.filter(exists).map((path): Warning => ({
           code: "outdated-store",
-          text: `an outdated store was set aside as ${path}. ${KEEP_OUTDATED}`,
+          text: `an outdated store was set aside as ${path}`,
         })),
         ...setAside.filter(({ movedTo }) => exists(movedTo)).map((report): Warning => ({
           code: report.label === "outdated" ? "outdated-store" : "store-set-aside",
@@ -107,7 +104,7 @@ async function requireRefill(
       throw new StartError(
         `${kv} is damaged (${oneLine(damage)}), and ${why.reason}. Restore the ` +
           "file from a backup; or, if other members have its keys, start them, and this node with " +
-          `${joinFlags()}; or move the file away to start without its data`,
+          `${JOIN_FLAGS}; or move the file away to start without its data, and keep it`,
         !why.isFinal,
       );
     }
@@ -119,11 +116,18 @@ async function requireRefill(
   }
 }
 
+/**
+ * A key that only this file has was either deleted and reaped, or is the last copy. Under the name that it
+ * advises, the node warns of the file, and `admin status` does not ask for it back.
+ */
 export function outdatedError(kv: string, reason: string): StartError {
+  const moves = renamesOf(kv, asideName(kv, "outdated")).filter(([from]) => exists(from))
+    .map((paths) => `mv ${paths.map(quoted).join(" ")}`);
   return new StartError(
     `${kv} is outdated (${reason}): it would bring deleted keys back, and no other node has all of ` +
-      "its keys. Restore a newer backup; or restore all nodes from backups of one time; or move " +
-      `the file away to start without its data. ${KEEP_OUTDATED}`,
+      "its keys. Restore a newer backup, or all nodes from backups of one time. Or else set it " +
+      `aside${moves.length > 0 ? ` with \`${moves.join(" && ")}\`` : ""}, and start the node ` +
+      `again: '${commandLine("admin status")}' then says how to get its keys back`,
   );
 }
 
@@ -136,8 +140,6 @@ function describeReport(report: StorageReport, namesKeys: boolean): string {
     case "file-set-aside":
       return `the store ${report.path} was set aside as ${report.movedTo}: ${
         oneLine(report.reason)
-      }. ${
-        report.label === "outdated" ? KEEP_OUTDATED : "Delete that file when it is no longer needed"
       }`;
     case "record-unreadable": {
       const { key, reason } = report.record;

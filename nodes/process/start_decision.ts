@@ -23,10 +23,9 @@ import { ConfigError, fixedPart } from "../../lib/dynamo/types/config.ts";
 import type { Member, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../lib/dynamo/types/initial_config.ts";
 import { commandLine } from "../../lib/text/command.ts";
-import { joinFlags, moreCopiesAdvice } from "../host/advice.ts";
 import { copyWarnings } from "../host/fitness.ts";
 import type { GateState } from "../host/kv_gate.ts";
-import { initialConfigDifference } from "../host/node_identity.ts";
+import { initialConfigDifference, JOIN_FLAGS } from "../host/node_identity.ts";
 import { isLoopback } from "../http/access.ts";
 import { type Choice, chooseCluster, type ClusterView, type StartFacts } from "./cluster_choice.ts";
 import type { DiskMemory, LastStart, Remembered } from "./disk_memory.ts";
@@ -156,7 +155,7 @@ function trialWarnings({ peers = [], config }: NodeFlags): string[] {
   if (peers.length < 2 || config.n !== undefined) return [];
   return [
     "this store holds a cluster with N=1 from an earlier start, so --peers founds none: the " +
-    `listed nodes join that one, and each key has only one copy. ${moreCopiesAdvice()}`,
+    "listed nodes join that one, and each key has only one copy",
   ];
 }
 
@@ -325,7 +324,7 @@ function requireAttributes(flags: NodeFlags, member: Member | undefined): void {
         `${member[name] ?? "unset"}, and the current value is ${
           flags[name]
         }. Leave the flag out, ` +
-        `or let the node leave, and start it on an empty directory with ${joinFlags()}`,
+        `or let the node leave, and start it on an empty directory with ${JOIN_FLAGS}`,
     );
   }
 }

@@ -4,8 +4,9 @@ import { asFailure } from "../../cluster/client/cluster_error.ts";
 import { acceptOnMembers } from "../../cluster/client/loss.ts";
 import type { ChangePlan, ClusterSummary, LostRanges } from "../../contract/api.ts";
 import type { ChangeRequest } from "../../cluster/launcher/launcher.ts";
-import type { Losses } from "../../lib/health/losses.ts";
+import { risksOf } from "../../lib/health/risks.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
+import type { Examination } from "../clusters/examination.ts";
 import { requireNode } from "../clusters/launched_cluster.ts";
 import type { ClusterRegistry, Registered } from "../clusters/registry.ts";
 
@@ -20,7 +21,10 @@ export async function planChange(
   const cluster = live.requireLaunched(CHANGING);
   if (request.kind !== "add") requireNode(cluster, request.node);
   if (request.kind !== "remove") registry.requireRoomForNode(live);
-  return await asProblem(() => cluster.planChange(request));
+  const plan = await asProblem(() => cluster.planChange(request));
+  await live.refreshAnew();
+  const { examined } = live;
+  return { ...plan, warnings: examined ? risksOf(examined.view, examined.asker, plan) : [] };
 }
 
 /** Commits a plan. Throws {@link ProblemError}. */
@@ -63,7 +67,7 @@ export async function acceptLoss(registered: Registered, planId?: string): Promi
       "Cannot accept the loss: the ranges are not those of the plan. Look at them again",
     );
   }
-  const { lost, doubtful } = live.losses as Losses;
+  const { lost, doubtful } = (live.examined as Examination).losses;
   const { client } = live.requireLaunched("accept a loss");
   // An owner that is down copies the ranges from the others when it is back.
   const running = live.summary().nodes.filter(({ state }) => state === "running");

@@ -285,6 +285,14 @@ export const Cluster = z.object({
     description: "The ranges of which no owner has a disk that was ever complete; null if none",
   }),
   doubtful,
+  findings: z.array(z.object({
+    code: z.string(),
+    nodes: z.array(z.string()),
+    share: z.number().openapi({ description: "The part of the ring that it costs now, 0 to 1" }),
+    text: z.string(),
+    next: z.string().openapi({ description: "The next step, with its commands in backticks" }),
+    grave: z.boolean().openapi({ description: "Whether it makes the cluster unhealthy" }),
+  })).openapi({ description: "What `admin status` would say, the gravest first" }),
 }).openapi("Cluster");
 
 export const ClusterWithRing = Cluster.extend({

@@ -57,6 +57,9 @@ export const ChangePlan = z.object({
   act: Plan.shape.act.shape.kind,
   comes: z.string().nullable().openapi({ description: "The node that is added; null if none is" }),
   goes: z.string().nullable().openapi({ description: "The node that goes; null if none does" }),
+  warnings: z.array(z.string()).optional().openapi({
+    description: "With plan=true: what the change can destroy, and what it may wait for",
+  }),
 }).openapi("ChangePlan");
 
 /** An object in an answer, whose renamed fields also have their deprecated names. */

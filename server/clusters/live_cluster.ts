@@ -20,9 +20,6 @@ import type {
 } from "../../contract/api.ts";
 import { NO_HISTORY } from "../../contract/cluster/cluster_history.ts";
 import { describeFault } from "../../contract/cluster/fault_words.ts";
-import { currentLosses, shownLosses } from "../../contract/cluster/losses.ts";
-import type { Losses } from "../../lib/health/losses.ts";
-import { Ring } from "../../lib/dynamo/ring/ring.ts";
 import { type ClusterConfig, clusterConfig } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { LaunchOptions, NodeChange } from "../../cluster/launcher/launcher.ts";
@@ -32,6 +29,7 @@ import { availableMemory } from "../../nodes/system/operating_system.ts";
 import { AttachedCluster } from "./attached_cluster.ts";
 import { Autoscaling } from "./autoscaling.ts";
 import { ClusterRecorder } from "./cluster_recorder.ts";
+import { type Examination, examine, NOT_EXAMINED } from "./examination.ts";
 import { InjectedFaults } from "./injected_faults.ts";
 import type { LaunchedCluster, WatchedCluster } from "./launched_cluster.ts";
 import { MovesWatch, NO_TRANSFERS } from "./moves_watch.ts";
@@ -61,8 +59,8 @@ export class LiveCluster {
   /** Resolves when the cluster is running or has failed to start. Never rejects. */
   readonly settled: Promise<void>;
   readonly autoscaling: Autoscaling;
-  /** The ranges that are lost or in doubt, as of the last poll. */
-  losses: Losses | null = null;
+  /** As of the last poll; null before the first. */
+  examined: Examination | null = null;
   #state: ClusterState = "starting";
   #failure: string | null = null;
   #cluster: LaunchedCluster | AttachedCluster | null = null;
@@ -168,7 +166,7 @@ export class LiveCluster {
       loss: this.options.loss ?? 0,
       warnings: this.#warnings(),
       nodes: this.#nodes(),
-      ...shownLosses(this.losses),
+      ...this.examined?.shown ?? NOT_EXAMINED,
     };
   }
 
@@ -382,10 +380,10 @@ export class LiveCluster {
     const updates = await this.#moves.look(nodes, ringVersions);
     this.#recorder?.markRing(ring, this.#moves.ring);
     this.#recorder?.markTransfers(transfers, this.#moves.transfers);
-    const { config, nodes: members } = this.summary();
-    const before = JSON.stringify(shownLosses(this.losses));
-    this.losses = currentLosses(Ring.over(this.#moves.ring, config.n), members);
-    const data = shownLosses(this.losses);
+    const before = JSON.stringify(this.examined?.shown ?? NOT_EXAMINED);
+    const secretFile = this.#cluster instanceof AttachedCluster ? null : this.#cluster?.secretFile;
+    this.examined = examine(this.#moves.ring, this.summary(), secretFile ?? null);
+    const data = this.examined.shown;
     if (JSON.stringify(data) !== before) updates.push({ event: "lost", data });
     return updates;
   }

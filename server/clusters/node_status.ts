@@ -22,9 +22,10 @@ export function statusOf(answer: StatusAnswer, before: KnownStatus | undefined):
     copiedBytes: bytesOf(answer.traffic, (name) => name.endsWith("/repair")),
   };
   const shown = { uptimeMs, keys, bytesOnDisk, requests, memory, hints, peers, warnings };
-  const { ready, memberStatus, recovery, refusesCopies, claimed } = answer;
-  const report = { ready, memberStatus, recovery, refusesCopies, claimed };
-  return { at, status: { ...shown, ...report, repairs, servedPerSecond } };
+  const { ready, dataId, memberStatus, recovery, refusesCopies, claimed } = answer;
+  const { kvAccess, warningCodes } = answer;
+  const report = { ready, dataId, memberStatus, recovery, refusesCopies, claimed };
+  return { at, status: { ...shown, ...report, kvAccess, warningCodes, repairs, servedPerSecond } };
 }
 
 function bytesOf(

@@ -1,13 +1,16 @@
 /** `admin import`: checks a whole export, and then merges its keys into a cluster. */
 import { asFailure, ClusterError } from "../../../cluster/client/cluster_error.ts";
+import { survey } from "../../../cluster/client/loss.ts";
 import type { Members } from "../../../cluster/client/members.ts";
 import { valueBytes } from "../../../lib/dynamo/versions/value_bytes.ts";
-import { commandLine } from "../../../lib/text/command.ts";
+import { overwriteAdvice, OVERWRITING_A_LOSS } from "../../../lib/health/risks.ts";
+import { startsOf } from "../../../lib/health/losses.ts";
 import { formatCount, formatDuration, formatShare, plural } from "../../../lib/text/format.ts";
 import type { KeyVersions } from "../../../nodes/backup/messages.ts";
 import { showProgress } from "../../progress.ts";
 import type { Access } from "../access.ts";
-import { log, report } from "../output.ts";
+import { askerOf, findingLines, graveFindings } from "../findings.ts";
+import { log, report, wrapped } from "../output.ts";
 import { type End, ExportReader, type Head, SETTINGS } from "./file_format.ts";
 import { type Input, openInput } from "./files.ts";
 import { gapWarnings } from "./gaps.ts";
@@ -42,8 +45,11 @@ export async function importCluster(access: Access, flags: ImportFlags): Promise
   const file = await check(input, settings, choice).catch(adding("Nothing was written"));
   const { keys, end: { unreachable } } = file;
   // The members are asked again, as a large input takes long to arrive and to check.
-  const cluster = await access.members();
+  const found = await survey(access, await access.members());
+  const { cluster } = found;
+  const advice = findingLines(graveFindings(access, found));
   warn(
+    ...flags.overwrite && startsOf(found.losses).length > 0 ? [OVERWRITING_A_LOSS] : [],
     ...unreachable.length > 0 ? [`the export was made without ${unreachable.join(", ")}`] : [],
     ...gapWarnings(file.end),
     ...choice.unmatched.map((flag) => `no key in ${input.name} matches ${flag}`),
@@ -51,7 +57,11 @@ export async function importCluster(access: Access, flags: ImportFlags): Promise
   );
   const owners = new OwnerClient(access, cluster, settings.mode);
   const importer = new Importer(owners, settings.mode, flags);
-  await send(batchesOf(input, choice), importer, keys).catch(adding(wayOn(cluster, flags)));
+  const state = flags.dryRun ? "Nothing was written" : "The import is incomplete";
+  await send(batchesOf(input, choice), importer, keys).catch((error) => {
+    if (advice.length > 0) log(...advice.slice(1), "");
+    return adding(`${state}: remove the cause and run it again`)(error);
+  });
   warn(
     ...[...owners.unread].map(([id, reason]) =>
       `${id} was not read (${reason}): a version that only it has is not counted` +
@@ -62,7 +72,12 @@ export async function importCluster(access: Access, flags: ImportFlags): Promise
     ),
   );
   const result = { keys, behind: [...owners.behind.keys()].sort(), ...importer.counts };
-  const notes = notesOn(importer);
+  const overwrite = overwriteAdvice(
+    found.view,
+    askerOf(access, found),
+    file.end.store !== undefined,
+  );
+  const notes = [...notesOn(importer, overwrite).flatMap((note) => wrapped(note)), ...advice];
   if (access.isJson) log(...notes);
   report(access.isJson, result, [...summaryOf(importer, keys, flags), ...notes]);
   return 0;
@@ -86,14 +101,6 @@ function ageWarnings({ head, end }: CheckedFile, { reached }: Members): string[]
   ];
 }
 
-function wayOn({ unreached }: Members, { dryRun }: ImportFlags): string {
-  const state = dryRun ? "Nothing was written" : "The import is incomplete";
-  if (unreached.length === 0) return `${state}: remove the cause and run it again`;
-  const ids = unreached.map(({ id }) => id).join(", ");
-  return `${state}. Start each member that is down (${ids}), on an empty disk if its own is gone, ` +
-    `or remove it with \`${commandLine("admin remove ID")}\`. Then run the import again`;
-}
-
 function summaryOf({ counts }: Importer, keys: number, flags: ImportFlags): string[] {
   const { added, unchanged, superseded, overwritten } = counts;
   const part = superseded === 0 ? "" : `${formatCount(keys - superseded)} of `;
@@ -107,7 +114,7 @@ function summaryOf({ counts }: Importer, keys: number, flags: ImportFlags): stri
 }
 
 /** What the counts do not tell, and the way on. */
-function notesOn({ counts, deletes, recreated, example }: Importer): string[] {
+function notesOn({ counts, deletes, recreated, example }: Importer, overwrite: string): string[] {
   return [
     deletes > 0 && `The added keys include ${plural(deletes, "key")} that the file has as deleted.`,
     recreated > 0 &&
@@ -115,8 +122,7 @@ function notesOn({ counts, deletes, recreated, example }: Importer): string[] {
       "Such a value stays, even with --overwrite.",
     example !== null &&
     `Not restored: ${plural(counts.superseded - recreated, "key")} that the cluster has deleted ` +
-      `or changed since, such as '${example}'. To discard those changes and bring the file's values back, ` +
-      "add --overwrite; --key and --prefix choose keys.",
+      `or changed since, such as '${example}'. ${overwrite}`,
   ].filter((note) => note !== false);
 }
 

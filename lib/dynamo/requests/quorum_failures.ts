@@ -37,8 +37,7 @@ export function readFailure(get: GetCoordinator): DynamoError {
       ? `No value of '${key}' was found, but`
       : `Only a delete with a context can remove values of '${key}', because`;
     const message = `${what} its range is lost: none of its owners has a disk that was ever ` +
-      "complete. Start one of them on its earlier disk, or accept the loss with " +
-      "`admin accept-loss`";
+      "complete. `admin status` says what to do";
     return { code: "range-lost", message, definite: true };
   }
   const answered = responses.answered - doubts.nodes.length;

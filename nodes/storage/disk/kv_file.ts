@@ -70,9 +70,18 @@ export async function setAside(
   reason: string,
   report: (report: StorageReport) => void,
 ): Promise<void> {
-  const movedTo = `${path}.${label}-${new Date().toISOString().replaceAll(":", "-")}`;
-  for (const suffix of SUFFIXES) await renameIfPresent(path + suffix, movedTo + suffix);
+  const movedTo = asideName(path, label);
+  for (const [from, to] of renamesOf(path, movedTo)) await renameIfPresent(from, to);
   report({ kind: "file-set-aside", path, movedTo, label, reason });
+}
+
+export function asideName(path: string, label: AsideLabel): string {
+  return `${path}.${label}-${new Date().toISOString().replaceAll(":", "-")}`;
+}
+
+/** The files that a database may have, each with its new name. */
+export function renamesOf(path: string, movedTo: string): [from: string, to: string][] {
+  return SUFFIXES.map((suffix) => [path + suffix, movedTo + suffix]);
 }
 
 /** A database that is still closing may remove the file meanwhile. Windows renames no open file. */

@@ -1,0 +1,35 @@
+/** What `admin status` would say of the cluster, in a fold of its head. */
+import type { Finding } from "../../lib/health/findings.ts";
+import { plural } from "../../lib/text/format.ts";
+import type { ModelProps } from "./cluster_model.ts";
+
+/** Text whose commands are in backticks. */
+export function Worded({ text }: { readonly text: string }) {
+  return <>{text.split("`").map((part, i) => i % 2 === 0 ? part : <code key={i}>{part}</code>)}</>;
+}
+
+export function FindingsFold({ model }: ModelProps) {
+  const { findings } = model.cluster.value;
+  const [gravest] = findings;
+  if (gravest === undefined) return null;
+  return (
+    <details class="fold findings">
+      <summary class="fold-warning">
+        {gravest.grave ? "not healthy" : plural(findings.length, "warning")}
+      </summary>
+      <div class="fold-content">
+        {findings.map((finding) => <FindingText key={finding.code} finding={finding} />)}
+      </div>
+    </details>
+  );
+}
+
+function FindingText({ finding: { text, next, grave } }: { readonly finding: Finding }) {
+  return (
+    <p>
+      <strong>{grave ? "Not healthy" : "Warning"}:</strong> {text}
+      <br />
+      <strong>Next:</strong> <Worded text={next} />
+    </p>
+  );
+}

@@ -1,0 +1,286 @@
+/**
+ * From what the members report to what an operator is told: each thing once, the gravest first, with what
+ * it costs now, its cause, and one next step (`steps.ts`).
+ */
+import type { NodeId } from "../dynamo/types/ids.ts";
+import { formatRanges, formatShare, listed, plural } from "../text/format.ts";
+import { type Cost, costOf } from "./cost.ts";
+import { type ClusterView, type Condition, CONDITIONS, type RangeView, shareOf } from "./health.ts";
+import { namesOf } from "./losses.ts";
+import { type Asker, predicated, quotes, sentences, Situation } from "./situation.ts";
+import { type FindingCode, isThin, STEPS } from "./steps.ts";
+
+export interface Finding {
+  readonly code: FindingCode;
+  readonly nodes: readonly NodeId[];
+  /** The part of the ring that it costs now, 0 to 1. */
+  readonly share: number;
+  readonly text: string;
+  /** Commands are in backticks, and an alternative begins a new line. */
+  readonly next: string;
+  /** False for a warning, in spite of which the cluster is healthy. */
+  readonly grave: boolean;
+}
+
+type Seen = Omit<Finding, "next">;
+
+const ORDER = Object.keys(STEPS) as FindingCode[];
+/** These come first whatever they cost now, as a step for another finding could lose data. */
+const URGENT = ORDER.slice(0, ORDER.indexOf("ranges-lost"));
+/** The warnings that are findings as they stand. Those of `GRAVE` make the cluster unhealthy. */
+const GRAVE: readonly FindingCode[] = ["other-cluster", "transfer-stalled"];
+const HARMLESS = ORDER.slice(ORDER.indexOf("certificate-expired"));
+
+/**
+ * The cluster is healthy if none is grave: no range is lost or in doubt, removed nodes are made up for,
+ * every member serves with all its data and reaches the others, transfers go on, and no second cluster is
+ * in sight. Then any one disk may be replaced.
+ */
+export function findingsOf(view: ClusterView, asker: Asker): Finding[] {
+  const it = new Situation(view, asker);
+  const rank = ({ code, grave, share }: Seen): number =>
+    ORDER.indexOf(code) + ORDER.length * (!grave ? 2 : share > 0 || URGENT.includes(code) ? 0 : 1);
+  const seen = [...losses(it), ...outages(it), ...warnings(it)].sort((a, b) => rank(a) - rank(b));
+  const steps = seen.map(({ code, nodes }) => STEPS[code](nodes, it));
+  return seen.map((each, i) => {
+    const first = steps.indexOf(steps[i] as string);
+    return { ...each, next: first === i ? steps[i] as string : `As for ${seen[first]?.code}.` };
+  });
+}
+
+/** What is known when nobody reports. */
+export const NO_ANSWER: Finding = {
+  code: "down",
+  nodes: [],
+  share: 1,
+  text: "no member answers at the given addresses.",
+  next: "Give --url another member. If all are down, start them on their own disks, and do what " +
+    "the log of one says that refuses. On empty disks they would found a new cluster without keys.",
+  grave: true,
+};
+
+export function isHealthy(findings: readonly Finding[]): boolean {
+  return !findings.some(({ grave }) => grave);
+}
+
+function losses({ losses: { lost, doubtful, missing } }: Situation): Seen[] {
+  const extent = ({ starts, share }: typeof doubtful, state: string): string =>
+    `${formatShare(share)} of the keys (${plural(starts.length, "range")}) are ${state}`;
+  const disks = `the disks of ${namesOf(missing)} are missing`;
+  const nodes = [...new Set(missing.map(({ id }) => id))];
+  const isLost = lost.starts.length > 0;
+  return present(
+    isLost && {
+      code: "ranges-lost",
+      nodes: nodes.length > 0 ? nodes : lost.waitingFor,
+      share: lost.share,
+      text: `${extent(lost, "lost")}, because ${
+        nodes.length > 0 ? disks : "no owner has a disk that ever held them"
+      }. A get that finds nothing there fails, and nothing is reaped.`,
+      grave: true,
+    },
+    doubtful.starts.length > 0 && {
+      code: "ranges-in-doubt",
+      nodes,
+      share: doubtful.share,
+      text: `${extent(doubtful, "in doubt")}, because ${
+        isLost ? "some of those disks also held them" : disks
+      }. Acknowledged writes may be only there, so a get may find an older value, or none.`,
+      grave: true,
+    },
+  );
+}
+
+/** What keeps members from serving. Each range that fails is told once, with its first cause. */
+function outages(it: Situation): Seen[] {
+  const { view, asker: { config } } = it;
+  const all = costOf(view, config);
+  const told = new Set<RangeView>();
+  const causes = [...conditions(it), ...shortages(it)];
+  const others = [...cuts(it, all), ...keyLimits(it)];
+  const isAlone = others.length === 0 && it.losses.lost.starts.length === 0;
+  const found = causes.map(({ code, nodes, cause, details }, i): Seen => {
+    // A range can also fail for want of stand-ins, or of members at all.
+    const isOwn = (range: RangeView): boolean =>
+      !told.has(range) &&
+      (i === causes.length - 1 || range.primaries.some((id) => nodes.includes(id)));
+    const [gets, puts] = [all.unreadable.filter(isOwn), all.unwritable.filter(isOwn)];
+    const failing = [...new Set([...gets, ...puts])];
+    for (const range of failing) told.add(range);
+    const cost = failures(gets, puts, "cannot");
+    const text = sentences(
+      cost === "" ? `${cause}.` : `${cost}, because ${cause}.`,
+      i === 0 && whatWorks(all, isAlone, config.r),
+      ...details,
+    );
+    const grave = code !== "too-few-members" || failing.length > 0;
+    return { code, nodes, share: shareOf(failing), text, grave };
+  });
+  return [...found, ...others];
+}
+
+function failures(gets: readonly RangeView[], puts: readonly RangeView[], verb: string): string {
+  const [unread, unwritten] = [gets, puts].map((ranges) => formatShare(shareOf(ranges)));
+  if (gets.length === 0) {
+    return puts.length > 0 ? `${unwritten} of the keys ${verb} be written` : "";
+  }
+  const also = unread === unwritten ? " or written" : `, and ${unwritten} ${verb} be written`;
+  return `${unread} of the keys ${verb} be read${puts.length > 0 ? also : ""}`;
+}
+
+/** `isAlone`: no finding of another kind makes requests fail. */
+function whatWorks({ unreadable, unwritable, unsure }: Cost, isAlone: boolean, r: number): string {
+  const [gets, puts] = [unreadable, unwritable].map(({ length }) => isAlone && length === 0);
+  return sentences(
+    gets && puts ? "Gets and puts work." : gets ? "Gets work." : puts && "Puts work.",
+    unsure.length > 0 &&
+      `For ${unreadable.length > 0 ? "another " : ""}${
+          formatShare(shareOf(unsure))
+        } of the keys, ` +
+        `fewer than R=${r} owners answer, so a get may miss the latest write.`,
+  );
+}
+
+interface Cause extends Pick<Seen, "code" | "nodes"> {
+  /** Without a full stop. */
+  readonly cause: string;
+  readonly details: readonly (string | false)[];
+}
+
+/** The warnings that say more about a condition, where they have other codes than it. */
+const EVIDENCE: Partial<Record<Condition, readonly string[]>> = {
+  refused: ["peer-unreachable"],
+  withheld: ["not-ready"],
+  recovering: [],
+};
+
+function conditions(it: Situation): Cause[] {
+  const { view: { members }, asker: { silences } } = it;
+  const lost = new Set(it.losses.lost.starts);
+  const displaced = it.membersIn("down").filter((id) => silences?.get(id)?.isStranger);
+  // The other owners of its ranges have them, and it has yet to copy them.
+  const behind = it.membersIn(null).filter((id) => {
+    const { neverComplete = [], ranges = 0 } = members.get(id)?.recovery ?? {};
+    return ranges > 0 || neverComplete.some((start) => !lost.has(start));
+  });
+  const found = (Object.keys(CONDITIONS) as Condition[]).map((code): Cause => {
+    const own = [...it.membersIn(code), ...code === "recovering" ? behind : []];
+    const nodes = own.filter((id) => !displaced.includes(id));
+    const details = code === "down"
+      ? silence(nodes, it)
+      : code === "recovering"
+      ? [progress(nodes, it)]
+      : quotes(it.warnings(EVIDENCE[code] ?? [code], nodes));
+    return { code, nodes, cause: predicated(nodes, CONDITIONS[code]), details };
+  });
+  const cause = `another cluster answers at the address of ${listed(displaced)}`;
+  return [{ code: "displaced", nodes: displaced, cause, details: [] } as const, ...found]
+    .filter(({ nodes }) => nodes.length > 0);
+}
+
+function silence(nodes: readonly NodeId[], { view, asker }: Situation): (string | false)[] {
+  const reports = [...view.members.values()].flatMap((report) => report ?? []);
+  const heard = nodes.filter((id) => reports.every(({ peers }) => peers[id]?.up === true));
+  return [
+    ...quotes(nodes.flatMap((id) => {
+      const reason = asker.silences?.get(id)?.reason;
+      return reason === undefined ? [] : [[id, reason] as const];
+    })),
+    heard.length > 0 && reports.length > 0 &&
+    `The members still count ${listed(heard)} as up: if that lasts, only the way from here is ` +
+      "cut, and clients lose nothing.",
+  ];
+}
+
+function progress(nodes: readonly NodeId[], { view }: Situation): string | false {
+  const states = nodes.flatMap((id) => view.members.get(id)?.recovery ?? []);
+  const left = states.reduce((sum, { ranges = 0 }) => sum + ranges, 0);
+  const awaited = [...new Set(states.flatMap(({ waitingFor = [] }) => waitingFor))].sort();
+  return sentences(
+    left > 0 && `Still to be copied: ${plural(left, "range")}.`,
+    awaited.length > 0 && `That waits for ${listed(awaited)}.`,
+  );
+}
+
+/** Owners that a removal has taken away, or that the cluster never had. */
+function shortages(it: Situation): Cause[] {
+  const { view: { ranges, members }, asker: { config: { n } } } = it;
+  const lost = new Set(it.losses.lost.starts);
+  const thin = ranges.filter(({ start, primaries }) => !lost.has(start) && isThin(primaries, it));
+  const removed = new Set(
+    thin.flatMap(({ primaries }) => primaries.filter((id) => !members.has(id))),
+  );
+  return present<Cause>(
+    thin.length > 0 && {
+      code: "copying",
+      nodes: [...removed].sort(),
+      cause: `the copies of ${listed([...removed].sort())} are being made anew after a removal`,
+      details: [`Left: ${formatRanges({ ranges: thin.length, share: shareOf(thin) })}.`],
+    },
+    members.size < n && {
+      code: "too-few-members",
+      nodes: [...members.keys()],
+      cause: `N is ${n}, but the cluster has only ${plural(members.size, "member")}`,
+      details: [],
+    },
+  );
+}
+
+/** What a cut costs depends on the member that a client asks, so the worst one is told. */
+function cuts(it: Situation, without: Cost): Seen[] {
+  const { view, asker: { config } } = it;
+  // A peer that is heard of counts as up, even if no call gets through to it.
+  const oneWay = it.out.length === 0 ? it.warnings(["peer-unreachable"]) : [];
+  const said = [...it.cuts].map(([id, peers]) =>
+    [id, `it does not reach ${listed(peers)}`] as const
+  );
+  const nodes = [...new Set([...said, ...oneWay].map(([id]) => id))];
+  if (nodes.length === 0) return [];
+  const [worst] = [...it.cuts].map(([id, peers]) => {
+    const cost = costOf(view, config, (peer) => !peers.includes(peer));
+    const gets = cost.unreadable.filter((range) => !without.unreadable.includes(range));
+    const puts = cost.unwritable.filter((range) => !without.unwritable.includes(range));
+    return { id, share: shareOf([...new Set([...gets, ...puts])]), gets, puts };
+  }).sort((a, b) => b.share - a.share);
+  const cost = worst?.share &&
+    `through ${worst.id}, ${failures(worst.gets, worst.puts, "may not")}`;
+  const text = sentences(
+    `${cost ? `${cost}, because ` : ""}some members do not reach each other.`,
+    ...quotes([...oneWay, ...said]),
+  );
+  return [{ code: "cut-off", nodes, share: worst?.share ?? 0, text, grave: true }];
+}
+
+function keyLimits(it: Situation): Seen[] {
+  const said = it.warnings(["keys-at-limit"]);
+  const nodes = said.map(([id]) => id);
+  const share = shareOf(
+    it.view.ranges.filter(({ primaries }) => primaries.some((id) => nodes.includes(id))),
+  );
+  const text = sentences(
+    `in ${formatShare(share)} of the ring, puts of new keys may be refused, because ` +
+      `${predicated(nodes, "has reached its limit")}.`,
+    ...quotes(said),
+  );
+  return present(nodes.length > 0 && { code: "keys-at-limit", nodes, share, text, grave: true });
+}
+
+function warnings(it: Situation): Seen[] {
+  // The finding of a member that is claimed, or that its peers refuse, explains some of its warnings.
+  const explained: Partial<Record<FindingCode, readonly NodeId[]>> = {
+    "other-cluster": it.membersIn("claimed"),
+    "secret-refused": it.membersIn("refused"),
+  };
+  return [...GRAVE, ...HARMLESS].flatMap((code) => {
+    const said = it.warnings([code]).filter(([id]) => !explained[code]?.includes(id));
+    const nodes = [...new Set(said.map(([id]) => id))];
+    const text = sentences(...quotes(said));
+    return present(
+      nodes.length > 0 && { code, nodes, share: 0, text, grave: GRAVE.includes(code) },
+    );
+  });
+}
+
+function present<T = Seen>(...all: readonly (NoInfer<T> | false)[]): T[] {
+  return all.filter((each): each is T => each !== false);
+}

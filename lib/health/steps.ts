@@ -1,0 +1,182 @@
+/**
+ * The next step for each finding. Tests follow these words: `lib/simulation/advice_test.ts`, and for
+ * states that need a process `tests/advice_long_test.ts`.
+ *
+ * Advice cannot circle. A member that is out has a step of its own. All that needs it waits for that step,
+ * and lost ranges also wait for the copying. Only they lead to `accept-loss`.
+ */
+import type { NodeId } from "../dynamo/types/ids.ts";
+import { listed, wordFor } from "../text/format.ts";
+import { lackingIn } from "./health.ts";
+import { sentences, type Situation, storeExport } from "./situation.ts";
+
+type Step = (nodes: readonly NodeId[], it: Situation) => string;
+
+const JOIN_FLAGS = "--peers (or --join)";
+const RENEW = "Replace the certificate, and send SIGHUP. If the new one is self-signed or has a " +
+  "new issuer, first add that to --ca on all nodes, and send them SIGHUP.";
+
+/** The step, unless members are out, whose own findings say what to do. */
+function onceAllAreIn(step: Step): Step {
+  return (nodes, it) =>
+    it.out.length > 0 ? `First mend ${listed(it.out)}: this waits for that.` : step(nodes, it);
+}
+
+const wait: Step = onceAllAreIn(() => "Wait, and stop no node until this has ended.");
+
+const raiseLimit: Step = (nodes) =>
+  `Restart ${oneByOne(nodes)} with a higher --keys-max, and with the memory for it.`;
+
+const merge: Step = ([id], it) =>
+  "Ask both clusters for their status, and keep the one with your data. To give up " +
+  `the one at the address of ${id}, keep clients away from it, and save its keys with ${
+    it.admin("export --partial --out second.jsonl", id)
+  }. Stop all its nodes, and keep their directories. Start each on the member's own disk or on ` +
+  `an empty one, with the other cluster's ${JOIN_FLAGS}. Once they are ready, run ${
+    it.admin("import --in second.jsonl", id)
+  }. To keep both clusters, give this one other ports.`;
+
+const startAgain: Step = (nodes, it) => {
+  const { view: { ranges, members }, asker: { config: { r, w } } } = it;
+  const [them, one] = nodes.length === 1 ? ["it", "it"] : ["them", "one"];
+  const isAtRisk = ranges.some(({ primaries }) =>
+    primaries.filter((id) => nodes.includes(id)).length >= Math.min(w, primaries.length)
+  );
+  const mayGo = !isAtRisk && it.cuts.size === 0 && members.size - nodes.length >= Math.max(r, w);
+  return sentences(
+    `Start ${listed(nodes)} again, or restart ${them} if stuck.`,
+    `If ${one} refuses to start, do what its log says before you touch its disk.`,
+    isAtRisk && `Only ${wordFor(nodes.length, "its disk", "their disks")} may have some writes, ` +
+        "so discard none.",
+    "If a disk is gone for good, start its node on an empty one.",
+    mayGo && `To go on without a node, run ${it.admin(`remove ${nodes[1] ? "ID" : nodes[0]}`)}.`,
+    isAtRisk && 'If machines are gone, see "Most machines are gone" in docs/recovery.md.',
+  );
+};
+
+/**
+ * The members whose earlier disks would help. A survivor that has taken over a removed node's ranges has
+ * none, and one that has set its disk aside cannot start on that.
+ */
+function awaitedIn(it: Situation): string[] {
+  const { view: { ranges, members }, losses: { lost, missing } } = it;
+  const lacks = lackingIn(members);
+  // With N=1, and in releases up to 0.3.0, nodes name no missing disks.
+  const named = missing.length > 0
+    ? missing.filter(({ id, dataId, removed }) => !removed && members.get(id)?.dataId !== dataId)
+    : lost.waitingFor.filter((id) =>
+      ranges.every(({ start, primaries }) => !primaries.includes(id) || lacks(id, start))
+    ).map((id) => ({ id }));
+  const refusing = it.warnings(["outdated-store"]).map(([id]) => id);
+  return [...new Set(named.map(({ id }) => id))].filter((id) => !refusing.includes(id));
+}
+
+const bringDisksBack: Step = onceAllAreIn((_, it) => {
+  const copying = it.membersIn("recovering");
+  if (copying.length > 0 || it.view.ranges.some(({ primaries }) => isThin(primaries, it))) {
+    return "Wait until the copying has ended, and run status again.";
+  }
+  const awaited = awaitedIn(it);
+  const merging = `${storeExport("disk.jsonl")} and ${it.admin("import --in disk.jsonl")}`;
+  const rest = "Import your last export too. Older data can bring back keys that were deleted " +
+    `since.\nLast, ${it.admin("accept-loss")} gives up for good the writes that are still missing.`;
+  if (awaited.length === 0) {
+    return `Merge each missing disk that you can read, with ${merging}. ${rest}`;
+  }
+  return `If you have the earlier disk of ${listed(awaited).replace(" and ", " or ")}, and its ` +
+    "node has not refused it: stop that one node, move its present directory aside, and start it " +
+    "on the earlier disk. Merge the directory that you moved, which has the writes since, with " +
+    `${merging}. Then run status again.\nOtherwise merge each missing disk that you can read in ` +
+    `the same way. ${rest}`;
+});
+
+/** Whether an owner was removed, and the range has yet to get another. */
+export function isThin(primaries: readonly NodeId[], { view }: Situation): boolean {
+  return primaries.some((id) => !view.members.has(id));
+}
+
+function oneByOne(nodes: readonly NodeId[]): string {
+  return `${listed(nodes)}${nodes.length > 1 ? ", one at a time," : ""}`;
+}
+
+/** In the order of their gravity. */
+export const STEPS = {
+  "store-gone": (nodes, it) =>
+    "If the file was only renamed, rename it back. Otherwise stop no node, as that ends the " +
+    `data, until ${it.admin("export --partial --out rescued.jsonl")} has saved the keys, and ` +
+    `you have a copy of the secret. Then start ${oneByOne(nodes)} on an empty directory. Once ` +
+    `all members are ready, run ${it.admin("import --in rescued.jsonl")}.`,
+  "claimed": merge,
+  "other-cluster": merge,
+  "displaced": merge,
+  "ranges-lost": bringDisksBack,
+  "down": startAgain,
+  "storage-failing": (nodes) =>
+    `Make room on the disk of ${listed(nodes)}, or repair it, and delete nothing in the node's ` +
+    "directory. It goes on by itself.",
+  "refused": (nodes) =>
+    `Restart ${listed(nodes)} with the secret and the certificates of the other members.`,
+  "withheld": (nodes) =>
+    `Restart ${listed(nodes)} with --kv-token-file or DYNAMO_KV_TOKEN. With --no-kv-token it ` +
+    "serves every client instead.",
+  "not-ready": (nodes, it) => {
+    const others = it.out.filter((id) => !it.membersIn("not-ready").includes(id));
+    return others.length > 0
+      ? `First mend ${listed(others)}: this may wait for that.`
+      : `Wait a moment. If it lasts, do what the log of ${listed(nodes)} says before you touch ` +
+        "the disk.";
+  },
+  "unreachable": (nodes) =>
+    `Correct the URL of ${listed(nodes)} (its entry in --peers, or --url), its --host, its ` +
+    "certificate or the firewall.",
+  "cut-off": () =>
+    "Mend the network between them, or the URL, secret or certificate that their logs name. " +
+    "Replace no disk, and remove no node.",
+  "copies-refused": raiseLimit,
+  "keys-at-limit": raiseLimit,
+  "too-few-members": () =>
+    `Start more nodes, each with a new --id, its own --url and the cluster's ${JOIN_FLAGS}.`,
+  "ranges-in-doubt": bringDisksBack,
+  "recovering": wait,
+  "copying": onceAllAreIn((_, it) => `Wait for ${it.admin("transfers --watch")} to end.`),
+  "transfer-stalled": onceAllAreIn((nodes) =>
+    `Read the logs of ${listed(nodes)} and of the other owners, which name what fails.`
+  ),
+  "certificate-expired": () => `Check the machine's clock. ${RENEW}`,
+  "certificate-not-yet-valid": () =>
+    "Correct the machine's clock, or else send SIGHUP with a certificate that has begun.",
+  "record-unreadable": onceAllAreIn((_, it) =>
+    `Read such a key, or run ${it.admin("repair")}: the other owners then replace the record.`
+  ),
+  "outdated-store": () =>
+    "Move the file elsewhere, and keep it: it may hold the only copy of some writes. If keys " +
+    `are missing, ${storeExport("old.jsonl")} saves them for an import, which also brings ` +
+    "back the keys that were deleted since.",
+  "store-set-aside": () => "Once the cluster is healthy, delete that file, or move it elsewhere.",
+  "keys-near-limit": (nodes, it) =>
+    `${raiseLimit(nodes, it)} More nodes help too, and so do deletes once they are reaped.`,
+  "lagging": onceAllAreIn((_, it) =>
+    // Without anti-entropy the nodes keep no trees, which a repair needs.
+    it.asker.config.antiEntropyIntervalMs === 0
+      ? `Run ${it.admin("export --out all.jsonl")} and ${it.admin("import --in all.jsonl")}.`
+      : `Run ${it.admin("repair")}. If it falls behind again, look at its disk and its network.`
+  ),
+  "single-copy": (_, it) =>
+    "N cannot change. For three copies, keep clients away, and save the keys with " +
+    `${it.admin("export --complete --out all.jsonl")}. Stop all nodes, keep their directories, ` +
+    `start them with --peers on empty ones, and run ${it.admin("import --in all.jsonl")}.`,
+  "secret-refused": (nodes) =>
+    `Give ${listed(nodes)} the secret of the other members, and send SIGHUP.`,
+  "settings-differ": () => "Restart the nodes that differ, one at a time, with equal flags.",
+  "many-siblings": () =>
+    "Let clients read such a key, merge its values, and put the result with the read's context.",
+  "certificate-expiring": () => RENEW,
+  "certificate-version-1": () =>
+    "Issue a certificate with a subjectAltName from a new CA. Take the old CA out of every --ca, " +
+    "as a copy works for as long as that is trusted. Then change the secret and the token.",
+  "reload-failed": () => "Correct the files before any restart, and send SIGHUP again.",
+  "unknown-variable": (nodes) => `Restart ${oneByOne(nodes)} with the right name, or without it.`,
+  "unknown": () => "Do what the warning says: it comes from another release.",
+} as const satisfies Record<string, Step>;
+
+export type FindingCode = keyof typeof STEPS;
