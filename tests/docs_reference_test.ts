@@ -1,6 +1,6 @@
 /** The reference pages list what the code has. */
 import assert from "node:assert/strict";
-import { ADMIN_WARNING_CODES } from "../cli/admin/member_warnings.ts";
+import { STEPS } from "../lib/health/steps.ts";
 import { WARNING_CODES } from "../lib/health/warnings.ts";
 import { PROBLEM_CODES, statusOf } from "../nodes/http/problems.ts";
 import { withNode } from "../nodes/rest/rest_under_test.ts";
@@ -32,12 +32,12 @@ Deno.test("docs/monitoring.md has every event of the log, and no other", async (
   assert.deepEqual(quotedIn(firstColumn), LOG_EVENTS.toSorted());
 });
 
-Deno.test("docs/monitoring.md has every code of a warning, and no other", async () => {
-  const tables = (await docsPage("monitoring.md")).matchAll(/^\| code .*\n([^]*?)\n\n/gm);
-  assert.deepEqual(
-    [...tables].map(([, table]) => quotedIn(table.match(/^\|[^|]*/gm)?.join())),
-    [WARNING_CODES.toSorted(), ADMIN_WARNING_CODES.toSorted()],
-  );
+Deno.test("docs/recovery.md has every code of a finding, and says which nodes raise too", async () => {
+  const tables = [...(await docsPage("recovery.md")).matchAll(/^\| code .*\n([^]*?)\n\n/gm)];
+  const codes = tables.map(([, table]) => table.match(/^\|[^|]*/gm)?.join()).join();
+  assert.deepEqual(quotedIn(codes), Object.keys(STEPS).toSorted());
+  const raised = quotedIn(`${codes.replaceAll(/`[\w-]+` †/g, "")} \`peer-unreachable\``);
+  assert.deepEqual(raised, WARNING_CODES.toSorted());
 });
 
 Deno.test("docs/security.md has every path that the secret opens, and no other", async () => {

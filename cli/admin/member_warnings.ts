@@ -1,21 +1,11 @@
 /** The warnings of `admin status` that no node can raise about itself. */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
+import type { FindingCode } from "../../lib/health/steps.ts";
 import type { NodeStatus } from "../../lib/node_api/routes.ts";
 import { plural } from "../../lib/text/format.ts";
 
-/** docs/recovery.md explains each. `unknown` stands for the warnings of a node that has no codes. */
-export const ADMIN_WARNING_CODES = [
-  "down",
-  "not-ready",
-  "recovering",
-  "cut-off",
-  "secret-refused",
-  "lagging",
-  "unknown",
-] as const;
-
 export interface AdminWarning {
-  readonly code: typeof ADMIN_WARNING_CODES[number];
+  readonly code: FindingCode;
   readonly text: string;
 }
 
