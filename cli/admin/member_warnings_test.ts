@@ -5,7 +5,7 @@ import { lagWarnings } from "./member_warnings.ts";
 const lagging = (all) =>
   all.filter((each) => lagWarnings(each, all).length > 0).map(({ id }) => id);
 const holders = (share, ...keys) =>
-  keys.map((keys, i) => ({ id: `n${i + 1}`, share, keys, hints: {}, config: {} }));
+  keys.map((keys, i) => ({ id: `n${i + 1}`, share, keys, hints: {} }));
 
 Deno.test("a member lags if it lacks much of its share, or if many hints wait for it", () => {
   deepEqual(lagging(holders(1, 1_000, 1_000, 950)), []);
@@ -14,9 +14,7 @@ Deno.test("a member lags if it lacks much of its share, or if many hints wait fo
   const all = holders(0.75, 750, 750, 750, 950);
   all[3].hints = { n1: 200 };
   deepEqual(lagging(all), ["n1"]);
-  match(lagWarnings(all[0], all)[0].text, /others keep 200 hints for it.* admin repair/);
-  all[1].config = { antiEntropyIntervalMs: 0 };
-  match(lagWarnings(all[0], all)[0].text, /admin export' and an import/);
+  match(lagWarnings(all[0], all)[0].text, /others keep 200 hints for it/);
 });
 
 Deno.test("no member lags because of how keys happen to fall", () => {

@@ -1,14 +1,10 @@
-import { deepEqual, equal } from "node:assert/strict";
-import {
-  type ClusterView,
-  lossOf,
-  type MemberReport,
-  shortfallWithout,
-  whyUnhealthy,
-} from "./health.ts";
+import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
+import { findingsOf } from "./findings.ts";
+import { type ClusterView, lossOf, type MemberReport, shortfallWithout } from "./health.ts";
 
 const WELL: MemberReport = { ready: true, recovery: { status: "settled" }, peers: {} };
 const QUORUMS = { r: 2, w: 2, pr: 0, pw: 0 };
+const ASKER = { config: { ...QUORUMS, n: 3, sloppy: true, antiEntropyIntervalMs: 1_000 } };
 const NO_LOSS = { starts: [], share: 0, waitingFor: [] };
 
 /** A member that is changed to null does not answer. */
@@ -72,39 +68,81 @@ Deno.test("health: a removed owner has no data, and nobody waits for it", () => 
 
 Deno.test("health: each fault alone makes a cluster unhealthy", () => {
   const cutFrom = (id: string) => ({ peers: { [id]: { up: false } } });
+  const warning = (...warningCodes: string[]) => ({ warningCodes });
   const cases: [Changes, string[]][] = [
     [{}, []],
     [{ n1: { refusesCopies: false, peers: { n2: { up: true } } } }, []],
-    [B_IS_LOST, ["1 range is lost"]],
-    [{ n1: "removed", n2: "removed", n3: "removed", n4: lacking("b") }, ["2 ranges are lost"]],
-    [{ n2: null, n1: cutFrom("n2") }, ["n2 is down"]],
-    [{ n2: { ready: false } }, ["n2 is not ready"]],
-    [{ n2: { recovery: { status: "unconfirmed" } } }, ["n2 is unconfirmed"]],
-    [{ n2: { recovery: { status: "recovering" } } }, ["n2 is recovering"]],
-    [{ n2: lacking("b") }, ["n2 is recovering"]],
-    [{ ...B_IS_LOST, n2: lacking("ab") }, ["1 range is lost", "n2 is recovering"]],
+    [B_IS_LOST, ["ranges-lost n2,n3,n4"]],
+    [{ n2: null, n1: cutFrom("n2") }, ["down n2"]],
+    [{ n2: { ready: false } }, ["not-ready n2"]],
+    [{ n2: { recovery: { status: "unconfirmed" } } }, ["recovering n2"]],
+    [{ n2: { recovery: { status: "recovering" } } }, ["recovering n2"]],
+    [{ n2: lacking("b") }, ["recovering n2"]],
+    [{ ...B_IS_LOST, n2: lacking("ab") }, ["ranges-lost n2,n3,n4", "recovering n2"]],
     [{ n2: { memberStatus: "leaving" } }, []],
-    [{ n2: { memberStatus: null } }, ["n2 does not serve as a member"]],
-    [{ n2: { refusesCopies: true } }, ["n2 refuses new keys"]],
-    [{ n1: cutFrom("n2") }, ["some members do not reach each other"]],
-    [{ n1: { warningCodes: ["single-copy", "toString"] } }, []],
-    [{ n1: { warningCodes: ["peer-unreachable"] } }, ["some members do not reach each other"]],
-    [{ n1: { warningCodes: ["peer-unreachable"] }, n2: null }, ["n2 is down"]],
-    [{ n1: { warningCodes: ["keys-at-limit"] } }, ["n1 has reached its limit of keys"]],
-    [{ n1: { warningCodes: ["unreachable"] } }, ["n1 is not reached by its peers"]],
-    [{ n1: { warningCodes: ["transfer-stalled"] } }, ["n1 has transfers that cannot end"]],
-    [{ n1: { warningCodes: ["other-cluster"] } }, ["n1 is in contact with a second cluster"]],
-    [{ n1: cutFrom("n4"), n4: "removed" }, ["1 range is being copied after a removal"]],
-    [{ n1: { recovery: { status: "settled", ranges: 1 } } }, ["n1 is recovering"]],
-    [{ n1: { recovery: { status: "settled", doubtful: ["b"] } } }, ["1 range is in doubt"]],
+    [{ n2: { memberStatus: null } }, ["not-ready n2"]],
+    [{ n2: { refusesCopies: true } }, ["copies-refused n2"]],
+    [{ n2: { claimed: true, ...warning("other-cluster") } }, ["claimed n2"]],
+    [{ n2: { ready: false, kvAccess: "withheld" } }, ["withheld n2"]],
+    [{ n1: cutFrom("n2") }, ["cut-off n1"]],
+    [{ n1: cutFrom("n2"), n2: lacking("a", "recovering") }, ["cut-off n1", "recovering n2"]],
+    [{ n1: warning("single-copy", "toString") }, []],
+    [{ n1: warning("peer-unreachable") }, ["cut-off n1"]],
+    [{ n1: warning("peer-unreachable"), n2: null }, ["down n2"]],
+    [{ n1: { ready: false, ...warning("peer-unreachable") }, n2: cutFrom("n1") }, ["refused n1"]],
+    ...["keys-at-limit", "unreachable", "transfer-stalled", "other-cluster", "storage-failing"]
+      .map((code) => [{ n1: warning(code) }, [`${code} n1`]]),
+    [{ n1: warning("store-gone"), n3: null, n4: null }, ["store-gone n1", "down n3,n4"]],
+    [{ n1: cutFrom("n4"), n4: "removed" }, ["copying n4"]],
+    [{ n1: { recovery: { status: "settled", ranges: 1 } } }, ["recovering n1"]],
+    [{ n1: { recovery: { status: "settled", doubtful: ["b"] } } }, ["ranges-in-doubt "]],
     [{ ...B_IS_LOST, n1: { recovery: { status: "settled", doubtful: ["a", "b"] } } }, [
-      "1 range is lost",
-      "1 range is in doubt",
+      "ranges-lost n2,n3,n4",
+      "ranges-in-doubt ",
     ]],
   ];
-  for (const [changes, reasons] of cases) {
-    deepEqual(whyUnhealthy(viewWith(changes)), reasons, JSON.stringify(changes));
+  for (const [changes, expected] of cases) {
+    const grave = findingsOf(viewWith(changes), ASKER).filter(({ grave }) => grave);
+    deepEqual(
+      grave.map(({ code, nodes }) => `${code} ${nodes}`),
+      expected,
+      JSON.stringify(changes),
+    );
   }
+});
+
+Deno.test("health: a finding begins with its cost, which is told once", () => {
+  const told = (changes: Changes, config = {}) =>
+    findingsOf(viewWith(changes), { config: { ...ASKER.config, ...config } })
+      .map(({ share, text }) => `${share} ${text}`);
+  deepEqual(told({ n1: null }), ["0 n1 is down. Gets and puts work."]);
+  deepEqual(told({ n2: null, n3: null, n4: null }), [
+    "1 100.0% of the keys cannot be read or written, because n2, n3 and n4 are down.",
+  ]);
+  deepEqual(told({ n1: null, n2: null }), [
+    "0 n1 and n2 are down. Gets and puts work. For 75.0% of the keys, fewer than R=2 owners " +
+    "answer, so a get may miss the latest write.",
+  ]);
+  deepEqual(told({ n1: null, n2: { refusesCopies: true } }, { sloppy: false }), [
+    "0.75 75.0% of the keys cannot be written, because n1 is down. Gets work.",
+    "0 n2 refuses new keys.",
+  ]);
+  doesNotMatch(told({ n1: null, n2: { warningCodes: ["keys-at-limit"] } }).join(), /puts work/i);
+  const alone = {
+    ranges: [{ start: "a", share: 1, primaries: ["n1"] }],
+    members: new Map([["n1", WELL]]),
+  };
+  const [{ code, share, grave }] = findingsOf(alone, ASKER);
+  deepEqual([code, share, grave], ["too-few-members", 1, true]);
+});
+
+Deno.test("health: commands run as printed, and what members share is quoted once", () => {
+  const lags = { warningCodes: ["lagging"], warnings: ["it lags"] };
+  const urls = new Map([["n1", "http://a:1"]]);
+  const asker = { ...ASKER, urls, flags: ["--secret-file", "my secret"] };
+  const [{ text, next }] = findingsOf(viewWith({ n2: lags, n3: lags }), asker);
+  equal(text, "n2 and n3: it lags.");
+  match(next, /^Run `deno task admin repair --url http:\/\/a:1 --secret-file 'my secret'`/);
 });
 
 Deno.test("health: a member may stop only if enough other owners count", () => {
@@ -113,7 +151,7 @@ Deno.test("health: a member may stop only if enough other owners count", () => {
     [null, "is down"],
     ["removed", "was removed"],
     [{ ready: false }, "is not ready"],
-    [{ recovery: { status: "unconfirmed" } }, "is unconfirmed"],
+    [{ recovery: { status: "unconfirmed" } }, "is recovering"],
     [{ refusesCopies: true }, "refuses new keys"],
     [lacking("b"), "lacks the data of some ranges"],
   ];

@@ -32,7 +32,7 @@ inDirectory.test("key limit: a node warns, refuses only new keys, and opens abov
     assert.equal(await statusOf("PUT", "/kv/k9"), 200);
     const { status, body } = await ask(node, "PUT", "/kv/new");
     assert.deepEqual([status, body.definite], [507, true]);
-    assert.match(body.detail, /limit of 10 keys.*--keys-max/);
+    assert.match(body.detail, /limit of 10 keys/);
     await node.end("SIGTERM");
     assert.deepEqual((await node.stderr).match(/(?<=keys of at most 10, and ).* new ones/g), [
       "will soon refuse new ones",
@@ -140,7 +140,7 @@ Deno.test("key limit: a node whose store is full says once that transfers to it 
   const full = recordsMaxFor(100);
   for (keys of [100, full - 1, full, full + 1]) limit.watch();
   assert.deepEqual(lines.map((line) => line.includes("no transfer to it")), [false, true]);
-  assert.match(limit.warnings[0].text, /no transfer to it.*--keys-max/);
+  assert.match(limit.warnings[0].text, /no transfer to it/);
 });
 
 Deno.test("key limit: the default follows the heap or the memory, whichever is scarcer", () => {

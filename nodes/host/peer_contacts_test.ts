@@ -136,7 +136,7 @@ Deno.test("a node with peers is claimed until its claimants are of its cluster, 
     contacts.onClaim(`http://${sender}`);
   }
   deepEqual([contacts.isClaimed, contacts.claim], [true, null]);
-  match(textsOf(contacts)[0] ?? "", /at http:\/\/n2, .* on both to see which has the data to keep/);
+  match(textsOf(contacts)[0] ?? "", /at http:\/\/n2, takes this node for its member 'n1'/);
   call("n3", "first");
   deepEqual([contacts.isClaimed, textsOf(contacts).length], [true, 1]);
   call("n2", "first");

@@ -36,6 +36,8 @@ export interface NodeStore {
   readonly warnings: (namesKeys: boolean) => Warning[];
 }
 
+/** A key that only an outdated file has was either deleted and reaped, or is the last copy. */
+const MAY_BE_LAST = ". That file may hold the only copy of some writes";
 const WARNINGS_MAX = 20;
 /** Other reports are warnings. `change_log.ts` tells when writes begin to fail and when they work again. */
 const LEVELS: Partial<Record<StorageReport["kind"], keyof NodeLog>> = {
@@ -75,7 +77,7 @@ export async function openNodeStore(options: StoreOptions): Promise<NodeStore> {
       warnings: (namesKeys) => [
         ...earlier.filter(exists).map((path): Warning => ({
           code: "outdated-store",
-          text: `an outdated store was set aside as ${path}`,
+          text: `an outdated store was set aside as ${path}${MAY_BE_LAST}`,
         })),
         ...setAside.filter(({ movedTo }) => exists(movedTo)).map((report): Warning => ({
           code: report.label === "outdated" ? "outdated-store" : "store-set-aside",
@@ -116,10 +118,7 @@ async function requireRefill(
   }
 }
 
-/**
- * A key that only this file has was either deleted and reaped, or is the last copy. Under the name that it
- * advises, the node warns of the file, and `admin status` does not ask for it back.
- */
+/** Under the name that this advises, the node warns of the file, and `admin status` asks no more for it. */
 export function outdatedError(kv: string, reason: string): StartError {
   const moves = renamesOf(kv, asideName(kv, "outdated")).filter(([from]) => exists(from))
     .map((paths) => `mv ${paths.map(quoted).join(" ")}`);
@@ -138,9 +137,8 @@ function oneLine(text: string): string {
 function describeReport(report: StorageReport, namesKeys: boolean): string {
   switch (report.kind) {
     case "file-set-aside":
-      return `the store ${report.path} was set aside as ${report.movedTo}: ${
-        oneLine(report.reason)
-      }`;
+      return `the store ${report.path} was set aside as ${report.movedTo}: ` +
+        oneLine(report.reason) + (report.label === "outdated" ? MAY_BE_LAST : "");
     case "record-unreadable": {
       const { key, reason } = report.record;
       return `a record cannot be read${namesKeys ? ` (key ${key ?? "unknown"}): ${reason}` : ""}`;

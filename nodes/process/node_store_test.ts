@@ -18,14 +18,16 @@ onFile.test("each start warns of an outdated file for as long as it exists", asy
   deepEqual(await warningsAtStart(kv), []);
   const warnings = [...await warningsAtStart(kv, "it is old"), ...await warningsAtStart(kv)];
   equal(warnings.length, 2);
-  for (const warning of warnings) match(warning, /outdated-.* may hold the only copy .*: keep it/);
+  for (const warning of warnings) {
+    match(warning, /outdated-.* may hold the only copy of some writes$/);
+  }
   Deno.removeSync(/set aside as (.+Z)\./.exec(warnings[1] ?? "")?.[1] as string);
   deepEqual(await warningsAtStart(kv), []);
 });
 
 onFile.test("a file without records is not said to hold the only copy of anything", async (kv) => {
   await warningsAtStart(kv);
-  match(String(await warningsAtStart(kv, "it is claimed", true)), /unused-.* Delete that file/);
+  match(String(await warningsAtStart(kv, "it is claimed", true)), /unused-.*: it is claimed$/);
   deepEqual(await warningsAtStart(kv), []);
 });
 

@@ -64,7 +64,7 @@ Deno.test("a lone node on a replaced disk has lost its ranges until that is acce
       });
     const { lostRanges, warnings, recovery: { neverComplete } } = await status();
     equal(lostRanges, 4_096);
-    match(warnings.join(), /4096 ranges \(100\.0% of the ring\).* disks of n1: .*accept-loss/);
+    match(warnings.join(), /4,096 ranges \(100\.0% of the ring\) whose data is lost/);
     equal((await problemOf(await send("/kv/k"))).type, "range-lost");
     for (const wrong of [undefined, "all", ["7"], [null]]) {
       match(

@@ -24,7 +24,8 @@ export async function planChange(
   const plan = await asProblem(() => cluster.planChange(request));
   await live.refreshAnew();
   const { examined } = live;
-  return { ...plan, warnings: examined ? risksOf(examined.view, examined.asker, plan) : [] };
+  const warnings = examined === null ? [] : risksOf(examined.view, examined.asker, plan);
+  return warnings.length === 0 ? plan : { ...plan, warnings };
 }
 
 /** Commits a plan. Throws {@link ProblemError}. */
