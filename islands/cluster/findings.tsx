@@ -14,8 +14,10 @@ export function FindingsFold({ model }: ModelProps) {
   if (gravest === undefined) return null;
   return (
     <details class="fold findings">
-      <summary class="fold-warning">
-        {gravest.grave ? "not healthy" : plural(findings.length, "warning")}
+      <summary>
+        <span class="fold-warning">
+          {gravest.grave ? "not healthy" : plural(findings.length, "warning")}
+        </span>
       </summary>
       <div class="fold-content">
         {findings.map((finding) => <FindingText key={finding.code} finding={finding} />)}

@@ -18,9 +18,12 @@ export function LostNote({ model }: ModelProps) {
       <p role="alert">
         <strong>Not healthy:</strong> {losses.map(({ text }) => text).join(" ")}
       </p>
-      <p>
-        Next: <Worded text={losses[0]?.next ?? ""} />
-      </p>
+      <details class="confirm">
+        <summary>Next step</summary>
+        <p>
+          <Worded text={losses[0]?.next ?? ""} />
+        </p>
+      </details>
       {!isAttached && (
         // The key closes the confirmation when the ranges are other ones than it has shown.
         <details class="confirm" key={planId}>
