@@ -154,10 +154,26 @@ const EVIDENCE: Partial<Record<Condition, readonly string[]>> = {
   recovering: [],
 };
 
+/** How the reason of a silence goes on after "certificate". */
+const BAD_CERTIFICATES = [
+  ["certificate-expired", "has expired"],
+  ["certificate-not-yet-valid", "is not yet valid"],
+  ["unreachable", "that is not trusted"],
+] as const;
+
 function conditions(it: Situation): Cause[] {
   const { view: { members }, asker: { silences } } = it;
   const lost = new Set(it.losses.lost.starts);
   const displaced = it.membersIn("down").filter((id) => silences?.get(id)?.isStranger);
+  // Such a node runs, and no new connection can fetch its own warning.
+  const certificates = BAD_CERTIFICATES.map(([code, words]): Cause => {
+    const nodes = it.membersIn("down").filter((id) =>
+      silences?.get(id)?.reason.includes(`certificate ${words}`)
+    );
+    const cause = `the certificate of ${listed(nodes)} is refused`;
+    return { code, nodes, cause, details: silence(nodes, it) };
+  });
+  const distrusted = certificates.flatMap(({ nodes }) => nodes);
   // The other owners of its ranges have them, and it has yet to copy them.
   const behind = it.membersIn(null).filter((id) => {
     const { neverComplete = [], ranges = 0 } = members.get(id)?.recovery ?? {};
@@ -165,7 +181,7 @@ function conditions(it: Situation): Cause[] {
   });
   const found = (Object.keys(CONDITIONS) as Condition[]).map((code): Cause => {
     const own = [...it.membersIn(code), ...code === "recovering" ? behind : []];
-    const nodes = own.filter((id) => !displaced.includes(id));
+    const nodes = own.filter((id) => !displaced.includes(id) && !distrusted.includes(id));
     const details = code === "down"
       ? silence(nodes, it)
       : code === "recovering"
@@ -174,7 +190,11 @@ function conditions(it: Situation): Cause[] {
     return { code, nodes, cause: predicated(nodes, CONDITIONS[code]), details };
   });
   const cause = `another cluster answers at the address of ${listed(displaced)}`;
-  return [{ code: "displaced", nodes: displaced, cause, details: [] } as const, ...found]
+  return [
+    { code: "displaced", nodes: displaced, cause, details: [] } as const,
+    ...certificates,
+    ...found,
+  ]
     .filter(({ nodes }) => nodes.length > 0);
 }
 

@@ -42,8 +42,11 @@ function command(
       args.includes("--cert") ? "--allow-net" : "--allow-net=127.0.0.1,0.0.0.0",
       `--allow-read=${directory}`,
       `--allow-write=${directory}`,
-      // It must keep to the ports of its test's lane, and to the suite's seed.
-      "--allow-env=DYNAMO_FREE_PORTS_SHARE,DYNAMO_TEST_SEED",
+      // It must keep to the ports of its test's lane, and to the suite's seed. A list outweighs the
+      // bare flag.
+      ...denoFlags.includes("--allow-env")
+        ? []
+        : ["--allow-env=DYNAMO_FREE_PORTS_SHARE,DYNAMO_TEST_SEED"],
       ...denoFlags,
       PROGRAM,
       "--kv",

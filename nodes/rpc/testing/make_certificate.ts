@@ -18,6 +18,8 @@ interface CertificateOptions {
   readonly issuer?: TestCertificate;
   readonly isCa?: boolean;
   readonly ip?: string;
+  /** A host name that it is for, beside `ip`. */
+  readonly host?: string;
   /** As `openssl x509 -req` makes it without extensions. Its only host is its `name`. */
   readonly isVersion1?: boolean;
   /** From now. */
@@ -26,7 +28,7 @@ interface CertificateOptions {
 }
 
 const [SEQUENCE, SET, BOOLEAN, INTEGER, BITS, OCTETS, OID, TEXT] = [48, 49, 1, 2, 3, 4, 6, 12];
-const [UTC_TIME, VERSION, EXTENSIONS, IP_ADDRESS] = [0x17, 0xa0, 0xa3, 0x87];
+const [UTC_TIME, VERSION, EXTENSIONS, DNS_NAME, IP_ADDRESS] = [0x17, 0xa0, 0xa3, 0x82, 0x87];
 
 function der(tag: number, ...parts: ArrayLike<number>[]): Buffer {
   const content = Buffer.concat(parts.map((part) => Uint8Array.from(part)));
@@ -54,8 +56,9 @@ export function makeCertificate(options: CertificateOptions = {}): TestCertifica
   const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const key = privateKey.export({ type: "pkcs8", format: "pem" }) as string;
   const endsAtMs = Math.floor((Date.now() + endsInMs) / 1_000) * 1_000;
+  const names = options.host === undefined ? [] : [der(DNS_NAME, Buffer.from(options.host))];
   const extensions = [
-    extension("551d11", der(IP_ADDRESS, ip.split(".").map(Number))),
+    extension("551d11", ...names, der(IP_ADDRESS, ip.split(".").map(Number))),
     extension("551d13", ...isCa ? [der(BOOLEAN, [255])] : []),
   ];
   const signed = der(
