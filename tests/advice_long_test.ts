@@ -372,15 +372,18 @@ stories(
   }, moveAway("n2")],
   ["two are, and no other node has all their keys", async (it) => {
     const backups = Object.entries(await outdatedBackups(it, ["n2", "n3"]));
-    it.logs = await Promise.all(backups.map(([id, flags]) => it.refusal(id, flags)));
-  }, ["down n2,n3", /do what its log says before you touch its disk/, async (it) => {
-    for (const log of it.logs) {
+    // The first to decide may end before it has answered the other, which then waits for it.
+    await Promise.all(backups.map(async ([id, flags]) => {
+      const log = await it.refusal(id, flags);
+      const isIt = ({ code, nodes }) => code === "down" && nodes.includes(id);
+      const { next } = (await it.untilStatus(`${id} is down`, (all) => all.some(isIt))).find(isIt);
+      match(next, /do what its log says before you touch its disk/);
       match(log, /set it aside with `mv .*`, and start the node again/);
       await it.run(log, "mv ");
-    }
-    await it.startAll(() => ({}), ["n2", "n3"]);
+      await it.start(id);
+    }));
     await it.untilStatus("the copying ends", ([{ next }]) => /accept-loss/.test(next));
-  }], [
+  }, [
     "ranges-lost n2,n3",
     /^Merge each missing disk.* bring back keys that were deleted/,
     async (it, next) => {

@@ -2,15 +2,26 @@
 import type { Survey } from "../../cluster/client/loss.ts";
 import { type Finding, findingsOf } from "../../lib/health/findings.ts";
 import type { Losses } from "../../lib/health/losses.ts";
-import type { Asker } from "../../lib/health/situation.ts";
+import type { Asker, Silence } from "../../lib/health/situation.ts";
 import type { Access } from "./access.ts";
 import { wrapped } from "./output.ts";
 
+/** The words with which the client tells that a node runs at a silent member's address. */
+const SILENCES: readonly (readonly [string, Silence["code"]])[] = [
+  ["is a node of another cluster", "displaced"],
+  ["certificate has expired", "certificate-expired"],
+  ["certificate is not yet valid", "certificate-not-yet-valid"],
+  ["certificate that is not trusted", "unreachable"],
+];
+
 export function askerOf(access: Access, { cluster }: Survey): Asker {
-  const silences = cluster.unreached.map(({ id, url, failure: { message }, isStranger }) => {
+  const silences = cluster.unreached.map(({ id, url, failure: { message } }) => {
     // Without the address, members that fail alike are told together.
     const reason = message.replace(url, "it").replace(/^it is (down|unreachable): /, "");
-    return [id, { reason, isStranger }] as const;
+    return [id, {
+      reason,
+      code: SILENCES.find(([words]) => message.includes(words))?.[1],
+    }] as const;
   });
   return {
     config: cluster.reached[0].status.config,

@@ -18,8 +18,7 @@ interface Known {
 }
 
 export type ReachedMember = Known & { readonly status: NodeStatus };
-/** `isStranger`: a node of another cluster answers at its address. */
-type UnreachedMember = Known & { readonly failure: ClusterError; readonly isStranger: boolean };
+type UnreachedMember = Known & { readonly failure: ClusterError };
 
 export interface Members {
   /** All members, also those that are leaving, sorted by id. */
@@ -29,8 +28,6 @@ export interface Members {
 }
 
 type Answers = Map<string, NodeStatus | ClusterError>;
-
-const STRANGER = "is a node of another cluster";
 
 /**
  * The nodes at `down` are known not to run, so nothing waits for them. Throws {@link ClusterError} if no
@@ -58,7 +55,7 @@ export async function findMembers(
     if (unasked.size === 0) return clusterOf(answers);
     for (const [url, answer] of await askAll([...unasked])) {
       const belongs = answer instanceof ClusterError || isSameCluster(first[1], answer);
-      answers.set(url, belongs ? answer : failed(`${url} ${STRANGER}`));
+      answers.set(url, belongs ? answer : failed(`${url} is a node of another cluster`));
     }
   }
 }
@@ -110,7 +107,7 @@ function clusterOf(answers: Answers): Members {
       const url = known[0] as string;
       const answer = answers.get(url) as NodeStatus | ClusterError;
       const failure = answer instanceof ClusterError ? answer : failed(`${url} is '${answer.id}'`);
-      return { id, url, isLeaving, failure, isStranger: failure.message.endsWith(STRANGER) };
+      return { id, url, isLeaving, failure };
     });
   const [first, ...others] = members.filter((member) => "status" in member);
   const unreached = members.filter((member) => "failure" in member);

@@ -20,7 +20,7 @@ export function FindingsFold({ model }: ModelProps) {
         </span>
       </summary>
       <div class="fold-content">
-        {findings.map((finding) => <FindingText key={finding.code} finding={finding} />)}
+        {findings.map((finding) => <FindingText key={finding.text} finding={finding} />)}
       </div>
     </details>
   );

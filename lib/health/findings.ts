@@ -5,7 +5,7 @@
 import type { NodeId } from "../dynamo/types/ids.ts";
 import { formatRanges, formatShare, listed, plural } from "../text/format.ts";
 import { type Cost, costOf } from "./cost.ts";
-import { type ClusterView, type Condition, CONDITIONS, type RangeView, shareOf } from "./health.ts";
+import { type ClusterView, conditionOf, CONDITIONS, type RangeView, shareOf } from "./health.ts";
 import { namesOf } from "./losses.ts";
 import { type Asker, predicated, quotes, sentences, Situation } from "./situation.ts";
 import { type FindingCode, isThin, STEPS } from "./steps.ts";
@@ -148,54 +148,46 @@ interface Cause extends Pick<Seen, "code" | "nodes"> {
 }
 
 /** The warnings that say more about a condition, where they have other codes than it. */
-const EVIDENCE: Partial<Record<Condition, readonly string[]>> = {
+const EVIDENCE: Partial<Record<FindingCode, readonly string[]>> = {
   refused: ["peer-unreachable"],
   withheld: ["not-ready"],
   recovering: [],
 };
 
-/** How the reason of a silence goes on after "certificate". */
-const BAD_CERTIFICATES = [
-  ["certificate-expired", "has expired"],
-  ["certificate-not-yet-valid", "is not yet valid"],
-  ["unreachable", "that is not trusted"],
-] as const;
+/** A node that runs, and still gives no report. */
+const SILENCES = {
+  "displaced": "has a node of another cluster at its address",
+  "certificate-expired": "has an expired certificate",
+  "certificate-not-yet-valid": "has a certificate that is not valid yet",
+} as const;
 
 function conditions(it: Situation): Cause[] {
-  const { view: { members }, asker: { silences } } = it;
+  const { members } = it.view;
   const lost = new Set(it.losses.lost.starts);
-  const displaced = it.membersIn("down").filter((id) => silences?.get(id)?.isStranger);
-  // Such a node runs, and no new connection can fetch its own warning.
-  const certificates = BAD_CERTIFICATES.map(([code, words]): Cause => {
-    const nodes = it.membersIn("down").filter((id) =>
-      silences?.get(id)?.reason.includes(`certificate ${words}`)
-    );
-    const cause = `the certificate of ${listed(nodes)} is refused`;
-    return { code, nodes, cause, details: silence(nodes, it) };
+  const codeOf = (id: NodeId): FindingCode | null => {
+    const report = members.get(id) ?? null;
+    if (report === null) return it.asker.silences?.get(id)?.code ?? "down";
+    // The other owners of its ranges have them, and it has yet to copy them.
+    const { neverComplete = [], ranges = 0 } = report.recovery;
+    const isBehind = ranges > 0 || neverComplete.some((start) => !lost.has(start));
+    return conditionOf(report) ?? (isBehind ? "recovering" : null);
+  };
+  const coded = [...members.keys()].map((id) => [id, codeOf(id)] as const);
+  const predicates = Object.entries({ ...SILENCES, ...CONDITIONS }) as [FindingCode, string][];
+  return predicates.flatMap(([code, predicate]) => {
+    const nodes = coded.filter(([, own]) => own === code).map(([id]) => id);
+    if (nodes.length === 0) return [];
+    const outsiders = nodes.filter((id) => code === "not-ready" && members.get(id)?.ready);
+    const details = [
+      ...silence(nodes.filter((id) => !members.get(id)), it),
+      ...quotes([
+        ...it.warnings(EVIDENCE[code] ?? [code], nodes),
+        ...outsiders.map((id) => [id, "it does not take itself for a member"] as const),
+      ]),
+      code === "recovering" && progress(nodes, it),
+    ];
+    return [{ code, nodes, cause: predicated(nodes, predicate), details }];
   });
-  const distrusted = certificates.flatMap(({ nodes }) => nodes);
-  // The other owners of its ranges have them, and it has yet to copy them.
-  const behind = it.membersIn(null).filter((id) => {
-    const { neverComplete = [], ranges = 0 } = members.get(id)?.recovery ?? {};
-    return ranges > 0 || neverComplete.some((start) => !lost.has(start));
-  });
-  const found = (Object.keys(CONDITIONS) as Condition[]).map((code): Cause => {
-    const own = [...it.membersIn(code), ...code === "recovering" ? behind : []];
-    const nodes = own.filter((id) => !displaced.includes(id) && !distrusted.includes(id));
-    const details = code === "down"
-      ? silence(nodes, it)
-      : code === "recovering"
-      ? [progress(nodes, it)]
-      : quotes(it.warnings(EVIDENCE[code] ?? [code], nodes));
-    return { code, nodes, cause: predicated(nodes, CONDITIONS[code]), details };
-  });
-  const cause = `another cluster answers at the address of ${listed(displaced)}`;
-  return [
-    { code: "displaced", nodes: displaced, cause, details: [] } as const,
-    ...certificates,
-    ...found,
-  ]
-    .filter(({ nodes }) => nodes.length > 0);
 }
 
 function silence(nodes: readonly NodeId[], { view, asker }: Situation): (string | false)[] {

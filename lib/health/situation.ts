@@ -7,6 +7,16 @@ import type { Quorums } from "./cost.ts";
 import { type ClusterView, type Condition, conditionOf } from "./health.ts";
 import { type Losses, lossesOf } from "./losses.ts";
 
+export interface Silence {
+  readonly reason: string;
+  readonly code?:
+    | "displaced"
+    | "certificate-expired"
+    | "certificate-not-yet-valid"
+    | "unreachable"
+    | undefined;
+}
+
 /** What the one who asks knows beside the members' reports. */
 export interface Asker {
   readonly config: Quorums & Pick<ClusterConfig, "n" | "antiEntropyIntervalMs">;
@@ -14,11 +24,8 @@ export interface Asker {
   readonly urls?: ReadonlyMap<NodeId, string>;
   /** What `admin` needs beside `--url`, such as the secret's file. */
   readonly flags?: readonly string[];
-  /** Why members do not answer. `isStranger`: a node of another cluster answers in their place. */
-  readonly silences?: ReadonlyMap<
-    NodeId,
-    { readonly reason: string; readonly isStranger: boolean }
-  >;
+  /** Why members do not answer. With a `code`, a node runs at that address. */
+  readonly silences?: ReadonlyMap<NodeId, Silence>;
 }
 
 /** The texts that a finding quotes at most. */

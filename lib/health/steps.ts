@@ -105,7 +105,7 @@ export const STEPS = {
     "If the file was only renamed, rename it back. Otherwise stop no node, as that ends the " +
     `data, until ${it.admin("export --partial --out rescued.jsonl")} has saved the keys, and ` +
     `you have a copy of the secret. Then start ${oneByOne(nodes)} on an empty directory. Once ` +
-    `all members are ready, run ${it.admin("import --in rescued.jsonl")}.`,
+    `all members are ready, run ${it.admin("import --in rescued.jsonl")}, and status again.`,
   "claimed": merge,
   "other-cluster": merge,
   "displaced": merge,

@@ -29,7 +29,9 @@ export function siblingWarnings(
   if (crowded.length === 0) return [];
   const shown = crowded.slice(0, 3).map((key) => `'${key.slice(0, 60)}'`).join(", ");
   const examples = namesKeys ? `, for example ${shown}` : "";
-  const text = `${crowded.length} keys have ${siblingsWarn} siblings or more${examples}`;
+  const text = `${
+    plural(crowded.length, "key has", "keys have")
+  } ${siblingsWarn} siblings or more${examples}`;
   return [{ code: "many-siblings", text }];
 }
 
