@@ -8,8 +8,7 @@
  *   over. A version is obsolete when another's clock covers its dot. Exact: concurrent writes
  *   through one coordinator stay siblings, and nothing superseded survives.
  * - `vector-clock`, the paper's: a version is known by its clock alone. One server's counter cannot
- *   tell two concurrent writers apart, so a coordinator that is given a stale context must keep
- *   everything it has, and siblings multiply. Clocks are truncated, as in section 4.4.
+ *   tell two concurrent writers apart, so their versions share a clock, and siblings multiply. Clocks are truncated, as in section 4.4.
  * - `lww`, last writer wins: a wall-clock stamp decides, and concurrent writes are lost. It is the
  *   negative control of the checkers.
  */
@@ -126,19 +125,23 @@ const vectorClock: Versioning = {
   isExact: false,
   write(siblings, { actor, context, value, contentType, nowUs }) {
     const survivors = siblings.filter((sibling) => !isCoveredBy(sibling.clock, context.clock));
-    const known = siblings.reduce((clock, s) => mergeClocks(clock, s.clock), context.clock);
+    // The paper's new clock is the context with this actor's next counter. That counter would hide
+    // what the actor has written since the context, so those versions take the new clock too.
+    const seen = counterOf(context.clock, actor);
+    const hidden = survivors.filter(({ clock }) => counterOf(clock, actor) > seen);
+    const known = hidden.reduce((clock, each) => mergeClocks(clock, each.clock), context.clock);
     const counter = counterOf(known, actor) + 1;
-    // With survivors the new clock must not dominate them, and one counter cannot say so: they all
-    // take the new clock. That is the sibling explosion.
     const clock = truncateClock(withEntry(known, [actor, counter, nowUs]), CLOCK_ENTRIES_MAX);
     const version: Version = { value, contentType, dot: [actor, counter], clock, stampUs: nowUs };
-    const restamped = survivors.map((survivor) => ({ ...survivor, clock }));
+    const kept = survivors.map((each) =>
+      isCoveredBy(each.clock, known) ? { ...each, clock } : each
+    );
     return {
-      siblings: sorted([...restamped, version]),
+      siblings: sorted([...kept, version]),
       version,
-      // Among survivors the new clock covers what the writer never saw, so it keeps its old context:
-      // its next write will leave this one as a sibling rather than destroy another's.
-      context: { clock: survivors.length === 0 ? clock : context.clock, stampUs: nowUs },
+      // A shared clock covers what the writer never saw, so it keeps its old context: its next write
+      // leaves this one as a sibling rather than destroy another's. That is the sibling explosion.
+      context: { clock: hidden.length === 0 ? clock : context.clock, stampUs: nowUs },
     };
   },
   merge(a, b) {

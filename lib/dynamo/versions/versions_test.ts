@@ -306,6 +306,23 @@ Deno.test("versions: with vector-clock a blind write restamps what it leaves bes
   assert.deepEqual(both.siblings, [both.version]);
 });
 
+Deno.test("versions: with vector-clock, Figure 3 of the paper comes out", () => {
+  const { write } = versioning("vector-clock");
+  const by = (actor: string, siblings: Siblings, context: CausalContext) =>
+    write(siblings, { actor, context, value: "", contentType: "", nowUs: 1 });
+  const clocks = ({ siblings }) =>
+    siblings.map(({ clock }) => clock.map(([actor, counter]) => actor + counter).join(" "));
+  const d1 = by("x", [], EMPTY_CONTEXT);
+  const d2 = by("x", d1.siblings, d1.context);
+  const d3 = by("y", d2.siblings, d2.context);
+  const d4 = by("z", d3.siblings, d2.context);
+  assert.deepEqual(clocks(d4), ["x2 y1", "x2 z1"]);
+  assert.deepEqual(clocks(by("x", d4.siblings, contextOf(d4.siblings))), ["x3 y1 z1"]);
+  assert.deepEqual(clocks(by("z", d4.siblings, d4.context)), ["x2 y1", "x2 z2"]);
+  // Only the version that z's counter would hide takes the new clock.
+  assert.deepEqual(clocks(by("z", d4.siblings, d2.context)), ["x2 y1", "x2 z2", "x2 z2"]);
+});
+
 for (const mode of VERSION_MODES) {
   Deno.test(`versions: merge is commutative, associative and idempotent (${mode})`, () => {
     const { merge } = versioning(mode);
@@ -331,13 +348,13 @@ for (const mode of VERSION_MODES) {
 }
 
 Deno.test("versions: 100 interleaved writers leave 2 siblings with dvv, 100 with vector-clock", () => {
-  const interleaved = (mode: VersionMode) => {
+  const interleaved = (mode: VersionMode, actors = "a") => {
     const rules = versioning(mode);
     const contexts: (CausalContext | null)[] = [null, null];
     let siblings: Siblings = [];
     for (let write = 0; write < 100; write++) {
       const written = rules.write(siblings, {
-        actor: "a",
+        actor: actors[write % actors.length],
         context: contexts[write % 2] ?? EMPTY_CONTEXT,
         value: `w${write}`,
         contentType: "",
@@ -350,6 +367,7 @@ Deno.test("versions: 100 interleaved writers leave 2 siblings with dvv, 100 with
   };
   assert.equal(interleaved("dvv"), 2);
   assert.equal(interleaved("vector-clock"), 100);
+  assert.equal(interleaved("vector-clock", "ab"), 2, "each writer has a coordinator of its own");
 });
 
 Deno.test("versions: the context of a write covers its own dot, but not an adjacent one", () => {
