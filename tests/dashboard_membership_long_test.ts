@@ -3,10 +3,11 @@ import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import type { ClusterDetail } from "../contract/api.ts";
 import { Ring } from "../lib/dynamo/ring/ring.ts";
-import { formatRanges } from "../lib/text/format.ts";
+import { formatRanges, formatShare, plural } from "../lib/text/format.ts";
 import { checkPage, get, hydrated, inBrowser, openTab } from "./dashboard_session.ts";
 import { until } from "./until.ts";
 
+const ACCEPT_LOSS = ".lost summary:has-text('Accept the loss')";
 const inMenu = (label: string) => `.node-menu button:text-is('${label}')`;
 
 async function act(page: Page, label: string, id: string, state: string): Promise<void> {
@@ -15,8 +16,12 @@ async function act(page: Page, label: string, id: string, state: string): Promis
   await page.waitForSelector(`.disc[aria-label^='${id}, ${state}']`);
 }
 
+/** Ranges as a finding words them. */
+const keysOf = ({ ranges, share }: { ranges: number; share: number }) =>
+  `${formatShare(share)} of the keys (${plural(ranges, "range")})`;
+
 /** The ranges that only these nodes own, as the page words them, and a key of one of them. */
-async function ownedBy(api: string, ids: string[]): Promise<{ extent: string; key: string }> {
+async function ownedBy(api: string, ids: string[]) {
   const detail: ClusterDetail = await (await fetch(api)).json();
   const ring = new Ring(detail.ring!, detail.config.n);
   const areTheirs = (owners: readonly string[]) => owners.every((id) => ids.includes(id));
@@ -25,7 +30,8 @@ async function ownedBy(api: string, ids: string[]): Promise<{ extent: string; ke
   const key = Array.from({ length: 5_000 }, (_, i) => `k${i}`)
     .find((each) => areTheirs(ring.primariesOfKey(each)));
   assert.ok(key !== undefined, `${ids} must own a range together`);
-  return { extent: formatRanges({ ranges: ranges.length, share }), key };
+  const owned = { ranges: ranges.length, share };
+  return { extent: formatRanges(owned), keys: keysOf(owned), key };
 }
 
 /** The nodes with arcs in the ring's drawing, by their fill. */
@@ -107,9 +113,15 @@ Deno.test("a dead node is removed, and another one replaced, each after its plan
     await hydrated(page);
     const kill = (id: string) => act(page, "Crash", id, "killed");
     await kill("n1");
+    await page.click(".findings summary:has-text('not healthy')");
+    await page.waitForSelector(".findings p:has-text('n1 is down')");
+    assert.match(await page.innerText(".findings"), /^Next: Start n1 again.* admin remove n1 /m);
+    await checkPage(page, "the findings", ".findings");
+    await page.click(".findings summary");
     await act(page, "Remove", "n1", "killed");
     await page.waitForSelector("#plan-title:text-is('If n1 is removed')");
     assert.match(await page.innerText(".plan"), /n1 is dead, .* copy from the other replicas/);
+    assert.doesNotMatch(await page.innerText(".plan"), /destroy/);
     assert.ok(await page.locator(".stage .ghost").count() > 30, "the ring shows what would move");
     await page.click("button:has-text('Commit: n1 is removed')");
     await page.waitForSelector(".change :text('Done: n1 is removed')");
@@ -126,7 +138,7 @@ Deno.test("a dead node is removed, and another one replaced, each after its plan
       "a wipe that loses ranges warns first, and the loss shows until it is accepted",
       async () => {
         const api = `${dashboard.url}/api/clusters/demo`;
-        const { extent, key } = await ownedBy(api, ["n3", "n4", "n5"]);
+        const { extent, keys, key } = await ownedBy(api, ["n3", "n4", "n5"]);
         const accept = (query: string) => fetch(`${api}/accept-loss?${query}`, { method: "POST" });
         assert.match((await (await accept("plan=true")).json()).detail, /no range is lost/);
         for (const id of ["n3", "n4", "n5"]) await kill(id);
@@ -134,7 +146,7 @@ Deno.test("a dead node is removed, and another one replaced, each after its plan
         await page.click(".disc[aria-label^='n5, ']");
         await page.waitForSelector(`${inMenu("Restart")}:enabled`);
         assert.equal(
-          await page.locator(".lost :text('Lost:')").count(),
+          await page.locator(".lost :text('are lost')").count(),
           0,
           "n5 still has its disk",
         );
@@ -142,18 +154,19 @@ Deno.test("a dead node is removed, and another one replaced, each after its plan
         await page.waitForSelector(`.node-menu .confirm :text('This loses ${extent}.')`);
         await checkPage(page, "before a wipe that loses ranges", ".node-menu");
         await page.click(inMenu("Wipe"));
-        await page.waitForSelector(`.lost :text-is('Lost: ${extent}.')`);
-        assert.match(await page.innerText(".lost"), /waits for earlier disks of n3, n4, n5\./);
+        await page.waitForSelector(`.lost :text('${keys} are lost')`);
         await until("the owners have copied from each other", async () => {
           const { nodes }: ClusterDetail = await (await fetch(api)).json();
           return nodes.every(({ status }) => status?.recovery.status === "settled");
         });
+        await page.click(".lost summary:text-is('Next step')");
+        await page.waitForSelector(".lost :text('the earlier disk of n3, n4 or n5,')");
 
         await openTab(page, "keys");
         await page.fill(".key-form [name=key]", key);
         await get(page);
         await page.waitForSelector('.drawer .problem:has-text("range is lost")');
-        await page.click(".lost summary");
+        await page.click(ACCEPT_LOSS);
         await checkPage(page, "lost ranges");
         assert.ok(
           (await (await fetch(`${dashboard.url}/clusters`)).text()).includes(`Lost: ${extent}`),
@@ -163,7 +176,7 @@ Deno.test("a dead node is removed, and another one replaced, each after its plan
         assert.equal(formatRanges(plan), extent);
         assert.match((await (await accept("planId=other")).json()).detail, /not those of the plan/);
         const plain = await open("/clusters/demo", { javaScriptEnabled: false });
-        await plain.click(".lost summary");
+        await plain.click(ACCEPT_LOSS);
         await plain.click(".lost button");
         await plain.waitForSelector(".lost", { state: "detached" });
         await page.waitForSelector(".lost", { state: "detached" });
@@ -187,15 +200,14 @@ Deno.test("a dead node is removed, and another one replaced, each after its plan
       });
       const { lost, doubtful }: ClusterDetail = await (await fetch(api)).json();
       assert.deepEqual([lost, doubtful?.missing.map(({ id }) => id)], [null, ["n3", "n4"]]);
-      await page.waitForSelector(`.lost :text('In doubt: ${formatRanges(doubtful)}.')`);
-      assert.match(
-        await page.innerText(".lost"),
-        /n3 \(directory \w+\), n4 .* Reaping has stopped/,
-      );
-      await page.click(".lost summary");
+      await page.waitForSelector(`.lost :text('${keysOf(doubtful)} are in doubt')`);
+      const note = await page.innerText(".lost");
+      assert.match(note, /the disks of n3 \(directory \w+\), n4 /);
+      await page.click(ACCEPT_LOSS);
       await checkPage(page, "ranges in doubt");
       await page.click(".lost button");
       await page.waitForSelector(".lost", { state: "detached" });
+      assert.match(note, /nothing is reaped|reaping has stopped/i);
     });
   });
 });
@@ -225,21 +237,29 @@ Deno.test("a refusal and a cancelled plan leave the cluster as it is", async (t)
       "a dead last owner is removed by force, after a plan that shows the loss",
       async () => {
         const api = `${dashboard.url}/api/clusters/demo`;
-        const { extent } = await ownedBy(api, ["n1", "n2", "n3"]);
+        const { extent, keys } = await ownedBy(api, ["n1", "n2", "n3"]);
         for (const id of ["n1", "n2", "n3"]) await act(page, "Crash", id, "killed");
         for (const id of ["n1", "n2"]) {
           await act(page, "Remove", id, "killed");
+          await page.waitForSelector(`#plan-title:text-is('If ${id} is removed')`);
+          assert.match(
+            await page.innerText(".plan"),
+            new RegExp(
+              `^Warning: this can destroy acknowledged writes .* --out ${id}\\.jsonl`,
+              "m",
+            ),
+          );
           await page.click(`button:text-is('Commit: ${id} is removed')`);
           await page.waitForSelector(`.nodes tbody tr:has-text('${id}')`, { state: "detached" });
         }
         const unforced = await fetch(`${api}/nodes/n3`, { method: "DELETE" });
         assert.match((await unforced.json()).detail, /last owner of the data/);
         await act(page, "Remove", "n3", "killed");
-        await page.waitForSelector(`.plan :text-is('This loses ${extent}.')`);
+        await page.waitForSelector(`.plan :text('this destroys all keys of ${extent}')`);
         await page.click("button:text-is('Commit: n3 is removed by force')");
-        await page.waitForSelector(`.lost :text-is('Lost: ${extent}.')`);
+        await page.waitForSelector(`.lost :text('${keys} are lost')`);
         await page.waitForSelector(".change :text('Done: n3 is removed')");
-        await page.click(".lost summary");
+        await page.click(ACCEPT_LOSS);
         await page.click(".lost button");
         await page.waitForSelector(".lost", { state: "detached" });
         await page.waitForSelector(".feed-text:has-text('gave up the missing keys')");

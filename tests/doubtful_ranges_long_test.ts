@@ -54,20 +54,24 @@ Deno.test("ranges in doubt: n1 lags, and n2 and n3 start without their volumes",
 
       await t.step("the status names the disks, and the cluster answers as before", async () => {
         deepEqual(await statuses(), new Set([404]));
-        const { healthy, lostRanges, doubtfulRanges, doubtfulShare, missingDisks } = await json(
-          1,
-          "status",
-        );
+        const status = await json(1, "status");
+        const { healthy, lostRanges, doubtfulRanges, doubtfulShare, missingDisks } = status;
         deepEqual(
           [healthy, lostRanges, doubtfulRanges, doubtfulShare, missingDisks],
           [false, 0, 8, 1, disks],
         );
+        const [{ code, nodes, share, text, next }] = status.findings;
+        deepEqual([code, nodes, share], ["ranges-in-doubt", VICTIMS, 1]);
+        match(text, new RegExp(`the disks of ${names} are missing\\. Acknowledged writes may be`));
+        match(next, /^If you have the earlier disk of n2 or n3,.*accept-loss/s);
+        deepEqual(status.nodes[0].warningCodes, ["ranges-in-doubt"]);
         const { out } = await run("status");
-        match(out, /^In doubt: 8 ranges \(100\.0% of the ring\)\. Acknowledged writes may be/m);
-        match(out, new RegExp(`^Missing disks: ${names}\\. Reaping has stopped\\.$`, "m"));
-        match(out, /^The cluster waits for any earlier disks of n2, n3: .*accept-loss/m);
-        match(out, /^n1: .*\[ranges-in-doubt\]$/m);
-        match(out, /^Not healthy: 8 ranges are in doubt/m);
+        match(out, /^Not healthy: 100\.0% of the keys \(8 ranges\) are in doubt/m);
+        equal(out.match(/\[ranges-in-doubt\]$/gm)?.length, 1, "not for each node");
+      });
+
+      await t.step("the status says that nothing is reaped meanwhile", async () => {
+        match((await json(1, "status")).findings[0].text, /nothing is reaped|reaping has stopped/i);
       });
 
       await t.step(
@@ -148,17 +152,20 @@ Deno.test("ranges in doubt: n1 lags, and n2 and n3 start without their volumes",
 
 Deno.test("ranges in doubt: two dead nodes are removed, and the loss is accepted", () =>
   withCluster({ nodes: 4, config: CONFIG, seed: 1 }, async (cluster) => {
-    const { run, json } = operatorOf(cluster);
+    const { json } = operatorOf(cluster);
     await Promise.all(["n3", "n4"].map((id) => cluster.kill(id)));
-    doesNotMatch((await json(0, "remove", "n3", "--yes")).warnings.join(), /in doubt/);
+    const [risk] = (await json(0, "remove", "n3", "--yes")).warnings;
+    match(risk, /^this can destroy acknowledged writes in \d ranges? .* only on n3 and n4\. /);
+    match(risk, /first save .* export --store FILE --out n3\.jsonl/);
     const { warnings } = await json(0, "remove", "n4", "--yes");
-    const [, foreseen] = /this may put (\d) ranges? .* in doubt/.exec(warnings.join()) ?? [];
+    const [, foreseen] =
+      /this can destroy acknowledged writes in (\d) range/.exec(warnings.join()) ?? [];
     equal((await json(0, "transfers", "--watch")).doubtfulRanges, Number(foreseen));
-    const { missingDisks } = await json(1, "status");
+    const { missingDisks, findings: [{ code, text, next }] } = await json(1, "status");
     deepEqual(missingDisks.map(({ id, removed }) => [id, removed]), [["n3", true], ["n4", true]]);
-    const { out } = await run("status");
-    match(out, /^Missing disks: n3 \(directory \w+, node removed\), n4 /m);
-    match(out, /^A removed node cannot start on its disk again\. .*export --store.*accept-loss/m);
+    equal(code, "ranges-in-doubt");
+    match(text, /the disks of n3 \(directory \w+, node removed\), n4 /);
+    match(next, /^Merge each missing disk .*export --store.*accept-loss/s);
     equal((await json(0, "accept-loss", "--yes")).committed, true);
     equal((await json(0, "status")).doubtfulRanges, 0);
   }));

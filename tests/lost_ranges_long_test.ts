@@ -1,11 +1,11 @@
 /** Real processes lose all disks of some ranges: the loss is told, and each way out works. */
-import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { deepEqual, doesNotMatch, equal, match, ok } from "node:assert/strict";
 import { join } from "node:path";
 import { askClusterOf, whyNoRefill } from "../nodes/process/ask_peers.ts";
 import { withCluster, withDirectory } from "./live_cluster.ts";
 import { until } from "./until.ts";
 import { operatorOf } from "./operator.ts";
-import { call, get, put } from "./rest_calls.ts";
+import { call, contextOf, get, put } from "./rest_calls.ts";
 
 const KEYS = Array.from({ length: 60 }, (_, i) => `key-${i}`);
 const CONFIG = { n: 3, r: 2, w: 2, partitions: 8, gossipIntervalMs: 100 };
@@ -104,11 +104,22 @@ Deno.test("lost ranges: three of five nodes lose their disks", (t) =>
       });
 
       await t.step("commands, metrics and the log tell of the loss", async () => {
-        const { healthy, lostRanges, lostShare, lostWaitingFor } = await json(1, "status");
+        const { healthy, lostRanges, lostShare, lostWaitingFor, findings } = await json(
+          1,
+          "status",
+        );
         deepEqual([healthy, lostShare, lostWaitingFor], [false, lostRanges / 8, victims]);
         equal((await statusOf(first)).lostRanges, lostRanges);
-        const advice = `% of the ring.*\n.* disks of ${victims.join(", ")}: .*accept-loss`;
-        match((await run("status")).out, new RegExp(advice));
+        const [{ code, nodes, share, next }] = findings;
+        deepEqual([code, nodes, share], ["ranges-lost", victims, lostShare]);
+        match(
+          next,
+          new RegExp(`earlier disk of ${first}, ${second} or ${third},.*accept-loss`, "s"),
+        );
+        match(
+          (await run("status")).out,
+          /^Not healthy: [\d.]+% of the keys \(\d ranges?\) are lost.*^Next: .*accept-loss/ms,
+        );
         equal((await json(1, "repair")).lostRanges, lostRanges);
         equal((await json(1, "key", otherKey)).lost, true);
         equal((await json(0, "key", others(lostKeys)[0] as string)).lost, false);
@@ -172,11 +183,33 @@ Deno.test("lost ranges: three of five nodes lose their disks", (t) =>
           for (const id of [first, second]) await json(0, "remove", id, "--yes");
           match((await run("remove", third, "--yes")).err, /last owner .* --force/);
           const { out } = await run("remove", third, "--force", "--dry-run");
-          match(out, /^To be lost: \d ranges? \([\d.]+% of the ring\)/m);
+          match(out, /^Warning: this destroys all keys of \d ranges? \([\d.]+% of the ring\)/m);
+          match(out, new RegExp(`export --store FILE --out ${third}\\.jsonl`));
           const { lost } = await json(0, "remove", third, "--force", "--yes");
           equal((await json(0, "transfers", "--watch")).lostRanges, lost.ranges);
           deepEqual({ ...await read("") }, { "200": others(lostKeys), "range-lost": lostKeys });
-          await json(0, "import", "--in", backup);
+
+          const { findings, nodes } = await json(1, "status");
+          const grave = findings.filter(({ grave }) => grave);
+          deepEqual([grave[0].code, grave[0].nodes], ["ranges-lost", victims]);
+          const survivor = new RegExp(`\\b(${nodes.map(({ id }) => id).join("|")})\\b`);
+          doesNotMatch(JSON.stringify(grave), survivor);
+          for (const { text, next } of findings) doesNotMatch(`${text} ${next}`, survivor);
+          doesNotMatch(grave[0].next, /aside/);
+
+          const changed = others(lostKeys)[0] as string;
+          const context = contextOf(await get(url, changed));
+          equal((await put(url, changed, "newer", { context })).status, 200);
+          const plain = await run("import", "--in", backup);
+          equal(plain.code, 0, plain.err);
+          match(plain.out, /^Not restored: 1 key .*^Not healthy: .*\[ranges-lost\]/ms);
+          doesNotMatch(plain.out + plain.err, /--overwrite/);
+          const forced = await run("import", "--in", backup, "--overwrite", "--dry-run");
+          match(
+            forced.err,
+            /^warning: ranges are lost .* --overwrite also brings deleted keys back/m,
+          );
+          equal((await get(url, changed)).text, "newer");
           deepEqual({ ...await read("") }, { "200": KEYS });
           equal((await json(0, "accept-loss", "--yes")).lostShare, lost.share);
           equal((await json(0, "status")).healthy, true);

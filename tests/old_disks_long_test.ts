@@ -87,7 +87,7 @@ Deno.test("a backup of store format 1 brings no deleted key back, and its file i
             equal((await call(`${urlOf(key)}?r=3`)).status, 404);
           }
           await cluster.restart("n4");
-          match(await warnings(), /\.outdated-.* may hold the only copy of some writes/);
+          match(await warnings(), /an outdated store was set aside as \S+\.outdated-/);
         } finally {
           await cluster.close();
         }

@@ -81,7 +81,11 @@ Deno.test("restore: keys that were deleted or changed by mistake", (t) =>
         const { code, out, err } = await run(...restore);
         deepEqual([code, err], [0, ""]);
         match(out, /^Imported 1 of 8 keys\.\n0 added, 1 unchanged, 7 superseded\.\n/);
-        match(out, /newer value for 1 key .*\nNot restored: 6 keys .* add --overwrite/);
+        match(out, /newer value for 1 key .*\nNot restored: 6 keys /s);
+        match(
+          out.replaceAll("\n  ", " "),
+          /save them with `.* export .* add --overwrite\. That brings deleted keys back/,
+        );
       });
 
       await t.step("a dry run writes nothing", async () => {

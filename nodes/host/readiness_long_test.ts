@@ -69,11 +69,11 @@ Deno.test("a node that no peer can reach passes no gate of a rollout, and says w
     await until("it is told", async () => /peers cannot reach/.test(await site.warnings(1)));
     const { codes, title, detail } = await probe(site.url(1));
     deepEqual([codes, title], ["200 503 503", "No peer reaches the node"]);
-    match(detail, /'n1': connection refused.* Correct its URL/);
+    match(detail, /peers cannot reach this node at .*'n1': connection refused/);
     equal(await hasQuorumInReach(site.url(1)), true);
     const { code, stdout } = await site.run(`status --url ${site.url(1)}`);
     equal(code, 1);
-    match(stdout, /Not healthy: .*n2 is not reached by its peers/);
+    match(stdout.replaceAll("\n  ", " "), /^Not healthy: .*n2 is not reached by its peers/m);
 
     await site.stop("b");
     await site.start("b", ...site.at("n2", 1), "--url", site.url(1));

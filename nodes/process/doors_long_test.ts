@@ -28,7 +28,10 @@ Deno.test("token: a new disk without it serves no key, also after a restart, unt
     await isClosed(3);
     const { code, stdout } = await admin("status");
     equal(code, 1);
-    match(stdout, /n3: .*required a token.* --kv-token-file.* --no-kv-token/);
+    match(
+      stdout.replaceAll("\n  ", " "),
+      /n3: .*required a token.*\nNext: Restart n3 with --kv-token-file.* --no-kv-token/,
+    );
 
     await Promise.all(["a", "b", "d"].map((disk) => site.stop(disk)));
     match(await site.stop("c"), /ERR.* 'n[12]' requires a token/);
@@ -76,7 +79,7 @@ Deno.test("token: nodes that have joined an open cluster stay open while the oth
     deepEqual(await site.each(2, "GET"), [200]);
   }));
 
-Deno.test("a deleted store: the node refuses writes, is not healthy, and its advice saves the keys", () =>
+Deno.test("a deleted store: the node refuses writes, is not healthy, and an export saves the keys", () =>
   withSite(async (site) => {
     const [disks, admin] = [["a", "b", "c"], adminOf(site)];
     const startAll = () => Promise.all(disks.map((disk, i) => site.start(disk, ...site.listed(i))));
@@ -96,7 +99,7 @@ Deno.test("a deleted store: the node refuses writes, is not healthy, and its adv
     await isTold(2);
     const [status, stop] = await Promise.all([admin("status"), admin("safe-to-stop n3")]);
     deepEqual([status.code, stop.code], [1, 1]);
-    match(status.stdout, /admin export .*[^]*Not healthy: n3 has lost its store's file/);
+    match(status.stdout, /^Not healthy: n3 has lost its store's file.*^Next: .*admin export /ms);
     match(stop.stdout, /n3 has lost its store's file/);
 
     ["a", "b"].forEach(remove);

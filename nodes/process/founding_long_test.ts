@@ -339,7 +339,7 @@ test("founders on empty disks go back to the members that call them", async (nod
   nodes.startN4();
   for (const id of FOUNDERS) {
     await nodes.running.get(id)!.says(
-      /'n4' of another cluster, .* takes this node .* Export the other/,
+      /'n4' of another cluster, .* takes this node for its member .* is refused/,
     );
   }
   equal(await nodes.status("n1", "/kv/theirs?r=3"), 200);
@@ -347,9 +347,9 @@ test("founders on empty disks go back to the members that call them", async (nod
     await until(`${id} to say that it is claimed`, () => nodes.isClaimed(id));
     equal(await nodes.status(id, "/ready"), 200);
   }
-  match(await nodes.admin("n1", "status"), /^Not healthy: n1 is claimed by another cluster, n2 /m);
+  match(await nodes.admin("n1", "status"), /^Not healthy: n1, n2 and n3 are claimed by another/m);
 
-  // The warning's advice makes them one cluster again, with that write.
+  // The finding's advice makes them one cluster again, with that write.
   const saved = `${nodes.directory}/saved.jsonl`;
   await nodes.admin("n1", "export", "--out", saved);
   await wipeFounders();

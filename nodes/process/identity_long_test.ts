@@ -102,7 +102,7 @@ Deno.test("with N=1, a stranger is not taken for a member, and a damaged file is
     deepEqual(Deno.readFileSync(site.kv("a")), damaged);
   }));
 
-Deno.test("a lone node with writes refuses clients when members claim it, and its advice works", () =>
+Deno.test("a lone node with writes refuses clients when members claim it, and an export saves its keys", () =>
   withSite(async (site) => {
     await site.found(3, 3);
     await site.stop("a");
@@ -117,16 +117,16 @@ Deno.test("a lone node with writes refuses clients when members claim it, and it
 
     const { title, detail } = await (await fetch(`${site.url(0)}/kv/early`)).json();
     equal(title, "The node is not ready");
-    const advice =
-      /'deno task admin (export .*?)', start it on .* --join (\S+)\), .*'deno task admin (import .*?)'/;
-    match(detail, advice);
-    const [, exporting = "", member = "", importing = ""] = advice.exec(detail) ?? [];
-    match(await site.warnings(0), advice);
+    const claim = /the cluster of (\S+) lists 'n1' as a member, but .* so it refuses clients/;
+    match(detail, claim);
+    const [, member = ""] = claim.exec(detail) ?? [];
+    match(await site.warnings(0), claim);
+    const exporting = `export --url ${site.url(0)} --out saved`;
     match(await site.admin(exporting), /warning: .* this node is a cluster of its own/);
-    match(await site.stop("lone"), advice);
+    match(await site.stop("lone"), claim);
     await site.start("empty", ...site.at("n1", 0), "--join", member);
     await site.whole(0);
-    await site.admin(importing);
+    await site.admin(`import --url ${member} --in saved`);
     equal(await site.code(0, "/kv/early"), 200);
     deepEqual(await site.each(0, "GET"), [200]);
   }));
