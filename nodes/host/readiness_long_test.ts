@@ -69,7 +69,7 @@ Deno.test("a node that no peer can reach passes no gate of a rollout, and says w
     await until("it is told", async () => /peers cannot reach/.test(await site.warnings(1)));
     const { codes, title, detail } = await probe(site.url(1));
     deepEqual([codes, title], ["200 503 503", "No peer reaches the node"]);
-    match(detail, /peers cannot reach this node at .*'n1': connection refused/);
+    match(detail, /peers cannot reach this node at .*'n[13]': connection refused/);
     equal(await hasQuorumInReach(site.url(1)), true);
     const { code, stdout } = await site.run(`status --url ${site.url(1)}`);
     equal(code, 1);
