@@ -1,107 +1,127 @@
 /**
- * `deno task grade`: judges what a class has handed in, and writes one CSV file. Each file is judged
- * in a process of its own, so that no hand-in can end or hold up the others.
+ * `deno task grade`: judges what a class has handed in, and writes one CSV file. Each file is graded, or
+ * has a row that names it.
  */
-import { dirname } from "node:path";
+import { existsSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
 import { Option } from "commander";
 import { toCsv } from "../lib/experiments/report/csv.ts";
-import { plural, shorten } from "../lib/text/format.ts";
-import { CACHED_ONLY, programPath } from "../nodes/system/installation.ts";
-import { print, printable } from "./admin/output.ts";
+import { plural } from "../lib/text/format.ts";
+import { log, print, printable } from "./admin/output.ts";
 import { userCommand } from "./dynamo/user_command.ts";
-import { LADDER } from "./exercise/ladder.ts";
-import { type HandIn, handInsIn, savedFile } from "./grade/hand_ins.ts";
-import { failed, type Grade, LESSON_CHECKS, MISSING } from "./grade/lessons.ts";
-import { EXIT_REFUSED, fail, integer, readArguments, writeAll } from "./options.ts";
+import { type CheckFlags, Checks } from "./grade/checks.ts";
+import { entriesIn, onDisk } from "./grade/entries.ts";
+import { FILE_TASK, type Job, jobsFor } from "./grade/hand_ins.ts";
+import { type Grade, lessonsWith } from "./grade/lessons.ts";
+import { readSavedWork } from "./grade/saved_work.ts";
+import { uploadsIn } from "./grade/students.ts";
+import { Walk } from "./grade/walk.ts";
+import { onInterrupt } from "./interrupts.ts";
+import { EXIT_REFUSED, fail, integer, readArguments } from "./options.ts";
 import { showProgress, SHOWS_PROGRESS } from "./progress.ts";
 
-interface Flags {
+interface Flags extends CheckFlags {
   readonly out: string;
-  readonly seeds: number;
-  readonly seconds: number;
   readonly workers: number;
+  readonly excel?: boolean;
 }
 
-/** The tasks that one file of a student must solve. */
-interface Job {
-  readonly student: string;
-  readonly tasks: readonly string[];
-  /** The file's path, or the grade of all tasks if there is nothing to run. */
-  readonly file: string | Grade;
+const EXIT_INTERRUPTED = 130;
+
+const progress = SHOWS_PROGRESS ? showProgress : log;
+
+async function inParallel<T, R>(
+  items: T[],
+  workers: number,
+  act: (item: T, i: number) => Promise<R>,
+) {
+  const results: R[] = [];
+  const waiting = items.entries();
+  await Promise.all(Array.from({ length: workers }, async () => {
+    for (const [i, item] of waiting) results[i] = await act(item, i);
+  }));
+  return results;
 }
 
-const DETAIL_MAX = 400;
-/** A replay needs much less. A run that grows beyond this ends its process. */
-const HEAP_MAX = "--v8-flags=--max-old-space-size=1024";
-
-const note = (text: string) => writeAll(Deno.stderr, `${printable(text)}\n`);
-
-/** Every student gets the same rows: those of the lessons, of the exercises, or of both. */
-function jobsFor(handIns: readonly HandIn[]): Job[] {
-  const hasLessons = handIns.some(({ saved }) => saved !== undefined);
-  const steps = handIns.some(({ exercises }) => exercises.size > 0) ? LADDER : [];
-  return handIns.flatMap(({ student, saved, exercises }) => {
-    const file = saved?.problem === undefined ? saved?.path ?? MISSING : failed(saved.problem);
-    return [
-      ...(hasLessons ? [{ student, tasks: [...LESSON_CHECKS.keys()], file }] : []),
-      ...steps.map(({ name }) => ({
-        student,
-        tasks: [name],
-        file: exercises.get(name) ?? MISSING,
-      })),
-    ];
-  });
-}
-
-/** A grade for each task. A new process does what one has left, and a task fails if it ends one alone. */
-async function gradesOf(file: string, tasks: readonly string[], flags: Flags): Promise<Grade[]> {
-  if (tasks.length === 0) return [];
-  const gradesPath = await Deno.makeTempFile({ prefix: "dynamo-grades-" });
-  const program = ["run", "-A", HEAP_MAX, ...CACHED_ONLY, programPath("cli/grade/checker.ts")];
-  const args = [...program, gradesPath, `${flags.seeds}`, file, ...tasks];
-  const signal = AbortSignal.timeout(flags.seconds * 1_000);
-  const quiet = { stdin: "null", stdout: "null", stderr: "null" } as const;
-  const status = await new Deno.Command(Deno.execPath(), { args, signal, ...quiet }).spawn().status;
-  const lines = (await Deno.readTextFile(gradesPath)).split("\n").slice(0, -1);
-  await Deno.remove(gradesPath);
-  const grades = lines.map((line): Grade => JSON.parse(line));
-  if (grades.length === 0) {
-    grades.push(failed(
-      signal.aborted
-        ? `The check was stopped after ${plural(flags.seconds, "second")} (--seconds).`
-        : `The check crashed (${status.signal ?? `exit code ${status.code}`}).`,
-    ));
-  }
-  return [...grades, ...await gradesOf(file, tasks.slice(grades.length), flags)];
-}
-
-async function rowsFor(jobs: readonly Job[], flags: Flags): Promise<string[][]> {
-  const rows: string[][][] = [];
-  const waiting = jobs.entries();
-  const total = jobs.filter(({ file }) => typeof file === "string").length;
+async function rowsFor(jobs: Job[], checks: Checks, workers: number): Promise<string[][]> {
+  const total = plural(jobs.filter(({ file }) => "source" in file).length, "file");
   let done = 0;
-  const progress = SHOWS_PROGRESS ? showProgress : note;
-  const work = async () => {
-    for (const [i, { student, tasks, file }] of waiting) {
-      const grades = typeof file === "string" ? await gradesOf(file, tasks, flags) : [];
-      rows[i] = tasks.map((task, k) => {
-        const { result, detail } = grades[k] ?? file as Grade;
-        const line = shorten(detail.replace(/\s+/g, " ").trim(), DETAIL_MAX);
-        return [student, task, result, line].map(printable);
-      });
-      if (typeof file === "string") progress(`Checked ${++done} of ${plural(total, "file")}`);
-    }
-  };
-  progress(`Checking ${plural(total, "file")}`);
-  await Promise.all(Array.from({ length: flags.workers }, work));
+  progress(`Checking ${total}`);
+  const rows = await inParallel(jobs, workers, async ({ student, tasks, file, note = "" }) => {
+    const grades = "source" in file ? await checks.grades(file.source, file.path, tasks) : [];
+    if ("source" in file) progress(`Checked ${++done} of ${total}`);
+    return tasks.map((task, k) => {
+      const { result, detail } = grades[k] ?? file as Grade;
+      return [student, task, result, `${detail} ${note}`.trim()].map(printable);
+    });
+  });
   return rows.flat();
 }
 
-function orRefuse<T>(what: string, act: () => T): T {
+async function orRefuse<T>(what: string, act: () => T | Promise<T>): Promise<T> {
   try {
-    return act();
+    return await act();
   } catch (error) {
     return fail(printable(`${what}: ${(error as Error).message}`), EXIT_REFUSED);
+  }
+}
+
+/** Throws if the marks could not be written, and leaves the file as it is. */
+async function requireWritable(out: string): Promise<void> {
+  const isSaved = await Promise.try(readSavedWork, out).then(() => true, () => false);
+  if (isSaved) throw new Error("it is a student's saved file");
+  Deno.mkdirSync(dirname(out), { recursive: true });
+  const isNew = !existsSync(out);
+  Deno.writeTextFileSync(out, "", { append: true });
+  if (isNew) Deno.removeSync(Deno.realPathSync(out));
+}
+
+/** A file has the old marks or the new ones, however the process ends. */
+function writeMarks(out: string, text: string): void {
+  const old = existsSync(out) ? Deno.lstatSync(out) : undefined;
+  // Renaming would replace a link or a device, such as /dev/stdout.
+  if (old?.isFile === false) return Deno.writeTextFileSync(out, text);
+  Deno.writeTextFileSync(`${out}.new`, text, old?.mode ? { mode: old.mode } : {});
+  Deno.renameSync(`${out}.new`, out);
+}
+
+async function grade(dir: string, flags: Flags, checks: Checks): Promise<void> {
+  const { out, workers, lessons: own, excel } = flags;
+  const lessons = await orRefuse(`Cannot read the lessons in '${own}'`, () => lessonsWith(own));
+  const uploads = await orRefuse(`Cannot read the directory or zip file '${dir}'`, async () => {
+    if (resolve(dir) === resolve(out)) throw new Error("--out would replace it");
+    const skipped = [out, own ?? out].map((path) => resolve(path));
+    return await uploadsIn(await entriesIn(await onDisk(dir, skipped)));
+  });
+  await orRefuse(`Cannot write '${out}'`, () => requireWritable(out));
+  progress(`Reading ${printable(dir)}`);
+  const groups = Map.groupBy(uploads, (each) => each.student ? `${each.student}/${each.id}` : each);
+  const files = await inParallel(
+    [...groups.values()],
+    workers,
+    (group, i) => new Walk(checks, join(checks.scratch, `${i}`)).filesIn(group),
+  );
+  const jobs = jobsFor(uploads, files.flat(), lessons);
+  const problems = jobs.filter(({ tasks }) => tasks[0] === FILE_TASK);
+  for (const { file } of problems) log(`warning: ${(file as Grade).detail}`);
+  // Most likely the directory is the wrong one, and earlier marks should stay.
+  if (
+    jobs.length === problems.length &&
+    !files.flat().some(({ entry }) => /\.zip\b/i.test(entry.path))
+  ) {
+    const wanted = "a file saved at /learn, or a student's folder with a file such as clocks.ts";
+    fail(printable(`'${dir}' must hold ${wanted}: it holds neither`), EXIT_REFUSED);
+  }
+  const rows = await rowsFor(jobs, checks, workers);
+  writeMarks(out, (excel ? "\uFEFF" : "") + toCsv(["student", "task", "result", "detail"], rows));
+  const marks = rows.filter(([, task]) => task !== FILE_TASK);
+  const totals = ["pass", "fail", "missing"]
+    .map((result) => `${marks.filter((row) => row[2] === result).length} ${result}`);
+  if (problems.length > 0) totals.push(`${plural(problems.length, "file")} not understood`);
+  const students = [...new Set(jobs.map(({ student }) => student))].filter(Boolean);
+  print(`Wrote ${out} for ${plural(students.length, "student")}: ${totals.join(", ")}`);
+  if (!excel && students.some((name) => /\P{ASCII}/u.test(name))) {
+    log("Some names have letters outside ASCII. Add --excel if you open the file in Excel.");
   }
 }
 
@@ -109,32 +129,19 @@ async function main(): Promise<void> {
   const count = (flag: string, about: string, max: number, usual: number) =>
     new Option(flag, about).argParser(integer(1, max)).default(usual);
   const command = userCommand("grade", "Checks what a class has handed in, and writes a CSV file.")
-    .argument("<dir>", "holds files saved at /learn, or a folder for each student with .ts files")
+    .argument("<dir>", "a folder or zip file with the students' saved files, folders and zip files")
     .requiredOption("--out <file>", "the CSV file, with a row for each student and task")
+    .option("--lessons <dir>", "your own lessons; each replaces a built-in one with its id")
+    .option("--excel", "begin the CSV file with a byte order mark, which Excel needs for accents")
     .addOption(count("--seeds <count>", "random clusters for each exercise", 100_000, 200))
     .addOption(count("--seconds <count>", "time limit for checking one task", 86_400, 300))
     .addOption(count("--workers <count>", "cores to use", 1_024, navigator.hardwareConcurrency));
   readArguments(command);
   const flags = command.opts<Flags>();
-  const [[dir = ""], { out }] = [command.args, flags];
-  const warn = (text: string) => note(`warning: ${text}`);
-  const handIns = orRefuse(`Cannot read the directory '${dir}'`, () => handInsIn(dir, out, warn));
-  const jobs = jobsFor(handIns);
-  if (jobs.length === 0) {
-    const wanted = "a file saved at /learn, or a student's folder with a file such as clocks.ts";
-    fail(`'${dir}' must hold ${wanted}: it holds neither`, EXIT_REFUSED);
-  }
-  orRefuse(`Cannot write '${out}'`, () => {
-    if (savedFile(out).problem === undefined) throw new Error("it is a student's saved file");
-    Deno.mkdirSync(dirname(out), { recursive: true });
-    Deno.writeTextFileSync(out, "", { append: true });
-  });
-  for (const { saved } of handIns) if (saved?.problem !== undefined) warn(saved.problem);
-  const rows = await rowsFor(jobs, flags);
-  Deno.writeTextFileSync(out, toCsv(["student", "task", "result", "detail"], rows));
-  const totals = ["pass", "fail", "missing"]
-    .map((result) => `${rows.filter((row) => row[2] === result).length} ${result}`);
-  print(`Wrote ${out} for ${plural(handIns.length, "student")}: ${totals.join(", ")}`);
+  const checks = new Checks(flags);
+  addEventListener("unload", () => checks.close());
+  onInterrupt(() => fail(`Interrupted: '${flags.out}' is not changed`, EXIT_INTERRUPTED));
+  await grade(command.args[0] ?? "", flags, checks);
 }
 
 if (import.meta.main) await main();

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { answersCsv } from "../islands/lesson/progress.ts";
 import type { Lesson } from "../islands/lesson/lesson.ts";
 import { LESSONS } from "../server/pages/lessons.ts";
 import { grade, handIn, runCli, SOLUTIONS, solvedWork } from "../tests/hand_ins.ts";
 import { withDirectory } from "../tests/live_cluster.ts";
+import { PROJECT } from "../tests/sources.ts";
 import { LADDER, starterOf } from "./exercise/ladder.ts";
 
 const EDITS = LESSONS.filter(({ task }) => task?.kind === "edit");
@@ -98,7 +99,7 @@ Deno.test("grade: saved work is replayed, and no verdict in it counts", () =>
     const { rows, of, err } = await grade(dir);
     const ada = rows.filter(([student]) => student === "Ada");
     assert.deepEqual(ada.filter((row) => row[2] !== "pass"), []);
-    assert.equal(ada.length * 4, rows.length);
+    assert.equal(ada.length * 4, rows.filter((row) => row[1] !== "file").length);
     assert.equal(of("Ada", `task:${FIRST.id}`), `pass: ${FIRST.task?.done}`);
     assert.equal(of("Bob", `question:${FIRST.id}`), `fail: Answered: ${WRONG_ANSWER}`);
     assert.equal(of("Bob", `question:${SECOND.id}`), "missing: ");
@@ -135,6 +136,7 @@ Deno.test("grade: broken files and odd names get rows, and stay text", () =>
     });
     const { rows, of, err } = await grade(dir);
     assert.deepEqual([...new Set(rows.map(([student]) => student))], [
+      "",
       `'=HYPERLINK("x")\\u001b[2J`,
       `Twin (${join(dir, "one.json")})`,
       `Twin (${join(dir, "two.json")})`,
@@ -144,7 +146,7 @@ Deno.test("grade: broken files and odd names get rows, and stay text", () =>
     ]);
     assert.match(of("cut", `task:${FIRST.id}`), /^fail: Cannot read .* must be JSON.* line 1/);
     assert.match(of("huge", `task:${FIRST.id}`), /^fail: .*at most 2 MiB/);
-    assert.match(err, /Skipped '.*notes\\u007f\.pdf'/);
+    assert.match(err, /Not understood: '.*notes\\u007f\.pdf'/);
     // The file of the first run is no hand-in.
     assert.deepEqual((await grade(dir)).rows, rows);
   }));
@@ -165,17 +167,76 @@ Deno.test("grade: bad input ends with exit code 2", () =>
     }
   }));
 
-Deno.test("grade: slips in a folder are named, and two saved files make no third student", () =>
+Deno.test("grade: an answer of an earlier release passes", () =>
   withDirectory(async (dir) => {
     await handIn(dir, {
-      "bob/ladder/clocks.ts": CLOCKS,
-      "bob/quorum (1).ts": "",
-      "bob/a.json": work("Bob"),
-      "bob/a (1).json": work("Bob"),
       "old.csv": 'lesson,answer\njoin,"No: the old replica serves until the copy is complete"\n',
     });
-    const { rows, of, err } = await grade(dir);
-    assert.match(err, /Skipped in '.*bob': ladder and quorum \(1\)\.ts/);
-    assert.equal(new Set(rows.map(([student]) => student)).size, 3);
-    assert.match(of("old", "question:join"), /^pass/);
+    assert.match((await grade(dir)).of("old", "question:join"), /^pass/);
+  }));
+
+Deno.test("grade: --lessons judges the teacher's own, and no built-in lesson judges a copy", () =>
+  withDirectory(async (dir) => {
+    const question = { text: "How many?", answers: ["One", "Two"], right: 1 };
+    const copy = JSON.stringify({ ...FIRST, question });
+    const answers = [FIRST.id, "week-3"].map((lesson) => ({ lesson, answer: "Two" }));
+    const attempt = JSON.parse(solvedWork("")).tasks.find(({ lesson }) => lesson === FIRST.id);
+    const [hand, own] = [join(dir, "class"), join(dir, "class", "own")];
+    await handIn(hand, { "a.json": work("Ada", { answers, tasks: [attempt] }) });
+    const without = await grade(hand);
+    assert.match(without.of("Ada", `task:${FIRST.id}`), /^fail: .*--lessons/);
+    assert.match(without.of("Ada", "file"), /^fail: .*a\.json.*--lessons: week-3/);
+
+    await handIn(hand, { "copy.json": copy });
+    const beside = await grade(hand);
+    assert.equal(beside.of("Ada", `question:${FIRST.id}`), "no row");
+    assert.match(beside.of("", "file"), /^fail: .*copy\.json.* is a lesson/);
+
+    const added = JSON.stringify({ ...FIRST, id: "week-3", question });
+    await handIn(own, { "a.json": copy, "b.json": added });
+    const { of, out } = await grade(hand, "--lessons", own);
+    assert.equal(of("Ada", `question:${FIRST.id}`), "pass: Answered: Two");
+    assert.match(of("Ada", `task:${FIRST.id}`), /^pass/);
+    assert.equal(of("Ada", "question:week-3"), "pass: Answered: Two");
+    assert.match(out, /for 1 student:/);
+
+    for (
+      const [text, told] of [[added, /'c\.json'.*id 'week-3'/], ["{", /'c\.json'.*JSON/]] as const
+    ) {
+      await handIn(own, { "c.json": text });
+      const { code, err } = await runCli("grade", hand, "--out", join(dir, "m"), "--lessons", own);
+      assert.match(err, told);
+      assert.equal(code, 2);
+    }
+  }));
+
+Deno.test("grade: --excel begins with a byte order mark, and is advised for a name that needs it", () =>
+  withDirectory(async (dir) => {
+    const start = async () => [...(await Deno.readFile(join(dir, "marks.csv"))).slice(0, 3)];
+    await handIn(dir, { "a.json": work("Ada") });
+    assert.doesNotMatch((await grade(dir)).err, /--excel/);
+    await handIn(dir, { "a.json": work("Zoë") });
+    assert.match((await grade(dir)).err, /--excel/);
+    assert.equal(String.fromCharCode(...await start()), "stu");
+    assert.doesNotMatch((await grade(dir, "--excel")).err, /--excel/);
+    assert.deepEqual(await start(), [0xef, 0xbb, 0xbf]);
+  }));
+
+Deno.test("grade: an interrupted run keeps earlier marks, and leaves no file", () =>
+  withDirectory(async (dir) => {
+    await handIn(dir, { "class/ada/clocks.ts": CLOCKS, "out/old.csv": "earlier marks" });
+    for (const name of ["old.csv", "new.csv"]) {
+      const flags = [join(dir, "class"), "--out", join(dir, "out", name), "--seeds", "100000"];
+      const child = new Deno.Command(Deno.execPath(), {
+        args: ["run", "-A", "--cached-only", join(PROJECT, "cli/grade.ts"), ...flags],
+        env: { TMPDIR: join(dir, "out") },
+        stderr: "piped",
+      }).spawn();
+      for await (const bytes of child.stderr) {
+        if (new TextDecoder().decode(bytes).includes("Checking")) child.kill("SIGINT");
+      }
+      assert.equal((await child.status).code, 130);
+      assert.deepEqual(readdirSync(join(dir, "out")), ["old.csv"]);
+      assert.equal(await Deno.readTextFile(join(dir, "out/old.csv")), "earlier marks");
+    }
   }));

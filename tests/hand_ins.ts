@@ -1,5 +1,6 @@
 /** What students hand in, and the `grade` command, for tests. */
 import { join } from "node:path";
+import * as zip from "@zip.js/zip.js/lib/zip-core-custom.js";
 import type { Lesson } from "../islands/lesson/lesson.ts";
 import { keepAnswer, keepAttempt, type Work, workFile } from "../islands/lesson/progress.ts";
 import type { Step } from "../islands/lesson/task.ts";
@@ -66,11 +67,34 @@ export function solvedWork(name: string): string {
   return workFile(name, storage);
 }
 
+type Files = Readonly<Record<string, string | Uint8Array>>;
+
+const bytesOf = (content: Files[string]) =>
+  typeof content === "string" ? new TextEncoder().encode(content) : content;
+
+/** A zip file. A name that ends with `/` is a folder's. */
+export async function zipped(
+  files: Files,
+  options: zip.ZipWriterConstructorOptions = {},
+): Promise<Uint8Array> {
+  const writer = new zip.ZipWriter(new zip.Uint8ArrayWriter(), {
+    useWebWorkers: false,
+    ...options,
+  });
+  for (const [name, content] of Object.entries(files)) {
+    await writer.add(
+      name,
+      name.endsWith("/") ? undefined : new zip.Uint8ArrayReader(bytesOf(content)),
+    );
+  }
+  return await writer.close();
+}
+
 /** Writes the files, whose names may have a folder. */
-export async function handIn(dir: string, files: Readonly<Record<string, string>>): Promise<void> {
+export async function handIn(dir: string, files: Files): Promise<void> {
   for (const [name, text] of Object.entries(files)) {
     await Deno.mkdir(join(dir, name, ".."), { recursive: true });
-    await Deno.writeTextFile(join(dir, name), text);
+    await Deno.writeFile(join(dir, name), bytesOf(text));
   }
 }
 

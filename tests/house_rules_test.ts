@@ -90,7 +90,7 @@ Deno.test("house: all packages come from npm, with pinned versions", async () =>
   const { imports, scopes } = JSON.parse(await Deno.readTextFile(join(PROJECT, "deno.json")));
   for (const [name, target] of Object.entries<string>({ ...imports, ...scopes["./"] })) {
     if (target.startsWith("./tests/")) continue;
-    assert.match(target, /^npm:\/?(@[\w-]+\/)?[\w.-]+@\d+\.\d+\.\d+/, `${name} is pinned`);
+    assert.match(target, /^npm:\/?(@[\w.-]+\/)?[\w.-]+@\d+\.\d+\.\d+/, `${name} is pinned`);
   }
   const files = await sources();
   assert.deepEqual(

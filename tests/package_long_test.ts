@@ -9,7 +9,7 @@ import { NODE_V8_FLAGS } from "../cluster/launcher/node_runtime.ts";
 import { PACKAGE_HEADER } from "../lib/text/command.ts";
 import { VERSION } from "../nodes/system/version.ts";
 import { untilRunning } from "./dashboard_process.ts";
-import { handIn, SOLUTIONS, solvedWork } from "./hand_ins.ts";
+import { handIn, SOLUTIONS, solvedWork, zipped } from "./hand_ins.ts";
 import {
   fingerprintOf,
   install,
@@ -103,7 +103,10 @@ async function runsOtherCommands({ cwd, dynamo, start }: Installed): Promise<voi
   assert.equal((await replayed.ended).code, 1, replayed.stderr());
   assert.match(replayed.stdout(), /The run fails/);
 
-  await handIn(join(cwd, "class", "ada"), { ...SOLUTIONS, "dynamo-work.json": solvedWork("Ada") });
+  await handIn(join(cwd, "class", "ada"), {
+    "lab.zip": await zipped(SOLUTIONS),
+    "dynamo-work.json": solvedWork("Ada"),
+  });
   const graded = await dynamo("grade", "class", "--out", "marks.csv", "--seeds", "2");
   assert.match(graded, /1 student: \d+ pass, 0 fail, 0 missing/);
 }

@@ -1,87 +1,129 @@
-/** Finds the students in a directory, and the files that each has handed in. */
-import { basename, join, parse, resolve } from "node:path";
+/** Decides which file of a student counts for each task, and leaves no file without a row. */
+import { parse } from "node:path";
+import type { Lesson } from "../../islands/lesson/lesson.ts";
 import { listed, shorten } from "../../lib/text/format.ts";
 import { LADDER } from "../exercise/ladder.ts";
-import { unknownLessons } from "./lessons.ts";
-import { readSavedWork } from "./saved_work.ts";
+import type { Source } from "./checks.ts";
+import { failed, type Grade, lessonChecks, MISSING, unknownLessons } from "./lessons.ts";
+import type { Upload } from "./students.ts";
+import { COPY_NUMBER, type HandedFile } from "./walk.ts";
 
-interface SavedFile {
-  readonly path: string;
-  readonly name: string;
-  /** Why the file cannot be read. */
-  readonly problem?: string;
-}
-
-export interface HandIn {
+/** The tasks that one file of a student must solve. */
+export interface Job {
   readonly student: string;
-  readonly saved?: SavedFile;
-  /** The paths of the `.ts` files, by the names of their steps. */
-  readonly exercises: ReadonlyMap<string, string>;
+  readonly tasks: readonly string[];
+  /** The file, or the grade of all tasks if there is nothing to run. */
+  readonly file: { readonly source: Source; readonly path: string } | Grade;
+  /** Follows each detail. */
+  readonly note?: string;
 }
 
-type Warn = (text: string) => void;
+/** The task of a row that names a file which is not understood. */
+export const FILE_TASK = "file";
+/** Copying and unpacking give files times that differ by less than this, in no useful order. */
+const SAME_TIME_MS = 60_000;
 
-const SAVED = /\.(json|csv)$/i;
-/** How the names of saved files begin. A student's folder may hold other JSON, such as `deno.json`. */
-const SAVED_BY_PAGE = /^(dynamo-work|answers)/i;
+const copyNumber = ({ names }: HandedFile) =>
+  Math.max(...names.map((name) => {
+    const [, dashed, bracketed] = COPY_NUMBER.exec(parse(name).name) ?? [];
+    return Number(dashed ?? bracketed ?? 0);
+  }));
 
-/** Leaves out hidden files, and what macOS adds to an archive. */
-function pathsIn(dir: string): string[] {
-  return [...Deno.readDirSync(dir)].filter(({ name }) => !/^(\.|__MACOSX$)/.test(name))
-    .map(({ name }) => join(dir, name)).sort();
+/** The files in the order in which they count: the latest first. `step` is absent for saved work. */
+function latestFirst(files: readonly HandedFile[], step?: string): HandedFile[] {
+  const ranks = (file: HandedFile) => [
+    // Last come answers without tasks, a file that lacks the function, and one for another step.
+    step === undefined
+      ? !/\.csv$/i.test(file.entry.name)
+      : file.solves?.includes(step) === true && (file.named ?? step) === step,
+    file.upload.serial,
+    file.named === step,
+    -file.names.length,
+  ];
+  return files.toSorted((a, b) => {
+    const [ofA, ofB, laterMs] = [ranks(a), ranks(b), b.entry.timeMs - a.entry.timeMs];
+    return ofB.map((rank, i) => Number(rank) - Number(ofA[i])).find(Boolean) ??
+      ((Math.abs(laterMs) > SAME_TIME_MS ? laterMs : 0) || copyNumber(b) - copyNumber(a) ||
+        b.entry.path.localeCompare(a.entry.path, "en", { numeric: true }));
+  });
 }
 
-export function savedFile(path: string, warn: Warn = () => {}): SavedFile {
-  try {
-    const work = readSavedWork(path);
-    const unknown = shorten(listed(unknownLessons(work)), 200);
-    if (unknown !== "") {
-      warn(`'${path}' has work for unknown lessons, which is not graded: ${unknown}`);
-    }
-    return { path, name: work.name || parse(path).name };
-  } catch (error) {
-    const problem = `Cannot read '${path}': ${(error as Error).message}`;
-    return { path, name: parse(path).name, problem };
-  }
+function jobFor(student: string, tasks: string[], [file, ...others]: HandedFile[]): Job {
+  if (file === undefined) return { student, tasks, file: MISSING };
+  const { source, isSaved, problem = "", names, entry: { path } } = file;
+  const isPlain = others.length === 0 && (isSaved || names.join() === `${tasks[0]}.ts`);
+  const rest = others.length === 0
+    ? ""
+    : `, not ${listed(others.map((each) => `'${each.entry.path}'`))}`;
+  const note = isPlain ? "" : `Graded '${path}'${rest}.`;
+  return { student, tasks, note, file: source === undefined ? failed(problem) : { source, path } };
 }
 
-/** Throws if `dir` cannot be listed. `out` is the teacher's own file, and no hand-in. */
-export function handInsIn(dir: string, out: string, warn: Warn): HandIn[] {
-  const folders = new Map<string, HandIn["exercises"]>();
-  const files: SavedFile[] = [];
-  for (const path of pathsIn(dir).filter((path) => resolve(path) !== resolve(out))) {
-    let inside: string[];
-    try {
-      inside = pathsIn(path);
-    } catch (error) {
-      const isFile = error instanceof Deno.errors.NotADirectory;
-      if (SAVED.test(path)) files.push(savedFile(path, warn));
-      else warn(`Skipped '${path}': ${isFile ? "it is no saved file and no folder" : error}`);
-      continue;
-    }
-    const name = basename(path).normalize();
-    const steps = LADDER.map((step) => [step.name, join(path, `${step.name}.ts`)] as const);
-    folders.set(name, new Map(steps.filter(([, file]) => inside.includes(file))));
-    const saved = inside.filter((file) => SAVED.test(file)).map((file) => savedFile(file, warn))
-      .filter((file) => file.problem === undefined || SAVED_BY_PAGE.test(basename(file.path)));
-    files.push(...saved.map((file) => ({ ...file, name })));
-    const graded = [...folders.get(name)?.values() ?? [], ...saved.map((file) => file.path)];
-    const skipped = inside.filter((file) => !graded.includes(file)).map((file) => basename(file));
-    // Beside a complete hand-in, other files are the student's own business.
-    if (skipped.length > 0 && graded.length <= LADDER.length) {
-      const wanted = listed(steps.map(([, file]) => basename(file)));
-      warn(
-        `Skipped in '${path}': ${shorten(listed(skipped), 200)}. ` +
-          `Only saved files and ${wanted} are graded, directly in that folder.`,
-      );
-    }
-  }
-  const filesByName = Map.groupBy(files, ({ name }) => name);
-  return [...new Set([...folders.keys(), ...filesByName.keys()])].sort().flatMap((student) => {
-    const [exercises = new Map(), saved = []] = [folders.get(student), filesByName.get(student)];
-    if (saved.length <= 1) return [{ student, exercises, ...(saved[0] && { saved: saved[0] }) }];
-    // Anybody can type any name, so no file replaces another.
-    warn(`${saved.length} saved files belong to '${student}'. Each gets its own rows.`);
-    return saved.map((file) => ({ student: `${student} (${file.path})`, saved: file, exercises }));
+/** Each student's files, by the name for the CSV file. Those of nobody have the empty name. */
+function byStudent(uploads: readonly Upload[], files: readonly HandedFile[]) {
+  const namesakes = Map.groupBy(uploads, ({ student }) => student);
+  const nameOf = ({ student, id }: Upload) =>
+    id !== "" && namesakes.get(student)?.some((each) => each.id !== id)
+      ? `${student} (${id})`
+      : student;
+  const found = Map.groupBy(
+    files,
+    ({ upload, entry, work, isSaved, solves }) =>
+      nameOf(upload) || work?.name || (isSaved || solves?.length ? parse(entry.name).name : ""),
+  );
+  return [...new Set([...uploads.map(nameOf), ...found.keys()])].sort()
+    .map((student) => [student, found.get(student) ?? []] as const);
+}
+
+/** Every student gets the same rows: those of the lessons, of the exercises, or of both. */
+export function jobsFor(
+  uploads: readonly Upload[],
+  files: readonly HandedFile[],
+  given: readonly Lesson[],
+): Job[] {
+  // The teacher's changed copy, left among the hand-ins, shows that the given lesson is the wrong judge.
+  const lessons = given.filter((each) =>
+    !files.some(({ upload, lesson }) =>
+      upload.student === "" && lesson?.id === each.id &&
+      JSON.stringify(lesson) !== JSON.stringify(each)
+    )
+  );
+  const isFor = (step: string) => (file: HandedFile) =>
+    file.named === step || file.solves?.includes(step);
+  const lessonTasks = files.some(({ isSaved }) => isSaved)
+    ? [[...lessonChecks(lessons).keys()]]
+    : [];
+  const steps = LADDER.some(({ name }) => files.some(isFor(name))) ? LADDER : [];
+  return byStudent(uploads, files).flatMap(([student, own]) => {
+    const saved = latestFirst(own.filter(({ isSaved }) => isSaved));
+    const code = steps.map(({ name }) =>
+      [name, latestFirst(own.filter(isFor(name)), name)] as const
+    );
+    // Anybody can type any name, so only a folder or a platform shows that two files have one author.
+    const typed = new Set(
+      saved.map(({ upload, work }) => upload.id === "" && work?.name).filter(Boolean),
+    );
+    const areApart = saved.length > 1 &&
+      (typed.size > 1 || saved.some(({ upload }) => !upload.student));
+    const authors: [string, HandedFile[]][] = areApart
+      ? saved.map((file) => [`${student} (${file.entry.path})`, [file]])
+      : [[student, saved]];
+    const marks = student === ""
+      ? []
+      : authors.sort(([a], [b]) => a < b ? -1 : 1).flatMap(([name, works]) => [
+        ...lessonTasks.map((tasks) => jobFor(name, tasks, works)),
+        ...code.map(([step, versions]) => jobFor(name, [step], versions)),
+      ]);
+    const graded = [...authors, ...code].map(([, [file]]) => file);
+    const problems = own.flatMap((file) => {
+      if (!graded.includes(file)) return file.problem ?? [];
+      const unknown = shorten(listed(file.work ? unknownLessons(file.work, lessons) : []), 200);
+      if (unknown === "") return [];
+      return `'${file.entry.path}' has work for unknown lessons, which needs --lessons: ${unknown}`;
+    });
+    return [
+      ...marks,
+      ...problems.map((text) => ({ student, tasks: [FILE_TASK], file: failed(text) })),
+    ];
   });
 }

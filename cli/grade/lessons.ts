@@ -1,9 +1,13 @@
-/** Judges saved work by the lessons of this installation, as their pages do. */
-import type { Lesson } from "../../islands/lesson/lesson.ts";
+/** Judges saved work by the built-in lessons and the teacher's own, as their pages do. */
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { type Lesson, readLesson } from "../../islands/lesson/lesson.ts";
 import type { Choice } from "../../islands/lesson/parts.ts";
 import { judge } from "../../islands/lesson/task.ts";
 import type { RunView, ToWorker } from "../../islands/simulate/timeline/protocol.ts";
 import { type TimelineScope, TimelineServer } from "../../islands/simulate/timeline/server.ts";
+import { fileText } from "../../lib/file_text.ts";
+import { parseJsonText } from "../../lib/simulation/scenario/json_text.ts";
 import { EXERCISES, LESSONS } from "../../server/pages/lessons.ts";
 import type { Entry, SavedWork } from "./saved_work.ts";
 
@@ -15,33 +19,68 @@ export interface Grade {
 export const MISSING: Grade = { result: "missing", detail: "" };
 export const failed = (detail: string): Grade => ({ result: "fail", detail });
 
-const ALL = [...LESSONS, ...EXERCISES];
+export const lessonIn = (text: string): Lesson =>
+  readLesson(parseJsonText(text, "the lesson file"));
+
+/** The built-in lessons, and those in the teacher's directory, which replace any with their id. */
+export function lessonsWith(dir: string | undefined): Lesson[] {
+  const own = new Map<string, Lesson>();
+  for (const name of dir === undefined ? [] : readdirSync(dir).sort()) {
+    if (!/^[^.].*\.json$/i.test(name)) continue;
+    try {
+      const lesson = lessonIn(fileText(Deno.readFileSync(join(dir ?? "", name))));
+      if (own.has(lesson.id)) throw new Error(`another file has the id '${lesson.id}' too`);
+      own.set(lesson.id, lesson);
+    } catch (error) {
+      throw new Error(`in '${name}', ${(error as Error).message}`);
+    }
+  }
+  if (dir !== undefined && own.size === 0) throw new Error("it holds no .json file");
+  const all = [...LESSONS, ...EXERCISES, ...own.values()];
+  return [...new Map(all.map((lesson) => [lesson.id, lesson])).values()];
+}
 
 type Check = (work: SavedWork) => Grade | Promise<Grade>;
 
 /** By their names in the CSV. The prefix tells the lessons `clocks` and `cart` from the exercises. */
-export const LESSON_CHECKS: ReadonlyMap<string, Check> = new Map(ALL.flatMap((lesson) => {
-  const { id, question, task } = lesson;
-  const isOwn = (entry: Entry) => entry.lesson === id;
-  const checks: [string, Check][] = [
-    // The first answer counts: later ones were given after the run was seen.
-    [`question:${id}`, ({ answers }) => gradeAnswer(question, answers.find(isOwn))],
-    [`task:${id}`, ({ tasks }) => gradeTask(lesson, tasks.findLast(isOwn))],
-  ];
-  return checks.slice(0, task === null ? 1 : 2);
-}));
+export function lessonChecks(lessons: readonly Lesson[]): Map<string, Check> {
+  return new Map(lessons.flatMap((lesson) => {
+    const { id, question, task } = lesson;
+    const isOwn = (entry: Entry) => entry.lesson === id;
+    // The first answer counts: later ones were given after the run was seen. An answer that the
+    // question does not offer was given to another lesson with this id.
+    const fits = (entry: Entry) =>
+      isOwn(entry) && question.answers.includes(entry.answer as string);
+    const first = ({ answers }: SavedWork) => answers.find(fits) ?? answers.find(isOwn);
+    const checks: [string, Check][] = [
+      [`question:${id}`, (work) => gradeAnswer(question, first(work))],
+      [`task:${id}`, (work) => {
+        const [answer, attempt] = [first(work), work.tasks.findLast(isOwn)];
+        const isForeign = attempt !== undefined && answer !== undefined && !fits(answer);
+        return isForeign ? gradeAnswer(question, answer) : gradeTask(lesson, attempt);
+      }],
+    ];
+    return checks.slice(0, task === null ? 1 : 2);
+  }));
+}
 
-/** The lessons in the work that this installation does not have, such as a teacher's own. */
-export function unknownLessons({ answers, tasks }: SavedWork): string[] {
+/** The ids in the work that none of the lessons has. */
+export function unknownLessons(
+  { answers, tasks }: SavedWork,
+  lessons: readonly Lesson[],
+): string[] {
   const ids = new Set([...answers, ...tasks].map(({ lesson }) => lesson));
-  return [...ids].filter((id) => !ALL.some((lesson) => lesson.id === id));
+  return [...ids].filter((id) => !lessons.some((lesson) => lesson.id === id));
 }
 
 function gradeAnswer({ answers, right }: Choice, entry: Entry | undefined): Grade {
   if (entry === undefined) return MISSING;
   const index = answers.findIndex((answer) => answer === entry.answer);
   if (index < 0) {
-    return failed(`Not one of this question's answers: ${JSON.stringify(entry.answer)}`);
+    return failed(
+      `Not one of this question's answers: ${JSON.stringify(entry.answer)}. ` +
+        "If it is for a changed copy of the lesson, give that with --lessons.",
+    );
   }
   return { result: index === right ? "pass" : "fail", detail: `Answered: ${entry.answer}` };
 }

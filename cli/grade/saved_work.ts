@@ -21,14 +21,14 @@ export interface SavedWork {
   readonly tasks: readonly Entry[];
 }
 
-const MIB_MAX = 2;
+export const FILE_MIB_MAX = 2;
 const ENTRIES_MAX = 1_000;
 
 /** Throws an error that says what is wrong with the file. */
 export function readSavedWork(path: string): SavedWork {
   const { isFile, size } = Deno.statSync(path);
-  if (!isFile || size > MIB_MAX * 2 ** 20) {
-    throw new Error(`It must be a file of at most ${MIB_MAX} MiB`);
+  if (!isFile || size > FILE_MIB_MAX * 2 ** 20) {
+    throw new Error(`It must be a file of at most ${FILE_MIB_MAX} MiB`);
   }
   const text = fileText(Deno.readFileSync(path));
   const isCsv = /\.csv$/i.test(path);

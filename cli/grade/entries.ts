@@ -1,0 +1,117 @@
+/** Folders and zip files as one kind of tree. Nothing is unpacked until it is read. */
+import { basename, dirname, join, resolve, sep } from "node:path";
+import * as zip from "@zip.js/zip.js/lib/zip-core-custom.js";
+
+export interface Entry {
+  readonly name: string;
+  /** As the teacher finds it, such as `class/ada/lab.zip/quorum.ts`. */
+  readonly path: string;
+  readonly isOnDisk: boolean;
+  readonly timeMs: number;
+  readonly size: number;
+  /** Only a folder has it. */
+  readonly list?: () => Promise<Entry[]>;
+  read(): Promise<Uint8Array>;
+}
+
+interface Member {
+  /** The rest of its path. That of a folder ends with an empty name. */
+  readonly names: readonly string[];
+  readonly packed: zip.Entry;
+}
+
+/** Hidden files, and what systems and tools add to a folder. */
+const NOBODYS_WORK =
+  /^(\.(?!\.)|(__MACOSX|node_modules|Thumbs\.db|desktop\.ini|deno\.(jsonc?|lock))$)/i;
+/** The first name of a path that is absolute, or that climbs. */
+const OUTSIDE = /^(|\.\.|[a-z]:)$/i;
+const ZIP_MIB_MAX = { onDisk: 1_024, packed: 128 };
+const ZIP_MEMBERS_MAX = 50_000;
+/** The library stops a member that unpacks to more than its declared size. */
+const ZIP_OPTIONS = {
+  useWebWorkers: false,
+  checkCrc32: true,
+  filenameValidation: "tolerant",
+} as const;
+
+export const isZip = ({ name, list }: Entry) => list === undefined && /\.zip$/i.test(name);
+export const holdsFiles = (entry: Entry) => entry.list !== undefined || isZip(entry);
+
+const isWithin = (path: string, folder: string) => (path + sep).startsWith(join(folder, sep));
+
+function unreadable(name: string, path: string, reason: string): Entry {
+  const read = () => Promise.reject(new Error(reason));
+  return { name, path, isOnDisk: false, timeMs: 0, size: 0, read };
+}
+
+export async function bytesOf(entry: Entry, mibMax: number): Promise<Uint8Array> {
+  if (entry.size > mibMax * 2 ** 20) throw new Error(`It must be a file of at most ${mibMax} MiB`);
+  return await entry.read();
+}
+
+/** `depth` is 0 for the class's directory. The paths in `skipped` are the teacher's own, and absolute. */
+export async function onDisk(path: string, skipped: readonly string[], depth = 0): Promise<Entry> {
+  const name = basename(path).normalize();
+  try {
+    const { isFile, isDirectory, size, mtime } = await Deno.stat(path);
+    if (depth > 0 && (await Deno.lstat(path)).isSymlink) {
+      const [target, folder] = [await Deno.realPath(path), await Deno.realPath(dirname(path))];
+      // The links at the top are the teacher's. One of a student could lead to another's work.
+      const isFine = depth === 1 ? !isWithin(folder, target) : isFile && isWithin(target, folder);
+      if (!isFine) throw new Error("It is a link, and not to a file in its own folder");
+    }
+    const read = () => Deno.readFile(path);
+    const entry = { name, path, isOnDisk: true, timeMs: mtime?.getTime() ?? 0, size, read };
+    if (isFile) return entry;
+    if (!isDirectory) throw new Error("It is no file and no folder");
+    const list = async () => {
+      const paths = (await Array.fromAsync(Deno.readDir(path)))
+        .filter((each) => !NOBODYS_WORK.test(each.name)).map((each) => join(path, each.name))
+        .filter((each) => !skipped.includes(resolve(each))).sort();
+      return await Promise.all(paths.map((each) => onDisk(each, skipped, depth + 1)));
+    };
+    return { ...entry, list };
+  } catch (error) {
+    const reason = name.includes("\uFFFD") ? "Its name must be UTF-8" : (error as Error).message;
+    return unreadable(name, path, reason);
+  }
+}
+
+/** What a folder or a zip file holds. Throws an error that says why it cannot be opened. */
+export async function entriesIn(entry: Entry): Promise<Entry[]> {
+  if (entry.list !== undefined) return await entry.list();
+  const bytes = await bytesOf(entry, ZIP_MIB_MAX[entry.isOnDisk ? "onDisk" : "packed"]);
+  const reader = new zip.ZipReader(new zip.Uint8ArrayReader(bytes), ZIP_OPTIONS);
+  const members: Member[] = [];
+  for await (const packed of reader.getEntriesGenerator()) {
+    const names = packed.filename.normalize().split(/[\\/]+/).filter((name) => name !== ".");
+    if (members.push({ names, packed }) > ZIP_MEMBERS_MAX) {
+      throw new Error(`A zip file must hold at most ${ZIP_MEMBERS_MAX} files`);
+    }
+  }
+  return packedIn(entry.path, members);
+}
+
+function packedIn(folder: string, members: readonly Member[]): Entry[] {
+  const entries: Entry[] = [];
+  const folders = new Map<string, Member[]>();
+  for (const { names: [name = "", ...names], packed } of members) {
+    const whole = [name, ...names].join("/");
+    const path = folder + sep + whole;
+    if (whole === "" || NOBODYS_WORK.test(name)) continue;
+    if (OUTSIDE.test(name)) entries.push(unreadable(whole, path, "Its name leaves its folder"));
+    else if (names.length > 0) folders.getOrInsert(name, []).push({ names, packed });
+    else if (packed.symlink) entries.push(unreadable(name, path, "It is a link in a zip file"));
+    else if (!packed.directory) {
+      const read = async () => new Uint8Array(await packed.arrayBuffer());
+      const [timeMs, size] = [packed.lastModDate.getTime(), packed.uncompressedSize];
+      entries.push({ name, path, isOnDisk: false, timeMs, size, read });
+    }
+  }
+  for (const [name, inner] of folders) {
+    const path = folder + sep + name;
+    const list = () => Promise.resolve(packedIn(path, inner));
+    entries.push({ ...unreadable(name, path, "It is a folder"), list });
+  }
+  return entries;
+}

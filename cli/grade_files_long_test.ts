@@ -1,0 +1,162 @@
+/** `grade` on classes as platforms and students pack them. */
+import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { LESSONS } from "../server/pages/lessons.ts";
+import { grade, handIn, runCli, SOLUTIONS, zipped } from "../tests/hand_ins.ts";
+import { withDirectory } from "../tests/live_cluster.ts";
+
+const RIGHT = SOLUTIONS["quorum.ts"] ?? "";
+const WRONG = 'export const decide = () => "succeed";';
+const [{ id, question }] = LESSONS;
+const QUESTION = `question:${id}`;
+
+function work(name: string, isRight = true): string {
+  const answer = question.answers.find((_, i) => (i === question.right) === isRight);
+  const answers = [{ lesson: id, answer }];
+  return JSON.stringify({ format: "dynamo-work", version: 1, name, answers, tasks: [] });
+}
+
+const graded = (dir: string) => grade(dir, "--seeds", "1");
+const results = (rows: readonly (readonly string[])[], task: string) =>
+  rows.filter((row) => row[1] === task).map(([student, , result]) => `${student}: ${result}`);
+/** Other tools write names that the library refuses to write. */
+const patched = (bytes: Uint8Array, from: string, to: string) =>
+  Buffer.from(Buffer.from(bytes).toString("latin1").replaceAll(from, to), "latin1");
+
+Deno.test("grade: a download from Canvas, with late and repeated uploads and namesakes", () =>
+  withDirectory(async (dir) => {
+    await handIn(dir, {
+      "submissions.zip": await zipped({
+        "ada_401_999_quorum-1.ts": WRONG,
+        "ada_LATE_401_1000_fixed.ts": RIGHT,
+        "ada_401_998_dynamo-work-Ada.json": work("Ada", false),
+        "ada_401_1001_dynamo-work-A.json": work("A. Byron"),
+        "lee_402_1002_quorum.ts": 'export * from "./ada_LATE_401_1000_fixed.ts";',
+        "lee_403_1003_quorum.ts": 'export * from "./mine.ts";',
+        "lee_403_1004_mine.ts": RIGHT,
+        "=cmd_404_1005_report.pdf": "",
+      }),
+    });
+    const { rows, of } = await graded(dir);
+    assert.deepEqual(results(rows, "quorum"), [
+      "'=cmd: missing",
+      "ada: pass",
+      "lee (402): fail",
+      "lee (403): pass",
+    ]);
+    assert.match(of("ada", "quorum"), /Graded '.*1000_fixed\.ts', not '.*999_quorum-1\.ts'/);
+    assert.match(of("ada", QUESTION), /^pass/);
+    assert.match(of("'=cmd", "file"), /^fail: Not understood: .*1005_report\.pdf/);
+  }));
+
+Deno.test("grade: a download from Moodle, with folders and zip files inside", () =>
+  withDirectory(async (dir) => {
+    const inner = await zipped({ "lab/Quorum.TS": RIGHT, "__MACOSX/lab/._Quorum.TS": "" });
+    await handIn(join(dir, "week 3"), {
+      "Ada B_501_assignsubmission_file/lab.zip": await zipped({ "again.zip": inner }),
+      "Ada B_501_assignsubmission_onlinetext/onlinetext.html": "Hello",
+      "Bob C_502_assignsubmission_file_quorum.ts.txt": RIGHT,
+    });
+    await Deno.mkdir(join(dir, "week 3", "Cy D_503_assignsubmission_file"));
+    const { rows } = await graded(dir);
+    assert.deepEqual(results(rows, "quorum"), ["Ada B: pass", "Bob C: pass", "Cy D: missing"]);
+    assert.deepEqual(results(rows, "file"), ["Ada B: fail"]);
+  }));
+
+Deno.test("grade: a zip file holds a class, whose names may be in an old code page", () =>
+  withDirectory(async (dir) => {
+    const files = {
+      "class/ZoX/a.json": work("Z"),
+      "class/bob/": "",
+      "class/x_2026_03_02_b.json": work("Cy"),
+    };
+    const bytes = patched(await zipped(files, { useUnicodeFileNames: false }), "ZoX", "Zo\x89");
+    await handIn(dir, { "all.zip": bytes });
+    assert.deepEqual(results((await graded(dir)).rows, QUESTION), [
+      "Cy: pass",
+      "Zoë: pass",
+      "bob: missing",
+    ]);
+    const direct = await runCli("grade", join(dir, "all.zip"), "--out", join(dir, "marks.csv"));
+    assert.match(direct.out, /for 3 students: 2 pass, 0 fail/);
+  }));
+
+Deno.test("grade: the latest of a student's files counts, and the others are named", () =>
+  withDirectory(async (dir) => {
+    await handIn(dir, {
+      "again/quorum.ts": WRONG,
+      "again/quorum (1).ts": RIGHT,
+      "again/a.json": work("A", false),
+      "again/a-1.json": work("A"),
+      "again/answers.csv": "lesson,answer\n",
+      "edited/quorum.ts": RIGHT,
+      "edited/quorum-1.ts": WRONG,
+      "kept/quorum.ts": RIGHT,
+      "kept/quorum_old.ts": WRONG,
+      "kept/week-2/quorum.ts": WRONG,
+      "one/quorum.ts": "",
+      "one/all.ts": `${RIGHT}\nexport const compare = () => "equal";`,
+      "one/typo.ts": "export function decide( {",
+    });
+    await Deno.utime(join(dir, "edited/quorum-1.ts"), 1e9, 1e9);
+    const { rows, of } = await graded(dir);
+    assert.deepEqual(results(rows, "quorum"), [
+      "again: pass",
+      "edited: pass",
+      "kept: pass",
+      "one: pass",
+    ]);
+    assert.match(of("again", QUESTION), /^pass: .*a-1\.json', not .*a\.json' and .*answers\.csv/);
+    assert.match(of("one", "clocks"), /^fail: .*said "equal"/);
+    assert.ok(rows.some((row) => row[1] === "file" && /typo\.ts.*cannot be loaded/.test(row[3])));
+  }));
+
+Deno.test("grade: bombs, links and names that climb are named, and the rest is graded", () =>
+  withDirectory(async (dir) => {
+    const bomb = await zipped({ "big.ts": new Uint8Array(3 * 2 ** 20) });
+    const liar = Buffer.from(bomb);
+    liar.writeUInt32LE(9, liar.lastIndexOf("PK\x01\x02") + 24);
+    let deep = await zipped({ "quorum.ts": RIGHT });
+    for (let i = 0; i < 12; i++) deep = await zipped({ "z.zip": deep });
+    const outside = `${dir}/out.ts`;
+    const climbs = await zipped({ "XX/XX/up.ts": WRONG, [`Y${outside.slice(1)}`]: WRONG });
+    const many = Object.fromEntries(Array.from({ length: 1_001 }, (_, i) => [`${i}/`, ""]));
+    await handIn(join(dir, "class"), {
+      "ada/a.json": work("Ada"),
+      "ada/bomb.zip": bomb,
+      "ada/climbs.zip": patched(patched(climbs, "XX/", "../"), `Y${outside.slice(1)}`, outside),
+      "ada/cut.zip": bomb.slice(0, 99),
+      "ada/deep.zip": deep,
+      "ada/empty.zip": await zipped({}),
+      "ada/liar.zip": liar,
+      "ada/link.zip": await zipped({ "link.ts": "../../bob/b.json" }, { unixMode: 0o120777 }),
+      "ada/many.zip": await zipped(many),
+      "../elsewhere/b.json": work("Bob"),
+    });
+    await Deno.symlink("../elsewhere", join(dir, "class/bob"));
+    await Deno.symlink("../bob/b.json", join(dir, "class/ada/stolen.json"));
+    await Deno.symlink(".", join(dir, "class/ada/loop"));
+    const { rows } = await graded(join(dir, "class"));
+    assert.deepEqual(results(rows, QUESTION), ["ada: pass", "bob: pass"]);
+    const named = rows.filter((row) => row[1] === "file").map((row) => row[3]);
+    const reasons = [
+      /bomb\.zip.big\.ts.*at most 2 MiB/,
+      /\.\.\/up\.ts.*leaves its folder/,
+      /out\.ts.*leaves its folder/,
+      /cut\.zip' as a zip file/,
+      /deep\.zip.*12 levels/,
+      /empty\.zip.*empty/,
+      /liar\.zip.big\.ts.*size/,
+      /link\.ts.*a link/,
+      /many\.zip.*1000 files/,
+      /stolen\.json.*a link/,
+      /loop.*a link/,
+    ];
+    for (const reason of reasons) {
+      assert.ok(named.some((text) => reason.test(text)), `${reason}: ${named}`);
+    }
+    assert.equal(named.length, reasons.length);
+    assert.ok(!existsSync(outside));
+  }));
