@@ -3,9 +3,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { ClusterError } from "../../cluster/client/cluster_error.ts";
 import { type Survey, survey } from "../../cluster/client/loss.ts";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
+import { findingsOf } from "../../lib/health/findings.ts";
 import { formatAbout, plural } from "../../lib/text/format.ts";
 import { type Access, EXIT_UNWELL } from "./access.ts";
-import { findingLines, graveFindings, lossFields } from "./findings.ts";
+import { askerOf, findingLines, lossFields } from "./findings.ts";
 import { findAgain, type Members } from "../../cluster/client/members.ts";
 import { report, table } from "./output.ts";
 
@@ -105,9 +106,12 @@ async function follow(access: Access, cluster: Members): Promise<number> {
   }
 }
 
-/** The copying itself is what this command tells of. */
+/** The copying itself is what this command tells of. A damaged record can hold it up. */
 function adviceLines(access: Access, found: Survey): string[] {
-  return findingLines(graveFindings(access, found).filter(({ code }) => code !== "copying"));
+  const findings = findingsOf(found.view, askerOf(access, found));
+  return findingLines(
+    findings.filter(({ code, grave }) => grave ? code !== "copying" : code === "record-unreadable"),
+  );
 }
 
 /**

@@ -85,7 +85,9 @@ function losses({ losses: { lost, doubtful, missing } }: Situation): Seen[] {
       share: doubtful.share,
       text: `${extent(doubtful, "in doubt")}, because ${
         isLost ? "some of those disks also held them" : disks
-      }. Acknowledged writes may be only there, so a get may find an older value, or none.`,
+      }. Acknowledged writes may be only there, so a get may find an older value, or none.${
+        isLost ? "" : " Until this ends, nothing is reaped."
+      }`,
       grave: true,
     },
   );
@@ -231,7 +233,7 @@ function shortages(it: Situation): Cause[] {
     },
     members.size < n && {
       code: "too-few-members",
-      nodes: [...members.keys()],
+      nodes: [],
       cause: `N is ${n}, but the cluster has only ${plural(members.size, "member")}`,
       details: [],
     },
