@@ -93,9 +93,17 @@ Deno.test("grade: the latest of a student's files counts, and the others are nam
       "again/answers.csv": "lesson,answer\n",
       "edited/quorum.ts": RIGHT,
       "edited/quorum-1.ts": WRONG,
+      "edited/run_1_1_a.txt": "",
+      "edited/run_1_2_a.txt": "",
+      "edited/run_1_3_a.txt": "",
       "kept/quorum.ts": RIGHT,
       "kept/quorum_old.ts": WRONG,
       "kept/week-2/quorum.ts": WRONG,
+      "twice.zip": patched(
+        await zipped({ "quorum.ts": WRONG, "quoruX.ts": RIGHT }),
+        "quoruX",
+        "quorum",
+      ),
       "one/quorum.ts": "",
       "one/all.ts": `${RIGHT}\nexport const compare = () => "equal";`,
       "one/typo.ts": "export function decide( {",
@@ -107,6 +115,7 @@ Deno.test("grade: the latest of a student's files counts, and the others are nam
       "edited: pass",
       "kept: pass",
       "one: pass",
+      "twice: pass",
     ]);
     assert.match(of("again", QUESTION), /^pass: .*a-1\.json', not .*a\.json' and .*answers\.csv/);
     assert.match(of("one", "clocks"), /^fail: .*said "equal"/);

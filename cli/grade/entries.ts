@@ -26,13 +26,11 @@ const NOBODYS_WORK =
 /** The first name of a path that is absolute, or that climbs. */
 const OUTSIDE = /^(|\.\.|[a-z]:)$/i;
 const ZIP_MIB_MAX = { onDisk: 1_024, packed: 128 };
-const ZIP_MEMBERS_MAX = 50_000;
-/** The library stops a member that unpacks to more than its declared size. */
-const ZIP_OPTIONS = {
-  useWebWorkers: false,
-  checkCrc32: true,
-  filenameValidation: "tolerant",
-} as const;
+const ZIP_MEMBERS_MAX = 10_000;
+const ZIP_OPTIONS = { checkCrc32: true, filenameValidation: "tolerant" } as const;
+
+// The library stops a member that outgrows its declared size, but only after a whole chunk.
+zip.configure({ useWebWorkers: false, chunkSize: 4_096 });
 
 export const isZip = ({ name, list }: Entry) => list === undefined && /\.zip$/i.test(name);
 export const holdsFiles = (entry: Entry) => entry.list !== undefined || isZip(entry);
@@ -85,6 +83,7 @@ export async function entriesIn(entry: Entry): Promise<Entry[]> {
   const members: Member[] = [];
   for await (const packed of reader.getEntriesGenerator()) {
     const names = packed.filename.normalize().split(/[\\/]+/).filter((name) => name !== ".");
+    if (names.some((name) => NOBODYS_WORK.test(name))) continue;
     if (members.push({ names, packed }) > ZIP_MEMBERS_MAX) {
       throw new Error(`A zip file must hold at most ${ZIP_MEMBERS_MAX} files`);
     }
@@ -98,7 +97,7 @@ function packedIn(folder: string, members: readonly Member[]): Entry[] {
   for (const { names: [name = "", ...names], packed } of members) {
     const whole = [name, ...names].join("/");
     const path = folder + sep + whole;
-    if (whole === "" || NOBODYS_WORK.test(name)) continue;
+    if (whole === "") continue;
     if (OUTSIDE.test(name)) entries.push(unreadable(whole, path, "Its name leaves its folder"));
     else if (names.length > 0) folders.getOrInsert(name, []).push({ names, packed });
     else if (packed.symlink) entries.push(unreadable(name, path, "It is a link in a zip file"));
@@ -113,5 +112,6 @@ function packedIn(folder: string, members: readonly Member[]): Entry[] {
     const list = () => Promise.resolve(packedIn(path, inner));
     entries.push({ ...unreadable(name, path, "It is a folder"), list });
   }
-  return entries;
+  // Of two members with one name, the later one counts.
+  return entries.reverse().sort((a, b) => a.name.localeCompare(b.name, "en"));
 }

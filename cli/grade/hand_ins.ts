@@ -55,7 +55,7 @@ function jobFor(student: string, tasks: string[], [file, ...others]: HandedFile[
   const rest = others.length === 0
     ? ""
     : `, not ${listed(others.map((each) => `'${each.entry.path}'`))}`;
-  const note = isPlain ? "" : `Graded '${path}'${rest}.`;
+  const note = isPlain ? "" : `(Graded '${path}'${rest}.)`;
   return { student, tasks, note, file: source === undefined ? failed(problem) : { source, path } };
 }
 

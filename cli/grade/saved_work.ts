@@ -58,6 +58,6 @@ function workInCsv(text: string): unknown {
     lesson: row[column(rows[first], "lesson")],
     // The apostrophe kept a spreadsheet from taking the text for a formula.
     answer: row[column(rows[first], "answer")]?.replace(/^'(?=[=+\-@])/, "").replace(/\s/g, " "),
-  })).filter(({ lesson }) => lesson);
+  })).filter(({ lesson, answer }) => lesson && answer);
   return { format: WORK_FORMAT, version: 1, answers };
 }

@@ -11,7 +11,7 @@ Deno.test("saved work: a CSV file of answers opens, also after a spreadsheet has
     const forms = [
       Buffer.from(saved),
       Buffer.from(`\uFEFF${saved}`, "utf16le"),
-      Buffer.from("My answers\n\nAnswer;Lesson\nn1,\u00a0n2;ring\n(text);\n"),
+      Buffer.from("My answers\n\nAnswer;Lesson\nn1,\u00a0n2;ring\n(text);\n;Total\n"),
     ];
     for (const bytes of forms) {
       await Deno.writeFile(join(dir, "answers.csv"), bytes);

@@ -1,5 +1,6 @@
 /** Tells from names whose work each entry of a class is: a folder's own name, or that of a platform. */
 import { parse } from "node:path";
+import { LADDER } from "../exercise/ladder.ts";
 import { entriesIn, type Entry, holdsFiles, isZip } from "./entries.ts";
 
 /** A folder, zip file or file of one student. Its name is the one that the student gave it. */
@@ -36,6 +37,7 @@ async function classIn(entry: Entry, isAlone: boolean, depth = 1): Promise<Entry
   if (!holdsFiles(entry) || depth > WRAPPERS_MAX) return undefined;
   // The walk names what cannot be opened.
   const inner = await entriesIn(entry).catch((): Entry[] => []);
+  if (LADDER.some((step) => inner.some(({ name }) => name === `${step.name}.ts`))) return undefined;
   if (inner.filter(fromPlatform).length * 2 > inner.length) return inner;
   if (inner.length === 1) return await classIn(inner[0] as Entry, isAlone, depth + 1);
   const named = (pattern: RegExp) => inner.filter(({ name }) => pattern.test(name)).length;
