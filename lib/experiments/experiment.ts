@@ -141,6 +141,8 @@ interface Definition<P extends Parameters, Point> {
   readonly reproduces: string;
   readonly engines: readonly Engine[];
   readonly parameters: P;
+  /** What a run cannot set. Its result lists these with the parameters. */
+  settings?(engine: Engine): Prepared["parameters"];
   /** What differs from point to point. */
   readonly varies: string;
   /** How to read the plots and the table. */
@@ -207,7 +209,7 @@ export function defineExperiment<P extends Parameters, Point>(
       return {
         experiment,
         engine,
-        parameters: values,
+        parameters: { ...definition.settings?.(engine), ...values },
         pointCount: points.length,
         run: async (index, context) => {
           if (!(index in points)) {

@@ -4,12 +4,14 @@ import type { Scenario } from "../../simulation/scenario/scenario.ts";
 import {
   type Check,
   defineExperiment,
+  type Engine,
   type Experiment,
   numberIn,
   type PointContext,
+  type Prepared,
   type Row,
 } from "../experiment.ts";
-import { type Bound, definitionWarnings, readDefinition } from "./definition.ts";
+import { type Bound, definitionWarnings, readDefinition, type Value } from "./definition.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
 import { FIGURE_ABOUTS, Figures } from "./figures.ts";
 
@@ -36,6 +38,10 @@ export function customExperiment(input: unknown): Experiment {
     reproduces: "no published figures: it is your own",
     engines: engine === "simulated" ? ["simulated", "live"] : ["live", "simulated"],
     parameters: {},
+    settings: (engine) => ({
+      ...settingsOf(points.map((point) => definition.scenario(point, 1)), engine),
+      runs,
+    }),
     varies: varied.length === 0 ? "nothing" : varied.map(({ path }) => path).join(", "),
     reading: [definition.reading ?? READING, ...notes].join(" "),
     columns: { ...columns, operation: "get, put or delete", ...FIGURE_ABOUTS },
@@ -54,6 +60,35 @@ export function customExperiment(input: unknown): Experiment {
     },
     checks: ({ rows }) => definition.checks.map((bound) => checkOf(bound, rows)),
   });
+}
+
+/** Each field of the scenarios by its path, defaults included. One that differs has a list of values. */
+function settingsOf(scenarios: readonly Scenario[], engine: Engine): Prepared["parameters"] {
+  const found = new Map<string, Set<Value>>();
+  const add = (path: string, value: unknown): void => {
+    if (typeof value === "object" && value !== null && !Array.isArray(value)) {
+      return Object.entries(value).forEach(([name, each]) => add(`${path}.${name}`, each));
+    }
+    if (value === undefined) return;
+    const plain = typeof value === "object" ? JSON.stringify(value) : value as Value;
+    found.set(path, (found.get(path) ?? new Set<Value>()).add(plain));
+  };
+  for (const { format: _f, version: _v, name: _n, seed: _s, ...scenario } of scenarios) {
+    const isCount = scenario.nodes.every(({ id, weight, zone }, i) =>
+      id === `n${i + 1}` && weight === 1 && zone === undefined
+    );
+    const nodes = isCount ? scenario.nodes.length : scenario.nodes;
+    // Real processes have real disks.
+    const disk = engine === "live" ? {} : scenario.disk;
+    const shown = { ...scenario, nodes, disk, faults: { ...scenario.faults } };
+    for (const [name, value] of Object.entries(shown)) add(name, value);
+  }
+  const listed = (value: Value) => typeof value === "boolean" ? `${value}` : value;
+  return Object.fromEntries(
+    [...found].map((
+      [path, [...all]],
+    ) => [path, all.length > 1 ? all.map(listed) : all[0] as Value]),
+  );
 }
 
 async function outcomeOf(scenario: Scenario, context: PointContext): Promise<ScenarioOutcome> {

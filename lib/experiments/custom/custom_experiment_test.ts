@@ -69,7 +69,7 @@ Deno.test("own experiment: an error names the field, its value and what is allow
     [{ faults: [{ kind: "flood", atMs: 0 }] }, "faults[0].kind", /one of loss, /],
     [{ vary: { quorums: ["3/4/1"] } }, "vary.quorums", /R from 1 to N, 3: it is '3\/4\/1'/],
     [{ vary: { "cluster.config.sloppy": ["x"] } }, "cluster.config.sloppy", /\(at sloppy=x\)/],
-    [{ vary: { engine: ["live"] } }, "vary.engine", /vary quorums, or a field below/],
+    [{ vary: { engine: ["live"] } }, "vary.engine", /vary quorums, or a field of the scenario/],
     [{ vary: { quorums: [] } }, "vary.quorums", /a list of 1 to 100/],
     [{ plots: [{ y: "speed" }] }, "plots[0].y", /one of served, mean/],
     [{ checks: [{ figure: "stale" }] }, "checks[0].most", /given, or least/],
@@ -79,7 +79,12 @@ Deno.test("own experiment: an error names the field, its value and what is allow
       "checks[0].where.n",
       /columns are/,
     ],
-    [{ colour: "red" }, "colour", /left out/],
+    [{ plot: [] }, "plot", /known fields here are checks, .*plots, .*a scenario's: capacity/],
+    [{ cluster: { runs: 2 } }, "cluster.runs", /known fields here are capacity/],
+    [{ capacity: { queueMax: 5 } }, "capacity.stepsPerSecond", /missing/],
+    [{ nodes: 3, cluster: { nodes: 4 } }, "cluster.nodes", /given or varied too/],
+    [{ seed: 3 }, "seed", /--seed/],
+    [{ vary: { "cluster.seed": [1, 2] } }, "cluster.seed", /--seed/],
   ];
   for (const [change, field, message] of tries) {
     assert.throws(
@@ -110,4 +115,34 @@ Deno.test("own experiment: clients that fail over are served with one of four no
   assert.deepEqual([getAgain.served, putAgain.served], [100, 100]);
   assert.equal(getAgain.operations + putAgain.operations, 400);
   assert.ok(getAgain.p99 > 40, "the attempt at the dead node counts");
+});
+
+Deno.test("own experiment: with a capacity, latency rises with the load, and the run is recorded", async () => {
+  const capacity = { stepsPerSecond: 1_000, queueMax: 500 };
+  const file = {
+    question: "How does latency grow with the load?",
+    workload: { openLoop: true, think: "exp(0.05)", operations: 600, keys: 500 },
+    faults: [{ kind: "restart", node: "n1", atMs: 60_000 }],
+    vary: { "workload.clients": [1, 8], quorums: ["3/2/2"] },
+  };
+  const { signal } = new AbortController();
+  const run = async (more: object) => {
+    const prepared = customExperiment({ ...file, ...more }).prepare("simulated", {});
+    const [idle, busy] = await Promise.all([0, 1].map((i) => runPoint(prepared, i, "1", signal)));
+    return { growth: busy.rows[0].mean / idle.rows[0].mean, parameters: prepared.parameters };
+  };
+  const inner = await run({ cluster: { nodes: 4, capacity, config: { readRepair: false } } });
+  assert.deepEqual(await run({ nodes: 4, capacity, config: { readRepair: false } }), inner);
+  assert.ok(inner.growth > 2, `${inner.growth}`);
+  assert.ok((await run({ nodes: 4 })).growth < 1.2);
+  assert.partialDeepStrictEqual(inner.parameters, {
+    nodes: 4,
+    "capacity.stepsPerSecond": 1_000,
+    "config.r": 2,
+    "config.readRepair": false,
+    "network.latency": "1",
+    "workload.clients": [1, 8],
+    "faults.0.kind": "restart",
+    runs: 1,
+  });
 });

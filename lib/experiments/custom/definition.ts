@@ -1,6 +1,6 @@
 /**
- * An experiment that somebody describes in a JSON file: a question, a cluster, a workload and faults as
- * in a scenario file, what is varied, what is plotted, and bounds that the figures must meet.
+ * An experiment that somebody describes in a JSON file: a question, what is varied, what is plotted, and
+ * bounds that the figures must meet. All other fields, and those of `cluster`, are a scenario's.
  *
  * docs/experiments.md has an example and explains the fields. Every error names the field.
  */
@@ -24,8 +24,11 @@ const POINTS_MAX = 500;
 const RUNS_MAX = 100;
 const PLOTS_MAX = 10;
 const CHECKS_MAX = 100;
+/** These are not passed on to the scenario. */
+const OWN_FIELDS = "checks engine format name plots question reading runs title vary version"
+  .split(" ");
 
-type Value = string | number | boolean;
+export type Value = string | number | boolean;
 
 /** One thing that differs from point to point. */
 interface Varied {
@@ -79,13 +82,14 @@ export function readDefinition(input: unknown): Definition {
 
 /** The settings that have no effect at any point. Throws like {@link readDefinition}. */
 export function definitionWarnings(input: unknown): string[] {
-  const { points, scenario } = readDefinition(input);
+  const { points, varied, scenario } = readDefinition(input);
   const scenarios = points.map((point) => scenario(point, 1));
   const ignored = scenarios.map((each) => new Set(ignoredSettings(each).map(({ field }) => field)));
+  const outer = [...Object.keys(input as object), ...varied.map(({ path }) => rootOf(path))];
   const warnings = scenarios.flatMap(unusedSettings)
     // Forwards that take no time mislead even if only some points have them.
     .filter(({ field, on }) => on !== undefined || ignored.every((fields) => fields.has(field)))
-    .map((unused) => describeUnused(unused).replace(/^(config|network)\./, "cluster.$1."));
+    .map((unused) => pathInFile(unused.field, outer) + describeUnused({ ...unused, field: "" }));
   return [...new Set(warnings)];
 }
 
@@ -97,12 +101,8 @@ function read(input: unknown): Definition {
   const name = fields.text("name", /^[a-z0-9][a-z0-9-]{0,39}$/, "1 to 40 of a-z 0-9 -", "own");
   const varied = readVaried(fields.object("vary"));
   const columns = varied.map(({ column }) => column);
-  const base = {
-    cluster: fields.raw("cluster") ?? {},
-    workload: fields.raw("workload") ?? {},
-    faults: fields.raw("faults") ?? [],
-    durationMs: fields.raw("durationMs"),
-  };
+  const others = fields.names().filter((name) => !OWN_FIELDS.includes(name));
+  const base = Object.fromEntries(others.map((name) => [name, fields.raw(name) ?? undefined]));
   const definition: Definition = {
     name,
     question,
@@ -118,7 +118,6 @@ function read(input: unknown): Definition {
     points: combinations(varied),
     scenario: (point, seed) => scenarioOf(base, varied, point, seed),
   };
-  fields.refuseOthers();
   // Every point is checked now, not when its turn comes.
   for (const point of definition.points) definition.scenario(point, 1);
   return definition;
@@ -139,9 +138,8 @@ function readVaried(fields: Fields): Varied[] {
     if (!isList) {
       return fields.fail(path, `a list of 1 to ${VALUES_MAX} different texts, numbers or booleans`);
     }
-    if (path !== "quorums" && !/^(cluster|workload|faults|durationMs)\b/.test(path)) {
-      const allowed = "left out: vary quorums, or a field below cluster, workload or faults";
-      return fields.fail(path, allowed);
+    if (OWN_FIELDS.includes(rootOf(path))) {
+      return fields.fail(path, "left out: vary quorums, or a field of the scenario");
     }
     return { path, column: path.split(".").at(-1) as string, values: values as Value[] };
   });
@@ -165,54 +163,60 @@ function combinations(varied: readonly Varied[]): Record<string, Value>[] {
   );
 }
 
-interface Base {
-  readonly cluster: unknown;
-  readonly workload: unknown;
-  readonly faults: unknown;
-  readonly durationMs: unknown;
-}
-
 function scenarioOf(
-  base: Base,
+  base: Record<string, unknown>,
   varied: readonly Varied[],
   point: Readonly<Record<string, Value>>,
   seed: number,
 ): Scenario {
-  const changed = structuredClone(base) as unknown as Record<string, unknown>;
+  const changed = structuredClone(base);
+  const config = base.config === undefined ? "cluster.config" : "config";
   for (const { path, column } of varied) {
     const value = point[column] as Value;
     if (path !== "quorums") setAt(changed, path, value);
     else {
       for (const [name, count] of Object.entries(quorumsAt(`${value}`))) {
-        setAt(changed, `cluster.config.${name}`, count);
+        setAt(changed, `${config}.${name}`, count);
       }
     }
   }
-  const { cluster, workload, faults, durationMs } = changed;
-  const own = new Fields("cluster", cluster);
-  const [nodes, spares, config, network, disk] = ["nodes", "spares", "config", "network", "disk"]
-    .map((name) => own.raw(name));
-  own.refuseOthers();
-  const input = { seed, nodes, spares, config, network, disk, workload, faults, durationMs };
+  const { cluster = {}, ...input } = changed;
+  const outer = Object.keys(input);
+  const inner = new Fields("cluster", cluster);
+  for (const name of inner.names()) {
+    if (input[name] !== undefined) inner.fail(name, `left out, as ${name} is given or varied too`);
+  }
+  Object.assign(input, cluster);
   try {
-    return parseScenario(input);
+    if ("seed" in input) throw new ScenarioError("seed", "left out, as --seed sets it", input.seed);
+    return parseScenario({ ...input, seed });
   } catch (error) {
     if (!(error instanceof ScenarioError || error instanceof ConfigError)) throw error;
-    throw inFile(error, varied, point);
+    throw inFile(error, outer, varied, point);
   }
 }
 
 /** The error with the field's path in this file, and the values of the point that has it. */
 function inFile(
   error: ScenarioError | ConfigError,
+  outer: readonly string[],
   varied: readonly Varied[],
   point: Readonly<Record<string, Value>>,
 ): ParameterError {
   const [field = "", ...rest] = error.message.split(" ");
-  const path = /^(nodes|spares|config|network|disk)\b/.test(field) ? `cluster.${field}` : field;
+  const path = pathInFile(field, outer);
+  const known = `$& ${OWN_FIELDS.join(", ")}, cluster, and a scenario's:`;
+  const why = rest.join(" ").replace("known fields here are", outer.includes(field) ? known : "$&");
   const values = varied.map(({ column }) => `${column}=${point[column]}`).join(", ");
-  const message = `${[path, ...rest].join(" ")}${values === "" ? "" : ` (at ${values})`}`;
+  const message = `${path} ${why}${values === "" ? "" : ` (at ${values})`}`;
   return new ParameterError(message, [{ parameter: `experiment.${path}`, message }]);
+}
+
+const rootOf = (path: string): string => path.replace(/[.[].*/s, "");
+
+/** `outer` names the fields that stand beside `cluster`. */
+function pathInFile(field: string, outer: readonly string[]): string {
+  return outer.includes(rootOf(field)) ? field : `cluster.${field}`;
 }
 
 function quorumsAt(text: string) {
