@@ -4,6 +4,7 @@
  */
 import { areEqual, holdingsOf } from "../../simulation/healing.ts";
 import { SimulatedCluster, type Steps } from "../engines/simulated_cluster.ts";
+import { DEPTH_MAX } from "../../dynamo/repair/merkle.ts";
 import {
   type Check,
   checkAtMost,
@@ -22,6 +23,8 @@ const IDLE_MS = 4_000;
 /** How often the experiment checks whether all are equal. */
 const LOOK_MS = 5;
 const AT_ONCE = 32;
+/** The node that missed a key compares with two others, and each of them with it. */
+const COMPARISONS = 4;
 
 export const ANTI_ENTROPY_COST = defineExperiment({
   name: "anti-entropy-cost",
@@ -60,6 +63,7 @@ export const ANTI_ENTROPY_COST = defineExperiment({
     messages: "messages of comparisons and repairs until all were equal",
     bytes: "bytes of these messages, as JSON",
     bytesPerKey: "bytes for each differing key",
+    branches: "nodes of the trees whose children were compared",
     tookMs: "virtual time until all were equal, ms",
     whole: "bytes of a full copy of one node's records",
   },
@@ -120,11 +124,15 @@ export const ANTI_ENTROPY_COST = defineExperiment({
     // Calls to the third node time out before it can be reached again.
     cluster.runFor(6_000);
     simulation.faults.heal(simulation);
-    const cost = { messages: 0, bytes: 0 };
+    const cost = { messages: 0, bytes: 0, branches: 0 };
     simulation.tracer = {
       sent: ({ content }) => {
         cost.messages++;
         cost.bytes += JSON.stringify(content).length;
+      },
+      arrived(_id, _at, event) {
+        if (event?.kind !== "peer" || event.request.method !== "tree.children") return;
+        cost.branches += event.request.nodes.length;
       },
     };
     const begunMs = cluster.nowMs;
@@ -144,6 +152,7 @@ export const ANTI_ENTROPY_COST = defineExperiment({
       messages: cost.messages,
       bytes: cost.bytes,
       bytesPerKey: missed === 0 ? null : rounded(cost.bytes / missed),
+      branches: cost.branches,
       tookMs,
       whole: record * keys,
     };
@@ -153,6 +162,7 @@ export const ANTI_ENTROPY_COST = defineExperiment({
   claims: {
     "bytes at … keys held over those at …":
       "two values of held, and one of differing from 1 to an eighth of the least held",
+    "branches compared for each differing key": "a value of differing above 0",
     "more differing keys cost more": "1 and a larger number in differing",
   },
   checks({ rows, values }) {
@@ -173,6 +183,13 @@ export const ANTI_ENTROPY_COST = defineExperiment({
         2.5,
         "times",
       ));
+    }
+    // A tree is as large with few keys as with many, so a walk through all of it passes the above.
+    const walked = rows.filter(({ differing }) => differing !== 0)
+      .map((row) => numberIn(row, "branches") / numberIn(row, "differing"));
+    if (walked.length > 0) {
+      const name = "branches compared for each differing key, at most";
+      checks.push(checkAtMost(name, Math.max(...walked), COMPARISONS * DEPTH_MAX));
     }
     const [one, most] = [bytes(many, 1), bytes(many, Math.max(...values.differing))];
     if (one !== null && most !== null && one !== most) {

@@ -4,6 +4,7 @@ import { SimulatedCluster } from "../engines/simulated_cluster.ts";
 import { runSimulatedLoad } from "../engines/simulated_load.ts";
 import {
   type Check,
+  checkAtMost,
   checkThat,
   defineExperiment,
   numberIn,
@@ -74,6 +75,7 @@ export const COORDINATION = defineExperiment({
     writeP999: "p99.9 of puts, ms",
     readMean: "mean of gets, ms",
     writeMean: "mean of puts, ms",
+    forwarded: "requests that a node forwarded, %",
   },
   plots: [{
     name: "latency",
@@ -115,6 +117,12 @@ export const COORDINATION = defineExperiment({
         coordinator: "random",
       },
     });
+    let forwards = 0;
+    cluster.simulation.tracer = {
+      arrived(_id, _at, event) {
+        if (event?.kind === "peer" && event.request.method === "forward") forwards++;
+      },
+    };
     const balancer = parseLegs(latency).W;
     const hops = random.child("balancer");
     const load = runSimulatedLoad(cluster, {
@@ -136,6 +144,7 @@ export const COORDINATION = defineExperiment({
       writeP999: rounded(put.latency.percentileMs(99.9)),
       readMean: rounded(get.latency.meanMs),
       writeMean: rounded(put.latency.meanMs),
+      forwarded: rounded(100 * forwards / operations),
     };
     const figures = FIGURES.map((figure): Row => ({
       coordination,
@@ -144,10 +153,10 @@ export const COORDINATION = defineExperiment({
     }));
     return { rows: [row], series: { figures } };
   },
-  claims: { "client-driven is faster": null },
+  claims: { "client-driven is faster": null, "requests that are forwarded": null },
   checks({ rows }) {
     const [server, client] = KINDS.map((kind) => rows.find((row) => row.coordination === kind));
-    return FIGURES.map((figure): Check => {
+    const faster = FIGURES.map((figure): Check => {
       const [slow, quick] = [numberIn(server, figure), numberIn(client, figure)];
       const published = (kind: string) =>
         numberIn(PUBLISHED.find((row) => row.coordination === kind), figure);
@@ -160,5 +169,11 @@ export const COORDINATION = defineExperiment({
         } times`,
       );
     });
+    // The hops of the load balancer alone make a client faster, whichever node it asks.
+    const forwarded = numberIn(client, "forwarded");
+    return [
+      ...faster,
+      checkAtMost("client-driven: requests that are forwarded", forwarded, 0, "%"),
+    ];
   },
 });

@@ -4,6 +4,7 @@ import { SimulatedCluster, type Steps } from "../engines/simulated_cluster.ts";
 import {
   checkAtLeast,
   checkAtMost,
+  checkIf,
   checkThat,
   defineExperiment,
   numberIn,
@@ -52,6 +53,7 @@ export const DIVERGENCE = defineExperiment({
     percent: "the share of all reads that saw so many",
     reads: "reads that saw so many",
     shopperReads: "those of them on carts with one writer",
+    missedReads: "those of them that lacked an acknowledged version which no read had seen",
   },
   plots: [{
     name: "versions",
@@ -90,20 +92,34 @@ export const DIVERGENCE = defineExperiment({
     });
     const seen = new Map<number, number>();
     const seenByShoppers = new Map<number, number>();
+    const missed = new Map<number, number>();
+    /** For each cart, the values that no read has seen, and whether they are acknowledged. */
+    const unread = new Map<string, Map<string, boolean>>();
     let begun = 0;
     function* writer(key: string, isRobot: boolean, own: SeededRandom): Steps<void> {
+      const fresh = unread.get(key) ?? new Map<string, boolean>();
+      unread.set(key, fresh);
       const meanMs = isRobot ? robotThinkMs : thinkMs;
       while (true) {
         yield* cluster.sleep(-Math.log(1 - own.float()) * meanMs);
         if (begun >= reads) return;
         if (++begun % 1_000 === 0) onProgress(begun / reads);
         const node = cluster.anyNode(own);
+        const value = btoa(`${begun}`);
+        // No write can have replaced these, so the read must return them.
+        const due = [...fresh.keys()].filter((each) => fresh.get(each));
         const read = yield* cluster.get(node, key);
         if (read.outcome !== "ok") continue;
         const versions = Math.max(1, read.values.length);
         seen.set(versions, (seen.get(versions) ?? 0) + 1);
         if (!isRobot) seenByShoppers.set(versions, (seenByShoppers.get(versions) ?? 0) + 1);
-        yield* cluster.put(node, key, btoa("cart"), { context: read.context });
+        for (const each of read.values) fresh.delete(each);
+        if (due.some((each) => fresh.has(each))) {
+          missed.set(versions, (missed.get(versions) ?? 0) + 1);
+        }
+        fresh.set(value, false);
+        const { outcome } = yield* cluster.put(node, key, value, { context: read.context });
+        if (fresh.has(value)) fresh.set(value, outcome === "ok");
       }
     }
     for (let i = 0; i < carts; i++) {
@@ -122,15 +138,18 @@ export const DIVERGENCE = defineExperiment({
         percent: rounded(100 * count / total, 7),
         reads: count,
         shopperReads: seenByShoppers.get(i + 1) ?? 0,
+        missedReads: missed.get(i + 1) ?? 0,
       };
     });
     return { rows };
   },
-  claims: { "reads that see … version": null },
+  claims: { "reads that see … version": null, "reads that miss": "robots" },
   checks({ rows }) {
     const shares = rows.map((row) => numberIn(row, "percent"));
     const falls = shares.every((share, i) => i === 0 || share <= (shares[i - 1] as number));
     const diverged = rows.slice(1).reduce((sum, row) => sum + numberIn(row, "shopperReads"), 0);
+    const missed = rows.reduce((sum, row) => sum + numberIn(row, "missedReads"), 0);
+    const kept = checkAtMost("reads that miss a concurrent write", missed, 0);
     return [
       checkAtLeast("reads that see one version", shares[0] ?? 0, 99.9, "%"),
       checkThat(
@@ -140,6 +159,7 @@ export const DIVERGENCE = defineExperiment({
         "never rising",
       ),
       checkAtMost("reads that see several versions of a cart with one writer", diverged, 0),
+      checkIf(missed > 0 || shares[0] !== 100, kept, "robots whose writes overlap"),
     ];
   },
 });

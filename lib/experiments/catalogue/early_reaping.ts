@@ -161,6 +161,12 @@ export const EARLY_REAPING = defineExperiment({
         cameBack(RULES[1], true) + cameBack(RULES[1], false),
         0,
       ),
+      // A store that never reaps brings no key back either.
+      checkAtMost(
+        "agreement of all members: tombstones left",
+        Math.max(...rows.map((row) => row.rule === RULES[1] ? numberIn(row, "tombstonesLeft") : 0)),
+        0,
+      ),
       checkAtLeast(
         "keys deleted in each run",
         Math.min(...rows.map((row) => numberIn(row, "deleted"))),

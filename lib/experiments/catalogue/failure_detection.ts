@@ -187,14 +187,17 @@ export const FAILURE_DETECTION = defineExperiment({
       if (first === undefined || last === undefined || first === last) return [unnoticed];
       const soonMs = numberIn(first, "detectMs");
       const lateMs = numberIn(last, "detectMs");
+      // Chance alone makes one time longer. With much loss, unanswered calls decide before phi does.
+      const isWide = numberIn(first, "phi") <= 1 && numberIn(last, "phi") >= 8 &&
+        values.loss <= 0.2;
       const often = numberIn(first, "mistakesPerHour");
       const rare = numberIn(last, "mistakesPerHour");
       return [
         checkThat(
           `${intervalMs} ms: time to notice, phi ${first.phi} → ${last.phi}`,
-          lateMs > soonMs,
+          lateMs > (isWide ? 1.5 : 1) * soonMs,
           `${told(soonMs)} → ${told(lateMs)}`,
-          "later",
+          isWide ? "later by more than half" : "later",
         ),
         checkThat(
           `${intervalMs} ms: mistakes per pair and hour, phi ${first.phi} → ${last.phi}`,

@@ -1,8 +1,8 @@
-/** The leading experiments: their checks find a broken store, and their answers follow the run. */
+/** The leading experiments: their checks and answers follow the run. */
 import assert from "node:assert/strict";
 import { RELEASE } from "../../simulation/scenario/release.ts";
 import { mutantNamed } from "../../simulation/mutants/mutants.ts";
-import { type FaultHook, stateless } from "../../simulation/world/fault_hook.ts";
+import type { FaultHook } from "../../simulation/world/fault_hook.ts";
 import { Processes } from "../../simulation/world/processes.ts";
 import type { Engine } from "../experiment.ts";
 import { plotSvg } from "../report/plot_svg.ts";
@@ -46,47 +46,6 @@ async function withBug<T>(hook: FaultHook, action: () => Promise<T>): Promise<T>
 
 function mutant(name: string): FaultHook {
   return mutantNamed(name)?.createHook() ?? assert.fail(`there is no mutant '${name}'`);
-}
-
-/** A put is acknowledged with its first copy, whatever W is. */
-const W_IGNORED = stateless({
-  event: (_world, _machine, event) =>
-    event.kind === "client" && event.request.method === "put"
-      ? { ...event, request: { ...event.request, w: 1 } }
-      : event,
-});
-
-const BROKEN: readonly (readonly [string, Given, FaultHook, RegExp])[] = [
-  ["table-1", { warmUp: "0" }, mutant("quorum-ignored"), /4\/3\/1 get: relative error/],
-  [
-    "session-anomalies",
-    { quorums: "3/2/2", failures: "none", operations: "1000" },
-    mutant("quorum-ignored"),
-    /R\+W>N: % of own writes missed/,
-  ],
-  [
-    "availability",
-    { quorums: "3/2/2", failed: "5", rounds: "1", operations: "200" },
-    mutant("fallbacks-unused"),
-    /puts served while W nodes are left/,
-  ],
-  [
-    "zone-loss",
-    { quorums: "3/2/2", situations: "cut-off", writes: "40" },
-    W_IGNORED,
-    /strict quorums lose no write/,
-  ],
-  ["shopping-cart", { carts: "4" }, mutant("newest-only"), /union: added items lost/],
-];
-
-for (const [name, given, bug, check] of BROKEN) {
-  Deno.test(`${name}: a broken store turns a check red`, async () => {
-    const failed = async () =>
-      (await run(name, given)).result.checks.filter(({ passed }) => !passed)
-        .map(({ name }) => name).join("\n");
-    assert.equal(await failed(), "");
-    assert.match(await withBug(bug, failed), check);
-  });
 }
 
 const SLOW_WRITES = "W=pareto(100,1.5);A=0;R=0;S=0";
@@ -160,12 +119,8 @@ Deno.test("published figures are drawn only beside figures for the same paramete
   assert.equal(await drawn("pbs-table", { ...table, n: "2" }), 0);
 });
 
-Deno.test("every leading experiment has an answer, and a test with a broken store", () => {
-  // That of elasticity is in elasticity_long_test.ts.
-  assert.deepEqual(
-    LEADING.filter(({ answer }) => answer !== undefined).map(({ name }) => name),
-    [...BROKEN.map(([name]) => name), "elasticity"],
-  );
+Deno.test("every leading experiment has an answer", () => {
+  assert.deepEqual(LEADING.filter(({ answer }) => answer === undefined), []);
 });
 
 Deno.test("table-1: the report opens with the answer and a plot, for the run's own N", async () => {

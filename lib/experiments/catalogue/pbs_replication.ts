@@ -1,6 +1,6 @@
 /** PBS section 5.7: how more replicas affect staleness at R = W = 1. */
 import { parseLegs } from "../../random/latency.ts";
-import { defineExperiment, numberIn, rounded, type Row } from "../experiment.ts";
+import { checkAtLeast, defineExperiment, numberIn, rounded, type Row } from "../experiment.ts";
 import { integer, integers, latencies } from "../parameters.ts";
 import { WARS_N_MAX } from "../wars/wars.ts";
 import { trendChecks } from "./trend.ts";
@@ -79,14 +79,23 @@ export const PBS_REPLICATION = defineExperiment({
     };
     return { rows: [row] };
   },
-  claims: { "share of reads that are fresh at once, as N grows": "two values of replicas" },
+  claims: {
+    "share of reads that are fresh at once, as N grows": "two values of replicas",
+    "fall of that share": "LNKD-DISK or WAN, and replicas from at most 3 to twice as many",
+  },
   checks({ rows, values }) {
     return values.profiles.flatMap((profile) => {
       const ofProfile = rows.filter((row) => row.profile === profile)
         .toSorted((a, b) => numberIn(a, "N") - numberIn(b, "N"));
       const shares = ofProfile.map((row) => numberIn(row, "pAtZero"));
       const name = `${profile}: share of reads that are fresh at once, as N grows`;
-      return trendChecks(name, shares, "never rises", shareSlack(values.trials));
+      const slack = shareSlack(values.trials);
+      const trend = trendChecks(name, shares, "never rises", slack);
+      // With the other profiles nearly every read is fresh, whatever N is.
+      const [few, many] = [Math.min(...values.replicas), Math.max(...values.replicas)];
+      if (!["LNKD-DISK", "WAN"].includes(profile) || few > 3 || many < 2 * few) return trend;
+      const fall = (shares[0] as number) - (shares.at(-1) as number);
+      return [...trend, checkAtLeast(`${profile}: fall of that share`, fall, rounded(slack, 2))];
     });
   },
 });

@@ -69,8 +69,8 @@ Deno.test("pbs-exponential: slower writes must not make reads fresher", () => {
 });
 
 Deno.test("pbs-replication: a rise fails, even in steps as small as the noise", () => {
-  const rows = [2, 3, 4, 5].map((N) => ({ profile: "WAN", N, pAtZero: 0.5 + 0.002 * N }));
-  assert.equal(failed("pbs-replication", { profiles: "WAN" }, rows).length, 1);
+  const rows = [2, 3, 4, 5].map((N) => ({ profile: "YMMR", N, pAtZero: 0.5 + 0.002 * N }));
+  assert.equal(failed("pbs-replication", { profiles: "YMMR" }, rows).length, 1);
 });
 
 Deno.test("three-ways: latencies that begin alike get a plot each", async () => {

@@ -3,12 +3,16 @@ import { ONE_LEG, runPlan } from "../engines/workload_engines.ts";
 import {
   type Check,
   checkAtMost,
+  checkSample,
   checkThat,
   defineExperiment,
+  type NotChecked,
   numberIn,
+  relativeError,
   rounded,
   type Row,
 } from "../experiment.ts";
+import { modelWorkload } from "../engines/modelled_workload.ts";
 import { bucketMs, integer, latency, quorums, quorumsOf, requireNodes } from "../parameters.ts";
 import { BUCKETS_MAX } from "../stats/histogram.ts";
 import { PUTS_THEN_GETS, WORKLOAD_PARAMETERS, workloadOf } from "../workload/workload_plan.ts";
@@ -49,6 +53,7 @@ export const RESPONSE_TIMES = defineExperiment({
     ok: "number of successful operations",
     failed: "number that certainly had no effect",
     indeterminate: "number that may still take effect: their outcome is unknown",
+    model: "the mean by the WARS model, ms; only for a simulated run of the default workload",
   },
   plots: [{
     name: "distribution",
@@ -70,6 +75,8 @@ export const RESPONSE_TIMES = defineExperiment({
     const { nodes, latency } = values;
     const plan = { ...workloadOf(values), nodes, latency, quorums: quorumsOf(quorum) };
     const found = await runPlan(plan, context);
+    const isModelled = context.engine === "simulated" && values.workload === PUTS_THEN_GETS;
+    const model = isModelled ? modelWorkload(plan, context.random.child("model")) : null;
     const rows: Row[] = [];
     const histogram: Row[] = [];
     for (const [operation, { ok, failed, indeterminate, latency }] of found) {
@@ -86,6 +93,7 @@ export const RESPONSE_TIMES = defineExperiment({
         ok,
         failed,
         indeterminate,
+        model: rounded(model?.get(operation)?.latency.meanMs ?? null),
       });
       for (const { fromMs, toMs, count } of latency.buckets(BUCKETS_MAX, values.bucketMs)) {
         const ms = rounded((fromMs + toMs) / 2);
@@ -96,6 +104,7 @@ export const RESPONSE_TIMES = defineExperiment({
   },
   claims: {
     "operations that did not succeed": null,
+    "relative error of the mean against WARS": "the simulated engine and the default workload",
     "gets that wait for more replicas are no faster":
       "the default workload, and two values of R at one N",
     "puts that wait for more replicas are no faster":
@@ -115,9 +124,20 @@ export const RESPONSE_TIMES = defineExperiment({
       ...orderChecks(rows, n, "get"),
       ...orderChecks(rows, n, "put"),
     ]);
-    return [served, ...ordered];
+    return [served, ...ordered, ...rows.filter(({ model }) => Number(model) > 0).map(modelCheck)];
   },
 });
+
+/** Means that are all alike are in order too, as when R is ignored. */
+function modelCheck(row: Row): Check | NotChecked {
+  const model = numberIn(row, "model");
+  return checkSample(
+    `${row.quorums} ${row.operation}: relative error of the mean against WARS, ${model} ms`,
+    relativeError(numberIn(row, "mean"), model),
+    0.15,
+    numberIn(row, "sd") / Math.sqrt(numberIn(row, "ok")) / model,
+  );
+}
 
 function orderChecks(rows: readonly Row[], n: number, operation: "get" | "put"): Check[] {
   const quorum = operation === "get" ? "r" : "w";

@@ -154,11 +154,19 @@ export const ROUTING = defineExperiment({
   },
   checks({ rows, values: { situations, nodes, n, r, w, hotShare, slowdown } }) {
     const most = (column: string, where: Where) => Math.max(...figuresOf(rows, column, where));
-    const lower = (claim: string, column: string, where: Where, from: Where, to: Where): Check => {
+    const lower = (
+      claim: string,
+      column: string,
+      where: Where,
+      from: Where,
+      to: Where,
+      by = 0,
+    ): Check => {
       const [before, after] = [from, to].map((side) =>
         rounded(mean(figuresOf(rows, column, { ...where, ...side })), 3)
       ) as [number, number];
-      return checkThat(claim, after < before, `${before} → ${after}`, "lower");
+      const accepted = by === 0 ? "lower" : `lower by more than ${by}`;
+      return checkThat(claim, after < before - by, `${before} → ${after}`, accepted);
     };
     const checks = [
       checkAtMost("no request fails", most("failed", {}), 0),
@@ -173,9 +181,10 @@ export const ROUTING = defineExperiment({
       checks.push(checkAtMost("with R + W > N, no get is stale", most("stale", {}), 0, "%"));
     }
     if (r < n) {
+      // A replica that is not asked saves several events; chance alone saves a fraction of one.
       const claim = "the fan-out quorum saves work, events for a request";
       checks.push(
-        lower(claim, "eventsPerRequest", {}, { readFanout: "all" }, { readFanout: "quorum" }),
+        lower(claim, "eventsPerRequest", {}, { readFanout: "all" }, { readFanout: "quorum" }, 0.5),
       );
     }
     // If every node is a replica, nothing is forwarded.

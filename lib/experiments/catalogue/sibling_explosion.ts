@@ -8,7 +8,7 @@ import { SimulatedCluster, type Steps } from "../engines/simulated_cluster.ts";
 import {
   type Check,
   checkAtLeast,
-  checkAtMost,
+  checkThat,
   defineExperiment,
   numberIn,
   type Row,
@@ -90,11 +90,11 @@ export const SIBLING_EXPLOSION = defineExperiment({
   checks({ rows, values: { writes, writers } }) {
     return rows.map((row): Check => {
       const siblings = numberIn(row, "siblings");
-      if (writers === 1) {
-        return checkAtMost(`${row.mode}: siblings of a single writer`, siblings, 1);
-      }
+      const exactly = (name: string, count: number) =>
+        checkThat(name, siblings === count, siblings, `${count}`);
+      if (writers === 1) return exactly(`${row.mode}: siblings of a single writer`, 1);
       return row.mode === "dvv"
-        ? checkAtMost("dvv: siblings, one per writer", siblings, Math.min(writers, writes))
+        ? exactly("dvv: siblings, one per writer", Math.min(writers, writes))
         : checkAtLeast("vector-clock: siblings, nearly one per write", siblings, 0.9 * writes);
     });
   },

@@ -7,7 +7,14 @@ import type { SeededRandom } from "../../random/seeded.ts";
 import { repairConfig, REPAIRS } from "../engines/repairs.ts";
 import type { SimulatedCluster, Steps } from "../engines/simulated_cluster.ts";
 import { crash, liveNode, NOTICED_MS, resilientCluster } from "../engines/simulated_outage.ts";
-import { checkThat, defineExperiment, numberIn, rounded, type Row } from "../experiment.ts";
+import {
+  checkAtMost,
+  checkThat,
+  defineExperiment,
+  numberIn,
+  rounded,
+  type Row,
+} from "../experiment.ts";
 import {
   choices,
   decimal,
@@ -23,6 +30,7 @@ import { type Judged, pLatestByAge, StalenessHistory, summarise } from "../stats
 
 const NODES = 6;
 const KEYS = 40;
+const LATENCY = "LNKD-DISK;other=exp(2)";
 /** The starts of the bins for the ages of reads, ms. */
 const AGES_MS = [0, 1, 2, 5, 10, 20, 50, 100, 200, 500];
 /** The two-sided 95% quantiles of Student's t, from 1 degree of freedom. */
@@ -53,7 +61,7 @@ export const TUNING = defineExperiment({
       about: "which background repair is on",
     }),
     seeds: integer({ default: 5, least: 2, most: 1_000, about: "runs of each configuration" }),
-    latency: latency({ default: "LNKD-DISK;other=exp(2)", about: "of messages between nodes" }),
+    latency: latency({ default: LATENCY, about: "of messages between nodes" }),
     failuresPerSecond: decimal({
       default: 1,
       least: 0,
@@ -157,8 +165,12 @@ export const TUNING = defineExperiment({
   },
   finish: (rows) =>
     rows.map((row): Row => ({ ...row, front: isOnFront(row, rows) ? "yes" : "no" })),
-  claims: { "mean of stale reads, R+W≤N → R+W>N": "quorums of both kinds, and a stale read" },
-  checks({ rows }) {
+  claims: {
+    "mean of stale reads, R+W≤N → R+W>N": "quorums of both kinds, and a stale read",
+    "stale reads with R+W>N":
+      "such quorums with N of 3 or more, and latency, patience and failures no harder than the defaults",
+  },
+  checks({ rows, values: { quorums, latency, patienceMs, failuresPerSecond, downMs } }) {
     const strict = rows.filter((row) => {
       const { n, r, w } = quorumsOf(`${row.configuration}`.split(",")[0] ?? "");
       return r + w > n;
@@ -166,8 +178,15 @@ export const TUNING = defineExperiment({
     const partial = rows.filter((row) => !strict.includes(row));
     const mean = (of: readonly Row[]) =>
       of.reduce((sum, row) => sum + numberIn(row, "stale"), 0) / Math.max(1, of.length);
-    if (strict.length === 0 || partial.length === 0 || mean(rows) === 0) return [];
+    // Only stand-ins make these stale. A larger W alone would pass the comparison below.
+    const isMild = latency === LATENCY && Math.min(...patienceMs) >= 20 && failuresPerSecond <= 1 &&
+      downMs <= 500 && quorums.every((each) => quorumsOf(each).n >= 3);
+    const fresh = isMild && strict.length > 0
+      ? [checkAtMost("stale reads with R+W>N, on average", mean(strict), 1, "%")]
+      : [];
+    if (strict.length === 0 || partial.length === 0 || mean(rows) === 0) return fresh;
     return [
+      ...fresh,
       checkThat(
         "mean of stale reads, R+W≤N → R+W>N",
         mean(strict) < mean(partial),
