@@ -94,8 +94,8 @@ export function MeasuredLatencies(
         {told.value !== null && <p class="samples-read" role="status">{told.value}</p>}
         <small id={why}>
           One column for all messages, or four: W (write request), A (its acknowledgement), R (read
-          request), S (its response). The output of ping, wrk, k6, hey, curl and fio works too, up
-          to 128 MiB. Paste them, drop a file here, or choose one.
+          request), S (its response). The output of ping, wrk, k6, JMeter, nodetool and YCSB works
+          too, up to 128 MiB. Paste them, drop a file here, or choose one.
         </small>
         <div class="row measured-acts">
           {choice("unit", "Unit", UNITS)}

@@ -77,7 +77,8 @@ Deno.test("pbs page: each wrong field is named with what is allowed", () => {
 Deno.test("pbs page: measurements are read in their unit; a mistake is named with its line", () => {
   assert.deepEqual(latencyFromSamples("\uFEFF2\n2\n", { unit: "s" }), {
     latency: "2000",
-    summary: "Read 2 latencies in s: median 2000 ms, largest 2000 ms, 0 rows left out.",
+    summary:
+      "Read 2 latencies in s: median 2000 ms, largest 2000 ms, 0 rows left out. Format: a table.",
   });
   assert.partialDeepStrictEqual(latencyFromSamples("500\n", { unit: "µs" }), { latency: "0.5" });
   for (

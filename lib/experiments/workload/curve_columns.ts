@@ -1,62 +1,75 @@
-/** Chooses the times and the loads of a table. Where several columns could be the loads, the user must say. */
-import { headOf, isQuantity } from "../wars/samples/cells.ts";
-import { askedColumn, type Column, columnsOf, refuseColumns } from "../wars/samples/columns.ts";
-import { oneMetric } from "../wars/samples/metrics.ts";
+/** The columns of a table that hold the times and the loads of a curve. */
+import { hasShortUnit, isQuantity, namesLatency } from "../wars/samples/cells.ts";
+import {
+  askedColumn,
+  chooseColumn,
+  type Column,
+  columnsOf,
+  isNumeric,
+  metricsOf,
+  named,
+  numbersOf,
+  seriesBy,
+  type Subject,
+} from "../wars/samples/columns.ts";
 import type { Table } from "../wars/samples/table.ts";
 import { hasClock, hasDate, isTime } from "./curve_times.ts";
 
 /** Names of loads, the surest first. */
 const LOAD_NAMES = [
-  /\b(load|requests?|reqs?|[rqt]ps|i?ops|operations|traffic)\b/,
-  /\b(throughput|hits|calls|queries|transactions|invocations|anfragen)\b|^(value|count|rate|sum)$/,
+  /\b(load|requests?|reqs?|[rqt]ps|ops|operations|traffic)\b/,
+  /^(value|count|rate)$/,
+  /\b(iops|throughput|hits|calls|queries|transactions|invocations|anfragen)\b|^sum$/,
   /\b(messages?|events?|arrivals?|reads?|writes?|gets?|puts?|users|visitors|sessions|orders)\b/,
-];
-/** The only column with such a name is read where others are as likely. */
-const PLAIN_NAMES = /\b(load|rate|requests?|reqs?|[rqt]ps|ops|operations|traffic|value|count)\b/;
-const NOT_LOAD =
-  /error|fehler|fail|[45]xx|laten|duration|response time|bytes|size|cpu|memory|drop|slow|timeouts?\b|retr[iy]|throttl|reject|\bp\d\d|\b(id|port|status|code)$/;
-const NAMES_TIME =
-  /^(t|at|ts|)$|\b((date ?)?time( ?stamp)?|date|elapsed|seconds?|minutes?|hours?|days?|(uhr)?zeit)\b/;
+  /\b(value|count|rate)\b/,
+].map(named);
+const isOther = named(
+  /error|fehler|fail|[45]xx|bytes|size|cpu|memory|drop|slow|timeouts?\b|retr[iy]|throttl|reject/,
+);
+const namesTime = named(
+  /^(t|at|ts)$|\b((date ?)?time( ?stamp)?|date|elapsed|seconds?|minutes?|hours?|days?|(uhr)?zeit)\b/,
+);
+const namesLoad = (column: Column) => LOAD_NAMES.some((isNamed) => isNamed(column));
 
-const wordsOf = ({ head }: Column) => headOf(head).words;
-const mayBeLoad = (column: Column) =>
-  [...LOAD_NAMES, PLAIN_NAMES].some((names) => names.test(wordsOf(column)));
-
-/** Where most times occur twice or more, a column of text tells several series apart. */
-export function metricOf(table: Table, asked: string | undefined) {
-  const columns = columnsOf(table);
-  const times = timeColumns(columns);
-  const distinct = new Set(table.rows.map(({ cells }) => timeText(cells, times))).size;
-  const isRepeated = times.length > 0 && 2 * distinct <= table.rows.length;
-  // Two rows for each time hold two series at most. With more names, they are the steps of one.
-  const isLabel = (column: Column) =>
-    !times.includes(column) && (2 * distinct < table.rows.length || new Set(column.first).size < 3);
-  const labels = isRepeated ? columns.filter(isLabel) : [];
-  // k6 counts requests in http_reqs, and times their parts in http_req_sending and so on.
-  const isLoad = (name: string) =>
-    !name.startsWith("http_req_") && !NOT_LOAD.test(headOf(name).words) &&
-    LOAD_NAMES.slice(0, 2).some((names) => names.test(headOf(name).words));
-  if (!isRepeated && asked === undefined && !columns.some(({ head }) => /metric/i.test(head))) {
-    return null;
-  }
-  return oneMetric(table, asked, isLoad, labels.map(({ index }) => index));
-}
+const LOADS: Subject = {
+  plural: "loads",
+  advice: "Give a row for each time, with the number of requests",
+  names: [
+    ...LOAD_NAMES.map((isNamed) => (column: Column) => isNamed(column) && !isOther(column)),
+    named(/\bload$/),
+  ],
+  isOther,
+  isNever: (column) =>
+    namesLatency(column.head) || hasShortUnit(column.head) ||
+    named(/\bp\d\d|\b(id|port|status|code)$|^http req /)(column) || /\d%/.test(column.head) ||
+    // Unix times, as in a list of requests.
+    (column.head === "" || namesTime(column)) && !namesLoad(column) &&
+      /^1\d{9}/.test(column.first[0] ?? ""),
+};
 
 /** The column of times, or that of dates and that of times of day. */
-function timeColumns(columns: readonly Column[]): Column[] {
+function timeColumns(all: readonly Column[], wanted: Column | undefined): Column[] {
+  const columns = all.filter((column) => column !== wanted);
   const cell = ({ first }: Column) => first[0] ?? "";
   const dated = columns.filter((column) => !isQuantity(cell(column)) && isTime(cell(column)));
-  const named = columns.filter((column) =>
-    column.head !== "" && NAMES_TIME.test(wordsOf(column)) && !mayBeLoad(column) &&
-    !NOT_LOAD.test(wordsOf(column)) && isQuantity(cell(column))
+  const byName = columns.filter((column) =>
+    (namesTime(column) || column.head !== "" && named(/^$/)(column)) && !namesLoad(column) &&
+    !isOther(column) && !named(/laten|duration|response time/)(column) && isQuantity(cell(column))
   );
   const date = dated.find((column) => !hasClock(cell(column)));
   const clock = dated.find((column) => !hasDate(cell(column))) ??
-    named.find(({ head }) => /^hour/i.test(head));
+    byName.find(({ head }) => /^hour/i.test(head));
   if (date !== undefined && clock !== undefined) return [date, clock];
   const varies = ({ first }: Column) => new Set(first).size > 1;
-  const all = [...dated.filter((column) => hasClock(cell(column))), ...named, ...dated];
-  return [all.find(varies) ?? all[0] ?? []].flat();
+  const found = [...dated.filter((column) => hasClock(cell(column))), ...byName, ...dated];
+  if (found.length > 0) return [found.find(varies) ?? found[0] ?? []].flat();
+  // Without a name, times come first. Among several columns, they must look the part.
+  const first = columns.find((column) => !namesLoad(column)) ?? columns[0];
+  const rises = first?.index === 0 && isNumeric(first) &&
+    numbersOf(first).every((time, i, times) => time > (times[i - 1] ?? -1));
+  return first !== undefined && (all.length === 2 && !wanted || all.length > 1 && rises)
+    ? [first]
+    : [];
 }
 
 export function timeText(cells: readonly string[], [first, second]: readonly Column[]): string {
@@ -64,40 +77,28 @@ export function timeText(cells: readonly string[], [first, second]: readonly Col
   return `${date} ${/^\d+$/.test(clock) ? `${clock}:00` : clock}`.trim();
 }
 
-export function columnsIn(table: Table, asked: string | undefined) {
-  const line = (table.head ?? table.rows[0])?.line ?? 1;
-  const columns = columnsOf(table).filter(({ first }) => first.length > 0);
-  const chosen = asked === undefined ? undefined : askedColumn(columns, asked) ??
-    refuseColumns(line, `none of the columns is '${asked}'`, columns);
-  const times = timeColumns(columns.filter((column) => column !== chosen));
-  const first = columns.find((column) => column !== chosen && !mayBeLoad(column)) ??
-    columns[0];
-  // Without a name, times come first. Among several columns, they must look the part.
-  if (times.length === 0 && first !== undefined && first !== chosen) {
-    const rises = first.first.every((cell, i) => +cell > +(first.first[i - 1] ?? -1));
-    const isIndex = first.index === 0 && rises;
-    if (columns.length === 2 && chosen === undefined || columns.length > 1 && isIndex) {
-      times.push(first);
-    }
-  }
-  const numeric = columns.filter((column) =>
-    !times.includes(column) && column.first.some(isQuantity)
-  );
-  const possible = numeric.filter((column) => !NOT_LOAD.test(wordsOf(column)));
-  const found = chosen !== undefined ? [chosen] : [
-    ...LOAD_NAMES.map((names) => possible.filter((column) => names.test(wordsOf(column)))),
-    numeric.filter((column) => /\bload$/.test(wordsOf(column))),
-    numeric.filter((column) => possible.includes(column) || mayBeLoad(column)),
-    numeric,
-  ].find((rank) => rank.length > 0) ?? [];
-  if (found.length === 0) refuseColumns(line, "none of the columns holds loads", columnsOf(table));
-  const plain = chosen !== undefined
-    ? []
-    : numeric.filter((column) =>
-      (possible.includes(column) ? PLAIN_NAMES : /\bload$/).test(wordsOf(column))
-    );
-  const load = [found, plain].find(({ length }) => length === 1)?.[0] ??
-    refuseColumns(line, "several columns may hold the loads", found);
-  const rivals = (plain.includes(load) ? found : plain).filter((column) => column !== load);
-  return { times, load, rivals };
+/** Where most times occur twice or more, a column of text tells several series apart. */
+function seriesOf(table: Table, others: readonly Column[], times: readonly Column[]) {
+  const value = others.findLast(isNumeric);
+  const texts = others.filter((column) => !isNumeric(column));
+  if (value === undefined || times.length === 0 || texts.length === 0) return undefined;
+  const distinct = new Set<string>();
+  let rows = 0;
+  table.scan(({ cells }) => (rows++, distinct.add(timeText(cells, times))));
+  if (2 * distinct.size > rows) return undefined;
+  // Two rows for each time hold two series at most. With more names, they are the steps of one.
+  return seriesBy(table, texts, value)
+    .find(({ length }) => length > 1 && (2 * distinct.size < rows || length < 3));
+}
+
+/** Throws {@link LineError}. */
+export function curveColumns(table: Table, asked: string | undefined) {
+  const all = columnsOf(table);
+  const columns = all.filter(({ first }) => first.length > 0);
+  const wanted = askedColumn(columns, asked);
+  const times = all.length < 2 ? [] : timeColumns(columns, wanted);
+  const others = all.filter((column) => !times.includes(column));
+  const series = metricsOf(table, LOADS, asked) ?? seriesOf(table, others, times);
+  const isLong = series !== undefined && (!wanted || wanted.index === series[0]?.index);
+  return { times, ...chooseColumn(table, isLong ? series : others, LOADS, asked) };
 }

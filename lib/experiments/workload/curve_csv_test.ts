@@ -30,7 +30,11 @@ Deno.test("curve files: an error names the line and the cause", () => {
     ["time,load\n2026-02-28,1\n2026-02-30,2\n", /line 3: '2026-02-30' is not a time/],
     ["time,load\n13/01/2026,1\n01/14/2026,2\n", /'13\/01\/2026' is not a time/],
     ["time,load\n08:00,1\n10:00,2\n09:00,1\n", /line 4: the times must be in order/],
-    ["time,shop,error count\n0,1,2\n1,2,3\n", /several columns may hold the loads/],
+    ["time,shop,blog\n0,1,2\n1,2,3\n", /several columns may hold the loads/],
+    ["time,gets,puts,cpu load\n0,1,2,3\n1,2,3,4\n", /several columns .* gets, puts$/],
+    ["timestamp,latency_ms\n0,1.9\n1,3.2\n", /none of the columns holds loads/],
+    ["timestamp,status\n0,200\n1,200\n", /none of the columns holds loads/],
+    ["PING a (b)\ntime=3 ms\ntime=4 ms", /output of ping has latencies, not loads/],
     ["host,time,rps\na,0,1\nb,0,5\na,1,2\nb,1,6\n", /several metrics: a, b/],
     [
       "time,gets,puts\n0,1,2\n1,2,3\n",
@@ -78,6 +82,7 @@ Deno.test("curve files: exports of dashboards and load generators", () => {
   const cases: [string, string, CurveOptions?][] = [
     ["Time,Throughput,Error count\n0,10,1\n60,80,0", "0:10,60:80"],
     ["Time,Throughput,Error count\n0,10,1\n60,80,0", "0:1,60:0", { column: "error count" }],
+    ["time,shop,cart count\n0,1,2\n1,2,3", "0:2,1:3"],
     ["gets,puts\n5,1\n3,2\n4,7", "1,2,7", { column: "2" }],
     ["time,load\n08:00,\n09:00,1\n10:00,null\n11:00,2\n12:00,", "0:1,7200:2"],
     ["load\n1\nN/A\n3", "0:1,2:3"],
@@ -128,10 +133,8 @@ Deno.test("a head with a percent sign is a head, and units are converted or refu
 
 Deno.test("of several possible columns, one that is plainly named is read, with a warning", () => {
   const cases: [string, string, string][] = [
-    ["shop,cart count", "cart count", "shop"],
     ["Throughput,value", "value", "Throughput"],
     ["iops,requests", "requests", "iops"],
-    ["gets,puts,cpu load", "cpu load", "gets, puts"],
     ["Throughput,Thread count", "Throughput", "Thread count"],
   ];
   for (const [heads, read, others] of cases) {
@@ -173,6 +176,29 @@ Deno.test("curve files that release 0.2.0 read keep their points", () => {
     }
   };
   assert.deepEqual(cases.map(([text]) => [text, read(text)]), cases);
+});
+
+Deno.test("curve files: requests are counted by the second, and a pause has the load 0", () => {
+  // Tools log a request when it ends, so the rows are not in order.
+  const ms = [0, 1_200, 300, 600, 1_900, 9_000].map((ms) => 1_773_529_200_000 + ms);
+  const forms: [string, string, (ms: number) => string][] = [
+    ["k6", "metric_name,timestamp,metric_value", (ms) => `http_reqs,${ms},1\nvus,${ms},9`],
+    ["JMeter", "timeStamp,elapsed,label,success", (ms) => `${ms},30,get,false`],
+    ["vegeta", "", (ms) => `${ms}000000,200,8000,0,2,`],
+    ["a table", "time,requests", (ms) => `${ms},1`],
+  ];
+  for (const [format, head, row] of forms) {
+    const { curve, about } = readCurveCsv([head, ...ms.map(row)].join("\n"), "c");
+    assert.equal(curve, "0:3,1:2,2:0,8:0,9:1", format);
+    assert.ok(about.includes(`Format: ${format}.`), about);
+  }
+  const sampled = "metric_name,timestamp,metric_value\nrequests,0,5\nrequests,60,9";
+  assert.equal(readCurveCsv(sampled, "c").curve, "0:5,60:9");
+});
+
+Deno.test("curve files: reading stops at the limit of rows", () => {
+  const rows = Array.from({ length: 50_000 }, (_, i) => `${i},5\n`).join("");
+  assert.throws(() => readCurveCsv(`time,load\n${rows}1,"2`, "c"), /line 5002: .* 2 to 5000 rows/);
 });
 
 Deno.test("k6's requests are added up by the second, whatever its timeFormat", () => {

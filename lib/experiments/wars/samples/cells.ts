@@ -1,7 +1,7 @@
 /** What a single cell says: a number with its unit, or the name and unit of a column. */
 import { type TimeUnit, timeUnitNamed } from "../../../random/duration.ts";
 import { type Leg, LEGS } from "../../../random/latency.ts";
-import type { DecimalMark } from "./measurements.ts";
+import { type DecimalMark, LineError } from "./measurements.ts";
 
 interface Quantity {
   /** With its points and commas, whose meaning depends on the other cells. */
@@ -30,11 +30,50 @@ export function quantityOf(cell: string): Quantity | null {
 export const isQuantity = (cell: string): boolean => quantityOf(cell) !== null;
 
 /** The decimal mark that these digits prove; null if they fit both. */
-export function markShownBy(digits: string): DecimalMark | null {
+function markShownBy(digits: string): DecimalMark | null {
   const marks = digits.match(/[.,]/g);
   if (marks === null || EITHER.test(digits)) return null;
   const isGrouping = marks.length > 1 && marks[0] === marks.at(-1);
   return (marks.at(-1) === ",") !== isGrouping ? "comma" : "point";
+}
+
+/** The decimal mark, if the numbers among these cells show just one. */
+export function markShownIn(texts: readonly string[]): DecimalMark | undefined {
+  const marks = new Set(texts.flatMap((text) => markShownBy(quantityOf(text)?.digits ?? "") ?? []));
+  return marks.size === 1 ? [...marks][0] : undefined;
+}
+
+/** The decimal mark for numbers such as 1,250 and 1.250. Throws {@link LineError} if in doubt. */
+export function markOf(
+  cells: readonly { line: number; digits: string }[],
+  separator: string,
+  kind: "times" | "loads",
+): DecimalMark {
+  const open = cells.filter(({ digits }) => EITHER.test(digits));
+  const doubtful = open.find(({ digits }) => digits.includes(",")) ?? open[0];
+  if (doubtful === undefined) return "point";
+  const rest = cells.map(({ digits }) => digits).filter((digits) => !EITHER.test(digits));
+  const shown = markShownIn(rest);
+  if (shown !== undefined) return shown;
+  const mark = doubtful.digits.includes(",") ? "comma" : "point";
+  // Spreadsheets separate with semicolons where the comma is the decimal mark.
+  const usual = separator === ";" ? "comma" : "point";
+  // Beside 950, the mark in 1,240 may well separate thousands.
+  const mayGroup = rest.every((digits) => digits.length <= 3 && /^\d+$/.test(digits)) &&
+    rest.some((digits) => digits.length === 3);
+  if (
+    kind === "loads" && open.every(({ digits }) => !digits.includes(mark === "comma" ? "." : ","))
+  ) {
+    // If all loads are like 1,240, either reading gives the same curve.
+    if (rest.length === 0) return "point";
+    if (mayGroup && mark === "comma") return "point";
+    if (mayGroup && usual === "comma") return "comma";
+  }
+  const isPlain = mark === usual || mark === "point" && kind === "times";
+  const isDoubted = mayGroup && separator !== "," && open.some(({ digits }) => digits.length === 5);
+  if (isPlain && !isDoubted) return mark;
+  const why = `the ${mark} in '${doubtful.digits}' may be a decimal mark or a thousands separator`;
+  throw new LineError(doubtful.line, why, "decimal");
 }
 
 /** The value of the digits. `usual` decides where they fit both marks. */
@@ -88,9 +127,14 @@ export function headOf(given: string): Head {
   };
 }
 
+export const wordsOf = (cell: string): string => headOf(cell).words;
+
+/** True for a head in ms, µs or ns. Seconds also occur in clocks and rates. */
+export const hasShortUnit = (cell: string): boolean => /^.s$/.test(headOf(cell).unit ?? "");
+
 export function namesLatency(cell: string): boolean {
   return /laten[ctz]|duration|elapsed|delay|dauer|response ?time|round ?trip|\b(rtt|lat|ping)\b/
-    .test(headOf(cell).words);
+    .test(wordsOf(cell));
 }
 
 export function namesAllLegs(cells: readonly string[]): boolean {

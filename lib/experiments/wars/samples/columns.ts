@@ -1,16 +1,11 @@
-/** Chooses the columns of a table that hold latencies. Where several could, the user must say. */
-import { type Leg, LEGS } from "../../../random/latency.ts";
-import {
-  countsUp,
-  headOf,
-  isMissing,
-  namesAllLegs,
-  namesLatency,
-  numberOf,
-  quantityOf,
-} from "./cells.ts";
+/**
+ * The one rule for columns, of latencies or of loads. A column is taken unasked only if it is the only
+ * one with a fitting name, or the only one that could be meant. Otherwise the user must say.
+ */
+import type { CsvLine } from "../../report/csv.ts";
+import { headOf, isMissing, isQuantity, numberOf, quantityOf, wordsOf } from "./cells.ts";
 import { LineError } from "./measurements.ts";
-import type { Table } from "./table.ts";
+import { requireFewColumns, type Table } from "./table.ts";
 
 export interface Column {
   readonly index: number;
@@ -18,110 +13,155 @@ export interface Column {
   readonly head: string;
   /** The first cells that have a value. */
   readonly first: readonly string[];
+  /** In a long table, a metric counts as a column: the rows whose cell at `index` is `name`. */
+  readonly series?: { readonly index: number; readonly name: string };
 }
 
-const PROBED = 200;
+type Test = (column: Column) => boolean;
+
+/** What is looked for. */
+export interface Subject {
+  readonly plural: string;
+  /** What to do if no column can be taken. */
+  readonly advice: string;
+  /** Columns that are named as the subject, the surest names first. */
+  readonly names: readonly Test[];
+  /** Columns about something else, which are taken only if there is no other. */
+  readonly isOther: Test;
+  /** Columns that are never taken unasked. */
+  readonly isNever: Test;
+}
+
 const LISTED = 30;
-const COLUMNS_MAX = 2_000;
-const NOT_LATENCY =
-  /\b(time ?stamp|ts|date|epoch|start|end|id|index|n|no|nr|seq|row|bytes|size|status|code|port|count|req|requests|ops|per|percentile|quantile)\b/;
-/** Numbers this large are points in time. */
-const EPOCH_MIN = 1e9;
+const SERIES_MAX = 2_000;
+const NAMES_METRIC = /^(metric|measurement|field|variable)( name)?$/;
+/** Under any other head, such as `name`, these show that a column names metrics and not hosts. */
+const NAMES_OTHER =
+  /\b(bytes|size|count|errors?|rate|requests|reqs|status|throughput|cpu|memory)\b/;
+const NAMES_VALUE = /^((metric )?value|val|wert|)$/;
+
+export const named = (words: RegExp): Test => ({ head }) => words.test(wordsOf(head));
+export const nameOf = ({ head, index }: Column): string => head === "" ? `${index + 1}` : head;
+export const lineOf = ({ head, firstRows }: Table): number => (head ?? firstRows[0])?.line ?? 1;
+export const isNumeric = ({ first }: Column): boolean => first.some(isQuantity);
+export const numbersOf = ({ first }: Column): number[] =>
+  first.flatMap((cell) => quantityOf(cell) ?? []).map(({ digits }) => numberOf(digits, "point"));
 
 /** The columns that have a head or a value. */
-export function columnsOf({ head, rows }: Table): Column[] {
-  const probed = rows.slice(0, PROBED);
-  const width = head?.cells.length ?? Math.max(0, ...probed.map(({ cells }) => cells.length));
-  if (width > COLUMNS_MAX) {
-    throw new LineError((head ?? rows[0])?.line ?? 1, `at most ${COLUMNS_MAX} columns are allowed`);
-  }
+export function columnsOf(table: Table): Column[] {
+  const { head, firstRows } = table;
+  const width = head?.cells.length ?? Math.max(0, ...firstRows.map(({ cells }) => cells.length));
+  requireFewColumns(lineOf(table), width);
   return Array.from({ length: width }, (_, index) => ({
     index,
     head: head?.cells[index] ?? "",
-    first: probed.map(({ cells }) => cells[index] ?? "").filter((cell) => !isMissing(cell)),
+    first: firstRows.map(({ cells }) => cells[index] ?? "").filter((cell) => !isMissing(cell)),
   })).filter(({ head, first }) => head !== "" || first.length > 0);
 }
 
-export const nameOf = ({ head, index }: Column): string => head === "" ? `${index + 1}` : head;
-
-/** Names for a message, which a table of any width must not flood. */
-export function listOf(names: readonly string[]): string {
-  const more = names.length > LISTED ? ` and ${names.length - LISTED} more` : "";
-  return names.slice(0, LISTED).join(", ") + more;
+/** The column's cell in this row; null if it has no value there. Throws {@link LineError}. */
+export function cellOf({ head }: Table, { line, cells }: CsvLine, column: Column): string | null {
+  // A value beyond the last head often is the second half of a number with a decimal comma.
+  if (head !== null && cells.slice(head.cells.length).some((cell) => cell !== "")) {
+    const heads = `heads for ${head.cells.length}: ${head.cells.join(", ")}`;
+    throw new LineError(line, `it has ${cells.length} cells where line ${head.line} has ${heads}`);
+  }
+  const { index, series } = column;
+  const isOwn = series === undefined || cells[series.index] === series.name;
+  return isOwn && !isMissing(cells[index] ?? "") ? cells[index] as string : null;
 }
 
-export function refuseColumns(line: number, reason: string, among: readonly Column[]): never {
-  throw new LineError(line, `${reason}: they are ${listOf(among.map(nameOf))}`, "column");
+/** For each label column, the values split into a series for each of its names. */
+export function seriesBy(table: Table, labels: readonly Column[], value: Column): Column[][] {
+  const names = labels.map(() => new Set<string>());
+  if (labels.length === 0) return [];
+  table.scan(({ cells }) =>
+    labels.forEach(({ index }, i) => {
+      if (cells[index] && (names[i]?.size ?? 0) < SERIES_MAX) names[i]?.add(cells[index]);
+    })
+  );
+  const { unit } = headOf(value.head);
+  return labels.map(({ index }, i) =>
+    [...names[i] ?? []].map((name) => {
+      const head = unit === null ? name : `${name} (${unit})`;
+      return { index: value.index, head, first: [], series: { index, name } };
+    })
+  );
+}
+
+/** The metrics of a long table, where one column names each row's metric; else null. */
+export function metricsOf(table: Table, subject: Subject, asked?: string): Column[] | null {
+  const columns = columnsOf(table);
+  const numeric = columns.filter(isNumeric);
+  const value = numeric.find((column) =>
+    named(NAMES_VALUE)(column) && (column.head !== "" || !table.head && numeric.length === 1)
+  );
+  if (value === undefined || (askedColumn(columns, asked) ?? value) !== value) return null;
+  const texts = columns.filter((column) => !isNumeric(column));
+  const labels = texts.some(named(NAMES_METRIC)) ? texts.filter(named(NAMES_METRIC)) : texts;
+  return seriesBy(table, labels, value).find((series, i) =>
+    named(NAMES_METRIC)(labels[i] as Column) && (series.length > 1 || !asked) ||
+    askedColumn(series, asked) !== undefined && askedColumn(columns, asked) === undefined ||
+    series.length > 1 && series.some(named(NAMES_OTHER)) &&
+      series.some((each) => subject.names[0]?.(each))
+  ) ?? null;
 }
 
 /** The column with this head, or with this number from 1. */
-export function askedColumn(columns: readonly Column[], asked: string): Column | undefined {
+export function askedColumn(columns: readonly Column[], asked?: string): Column | undefined {
+  if (asked === undefined) return undefined;
   const name = asked.trim().toLowerCase();
-  return columns.find(({ head }) => head.toLowerCase() === name) ??
-    columns.find(({ index }) => `${index + 1}` === name) ??
-    columns.find(({ head }) => headOf(head).words === name);
+  const joined = (words: string) => words.replaceAll(" ", "");
+  return columns.find(({ head, series }) => (series?.name ?? head).toLowerCase() === name) ??
+    columns.find(({ index, series }) => series === undefined && `${index + 1}` === name) ??
+    columns.find(({ head }) =>
+      [name, `${name} latency`].map(joined).includes(joined(wordsOf(head)))
+    ) ??
+    columns.find(({ head }) => head.toLowerCase() === name);
 }
 
-/** `line` is that of the heads, for errors. Throws {@link LineError}. */
-export function chooseColumns(
+/** `notes` warn of other columns with a fitting name. Throws {@link LineError}. */
+export function chooseColumn(
+  table: Table,
   columns: readonly Column[],
+  subject: Subject,
   asked: string | undefined,
-  line: number,
-): Map<Leg | "all", Column> {
-  const refuse = (reason: string, among = columns) => refuseColumns(line, reason, among);
-  const only = (column: Column) => new Map([["all" as const, column]]);
-  if (asked !== undefined) {
-    return only(askedColumn(columns, asked) ?? refuse(`none of the columns is '${asked}'`));
-  }
-  if (columns.length === 1) return only(columns[0] as Column);
-  const legs = columns.filter(({ head }) => headOf(head).leg !== null);
-  if (legs.length === LEGS.length && namesAllLegs(legs.map(({ head }) => head))) {
-    return new Map(legs.map((column) => [headOf(column.head).leg as Leg, column]));
-  }
-  const found = candidates(columns);
-  if (legs.length > 1 && !found.some((each) => !legs.includes(each) && namesLatency(each.head))) {
-    refuse("the columns must be W, A, R and S, or a single one for all");
-  }
-  if (found.length === 0) refuse("none of the columns seems to hold latencies");
-  if (found.length > 1) refuse("several columns may hold the latencies", found);
-  if (columns.some(isFrequency)) {
-    refuse(
-      "a column counts the latencies, but each row is read as one measurement. Of the columns, one must be chosen",
-    );
-  }
-  return only(found[0] as Column);
-}
-
-function valuesOf({ first }: Column): number[] {
-  return first.flatMap((cell) => {
-    const quantity = quantityOf(cell);
-    return quantity === null ? [] : [numberOf(quantity.digits, "point")];
-  });
-}
-
-function isFrequency(column: Column): boolean {
-  return /^(count|frequency|freq|occurrences)$/.test(headOf(column.head).words) &&
-    !countsUp(valuesOf(column));
-}
-
-/** The columns of numbers with the best evidence: a name, else a unit, else nothing against them. */
-function candidates(columns: readonly Column[]): Column[] {
-  const numeric = columns.filter((column) => 2 * valuesOf(column).length > column.first.length);
-  const named = columns.filter(({ head, first }) => namesLatency(head) && first.length > 0)
-    .filter((column) => valuesOf(column).length > 0);
-  const isClock = (column: Column) => {
-    const values = valuesOf(column);
-    return countsUp(values) || values.every((value) => value >= EPOCH_MIN) ||
-      /time|elapsed|^t?$/.test(headOf(column.head).words) && values.length >= 5 &&
-        values.every((value, i) => i === 0 || value > (values[i - 1] as number)) &&
-        numeric.length > 1;
+): { readonly column: Column; readonly notes: readonly string[] } {
+  const numeric = columns.filter((column) => column.series !== undefined || isNumeric(column));
+  const allowed = numeric.filter((column) => !subject.isNever(column));
+  // A refusal offers only columns that give a right result.
+  const refuse = (reason: string, among = allowed): never => {
+    if (among.length > 0) {
+      throw new LineError(lineOf(table), `${reason} ${listOf(among)}`, "column");
+    }
+    throw new LineError(lineOf(table), `${reason} ${listOf(columns)}. ${subject.advice}`);
   };
-  const possible = numeric.filter((column) =>
-    !NOT_LATENCY.test(headOf(column.head).words) && !isClock(column)
-  );
-  const withUnit = possible.filter(({ head, first }) =>
-    headOf(head).unit !== null || first.some((cell) => quantityOf(cell)?.unit)
-  );
-  const ranks = [named.filter((column) => !isClock(column)), named, withUnit, possible];
-  return ranks.find((rank) => rank.length > 0) ?? [];
+  const wanted = askedColumn(columns, asked);
+  if (wanted !== undefined) {
+    const doubt = `Warning: column ${nameOf(wanted)} does not seem to hold ${subject.plural}.`;
+    return { column: wanted, notes: subject.isNever(wanted) ? [doubt] : [] };
+  }
+  // Asking for the values of a long table leaves its metric open.
+  if (asked !== undefined && !(columns[0]?.series && askedColumn(columnsOf(table), asked))) {
+    refuse(`none of the columns is '${asked}': they are`);
+  }
+  const ranks = subject.names.map((isNamed) => allowed.filter(isNamed));
+  const possible = allowed.filter((column) => !subject.isOther(column));
+  const found = [...ranks, possible].find((rank) => rank.length > 0) ??
+    (numeric.length === 1 ? allowed : []);
+  const [column = refuse(`none of the columns holds ${subject.plural}: they are`, []), second] =
+    found;
+  if (column.series !== undefined && numeric.length > 1 && (second || found === possible)) {
+    refuse("the rows hold several metrics:", second ? found : allowed);
+  }
+  if (second) refuse(`several columns may hold the ${subject.plural}: they are`, found);
+  const rivals = possible.filter((each) => each !== column && ranks.flat().includes(each));
+  const warning = `Warning: the ${subject.plural} may also be in ${listOf(rivals)}.`;
+  return { column, notes: rivals.length === 0 ? [] : [warning] };
+}
+
+/** Names for a message, which a table of any width must not flood. */
+export function listOf(columns: readonly Column[]): string {
+  const more = columns.length > LISTED ? ` and ${columns.length - LISTED} more` : "";
+  return columns.slice(0, LISTED).map(nameOf).join(", ") + more;
 }

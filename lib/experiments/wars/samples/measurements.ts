@@ -17,6 +17,8 @@ export interface SampleOptions {
 }
 
 export interface Measurements {
+  /** The tool that wrote the file, or the kind of table. */
+  readonly format: string;
   readonly kind: "latencies" | "round trips" | "percentiles";
   /** Equally likely latencies in ms: one list for all legs, or a list for each. */
   readonly ms: ReadonlyMap<Leg | "all", readonly number[]>;
@@ -24,7 +26,7 @@ export interface Measurements {
   readonly count: number;
   /** The units in the file; empty if it names none and ms is assumed. */
   readonly units: readonly TimeUnit[];
-  /** The columns that were chosen, if there was a choice. */
+  /** The columns that were read, unless there is only one and it has no head. */
   readonly columns: readonly string[];
   /** Rows that are neither empty, nor heads, nor read. */
   readonly rowsLeftOut: number;

@@ -1,7 +1,7 @@
 /** A table of percentiles as a distribution: between two of them all latencies are equally likely. */
-import { LineError, type Measurements } from "./measurements.ts";
+import { LineError } from "./measurements.ts";
 
-export interface Percentile {
+interface Percentile {
   readonly line: number;
   /** From 0 to 1. */
   readonly share: number;
@@ -10,20 +10,35 @@ export interface Percentile {
 
 /** The distribution is kept as this many equal steps, which resolves the 99.999th percentile. */
 const STEPS = 100_000;
+const NAMED: Readonly<Record<string, number>> = { min: 0, med: 0.5, max: 1 };
+const PERCENTILE =
+  /^(?:p\(?(\d+(?:[.,]\d+)?)\)?|(\d+(?:[.,]\d+)?) ?(?:%+|th)(?: ?p?(?:ercent)?ile)?):?$/i;
 
-/** `largestMs` is the maximum, if the file names it apart. Throws {@link LineError}. */
-export function fromPercentiles(
-  given: readonly Percentile[],
-  largestMs: number | null,
-  about: Pick<Measurements, "units" | "columns" | "rowsLeftOut" | "notes">,
-): Measurements {
-  const points = given.toSorted((a, b) => a.share - b.share);
+/** The share that a label such as `p99`, `99%` or `max` names; NaN for any other. */
+export function shareOf(label: string): number {
+  const [, name = ""] = /^(min|med|max)(?:imum|ian)?:?$/i.exec(label) ?? [];
+  const [, rank, percent] = PERCENTILE.exec(label) ?? [];
+  return NAMED[name.toLowerCase()] ?? Number((rank ?? percent)?.replace(",", ".")) / 100;
+}
+
+/** Percentiles describe a distribution only if they reach from the median into the tail. */
+export const spansTail = (shares: readonly number[]): boolean =>
+  shares.includes(0.5) && shares.some((share) => share >= 0.9 && share < 1);
+
+/** Equally likely latencies. Throws {@link LineError}. */
+export function fromPercentiles(given: readonly Percentile[]): number[] {
+  // Tools round their percentiles, which may then lie beyond the exact minimum or maximum.
+  const inner = given.filter(({ share }) => share !== 0 && share !== 1);
+  const largestMs = given.reduce((most, { ms }) => Math.max(most, ms), 0);
+  const points = given.toSorted((a, b) => a.share - b.share)
+    .filter(({ share, ms }) => share !== 0 || inner.every((point) => point.ms >= ms))
+    .map((point) => point.share === 1 ? { ...point, ms: largestMs } : point);
   const wrong = points.find(({ share, ms }, i) =>
     !(share >= 0 && share <= 1 && ms >= (points[i - 1]?.ms ?? 0))
   );
-  const [first, last] = [points[0], points.at(-1)];
+  const [first] = points;
   const second = points.find(({ share }) => share > (first?.share ?? 0));
-  if (wrong !== undefined || first === undefined || second === undefined || last === undefined) {
+  if (wrong !== undefined || first === undefined || second === undefined) {
     throw new LineError(
       (wrong ?? first)?.line ?? 1,
       "a table needs two or more percentiles from 0 to 100%, whose latencies do not fall",
@@ -33,22 +48,14 @@ export function fromPercentiles(
   const curve = [
     { share: 0, ms: Math.max(0, first.ms - slope * first.share) },
     ...points,
-    { share: 1, ms: Math.max(last.ms, largestMs ?? 0) },
+    { share: 1, ms: largestMs },
   ];
   let at = 1;
-  const ms = Array.from({ length: STEPS + 1 }, (_, i) => {
+  return Array.from({ length: STEPS + 1 }, (_, i) => {
     const share = i / STEPS;
     while (at < curve.length - 1 && (curve[at] as Percentile).share <= share) at++;
     const [low, high] = [curve[at - 1], curve[at]] as [Percentile, Percentile];
     if (high.share === low.share) return high.ms;
     return low.ms + (high.ms - low.ms) * (share - low.share) / (high.share - low.share);
   });
-  const percent = Number((100 * first.share).toPrecision(6));
-  const notes = [
-    ...about.notes,
-    "Latencies between the percentiles are interpolated" +
-    (first.share > 0 ? `, and those below ${percent}% are extrapolated.` : "."),
-    "Each counts as one message: if they are whole requests, the prediction is too slow.",
-  ];
-  return { ...about, kind: "percentiles", ms: new Map([["all", ms]]), count: given.length, notes };
 }

@@ -3,16 +3,16 @@
  * columns W, A, R and S or with one for all of them, or the output of a measuring tool. The reader
  * says what it has read, and refuses a file that it could read in two ways.
  */
-import type { TimeUnit } from "../../../random/duration.ts";
 import { empiricalDistribution, type Leg, type Legs, legsFrom } from "../../../random/latency.ts";
 import { wordFor } from "../../../text/format.ts";
-import { namesLatency } from "./cells.ts";
+import { formatOf } from "./formats.ts";
 import { LineError, type Measurements, type SampleOptions } from "./measurements.ts";
-import { oneMetric } from "./metrics.ts";
 import { plainText, readTable } from "./table.ts";
 import { tableSamples } from "./table_samples.ts";
-import { toolSamples } from "./tool_output.ts";
-import { asTableText, toolOf } from "./tool_tables.ts";
+import { percentileList } from "./tool_readers.ts";
+
+/** The summaries of wrk, ab and hey count failed requests, but do not keep their times apart. */
+const MIXED_FAILURES = /^ *(Non-2xx.*|Failed requests): +[1-9]|^ *\[5\d\d\]\s+\d+ responses/m;
 
 /** A file that cannot be used. The message names the line, counted from 1, and what is allowed. */
 export class SamplesError extends Error {
@@ -50,6 +50,8 @@ export function readSamples(
   const at = (index: number) => sorted[index] as number;
   const medianMs = (at((sorted.length - 1) >> 1) + at(sorted.length >> 1)) / 2;
   const notes = [...about.notes, ...about.units.length === 0 ? unitWarnings(text, medianMs) : []];
+  if (about.kind === "round trips" && /<\d+ ?ms/.test(text)) notes.push("<1ms counts as 1 ms.");
+  if (MIXED_FAILURES.test(text)) notes.push("Warning: the times include failed requests.");
   return {
     legs: legsFrom({
       W: distribution("W"),
@@ -67,31 +69,12 @@ function measurementsOf(given: string, name: string, options: SampleOptions): Me
     if (/^[\s,;]*$/.test(text)) {
       throw new LineError(1, "the file is empty; at least one latency is needed");
     }
-    return toolSamples(text.split("\n"), options) ?? fromTable(asTableText(text), name, options);
+    const format = formatOf(text, name);
+    return tableSamples(format?.table ?? percentileList(text) ?? readTable(text), format, options);
   } catch (error) {
     throw error instanceof LineError ? new SamplesError(name, error) : error;
   }
 }
-
-function fromTable(text: string, name: string, options: SampleOptions): Measurements {
-  const table = readTable(text);
-  const tool = toolOf(table, text.trimStart().split("\n", 1)[0] ?? "", name);
-  const metric = oneMetric(table, options.column, namesRequestTime);
-  const measured = tableSamples(metric?.table ?? table, {
-    ...options,
-    column: metric?.name ?? options.column ?? tool?.column,
-  }, tool?.unit);
-  // A column may state another unit than the tool's.
-  if (tool === null || !measured.units.includes(tool.unit)) return measured;
-  const note = `The file looks like the output of ${tool.name}, which writes ${tool.unit}. ` +
-    "Each of its times counts as one message.";
-  return { ...measured, notes: [...measured.notes, note] };
-}
-
-/** An iteration of k6 may hold many requests, and pauses. */
-const namesRequestTime = (metric: string) =>
-  metric === "time_total" ||
-  namesLatency(metric) && !/^(iteration|group)_duration$|ping/.test(metric);
 
 /** Numbers without a unit are read as ms. Returns a warning if another unit is more likely. */
 function unitWarnings(text: string, medianMs: number): string[] {
@@ -102,22 +85,21 @@ function unitWarnings(text: string, medianMs: number): string[] {
   return [`Warning: in ms, these times are unusually ${doubt}, give the unit.`];
 }
 
-/** The summary in sentences: count, unit, median, largest, rows left out, and the assumptions. */
+/** The summary in sentences: count, columns, unit, median, largest, rows left out, format, notes. */
 export function describeSamples(summary: SamplesSummary): string {
-  const { kind, count, units, columns, medianMs, largestMs, rowsLeftOut, notes } = summary;
+  const { format, kind, count, units, columns, medianMs, largestMs, rowsLeftOut, notes } = summary;
   const ms = (value: number) => `${Number(value.toPrecision(4))} ms`;
   const noun = count === 1 ? kind.replace(/ies$/, "y").replace(/s$/, "") : kind;
   const from = columns.length === 0
     ? ""
     : ` from ${wordFor(columns.length, "column")} ${columns.join(", ")}`;
   return [
-    `Read ${count} ${noun}${from} in ${describeUnits(units)}:`,
+    `Read ${count} ${noun}${from} in ${
+      units.join(" and ") || "ms (assumed, as the file names no unit)"
+    }:`,
     `median ${ms(medianMs)}, largest ${ms(largestMs)},`,
     `${rowsLeftOut} ${wordFor(rowsLeftOut, "row")} left out.`,
+    `Format: ${format}.`,
     ...notes,
   ].join(" ");
-}
-
-function describeUnits(units: readonly TimeUnit[]): string {
-  return units.length === 0 ? "ms (assumed, as the file names no unit)" : units.join(" and ");
 }

@@ -82,7 +82,8 @@ Deno.test("samples: the encodings of spreadsheets keep the µ", () => {
 Deno.test("samples: the summary says what was read and what was assumed", () => {
   assert.equal(
     told("Monday\nhost,latency_us\na,1000\nb,\nc,2000\nd,9000"),
-    "Read 3 latencies from column latency_us in µs: median 2 ms, largest 9 ms, 2 rows left out.",
+    "Read 3 latencies from column latency_us in µs: median 2 ms, largest 9 ms, 2 rows left out. " +
+      "Format: a table.",
   );
   assert.match(told("7"), /^Read 1 latency in ms \(assumed/);
 });
@@ -119,7 +120,8 @@ Deno.test("samples: an ambiguous file names the option that resolves it", () => 
   const cases: [string, SampleOptions, number[]][] = [
     ["get,put\n7,2\n3,4", { column: "PUT" }, [2, 4]],
     ["7;2\n3;4", { column: "1" }, [7, 3]],
-    ["latency,count\n1,70\n2,30", { column: "latency" }, [1, 2]],
+    ["host;latency_us\na;1.250\nb;950", { decimal: "comma" }, [1.25, 0.95]],
+    ["# clock in ns\nlatency\n2", { unit: "ms" }, [2]],
     ["1,250\n2,500", { decimal: "comma" }, [1.25, 2.5]],
     ["1,250\n2,500", { decimal: "point" }, [1250, 2500]],
     ["500 us\n700", { unit: "µs" }, [0.5, 0.7]],
@@ -203,6 +205,48 @@ Deno.test("samples: an assumed unit that gives unlikely times gets a warning", (
   for (const text of ["0.23\n0.19", "ms\n0.0231\n0.0198"]) {
     assert.doesNotMatch(told(text), /Warning/);
   }
+});
+
+Deno.test("samples: a comment about something else gives no unit", () => {
+  for (const above of ["# 1772400000 (seconds since epoch)", "# interval in seconds\nlatency"]) {
+    assert.deepEqual(values(`${above}\n1.5\n2.5`), [1.5, 2.5], above);
+  }
+});
+
+Deno.test("samples: rows of statistics are percentiles, in the unit of their head", () => {
+  for (
+    const text of [
+      "statistic,latency_us\nmin,100\nmean,900\np50,800\np99,4000\nmax,9000",
+      'statistic,latency_us\nmin,N/A\np50,800\np99,"4,000.0"\nmax,9000',
+      ",latency_us,bytes\ncount,70,70\nmean,900,5\n50%,800,5\n99%,4000,6\nmax,9000,7",
+      "count 70\nmean 900\nstd 5\n50% 800\n99% 4000\nmax 9000\nName: rtt_us, dtype: float64",
+      "stat,µs\nn,70\nmean,900\np50,800\np99,4000\nmax,9000",
+      "stat;µs\nmedian;800\n99th percentile;4000\nmaximum;9000",
+    ]
+  ) assert.match(told(text), /percentiles.* in µs: median 0\.8 ms, largest 9 ms/, text);
+  assert.deepEqual(values("latency,loss\n1,0%\n4,50%\n9,99%\n3,0%"), [1, 4, 9, 3]);
+});
+
+Deno.test("samples: statistics, counts and buckets are refused, and no flag is advised", () => {
+  for (
+    const text of [
+      "time,requests,p50,p99 latency (ms)\n10:00,981,1.7,5.7\n10:01,985,1.8,5.1",
+      "avg_latency_ms\n1\n5",
+      "time,rps\n10:00,100\n10:01,500",
+      "Label,Average,Throughput\nget,5,99.1\nput,6,80.2",
+      "latency_ms,requests\n1,295\n2,1478\n5,43",
+      "bucket,value\n1,295\n2,1478\n5,43",
+      "<1ms,295\n1-2ms,1478",
+      "stat,latency_ms\nmin,1\nmean,2\nmax,9",
+    ]
+  ) assert.throws(() => values(text), { name: "SamplesError", option: undefined }, text);
+  assert.throws(() => values("latency,count\n1,70\n2,30", { column: "latency" }), /many requests/);
+});
+
+Deno.test("samples: a quoted line end may lie anywhere in a long file", () => {
+  const rows = '"a\nb, c",2\n'.repeat(50_000);
+  assert.equal(values(`note,latency\n${rows}`).length, 50_000);
+  assert.throws(() => values(`note,latency\n${rows}d,slow\ne,2`), /at line 100002: 'slow'/);
 });
 
 Deno.test("samples: the limits of lines and columns", () => {

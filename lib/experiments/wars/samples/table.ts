@@ -1,24 +1,33 @@
-/** Finds the table in a text: its separator, its heads, and the rows between title and totals. */
+/**
+ * Finds the table in a text: its separator, its heads, and the rows between title and totals.
+ *
+ * Cells take many times the memory of their text. So a table keeps only its first rows, and reads the
+ * others again for each scan.
+ */
 import { CsvError, type CsvLine, readCsv } from "../../report/csv.ts";
 import { countsUp, headOf, isMissing, isQuantity, namesAllLegs, namesLatency } from "./cells.ts";
 import { LineError } from "./measurements.ts";
+import { shareOf } from "./percentiles.ts";
 
 export interface Table {
   readonly separator: string;
   /** The rows above the heads. */
   readonly titles: readonly CsvLine[];
   readonly head: CsvLine | null;
-  readonly rows: readonly CsvLine[];
-  /** Titles, comments, repeated heads and totals. */
-  readonly rowsLeftOut: number;
+  readonly firstRows: readonly CsvLine[];
+  /** Visits each row. Returns the number of titles, comments, repeated heads and totals. */
+  scan(visit: (row: CsvLine) => void): number;
 }
 
 const LINES_MAX = 1_000_000;
 const LINE_MAX = 4_000_000;
+const COLUMNS_MAX = 2_000;
+/** About this many characters are split into cells at a time. */
+const CHUNK = 200_000;
 /** Stands for the separator of a single column; no text contains it. */
 const NONE = "\x1f";
 /** The number of rows that decide the separator and the heads. */
-const PROBED = 100;
+const PROBED = 200;
 /** A measurement that failed is no head, even in the first row. */
 const FAILED = /^(inf|infinity|timed out)$/i;
 const COLOUR_CODE = new RegExp(`${String.fromCharCode(27)}\\[[\\d;]*m`, "g");
@@ -47,7 +56,6 @@ export function plainText(given: string): string {
   return text;
 }
 
-/** Each line and each cell takes far more memory than its text, so they are counted first. */
 function requireFewLines(text: string): void {
   let [line, filled] = [0, 0];
   for (let from = 0, end; from < text.length; from = end + 1) {
@@ -64,20 +72,52 @@ function requireFewLines(text: string): void {
   }
 }
 
-/** Reads a text whose lines end in `\n`. Throws {@link LineError}. */
-export function readTable(text: string): Table {
+/** A table of rows that are in memory. */
+export function tableOfRows(
+  head: CsvLine | null,
+  rows: readonly CsvLine[],
+  rowsLeftOut: number,
+): Table {
+  const scan: Table["scan"] = (visit) => (rows.forEach(visit), rowsLeftOut);
+  return { separator: ",", titles: [], head, firstRows: rows.slice(0, PROBED), scan };
+}
+
+/** Reads a text whose lines end in `\n`. This and the scans throw {@link LineError}. */
+export function readTable(text: string, known?: string): Table {
   // Excel names its separator in a first line of this form.
   const declared = /^"?sep=(.)"?\n/i.exec(text);
   const body = declared === null ? text : text.slice(declared[0].length - 1);
-  const separator = declared?.[1] ?? separatorOf(body);
-  try {
-    const table = tableOf(split(body, separator), separator);
-    if (separator === NONE) requireOneColumn(table);
-    return turned(table);
-  } catch (error) {
-    if (error instanceof CsvError) throw new LineError(error.line, error.message);
-    throw error;
+  const separator = known ?? declared?.[1] ?? separatorOf(body);
+  const table = tableOf(() => rowsIn(body, separator), separator);
+  if (separator === NONE) requireOneColumn(table);
+  return turned(table);
+}
+
+function* rowsIn(text: string, separator: string): Generator<CsvLine> {
+  for (let from = 0, above = 0, wide = 0; from < text.length;) {
+    const lines = text.slice(from, text.indexOf("\n", from + CHUNK) >>> 0).split("\n");
+    let rows: CsvLine[];
+    try {
+      rows = split(lines.join("\n"), separator);
+    } catch (error) {
+      if (!(error instanceof CsvError)) throw error;
+      if (error.line === 1) throw new LineError(above + 1, error.message);
+      // The chunk may end inside a quoted cell, so the next one begins with that row.
+      lines.length = error.line - 1;
+      rows = split(lines.join("\n"), separator);
+    }
+    for (const { line, cells } of rows) {
+      // A title and a row for each leg may be longer: see `turned`.
+      if (cells.length > COLUMNS_MAX && ++wide > 5) requireFewColumns(above + line, cells.length);
+      yield { line: above + line, cells };
+    }
+    from += lines.join("\n").length + 1;
+    above += lines.length;
   }
+}
+
+export function requireFewColumns(line: number, count: number): void {
+  if (count > COLUMNS_MAX) throw new LineError(line, `at most ${COLUMNS_MAX} columns are allowed`);
 }
 
 function split(text: string, separator: string): CsvLine[] {
@@ -102,8 +142,8 @@ function split(text: string, separator: string): CsvLine[] {
  * separate only if the heads agree, or if the lines are not numbers as they stand.
  */
 function separatorOf(text: string): string {
-  const lines = text.trimStart().split("\n", 10 * PROBED).filter((line) => line.trim() !== "")
-    .slice(0, PROBED);
+  const lines = text.trimStart().slice(0, LINE_MAX).split("\n", 5 * PROBED)
+    .filter((line) => line.trim() !== "").slice(0, PROBED / 2);
   const trial = (separator: string) => {
     const all = lines.flatMap((line) => {
       try {
@@ -113,7 +153,7 @@ function separatorOf(text: string): string {
         throw error;
       }
     });
-    const { head, rows } = tableOf(all, separator);
+    const { head, firstRows: rows } = tableOf(() => all, separator);
     const data = rows.filter((row) =>
       hasNumber(row) && (separator === NONE || row.cells.length > 1) &&
       !(separator === " " && row.cells.some((cell) => cell.endsWith(",")))
@@ -140,19 +180,45 @@ function separatorOf(text: string): string {
   return (likely.find(isCertain) ?? likely[0])?.separator ?? ",";
 }
 
-function tableOf(lines: readonly CsvLine[], separator: string): Table {
-  const all = lines.filter((row) => !isRule(row));
-  const start = bodyStart(all.slice(0, PROBED));
-  const titles = all.slice(0, start);
+function tableOf(lines: () => Iterable<CsvLine>, separator: string): Table {
+  const top = firstOf(lines()).filter((row) => !isRule(row));
+  const start = bodyStart(top.slice(0, PROBED / 2));
+  const titles = top.slice(0, start);
   const head = takeHead(titles);
-  const key = (row: CsvLine | null) => row?.cells.join().toLowerCase();
-  const headKey = key(head);
-  const rows = all.slice(start).filter((row) =>
-    !isComment(row) && key(row) !== headKey && !/^(sub)?total\b/i.test(row.cells[0] ?? "")
-  );
-  while (rows.length > 1 && isFooter(rows.at(-1) as CsvLine, rows[0] as CsvLine)) rows.pop();
-  const rowsLeftOut = titles.length + all.length - start - rows.length;
-  return { separator, titles, head, rows, rowsLeftOut };
+  const headKey = head?.cells.join().toLowerCase();
+  let rowsLeftOut = 0;
+  function* body(): Generator<CsvLine> {
+    // Rows that look like a footer wait here until an ordinary row follows.
+    const held: CsvLine[] = [];
+    let first: CsvLine | undefined;
+    let seen = 0;
+    rowsLeftOut = titles.length;
+    for (const row of lines()) {
+      if (isRule(row) || seen++ < start) continue;
+      const isHead = row.cells.join().toLowerCase() === headKey;
+      if (isHead || isComment(row) || /^(sub)?total\b/i.test(row.cells[0] ?? "")) {
+        rowsLeftOut++;
+        continue;
+      }
+      held.push(row);
+      if (!first || !isFooter(row, first) || held.length > PROBED) yield* held.splice(0);
+      first ??= row;
+    }
+    // Where nearly all rows are statistics, they are the table.
+    if (held.length >= 2 * (seen - start - held.length)) yield* held.splice(0);
+    rowsLeftOut += held.length;
+  }
+  const scan: Table["scan"] = (visit) => {
+    for (const row of body()) visit(row);
+    return rowsLeftOut;
+  };
+  return { separator, titles, head, firstRows: firstOf(body()), scan };
+}
+
+function firstOf(rows: Iterable<CsvLine>): CsvLine[] {
+  const first: CsvLine[] = [];
+  for (const row of rows) if (first.push(row) === PROBED) break;
+  return first;
 }
 
 /** The index of the first row below the heads. */
@@ -183,11 +249,20 @@ function bodyStart(rows: readonly CsvLine[]): number {
   return start;
 }
 
+/** A comment may hold the heads, as in `# latency_us`. Any other must not lend its unit. */
+function isRemark(row: CsvLine): boolean {
+  const isHead = (cell: string) =>
+    filled(row).length > 1 || /^(time|value|)$/.test(cell) || namesLatency(cell);
+  const names = filled(row).map((cell) => headOf(cell).words.replace(/ ?\bin$/, ""));
+  return isComment(row) && !names.every((name) => isHead(name) && name.split(" ").length < 4);
+}
+
 /** Removes the heads from the rows above the numbers. Units may have a row of their own. */
 function takeHead(above: CsvLine[]): CsvLine | null {
   const at = above.findLastIndex((row) => !isComment(row) || namesAllLegs(row.cells));
   const isNamed = at !== -1 &&
     above[at]?.cells.some((cell) => namesLatency(cell) || headOf(cell).leg !== null);
+  if (!isNamed && above.slice(-1).some(isRemark)) return null;
   const [last] = above.splice(isNamed ? at : -1, 1);
   if (last === undefined) return null;
   const names = above.at(-1);
@@ -205,14 +280,15 @@ function takeHead(above: CsvLine[]): CsvLine | null {
 function isFooter(row: CsvLine, first: CsvLine): boolean {
   const isLabel = (cell: string, i: number) =>
     SUMMARY.test(cell) && !SUMMARY.test(first.cells[i] ?? "");
-  if (row.cells.some(isLabel)) return true;
+  // Below percentiles, a maximum is one of them.
+  if (row.cells.some(isLabel)) return !first.cells.some((cell) => shareOf(cell) === 0.5);
   const [text = "", ...others] = filled(row);
-  const isRemark = /^\D\S*\s+\S|^\(?\d+ (rows|records|samples)/.test(text);
-  return isRemark && !hasNumber(row) && others.length <= 1;
+  const isProse = /^\D\S*\s+\S|^\(?\d+ (rows|records|samples)/.test(text);
+  return isProse && !hasNumber(row) && others.length <= 1;
 }
 
 /** `1,5`, `2,7`, `3,4` may be decimals, or row numbers with whole latencies. */
-function requireOneColumn({ rows }: Table): void {
+function requireOneColumn({ firstRows: rows }: Table): void {
   const before = rows.map(({ cells }) => Number(/^(\d+),\d+$/.exec(cells[0] ?? "")?.[1]));
   if (rows.length < 5 || !countsUp(before)) return;
   const { line, cells } = rows[0] as CsvLine;
@@ -225,7 +301,7 @@ function requireOneColumn({ rows }: Table): void {
 
 /** Latencies that run along rows become columns: a single list, or a labelled row for each leg. */
 function turned(table: Table): Table {
-  const { head, rows } = table;
+  const { head, firstRows: rows } = table;
   const [first] = rows;
   if (first === undefined || rows.length > 4) return table;
   const labels = rows.map(({ cells }) => cells[0] ?? "");
@@ -240,5 +316,6 @@ function turned(table: Table): Table {
   );
   const label = hasNumber(turnedRows[0] as CsvLine) ? null : turnedRows.shift() as CsvLine;
   const title = head === null ? null : { line: head.line, cells: [filled(head).join(", ")] };
-  return { ...table, head: label ?? title, rows: turnedRows };
+  const { separator, titles, scan } = table;
+  return { ...tableOfRows(label ?? title, turnedRows, scan(() => {})), separator, titles };
 }

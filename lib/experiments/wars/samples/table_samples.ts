@@ -1,167 +1,166 @@
 /** The latencies in a table, in ms. Columns may differ in length: cells may be empty. */
 import { inMs, type TimeUnit, timeUnitNamed } from "../../../random/duration.ts";
-import { LATENCY_MS_MAX, type Leg, LEGS } from "../../../random/latency.ts";
-import type { CsvLine } from "../../report/csv.ts";
-import { headOf, isMissing, markShownBy, namesAllLegs, numberOf, quantityOf } from "./cells.ts";
-import { chooseColumns, type Column, columnsOf, nameOf } from "./columns.ts";
+import { LATENCY_MS_MAX } from "../../../random/latency.ts";
+import { hasShortUnit, headOf, markOf, numberOf, quantityOf } from "./cells.ts";
+import { askedColumn, cellOf, type Column, columnsOf, lineOf, nameOf } from "./columns.ts";
+import type { Format } from "./formats.ts";
+import { labelColumn, latencyColumns } from "./latency_columns.ts";
 import { LineError, type Measurements, type SampleOptions } from "./measurements.ts";
-import { fromPercentiles } from "./percentiles.ts";
+import { fromPercentiles, shareOf, spansTail } from "./percentiles.ts";
 import type { Table } from "./table.ts";
 
-/** `toolUnit` is that of the tool that wrote the table. Throws {@link LineError}. */
+interface Cell {
+  readonly line: number;
+  readonly text: string;
+  /** The cell to the right, which may be the unit. */
+  readonly next: string;
+  /** The row's statistic, in a table of percentiles. */
+  readonly label: string;
+}
+
+const ABOUT_LATENCIES = /\b(times|latenc|response time|rtt|values|unit|results|measurements)/i;
+const ABOUT_CLOCKS = /since|every|interval|stamp|epoch|start|\brun/i;
+/** JMeter's mark, which also counts in a table that has only some of its columns. */
+const FAILED = { success: /^false$/i };
+
+/** `format` is null for a table that no known tool wrote. Throws {@link LineError}. */
 export function tableSamples(
   table: Table,
+  format: Format | null,
   options: SampleOptions,
-  toolUnit?: TimeUnit,
 ): Measurements {
-  const line = (table.head ?? table.rows[0])?.line ?? 1;
-  if (table.rows.length === 0) throw new LineError(line, "the file has no latency below this line");
-  requireHeads(table);
-  const columns = columnsOf(table);
-  const chosen = chooseColumns(columns, options.column, line);
-  const read = [...chosen].map(([leg, column]) => {
-    const found = readColumn(table, column, [...chosen.values()], options, toolUnit);
-    if (found.ms.length > 0) return { leg, ...found };
-    throw new LineError(line, `column ${nameOf(column)} must have at least one latency`);
+  const line = lineOf(table);
+  if (!table.firstRows[0]) throw new LineError(line, "the file has no latency below this line");
+  const { chosen, notes } = latencyColumns(table, format, options.column);
+  const [all, columns] = [columnsOf(table), [...new Set(chosen.values())]];
+  const label = labelColumn(all);
+  const { cells, failed, rowsLeftOut, hasMore } = collect(table, columns, label, format);
+  const quantities = cells.map(quantitiesOf);
+  const mark = options.decimal ?? markOf(quantities.flat(), table.separator, "times");
+  const units = new Set<TimeUnit>();
+  const said = new Set(notes);
+  const ms = columns.map((column, i) => {
+    const own = quantities[i] ?? [];
+    if (own.length === 0) {
+      const why = failed > 0 ? `: all ${failed} requests failed` : "";
+      throw new LineError(line, `column ${nameOf(column)} must have at least one latency${why}`);
+    }
+    const stated = statedUnit(column, columns) ?? format?.unit;
+    const isOpen = own.some(({ unit }) => unit === null);
+    const usual = options.unit ?? stated ?? (isOpen ? unitAbove(table) : undefined);
+    if (stated !== undefined && usual !== stated) {
+      said.add(`The file says ${stated} for column ${nameOf(column)}, but ${usual} was asked for.`);
+    }
+    const other = own.find(({ unit }) => unit !== null && unit !== "ms")?.unit;
+    const values = own.map(({ line, text, digits, unit: ownUnit }) => {
+      const [value, unit] = [numberOf(digits, mark), ownUnit ?? usual];
+      if (unit !== undefined) units.add(unit);
+      else if (value !== 0 && other) {
+        throw new LineError(line, `'${text}' has no unit, but others are in ${other}`, "unit");
+      }
+      const ms = inMs(value, unit ?? "ms");
+      if (ms <= LATENCY_MS_MAX) return ms >= 0 ? ms : refuseCell(line, text);
+      throw new LineError(line, `'${text}' is longer than a day in ${unit ?? "ms"}`, "unit");
+    });
+    return label === undefined ? values : distributionOf(own, values, label);
   });
-  const used = new Set(read.flatMap(({ rows }) => rows));
-  const measured: Measurements = {
-    kind: "latencies",
-    ms: new Map(read.map(({ leg, ms }) => [leg, ms])),
-    count: read.reduce((sum, { ms }) => sum + ms.length, 0),
-    units: [...new Set(read.flatMap(({ units }) => units))],
-    columns: columns.length > 1 ? [...chosen.values()].map(nameOf) : [],
-    rowsLeftOut: table.rowsLeftOut + table.rows.length - used.size,
-    notes: read.flatMap(({ notes }) => notes),
+  if (failed > 0) said.add(`Failed requests are left out (${failed} of them).`);
+  if (hasMore) said.add("The file has several tables of percentiles: only the first is read.");
+  if (label) said.add("Latencies between and below the percentiles are interpolated.");
+  if (format?.kind) said.add("Ping measures round trips, so each message takes half of one.");
+  else if (format ?? label) said.add("Each counts as one message, also if it is a whole request.");
+  return {
+    format: format?.name ?? (label === undefined ? "a table" : "a table of percentiles"),
+    kind: format?.kind ?? (label === undefined ? "latencies" : "percentiles"),
+    ms: new Map([...chosen].map(([leg, column]) => [leg, ms[columns.indexOf(column)] ?? []])),
+    count: cells.reduce((sum, { length }) => sum + length, 0),
+    units: [...units],
+    columns: columns.filter(({ head }) => head !== "" || all.length > 1).map(nameOf),
+    rowsLeftOut,
+    notes: [...said],
   };
-  const [only] = read;
-  return only?.leg === "all" ? labelled(measured, columns, only.rows, only.ms) : measured;
 }
 
-/** A value beyond the last head often is the second half of a number with a decimal comma. */
-export function requireHeads({ head, rows }: Table): void {
-  if (head === null) return;
-  const { length } = head.cells;
-  const wide = rows.find(({ cells }) => cells.some((cell, i) => i >= length && cell !== ""));
-  if (wide === undefined) return;
-  throw new LineError(
-    wide.line,
-    `it has ${wide.cells.length} cells where line ${head.line} has heads for ${length}: ` +
-      head.cells.join(", "),
-  );
-}
-
-/** Another column may say which percentile, or which leg, each latency belongs to. */
-function labelled(
-  measured: Measurements,
-  columns: readonly Column[],
-  rows: readonly CsvLine[],
-  ms: readonly number[],
-): Measurements {
-  const cellsOf = ({ index }: Column) => rows.map(({ cells }) => cells[index] ?? "");
-  const shares = columns.find(({ head }) => /^(percentile|quantile)s?$/.test(headOf(head).words));
-  if (shares !== undefined && columns.length > 1) {
-    const numbers = cellsOf(shares).map((cell) =>
-      Number(cell.replace(/^p|%$/gi, "").replace(",", "."))
-    );
-    const whole = numbers.some((number) => number > 1) ? 100 : 1;
-    const points = rows.map(({ line }, i) => (
-      { line, share: (numbers[i] as number) / whole, ms: ms[i] as number }
-    ));
-    return fromPercentiles(points, null, measured);
-  }
-  const legs = columns.find((column) =>
-    column.first.every((cell) => /^[WARS]$/i.test(cell)) &&
-    namesAllLegs([...new Set(cellsOf(column))])
-  );
-  if (legs === undefined) return measured;
-  const labels = cellsOf(legs).map((cell) => cell.toUpperCase());
-  const of = (leg: Leg) => ms.filter((_, i) => labels[i] === leg);
-  return { ...measured, ms: new Map(LEGS.map((leg) => [leg, of(leg)])) };
-}
-
-function readColumn(
+/** One scan, which keeps only the cells of these columns. */
+function collect(
   table: Table,
-  column: Column,
-  chosen: readonly Column[],
-  options: SampleOptions,
-  toolUnit: TimeUnit | undefined,
+  columns: readonly Column[],
+  label: Column | undefined,
+  format: Format | null,
 ) {
-  const rows = table.rows.filter(({ cells }) => !isMissing(cells[column.index] ?? ""));
-  const hasUnitColumn = rows.every(({ cells }) => timeUnitNamed(cells[column.index + 1] ?? ""));
-  const cells = rows.map(({ line, cells }) => {
-    const text = cells.slice(column.index, column.index + (hasUnitColumn ? 2 : 1)).join(" ");
-    return { line, text, ...quantityOf(text) ?? refuseCell(line, text) };
-  });
-  const mark = options.decimal ?? markOf(table, cells, chosen);
-  const stated = statedUnit(table, column, chosen) ?? toolUnit ?? null;
-  const own = [...new Set(cells.flatMap(({ unit }) => unit ?? []))];
-  const usual = options.unit ?? stated;
-  const units = new Set(own);
-  const ms = cells.map(({ line, text, digits, unit }) => {
-    const value = numberOf(digits, mark);
-    if (unit === null && usual !== null) units.add(usual);
-    if ((unit ?? usual) === null && value !== 0 && own.some((each) => each !== "ms")) {
-      throw new LineError(
-        line,
-        `'${text}' has no unit, but others are in ${own.join(", ")}`,
-        "unit",
-      );
+  const marks = Object.entries(format?.failed ?? FAILED).map(([name, mark]) => (
+    { index: askedColumn(columnsOf(table), name)?.index ?? Number(name) - 1, mark }
+  ));
+  const found = columns.map((): Cell[] => []);
+  const ended = new Set<Column>();
+  let [failed, unused] = [0, 0];
+  const skipped = table.scan((row) => {
+    const { line, cells } = row;
+    const name = cells[label?.index ?? -1] ?? "";
+    // A mean or a count among percentiles is no point of the distribution.
+    const isPoint = label === undefined || shareOf(name) >= 0 || quantityOf(name) !== null;
+    const hasFailed = marks.some(({ index, mark }) => mark.test(cells[index] ?? ""));
+    let isUsed = false;
+    for (const [i, column] of columns.entries()) {
+      const text = isPoint ? cellOf(table, row, column) : null;
+      const own = found[i] as Cell[];
+      // A percentile that comes again begins another table.
+      const isAgain = label && text && own.at(-1)?.label !== name &&
+        own.slice(0, 50).some((cell) => cell.label === name);
+      if (isAgain) ended.add(column);
+      if (text === null || ended.has(column)) continue;
+      if (hasFailed) failed++;
+      else own.push({ line, text, next: cells[column.index + 1] ?? "", label: name });
+      isUsed = !hasFailed;
     }
-    const ms = inMs(value, unit ?? usual ?? "ms");
-    if (ms > LATENCY_MS_MAX) {
-      throw new LineError(
-        line,
-        `'${text}' is longer than a day in ${unit ?? usual ?? "ms"}`,
-        "unit",
-      );
-    }
-    return ms >= 0 ? ms : refuseCell(line, text);
+    if (!isUsed) unused++;
   });
-  const notes = stated !== null && usual !== stated
-    ? [`The file says ${stated} for column ${nameOf(column)}, but ${usual} was asked for.`]
-    : [];
-  return { rows, ms, units: [...units], notes };
+  return { cells: found, failed, rowsLeftOut: skipped + unused, hasMore: ended.size > 0 };
+}
+
+function quantitiesOf(cells: readonly Cell[]) {
+  const hasUnitColumn = cells.every(({ next }) => timeUnitNamed(next) !== null);
+  return cells.map(({ line, text: own, next, label }) => {
+    const text = hasUnitColumn ? `${own} ${next}` : own;
+    return { line, text, label, ...quantityOf(text) ?? refuseCell(line, text) };
+  });
 }
 
 function refuseCell(line: number, text: string): never {
   throw new LineError(line, `'${text}' is not a latency: it must be a number, 0 or more`);
 }
 
-/** The unit in the column's head, else in a title, else the one that all other legs name. */
-function statedUnit({ titles }: Table, column: Column, chosen: readonly Column[]): TimeUnit | null {
+/** The unit in the column's head, else the one that all other legs name. */
+function statedUnit(column: Column, chosen: readonly Column[]): TimeUnit | undefined {
   // Among W, A, R and S, a lower-case s is a leg.
   const unitOf = ({ head }: Column) => head === "s" && chosen.length > 1 ? null : headOf(head).unit;
-  // In a title, "30 s" and "5 ms apart" are about something else.
-  const inTitles = titles.map(({ cells }) =>
-    headOf(cells.join(" ").replace(/\d\s*\p{L}+|(per |\/)\p{L}+/gu, "")).unit
-  );
   const others = new Set(chosen.flatMap((each) => unitOf(each) ?? []));
-  return unitOf(column) ?? inTitles.findLast((unit) => unit !== null) ??
-    (others.size === 1 ? [...others][0] as TimeUnit : null);
+  return unitOf(column) ?? (others.size === 1 ? [...others][0] : undefined);
 }
 
-/** The decimal mark for numbers such as 1,250, as the other numbers show it. */
-export function markOf(
-  { rows, separator }: Table,
-  cells: readonly { line: number; text: string; digits: string }[],
-  chosen: readonly Column[],
-) {
-  const open = cells.filter(({ digits }) => /[.,]/.test(digits) && markShownBy(digits) === null);
-  if (open.length === 0) return "point";
-  const shown = new Set(
-    rows.flatMap(({ cells }) =>
-      chosen.flatMap(({ index }) => markShownBy(quantityOf(cells[index] ?? "")?.digits ?? "") ?? [])
-    ),
-  );
-  if (shown.size === 1) return shown.has("comma") ? "comma" : "point";
-  const unclear = open.find(({ digits }) => digits.includes(","));
-  if (unclear === undefined) return "point";
-  // Spreadsheets separate with semicolons where the comma is the decimal mark.
-  if (separator === ";" && shown.size === 0) return "comma";
-  throw new LineError(
-    unclear.line,
-    `the comma in '${unclear.text}' may be a decimal mark or a thousands separator`,
-    "decimal",
-  );
+/** A title such as "All times in µs" is a head for the whole table. Other remarks give no unit. */
+function unitAbove({ titles }: Table): TimeUnit | undefined {
+  for (const { line, cells } of titles.toReversed()) {
+    // "30 s" and "per second" are about something else.
+    const title = cells.join(" ").slice(0, 500).replace(/\d\s*\p{L}+|(per |\/)\p{L}+/gu, "");
+    const { unit } = headOf(title);
+    const [isOwn, isClock] = [ABOUT_LATENCIES.test(title), ABOUT_CLOCKS.test(title)];
+    if (unit === null || isClock && !isOwn && !hasShortUnit(title)) continue;
+    if (!isClock && (isOwn || hasShortUnit(title) && !/^[#/]/.test(title))) return unit;
+    if (unit === "ms") continue;
+    throw new LineError(line, `${unit} may not be the unit of the latencies`, "unit");
+  }
+  return undefined;
+}
+
+function distributionOf(cells: readonly Omit<Cell, "next">[], ms: number[], { head }: Column) {
+  const numbers = cells.map(({ label }) => Number(label.replace(",", ".")));
+  const whole = numbers.some((number) => number > 1) ? 100 : 1;
+  const points = cells.map(({ line, label }, i) => (
+    { line, share: (numbers[i] as number) / whole || shareOf(label) || 0, ms: ms[i] as number }
+  ));
+  if (/percent|quantile/i.test(head) || spansTail(points.map(({ share }) => share))) {
+    return fromPercentiles(points);
+  }
+  throw new LineError(points[0]?.line ?? 1, "statistics need the median, and p90 or higher");
 }

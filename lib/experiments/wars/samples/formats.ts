@@ -1,0 +1,218 @@
+/**
+ * The tools whose output is known by its signature. Each is read as a table whose columns, unit and
+ * failed requests are stated here, or refused by name with the way to a file that works.
+ */
+import type { TimeUnit } from "../../../random/duration.ts";
+import { LineError } from "./measurements.ts";
+import { readTable, type Table } from "./table.ts";
+import * as readers from "./tool_readers.ts";
+
+/** Columns are named as `--column` names them. */
+export interface Format {
+  readonly name: string;
+  /** Matches near the start or the end of the text, or the line `file: NAME`. */
+  readonly signature: RegExp;
+  /** Null if the text lacks what is needed. A format without a reader is refused. */
+  readonly read?: (text: string) => Table | null;
+  /** The way to a file that can be read. */
+  readonly advice?: string;
+  readonly kind?: "round trips";
+  readonly unit?: TimeUnit;
+  /** The first of these columns that exists is read. */
+  readonly latencies?: readonly string[];
+  /** The same for writes, if the tool tells them from reads. */
+  readonly writes?: readonly string[];
+  /** For each column, the cells that mark a failed request. */
+  readonly failed?: Readonly<Record<string, RegExp>>;
+  /** If each row is a request: the column of its time, from which a curve is counted. */
+  readonly sentAt?: string;
+  /** The metrics that have rows only when something happened. */
+  readonly counters?: RegExp;
+}
+
+const K6 = {
+  name: "k6",
+  unit: "ms",
+  latencies: ["http_req_duration"],
+  failed: { "expected response": /^false$/i, "status": /^0$/ },
+  counters: /^(http_reqs|iterations|data_sent|data_received)$/,
+} as const;
+const JMETER = { name: "JMeter", read: readTable, unit: "ms" } as const;
+const CURL = {
+  name: "curl",
+  unit: "s",
+  latencies: ["time total"],
+  failed: { "http code": /^(0+|5\d\d)$/ },
+} as const;
+const YCSB = {
+  name: "YCSB",
+  unit: "µs",
+  latencies: ["read", "scan"],
+  writes: ["update", "insert"],
+} as const;
+
+/** The first signature that matches decides. */
+const FORMATS: readonly Format[] = [
+  { ...K6, signature: /^(?=.*metric.?name)(?=.*timestamp).*metric.?value/im, read: readTable },
+  {
+    ...K6,
+    signature:
+      /"type": ?"(Metric|Point)"|metric_value,check,|\b(http_req|iteration)_duration(\.*: +avg=|": ?\{)/,
+    read: readers.k6Json,
+    advice: "It has no single requests: run k6 with --out csv=FILE",
+  },
+  {
+    ...JMETER,
+    signature: /^(?=.*\btime.?stamp\b)(?=.*\belapsed\b).*\b(label|success)\b/im,
+    latencies: ["elapsed"],
+    failed: { success: /^(false|falsch)$/i },
+    sentAt: "timestamp",
+  },
+  {
+    ...JMETER,
+    signature: /^\d{13},\d+(,[^,\n]*){5},(true|false),/m,
+    latencies: ["2"],
+    failed: { 8: /^false$/ },
+    sentAt: "1",
+  },
+  {
+    name: "JMeter",
+    signature: /<testResults|^summary [+=] +\d+ in /m,
+    advice: "Run JMeter with -l FILE -Jjmeter.save.saveservice.output_format=csv",
+  },
+  {
+    name: "vegeta",
+    signature: /^[ "]*\d{19}[ "]*[,;\t|][ "]*\d{1,3}([ "]*[,;\t|][ "]*\d+){3}/m,
+    read: readTable,
+    unit: "ns",
+    latencies: ["3"],
+    failed: { 2: /^(?![23]\d\d$)/, 6: /./ },
+    sentAt: "1",
+  },
+  {
+    name: "vegeta",
+    signature: /^Latencies +\[|^Bucket +# +%|"bytes_out": ?[\d{]/m,
+    advice: "Run vegeta encode --to csv on the results",
+  },
+  {
+    name: "hey",
+    signature: /^(?=.*response.time).*dns.?dialup/im,
+    read: readTable,
+    unit: "s",
+    latencies: ["response time"],
+    failed: { "status code": /^5/ },
+    sentAt: "offset",
+  },
+  {
+    ...CURL,
+    signature:
+      /\btime_total"? ?[:=] *\d+[.,]\d|^(?=[^]*\bconnect ?[:=] *\d+[.,]\d{6})[^]*\btotal ?[:=] *\d+[.,]\d{6}(?!\d| ?[mµun]s)/i,
+    read: readers.curlLabels,
+  },
+  {
+    ...CURL,
+    signature: /\btime[_ ](total|namelookup|(app)?connect|(pre|start)transfer)\b/i,
+    read: readTable,
+  },
+  {
+    name: "fio",
+    signature: /\bc?lat \([num]sec\) *:|"fio version"|^file: .*_(bw|iops)(\.\d+)?\.log$/m,
+    advice: "It has statistics or rates, not latencies: run fio with --write_lat_log",
+  },
+  {
+    name: "fio",
+    // Time in ms, value, direction, block size, and in later versions offset and priority.
+    signature: /^\d+, \d+, [012], (0|512|\d{3,}[02468])(, (0x)?[\da-f]+){0,3} *$/m,
+    read: readTable,
+    unit: "ns",
+    latencies: ["2"],
+  },
+  {
+    name: "ping",
+    signature: /^PING \S+ ?\(|^Pinging |\btime ?[=<] ?[\d.,]+ ?ms\b|\d ?ms ttl=|\bttl=.*\d ?ms\b/im,
+    read: readers.ping,
+    advice: "It has no reply with a time: run ping without -q, to a host that answers",
+    kind: "round trips",
+    unit: "ms",
+  },
+  { name: "HdrHistogram", signature: readers.SPECTRUM_HEAD, read: readers.spectrum },
+  {
+    name: "HdrHistogram",
+    signature: /Histogram log format|Interval_Compressed_Histogram|,HISTF/,
+    advice: "It is a log of intervals: run HistogramLogProcessor -i FILE -o OUT, and give OUT.hgrm",
+  },
+  {
+    name: "wrk",
+    signature: readers.WRK_STATS,
+    read: readers.percentileList,
+    advice: "It has no percentiles: run wrk with --latency",
+  },
+  { name: "hey", signature: /^Response time histogram:/m, read: readers.percentileList },
+  {
+    name: "ab",
+    signature: /ApacheBench|^Percentage of the requests/m,
+    read: readers.percentileList,
+  },
+  {
+    name: "ab",
+    signature: /^starttime\tseconds/,
+    read: readTable,
+    unit: "ms",
+    latencies: ["ttime"],
+  },
+  {
+    name: "pandas",
+    signature: /^count +\d.*\nmean +.*\nstd +/m,
+    read: readers.percentileList,
+    advice: "Describe one column with percentiles=[.5, .9, .99, .999], or save it with to_csv",
+  },
+  {
+    name: "nodetool",
+    signature: /^ *Percentile .*Latency.*\n\s*\(micros\)|^Offset +SSTables|Local read latency:/m,
+    read: readers.nodetool,
+    advice: "Run nodetool proxyhistograms while the node serves requests",
+    unit: "µs",
+    latencies: ["read"],
+    writes: ["write"],
+  },
+  {
+    name: "cassandra-stress",
+    signature: /\btotal ops\b.*\bop\/s\b|^Op rate +:/im,
+    advice: "Run nodetool proxyhistograms during the test, and give its output",
+  },
+  {
+    ...YCSB,
+    signature: /^[ "]*[\w-]+ latency raw data: op\W+timestamp\W+ms\W+latency/im,
+    read: readers.ycsbRaw,
+    failed: { failure: /./ },
+    sentAt: "timestamp",
+  },
+  {
+    ...YCSB,
+    signature: /(^|[,;\t])[ "]*\[(OVERALL|READ|UPDATE|INSERT|SCAN)\]"?([,;\t]|$)/m,
+    read: readers.ycsbSummary,
+    advice: "It has no median: run YCSB with -p measurementtype=raw",
+  },
+  {
+    name: "Prometheus",
+    signature: /^# TYPE \w+ (histogram|summary|counter|gauge)|^\w+\{.*\b(le|quantile)=".*\} [\d.]/m,
+    advice: "Write the results of histogram_quantile as rows such as p50,0.002s and p99,0.009s. " +
+      "For a curve, export a rate as CSV",
+  },
+];
+
+/** So many characters at each end of a text are searched for signatures. */
+const SEARCHED = 100_000;
+
+/** Null if no known tool wrote the text. Throws {@link LineError} for a format that is refused. */
+export function formatOf(text: string, file = ""): Format & { readonly table: Table } | null {
+  const ends = `${text.slice(0, SEARCHED)}\n${text.slice(SEARCHED).slice(-SEARCHED)}`;
+  // Long lines are cut, because the patterns would take quadratic time on them.
+  const searched = `${ends.replace(/^(.{500}).+/gm, "$1")}\nfile: ${file}`;
+  const format = FORMATS.find(({ signature }) => signature.test(searched));
+  if (format === undefined) return null;
+  const table = format.read?.(text);
+  if (table) return { ...format, table };
+  const { name, advice = "It has no latency" } = format;
+  throw new LineError(1, `this output of ${name} cannot be used. ${advice}`);
+}

@@ -1,0 +1,152 @@
+/** The columns of a table that hold latencies, and the one that may label them as percentiles. */
+import { type Leg, LEGS } from "../../../random/latency.ts";
+import { countsUp, hasShortUnit, headOf, namesAllLegs, namesLatency, quantityOf } from "./cells.ts";
+import {
+  askedColumn,
+  chooseColumn,
+  type Column,
+  columnsOf,
+  isNumeric,
+  lineOf,
+  listOf,
+  metricsOf,
+  named,
+  numbersOf,
+  seriesBy,
+  type Subject,
+} from "./columns.ts";
+import type { Format } from "./formats.ts";
+import { LineError } from "./measurements.ts";
+import { shareOf, spansTail } from "./percentiles.ts";
+import type { Table } from "./table.ts";
+
+const STATISTIC =
+  /\b(mean|avg|average|mittelwert|med(ian)?|m(in|ax)(imum)?|std ?(dev)?|stdev|sum|p ?\d\d+|\d+th|percentile|quantile)\b/;
+const COUNT = /\b(count|frequency|freq|occurrences|buckets?|le)\b/;
+const AMOUNT =
+  /^((n|num|total) )?(n|total|requests|reqs|ops|hits|calls|samples|anzahl|percent|share|fraction|cumulative|cdf)$/;
+const NO_TIME =
+  /(\/|per )s(ec(ond)?)?\b|\b([rqt]ps|iops|throughput|rate|requests|hits|calls|bytes|size|status|code)\b/i;
+const OTHER =
+  /\b(time ?stamp|ts|date|epoch|start|end|id|index|n|no|nr|seq|row|port|req|ops|per|errors?|threads|users)\b/;
+/** Numbers this large are points in time. */
+const EPOCH_MIN = 1e9;
+
+const isStatistic = (column: Column) =>
+  named(STATISTIC)(column) || /\d ?%|^0?\.9\d*$/.test(column.head);
+const isBucket = (column: Column) =>
+  named(/^(count|frequency|freq|occurrences|le|buckets?)$/)(column) && isNumeric(column) ||
+  /^[<≤([]=? ?\d|^[\d.]+ ?\w* ?[-–] ?[\d.]+ ?[mµun]?s$/.test(column.first[0] ?? "");
+const isNamed = ({ head }: Column) => namesLatency(head) || hasShortUnit(head);
+const hasUnit = ({ head, first }: Column) =>
+  headOf(head).unit !== null || first.some((cell) => quantityOf(cell)?.unit);
+const rises = (values: readonly number[]) =>
+  values.every((value, i) => value > (values[i - 1] ?? -1));
+
+function isClock(column: Column): boolean {
+  const values = numbersOf(column);
+  return countsUp(values) || values.length > 0 && values.every((value) => value >= EPOCH_MIN) ||
+    values.length >= 5 && rises(values) && named(/time|elapsed|^t?$/)(column);
+}
+
+const isOther = (column: Column) =>
+  isClock(column) || 2 * numbersOf(column).length < column.first.length ||
+  named(OTHER)(column) && !namesLatency(column.head);
+
+const LATENCIES: Subject = {
+  plural: "latencies",
+  advice: "Give one latency in each row, or rows such as p50, p90 and p99 with their latencies",
+  names: [
+    (column) => namesLatency(column.head) && !isClock(column),
+    (column) => namesLatency(column.head),
+    (column) => hasUnit(column) && !isOther(column),
+  ],
+  isOther,
+  isNever: (column) =>
+    isStatistic(column) || named(COUNT)(column) ||
+    NO_TIME.test(column.head.replace(/_|(?<=[a-z])(?=[A-Z])/g, " ")) && !isNamed(column) ||
+    // An iteration of k6 may hold many requests, and pauses.
+    named(/^(iteration|group) duration$/)(column),
+};
+
+interface Choice {
+  readonly chosen: ReadonlyMap<Leg | "all", Column>;
+  readonly notes: readonly string[];
+}
+
+/** Throws {@link LineError}. */
+export function latencyColumns(table: Table, format: Format | null, asked?: string): Choice {
+  const all = columnsOf(table);
+  const columns = metricsOf(table, LATENCIES, asked) ?? all;
+  const known = asked === undefined ? ofFormat(columns, format) ?? ofLegs(table, columns) : null;
+  if (known !== null) return known;
+  const label = labelColumn(all);
+  const others = columns.filter((each) => each !== label);
+  const { column, notes } = chooseColumn(table, others, LATENCIES, asked);
+  if (label === undefined && column.series === undefined) requireSingle(table, all, column, asked);
+  const labels = all.filter(({ first }) => first.length > 0 && first.every(isLeg));
+  const legs = seriesBy(table, labels, column).find((series) => namesAllLegs(series.map(headText)));
+  return { chosen: legs ? byLeg(legs) : new Map([["all", column]]), notes };
+}
+
+const isLeg = (cell: string) => /^[WARS]$/i.test(cell);
+const headText = ({ head, series }: Column) => series?.name ?? head;
+const byLeg = (columns: readonly Column[]) =>
+  new Map(columns.flatMap((column) => {
+    const { leg } = headOf(headText(column));
+    return leg === null ? [] : [[leg, column] as const];
+  }));
+
+function ofFormat(columns: readonly Column[], format: Format | null): Choice | null {
+  const [reads, writes] = [format?.latencies, format?.writes].map((names) =>
+    names?.flatMap((name) => askedColumn(columns, name) ?? [])
+      .find((column) => column.series !== undefined || isNumeric(column))
+  );
+  const only = reads ?? writes;
+  if (!reads || !writes) return only ? { chosen: new Map([["all", only]]), notes: [] } : null;
+  const chosen = new Map([["W", writes], ["A", writes], ["R", reads], ["S", reads]] as const);
+  return { chosen, notes: ["Writes give W and A, and reads give R and S."] };
+}
+
+function ofLegs(table: Table, columns: readonly Column[]): Choice | null {
+  const legs = columns.filter((column) => headOf(headText(column)).leg !== null);
+  const chosen = byLeg(legs);
+  if (legs.length === LEGS.length && chosen.size === LEGS.length) return { chosen, notes: [] };
+  const isRival = (column: Column) => !legs.includes(column) && namesLatency(column.head);
+  if (legs.length < 2 || columns.some(isRival)) return null;
+  const why = "the columns must be W, A, R and S, or a single one for all";
+  throw new LineError(lineOf(table), `${why}: they are ${listOf(columns)}`, "column");
+}
+
+/** The column that says which statistic each row holds. */
+export function labelColumn(columns: readonly Column[]): Column | undefined {
+  const isWord = (cell: string) =>
+    /^(mean|avg|average|std\w*|count|m(in|ax)(imum)?|med(ian)?|p\(?[5-9]\d\S*|\d+th.*):?$/i.test(
+      cell,
+    );
+  // Percentages may also be measurements, such as a loss.
+  const areLabels = (cells: readonly string[]) =>
+    2 * cells.filter((cell) => isWord(cell) || shareOf(cell) >= 0).length > cells.length &&
+    (cells.some(isWord) || new Set(cells).size === cells.length && spansTail(cells.map(shareOf)));
+  const namesShares = named(/^((percentile|quantile)s?|percentage served)$/);
+  return columns.find((column) =>
+    columns.length > 1 && namesShares(column) || areLabels(column.first)
+  );
+}
+
+/** Refuses a histogram, and a table of statistics in which no name speaks for the chosen column. */
+function requireSingle(table: Table, all: readonly Column[], chosen: Column, asked?: string): void {
+  const isSorted = chosen.first.length > 1 && rises(numbersOf(chosen));
+  const isCounted = (column: Column) =>
+    isSorted && isNumeric(column) && (named(COUNT)(column) || named(AMOUNT)(column));
+  const speaksAgainst = (column: Column) =>
+    isBucket(column) || isStatistic(column) && (!isNamed(chosen) || isClock(chosen));
+  const sign = all.find((column) =>
+    column.index === chosen.index
+      ? !asked && named(AMOUNT)(column) && !hasUnit(column) && all.some(hasUnit)
+      : !countsUp(numbersOf(column)) && (isCounted(column) || !asked && speaksAgainst(column))
+  );
+  if (sign === undefined) return;
+  const why = `column ${listOf([sign])} shows that each row stands for many requests`;
+  throw new LineError(lineOf(table), `${why}. ${LATENCIES.advice}`);
+}

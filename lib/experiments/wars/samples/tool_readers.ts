@@ -1,0 +1,136 @@
+/** Small readers that turn a tool's lines into a table. Each returns null if it finds no row. */
+import { headOf } from "./cells.ts";
+import { shareOf, spansTail } from "./percentiles.ts";
+import { type Table, tableOfRows } from "./table.ts";
+
+/** wrk's line with the mean, the deviation and the maximum. */
+export const WRK_STATS = /^ *Latency +[\d.]+\w+ +[\d.]+\w+ +([\d.]+\w+) +[\d.]+%/m;
+export const SPECTRUM_HEAD = /^\W*Value\b.{0,99}\bPercentile\b.{0,99}\bTotalCount.*/im;
+
+/** `rowsOf` returns the rows of a line; none for a line that is left out. */
+function tableOf(
+  text: string,
+  heads: readonly string[],
+  rowsOf: (line: string, index: number) => string[][],
+): Table | null {
+  let leftOut = 0;
+  const rows = text.split("\n").flatMap((line, i) => {
+    const found = rowsOf(line, i);
+    if (found.length === 0 && line.trim() !== "") leftOut++;
+    return found.map((cells) => ({ line: i + 1, cells }));
+  });
+  return rows[0] ? tableOfRows({ line: rows[0].line, cells: heads }, rows, leftOut) : null;
+}
+
+/** The groups of a match as one row. Patterns may take quadratic time on a long line. */
+function rowOf(pattern: RegExp, line: string): string[][] {
+  const found = pattern.exec(line.slice(0, 500));
+  return found === null ? [] : [found.slice(1).map((cell) => cell ?? "")];
+}
+
+export function k6Json(text: string): Table | null {
+  const heads = ["metric", "time", "value", "expected_response", "status"];
+  const fields = heads.map((name) => new RegExp(`"${name}": ?"?([^",}]*)`));
+  const cellsOf = (line: string) => fields.map((field) => field.exec(line)?.[1] ?? "");
+  return tableOf(text, heads, (line) => /"type": ?"Point"/.test(line) ? [cellsOf(line)] : []);
+}
+
+/** The times of `curl -w`, with curl's labels or with the user's own. */
+export function curlLabels(text: string): Table | null {
+  return tableOf(text, ["metric", "value", "http_code"], (line) => {
+    const code = /\b(?:http_code|code|status)"? ?[:=] *"?(\d+)/i.exec(line)?.[1] ?? "";
+    const times = line.toLowerCase().matchAll(
+      /\b(?:time_)?(\w{1,20})"? ?[:=] {0,20}(\d+)[.,](\d+)/g,
+    );
+    return [...times].map(([, name, whole, part]) => [`time_${name}`, `${whole}.${part}`, code]);
+  });
+}
+
+export function ping(text: string): Table | null {
+  // Windows translates the word "time", but not "TTL".
+  const reply =
+    /(?:\btime ?|(?=.*\bttl=)|(?<=\bttl=\d+ \p{L}+))[=<] ?(\d+(?:\.\d+)?) ?ms\b(?!.*DUP!)/iu;
+  return tableOf(text, [""], (line) => rowOf(reply, line.replace(/,(?=\d+ ?ms)/, ".")));
+}
+
+/** HdrHistogram's table, as text or CSV; wrk2 prints it too, in ms. */
+export function spectrum(text: string): Table | null {
+  const head = SPECTRUM_HEAD.exec(text)?.[0] ?? "";
+  const unit = text.includes("Detailed Percentile spectrum") ? "ms" : headOf(head).unit;
+  const separator = [";", ",", "|"].find((each) => head.includes(each)) ?? /\s+/;
+  return tableOf(text, [unit ? `Value (${unit})` : "Value", "percentile"], (line) => {
+    const largest = /#\[Max\s*=\s*(\d+(?:[.,]\d+)?)/.exec(line)?.[1];
+    const row = (largest ? [largest, "1"] : line.replaceAll('"', "").trim().split(separator, 2))
+      .map((cell) => cell.trim().replace(",", "."));
+    return Number(row[0] || NaN) + Number(row[1] || NaN) >= 0 ? [row] : [];
+  });
+}
+
+/** `99%  6.40ms` (wrk), `99%  6` (ab), `99% in 0.0064 secs` (hey), `p99: 6.4`, `max,9`. */
+const LISTED =
+  /^(?!\s*0%+ in )\s*(p\d+(?:\.\d+)?|\d+(?:[.,]\d+)? ?%+|min|max|median|mean|avg|std\w*|count)(?: in )?[\s:=;,]*(?<![\d.])(\d+(?:[.,]\d+)? ?\p{L}*)(?: \(.*\))?\s*$/iu;
+
+/** Statistics, one in each line, amid any other text. The line above them is their head. */
+export function percentileList(text: string): Table | null {
+  const lines = text.split("\n");
+  const listed = lines.map((line) => rowOf(LISTED, line));
+  const shares = listed.flat().map(([label = ""]) => shareOf(label)).filter((share) =>
+    share % 1 > 0
+  );
+  const end = shares.findIndex((share, i) => share <= (shares[i - 1] ?? 0));
+  // Other tables may begin with a percentage too, but do not rise from the median into the tail.
+  if (!spansTail(end === -1 ? shares : shares.slice(0, end))) return null;
+  const median = listed.findIndex(([row]) => shareOf(row?.[0] ?? "") === 0.5);
+  const title = lines.findLastIndex((line, i) =>
+    i < median && !listed[i]?.[0] && /\p{L}/u.test(line)
+  );
+  // With heads and separators, the lines are an ordinary table.
+  const separator = /(?:%|p[\d.]+|median)([,;\t])/i.exec(lines[median] ?? "")?.[1];
+  if (separator !== undefined && (lines[title] ?? separator).includes(separator)) return null;
+  // pandas names a series below its statistics.
+  const head = /^Name: (.*), dtype/m.exec(text)?.[1] ?? lines[title] ?? "";
+  const { unit } = headOf(head.replace(/\d\s*\p{L}+|(per |\/)\p{L}+|\w+ since/gu, ""));
+  return tableOf(text, ["percentile", unit ? `latency (${unit})` : "latency"], (line, i) => {
+    const rows = i > title ? listed[i] ?? [] : rowOf(WRK_STATS, line).map((row) => ["max", ...row]);
+    // wrk writes m for minutes.
+    return rows.map((row) => row.map((cell) => cell.replace(/(?<=\d)m$/, "min")));
+  });
+}
+
+/** `proxyhistograms` and `tablehistograms`. A kind of request that never occurred has zeros. */
+export function nodetool(text: string): Table | null {
+  const names = /^ *Percentile .*/m.exec(text)?.[0];
+  const heads = names?.match(/(CAS |View )?\w+ (Latency|Size|Count)|\w+/g) ?? [];
+  return tableOf(text, heads, (line) => {
+    const [label = "", ...cells] = line.trim().split(/\s+/);
+    const times = cells.map((cell, i) =>
+      heads[i + 1]?.endsWith("Latency") && /[1-9]/.test(cell) ? cell : ""
+    );
+    return shareOf(label) >= 0 && times.join("") !== "" ? [[label, ...times]] : [];
+  });
+}
+
+/** With `measurementtype=raw`. YCSB names failed operations like `READ-FAILED`. */
+export function ycsbRaw(text: string): Table | null {
+  const row =
+    /^ *(?!CLEANUP)([A-Z]+(?:-MODIFY-WRITE)?)(-[A-Z_]+)?\.? *[,;\t|] *(\d[^,;\t|]*)[,;\t|] *(.*?)[ ,;\t|]*$/;
+  const heads = ["metric", "failure", "timestamp", "value"];
+  return tableOf(
+    text,
+    heads,
+    (line) => rowOf(row, line.normalize("NFKC").toUpperCase().replaceAll('"', "")),
+  );
+}
+
+/** The percentiles of each operation, if the median is among them. */
+export function ycsbSummary(text: string): Table | null {
+  const row =
+    /^\W*\[(?!CLEANUP)([A-Z]+(?:-MODIFY-WRITE)?)\]\W+(Min|Max|p[\d.]+)(?:Latency\(([um]s)\))?\W+(\d+(?:\.\d+)?)\W*$/;
+  const table = tableOf(text, ["metric", "percentile", "value"], (line) => {
+    const rows = rowOf(row, line.replace(/\b([\d.]{1,9})(st|nd|rd|th)?Percentile/, "p$1"));
+    return rows.map((
+      [name = "", label = "", unit, value],
+    ) => [name, label, `${value} ${unit || "us"}`]);
+  });
+  return table?.firstRows.some(({ cells }) => cells[1] === "p50") ? table : null;
+}
