@@ -207,6 +207,11 @@ Deno.test("restore: a cluster of which a part is gone", (t) =>
           "--timeout",
           "2000",
         );
+        const again = await run("export", "--out", rest, "--partial", "--timeout", "500");
+        match(
+          `${again.code} ${again.err}`,
+          /^1 .* is an earlier export, which may have their keys/,
+        );
         const { keys, end } = await contentsOf(rest);
         deepEqual([keys, end?.missingRanges], [owned["n1"]?.sort(), missingRanges]);
         const { ranges } = JSON.parse((await call(`${url}/ring`)).text);

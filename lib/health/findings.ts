@@ -5,7 +5,14 @@
 import type { NodeId } from "../dynamo/types/ids.ts";
 import { formatRanges, formatShare, listed, plural } from "../text/format.ts";
 import { type Cost, costOf } from "./cost.ts";
-import { type ClusterView, conditionOf, CONDITIONS, type RangeView, shareOf } from "./health.ts";
+import {
+  type ClusterView,
+  type Condition,
+  conditionOf,
+  CONDITIONS,
+  type RangeView,
+  shareOf,
+} from "./health.ts";
 import { namesOf } from "./losses.ts";
 import { type Asker, predicated, quotes, sentences, Situation } from "./situation.ts";
 import { type FindingCode, isThin, STEPS } from "./steps.ts";
@@ -43,8 +50,9 @@ export function findingsOf(view: ClusterView, asker: Asker): Finding[] {
   const seen = [...losses(it), ...outages(it), ...warnings(it)].sort((a, b) => rank(a) - rank(b));
   const steps = seen.map(({ code, nodes }) => STEPS[code](nodes, it));
   return seen.map((each, i) => {
-    const first = steps.indexOf(steps[i] as string);
-    return { ...each, next: first === i ? steps[i] as string : `As for ${seen[first]?.code}.` };
+    const next = steps[i] as string;
+    const first = next.startsWith("First mend") ? i : steps.indexOf(next);
+    return { ...each, next: first === i ? next : `As for ${seen[first]?.code}.` };
   });
 }
 
@@ -54,8 +62,9 @@ export const NO_ANSWER: Finding = {
   nodes: [],
   share: 1,
   text: "no member answers at the given addresses.",
-  next: "Give --url another member. If all are down, start them on their own disks, and do what " +
-    "the log of one says that refuses. On empty disks they would found a new cluster without keys.",
+  next:
+    "Give --url another member. If all are down, start them on their own disks: on empty ones " +
+    "they would found a new cluster without keys. If one refuses to start, do what its log says.",
   grave: true,
 };
 
@@ -93,6 +102,17 @@ function losses({ losses: { lost, doubtful, missing } }: Situation): Seen[] {
   );
 }
 
+/** A member in such a condition still coordinates requests for its keys, which then fail with any quorum. */
+const OWN_FAILURES: Partial<Record<FindingCode, string>> = {
+  "store-gone": "puts",
+  "storage-failing": "puts",
+  "claimed": "requests",
+};
+
+function ownedBy(nodes: readonly NodeId[], { ranges }: ClusterView): RangeView[] {
+  return ranges.filter(({ primaries }) => primaries.some((id) => nodes.includes(id)));
+}
+
 /** What keeps members from serving. Each range that fails is told once, with its first cause. */
 function outages(it: Situation): Seen[] {
   const { view, asker: { config } } = it;
@@ -100,7 +120,9 @@ function outages(it: Situation): Seen[] {
   const told = new Set<RangeView>();
   const causes = [...conditions(it), ...shortages(it)];
   const others = [...cuts(it, all), ...keyLimits(it)];
-  const isAlone = others.length === 0 && it.losses.lost.starts.length === 0;
+  const isAlone = others.length === 0 && it.losses.lost.starts.length === 0 &&
+    it.membersIn(...Object.keys(OWN_FAILURES) as Condition[]).length === 0 &&
+    it.membersIn(null, "recovering", "copies-refused").length > 0;
   const found = causes.map(({ code, nodes, cause, details }, i): Seen => {
     // A range can also fail for want of stand-ins, or of members at all.
     const isOwn = (range: RangeView): boolean =>
@@ -109,14 +131,16 @@ function outages(it: Situation): Seen[] {
     const [gets, puts] = [all.unreadable.filter(isOwn), all.unwritable.filter(isOwn)];
     const failing = [...new Set([...gets, ...puts])];
     for (const range of failing) told.add(range);
-    const cost = failures(gets, puts, "cannot");
+    const exposed = code in OWN_FAILURES ? ownedBy(nodes, view) : [];
+    const cost = failures(gets, puts, "cannot") || exposed.length > 0 &&
+        `${OWN_FAILURES[code]} can fail for ${formatShare(shareOf(exposed))} of the keys`;
     const text = sentences(
-      cost === "" ? `${cause}.` : `${cost}, because ${cause}.`,
+      cost ? `${cost}, because ${cause}.` : `${cause}.`,
       i === 0 && whatWorks(all, isAlone, config.r),
       ...details,
     );
     const grave = code !== "too-few-members" || failing.length > 0;
-    return { code, nodes, share: shareOf(failing), text, grave };
+    return { code, nodes, share: shareOf(failing.length > 0 ? failing : exposed), text, grave };
   });
   return [...found, ...others];
 }
@@ -179,12 +203,12 @@ function conditions(it: Situation): Cause[] {
   return predicates.flatMap(([code, predicate]) => {
     const nodes = coded.filter(([, own]) => own === code).map(([id]) => id);
     if (nodes.length === 0) return [];
-    const outsiders = nodes.filter((id) => code === "not-ready" && members.get(id)?.ready);
+    const unaware = nodes.filter((id) => code === "not-ready" && members.get(id)?.ready);
     const details = [
       ...silence(nodes.filter((id) => !members.get(id)), it),
       ...quotes([
         ...it.warnings(EVIDENCE[code] ?? [code], nodes),
-        ...outsiders.map((id) => [id, "it does not take itself for a member"] as const),
+        ...unaware.map((id) => [id, "it does not take itself for a member"] as const),
       ]),
       code === "recovering" && progress(nodes, it),
     ];
@@ -268,9 +292,7 @@ function cuts(it: Situation, without: Cost): Seen[] {
 function keyLimits(it: Situation): Seen[] {
   const said = it.warnings(["keys-at-limit"]);
   const nodes = said.map(([id]) => id);
-  const share = shareOf(
-    it.view.ranges.filter(({ primaries }) => primaries.some((id) => nodes.includes(id))),
-  );
+  const share = shareOf(ownedBy(nodes, it.view));
   const text = sentences(
     `in ${formatShare(share)} of the ring, puts of new keys may be refused, because ` +
       `${predicated(nodes, "has reached its limit")}.`,
@@ -280,10 +302,11 @@ function keyLimits(it: Situation): Seen[] {
 }
 
 function warnings(it: Situation): Seen[] {
-  // The finding of a member that is claimed, or that its peers refuse, explains some of its warnings.
+  // The finding of a member that is claimed or refused, or owns lost ranges, explains some of its warnings.
   const explained: Partial<Record<FindingCode, readonly NodeId[]>> = {
     "other-cluster": it.membersIn("claimed"),
     "secret-refused": it.membersIn("refused"),
+    "lagging": it.losses.lost.waitingFor,
   };
   return [...GRAVE, ...HARMLESS].flatMap((code) => {
     const said = it.warnings([code]).filter(([id]) => !explained[code]?.includes(id));

@@ -1,5 +1,6 @@
 import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
 import { findingsOf } from "./findings.ts";
+import { risksOf } from "./risks.ts";
 import { type ClusterView, lossOf, type MemberReport, shortfallWithout } from "./health.ts";
 
 const WELL: MemberReport = { ready: true, recovery: { status: "settled" }, peers: {} };
@@ -134,6 +135,30 @@ Deno.test("health: a finding begins with its cost, which is told once", () => {
   };
   const [{ code, share, grave }] = findingsOf(alone, ASKER);
   deepEqual([code, share, grave], ["too-few-members", 1, true]);
+});
+
+Deno.test("health: no request is said to work that a member's fault can fail", () => {
+  for (
+    const n2 of [{ warningCodes: ["storage-failing"] }, { warningCodes: ["store-gone"] }, {
+      claimed: true,
+    }]
+  ) {
+    const findings = findingsOf(viewWith({ n2, n4: null }), ASKER);
+    doesNotMatch(findings.map(({ text }) => text).join(), /puts work/i);
+    equal(findings[0].share, 1);
+  }
+});
+
+Deno.test("health: a member that may have the last copy is not offered for removal", () => {
+  const removal = { act: "remove", goes: "n4" } as const;
+  match(findingsOf(viewWith({ n4: null }), ASKER)[0].next, /admin remove n4/);
+  deepEqual(risksOf(viewWith({ n4: null }), ASKER, removal), []);
+  for (const n3 of [{ ready: false }, lacking("b", "recovering")]) {
+    const view = viewWith({ n4: null, n3, n1: { peers: { n3: { up: n3.ready !== false } } } });
+    const findings = findingsOf(view, ASKER);
+    doesNotMatch(findings.map(({ next }) => next).join(), /admin remove|Mend the network/);
+    match(risksOf(view, ASKER, removal)[0], /can destroy .* only on n4 and n3/);
+  }
 });
 
 Deno.test("health: commands run as printed, and what members share is quoted once", () => {

@@ -4,7 +4,7 @@ import type { NodeId } from "../dynamo/types/ids.ts";
 import type { MembershipAct, MembershipPlan } from "../dynamo/types/membership_plan.ts";
 import { formatRanges, listed } from "../text/format.ts";
 import { findingsOf, isHealthy } from "./findings.ts";
-import { type ClusterView, shareOf } from "./health.ts";
+import { type ClusterView, type RangeView, shareOf } from "./health.ts";
 import { startsOf } from "./losses.ts";
 import { type Asker, predicated, sentences, Situation, storeExport } from "./situation.ts";
 
@@ -29,17 +29,15 @@ export function risksOf(view: ClusterView, asker: Asker, change: Change): string
 
 /** A write is on W disks. The W of a node that is down is not known, and may be the least. */
 function destroyed(it: Situation, goes: NodeId, { lost }: Change): string | false {
-  const { view: { ranges, members }, asker: { config: { w } } } = it;
+  const { view: { ranges }, asker: { config: { w } } } = it;
   const known = new Set(startsOf(it.losses));
-  const unsure = [goes, ...it.membersIn("down", "recovering", "store-gone")];
-  const isMissing = (id: NodeId): boolean => unsure.includes(id) || !members.has(id);
-  const risked = ranges.filter(({ start, primaries }) =>
-    !known.has(start) && primaries.includes(goes) &&
-    primaries.filter(isMissing).length >= Math.min(w, W_MIN)
+  const othersOf = (range: RangeView): NodeId[] => it.unsureOf(range).filter((id) => id !== goes);
+  const risked = ranges.filter((range) =>
+    !known.has(range.start) && range.primaries.includes(goes) &&
+    1 + othersOf(range).length >= Math.min(w, W_MIN)
   );
   if (risked.length === 0 && lost === undefined) return false;
-  const others = [...new Set(risked.flatMap(({ primaries }) => primaries.filter(isMissing)))]
-    .filter((id) => id !== goes).sort();
+  const others = [...new Set(risked.flatMap(othersOf))].sort();
   return sentences(
     lost === undefined
       ? `this can destroy acknowledged writes in ${

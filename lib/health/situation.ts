@@ -4,7 +4,7 @@ import type { NodeId } from "../dynamo/types/ids.ts";
 import { commandLine, quoted } from "../text/command.ts";
 import { listed } from "../text/format.ts";
 import type { Quorums } from "./cost.ts";
-import { type ClusterView, type Condition, conditionOf } from "./health.ts";
+import { type ClusterView, type Condition, conditionOf, type RangeView } from "./health.ts";
 import { type Losses, lossesOf } from "./losses.ts";
 
 export interface Silence {
@@ -31,7 +31,20 @@ export interface Asker {
 /** The texts that a finding quotes at most. */
 const QUOTES_MAX = 3;
 /** With these, a member's links say nothing new. */
-const UNLINKED: readonly (Condition | null)[] = ["down", "claimed", "refused", "unreachable"];
+const UNLINKED: readonly (Condition | null)[] = [
+  "down",
+  "claimed",
+  "refused",
+  "unreachable",
+  "not-ready",
+];
+const UNSURE: readonly (Condition | null)[] = [
+  "down",
+  "store-gone",
+  "claimed",
+  "not-ready",
+  "recovering",
+];
 
 export class Situation {
   readonly losses: Losses;
@@ -59,6 +72,13 @@ export class Situation {
     return [...this.view.members.keys()].filter((id) => !well.includes(id) || this.cuts.has(id));
   }
 
+  /** The owners on whose disks nobody can count for the range's acknowledged writes. */
+  unsureOf({ primaries }: RangeView): NodeId[] {
+    return primaries.filter((id) =>
+      UNSURE.includes(conditionOf(this.view.members.get(id) ?? null))
+    );
+  }
+
   /** The warnings with these codes, of some members or of all. */
   warnings(codes: readonly string[], ids?: readonly NodeId[]): [id: NodeId, text: string][] {
     return [...this.view.members].filter(([id]) => ids?.includes(id) !== false)
@@ -82,7 +102,7 @@ export class Situation {
 
 /** The command that saves a stopped node's store. It asks no cluster. */
 export function storeExport(file: string): string {
-  return `\`${commandLine(`admin export --store FILE --out ${file}`)}\``;
+  return `\`${commandLine(`admin export --store FILE --out ${file}`)}\` (FILE is its --kv)`;
 }
 
 const VERBS: Readonly<Record<string, string>> = { is: "are", has: "have", refuses: "refuse" };

@@ -5,6 +5,7 @@
  * Advice cannot circle. A member that is out has a step of its own. All that needs it waits for that step,
  * and lost ranges also wait for the copying. Only they lead to `accept-loss`.
  */
+import { W_MIN } from "../dynamo/recovery/doubts.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
 import { listed, wordFor } from "../text/format.ts";
 import { lackingIn } from "./health.ts";
@@ -16,10 +17,15 @@ const JOIN_FLAGS = "--peers (or --join)";
 const RENEW = "Replace the certificate, and send SIGHUP. If the new one is self-signed or has a " +
   "new issuer, first add that to --ca on all nodes, and send them SIGHUP.";
 
+function mendFirst(nodes: readonly NodeId[]): string {
+  return `First mend ${listed(nodes)}: see ${
+    wordFor(nodes.length, "its finding", "their findings")
+  }.`;
+}
+
 /** The step, unless members are out, whose own findings say what to do. */
 function onceAllAreIn(step: Step): Step {
-  return (nodes, it) =>
-    it.out.length > 0 ? `First mend ${listed(it.out)}: this waits for that.` : step(nodes, it);
+  return (nodes, it) => it.out.length > 0 ? mendFirst(it.out) : step(nodes, it);
 }
 
 const wait: Step = onceAllAreIn(() => "Wait, and stop no node until this has ended.");
@@ -39,8 +45,9 @@ const merge: Step = ([id], it) =>
 const startAgain: Step = (nodes, it) => {
   const { view: { ranges, members }, asker: { config: { r, w } } } = it;
   const [them, one] = nodes.length === 1 ? ["it", "it"] : ["them", "one"];
-  const isAtRisk = ranges.some(({ primaries }) =>
-    primaries.filter((id) => nodes.includes(id)).length >= Math.min(w, primaries.length)
+  const isAtRisk = ranges.some((range) =>
+    range.primaries.some((id) => nodes.includes(id)) &&
+    it.unsureOf(range).length >= Math.min(w, W_MIN, range.primaries.length)
   );
   const mayGo = !isAtRisk && it.cuts.size === 0 && members.size - nodes.length >= Math.max(r, w);
   return sentences(
@@ -78,7 +85,11 @@ const bringDisksBack: Step = onceAllAreIn((_, it) => {
   }
   const awaited = awaitedIn(it);
   const merging = `${storeExport("disk.jsonl")} and ${it.admin("import --in disk.jsonl")}`;
-  const rest = "Import your last export too. Older data can bring back keys that were deleted " +
+  // It is older than the disk that a doubt waits for. Only for a lost range is it better than nothing.
+  const isOutdated = it.losses.lost.starts.length === 0 &&
+    it.warnings(["outdated-store"]).length > 0;
+  const rest = `${isOutdated ? "An outdated file is no such disk: leave it out. " : ""}` +
+    "Import your last export too, if you have not. Older data can bring back keys that were deleted " +
     `since.\nLast, ${it.admin("accept-loss")} gives up for good the writes that are still missing.`;
   if (awaited.length === 0) {
     return `Merge each missing disk that you can read, with ${merging}. ${rest}`;
@@ -122,7 +133,7 @@ export const STEPS = {
   "not-ready": (nodes, it) => {
     const others = it.out.filter((id) => !it.membersIn("not-ready").includes(id));
     return others.length > 0
-      ? `First mend ${listed(others)}: this may wait for that.`
+      ? mendFirst(others)
       : `Wait a moment. If it lasts, do what the log of ${listed(nodes)} says before you touch ` +
         "the disk.";
   },

@@ -121,7 +121,8 @@ class Operator {
       if (/Merge the directory that you moved/.test(next)) site.merge(moved);
       return;
     }
-    for (const disk of [...site.shelf.values(), ...site.outdated.values()]) {
+    const outdated = /outdated file is no such disk/.test(next) ? [] : site.outdated.values();
+    for (const disk of [...site.shelf.values(), ...outdated]) {
       this.mergeOld(disk, next);
     }
     assert.match(next, /accept-loss` gives up for good/);
@@ -241,6 +242,17 @@ Deno.test("advice: backups from both sides of a reaping are merged, not started 
     true,
     true,
   ]);
+});
+
+Deno.test("advice: outdated backups are not merged for a doubt, so no deleted key returns", () => {
+  const site = siteWithKeys(1, 3);
+  const backups = ["n2", "n3"].map((id) => [id, site.machine(id).disk.clone()]);
+  site.write("delete", keysOf("gone"), { w: 3 });
+  site.pass(15_000);
+  for (const [id, backup] of backups) site.swap(id, backup);
+  for (const [id] of backups) site.start(id);
+  const { met, mayRevive } = mended(site);
+  assert.deepEqual([met.has("ranges-in-doubt"), mayRevive], [true, false]);
 });
 
 Deno.test("advice: an old backup waits for the owners that are down, and revives nothing", () => {

@@ -44,7 +44,8 @@ export async function exportCluster(access: Access, flags: ExportFlags): Promise
   if (flags.complete && claimed.length > 0) {
     throw incomplete(claimed.map(({ id }) => `${id} is claimed by another cluster`));
   }
-  const replaced = await replacementWarnings(clusterId, inDoubt.length > 0, flags);
+  const earlier = flags.out === "-" ? undefined : await headAt(flags.out);
+  const replaced = replacementWarnings(earlier, clusterId, inDoubt.length > 0, flags);
   const settings = SETTINGS.parse(config);
   const ring = flags.partial ? await access.ask(url, "GET /ring") : null;
   const reader = new RingReader(access, members, versioning(settings.mode), flags.partial);
@@ -54,6 +55,13 @@ export async function exportCluster(access: Access, flags: ExportFlags): Promise
       `${id} was not read completely: ${reader.missed.get(id)}`
     );
     if (flags.complete && missed.length > 0) throw incomplete(missed);
+    if (reader.gaps.length > 0 && earlier !== undefined) {
+      throw new ClusterError(
+        "failed",
+        `some ranges cannot be read, and ${flags.out} is an earlier export, which may have their ` +
+          "keys. Keep it, and choose another file",
+      );
+    }
     const certain = `only writes with W of ${missed.length + 1} or more are certain to be in the ` +
       `export (the cluster's W is ${config.w})`;
     const lacking = ring &&
@@ -68,12 +76,12 @@ export async function exportCluster(access: Access, flags: ExportFlags): Promise
 }
 
 /** Nodes that all start without their volumes found an empty cluster, whose export is complete too. */
-async function replacementWarnings(
+function replacementWarnings(
+  head: Head | undefined,
   clusterId: string | undefined,
   isInDoubt: boolean,
   { out, complete }: ExportFlags,
-): Promise<string[]> {
-  const head = out === "-" ? undefined : await headAt(out);
+): string[] {
   if (complete && isInDoubt && head !== undefined) {
     throw new ClusterError(
       "failed",
