@@ -187,6 +187,20 @@ Deno.test("grade: --lessons judges the teacher's own, and no built-in lesson jud
     assert.match(without.of("Ada", `task:${FIRST.id}`), /^fail: .*--lessons/);
     assert.match(without.of("Ada", "file"), /^fail: .*a\.json.*--lessons: week-3/);
 
+    const marked = {
+      answers: [{
+        lesson: FIRST.id,
+        answer: FIRST.question.answers[FIRST.question.right],
+        own: true,
+      }],
+      tasks: [{ ...attempt, own: true }],
+    };
+    await handIn(join(dir, "marked"), { "b.json": work("Bo", marked) });
+    const unjudged = await grade(join(dir, "marked"));
+    for (const part of ["question", "task"]) {
+      assert.match(unjudged.of("Bo", `${part}:${FIRST.id}`), /^fail: .* in a copy .*--lessons/);
+    }
+
     await handIn(hand, { "copy.json": copy });
     const beside = await grade(hand);
     assert.equal(beside.of("Ada", `question:${FIRST.id}`), "no row");

@@ -41,7 +41,7 @@ export default function LessonPage({ lesson, list, next, script }: LessonPagePro
     return (
       <>
         <UnusedSettingsNote warnings={unused.map((each) => `scenario.${describeUnused(each)}`)} />
-        <LessonView lesson={shown} list={list} next={next} script={script}>
+        <LessonView lesson={shown} isOwn={lesson === null} list={list} next={next} script={script}>
           {lesson === null && <ShareLesson lesson={shown} />}
         </LessonView>
       </>

@@ -18,6 +18,7 @@ export interface Grade {
 
 export const MISSING: Grade = { result: "missing", detail: "" };
 export const failed = (detail: string): Grade => ({ result: "fail", detail });
+const COPY = failed("It was done in a copy of the lesson: give that with --lessons.");
 
 export const lessonIn = (text: string): Lesson =>
   readLesson(parseJsonText(text, "the lesson file"));
@@ -46,18 +47,26 @@ type Check = (work: SavedWork) => Grade | Promise<Grade>;
 export function lessonChecks(lessons: readonly Lesson[]): Map<string, Check> {
   return new Map(lessons.flatMap((lesson) => {
     const { id, question, task } = lesson;
-    const isOwn = (entry: Entry) => entry.lesson === id;
+    const isBuiltIn = [...LESSONS, ...EXERCISES].includes(lesson);
+    const isFor = (entry: Entry) => entry.lesson === id;
+    const isForCopy = (entry: Entry | undefined) => isBuiltIn && entry?.own === true;
     // The first answer counts: later ones were given after the run was seen. An answer that the
     // question does not offer was given to another lesson with this id.
     const fits = (entry: Entry) =>
-      isOwn(entry) && question.answers.includes(entry.answer as string);
-    const first = ({ answers }: SavedWork) => answers.find(fits) ?? answers.find(isOwn);
+      isFor(entry) && !isForCopy(entry) && question.answers.includes(entry.answer as string);
+    const first = ({ answers }: SavedWork) => answers.find(fits) ?? answers.find(isFor);
     const checks: [string, Check][] = [
-      [`question:${id}`, (work) => gradeAnswer(question, first(work))],
+      [
+        `question:${id}`,
+        (work) => isForCopy(first(work)) ? COPY : gradeAnswer(question, first(work)),
+      ],
       [`task:${id}`, (work) => {
-        const [answer, attempt] = [first(work), work.tasks.findLast(isOwn)];
+        const [answer, attempt] = [first(work), work.tasks.findLast(isFor)];
+        if (isForCopy(attempt)) return COPY;
         const isForeign = attempt !== undefined && answer !== undefined && !fits(answer);
-        return isForeign ? gradeAnswer(question, answer) : gradeTask(lesson, attempt);
+        return isForeign && !isForCopy(answer)
+          ? gradeAnswer(question, answer)
+          : gradeTask(lesson, attempt);
       }],
     ];
     return checks.slice(0, task === null ? 1 : 2);

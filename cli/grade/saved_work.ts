@@ -8,6 +8,8 @@ import { parseJsonText } from "../../lib/simulation/scenario/json_text.ts";
 /** An answer, or an attempt at a task. The fields besides `lesson` are checked when it is judged. */
 export interface Entry {
   readonly lesson: string;
+  /** True if it was done in a lesson from a file or a link. */
+  readonly own?: unknown;
   readonly answer?: unknown;
   readonly faults?: unknown;
   readonly operations?: unknown;
@@ -38,6 +40,7 @@ export function readSavedWork(path: string): SavedWork {
   const entries = (list: string) =>
     fields.objects(list, ENTRIES_MAX, (each): Entry => ({
       lesson: each.text("lesson", /^.{1,40}$/, "the id of a lesson"),
+      own: each.raw("own"),
       answer: each.raw("answer"),
       faults: each.raw("faults"),
       operations: each.raw("operations"),

@@ -6,7 +6,7 @@ import { QuietButton } from "../../components/buttons.tsx";
 import { everyFrame, prefersStillness } from "../../components/motion.ts";
 import type { Lesson } from "./lesson.ts";
 import { LessonPlayer } from "./player.ts";
-import { BROWSER, keepAnswer } from "./progress.ts";
+import { BROWSER, keepAnswer, type Origin } from "./progress.ts";
 import { createMachine } from "../simulate/machine_view.tsx";
 import { Verdict } from "./verdict.tsx";
 import { LessonRun } from "./lesson_run.tsx";
@@ -17,6 +17,8 @@ import { Question } from "./question.tsx";
 
 export interface LessonViewProps {
   readonly lesson: Lesson;
+  /** It comes from a file or a link, and may have the id of a built-in lesson. */
+  readonly isOwn?: boolean;
   /** Where the list of lessons is, and the next lesson of it. */
   readonly list: string;
   readonly next: { readonly href: string; readonly title: string } | null;
@@ -25,7 +27,7 @@ export interface LessonViewProps {
   readonly children?: ComponentChildren;
 }
 
-export function LessonView({ lesson, list, next, script, children }: LessonViewProps) {
+export function LessonView({ lesson, isOwn, list, next, script, children }: LessonViewProps) {
   const player = usePlayer(lesson, script);
   const chosen = useSignal<number | null>(null);
   const hints = useSignal(0);
@@ -34,6 +36,7 @@ export function LessonView({ lesson, list, next, script, children }: LessonViewP
   const isRight = chosen.value === question.right;
   const stage = player?.stage.value ?? "ask";
   const step = useFocusOnChange(`${stage} ${isBug && isRight}`);
+  const origin: Origin = isOwn ? { own: true } : {};
   const answer = (index: number) => {
     chosen.value = index;
     keepAnswer(BROWSER, {
@@ -42,6 +45,7 @@ export function LessonView({ lesson, list, next, script, children }: LessonViewP
       isRight: index === question.right,
       at: new Date().toISOString(),
       hintsSeen: hints.value,
+      ...origin,
     });
     if (!isBug) player?.watch();
     else if (index === question.right) player?.enter("review");
@@ -94,7 +98,7 @@ export function LessonView({ lesson, list, next, script, children }: LessonViewP
               </>
             )
             : stage === "task" && lesson.task !== null
-            ? <NowYou task={lesson.task} player={player} nextLink={nextLink} />
+            ? <NowYou task={lesson.task} origin={origin} player={player} nextLink={nextLink} />
             : (
               <Review lesson={lesson} player={player} isRight={isRight}>
                 {nextLink}

@@ -3,7 +3,7 @@ import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect } from "preact/hooks";
 import { QuietButton } from "../../components/buttons.tsx";
-import { BROWSER, isSolved, keepAttempt } from "./progress.ts";
+import { BROWSER, isSolved, keepAttempt, type Origin } from "./progress.ts";
 import type { LessonPlayer } from "./player.ts";
 import { judge, type Task } from "./task.ts";
 import { Verdict } from "./verdict.tsx";
@@ -11,11 +11,12 @@ import { Question } from "./question.tsx";
 
 interface NowYouProps {
   readonly task: Task;
+  readonly origin: Origin;
   readonly player: LessonPlayer;
   readonly nextLink: ComponentChildren;
 }
 
-export function NowYou({ task, player, nextLink }: NowYouProps) {
+export function NowYou({ task, origin, player, nextLink }: NowYouProps) {
   const chosen = useSignal<number | null>(null);
   const { machine, lesson: { id } } = player;
   const run = machine.main.value;
@@ -28,7 +29,7 @@ export function NowYou({ task, player, nextLink }: NowYouProps) {
     const work = task.kind === "edit"
       ? machine.linked
       : { answer: task.answers[chosen.value ?? 0] ?? "" };
-    if (verdict !== null && work !== null) keepAttempt(BROWSER, id, work, verdict.met);
+    if (verdict !== null && work !== null) keepAttempt(BROWSER, id, work, verdict.met, origin);
   }, [run, chosen.value, isTried]);
   // A success is told in the past tense, so it waits until the student has seen it.
   const isUnfolding = task.kind === "edit" && verdict?.met === true && machine.playing.value;

@@ -5,7 +5,12 @@
 import { toCsv } from "../../lib/experiments/report/csv.ts";
 import type { LinkedRun } from "../simulate/timeline/link.ts";
 
-export interface Answered {
+/** Work for a teacher's own lesson is marked, so that `grade` never judges it by a built-in one. */
+export interface Origin {
+  readonly own?: true;
+}
+
+export interface Answered extends Origin {
   readonly lesson: string;
   /** The text of the answer, as texts may move in their list. */
   readonly answer: string;
@@ -17,7 +22,7 @@ export interface Answered {
 
 /** What was done for a lesson's task: the changes of its run, or the text of the chosen answer. */
 export type Work = Pick<LinkedRun, "faults" | "operations"> | { readonly answer: string };
-type Attempt = Work & { readonly lesson: string; readonly isMet?: boolean };
+type Attempt = Work & Origin & { readonly lesson: string; readonly isMet?: boolean };
 
 export const WORK_FORMAT = "dynamo-work";
 
@@ -75,14 +80,20 @@ export function isSolved(storage: Storage, lesson: string): boolean {
 }
 
 /** Replaces the lesson's attempt, but no solution by a failure. A run without changes is no attempt. */
-export function keepAttempt(storage: Storage, lesson: string, work: Work, isMet: boolean): void {
+export function keepAttempt(
+  storage: Storage,
+  lesson: string,
+  work: Work,
+  isMet: boolean,
+  origin: Origin = {},
+): void {
   if ("faults" in work && work.faults.length + work.operations.length === 0) return;
   if (!isMet && isSolved(storage, lesson)) return;
   const attempt: Attempt = "answer" in work
     ? { lesson, isMet, answer: work.answer }
     : { lesson, isMet, faults: work.faults, operations: work.operations };
   const others = attemptsIn(storage).filter((each) => each.lesson !== lesson);
-  keep(storage, TASKS_KEY, [...others, attempt]);
+  keep(storage, TASKS_KEY, [...others, { ...attempt, ...origin }]);
 }
 
 function isAnswered(value: unknown): value is Answered {
