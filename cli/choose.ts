@@ -12,6 +12,7 @@ import {
   readQuestion,
   withZones,
 } from "../lib/experiments/choose/question.ts";
+import { trialOf } from "../lib/experiments/choose/trial.ts";
 import {
   answerFor,
   assumptionsFor,
@@ -32,10 +33,11 @@ import { PointFailure } from "../lib/experiments/runner.ts";
 import { measuredSpec } from "../lib/experiments/wars/measured_spec.ts";
 import type { SampleOptions } from "../lib/experiments/wars/samples/measurements.ts";
 import { describeSamples } from "../lib/experiments/wars/samples/samples.ts";
-import { commandLine } from "../lib/text/command.ts";
+import { formatScenario } from "../lib/simulation/scenario/scenario.ts";
 import { tableLines } from "../lib/text/table.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { onInterrupt } from "./interrupts.ts";
+import { cannotWrite } from "./lines_file.ts";
 import { EXIT_REFUSED, fail, readArguments, writeAll } from "./options.ts";
 import { showProgress } from "./progress.ts";
 import { addSampleFlags, readSamplesFile, refuseSampleFlags } from "./samples_file.ts";
@@ -43,6 +45,7 @@ import { addSampleFlags, readSamplesFile, refuseSampleFlags } from "./samples_fi
 type Flags = SampleOptions & Partial<Record<Exclude<keyof Question, "p99Ms"> | "p99", string>> & {
   readonly seed: string;
   readonly verify?: boolean;
+  readonly save?: string;
   readonly json?: boolean;
 };
 
@@ -53,9 +56,7 @@ const EXIT_STOPPED = 130;
 const NAMES = Object.keys(FLAGS) as (keyof Question)[];
 
 const VERIFY_LIMITS =
-  "One machine cannot verify capacity. To measure a node's, start three nodes with 3/2/2 on " +
-  `machines of your kind, load them with \`${commandLine("load URL… --clients 64")}\` and your ` +
-  `values, and give a third of the rate as --node-rate. Below about ${LIVE_MS_MIN} ms, the times ` +
+  `One machine cannot verify capacity. Below about ${LIVE_MS_MIN} ms, the times ` +
   "are those of this machine, and other work on it adds to them all.";
 
 function readFlags(): Flags {
@@ -63,7 +64,7 @@ function readFlags(): Flags {
   for (const name of NAMES) {
     const { about, allowed, default: usual } = QUESTION[name];
     const forms = /atency/.test(name) ? `: ${allowed}, or a file of measurements` : "";
-    const choices = name === "survive" ? `: ${allowed}` : "";
+    const choices = name === "survive" || name === "routing" ? `: ${allowed}` : "";
     const implied = name === "zones" ? ", or 3 with --zone-latency or --survive zone" : "";
     command.option(
       FLAGS[name],
@@ -72,6 +73,10 @@ function readFlags(): Flags {
   }
   addSampleFlags(command)
     .option("--verify", "repeat the advised cluster on real processes, for about a minute")
+    .option(
+      "--save <file>",
+      "write the scenario that has tried the answer, for `simulate --replay`",
+    )
     .option("--seed <seed>", "of the simulation", "1")
     .option("--json", "one JSON object on stdout");
   readArguments(command);
@@ -142,6 +147,19 @@ async function tryOn(engine: Engine, signal: AbortSignal): Promise<Result> {
   return result;
 }
 
+function save(path: string, { rows }: Result): void {
+  const seed = rows.find(({ isBest }) => isBest)?.["seed"];
+  if (best === null || typeof seed !== "number") {
+    return writeAll(Deno.stderr, `No cluster fits, so ${path} is not written.\n`);
+  }
+  try {
+    Deno.writeTextFileSync(path, formatScenario(trialOf(advice, best, "simulated", seed).scenario));
+  } catch (error) {
+    cannotWrite("save", path, error);
+  }
+  say(`\nThe scenario is in ${path}.`);
+}
+
 function questionOf(given: Readonly<Record<string, string>>): Question {
   try {
     return readQuestion(given);
@@ -170,6 +188,7 @@ say(`\nAssumed:\n${assumptions.map((each) => `  - ${each}`).join("\n")}`);
 const stop = new AbortController();
 onInterrupt(() => stop.abort());
 const simulated = await tryOn("simulated", stop.signal);
+if (flags.save !== undefined) save(flags.save, simulated);
 const verified = flags.verify === true && best !== null ? await tryOn("live", stop.signal) : null;
 if (flags.verify === true) {
   say(`\n${best === null ? "No cluster fits, so none is verified." : VERIFY_LIMITS}`);

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
+import { Run } from "../lib/simulation/run.ts";
+import { parseScenarioText } from "../lib/simulation/scenario/scenario.ts";
 
 async function choose(...args) {
   const program = fileURLToPath(new URL("./choose.ts", import.meta.url));
@@ -20,6 +22,20 @@ Deno.test("choose: exits with 1 if nothing fits, and with 2 for a bad flag", asy
   ) {
     const { code, error } = await choose(flag, value);
     assert.deepEqual([code, error.includes(flag)], [2, true], error);
+  }
+});
+
+Deno.test("choose: --save writes the scenario, which passes in `simulate`", async () => {
+  const file = await Deno.makeTempFile({ suffix: ".json" });
+  try {
+    const { code, error } = await choose("--puts", "0.9", "--routing", "owners", "--save", file);
+    assert.equal(code, 0, error);
+    const scenario = parseScenarioText(await Deno.readTextFile(file));
+    assert.deepEqual([scenario.workload.acts.put, scenario.faults.length], [0.9, 1]);
+    assert.ok(scenario.capacity.stepsPerSecond > 20_000);
+    assert.ok(Run.start(scenario, { json: false }).finish().ok);
+  } finally {
+    await Deno.remove(file);
   }
 });
 

@@ -142,6 +142,8 @@ export class ScenarioClients {
     if (seen !== null && atUs !== undefined && waitMs !== undefined) {
       this.returned.set(atUs, { ...seen, from: operation.id });
     }
+    const readBack = this.over ? null : this.drawing.readBack(this.options.world, ended);
+    if (readBack !== null && this.hasRoomFor(1)) await this.carryOut(client, readBack);
     return { outcome: end.outcome, node, seen };
   }
 

@@ -52,6 +52,8 @@ export const GROUPS: Readonly<Record<string, readonly FieldDeclaration[]>> = {
   ],
   Load: [
     field("rate", "Requests a second"),
+    field("puts", "Share of puts"),
+    field("routing", "Clients ask"),
     field("nodeRate", "One node’s requests a second"),
     field("keys", "Keys"),
     field("nodeKeys", "One node’s keys"),

@@ -287,6 +287,10 @@ export class RunDriver implements Driver {
       this.send(world, client, { ...then, node: operation.node }, "put", seen, null);
       return;
     }
+    const readBack = this.phase === "safety" ? this.clients.readBack(world, operation) : null;
+    if (readBack !== null && this.hasRoomFor(1)) {
+      return this.startOperation(world, client, readBack);
+    }
     const hasWaited = this.scenario.workload.kind === "mix" && !this.clients.isOpenLoop;
     if (hasWaited && this.phase === "safety" && this.hasRoomFor(1)) this.think(world, client);
     this.endSafetyWhenIdle(world);

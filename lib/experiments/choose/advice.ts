@@ -7,16 +7,20 @@ import { legDelayMs, type Legs, parseLegs } from "../../random/latency.ts";
 import { SeededRandom } from "../../random/seeded.ts";
 import { allQuorums } from "../wars/wars.ts";
 import { type Prediction, predictor, type Situation, TRIALS } from "./forwarded_wars.ts";
-import { quantileOf, shareOf } from "./intervals.ts";
+import { type Estimate, quantileOf, shareOf } from "./intervals.ts";
+import {
+  COPIES_MEASURED,
+  hasHeadroom,
+  LOAD_MAX,
+  lostNodes,
+  stepsPerSecondOf,
+  utilisationOf,
+} from "./load.ts";
 import { type Failure, FAILURES, latencyOf, type Question } from "./question.ts";
 
-/** The load after the failure, as a share of what the nodes sustain. Up to it, an overload ends. */
-export const LOAD_MAX = 0.7;
 export const COPIES_MAX = 5;
 /** The most nodes with which a cluster can be founded. */
 export const CLUSTER_NODES_MAX = 100;
-/** The copies of the cluster on which a node's rate is measured. */
-const COPIES_MEASURED = 3;
 
 export interface Shape {
   readonly nodes: number;
@@ -31,6 +35,8 @@ export type Target = "size" | "survive" | "fresh" | "p99";
 export interface Candidate extends Shape {
   /** The worst failure that it survives, up to the one asked for. It is sized for that one. */
   readonly survives: Failure;
+  /** It has more nodes than the load takes, so that their queues are short enough for the p99. */
+  readonly grown?: true;
   readonly calm: Prediction;
   readonly misses: readonly Target[];
 }
@@ -46,7 +52,11 @@ export interface Advice {
   /** The best first. */
   readonly candidates: readonly Candidate[];
   /** Only for a failure that the cluster survives. */
-  predict(shape: Shape, failure: Failure): Prediction;
+  predict(shape: Shape, failure: Failure, load?: Question): Prediction;
+  /** The same with intervals. */
+  estimate(shape: Shape, failure: Failure, load?: Question): Prediction<Estimate>;
+  /** The best cluster if clients asked the owners; null unless only that fits, or takes fewer nodes. */
+  readonly withOwners: Candidate | null;
   configOf(
     shape: Shape,
   ): Pick<ClusterConfig, "n" | "r" | "w" | "sloppy" | "timeoutMs" | "partitions">;
@@ -64,30 +74,48 @@ function advise(question: Question): Advice {
   const latency = latencyOf(question);
   const legs = parseLegs(latency);
   const predictors = new Map<string, ReturnType<typeof predictor>>();
-  const predict = ({ nodes, n, r, w, sloppy }: Shape, failure: Failure) => {
-    const { zones } = question;
-    // Beyond this size nearly all requests are forwarded, and more nodes change nothing.
+  const estimate = ({ nodes, n, r, w, sloppy }: Shape, failure: Failure, load = question) => {
+    const { zones, routing } = load;
+    sloppy &&= failure !== "none";
+    const stepMs = 1_000 / stepsPerSecondOf(load);
+    const queue = { stepMs, utilisation: utilisationOf({ nodes, n, sloppy }, failure, load) };
+    // Beyond this size nearly all requests are forwarded, and more nodes change no path.
     nodes = Math.min(nodes, zones * CLUSTER_NODES_MAX);
-    const situation: Situation = { nodes, zones, n, sloppy: sloppy && failure !== "none", failure };
+    const situation: Situation = { nodes, zones, n, sloppy, failure, routing, queue };
     const key = JSON.stringify(situation);
     if (!predictors.has(key)) predictors.set(key, predictor(legs, situation));
     return (predictors.get(key) as ReturnType<typeof predictor>)({ r, w });
   };
-  const candidates = Array.from({ length: COPIES_MAX }, (_, i) => i + 1)
+  const predict = (shape: Shape, failure: Failure, load = question): Prediction => {
+    const figures = Object.entries(estimate(shape, failure, load));
+    return Object.fromEntries(figures.map(([name, { measured }]) => [name, measured])) as never;
+  };
+  const judged = (shape: Omit<Candidate, "calm" | "misses">): Candidate => {
+    const candidate = { ...shape, calm: predict(shape, "none") };
+    return { ...candidate, misses: missesOf(candidate, question) };
+  };
+  const order = by((each: Candidate) => [each.misses.length, ...rankOf(each, question)]);
+  const smallest = Array.from({ length: COPIES_MAX }, (_, i) => i + 1)
     .flatMap((n) => allQuorums(n).map((quorum) => ({ n, ...quorum })))
     .flatMap((quorum) => [true, false].map((sloppy) => sized({ ...quorum, sloppy }, question)))
-    .map((shape) => ({ ...shape, calm: predict(shape, "none") }))
-    .map((candidate) => ({ ...candidate, misses: missesOf(candidate, question) }))
-    .sort(by((each) => [each.misses.length, ...rankOf(each)]));
+    .map(judged).sort(order);
+  const candidates = [...smallest, ...withShortQueues(smallest, question, judged)].sort(order);
   const best = candidates.find(({ misses }) => misses.length === 0) ?? null;
   const timeoutMs = timeoutFor(legs);
+  const isSlow = smallest
+    .some(({ misses, nodes }) => `${misses}` === "p99" && nodes < (best?.nodes ?? Infinity));
+  const routed = isSlow && question.routing === "any"
+    ? advise({ ...question, routing: "owners" }).best
+    : null;
   return {
     question,
     latency,
     best,
-    alternatives: alternativesTo(best, candidates),
+    alternatives: alternativesTo(best, candidates, question),
     candidates,
     predict,
+    estimate,
+    withOwners: routed !== null && routed.nodes < (best?.nodes ?? Infinity) ? routed : null,
     configOf: ({ nodes, n, r, w, sloppy }) => {
       // With few partitions for each node, their shares would differ by more than the headroom.
       const partitions = Math.max(clusterConfig().partitions, 8 * nodes);
@@ -110,29 +138,17 @@ export function harmOf(
   return Math.max(r, w) > n - ownersLost ? "refuses" : null;
 }
 
-/** The shares of their rate and of their keys that the nodes use after the failure. */
-export function loadOf(
-  { nodes, n }: Pick<Shape, "nodes" | "n">,
-  failure: Failure,
-  { zones, rate, nodeRate, keys, nodeKeys }: Question,
-): { readonly requests: number; readonly keys: number } {
-  const left = nodes - lostNodes(nodes, failure, zones);
-  // Fewer copies than were measured are cheaper, but by how much is not known.
-  const cost = Math.max(1, n / COPIES_MEASURED);
-  return { requests: rate * cost / nodeRate / left, keys: keys * Math.min(1, n / left) / nodeKeys };
-}
-
-export function p99Of({ getP99Ms, putP99Ms }: Prediction): number {
-  return Math.max(getP99Ms, putP99Ms);
+/** Of the kinds of requests that there are. */
+export function p99Of(
+  { getP99Ms, putP99Ms }: Prediction,
+  { puts }: Pick<Question, "puts">,
+): number {
+  return Math.max(puts < 1 ? getP99Ms : 0, puts > 0 ? putP99Ms : 0);
 }
 
 /** The share of fresh reads that can be vouched for: the guarantee, or what the trials show. */
 export function surelyFresh({ n, r, w, sloppy, calm }: Shape & Pick<Candidate, "calm">): number {
   return !sloppy && r + w > n ? 1 : shareOf(Math.round(calm.fresh * TRIALS), TRIALS).low;
-}
-
-function lostNodes(nodes: number, failure: Failure, zones: number): number {
-  return { none: 0, node: 1, zone: nodes / zones }[failure];
 }
 
 /** The smallest cluster with equal zones for the worst failure that these quorums can survive. */
@@ -147,8 +163,7 @@ function sized(
   for (let level = FAILURES.indexOf(survive);; level--) {
     const survives = FAILURES[level] as Failure;
     if (survives === "zone" && zones === 1) continue;
-    const isTooSmall = (nodes: number) =>
-      !(Math.max(...Object.values(loadOf({ nodes, n }, survives, question))) <= LOAD_MAX + 1e-9);
+    const isTooSmall = (nodes: number) => !hasHeadroom({ nodes, n }, survives, question);
     let nodes = zones * Math.ceil(Math.max(n, needed) / zones);
     // Large steps first, because the load may ask for millions of nodes.
     for (let step = zones * 2 ** 40; step >= zones; step /= 2) {
@@ -159,12 +174,39 @@ function sized(
   }
 }
 
+/** More nodes have shorter queues. Each candidate that misses only the p99 grows, while it can still win. */
+function withShortQueues(
+  candidates: readonly Candidate[],
+  { zones }: Question,
+  judged: (shape: Candidate) => Candidate,
+): Candidate[] {
+  const [first] = candidates;
+  let most = first?.misses.length === 0
+    ? first.nodes
+    : CLUSTER_NODES_MAX - CLUSTER_NODES_MAX % zones;
+  return candidates.filter(({ misses }) => `${misses}` === "p99").flatMap((least) => {
+    const at = (nodes: number): Candidate => judged({ ...least, nodes, grown: true });
+    if (least.nodes >= most || at(most).misses.includes("p99")) return [];
+    let [small, large] = [least.nodes, most];
+    while (large - small > zones) {
+      const middle = small + zones * Math.floor((large - small) / zones / 2);
+      if (at(middle).misses.includes("p99")) small = middle;
+      else large = middle;
+    }
+    const grown = at(large);
+    // A sloppy quorum survives the loss of a zone only while that has fewer than W nodes.
+    if (grown.misses.length > 0 || harmOf(grown, grown.survives, zones) !== null) return [];
+    most = large;
+    return [grown];
+  });
+}
+
 function missesOf(candidate: Omit<Candidate, "misses">, question: Question): Target[] {
   const misses: Record<Target, boolean> = {
     size: candidate.nodes > CLUSTER_NODES_MAX,
     survive: candidate.survives !== question.survive,
     fresh: surelyFresh(candidate) < question.fresh,
-    p99: question.p99Ms !== "" && p99Of(candidate.calm) > Number(question.p99Ms),
+    p99: question.p99Ms !== "" && p99Of(candidate.calm, question) > Number(question.p99Ms),
   };
   return (Object.keys(misses) as Target[]).filter((target) => misses[target]);
 }
@@ -174,20 +216,24 @@ function missesOf(candidate: Omit<Candidate, "misses">, question: Question): Tar
  * that a node's rate was measured with, then one that waits for fewer replicas, then the fastest,
  * then a sloppy one, as it outlasts more.
  */
-function rankOf({ nodes, n, r, w, sloppy, calm }: Candidate): number[] {
+function rankOf({ nodes, n, r, w, sloppy, calm }: Candidate, question: Question): number[] {
   const overlaps = r + w > n;
   return [
     nodes,
     Number(!overlaps),
     Math.abs(n - COPIES_MEASURED),
     Math.max(r, w),
-    p99Of(calm),
+    p99Of(calm, question),
     r + w,
     Number(!sloppy),
   ];
 }
 
-function alternativesTo(best: Candidate | null, candidates: readonly Candidate[]): Candidate[] {
+function alternativesTo(
+  best: Candidate | null,
+  candidates: readonly Candidate[],
+  question: Question,
+): Candidate[] {
   const isFaster = (ms: number, than: number) => ms < 0.9 * than;
   const gains = ({ nodes, calm, sloppy, n, r, w }: Candidate) =>
     best === null || nodes < best.nodes || isFaster(calm.getP99Ms, best.calm.getP99Ms) ||
@@ -196,7 +242,7 @@ function alternativesTo(best: Candidate | null, candidates: readonly Candidate[]
   const shortfall = (each: Candidate) =>
     best === null
       ? [
-        each.misses.includes("p99") ? Number(p99Of(each.calm).toPrecision(2)) : 0,
+        each.misses.includes("p99") ? Number(p99Of(each.calm, question).toPrecision(2)) : 0,
         each.misses.includes("fresh") ? -surelyFresh(each).toFixed(3) : 0,
       ]
       : [

@@ -7,20 +7,27 @@ import {
   type Engine,
   type NotChecked,
   numberIn,
+  type PointContext,
   relativeError,
   rounded,
   type Row,
   type SummaryPart,
 } from "../experiment.ts";
-import { type Advice, adviceFor, type Candidate } from "./advice.ts";
-import { latencyOf, QUESTION, type Question } from "./question.ts";
-import { runTrial, TRIAL_RATE } from "./trial.ts";
+import { type Advice, adviceFor } from "./advice.ts";
+import { type Failure, latencyOf, QUESTION, type Question } from "./question.ts";
+import { figuresOf, LIVE, type Trial, trialOf } from "./trial.ts";
 import { answerFor, nameOf, phaseOf } from "./words.ts";
 import { parseLegs } from "../../random/latency.ts";
+import { Run } from "../../simulation/run.ts";
+import type { ScenarioOutcome } from "../engines/live_scenario.ts";
+import type { Estimate } from "./intervals.ts";
+import { stepsPerSecondOf } from "./load.ts";
 
-/** A larger cluster is tried at this size, so that a simulation is quick and processes fit a machine. */
-const NODES_TRIED_MAX = { simulated: 24, live: 12 };
-const LATENCY_GAP_MAX = 0.2;
+/** The model's queues are rough. Its intervals cover a load that is off by this share, and so many steps. */
+const LOAD_ERROR = 0.1;
+const STEPS_ERROR = 2;
+/** Real processes also have the delays of their machine. */
+const LATENCY_GAP_MAX = { simulated: 0.1, live: 0.2 };
 const SHARE_GAP_MAX = 0.05;
 /** Real processes add a few ms of their own to a request. */
 export const LIVE_MS_MIN = 20;
@@ -32,7 +39,7 @@ const FIGURES: Readonly<Record<string, string>> = {
   putP99Ms: "put p99",
   fresh: "fresh reads",
   refused: "refused",
-  kept: "earlier writes readable",
+  kept: "writes kept",
 };
 
 export const CHOOSE = defineExperiment({
@@ -45,7 +52,7 @@ export const CHOOSE = defineExperiment({
   varies: "the cluster: the best one, and in the simulator two alternatives",
   delaysForwards: true,
   reading:
-    `At up to ${TRIAL_RATE} requests a second, each client puts a new key at a running node, and gets it at one as soon as the put is acknowledged. Then the node or zone is destroyed, and the clients go on. At last the latest writes from before the failure are read. Each interval holds its true figure with 95% confidence. A cluster of more than ${NODES_TRIED_MAX.simulated} nodes, or ${NODES_TRIED_MAX.live} on processes, is tried at that size, and predicted for it. None of this tests capacity.`,
+    `An ordinary scenario offers the asked rate to nodes of the given capacity, and gets some keys as soon as their put is acknowledged. Halfway, the node or zone is lost with its disks. Each interval holds its true figure with 99.9% confidence. Real processes get at most ${LIVE.nodes} nodes and ${LIVE.rate} requests a second, which does not test their capacity.`,
   columns: {
     cluster: "nodes, N/R/W and the kind of quorum",
     isBest: "whether this is the advised cluster",
@@ -53,9 +60,13 @@ export const CHOOSE = defineExperiment({
     when: "before or after the failure",
     figure: "a time in ms if its name ends with Ms, or else a share",
     predicted: "by the model or the guarantees",
+    predictedLow: "lower end of the prediction's interval",
+    predictedHigh: "upper end of the prediction's interval",
     measured: "in the run",
-    low: "lower end of the 95% interval",
-    high: "upper end of the 95% interval",
+    low: "lower end of the run's interval",
+    high: "upper end of the run's interval",
+    rate: "the requests a second that were offered",
+    seed: "of the scenario",
   },
   plots: [{
     name: "p99",
@@ -74,32 +85,36 @@ export const CHOOSE = defineExperiment({
   points: (_, engine) => engine === "live" ? [0] : [0, 1, 2],
   async run(place, question, context) {
     const advice = adviceFor(question);
-    const { best, alternatives, latency, predict, configOf } = advice;
-    const { zones, survive } = question;
-    const { engine } = context;
+    const { best, alternatives } = advice;
+    const { engine, seed } = context;
     const whole = [...best === null ? [] : [best], ...alternatives][place];
     if (whole === undefined) return { rows: [] };
-    const most = NODES_TRIED_MAX[engine === "live" ? engine : "simulated"];
-    const nodes = Math.min(whole.nodes, most - most % zones);
-    const tried: Candidate = { ...whole, nodes };
-    const cluster = nameOf(tried) + (nodes < whole.nodes ? ` (for ${whole.nodes})` : "");
-    const plan = { nodes, zones, latency, config: configOf(tried), failure: survive };
-    const rows = (await runTrial(plan, context)).flatMap((estimates, phase) => {
-      const failure = phase === 0 ? "none" : survive;
-      const predicted: Record<string, number> = phase === 0 || tried.survives === survive
-        ? { ...predict(tried, failure), refused: 0, kept: 1 }
-        : {};
-      return Object.entries(estimates).map(([figure, { measured, low, high }]) => ({
-        cluster,
-        isBest: whole === best,
-        engine,
-        when: phaseOf(failure),
-        figure,
-        predicted: rounded(predicted[figure] ?? null, 6),
-        measured: rounded(measured, 6),
-        low: rounded(low, 6),
-        high: rounded(high, 6),
-      }));
+    const trial = trialOf(advice, whole, engine, seed);
+    const { nodes } = trial.shape;
+    const cluster = nameOf(trial.shape) + (nodes < whole.nodes ? ` (for ${whole.nodes})` : "");
+    const run = context.runScenario ?? simulate;
+    const figures = figuresOf(trial, await run(trial.scenario, context), engine);
+    const rows = figures.flatMap((estimates, phase) => {
+      const failure = phase === 0 ? "none" : question.survive;
+      const isCovered = phase === 0 || whole.survives === failure;
+      const predicted = isCovered ? predictionFor(advice, trial, failure) : {};
+      // Without puts, or without gets, some figures have no samples.
+      return Object.entries(estimates).filter(([figure]) => isAsked(figure, question))
+        .map(([figure, { measured, low, high }]) => ({
+          cluster,
+          isBest: whole === best,
+          engine,
+          when: phaseOf(failure),
+          figure,
+          predicted: rounded(predicted[figure]?.measured ?? null, 6),
+          predictedLow: rounded(predicted[figure]?.low ?? null, 6),
+          predictedHigh: rounded(predicted[figure]?.high ?? null, 6),
+          measured: rounded(measured, 6),
+          low: rounded(low, 6),
+          high: rounded(high, 6),
+          rate: Math.round(trial.question.rate),
+          seed,
+        }));
     });
     const p99 = rows.filter(({ figure }) => figure.endsWith("P99Ms"))
       .map(({ when, figure, measured }) => ({
@@ -111,10 +126,42 @@ export const CHOOSE = defineExperiment({
     return { rows, series: { p99 } };
   },
   checks: ({ rows, values, engine }) => checksOf(rows, values, engine),
-  answer: (rows, question) =>
-    `${answerFor(adviceFor(question))} ${findingOf(rows, adviceFor(question))}`.trim(),
-  summary: (rows) => rows.length === 0 ? [] : [tableOf(rows)],
+  answer: (rows, question) => `${answerFor(adviceFor(question))} ${findingOf(rows)}`.trim(),
+  summary: (rows, question) => rows.length === 0 ? [] : [tableOf(rows, question)],
 });
+
+function simulate(scenario: Trial["scenario"], context: PointContext): ScenarioOutcome {
+  const run = Run.start(scenario, { json: false });
+  const total = scenario.workload.kind === "mix" ? scenario.workload.operations : 1;
+  while (!run.advance(20_000)) {
+    context.signal.throwIfAborted();
+    context.onProgress(Math.min(1, run.operationsBegun / total));
+  }
+  return { history: run.driver.history, checks: run.result().checks };
+}
+
+function isAsked(figure: string, { puts }: Question): boolean {
+  return (puts > 0 || !/^put|fresh|kept/.test(figure)) && (puts < 1 || !/^get|fresh/.test(figure));
+}
+
+function predictionFor(
+  { estimate }: Advice,
+  { shape, question }: Trial,
+  failure: Failure,
+): Record<string, Estimate | undefined> {
+  const at = (factor: number): Record<string, Estimate> => ({
+    ...estimate(shape, failure, { ...question, rate: factor * question.rate }),
+  });
+  const all = [1, 1 - LOAD_ERROR, 1 + LOAD_ERROR].map(at);
+  const exactly = (measured: number): Estimate => ({ measured, low: measured, high: measured });
+  const figures = Object.entries(all[0] ?? {}).map(([name, { measured }]) => {
+    const ends = all.flatMap((each) => [each[name]?.low ?? NaN, each[name]?.high ?? NaN]);
+    const slack = name.endsWith("Ms") ? 1_000 * STEPS_ERROR / stepsPerSecondOf(question) : 0;
+    const [low, high] = [Math.max(0, Math.min(...ends) - slack), Math.max(...ends) + slack];
+    return [name, { measured, low, high }];
+  });
+  return { ...Object.fromEntries(figures), refused: exactly(0), kept: exactly(1) };
+}
 
 function isTime({ figure }: Row): boolean {
   return `${figure}`.endsWith("Ms");
@@ -153,16 +200,25 @@ function checksOf(
   const [low, high] = [(row: Row) => numberIn(row, "low"), (row: Row) => numberIn(row, "high")];
   const { far, W, remoteMs } = parseLegs(latencyOf(question));
   const hasTies = [W, far?.W].some((leg) => leg?.shape.kind === "constant");
-  // Gaps count from the interval: a heavy tail leaves the p99 of a short run very uncertain.
+  // A gap is that between the two intervals: a heavy tail leaves model and run very uncertain.
   const predicted = rows.filter((row) => row.predicted !== null).map((row) => {
     const least = hasTies && !isTime(row) ? 0 : low(row);
-    return { ...row, measured: Math.min(high(row), Math.max(least, numberIn(row, "predicted"))) };
+    const [from, to] = ["predictedLow", "predictedHigh"].map((end) =>
+      numberIn(row, end in row ? end : "predicted")
+    ) as [number, number];
+    const measured = Math.min(high(row), Math.max(least, from));
+    return { ...row, measured, predicted: Math.min(to, Math.max(from, measured)) };
   });
-  const agrees = (row: Row) => gapOf(row) <= (isTime(row) ? LATENCY_GAP_MAX : SHARE_GAP_MAX);
+  const slowest = p99Ms === "" ? [] : named("getP99Ms", "putP99Ms").filter(inCalm);
+  const isOver = (ms: number): boolean => ms > Number(p99Ms);
+  const gapMax = LATENCY_GAP_MAX[engine === "live" ? engine : "simulated"];
+  const agrees = (row: Row) => gapOf(row) <= (isTime(row) ? gapMax : SHARE_GAP_MAX);
   const isTelling = (row: Row) => engine !== "live" || numberIn(row, "predicted") >= LIVE_MS_MIN;
   const tooShort = `times below ${LIVE_MS_MIN} ms are those of this machine`;
   // Whether a read overtakes a write depends on single messages, which must outlast the machine's delays.
   const isBrief = Math.max(W.mean() + remoteMs, far?.W.mean() ?? 0) < LIVE_MS_MIN / 2;
+  const over = slowest.filter(isTelling).filter((row) => isOver(numberIn(row, "measured")));
+  const [unsure] = over.some((row) => isOver(low(row))) ? [] : over;
   const check = (name: string, { about, holds, accepted, reason = "", isGap }: Claim) => {
     const failed = about.filter((row) => !holds(row));
     const size = isGap ? gapOf : high;
@@ -171,7 +227,7 @@ function checksOf(
       return { name, reason: isGap || named("refused").length > 0 ? reason : "no cluster fits" };
     }
     const measured = isGap
-      ? `${gapText(worst)} outside the interval` +
+      ? `${gapText(worst)} between the intervals` +
         (gapOf(worst) === 0
           ? ""
           : ` of ${FIGURES[`${worst.figure}`]} ${worst.when} with ${worst.cluster}`)
@@ -188,23 +244,28 @@ function checksOf(
       about: named("kept"),
       holds: ({ measured }) => measured === 1,
       accepted: "all",
-      reason: "no failure is to be survived",
+      reason: question.puts === 0 ? "there are no puts" : "no failure is to be survived",
     }),
     check("enough reads are fresh, as far as the run can tell", {
       about: named("fresh").filter(inCalm),
       holds: (row) => high(row) >= fresh,
       accepted: `an interval that reaches ${formatShare(fresh)}`,
+      reason: "that takes gets and puts",
     }),
     check("p99 is low enough, as far as the run can tell", {
-      about: p99Ms === "" ? [] : named("getP99Ms", "putP99Ms").filter(inCalm).filter(isTelling),
-      holds: (row) => low(row) <= Number(p99Ms),
-      accepted: `an interval that reaches down to ${p99Ms} ms`,
-      reason: p99Ms === "" ? "no p99 was asked for" : tooShort,
+      about: unsure === undefined ? slowest.filter(isTelling) : [],
+      holds: (row) => !isOver(numberIn(row, "measured")),
+      accepted: `at most ${p99Ms} ms`,
+      reason: p99Ms === ""
+        ? "no p99 was asked for"
+        : unsure === undefined
+        ? tooShort
+        : `${shown(unsure, "measured")} is above ${p99Ms} ms, but within the run's sampling error`,
     }),
     check("latencies are as predicted", {
       about: predicted.filter(isTime).filter(isTelling),
       holds: agrees,
-      accepted: "at most 20%",
+      accepted: `at most ${100 * gapMax}%`,
       reason: tooShort,
       isGap: true,
     }),
@@ -216,7 +277,7 @@ function checksOf(
       accepted: `at most 5 points${
         hasTies ? "; more reads may be fresh, as the model calls a tie stale" : ""
       }`,
-      reason: tooShort,
+      reason: isAsked("fresh", question) ? tooShort : "that takes gets and puts",
       isGap: true,
     }),
   ];
@@ -232,29 +293,34 @@ interface Claim {
   readonly isGap?: true;
 }
 
-function findingOf(rows: readonly Row[], { question: { survive } }: Advice): string {
+function findingOf(rows: readonly Row[]): string {
   const own = rows.filter(({ isBest }) => isBest);
   const last = (name: string) => own.findLast(({ figure }) => figure === name) as Row;
   if (own.length === 0) return "";
   const [refused, kept] = [last("refused"), last("kept")];
-  const p99 = Math.max(...["getP99Ms", "putP99Ms"].map((name) => numberIn(last(name), "measured")));
+  const slowest = [last("getP99Ms"), last("putP99Ms")].filter(Boolean);
+  const p99 = Math.max(...slowest.map((row) => numberIn(row, "measured")));
   const engine = refused.engine === "live" ? "On real processes" : "In the simulator";
   const refusals = refused.measured === 0
     ? "no request"
     : `${shown(refused, "measured")} of the requests`;
-  const writes = survive === "none"
+  const writes = kept === undefined
     ? ""
-    : `, and returned ${shown(kept, "measured")} of the latest writes from before`;
+    : `, and kept ${shown(kept, "measured")} of the acknowledged writes`;
   return `${engine} and ${refused.when}, it had a p99 of ${
     formatMs(p99)
   }, refused ${refusals}${writes}.`;
 }
 
 /** A line for each figure: the first cluster's prediction, and what each cluster has measured. */
-function tableOf(rows: readonly Row[]): SummaryPart {
+function tableOf(rows: readonly Row[], question: Question): SummaryPart {
   const lines = Map.groupBy(rows, ({ when, figure }) => `${FIGURES[`${figure}`]} ${when}`);
   const isLive = rows[0]?.engine === "live";
   const clusters = new Set(rows.map(({ cluster }) => cluster)).size;
+  // Stored runs may lack the rate.
+  const rate = numberIn(rows[0] as Row, "rate") || LIVE.rate;
+  const load = `${plural(rate, "request")} a second` +
+    (rate >= question.rate || isLive ? "" : ", on nodes that are as much slower");
   const withInterval = (row: Row) =>
     row.measured === null
       ? "–"
@@ -263,7 +329,7 @@ function tableOf(rows: readonly Row[]): SummaryPart {
       })`;
   return {
     title: isLive ? "Predicted, and measured on real processes" : "Predicted, and simulated",
-    text: `${plural(clusters, "cluster")} at a reduced rate, with 95% intervals.` +
+    text: `${plural(clusters, "cluster")} at ${load}, with 99.9% intervals.` +
       (clusters > 1 ? " The prediction is for the first." : ""),
     rows: [...lines].map(([figure, [first, ...others]]) => ({
       figure,

@@ -1,19 +1,31 @@
 import assert from "node:assert/strict";
 import { parseLegs } from "../../random/latency.ts";
+import { givePartitions } from "../../dynamo/ring/rebalance.ts";
+import { Ring } from "../../dynamo/ring/ring.ts";
+import { SeededRandom } from "../../random/seeded.ts";
+import { Run } from "../../simulation/run.ts";
+import { formatScenario, parseScenarioText } from "../../simulation/scenario/scenario.ts";
+import { initialConfigOf } from "../../simulation/world/cluster.ts";
 import { runPoint } from "../runner.ts";
 import { adviceFor } from "./advice.ts";
 import { CHOOSE } from "./choose.ts";
 import { predictor } from "./forwarded_wars.ts";
-import { quantileOf, shareOf } from "./intervals.ts";
+import { latencyOfRun, quantileOf, shareOf } from "./intervals.ts";
 import { readQuestion } from "./question.ts";
+import { figuresOf, trialOf } from "./trial.ts";
 import { answerFor, commandFor, nameOf, partsFor } from "./words.ts";
 
 const advise = (given) => adviceFor(readQuestion({ latency: "10", ...given }));
+const measuredBy = (latency, situation) => (quorum) =>
+  Object.fromEntries(
+    Object.entries(predictor(parseLegs(latency), situation)(quorum))
+      .map(([name, { measured }]) => [name, measured]),
+  );
 const ZONE = { zones: "3", zoneLatency: "50", survive: "zone" };
 
 Deno.test("choose: the model forwards requests, and the coordinator's copy is free", () => {
   const predict = (nodes) =>
-    predictor(parseLegs("all=100"), { nodes, zones: 1, n: 3, sloppy: false, failure: "none" });
+    measuredBy("all=100", { nodes, zones: 1, n: 3, sloppy: false, failure: "none" });
   const three = predict(3)({ r: 1, w: 1 });
   assert.deepEqual([three.getP99Ms, three.putP99Ms], [0, 0]);
   assert.ok(Math.abs(three.fresh - 1 / 3) < 0.02, "only the writer has the write");
@@ -24,14 +36,14 @@ Deno.test("choose: the model forwards requests, and the coordinator's copy is fr
 
 Deno.test("choose: the first owner may be alone in its zone, and a tie is a stale read", () => {
   const zoned = { nodes: 6, zones: 2, n: 3, sloppy: false, failure: "none" };
-  assert.equal(predictor(parseLegs("all=1;far=40"), zoned)({ r: 2, w: 2 }).putP99Ms, 160);
-  const { fresh } = predictor(parseLegs("all=30"), { ...zoned, nodes: 3, zones: 1 })({
+  assert.equal(measuredBy("all=1;far=40", zoned)({ r: 2, w: 2 }).putP99Ms, 160);
+  const { fresh } = measuredBy("all=30", { ...zoned, nodes: 3, zones: 1 })({
     r: 2,
     w: 1,
   });
   assert.ok(fresh < 0.9, `${fresh}`);
   // A quarter is forwarded. The third owner is the node that the walk has passed in two of three rings.
-  const { getMeanMs } = predictor(parseLegs("all=0;far=30"), { ...zoned, nodes: 4 })({
+  const { getMeanMs } = measuredBy("all=0;far=30", { ...zoned, nodes: 4 })({
     r: 1,
     w: 1,
   });
@@ -58,6 +70,46 @@ Deno.test("choose: the smallest cluster has headroom after the failure, and surv
   assert.match(partsFor(advise({ survive: "none" }))[0].text, /W=1, one lost disk loses/);
 });
 
+Deno.test("choose: sizes hold on the real ring, also after a removal", () => {
+  for (const [zones, keys] of [[3, 1_150], [3, 3_000], [1, 3_000], [4, 2_000]]) {
+    const advice = advise({ zones: `${zones}`, keys: `${keys}`, nodeKeys: "1000" });
+    const { scenario } = trialOf(advice, advice.best, "simulated", 1);
+    const { ring } = initialConfigOf(scenario);
+    const [members, { n }] = [ring.members.slice(1), scenario.config];
+    const tokens = givePartitions(ring, members, n, SeededRandom.from(1));
+    const after = new Ring({ ...ring, members, tokens }, n);
+    const held = members.map(({ id }) =>
+      keys * after.rangesOf(id).reduce((sum, range) => sum + after.shareOf(range), 0)
+    );
+    assert.ok(Math.max(...held) <= 700 * 9 / 8, `${nameOf(advice.best)}: ${held}`);
+  }
+  assert.equal(nameOf(advise({ zones: "3", rate: "6000" }).best), "9 nodes, 3/2/2 sloppy");
+});
+
+Deno.test("choose: queues count, and the scenario has the asked load", () => {
+  const given = { latency: "0.1", rate: "7000", puts: "20%" };
+  const least = advise(given).best;
+  const advice = advise({ ...given, p99Ms: `${0.75 * least.calm.putP99Ms}` });
+  assert.ok(advice.best.nodes > least.nodes, "more nodes have shorter queues");
+  const trial = trialOf(advice, advice.best, "simulated", 1);
+  const run = Run.start(parseScenarioText(formatScenario(trial.scenario)), { json: false });
+  while (run.simulation.now < trial.phaseMs * 1_000) run.step();
+  const { history } = run.driver;
+  const puts = history.operations.filter(({ kind }) => kind === "put");
+  assert.ok(Math.abs(history.size / trial.phaseMs / 7 - 1) < 0.05, "7,000 requests a second");
+  assert.ok(Math.abs(puts.length / history.size - 0.2) < 0.02);
+  const [calm] = figuresOf(trial, { history, checks: [] }, "simulated");
+  assert.ok(calm.fresh.high - calm.fresh.low < 0.02, "keys are read back");
+  assert.ok(Math.abs(calm.putMeanMs.measured / advice.best.calm.putMeanMs - 1) < 0.15);
+  assert.ok(calm.putP99Ms.measured > 0.6, "the messages alone take 0.4 ms");
+});
+
+Deno.test("choose: it says when a target is met if clients ask the owners", () => {
+  const far = { ...ZONE, latency: "0.25", zoneLatency: "40", rate: "3000", p99Ms: "120" };
+  assert.match(answerFor(advise(far)), /^No cluster .*--routing owners\): 6 nodes.* p99 of 8\d/);
+  assert.match(answerFor(advise({ ...far, routing: "owners" })), /^Use 6 nodes[^-]*$/);
+});
+
 Deno.test("choose: if nothing fits, following the answer gives a cluster", () => {
   const slow = advise({ ...ZONE, p99Ms: "20" });
   assert.equal(slow.best, null);
@@ -72,7 +124,7 @@ Deno.test("choose: if nothing fits, following the answer gives a cluster", () =>
 });
 
 Deno.test("choose: the simulated cluster passes, and each check fails for a worse run", async () => {
-  const prepared = CHOOSE.prepare("simulated", { ...ZONE, latency: "exp(0.1)", p99Ms: "100" });
+  const prepared = CHOOSE.prepare("simulated", { ...ZONE, latency: "exp(0.1)", p99Ms: "110" });
   const { rows } = await runPoint(prepared, 0, "1", new AbortController().signal);
   const failed = (figure, measured) =>
     prepared.checks(
@@ -83,9 +135,15 @@ Deno.test("choose: the simulated cluster passes, and each check fails for a wors
     ).flatMap(({ passed }, i) => passed ? [] : [i]);
   assert.deepEqual([prepared.checks(rows, {}).length, failed("", 0)], [6, []]);
   assert.deepEqual(
-    [failed("refused", 0.001), failed("kept", 0.99), failed("fresh", 0.9), failed("putP99Ms", 130)],
+    [failed("refused", 0.001), failed("kept", 0.99), failed("fresh", 0.9), failed("putP99Ms", 140)],
     [[0], [1], [2, 5], [3, 4]],
   );
+  const changed = (fields) =>
+    prepared.checks(rows.map((row) => row.figure === "putP99Ms" ? { ...row, ...fields } : row), {});
+  const unsure = changed({ measured: 140, low: 100, high: 180 });
+  assert.deepEqual(unsure.map(({ passed }) => passed), Array(5).fill(true), "no tick for the p99");
+  const heavy = changed({ predicted: 200, predictedLow: 100, predictedHigh: 300 });
+  assert.ok(heavy.every(({ passed }) => passed), "the model has a sampling error too");
 });
 
 Deno.test("choose: an alternative that does not survive shows it in the simulator", async () => {
@@ -102,4 +160,6 @@ Deno.test("choose: intervals have their textbook ends", () => {
   assert.deepEqual([low.toFixed(4), high.toFixed(4)], ["0.2553", "0.3662"]);
   const samples = Array.from({ length: 100 }, (_, i) => 100 - i);
   assert.deepEqual(quantileOf(samples, 0.5), { measured: 50, low: 41, high: 60 });
+  const [, burst] = latencyOfRun(Array.from({ length: 1_000 }, (_, i) => i < 50 ? 9 : 1));
+  assert.deepEqual([burst.measured, burst.low <= 1], [9, true], "one long queue proves no p99");
 });

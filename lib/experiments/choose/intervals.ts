@@ -1,4 +1,4 @@
-/** Figures from samples, each with its 95% confidence interval. */
+/** Figures from samples, each with its confidence interval: by default of 95%. */
 
 export interface Estimate {
   readonly measured: number;
@@ -6,35 +6,66 @@ export interface Estimate {
   readonly high: number;
 }
 
-const Z = 1.96;
+const USUAL = 1.96;
+/** For 99.9%. A run compares dozens of figures, of which at 95% some would be off by chance. */
+export const SURE = 3.29;
 
 /** The share of `count` in `total`, with Wilson's score interval (1927), which holds at 0 and 1 too. */
-export function shareOf(count: number, total: number): Estimate {
-  const middle = (count + Z * Z / 2) / (total + Z * Z);
-  const half = Z * Math.sqrt(count * (total - count) / total + Z * Z / 4) / (total + Z * Z);
+export function shareOf(count: number, total: number, z: number = USUAL): Estimate {
+  const middle = (count + z * z / 2) / (total + z * z);
+  const half = z * Math.sqrt(count * (total - count) / total + z * z / 4) / (total + z * z);
   const [low, high] = [count === 0 ? 0 : middle - half, count === total ? 1 : middle + half];
   return { measured: count / total, low, high };
 }
 
 /** The number of samples below a quantile is binomial, so two of them enclose it. NaN without any. */
-export function quantileOf(samples: readonly number[], share: number): Estimate {
+export function quantileOf(samples: readonly number[], share: number, z: number = USUAL): Estimate {
   const sorted = Float64Array.from(samples).sort();
   const { length } = sorted;
-  const half = Z * Math.sqrt(length * share * (1 - share));
+  const half = z * Math.sqrt(length * share * (1 - share));
   const at = (rank: number) => sorted[Math.min(length, Math.max(1, Math.ceil(rank))) - 1] ?? NaN;
   const rank = length * share;
   return { measured: at(rank), low: at(rank - half), high: at(rank + half) };
 }
 
 /** NaN without samples. */
-function meanOf(samples: readonly number[]): Estimate {
+function meanOf(samples: readonly number[], z: number): Estimate {
   const measured = samples.reduce((sum, each) => sum + each, 0) / samples.length;
   const squares = samples.reduce((sum, each) => sum + (each - measured) ** 2, 0);
-  const half = Z * Math.sqrt(squares) / samples.length;
+  const half = z * Math.sqrt(squares) / samples.length;
   return { measured, low: Math.max(0, measured - half), high: measured + half };
 }
 
 /** The median would do worse than the mean: it jumps where half of the requests are forwarded. */
-export function latencyOfSamples(samplesMs: readonly number[]): [mean: Estimate, p99: Estimate] {
-  return [meanOf(samplesMs), quantileOf(samplesMs, 0.99)];
+export function latencyOfSamples(
+  samplesMs: readonly number[],
+  z: number,
+): [mean: Estimate, p99: Estimate] {
+  return [meanOf(samplesMs, z), quantileOf(samplesMs, 0.99, z)];
+}
+
+/** A run is cut into so many stretches. Student's t for their nine degrees of freedom, at 99.9%. */
+const [BATCHES, T_SURE] = [10, 4.78];
+
+/**
+ * For samples in the order of time. Requests that meet one long queue are slow together, so an interval
+ * is also as wide as the stretches of the run differ (the method of batch means).
+ */
+export function latencyOfRun(samplesMs: readonly number[]): [mean: Estimate, p99: Estimate] {
+  const size = samplesMs.length / BATCHES;
+  const batches = Array.from(
+    { length: BATCHES },
+    (_, i) => latencyOfSamples(samplesMs.slice(i * size, (i + 1) * size), SURE),
+  );
+  const widened = ({ measured, low, high }: Estimate, figure: number): Estimate => {
+    const spread = meanOf(batches.map((batch) => batch[figure]?.measured ?? NaN), T_SURE);
+    const half = spread.high - spread.measured || 0;
+    return {
+      measured,
+      low: Math.max(0, Math.min(low, measured - half, spread.measured - half || low)),
+      high: Math.max(high, measured + half),
+    };
+  };
+  const [mean, p99] = latencyOfSamples(samplesMs, SURE);
+  return [widened(mean, 0), widened(p99, 1)];
 }

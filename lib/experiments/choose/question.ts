@@ -25,6 +25,13 @@ function oneWay(usual: string, about: string) {
   return { ...spec, allowed: SPEC, parse };
 }
 
+function share(usual: number, about: string) {
+  const parse = (text: string): number =>
+    SHARE.parse(text.trim().replace(/^([\d.]+)\s*%$/, "$1e-2"));
+  const allowed = "a share such as 0.999 or 99.9%";
+  return { about, default: usual, allowed, input: { kind: "text" } as const, parse };
+}
+
 function count(usual: number, most: number, about: string) {
   return integer({ default: usual, least: 1, most, about });
 }
@@ -34,6 +41,11 @@ export const QUESTION = {
   zones: count(1, 9, "zones that the nodes are spread over"),
   zoneLatency: oneWay("", "one way between two zones; without it, the same as inside a zone"),
   rate: count(1_000, 1e9, "gets and puts a second, of all clients together"),
+  puts: share(0.5, "the share of the requests that are puts"),
+  routing: choice(["any", "owners"], {
+    default: "any",
+    about: "whom clients ask: any node, or an owner of the key, as the client library can",
+  }),
   nodeRate: count(
     2_000,
     1e7,
@@ -48,13 +60,10 @@ export const QUESTION = {
     input: { kind: "text" } as const,
     parse: (text: string): string => text.trim() === "" ? "" : `${P99.parse(text)}`,
   },
-  fresh: {
-    about: "the share of reads that see a write just acknowledged, in calm; 1 is no stale read",
-    default: 0.99,
-    allowed: "a share such as 0.999 or 99.9%",
-    input: { kind: "text" } as const,
-    parse: (text: string): number => SHARE.parse(text.trim().replace(/^([\d.]+)\s*%$/, "$1e-2")),
-  },
+  fresh: share(
+    0.99,
+    "the share of reads that see a write just acknowledged, in calm; 1 is no stale read",
+  ),
   survive: choice(FAILURES, {
     default: "node",
     about: "what may be lost with its disks, while no write is lost and no request refused",
@@ -101,6 +110,8 @@ export const FLAGS: Readonly<Record<keyof Question, string>> = {
   zones: "--zones <count>",
   zoneLatency: "--zone-latency <spec>",
   rate: "--rate <ops>",
+  puts: "--puts <share>",
+  routing: "--routing <whom>",
   nodeRate: "--node-rate <ops>",
   keys: "--keys <count>",
   nodeKeys: "--node-keys <count>",

@@ -1,194 +1,144 @@
-/**
- * Takes a cluster through a failure, simulated or as real processes. Each client puts a new key at a
- * running node, and at the acknowledgement gets it at one.
- */
-import { type ClusterConfig, clusterConfig } from "../../dynamo/types/config.ts";
-import { pick } from "../../dynamo/types/random.ts";
-import { liveGet, livePut } from "../engines/live_requests.ts";
-import { SimulatedCluster, type Steps } from "../engines/simulated_cluster.ts";
-import type { PointContext } from "../experiment.ts";
-import { type Estimate, latencyOfSamples, shareOf } from "./intervals.ts";
-import { type Failure, isLost } from "./question.ts";
-import { zonesOf } from "./words.ts";
+/** The scenario that takes a cluster through its failure at the asked rate, and the figures of its run. */
+import { clusterConfig } from "../../dynamo/types/config.ts";
+import { US_PER_MS } from "../../simulation/faults/link_rules.ts";
+import { parseScenario, type Scenario } from "../../simulation/scenario/scenario.ts";
+import type { Operation } from "../../simulation/workload/history.ts";
+import type { Engine } from "../experiment.ts";
+import type { ScenarioOutcome } from "../engines/live_scenario.ts";
+import { type Advice, p99Of, type Shape } from "./advice.ts";
+import { type Estimate, latencyOfRun, shareOf, SURE } from "./intervals.ts";
+import { stepsPerSecondOf } from "./load.ts";
+import { isLost, type Question } from "./question.ts";
+import { nameOf, zonesOf } from "./words.ts";
 
-/** Puts and gets together. */
-export const TRIAL_RATE = 200;
-const CLIENTS_PER_PHASE = 2_000;
-/** Clients that warm the nodes up, and as many that write just before the failure. */
-const CLIENTS_UNCOUNTED = 200;
+/** Real processes share one machine, so they get a small cluster and a small load. */
+export const LIVE = { nodes: 12, rate: 200, requests: 4_000, killMs: 500 };
+/** A larger cluster is simulated at this size, with the same load for each node. */
+const NODES_MAX = 32;
+/** The requests that are counted in calm, and again after the failure. */
+const REQUESTS = { best: 6_000, other: 2_000 };
+/** At a lower rate, the run would be mostly gossip. */
+const RATE_MIN = 20;
+/** The most requests that may pass while a phase settles. Beyond it, load and capacity are scaled down. */
+const SETTLING_REQUESTS_MAX = 6_000;
+const STEPS_PER_SECOND_MAX = 1_000_000;
+/** The share of the requests that are gets of a key at its put's acknowledgement. */
+const READ_BACKS = 0.25;
 
-interface TrialPlan {
-  readonly nodes: number;
-  readonly zones: number;
-  readonly latency: string;
-  readonly config: Partial<ClusterConfig> & Pick<ClusterConfig, "timeoutMs">;
-  readonly failure: Failure;
+export interface Trial {
+  readonly shape: Shape;
+  /** With the rate that is offered, and the nodes' rate; without a limit on processes. */
+  readonly question: Question;
+  readonly scenario: Scenario;
+  /** When each phase begins, how long it settles, and its length, ms. */
+  readonly phases: readonly { readonly fromMs: number; readonly settleMs: number }[];
+  readonly phaseMs: number;
 }
 
-/** By the names of the figures. */
-type Estimates = Readonly<Record<string, Estimate>>;
-
-interface Done {
-  readonly outcome: string;
-  readonly tookMs: number;
-  readonly isFound?: boolean;
+export function trialOf(advice: Advice, whole: Shape, engine: Engine, seed: number): Trial {
+  const { question: asked, latency } = advice;
+  const { zones, survive, puts, routing } = asked;
+  const isLive = engine === "live";
+  const most = isLive ? LIVE.nodes : NODES_MAX;
+  const shape = { ...whole, nodes: Math.min(whole.nodes, most - most % zones) };
+  // Nodes must hear of each other, or of the failure, and requests must be under way.
+  const idle = advice.predict({ ...shape, r: shape.n, w: shape.n }, "none", { ...asked, rate: 0 });
+  const settleMs = (isLive ? 2_000 : 50) + 2 * p99Of(idle, { puts: 0.5 });
+  const wanted = asked.rate * shape.nodes / whole.nodes;
+  const scale = Math.min(
+    1,
+    1_000 * SETTLING_REQUESTS_MAX / settleMs / wanted,
+    STEPS_PER_SECOND_MAX / (stepsPerSecondOf(asked) + 10),
+  );
+  const question = isLive
+    ? { ...asked, rate: Math.min(wanted, LIVE.rate), nodeRate: Infinity }
+    : { ...asked, rate: scale * wanted, nodeRate: scale * asked.nodeRate };
+  const requests = isLive ? LIVE.requests : REQUESTS[whole === advice.best ? "best" : "other"];
+  const offered = Math.max(question.rate, Math.min(RATE_MIN, question.nodeRate / RATE_MIN));
+  const phaseMs = Math.ceil(settleMs + 1_000 * requests / offered);
+  const phases = (survive === "none" ? [0] : [0, phaseMs]).map((fromMs) => ({ fromMs, settleMs }));
+  const readBacks = Math.min(READ_BACKS, puts, 1 - puts);
+  const stepsPerSecond = stepsPerSecondOf(question);
+  const zoneOf = zonesOf(shape.nodes, zones);
+  const nodes = zoneOf.map((zone, i) => ({ id: `n${i + 1}`, ...zones > 1 && { zone } }));
+  const scenario = parseScenario({
+    name: `${nameOf(shape)}, at ${Math.round(offered)} requests a second`,
+    seed,
+    nodes,
+    // All background work runs, as on real nodes.
+    config: clusterConfig(advice.configOf(shape)),
+    network: { latency },
+    disk: { load: "0", store: "0" },
+    // A queue of half a second, which only an overload fills.
+    ...!isLive && { capacity: { stepsPerSecond, queueMax: Math.ceil(500 + stepsPerSecond / 2) } },
+    workload: {
+      clients: 1,
+      openLoop: true,
+      think: `exp(${Number((offered * (1 - readBacks) / 1_000).toPrecision(6))})`,
+      operations: Math.round(offered * phases.length * phaseMs / 1_000),
+      keys: 1_000_000,
+      acts: { get: 1 - puts - readBacks, put: puts },
+      readBack: puts === 0 ? 0 : readBacks / puts,
+      ...routing === "any" ? { routing: "balancer" } : { routing: "primaries", failover: true },
+    },
+    durationMs: Math.min(86_400_000, 10 * phaseMs),
+    faults: nodes.filter((_, i) => isLost(i, survive, zones))
+      .map(({ id }) => ({ kind: "wipe", node: id, atMs: phaseMs, downMs: 86_400_000 })),
+  });
+  return { shape, question: { ...question, rate: offered }, scenario, phases, phaseMs };
 }
 
-/** A client is a generator, which either engine resumes when its request has ended. */
-type Client<T = void> = Generator<unknown, T, unknown>;
-
-interface Engine {
-  put(node: number, key: string): Client<Done>;
-  get(node: number, key: string): Client<Done>;
-  /** Starts the client, and lets the time until the next one pass. */
-  start(client: Client, pauseMs: number): unknown;
-  /** Until all clients have ended. */
-  drain(): unknown;
-  destroy(node: number): unknown;
-  close(): unknown;
-}
-
-/** The figures in calm, and after the failure if there is one. */
-export async function runTrial(plan: TrialPlan, context: PointContext): Promise<Estimates[]> {
-  const { nodes, zones, failure, config: { timeoutMs } } = plan;
-  const engine = context.engine === "live" ? await live(plan, context) : simulated(plan, context);
-  const all = Array.from({ length: nodes }, (_, node) => node);
-  let running = all;
-  let started = 0;
-  const total = (failure === "none" ? 1 : 2) * (CLIENTS_PER_PHASE + CLIENTS_UNCOUNTED);
-  const offer = async (clients: number): Promise<Phase> => {
-    const phase = new Phase(engine, timeoutMs, () => pick(context.random, running));
-    for (let i = 0; i < clients; i++) {
-      context.signal.throwIfAborted();
-      if (started % 100 === 0) context.onProgress(started / total);
-      await engine.start(phase.putAndGet(`k${started++}`), 2_000 / TRIAL_RATE);
-    }
-    return phase;
-  };
-  try {
-    await offer(CLIENTS_UNCOUNTED);
-    const calm = await offer(CLIENTS_PER_PHASE);
-    await engine.drain();
-    if (failure === "none") return [calm.estimates()];
-    const last = await offer(CLIENTS_UNCOUNTED);
-    const before = [...calm.acknowledged, ...last.acknowledged].slice(-CLIENTS_UNCOUNTED);
-    const left = all.filter((node) => !isLost(node, failure, zones));
-    // With no node left, clients still ask one.
-    if (left.length > 0) running = left;
-    await Promise.all(all.filter((node) => !left.includes(node)).map(engine.destroy));
-    const during = await offer(CLIENTS_PER_PHASE);
-    const readBack = new Phase(engine, timeoutMs, () => pick(context.random, running));
-    for (const key of before) await engine.start(readBack.get(key), 1_000 / TRIAL_RATE);
-    await engine.drain();
-    const kept = shareOf(readBack.found, before.length);
-    return [calm.estimates(), { ...during.estimates(), kept }];
-  } finally {
-    await engine.close();
-  }
-}
-
-class Phase {
-  readonly acknowledged: string[] = [];
-  found = 0;
-  private readonly getsMs: number[] = [];
-  private readonly putsMs: number[] = [];
-  private refused = 0;
-
-  constructor(
-    private readonly engine: Engine,
-    private readonly timeoutMs: number,
-    private readonly anyNode: () => number,
-  ) {}
-
-  *putAndGet(key: string): Client {
-    const put = yield* this.engine.put(this.anyNode(), key);
-    this.count(put, this.putsMs);
-    if (put.outcome !== "ok") return;
-    this.acknowledged.push(key);
-    yield* this.get(key);
-  }
-
-  *get(key: string): Client {
-    const got = yield* this.engine.get(this.anyNode(), key);
-    this.count(got, this.getsMs);
-    if (got.isFound === true) this.found++;
-  }
-
-  estimates(): Estimates {
-    const { getsMs, putsMs, found, refused } = this;
-    const [getMeanMs, getP99Ms] = latencyOfSamples(getsMs);
-    const [putMeanMs, putP99Ms] = latencyOfSamples(putsMs);
+/** The figures in calm, and after the failure if there is one, by their names. */
+export function figuresOf(
+  { scenario, phases, phaseMs }: Trial,
+  { history, checks }: ScenarioOutcome,
+  engine: Engine,
+): Record<string, Estimate>[] {
+  const lost = scenario.faults.flatMap((fault) => "node" in fault ? fault.node : []);
+  const isLeft = (node: string) => !lost.includes(node) || lost.length === scenario.nodes.length;
+  const all = history.operations.filter(({ healing }) => !healing);
+  const acknowledged = all.filter(({ kind, outcome }) => kind === "put" && outcome === "ok");
+  const putsOf = new Map(acknowledged.map((put) => [put.key, put]));
+  return phases.map(({ fromMs, settleMs }, phase) => {
+    const since = (ms: number) => ({ startedAt }: Operation) => startedAt >= ms * US_PER_MS;
+    const isLast = phase === phases.length - 1;
+    // The failure ends the requests in progress, and a client that has asked a lost node asks another.
+    const own = all.filter(({ endedAt, node }) =>
+      phase === 0 ? isLast || endedAt < phaseMs * US_PER_MS : isLeft(node)
+    );
+    const counted = own.filter(since(fromMs + settleMs));
+    const offered = phase === 0
+      ? counted
+      : own.filter(since(fromMs + (engine === "live" ? LIVE.killMs : 0)));
+    const timesOf = (kind: string): [Estimate, Estimate] =>
+      latencyOfRun(counted.filter((each) => each.kind === kind && !isRefused(each)).map(tookMs));
+    const [[getMeanMs, getP99Ms], [putMeanMs, putP99Ms]] = [timesOf("get"), timesOf("put")];
+    const readBacks = counted.filter(({ kind, key, startedAt, outcome }) => {
+      const sinceUs = startedAt - (putsOf.get(key)?.endedAt ?? Infinity);
+      return kind === "get" && outcome === "ok" && sinceUs >= 0 && sinceUs < US_PER_MS;
+    });
+    const fresh = readBacks.filter(({ key, returned }) =>
+      returned.includes(putsOf.get(key)?.id ?? 0)
+    );
+    const { found = 0, excused = 0 } = checks.find(({ name }) => name === "no-lost-write") ?? {};
     return {
       getMeanMs,
       getP99Ms,
       putMeanMs,
       putP99Ms,
-      fresh: shareOf(found, getsMs.length),
-      refused: shareOf(refused, refused + getsMs.length + putsMs.length),
+      fresh: shareOf(fresh.length, readBacks.length, SURE),
+      refused: shareOf(offered.filter(isRefused).length, offered.length, SURE),
+      ...phase > 0 &&
+        { kept: shareOf(acknowledged.length - found - excused, acknowledged.length, SURE) },
     };
-  }
-
-  /** A request that has timed out was not refused: it counts as a slow one. */
-  private count({ outcome, tookMs }: Done, timesMs: number[]): void {
-    if (outcome === "ok" || tookMs >= this.timeoutMs) timesMs.push(tookMs);
-    else this.refused++;
-  }
+  });
 }
 
-function simulated({ nodes, zones, latency, config }: TrialPlan, { seed }: PointContext): Engine {
-  const cluster = new SimulatedCluster({
-    nodes,
-    ...zones > 1 && { zones: zonesOf(nodes, zones) },
-    latency,
-    seed,
-    // All background work runs, as on real nodes.
-    config: clusterConfig(config),
-  });
-  const { ids, simulation } = cluster;
-  return {
-    put: (node, key) => cluster.put(ids[node] as string, key, btoa(key)),
-    *get(node, key) {
-      const read = yield* cluster.get(ids[node] as string, key);
-      return { ...read, isFound: read.values.length > 0 };
-    },
-    start(client, pauseMs) {
-      cluster.spawn(client as Steps<void>);
-      cluster.runFor(pauseMs);
-    },
-    drain: () => cluster.run(),
-    destroy: (node) => simulation.processes.destroy(simulation.machine(node)),
-    close() {},
-  };
+function tookMs({ startedAt, endedAt }: Operation): number {
+  return (endedAt - startedAt) / US_PER_MS;
 }
 
-async function live(plan: TrialPlan, { launch, seed }: PointContext): Promise<Engine> {
-  if (launch === undefined) throw new Error("the live engine needs a launcher");
-  const { zones, latency, config } = plan;
-  const { nodes, kill, close } = await launch({
-    nodes: plan.nodes,
-    ...zones > 1 && { zones: zonesOf(plan.nodes, zones) },
-    latency,
-    config,
-    seed: `${seed}`,
-  });
-  const at = (node: number) => nodes[node] as typeof nodes[number];
-  const clients: Promise<void>[] = [];
-  async function follow(client: Client): Promise<void> {
-    for (let step = client.next(); !step.done;) step = client.next(await step.value);
-  }
-  return {
-    *put(node, key) {
-      return (yield livePut(at(node).url, key, key)) as Done;
-    },
-    *get(node, key) {
-      return (yield liveGet(at(node).url, key)) as Done;
-    },
-    start(client, pauseMs) {
-      clients.push(follow(client));
-      return new Promise((resolve) => setTimeout(resolve, pauseMs));
-    },
-    drain: () => Promise.all(clients),
-    destroy: (node) => kill(at(node).id),
-    close,
-  };
+/** A request that has timed out was not refused: it counts as a slow one. */
+function isRefused(operation: Operation): boolean {
+  return operation.outcome !== "ok" && tookMs(operation) < operation.options.timeoutMs;
 }

@@ -16,15 +16,14 @@ import {
   CLUSTER_NODES_MAX,
   COPIES_MAX,
   harmOf,
-  LOAD_MAX,
-  loadOf,
   p99Of,
   type Shape,
   surelyFresh,
   type Target,
 } from "./advice.ts";
 import { type Prediction, TRIALS } from "./forwarded_wars.ts";
-import type { Failure } from "./question.ts";
+import { LOAD_MAX, loadAfterRemoval, loadOf, REMOVED_LOAD_MAX } from "./load.ts";
+import type { Failure, Question } from "./question.ts";
 
 /** "6 nodes, 3/2/2 strict". */
 export function nameOf({ nodes, n, r, w, sloppy }: Shape): string {
@@ -41,15 +40,23 @@ export function zonesOf(nodes: number, zones: number): string[] {
 
 /** The answer: the cluster, or what to relax. */
 export function answerFor(advice: Advice): string {
-  const { best, alternatives, question: { zones, survive } } = advice;
+  const { best, alternatives, withOwners, question } = advice;
+  const { zones, survive } = question;
+  const routed = withOwners &&
+    `let clients ask the owners, as the client library can (--routing owners): ${
+      nameOf(withOwners)
+    } then have a p99 of ${formatMs(p99Of(withOwners.calm, question))}`;
   if (best !== null) {
     const { nodes, n, r, w, sloppy } = best;
     return `Use ${plural(nodes, "node")}${zones > 1 ? ` in ${zones} zones` : ""} with N=${n}, ` +
-      `R=${r}, W=${w} and ${sloppy ? "sloppy" : "strict"} quorums.`;
+      `R=${r}, W=${w} and ${sloppy ? "sloppy" : "strict"} quorums.${
+        routed ? ` Or ${routed}.` : ""
+      }`;
   }
   const fewest = alternatives[0]?.misses.length;
   const ways = alternatives.filter(({ misses }) => misses.length === fewest)
-    .map((each) => listed(each.misses.map((target) => wayOut(target, each))));
+    .map((each) => listed(each.misses.map((target) => wayOut(target, each, question))));
+  if (routed) ways.unshift(routed);
   const why = survive === "zone" && zones < 3
     ? ", as surviving a zone takes three. Ask again with three zones; or"
     : ":";
@@ -105,6 +112,7 @@ function costs(best: Candidate, { predict, question }: Advice): SummaryPart {
     };
   };
   const during: Prediction = predict(best, survive);
+  const removed = survive === "none" ? null : loadAfterRemoval(best, question);
   const notes = [
     r + w <= n
       ? "Reads and writes need not overlap, so reads can be stale."
@@ -112,7 +120,13 @@ function costs(best: Candidate, { predict, question }: Advice): SummaryPart {
       ? "Reads overlap writes unless stand-ins take over, as in a partition."
       : "Every read sees every acknowledged write; a node that is cut off refuses requests.",
     ...w === 1 ? ["With W=1, one lost disk loses the writes that only it has stored."] : [],
-    ...p99Ms !== "" && p99Of(during) > Number(p99Ms)
+    ...best.grown ? ["Fewer nodes would carry the load, but their queues miss the p99."] : [],
+    ...removed === null ? [] : [
+      `If a lost node is removed and not replaced, the others of its zone use ${
+        formatShare(removed.requests)
+      } of their rate and ${formatShare(removed.keys)} of their keys.`,
+    ],
+    ...p99Ms !== "" && p99Of(during, question) > Number(p99Ms)
       ? [`During the failure, p99 is above your ${formatSpan(Number(p99Ms))}.`]
       : [],
   ];
@@ -142,7 +156,7 @@ function missOf(target: Target, candidate: Candidate, { question }: Advice): str
 }
 
 /** The change of the question with which the candidate meets the target. */
-function wayOut(target: Target, candidate: Candidate): string {
+function wayOut(target: Target, candidate: Candidate, question: Question): string {
   const { survives, nodes, calm } = candidate;
   switch (target) {
     case "size":
@@ -150,7 +164,7 @@ function wayOut(target: Target, candidate: Candidate): string {
         `with at most ${CLUSTER_NODES_MAX}`;
     case "p99":
       // Rounded up, so that the advice can be followed.
-      return `allow a p99 of ${Number((1.05 * p99Of(calm)).toPrecision(2))} ms`;
+      return `allow a p99 of ${Number((1.05 * p99Of(calm, question)).toPrecision(2))} ms`;
     case "fresh":
       return `accept ${Math.floor(1_000 * surelyFresh(candidate)) / 10}% fresh reads`;
     case "survive":
@@ -159,7 +173,7 @@ function wayOut(target: Target, candidate: Candidate): string {
 }
 
 export function assumptionsFor({ question }: Advice): string[] {
-  const { rate, nodeRate, nodeKeys, zones, zoneLatency, survive } = question;
+  const { rate, puts, routing, nodeRate, nodeKeys, zones, zoneLatency, survive } = question;
   const between = zones === 1
     ? zoneLatency === "" ? "" : " There is one zone, so the latency between zones is not used."
     : zoneLatency === ""
@@ -169,17 +183,32 @@ export function assumptionsFor({ question }: Advice): string[] {
     `A node sustains ${formatCount(nodeRate)} requests a second and ${
       plural(nodeKeys, "key")
     }, and uses at most ${percent(LOAD_MAX)} of either` +
-    `${survive === "none" ? "" : " after the failure"}. The ${
-      plural(rate, "request")
-    } a second are spread over many keys. The headroom must also cover forwards, which add up to a quarter to the work. N above 3 costs N/3 times as much, and N up to ${COPIES_MAX} is tried.`,
-    `Clients ask any running node, which forwards to an owner. Times count from that node, and only messages take time: disks and queues add to them.${between}`,
+    `${survive === "none" ? "" : " after the failure"}${
+      zones > 1 && survive !== "none"
+        ? `, or ${percent(REMOVED_LOAD_MAX)} of its rate after a removal`
+        : ""
+    }. The headroom must also cover forwards, which add up to a quarter to the work, and the ring, whose busiest node can have an eighth more. N above 3 costs N/3 times as much, and N up to ${COPIES_MAX} is tried.`,
+    `Of the ${plural(rate, "request")} a second, ${percent(puts)} are puts, spread over many keys.`,
+    `The size of values and the speed of disks are not modelled, and count only through a node's rate. To measure that, start three nodes with 3/2/2 on machines of your kind, run \`${
+      commandLine(`load URL… --clients 64 --workload ${workloadFor(puts)} --value-bytes SIZE`)
+    }\`, and give a third of its rate as --node-rate.`,
+    `${
+      routing === "any"
+        ? "Clients ask any running node, which forwards to an owner"
+        : 'Clients ask an owner (routing: "partition-aware"), which may be in another zone than they are'
+    }. Times count from that node, and include messages and the nodes' queues.${between}`,
     `Latency and freshness are drawn ${
       formatCount(TRIALS)
-    } times (WARS with forwards). Their targets hold in calm.`,
+    } times (WARS with forwards and queues). Their targets hold in calm.`,
     ...survive === "none" ? [] : [
       "Lost machines refuse connections, and clients fail over. Requests in progress on them can end without a result, and silent machines delay requests until gossip has noticed them.",
     ],
   ];
+}
+
+/** The workload of `load` with the next higher share of puts. */
+function workloadFor(puts: number): string {
+  return puts === 0 ? "gets" : puts <= 0.05 ? "B" : puts <= 0.5 ? "A" : "puts";
 }
 
 function percent(share: number): string {

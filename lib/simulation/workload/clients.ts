@@ -14,7 +14,7 @@ import type { Scenario } from "../scenario/scenario.ts";
 import type { ClientOutcome } from "../world/tasks.ts";
 import type { World } from "../world/world.ts";
 import type { History, Operation, OperationEnd, OperationStart } from "./history.ts";
-import { type Act, ACTS, type ScriptedOperation } from "./workload_plan.ts";
+import { type Act, ACTS, type MixedWorkload, type ScriptedOperation } from "./workload_plan.ts";
 import { mayServeElsewhere } from "../../dynamo/types/errors.ts";
 import { isStopped } from "../faults/faults.ts";
 
@@ -86,16 +86,38 @@ export class Clients {
   draw(world: Pick<World, "ring">, index: number, nowUs: number): PlannedOperation {
     const { workload } = this.scenario;
     if (workload.kind !== "mix") throw new Error("Only a mixed workload has random operations");
-    const { random, home } = this.client(index);
+    const { random } = this.client(index);
     const act = drawAct(random, workload.acts);
     const number = random.uint32() % workload.keys;
-    const key = this.keyNames[number] ??= `k${number}`;
-    const options = pick(random, workload.options);
-    const node = workload.routing === "sticky"
+    return this.routed(world, index, nowUs, act, this.keyNames[number] ??= `k${number}`);
+  }
+
+  /** The get that follows this operation at once; null if none does. */
+  readBack(world: Pick<World, "ring">, ended: Operation): PlannedOperation | null {
+    const { workload } = this.scenario;
+    const { client, kind, outcome, key, endedAt } = ended;
+    if (workload.kind !== "mix" || !workload.readBack || kind !== "put" || outcome !== "ok") {
+      return null;
+    }
+    const isDue = this.client(client).random.float() < workload.readBack;
+    return isDue ? this.routed(world, client, endedAt, "get", key) : null;
+  }
+
+  private routed(
+    world: Pick<World, "ring">,
+    index: number,
+    nowUs: number,
+    act: Act,
+    key: string,
+  ): PlannedOperation {
+    const { routing, options: choices } = this.scenario.workload as MixedWorkload;
+    const { random, home } = this.client(index);
+    const options = pick(random, choices);
+    const node = routing === "sticky"
       ? home
-      : workload.routing === "any"
+      : routing === "any"
       ? pick(random, this.scenario.nodes).id
-      : workload.routing === "balancer"
+      : routing === "balancer"
       ? pick(random, this.running(world, nowUs))
       : pick(random, world.ring.primariesOfKey(key));
     return { act, key, node, options };

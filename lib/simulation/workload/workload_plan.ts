@@ -44,7 +44,7 @@ type Routing =
   | "balancer";
 export const ROUTINGS: readonly Routing[] = ["any", "sticky", "primaries", "balancer"];
 
-interface MixedWorkload {
+export interface MixedWorkload {
   readonly kind: "mix";
   /** The number of clients. Each one has one operation in progress at a time, unless `openLoop`. */
   readonly clients: number;
@@ -65,6 +65,8 @@ interface MixedWorkload {
   readonly routing: Routing;
   /** A request that a node has not served goes to another one, if the client library would send it. */
   readonly failover?: true;
+  /** The share of the acknowledged puts whose key is read at once, by an operation of its own. */
+  readonly readBack?: number;
   /** Each operation takes a random one of these. */
   readonly options: readonly RequestOptions[];
   /** A client gives up this long after its request's timeout. */
@@ -176,6 +178,7 @@ function readMix(fields: Fields, config: ClusterConfig) {
     acts: readActs(fields),
     routing: fields.oneOf("routing", ROUTINGS, "any"),
     ...fields.boolean("failover", false) && { failover: true as const },
+    ...fields.has("readBack") && { readBack: fields.number("readBack", 0, 1) },
     options: options.length === 0 ? [{}] : options,
   };
 }
