@@ -1,7 +1,7 @@
 /** `admin status`: a row for each member, and whether the cluster is healthy. */
 import { asFailure, ClusterError } from "../../cluster/client/cluster_error.ts";
 import { survey } from "../../cluster/client/loss.ts";
-import { findingsOf, isHealthy, NO_ANSWER } from "../../lib/health/findings.ts";
+import { findingsOf, NO_ANSWER } from "../../lib/health/findings.ts";
 import type { TransfersState } from "../../lib/dynamo/types/admin.ts";
 import type { KvAccess } from "../../lib/node_api/kv_access.ts";
 import type { NodeStatus } from "../../lib/node_api/routes.ts";
@@ -72,7 +72,7 @@ export async function status(access: Access, flags: { readonly strict?: true }):
   const findings = findingsOf({ ...view, members: new Map(reports) }, askerOf(access, surveyed));
   const lefts = [...transfers.values()].flatMap((each) => "left" in each ? each.left : []);
   const transfersLeft = lefts.length === 0 ? null : Math.max(...lefts);
-  const healthy = isHealthy(findings);
+  const healthy = !findings.some(({ grave }) => grave);
   const facts = { cluster: name, clusterId, n, r, w, transfersLeft, ...lossFields(losses) };
   const notes = [
     ...transfersLeft ? [`${plural(transfersLeft, "transfer")} left.`] : [],

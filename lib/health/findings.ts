@@ -68,8 +68,10 @@ export const NO_ANSWER: Finding = {
   grave: true,
 };
 
-export function isHealthy(findings: readonly Finding[]): boolean {
-  return !findings.some(({ grave }) => grave);
+/** The simulator asks this often, and a member's condition needs no words to be grave. */
+export function isHealthy(view: ClusterView, asker: Asker): boolean {
+  return [...view.members.values()].every((report) => conditionOf(report) === null) &&
+    !findingsOf(view, asker).some(({ grave }) => grave);
 }
 
 function losses({ losses: { lost, doubtful, missing } }: Situation): Seen[] {
@@ -116,10 +118,11 @@ function ownedBy(nodes: readonly NodeId[], { ranges }: ClusterView): RangeView[]
 /** What keeps members from serving. Each range that fails is told once, with its first cause. */
 function outages(it: Situation): Seen[] {
   const { view, asker: { config } } = it;
+  const causes = [...conditions(it), ...shortages(it)];
+  const others = [...cuts(it), ...keyLimits(it)];
+  if (causes.length === 0) return others;
   const all = costOf(view, config);
   const told = new Set<RangeView>();
-  const causes = [...conditions(it), ...shortages(it)];
-  const others = [...cuts(it, all), ...keyLimits(it)];
   const isAlone = others.length === 0 && it.losses.lost.starts.length === 0 &&
     it.membersIn(...Object.keys(OWN_FAILURES) as Condition[]).length === 0 &&
     it.membersIn(null, "recovering", "copies-refused").length > 0;
@@ -265,7 +268,7 @@ function shortages(it: Situation): Cause[] {
 }
 
 /** What a cut costs depends on the member that a client asks, so the worst one is told. */
-function cuts(it: Situation, without: Cost): Seen[] {
+function cuts(it: Situation): Seen[] {
   const { view, asker: { config } } = it;
   // A peer that is heard of counts as up, even if no call gets through to it.
   const oneWay = it.out.length === 0 ? it.warnings(["peer-unreachable"]) : [];
@@ -274,6 +277,7 @@ function cuts(it: Situation, without: Cost): Seen[] {
   );
   const nodes = [...new Set([...said, ...oneWay].map(([id]) => id))];
   if (nodes.length === 0) return [];
+  const without = costOf(view, config);
   const [worst] = [...it.cuts].map(([id, peers]) => {
     const cost = costOf(view, config, (peer) => !peers.includes(peer));
     const gets = cost.unreadable.filter((range) => !without.unreadable.includes(range));

@@ -1,5 +1,5 @@
 import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
-import { findingsOf } from "./findings.ts";
+import { findingsOf, isHealthy } from "./findings.ts";
 import { risksOf } from "./risks.ts";
 import { type ClusterView, lossOf, type MemberReport, shortfallWithout } from "./health.ts";
 
@@ -104,6 +104,7 @@ Deno.test("health: each fault alone makes a cluster unhealthy", () => {
   ];
   for (const [changes, expected] of cases) {
     const grave = findingsOf(viewWith(changes), ASKER).filter(({ grave }) => grave);
+    equal(isHealthy(viewWith(changes), ASKER), expected.length === 0);
     deepEqual(
       grave.map(({ code, nodes }) => `${code} ${nodes}`),
       expected,

@@ -3,7 +3,7 @@ import { W_MIN } from "../dynamo/recovery/doubts.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
 import type { MembershipAct, MembershipPlan } from "../dynamo/types/membership_plan.ts";
 import { formatRanges, listed } from "../text/format.ts";
-import { findingsOf, isHealthy } from "./findings.ts";
+import { isHealthy } from "./findings.ts";
 import { type ClusterView, type RangeView, shareOf } from "./health.ts";
 import { startsOf } from "./losses.ts";
 import { type Asker, predicated, sentences, Situation, storeExport } from "./situation.ts";
@@ -70,7 +70,7 @@ export const OVERWRITING_A_LOSS = "ranges are lost or in doubt, and a plain impo
  */
 export function overwriteAdvice(view: ClusterView, asker: Asker, isOfStore: boolean): string {
   const stays = "Those changes are newer than the file, and stay.";
-  if (isOfStore || !isHealthy(findingsOf(view, asker))) return stays;
+  if (isOfStore || !isHealthy(view, asker)) return stays;
   return `${stays} Only if they were a mistake, save them with ${
     new Situation(view, asker).admin("export --out before-restore.jsonl")
   }, choose the keys with --key or --prefix, and add --overwrite. That brings deleted keys back, ` +

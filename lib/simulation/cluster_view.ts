@@ -7,7 +7,7 @@ import {
   rangeViewsOf,
   shortfallWithout,
 } from "../health/health.ts";
-import { findingsOf, isHealthy } from "../health/findings.ts";
+import { isHealthy } from "../health/findings.ts";
 import type { Replica } from "../dynamo/replica.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
 import type { Machine } from "./world/machine.ts";
@@ -64,7 +64,7 @@ export function verdictOn(world: World, turn: number): Verdict | null {
   const id = members[turn % members.length] as NodeId;
   return {
     at: world.now,
-    isHealthy: isHealthy(findingsOf(view, world.initialConfig)),
+    isHealthy: isHealthy(view, world.initialConfig),
     safeToStop: shortfallWithout(id, view, world.initialConfig.config) === null ? id : null,
     running: members.filter((each) => view.members.get(each) !== null),
     era: Math.max(

@@ -1,7 +1,7 @@
 /** W disks of a range are missing at once: when that is a doubt, what waits for it, and how it ends. */
 import assert from "node:assert/strict";
 import { each, KEYS, play, scenarioOf } from "../../tests/scripted_run.ts";
-import { findingsOf, isHealthy } from "../health/findings.ts";
+import { isHealthy } from "../health/findings.ts";
 import { doubtOf } from "../health/health.ts";
 import { clusterViewOf } from "./cluster_view.ts";
 
@@ -33,7 +33,7 @@ function afterLag(faults: object[], { nodes = 3, config = {}, endMs = 20_000 } =
   const view = (ms: number) => clusterViewOf(story.until(ms))!;
   return {
     ...story,
-    isHealthy: (ms: number) => isHealthy(findingsOf(view(ms), story.run.scenario)),
+    isHealthy: (ms: number) => isHealthy(view(ms), story.run.scenario),
     missing: (ms: number) => [...new Set(doubtOf(view(ms)).missing.map(({ id }) => id))],
     ranges: (ms: number) => doubtOf(view(ms)).starts.length,
     era: (ms: number) => story.until(ms).machine(0).replica!.membership.era,
