@@ -307,9 +307,10 @@ Deno.test("advice: bad days of two faults end healthy, with all that has survive
 });
 
 Deno.test("advice: the share that the findings name is the share in which requests fail", () => {
+  const outage = { site: siteWithKeys(1), story: "three of five are down" };
+  for (const id of LOSERS) outage.site.stop(id);
   let costly = 0;
-  for (const seed of DAYS) {
-    const { site, story } = badDay(seed);
+  for (const { site, story } of [outage, ...DAYS.map(badDay)]) {
     site.pass(3_000);
     const { findings, world: { ring } } = site;
     // What these cost depends on the member that is asked, or on the key.
