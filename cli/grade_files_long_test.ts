@@ -169,3 +169,76 @@ Deno.test("grade: bombs, links and names that climb are named, and the rest is g
     assert.equal(named.length, reasons.length);
     assert.ok(!existsSync(outside));
   }));
+
+Deno.test("grade: folders, short numbers and a student's own files are not Canvas's", () =>
+  withDirectory(async (dir) => {
+    await handIn(dir, {
+      "cs_101_7001_ada/quorum.ts": RIGHT,
+      "cs_101_2_bob.zip": await zipped({ "quorum.ts": WRONG }),
+      "cs_101_2026_cy.zip": await zipped({ "quorum.ts": RIGHT }),
+      "jo/lab_301_5555_quorum.ts": RIGHT,
+      "ka.zip": await zipped({ "lab/lab_301_5555_quorum.ts": WRONG }),
+      "monday/lee_402_1002_quorum.ts": RIGHT,
+      "monday/mo_403_1003_quorum.ts": WRONG,
+      "submissions (1).zip": await zipped({ "ned_404_1004_quorum.ts": RIGHT }),
+    });
+    assert.deepEqual(results((await graded(dir)).rows, "quorum"), [
+      "cs_101_2026_cy: pass",
+      "cs_101_2_bob: fail",
+      "cs_101_7001_ada: pass",
+      "jo: pass",
+      "ka: fail",
+      "lee: pass",
+      "mo: fail",
+      "ned: pass",
+    ]);
+  }));
+
+Deno.test("grade: where a class is taken for one student, each solution has a mark or a row", () =>
+  withDirectory(async (dir) => {
+    await handIn(dir, {
+      "class.zip": await zipped({ "ada/quorum.ts": RIGHT, "bob/quorum.ts": WRONG }),
+      "gradebook.zip": await zipped({ "Lab_cy_quorum.ts": RIGHT, "Lab_di_quorum.ts": WRONG }),
+      "monday/ed/all.ts": `${RIGHT}\nexport const compare = () => "equal";`,
+      "monday/ed/answers.csv": "lesson,answer\n",
+      "monday/flo/quorum.ts": WRONG,
+      "monday/flo/answers.csv": "lesson,answer\n",
+      "tuesday/gus/a.json": work("Gus"),
+      "tuesday/gus/quorum.ts": RIGHT,
+      "tuesday/hal/a.json": work("Hal"),
+      "tuesday/hal/quorum.ts": WRONG,
+      // These are versions of one student's work.
+      "una/quorum.ts": WRONG,
+      "una/quorum (1).ts": RIGHT,
+      "una/a.json": work("Una"),
+      "una/answers.csv": "lesson,answer\n",
+      "vi_401_1001_first.ts": WRONG,
+      "vi_401_1002_second.ts": RIGHT,
+    });
+    const { rows, of } = await graded(dir);
+    const named = rows.filter((row) => row[1] === "file").map((row) => row[3].split("'")[1]);
+    const ungraded = [
+      "class.zip/ada/quorum.ts",
+      "gradebook.zip/Lab_cy_quorum.ts",
+      "monday/ed/answers.csv",
+      "monday/ed/all.ts",
+    ];
+    assert.deepEqual(named, ungraded.map((path) => join(dir, path)));
+    assert.match(of(`tuesday (${join(dir, "tuesday/gus/a.json")})`, "quorum"), /^pass/);
+    assert.match(of(`tuesday (${join(dir, "tuesday/hal/a.json")})`, "quorum"), /^fail/);
+  }));
+
+Deno.test("grade: a teacher's copy judges the answer to it, not an earlier one to the built-in", () =>
+  withDirectory(async (dir) => {
+    const right = (question.right + 1) % question.answers.length;
+    const answers = [
+      { lesson: id, answer: question.answers[question.right] },
+      { lesson: id, answer: question.answers[right], own: true },
+    ];
+    await handIn(dir, {
+      "own/copy.json": JSON.stringify({ ...LESSONS[0], question: { ...question, right } }),
+      "a.json": JSON.stringify({ ...JSON.parse(work("Ada")), answers }),
+    });
+    const { of } = await grade(dir, "--lessons", join(dir, "own"));
+    assert.equal(of("Ada", QUESTION), `pass: Answered: ${question.answers[right]}`);
+  }));

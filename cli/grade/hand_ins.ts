@@ -1,5 +1,5 @@
 /** Decides which file of a student counts for each task, and leaves no file without a row. */
-import { parse } from "node:path";
+import { dirname, parse, sep } from "node:path";
 import type { Lesson } from "../../islands/lesson/lesson.ts";
 import { listed, shorten } from "../../lib/text/format.ts";
 import { LADDER } from "../exercise/ladder.ts";
@@ -18,7 +18,7 @@ export interface Job {
   readonly note?: string;
 }
 
-/** The task of a row that names a file which is not understood. */
+/** The task of a row that names a file which is not understood or not graded. */
 export const FILE_TASK = "file";
 /** Copying and unpacking give files times that differ by less than this, in no useful order. */
 const SAME_TIME_MS = 60_000;
@@ -59,6 +59,22 @@ function jobFor(student: string, tasks: string[], [file, ...others]: HandedFile[
   return { student, tasks, note, file: source === undefined ? failed(problem) : { source, path } };
 }
 
+const isBeside = (file: HandedFile, other: HandedFile) =>
+  file.entry.path.startsWith(dirname(other.entry.path) + sep);
+
+/** Names each file that does not count and may be another student's: a "student" can be a class. */
+function passedOver(what: string, [graded, ...others]: HandedFile[]): string[] {
+  if (graded === undefined) return [];
+  const isVersion = ({ upload, entry, named, work }: HandedFile) =>
+    upload.serial !== graded.upload.serial ||
+    dirname(entry.path) === dirname(graded.entry.path) &&
+      (named || work?.name || entry.name === "answers.csv");
+  return others.filter((file) => !file.problem && !isVersion(file)).map(({ entry }) =>
+    `Not graded for ${what}: '${entry.path}', because '${graded.entry.path}' counts. ` +
+    "If they are by two students, put a folder for each at the top."
+  );
+}
+
 /** Each student's files, by the name for the CSV file. Those of nobody have the empty name. */
 function byStudent(uploads: readonly Upload[], files: readonly HandedFile[]) {
   const namesakes = Map.groupBy(uploads, ({ student }) => student);
@@ -96,9 +112,6 @@ export function jobsFor(
   const steps = LADDER.some(({ name }) => files.some(isFor(name))) ? LADDER : [];
   return byStudent(uploads, files).flatMap(([student, own]) => {
     const saved = latestFirst(own.filter(({ isSaved }) => isSaved));
-    const code = steps.map(({ name }) =>
-      [name, latestFirst(own.filter(isFor(name)), name)] as const
-    );
     // Anybody can type any name, so only a folder or a platform shows that two files have one author.
     const typed = new Set(
       saved.map(({ upload, work }) => upload.id === "" && work?.name).filter(Boolean),
@@ -108,13 +121,23 @@ export function jobsFor(
     const authors: [string, HandedFile[]][] = areApart
       ? saved.map((file) => [`${student} (${file.entry.path})`, [file]])
       : [[student, saved]];
+    const choices = authors.sort(([a], [b]) => a < b ? -1 : 1).flatMap(([name, works]) => {
+      // Code that lies only with another author's saved work is that author's.
+      const code = own.filter((file) =>
+        works.some((work) => isBeside(file, work)) || !saved.some((work) => isBeside(file, work))
+      );
+      return [
+        ...lessonTasks.map((tasks) => ({ name, tasks, what: "the lessons", versions: works })),
+        ...steps.map(({ name: what }) => (
+          { name, tasks: [what], what, versions: latestFirst(code.filter(isFor(what)), what) }
+        )),
+      ];
+    });
     const marks = student === ""
       ? []
-      : authors.sort(([a], [b]) => a < b ? -1 : 1).flatMap(([name, works]) => [
-        ...lessonTasks.map((tasks) => jobFor(name, tasks, works)),
-        ...code.map(([step, versions]) => jobFor(name, [step], versions)),
-      ]);
-    const graded = [...authors, ...code].map(([, [file]]) => file);
+      : choices.map(({ name, tasks, versions }) => jobFor(name, tasks, versions));
+    const graded = choices.map(({ versions }) => versions[0]);
+    const ungraded = new Set(choices.flatMap(({ what, versions }) => passedOver(what, versions)));
     const problems = own.flatMap((file) => {
       if (!graded.includes(file)) return file.problem ?? [];
       const unknown = shorten(listed(file.work ? unknownLessons(file.work, lessons) : []), 200);
@@ -123,7 +146,11 @@ export function jobsFor(
     });
     return [
       ...marks,
-      ...problems.map((text) => ({ student, tasks: [FILE_TASK], file: failed(text) })),
+      ...[...ungraded, ...problems].map((text) => ({
+        student,
+        tasks: [FILE_TASK],
+        file: failed(text),
+      })),
     ];
   });
 }

@@ -48,20 +48,24 @@ export function lessonChecks(lessons: readonly Lesson[]): Map<string, Check> {
   return new Map(lessons.flatMap((lesson) => {
     const { id, question, task } = lesson;
     const isBuiltIn = [...LESSONS, ...EXERCISES].includes(lesson);
-    const isFor = (entry: Entry) => entry.lesson === id;
+    // Only without work that is marked for this lesson does other work with its id count.
+    const meant = (entries: readonly Entry[]) => {
+      const all = entries.filter((entry) => entry.lesson === id);
+      const marked = all.filter(({ own }) => (own === true) !== isBuiltIn);
+      return marked.length > 0 ? marked : all;
+    };
     const isForCopy = (entry: Entry | undefined) => isBuiltIn && entry?.own === true;
     // The first answer counts: later ones were given after the run was seen. An answer that the
     // question does not offer was given to another lesson with this id.
-    const fits = (entry: Entry) =>
-      isFor(entry) && !isForCopy(entry) && question.answers.includes(entry.answer as string);
-    const first = ({ answers }: SavedWork) => answers.find(fits) ?? answers.find(isFor);
+    const fits = (entry: Entry) => question.answers.includes(entry.answer as string);
+    const first = ({ answers }: SavedWork) => meant(answers).find(fits) ?? meant(answers)[0];
     const checks: [string, Check][] = [
       [
         `question:${id}`,
         (work) => isForCopy(first(work)) ? COPY : gradeAnswer(question, first(work)),
       ],
       [`task:${id}`, (work) => {
-        const [answer, attempt] = [first(work), work.tasks.findLast(isFor)];
+        const [answer, attempt] = [first(work), meant(work.tasks).at(-1)];
         if (isForCopy(attempt)) return COPY;
         const isForeign = attempt !== undefined && answer !== undefined && !fits(answer);
         return isForeign && !isForCopy(answer)

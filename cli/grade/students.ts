@@ -14,16 +14,15 @@ export interface Upload {
   readonly entry: Entry;
 }
 
-const PLATFORMS = [
-  // Moodle: `Ada Byron_501_assignsubmission_file`, a folder or the beginning of a file's name.
-  /^(?<student>[^/]+)_(?<id>\d+)_assignsubmission_[a-z]+_?(?<name>.*)$/s,
-  // Canvas: `byronada_LATE_401_8801_quorum.ts`. A date, as in `ada_2026_03_02.csv`, is none.
-  /^(?<student>[^_/]+(_[^\d_/]+)*?)(_LATE|[_-]late)?_(?!20\d\d_\d\d_)(?<id>\d+)_((?<serial>\d+)_|(?=(text|link)\.html))(?<name>.+)$/s,
-];
+/** `Ada Byron_501_assignsubmission_file`, a folder or the beginning of a file's name. */
+const MOODLE = /^(?<student>[^/]+)_(?<id>\d+)_assignsubmission_[a-z]+_?(?<name>.*)$/s;
+/** `byronada_LATE_401_8801_quorum.ts`, always a file. Its numbers are long, and no part of a date. */
+const CANVAS =
+  /^(?<student>[^_/]+(_[^\d_/]+)*?)(_LATE|[_-]late)?_(?<id>\d{3,})_((?!20\d\d_)(?<serial>\d{3,})_|(?=(text|link)\.html))(?<name>.+)$/s;
 const WRAPPERS_MAX = 4;
 
 function fromPlatform(entry: Entry): Upload | undefined {
-  const found = PLATFORMS.map((pattern) => pattern.exec(entry.name)?.groups).find(Boolean);
+  const found = (MOODLE.exec(entry.name) ?? (entry.list ? null : CANVAS.exec(entry.name)))?.groups;
   if (found === undefined) return undefined;
   const { student = "", id = "", serial = 0, name = "" } = found;
   return { student, id, serial: Number(serial), entry: { ...entry, name } };
@@ -38,9 +37,13 @@ async function classIn(entry: Entry, isAlone: boolean, depth = 1): Promise<Entry
   // The walk names what cannot be opened.
   const inner = await entriesIn(entry).catch((): Entry[] => []);
   if (LADDER.some((step) => inner.some(({ name }) => name === `${step.name}.ts`))) return undefined;
-  if (inner.filter(fromPlatform).length * 2 > inner.length) return inner;
-  if (inner.length === 1) return await classIn(inner[0] as Entry, isAlone, depth + 1);
   const named = (pattern: RegExp) => inner.filter(({ name }) => pattern.test(name)).length;
+  const students = inner.flatMap((each) => fromPlatform(each)?.student ?? []);
+  // A student's own files may look like those of one student in Canvas's `submissions.zip`.
+  const isDownload = new Set(students).size > 1 || named(MOODLE) > 0 || isAlone ||
+    /^submissions/i.test(entry.name);
+  if (isDownload && students.length * 2 > inner.length) return inner;
+  if (inner.length === 1) return await classIn(inner[0] as Entry, isAlone, depth + 1);
   const isMany = inner.filter(holdsFiles).length > 1 || named(/^dynamo-work/) > 1;
   const isPacked = isZip(entry) || !entry.isOnDisk;
   return isAlone && isPacked && isMany && named(/\.[jt]s$/) === 0 ? inner : undefined;
