@@ -41,7 +41,9 @@ const LOADS: Subject = {
   isOther,
   isNever: (column) =>
     namesLatency(column.head) || hasShortUnit(column.head) ||
-    named(/\bp\d\d|\b(id|port|status|code)$|^http req /)(column) || /\d%/.test(column.head) ||
+    named(/\b(id|port|status|code)$|^http req (\w+ing|blocked|tls|failed)/)(column) ||
+    // Percentiles, but not hosts such as web-p01.
+    named(/\bt?p\d\d/)(column) && !/\w-p[0-4]/.test(column.head) || /\d%/.test(column.head) ||
     // Unix times, as in a list of requests.
     (column.head === "" || namesTime(column)) && !namesLoad(column) &&
       /^1\d{9}/.test(column.first[0] ?? ""),

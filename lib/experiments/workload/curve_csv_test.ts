@@ -210,3 +210,17 @@ Deno.test("k6's requests are added up by the second, whatever its timeFormat", (
     assert.equal(readCurveCsv(text, "c").curve, "0:1,1:3,2:2", finer);
   }
 });
+
+for (
+  const [head, row] of [
+    ["time,rps,errors,p50,p99", "177235920T000000000,L,0,5,20"],
+    ["timestamp,elapsed,requests,success", "177235920T,T,L,299"],
+    ["Time,http_req_rate", "T,L"],
+    ["Time,web-p01", "T,L"],
+  ] as const
+) {
+  Deno.test(`curve files: a plain table is read as one: ${head}`, () => {
+    const rows = ["300", "700"].map((load, i) => row.replaceAll("T", `${i}`).replace("L", load));
+    assert.match(readCurveCsv([head, ...rows].join("\n"), "c").about, /300 to 700;.* a table\./);
+  });
+}

@@ -12,8 +12,8 @@ export interface Format {
   readonly name: string;
   /** Matches near the start or the end of the text, or the line `file: NAME`. */
   readonly signature: RegExp;
-  /** Null if the text lacks what is needed. A format without a reader is refused. */
-  readonly read?: (text: string) => Table | null;
+  /** Null if the text lacks what is needed; false if it is not the tool's. Without one: refused. */
+  readonly read?: (text: string) => Table | null | false;
   /** The way to a file that can be read. */
   readonly advice?: string;
   readonly kind?: "round trips";
@@ -30,6 +30,12 @@ export interface Format {
   readonly counters?: RegExp;
 }
 
+/** Rows alone are a weak signature: under heads, they are a tool's only if the heads are its own. */
+const headless = (own?: RegExp) => (text: string) => {
+  const table = readTable(text);
+  return (table.head === null || own?.test(table.head.cells.join()) === true) && table;
+};
+
 const K6 = {
   name: "k6",
   unit: "ms",
@@ -37,12 +43,13 @@ const K6 = {
   failed: { "expected response": /^false$/i, "status": /^0$/ },
   counters: /^(http_reqs|iterations|data_sent|data_received)$/,
 } as const;
-const JMETER = { name: "JMeter", read: readTable, unit: "ms" } as const;
+const JMETER = { name: "JMeter", unit: "ms" } as const;
+const NO_ANSWER = /^(0+|5\d\d)$/;
 const CURL = {
   name: "curl",
   unit: "s",
   latencies: ["time total"],
-  failed: { "http code": /^(0+|5\d\d)$/ },
+  failed: { "http code": NO_ANSWER, "response code": NO_ANSWER },
 } as const;
 const YCSB = {
   name: "YCSB",
@@ -51,7 +58,7 @@ const YCSB = {
   writes: ["update", "insert"],
 } as const;
 
-/** The first signature that matches decides. */
+/** The first format that fits decides. */
 const FORMATS: readonly Format[] = [
   { ...K6, signature: /^(?=.*metric.?name)(?=.*timestamp).*metric.?value/im, read: readTable },
   {
@@ -63,7 +70,9 @@ const FORMATS: readonly Format[] = [
   },
   {
     ...JMETER,
-    signature: /^(?=.*\btime.?stamp\b)(?=.*\belapsed\b).*\b(label|success)\b/im,
+    signature:
+      /^(?=.*\btime.?stamp\b)(?=.*\belapsed\b).*\b(elapsed\W+label|label\b.*\bresponse.?code|success\b.*\n.*\b(true|false|wahr|falsch))\b/im,
+    read: readTable,
     latencies: ["elapsed"],
     failed: { success: /^(false|falsch)$/i },
     sentAt: "timestamp",
@@ -71,6 +80,7 @@ const FORMATS: readonly Format[] = [
   {
     ...JMETER,
     signature: /^\d{13},\d+(,[^,\n]*){5},(true|false),/m,
+    read: headless(),
     latencies: ["2"],
     failed: { 8: /^false$/ },
     sentAt: "1",
@@ -83,7 +93,7 @@ const FORMATS: readonly Format[] = [
   {
     name: "vegeta",
     signature: /^[ "]*\d{19}[ "]*[,;\t|][ "]*\d{1,3}([ "]*[,;\t|][ "]*\d+){3}/m,
-    read: readTable,
+    read: headless(/^timestamp,.*,latency[^,]*,bytes.?out,bytes.?in/i),
     unit: "ns",
     latencies: ["3"],
     failed: { 2: /^(?![23]\d\d$)/, 6: /./ },
@@ -123,13 +133,13 @@ const FORMATS: readonly Format[] = [
     name: "fio",
     // Time in ms, value, direction, block size, and in later versions offset and priority.
     signature: /^\d+, \d+, [012], (0|512|\d{3,}[02468])(, (0x)?[\da-f]+){0,3} *$/m,
-    read: readTable,
+    read: headless(),
     unit: "ns",
     latencies: ["2"],
   },
   {
     name: "ping",
-    signature: /^PING \S+ ?\(|^Pinging |\btime ?[=<] ?[\d.,]+ ?ms\b|\d ?ms ttl=|\bttl=.*\d ?ms\b/im,
+    signature: /^PING \S+ ?\(|^Pinging |\btime ?[=<] ?[\d.,]+ ?ms\b|\d ?ms ttl=|seq=\d+ ttl=\d/im,
     read: readers.ping,
     advice: "It has no reply with a time: run ping without -q, to a host that answers",
     kind: "round trips",
@@ -207,12 +217,15 @@ const SEARCHED = 100_000;
 /** Null if no known tool wrote the text. Throws {@link LineError} for a format that is refused. */
 export function formatOf(text: string, file = ""): Format & { readonly table: Table } | null {
   const ends = `${text.slice(0, SEARCHED)}\n${text.slice(SEARCHED).slice(-SEARCHED)}`;
-  // Long lines are cut, because the patterns would take quadratic time on them.
-  const searched = `${ends.replace(/^(.{500}).+/gm, "$1")}\nfile: ${file}`;
-  const format = FORMATS.find(({ signature }) => signature.test(searched));
-  if (format === undefined) return null;
-  const table = format.read?.(text);
-  if (table) return { ...format, table };
-  const { name, advice = "It has no latency" } = format;
-  throw new LineError(1, `this output of ${name} cannot be used. ${advice}`);
+  // The patterns would take quadratic time on a long line: its start and its JSON numbers remain.
+  const cut = (line: string) => [line.slice(0, 500), ...line.match(/"\w+": ?[\d.]+/g) ?? []];
+  const searched = `${ends.replace(/^.{501,}/gm, (line) => cut(line).join("\n"))}\nfile: ${file}`;
+  for (const format of FORMATS) {
+    const table = format.signature.test(searched) && format.read?.(text);
+    if (table === false) continue;
+    if (table) return { ...format, table };
+    const { name, advice = "It has no latency" } = format;
+    throw new LineError(1, `this output of ${name} cannot be used. ${advice}`);
+  }
+  return null;
 }

@@ -105,3 +105,66 @@ Deno.test("formats: other output of known tools is refused by name, whatever the
     for (const options of [{}, { column: "2" }]) assert.throws(() => told(text, options), message);
   }
 });
+
+/** 20 rows, in which `ms` is 3 to 7 with the median 5. */
+const rows = (head: string, row: (ms: number, i: number) => string) =>
+  [head, ...Array.from({ length: 20 }, (_, i) => row(3 + i * 2 % 5, i))].join("\n");
+const ALL_READ = /^Read 20 latencies .* median 5 ms, largest 7 ms/;
+
+for (
+  const [name, text] of Object.entries({
+    "heads above rows like vegeta's": rows(
+      "time,code,bytes_in,bytes_out,latency_ms",
+      (ms) => `1772359200000000000,200,512,300,${ms}`,
+    ),
+    "heads above rows like JMeter's": rows(
+      "ts,user,op,key,node,region,latency_ms,cached,bytes",
+      (ms, i) => `1772359200000,4000,get,k,n1,eu,${ms},${i % 2 === 0},100`,
+    ),
+    "heads above rows like fio's": rows("n, user, op, size, ms", (ms) => `1, 40, 0, 512, ${ms}`),
+    "a log with a ttl": rows("", (ms) => `10:00:00 INFO cache set ttl=60 took ${ms}ms`),
+    "statistics beside the latencies": rows(
+      "Latency (ms),,Statistic,Result",
+      (ms, i) => `${ms},,${["Mean,5", "Median,5", "p90,7", "Max,7"][i] ?? ","}`,
+    ),
+    "classes of sizes": rows("size_class,latency_ms", (ms) => `<1KB,${ms}`),
+    "a timeout": rows("timeout_ms,took", (ms) => `${ms * 100},${ms}`),
+    "a W3C log": rows(
+      "#Fields: date time cs-method sc-status time-taken",
+      (ms) => `2026-03-01 10:00:00 GET 200 ${ms}`,
+    ),
+  })
+) {
+  Deno.test(`formats: a plain table is read as one: ${name}`, () => {
+    assert.match(told(text), ALL_READ);
+    assert.match(told(text), /Format: a table\./);
+  });
+}
+
+for (
+  const [name, text] of Object.entries({
+    "curl's long JSON": rows("", (ms) => `{"certs":"${"x".repeat(3_000)}","time_total":0.00${ms}}`),
+    "curl's labels with ms": rows("", (ms) => `time_total: ${ms}.0 ms`),
+    "curl's response_code": rows("response_code,time_total\n000,3.0", (ms) => `200,0.00${ms}`),
+    "curl's code in a line of its own": rows(
+      "time_total: 3.0s\nhttp_code: 000",
+      (ms) => `time_total: 0.00${ms}s\nhttp_code: 200`,
+    ),
+    "vegeta under its own heads": rows(
+      "timestamp,code,latency,bytes_out,bytes_in,error\n1772359200000000000,0,9,0,0,refused",
+      (ms) => `1772359200000000000,200,${ms}000000,0,2,`,
+    ),
+  })
+) Deno.test(`formats: ${name}`, () => assert.match(told(text), ALL_READ));
+
+for (
+  const [name, text] of Object.entries({
+    "times in other units than ping's": "get time=450us\nget time=1.2ms\nget time=1.5s",
+    "a top percentile": rows("Time,TP99 latency", (ms) => `10:00,${ms}`),
+    "a setting beside an unnamed column": rows("pause_ms,get", (ms) => `1000,${ms}`),
+  })
+) {
+  Deno.test(`formats: refused, and not misread: ${name}`, () => {
+    assert.throws(() => told(text), /columns/);
+  });
+}

@@ -21,7 +21,7 @@ import { shareOf, spansTail } from "./percentiles.ts";
 import type { Table } from "./table.ts";
 
 const STATISTIC =
-  /\b(mean|avg|average|mittelwert|med(ian)?|m(in|ax)(imum)?|std ?(dev)?|stdev|sum|p ?\d\d+|\d+th|percentile|quantile)\b/;
+  /\b(mean|avg|average|mittelwert|med(ian)?|m(in|ax)(imum)?|std ?(dev)?|stdev|sum|t?p ?\d\d+|\d+th|percentile|quantile)\b/;
 const COUNT = /\b(count|frequency|freq|occurrences|buckets?|le)\b/;
 const AMOUNT =
   /^((n|num|total) )?(n|total|requests|reqs|ops|hits|calls|samples|anzahl|percent|share|fraction|cumulative|cdf)$/;
@@ -29,6 +29,7 @@ const NO_TIME =
   /(\/|per )s(ec(ond)?)?\b|\b([rqt]ps|iops|throughput|rate|requests|hits|calls|bytes|size|status|code)\b/i;
 const OTHER =
   /\b(time ?stamp|ts|date|epoch|start|end|id|index|n|no|nr|seq|row|port|req|ops|per|errors?|threads|users)\b/;
+const SETTING = /\b(timeout|deadline|limit|threshold|ttl|interval)\b/;
 /** Numbers this large are points in time. */
 const EPOCH_MIN = 1e9;
 
@@ -36,7 +37,10 @@ const isStatistic = (column: Column) =>
   named(STATISTIC)(column) || /\d ?%|^0?\.9\d*$/.test(column.head);
 const isBucket = (column: Column) =>
   named(/^(count|frequency|freq|occurrences|le|buckets?)$/)(column) && isNumeric(column) ||
-  /^[<≤([]=? ?\d|^[\d.]+ ?\w* ?[-–] ?[\d.]+ ?[mµun]?s$/.test(column.first[0] ?? "");
+  /^[\d.]+ ?\w* ?[-–] ?[\d.]+ ?[mµun]?s$/.test(column.first[0] ?? "") ||
+  isRange(column) && (isNamed(column) || /\d ?[mµun]?s/.test(column.first[0] ?? ""));
+const isRange = ({ first }: Column) => /^[<≤([]=? ?\d/.test(first[0] ?? "");
+const isConstant = ({ first }: Column) => first.length >= 10 && new Set(first).size === 1;
 const isNamed = ({ head }: Column) => namesLatency(head) || hasShortUnit(head);
 const hasUnit = ({ head, first }: Column) =>
   headOf(head).unit !== null || first.some((cell) => quantityOf(cell)?.unit);
@@ -51,7 +55,7 @@ function isClock(column: Column): boolean {
 
 const isOther = (column: Column) =>
   isClock(column) || 2 * numbersOf(column).length < column.first.length ||
-  named(OTHER)(column) && !namesLatency(column.head);
+  (named(OTHER)(column) || named(SETTING)(column)) && !namesLatency(column.head);
 
 const LATENCIES: Subject = {
   plural: "latencies",
@@ -59,7 +63,7 @@ const LATENCIES: Subject = {
   names: [
     (column) => namesLatency(column.head) && !isClock(column),
     (column) => namesLatency(column.head),
-    (column) => hasUnit(column) && !isOther(column),
+    (column) => hasUnit(column) && !isOther(column) && !isConstant(column),
   ],
   isOther,
   isNever: (column) =>
@@ -83,7 +87,7 @@ export function latencyColumns(table: Table, format: Format | null, asked?: stri
   const label = labelColumn(all);
   const others = columns.filter((each) => each !== label);
   const { column, notes } = chooseColumn(table, others, LATENCIES, asked);
-  if (label === undefined && column.series === undefined) requireSingle(table, all, column, asked);
+  if (!labelColumn(all, column) && !column.series) requireSingle(table, all, column, asked);
   const labels = all.filter(({ first }) => first.length > 0 && first.every(isLeg));
   const legs = seriesBy(table, labels, column).find((series) => namesAllLegs(series.map(headText)));
   return { chosen: legs ? byLeg(legs) : new Map([["all", column]]), notes };
@@ -118,8 +122,8 @@ function ofLegs(table: Table, columns: readonly Column[]): Choice | null {
   throw new LineError(lineOf(table), `${why}: they are ${listOf(columns)}`, "column");
 }
 
-/** The column that says which statistic each row holds. */
-export function labelColumn(columns: readonly Column[]): Column | undefined {
+/** The column that says which statistic each row holds. It labels nearly all of `values`. */
+export function labelColumn(columns: readonly Column[], values?: Column): Column | undefined {
   const isWord = (cell: string) =>
     /^(mean|avg|average|std\w*|count|m(in|ax)(imum)?|med(ian)?|p\(?[5-9]\d\S*|\d+th.*):?$/i.test(
       cell,
@@ -130,7 +134,8 @@ export function labelColumn(columns: readonly Column[]): Column | undefined {
     (cells.some(isWord) || new Set(cells).size === cells.length && spansTail(cells.map(shareOf)));
   const namesShares = named(/^((percentile|quantile)s?|percentage served)$/);
   return columns.find((column) =>
-    columns.length > 1 && namesShares(column) || areLabels(column.first)
+    column.first.length >= 0.75 * (values?.first.length ?? 0) &&
+    (columns.length > 1 && namesShares(column) || areLabels(column.first))
   );
 }
 
@@ -140,7 +145,8 @@ function requireSingle(table: Table, all: readonly Column[], chosen: Column, ask
   const isCounted = (column: Column) =>
     isSorted && isNumeric(column) && (named(COUNT)(column) || named(AMOUNT)(column));
   const speaksAgainst = (column: Column) =>
-    isBucket(column) || isStatistic(column) && (!isNamed(chosen) || isClock(chosen));
+    isBucket(column) ||
+    (isStatistic(column) || isRange(column)) && (!isNamed(chosen) || isClock(chosen));
   const sign = all.find((column) =>
     column.index === chosen.index
       ? !asked && named(AMOUNT)(column) && !hasUnit(column) && all.some(hasUnit)

@@ -129,7 +129,7 @@ function split(text: string, separator: string): CsvLine[] {
   }
   if (separator !== " ") return readCsv(text, separator);
   const lines = text.split("\n").map((line) =>
-    line.trim().replace(/^#\s+/, "#")
+    line.trim().replace(/^#(Fields:)?\s+/, "#")
       // A unit belongs to the number or head before it.
       .replace(/ (?=[([]|[mnuµμ]s\b)|(?<=\d) (?=(s|[mnuµ]?sec\w*)\b)/g, "\u00a0")
       .replace(/("[^"]*")|[ \t]+/g, (_, quoted?: string) => quoted ?? "\t")

@@ -33,7 +33,7 @@ export function tableSamples(
   if (!table.firstRows[0]) throw new LineError(line, "the file has no latency below this line");
   const { chosen, notes } = latencyColumns(table, format, options.column);
   const [all, columns] = [columnsOf(table), [...new Set(chosen.values())]];
-  const label = labelColumn(all);
+  const label = labelColumn(all, columns[0]);
   const { cells, failed, rowsLeftOut, hasMore } = collect(table, columns, label, format);
   const quantities = cells.map(quantitiesOf);
   const mark = options.decimal ?? markOf(quantities.flat(), table.separator, "times");

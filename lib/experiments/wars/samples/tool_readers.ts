@@ -37,16 +37,26 @@ export function k6Json(text: string): Table | null {
 
 /** The times of `curl -w`, with curl's labels or with the user's own. */
 export function curlLabels(text: string): Table | null {
+  const codeOf = (line: string) =>
+    /\b(?:(?:http_|response_)?code|status)"? ?[:=] *"?(\d+)/i.exec(line)?.[1];
+  const time = /\b(?:time_)?(\w{1,20})"? ?[:=] {0,20}(\d+)[.,](\d+)( ?[mµun]s\b)?/g;
+  // If a request takes several lines and each has a code, the nth code belongs to the nth total.
+  const codes = text.split("\n").flatMap((line) => codeOf(line) ?? []);
+  const isPaired = codes.length === text.match(/\b(time_)?total"? ?[:=]/gi)?.length;
+  const seen = new Map<string, number>();
   return tableOf(text, ["metric", "value", "http_code"], (line) => {
-    const code = /\b(?:http_code|code|status)"? ?[:=] *"?(\d+)/i.exec(line)?.[1] ?? "";
-    const times = line.toLowerCase().matchAll(
-      /\b(?:time_)?(\w{1,20})"? ?[:=] {0,20}(\d+)[.,](\d+)/g,
-    );
-    return [...times].map(([, name, whole, part]) => [`time_${name}`, `${whole}.${part}`, code]);
+    const own = codeOf(line);
+    return [...line.toLowerCase().matchAll(time)].map(([, name = "", whole, part, unit = ""]) => {
+      const nth = seen.get(name) ?? 0;
+      seen.set(name, nth + 1);
+      return [`time_${name}`, `${whole}.${part}${unit}`, own ?? (isPaired && codes[nth] || "")];
+    });
   });
 }
 
-export function ping(text: string): Table | null {
+export function ping(text: string): Table | null | false {
+  // Ping writes only ms.
+  if (/\btime=[\d.,]+ ?[µμun]?s\b/.test(text)) return false;
   // Windows translates the word "time", but not "TTL".
   const reply =
     /(?:\btime ?|(?=.*\bttl=)|(?<=\bttl=\d+ \p{L}+))[=<] ?(\d+(?:\.\d+)?) ?ms\b(?!.*DUP!)/iu;
