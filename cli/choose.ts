@@ -1,5 +1,6 @@
 /** `deno task choose`: the smallest cluster that meets some targets, and a test of that advice. */
 import { existsSync } from "node:fs";
+import { dirname } from "node:path";
 import { environmentOf } from "../cluster/experiments/environment.ts";
 import { computePoints } from "../cluster/experiments/points.ts";
 import { adviceFor } from "../lib/experiments/choose/advice.ts";
@@ -173,6 +174,9 @@ function questionOf(given: Readonly<Record<string, string>>): Question {
 const flags = readFlags();
 const say = (text: string) => flags.json === true ? undefined : writeAll(Deno.stdout, `${text}\n`);
 const given = givenBy(flags);
+if (flags.save !== undefined && !existsSync(dirname(flags.save))) {
+  cannotWrite("save", flags.save, "its directory does not exist");
+}
 const advice = adviceFor(questionOf(given));
 const { best, alternatives, candidates, question } = advice;
 const [answer, command, assumptions] = [

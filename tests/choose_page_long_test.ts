@@ -8,6 +8,7 @@ testInBrowser("the page that chooses", ["--no-cluster"], {
     const answer = (text) => page.waitForSelector(`.choose-answer:has-text("${text}")`);
     await answer("Use 3 nodes with N=3, R=2, W=2 and sloppy quorums");
     await hydrated(page);
+    assert.ok((await page.locator("[name=rate]").boundingBox()).width > 200);
     await page.fill("[name=fresh]", "all");
     await page.waitForSelector(".field-error:has-text('from 0 to 1')");
     await page.fill("[name=fresh]", "100%");

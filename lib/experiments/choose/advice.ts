@@ -18,6 +18,9 @@ import {
 } from "./load.ts";
 import { type Failure, FAILURES, latencyOf, type Question } from "./question.ts";
 
+/** The limit of open requests is so many times their mean, for a failure and for bursts. */
+const OPEN_HEADROOM = 3;
+const REQUESTS_MAX = 1_000_000;
 export const COPIES_MAX = 5;
 /** The most nodes with which a cluster can be founded. */
 export const CLUSTER_NODES_MAX = 100;
@@ -59,7 +62,7 @@ export interface Advice {
   readonly withOwners: Candidate | null;
   configOf(
     shape: Shape,
-  ): Pick<ClusterConfig, "n" | "r" | "w" | "sloppy" | "timeoutMs" | "partitions">;
+  ): Pick<ClusterConfig, "n" | "r" | "w" | "sloppy" | "timeoutMs" | "partitions" | "requestsMax">;
 }
 
 let latest: Advice | null = null;
@@ -117,9 +120,16 @@ function advise(question: Question): Advice {
     estimate,
     withOwners: routed !== null && routed.nodes < (best?.nodes ?? Infinity) ? routed : null,
     configOf: ({ nodes, n, r, w, sloppy }) => {
+      // A request stays open until all replicas have answered, and a forwarded one on two nodes.
+      const { getMeanMs, putMeanMs } = predict({ nodes, n, r: n, w: n, sloppy }, "none");
+      const open = 2 * question.rate / nodes * Math.max(getMeanMs, putMeanMs) / 1_000;
+      const requestsMax = Math.min(
+        REQUESTS_MAX,
+        Math.max(clusterConfig().requestsMax, 2 ** Math.ceil(Math.log2(OPEN_HEADROOM * open))),
+      );
       // With few partitions for each node, their shares would differ by more than the headroom.
       const partitions = Math.max(clusterConfig().partitions, 8 * nodes);
-      return { n, r, w, sloppy, timeoutMs, partitions };
+      return { n, r, w, sloppy, timeoutMs, partitions, requestsMax };
     },
   };
 }

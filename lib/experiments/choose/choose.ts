@@ -201,14 +201,16 @@ function checksOf(
   const { far, W, remoteMs } = parseLegs(latencyOf(question));
   const hasTies = [W, far?.W].some((leg) => leg?.shape.kind === "constant");
   // A gap is that between the two intervals: a heavy tail leaves model and run very uncertain.
-  const predicted = rows.filter((row) => row.predicted !== null).map((row) => {
-    const least = hasTies && !isTime(row) ? 0 : low(row);
-    const [from, to] = ["predictedLow", "predictedHigh"].map((end) =>
-      numberIn(row, end in row ? end : "predicted")
-    ) as [number, number];
-    const measured = Math.min(high(row), Math.max(least, from));
-    return { ...row, measured, predicted: Math.min(to, Math.max(from, measured)) };
-  });
+  const predicted = rows.filter((row) => row.predicted !== null && row.measured !== null).map(
+    (row) => {
+      const least = hasTies && !isTime(row) ? 0 : low(row);
+      const [from, to] = ["predictedLow", "predictedHigh"].map((end) =>
+        numberIn(row, end in row ? end : "predicted")
+      ) as [number, number];
+      const measured = Math.min(high(row), Math.max(least, from));
+      return { ...row, measured, predicted: Math.min(to, Math.max(from, measured)) };
+    },
+  );
   const slowest = p99Ms === "" ? [] : named("getP99Ms", "putP99Ms").filter(inCalm);
   const isOver = (ms: number): boolean => ms > Number(p99Ms);
   const gapMax = LATENCY_GAP_MAX[engine === "live" ? engine : "simulated"];
@@ -307,7 +309,7 @@ function findingOf(rows: readonly Row[]): string {
   const writes = kept === undefined
     ? ""
     : `, and kept ${shown(kept, "measured")} of the acknowledged writes`;
-  return `${engine} and ${refused.when}, it had a p99 of ${
+  return `${engine} and ${refused.when}, the advised cluster had a p99 of ${
     formatMs(p99)
   }, refused ${refusals}${writes}.`;
 }
@@ -320,7 +322,7 @@ function tableOf(rows: readonly Row[], question: Question): SummaryPart {
   // Stored runs may lack the rate.
   const rate = numberIn(rows[0] as Row, "rate") || LIVE.rate;
   const load = `${plural(rate, "request")} a second` +
-    (rate >= question.rate || isLive ? "" : ", on nodes that are as much slower");
+    (rate >= question.rate || isLive ? "" : ", scaled down together with the capacity");
   const withInterval = (row: Row) =>
     row.measured === null
       ? "–"

@@ -3,8 +3,6 @@ import { parseLegs } from "../../random/latency.ts";
 import { givePartitions } from "../../dynamo/ring/rebalance.ts";
 import { Ring } from "../../dynamo/ring/ring.ts";
 import { SeededRandom } from "../../random/seeded.ts";
-import { Run } from "../../simulation/run.ts";
-import { formatScenario, parseScenarioText } from "../../simulation/scenario/scenario.ts";
 import { initialConfigOf } from "../../simulation/world/cluster.ts";
 import { runPoint } from "../runner.ts";
 import { adviceFor } from "./advice.ts";
@@ -12,7 +10,7 @@ import { CHOOSE } from "./choose.ts";
 import { predictor } from "./forwarded_wars.ts";
 import { latencyOfRun, quantileOf, shareOf } from "./intervals.ts";
 import { readQuestion } from "./question.ts";
-import { figuresOf, trialOf } from "./trial.ts";
+import { trialOf } from "./trial.ts";
 import { answerFor, commandFor, nameOf, partsFor } from "./words.ts";
 
 const advise = (given) => adviceFor(readQuestion({ latency: "10", ...given }));
@@ -84,24 +82,6 @@ Deno.test("choose: sizes hold on the real ring, also after a removal", () => {
     assert.ok(Math.max(...held) <= 700 * 9 / 8, `${nameOf(advice.best)}: ${held}`);
   }
   assert.equal(nameOf(advise({ zones: "3", rate: "6000" }).best), "9 nodes, 3/2/2 sloppy");
-});
-
-Deno.test("choose: queues count, and the scenario has the asked load", () => {
-  const given = { latency: "0.1", rate: "7000", puts: "20%" };
-  const least = advise(given).best;
-  const advice = advise({ ...given, p99Ms: `${0.75 * least.calm.putP99Ms}` });
-  assert.ok(advice.best.nodes > least.nodes, "more nodes have shorter queues");
-  const trial = trialOf(advice, advice.best, "simulated", 1);
-  const run = Run.start(parseScenarioText(formatScenario(trial.scenario)), { json: false });
-  while (run.simulation.now < trial.phaseMs * 1_000) run.step();
-  const { history } = run.driver;
-  const puts = history.operations.filter(({ kind }) => kind === "put");
-  assert.ok(Math.abs(history.size / trial.phaseMs / 7 - 1) < 0.05, "7,000 requests a second");
-  assert.ok(Math.abs(puts.length / history.size - 0.2) < 0.02);
-  const [calm] = figuresOf(trial, { history, checks: [] }, "simulated");
-  assert.ok(calm.fresh.high - calm.fresh.low < 0.02, "keys are read back");
-  assert.ok(Math.abs(calm.putMeanMs.measured / advice.best.calm.putMeanMs - 1) < 0.15);
-  assert.ok(calm.putP99Ms.measured > 0.6, "the messages alone take 0.4 ms");
 });
 
 Deno.test("choose: it says when a target is met if clients ask the owners", () => {

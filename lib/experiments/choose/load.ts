@@ -7,8 +7,8 @@ export const LOAD_MAX = 0.7;
 export const REMOVED_LOAD_MAX = 0.9;
 /** The copies of the cluster on which a node's rate is measured. */
 export const COPIES_MEASURED = 3;
-/** A node's timers and gossip. */
-const IDLE_STEPS_PER_SECOND = 10;
+/** A node's timers, and its gossip with a peer. */
+const IDLE_STEPS_PER_SECOND = { timers: 2, gossip: 5 };
 /** The timers of a request, as measured. A saturated node handles many of them in one step. */
 const TIMER_STEPS = { saturated: 0.2, usual: 1.2 };
 
@@ -66,10 +66,14 @@ function stepsOf(copies: number, puts: number): number {
   return copies * (3 + puts) - 1;
 }
 
+function idleStepsOf(nodes: number): number {
+  return IDLE_STEPS_PER_SECOND.timers + (nodes > 1 ? IDLE_STEPS_PER_SECOND.gossip : 0);
+}
+
 /** The capacity with which three simulated nodes with N=3 each sustain the node's rate. */
 export function stepsPerSecondOf({ nodeRate, puts }: Question): number {
   return nodeRate * (stepsOf(COPIES_MEASURED, puts) + TIMER_STEPS.saturated) +
-    IDLE_STEPS_PER_SECOND;
+    idleStepsOf(COPIES_MEASURED);
 }
 
 /** The share of its time that a running node spends on steps. Stand-ins do the work of lost owners. */
@@ -84,5 +88,5 @@ export function utilisationOf(
   // A client whose owner is lost asks any other node.
   const forwarded = (1 - n / nodes) * (routing === "any" ? 1 : 1 - left / nodes);
   const steps = stepsOf(copies, puts) + 2 * forwarded + TIMER_STEPS.usual;
-  return (rate * steps / left + IDLE_STEPS_PER_SECOND) / stepsPerSecondOf(question);
+  return (rate * steps / left + idleStepsOf(left)) / stepsPerSecondOf(question);
 }

@@ -28,7 +28,7 @@ function oneWay(usual: string, about: string) {
 function share(usual: number, about: string) {
   const parse = (text: string): number =>
     SHARE.parse(text.trim().replace(/^([\d.]+)\s*%$/, "$1e-2"));
-  const allowed = "a share such as 0.999 or 99.9%";
+  const allowed = "a share such as 0.9 or 90%";
   return { about, default: usual, allowed, input: { kind: "text" } as const, parse };
 }
 

@@ -20,7 +20,9 @@ const REQUESTS = { best: 6_000, other: 2_000 };
 /** At a lower rate, the run would be mostly gossip. */
 const RATE_MIN = 20;
 /** The most requests that may pass while a phase settles. Beyond it, load and capacity are scaled down. */
-const SETTLING_REQUESTS_MAX = 6_000;
+const SETTLING_REQUESTS_MAX = 4_000;
+/** The limit of open requests is scaled down with them, but leaves room for chance. */
+const OPEN_MIN = 256;
 const STEPS_PER_SECOND_MAX = 1_000_000;
 /** The share of the requests that are gets of a key at its put's acknowledgement. */
 const READ_BACKS = 0.25;
@@ -30,9 +32,8 @@ export interface Trial {
   /** With the rate that is offered, and the nodes' rate; without a limit on processes. */
   readonly question: Question;
   readonly scenario: Scenario;
-  /** When each phase begins, how long it settles, and its length, ms. */
-  readonly phases: readonly { readonly fromMs: number; readonly settleMs: number }[];
-  readonly phaseMs: number;
+  /** When each phase begins, and between which times the requests start that count for it, ms. */
+  readonly phases: readonly Record<"atMs" | "fromMs" | "toMs", number>[];
 }
 
 export function trialOf(advice: Advice, whole: Shape, engine: Engine, seed: number): Trial {
@@ -43,7 +44,7 @@ export function trialOf(advice: Advice, whole: Shape, engine: Engine, seed: numb
   const shape = { ...whole, nodes: Math.min(whole.nodes, most - most % zones) };
   // Nodes must hear of each other, or of the failure, and requests must be under way.
   const idle = advice.predict({ ...shape, r: shape.n, w: shape.n }, "none", { ...asked, rate: 0 });
-  const settleMs = (isLive ? 2_000 : 50) + 2 * p99Of(idle, { puts: 0.5 });
+  const settleMs = (isLive ? 2_000 : 50) + 1.5 * p99Of(idle, { puts: 0.5 });
   const wanted = asked.rate * shape.nodes / whole.nodes;
   const scale = Math.min(
     1,
@@ -55,8 +56,14 @@ export function trialOf(advice: Advice, whole: Shape, engine: Engine, seed: numb
     : { ...asked, rate: scale * wanted, nodeRate: scale * asked.nodeRate };
   const requests = isLive ? LIVE.requests : REQUESTS[whole === advice.best ? "best" : "other"];
   const offered = Math.max(question.rate, Math.min(RATE_MIN, question.nodeRate / RATE_MIN));
-  const phaseMs = Math.ceil(settleMs + 1_000 * requests / offered);
-  const phases = (survive === "none" ? [0] : [0, phaseMs]).map((fromMs) => ({ fromMs, settleMs }));
+  const countedMs = Math.ceil(1_000 * requests / offered);
+  // The failure comes when the last counted request of the calm has had its time.
+  const failureMs = Math.ceil(2 * settleMs + countedMs);
+  const phases = (survive === "none" ? [0] : [0, failureMs])
+    .map((atMs) => ({ atMs, fromMs: atMs + settleMs, toMs: atMs + settleMs + countedMs }));
+  const endMs = phases.at(-1)?.toMs ?? 0;
+  const config = advice.configOf(shape);
+  const requestsMax = Math.max(OPEN_MIN, Math.ceil(scale * advice.configOf(whole).requestsMax));
   const readBacks = Math.min(READ_BACKS, puts, 1 - puts);
   const stepsPerSecond = stepsPerSecondOf(question);
   const zoneOf = zonesOf(shape.nodes, zones);
@@ -66,7 +73,7 @@ export function trialOf(advice: Advice, whole: Shape, engine: Engine, seed: numb
     seed,
     nodes,
     // All background work runs, as on real nodes.
-    config: clusterConfig(advice.configOf(shape)),
+    config: clusterConfig({ ...config, ...!isLive && { requestsMax } }),
     network: { latency },
     disk: { load: "0", store: "0" },
     // A queue of half a second, which only an overload fills.
@@ -75,22 +82,22 @@ export function trialOf(advice: Advice, whole: Shape, engine: Engine, seed: numb
       clients: 1,
       openLoop: true,
       think: `exp(${Number((offered * (1 - readBacks) / 1_000).toPrecision(6))})`,
-      operations: Math.round(offered * phases.length * phaseMs / 1_000),
+      operations: Math.round(offered * endMs / 1_000),
       keys: 1_000_000,
       acts: { get: 1 - puts - readBacks, put: puts },
       readBack: puts === 0 ? 0 : readBacks / puts,
       ...routing === "any" ? { routing: "balancer" } : { routing: "primaries", failover: true },
     },
-    durationMs: Math.min(86_400_000, 10 * phaseMs),
+    durationMs: Math.min(86_400_000, 10 * Math.ceil(endMs)),
     faults: nodes.filter((_, i) => isLost(i, survive, zones))
-      .map(({ id }) => ({ kind: "wipe", node: id, atMs: phaseMs, downMs: 86_400_000 })),
+      .map(({ id }) => ({ kind: "wipe", node: id, atMs: failureMs, downMs: 86_400_000 })),
   });
-  return { shape, question: { ...question, rate: offered }, scenario, phases, phaseMs };
+  return { shape, question: { ...question, rate: offered }, scenario, phases };
 }
 
 /** The figures in calm, and after the failure if there is one, by their names. */
 export function figuresOf(
-  { scenario, phases, phaseMs }: Trial,
+  { scenario, phases }: Trial,
   { history, checks }: ScenarioOutcome,
   engine: Engine,
 ): Record<string, Estimate>[] {
@@ -99,17 +106,18 @@ export function figuresOf(
   const all = history.operations.filter(({ healing }) => !healing);
   const acknowledged = all.filter(({ kind, outcome }) => kind === "put" && outcome === "ok");
   const putsOf = new Map(acknowledged.map((put) => [put.key, put]));
-  return phases.map(({ fromMs, settleMs }, phase) => {
-    const since = (ms: number) => ({ startedAt }: Operation) => startedAt >= ms * US_PER_MS;
-    const isLast = phase === phases.length - 1;
-    // The failure ends the requests in progress, and a client that has asked a lost node asks another.
-    const own = all.filter(({ endedAt, node }) =>
-      phase === 0 ? isLast || endedAt < phaseMs * US_PER_MS : isLeft(node)
-    );
-    const counted = own.filter(since(fromMs + settleMs));
+  return phases.map(({ atMs, fromMs, toMs }, phase) => {
+    const nextUs = (phases[phase + 1]?.atMs ?? Infinity) * US_PER_MS;
+    // The failure ends requests in progress, and a client that has asked a lost node asks another.
+    const startedFrom = (ms: number): Operation[] =>
+      all.filter(({ startedAt, endedAt, node, outcome }) =>
+        startedAt >= ms * US_PER_MS && startedAt < toMs * US_PER_MS &&
+        (endedAt < nextUs || outcome === "ok") && (phase === 0 || isLeft(node))
+      );
+    const counted = startedFrom(fromMs);
     const offered = phase === 0
       ? counted
-      : own.filter(since(fromMs + (engine === "live" ? LIVE.killMs : 0)));
+      : startedFrom(atMs + (engine === "live" ? LIVE.killMs : 0));
     const timesOf = (kind: string): [Estimate, Estimate] =>
       latencyOfRun(counted.filter((each) => each.kind === kind && !isRefused(each)).map(tookMs));
     const [[getMeanMs, getP99Ms], [putMeanMs, putP99Ms]] = [timesOf("get"), timesOf("put")];

@@ -68,13 +68,14 @@ export function commandFor(
   { best, configOf, latency, question: { zones } }: Advice,
 ): string | null {
   if (best === null) return null;
-  const { n, r, w, sloppy, timeoutMs, partitions } = configOf(best);
+  const { n, r, w, sloppy, timeoutMs, partitions, requestsMax } = configOf(best);
   const usual = clusterConfig();
   return commandLine([
     `cluster --nodes ${best.nodes} --n ${n} --r ${r} --w ${w} --sloppy ${sloppy}`,
     ...zones > 1 ? [`--zones ${zonesOf(best.nodes, zones).join()}`] : [],
     ...partitions === usual.partitions ? [] : [`--partitions ${partitions}`],
     ...timeoutMs === usual.timeoutMs ? [] : [`--timeout-ms ${timeoutMs}`],
+    ...requestsMax === usual.requestsMax ? [] : [`--requests-max ${requestsMax}`],
     `--latency ${quoted(latency)}`,
   ].join(" "));
 }
@@ -189,9 +190,9 @@ export function assumptionsFor({ question }: Advice): string[] {
         : ""
     }. The headroom must also cover forwards, which add up to a quarter to the work, and the ring, whose busiest node can have an eighth more. N above 3 costs N/3 times as much, and N up to ${COPIES_MAX} is tried.`,
     `Of the ${plural(rate, "request")} a second, ${percent(puts)} are puts, spread over many keys.`,
-    `The size of values and the speed of disks are not modelled, and count only through a node's rate. To measure that, start three nodes with 3/2/2 on machines of your kind, run \`${
+    `The size of values and the speed of disks are not modelled, and count only through a node's rate. To measure that, start three nodes with 3/2/2 on machines of your kind, run "${
       commandLine(`load URL… --clients 64 --workload ${workloadFor(puts)} --value-bytes SIZE`)
-    }\`, and give a third of its rate as --node-rate.`,
+    }", and give a third of its rate as --node-rate.`,
     `${
       routing === "any"
         ? "Clients ask any running node, which forwards to an owner"

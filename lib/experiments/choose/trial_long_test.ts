@@ -1,0 +1,39 @@
+import assert from "node:assert/strict";
+import { Run } from "../../simulation/run.ts";
+import { formatScenario, parseScenarioText } from "../../simulation/scenario/scenario.ts";
+import { runPoint } from "../runner.ts";
+import { adviceFor } from "./advice.ts";
+import { CHOOSE } from "./choose.ts";
+import { readQuestion } from "./question.ts";
+import { figuresOf, trialOf } from "./trial.ts";
+import { commandFor } from "./words.ts";
+
+const advise = (given) => adviceFor(readQuestion(given));
+
+Deno.test("choose: on a slow network, the limit of open requests is raised, and slow ones count", async () => {
+  const given = { latency: "400", rate: "20000", nodeRate: "10000" };
+  assert.match(commandFor(advise(given)), /--requests-max 32768 /);
+  const prepared = CHOOSE.prepare("simulated", given);
+  const { rows } = await runPoint(prepared, 1, "1", new AbortController().signal);
+  const calm = rows.filter(({ when, figure }) => when === "in calm" && figure.endsWith("MeanMs"));
+  assert.deepEqual(calm.map((row) => Math.abs(row.measured - row.predicted) < 40), [true, true]);
+});
+
+Deno.test("choose: queues count, and the scenario has the asked load", () => {
+  const given = { latency: "0.1", rate: "7000", puts: "20%" };
+  const least = advise(given).best;
+  const advice = advise({ ...given, p99Ms: `${0.75 * least.calm.putP99Ms}` });
+  assert.ok(advice.best.nodes > least.nodes, "more nodes have shorter queues");
+  const trial = trialOf(advice, advice.best, "simulated", 1);
+  const run = Run.start(parseScenarioText(formatScenario(trial.scenario)), { json: false });
+  const failureMs = trial.phases[1].atMs;
+  while (run.simulation.now < failureMs * 1_000) run.step();
+  const { history } = run.driver;
+  const puts = history.operations.filter(({ kind }) => kind === "put");
+  assert.ok(Math.abs(history.size / failureMs / 7 - 1) < 0.05, "7,000 requests a second");
+  assert.ok(Math.abs(puts.length / history.size - 0.2) < 0.02);
+  const [calm] = figuresOf(trial, { history, checks: [] }, "simulated");
+  assert.ok(calm.fresh.high - calm.fresh.low < 0.02, "keys are read back");
+  assert.ok(Math.abs(calm.putMeanMs.measured / advice.best.calm.putMeanMs - 1) < 0.15);
+  assert.ok(calm.putP99Ms.measured > 0.6, "the messages alone take 0.4 ms");
+});
