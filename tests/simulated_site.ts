@@ -12,6 +12,9 @@ import { Simulation } from "../lib/simulation/world/simulation.ts";
 
 const CONFIG = {
   partitions: 16,
+  sloppy: true,
+  hintedHandoff: true,
+  handoffIntervalMs: 200,
   gossipIntervalMs: 100,
   antiEntropyIntervalMs: 1_000,
   timeoutMs: 200,
