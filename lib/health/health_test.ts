@@ -168,6 +168,11 @@ Deno.test("health: commands run as printed, and what members share is quoted onc
   const asker = { ...ASKER, urls, flags: ["--secret-file", "my secret"] };
   const [{ text, next }] = findingsOf(viewWith({ n2: lags, n3: lags }), asker);
   equal(text, "n2 and n3: it lags.");
+  const later = findingsOf(
+    viewWith({ n2: { warningCodes: ["new"], warnings: ["it rains"] } }),
+    asker,
+  );
+  deepEqual(later.map(({ code, text }) => [code, text]), [["unknown", "n2: it rains."]]);
   match(next, /^Run `deno task admin repair --url http:\/\/a:1 --secret-file 'my secret'`/);
 });
 

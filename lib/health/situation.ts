@@ -6,6 +6,7 @@ import { listed } from "../text/format.ts";
 import type { Quorums } from "./cost.ts";
 import { type ClusterView, type Condition, conditionOf, type RangeView } from "./health.ts";
 import { type Losses, lossesOf } from "./losses.ts";
+import { WARNING_CODES } from "./warnings.ts";
 
 export interface Silence {
   readonly reason: string;
@@ -45,6 +46,8 @@ const UNSURE: readonly (Condition | null)[] = [
   "not-ready",
   "recovering",
 ];
+/** The warnings that `admin status` adds to those of a member. */
+const ASKERS_CODES = ["not-ready", "recovering", "cut-off", "secret-refused", "lagging"];
 
 export class Situation {
   readonly losses: Losses;
@@ -84,7 +87,9 @@ export class Situation {
     return [...this.view.members].filter(([id]) => ids?.includes(id) !== false)
       .flatMap(([id, report]) =>
         (report?.warningCodes ?? []).flatMap((code, i): [NodeId, string][] =>
-          codes.includes(code) ? [[id, report?.warnings?.[i] ?? code]] : []
+          codes.includes(isKnown(code) ? code : "unknown")
+            ? [[id, report?.warnings?.[i] ?? code]]
+            : []
         )
       );
   }
@@ -98,6 +103,11 @@ export class Situation {
     const access = url === undefined ? [] : ["--url", url, ...flags];
     return `\`${commandLine(["admin", words, ...access.map(quoted)].join(" "))}\``;
   }
+}
+
+/** A node of a later release may have other codes. */
+function isKnown(code: string): boolean {
+  return [...WARNING_CODES, ...ASKERS_CODES].includes(code);
 }
 
 /** The command that saves a stopped node's store. It asks no cluster. */

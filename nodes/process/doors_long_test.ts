@@ -99,7 +99,10 @@ Deno.test("a deleted store: the node refuses writes, is not healthy, and an expo
     await isTold(2);
     const [status, stop] = await Promise.all([admin("status"), admin("safe-to-stop n3")]);
     deepEqual([status.code, stop.code], [1, 1]);
-    match(status.stdout, /^Not healthy: n3 has lost its store's file.*^Next: .*admin export /ms);
+    match(
+      status.stdout,
+      /^Not healthy: puts can fail .* n3 has lost its store's file.*^Next: .*admin export /ms,
+    );
     match(stop.stdout, /n3 has lost its store's file/);
 
     ["a", "b"].forEach(remove);

@@ -347,7 +347,7 @@ test("founders on empty disks go back to the members that call them", async (nod
     await until(`${id} to say that it is claimed`, () => nodes.isClaimed(id));
     equal(await nodes.status(id, "/ready"), 200);
   }
-  match(await nodes.admin("n1", "status"), /^Not healthy: n1, n2 and n3 are claimed by another/m);
+  match(await nodes.admin("n1", "status"), /^Not healthy: .* because n1, n2 and n3 are claimed/m);
 
   // The finding's advice makes them one cluster again, with that write.
   const saved = `${nodes.directory}/saved.jsonl`;

@@ -310,7 +310,7 @@ Deno.test("versions: with vector-clock, Figure 3 of the paper comes out", () => 
   const { write } = versioning("vector-clock");
   const by = (actor: string, siblings: Siblings, context: CausalContext) =>
     write(siblings, { actor, context, value: "", contentType: "", nowUs: 1 });
-  const clocks = ({ siblings }) =>
+  const clocks = ({ siblings }: { siblings: Siblings }) =>
     siblings.map(({ clock }) => clock.map(([actor, counter]) => actor + counter).join(" "));
   const d1 = by("x", [], EMPTY_CONTEXT);
   const d2 = by("x", d1.siblings, d1.context);
@@ -354,7 +354,7 @@ Deno.test("versions: 100 interleaved writers leave 2 siblings with dvv, 100 with
     let siblings: Siblings = [];
     for (let write = 0; write < 100; write++) {
       const written = rules.write(siblings, {
-        actor: actors[write % actors.length],
+        actor: actors.charAt(write % actors.length),
         context: contexts[write % 2] ?? EMPTY_CONTEXT,
         value: `w${write}`,
         contentType: "",
