@@ -110,7 +110,7 @@ async function changeCredentials(): Promise<void> {
       await untilMoreWrites();
     }
   }
-  const refusals = logged.slice(length).filter((line) => /401|reached.*certificate/.test(line));
+  const refusals = logged.slice(length).filter((line) => /\b401\b|reached.*certificate/.test(line));
   assert.deepEqual(refusals, []);
 }
 
