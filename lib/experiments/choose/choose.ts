@@ -7,7 +7,6 @@ import {
   type Engine,
   type NotChecked,
   numberIn,
-  type PointContext,
   relativeError,
   rounded,
   type Row,
@@ -18,8 +17,7 @@ import { type Failure, latencyOf, QUESTION, type Question } from "./question.ts"
 import { figuresOf, LIVE, type Trial, trialOf } from "./trial.ts";
 import { answerFor, nameOf, phaseOf } from "./words.ts";
 import { parseLegs } from "../../random/latency.ts";
-import { Run } from "../../simulation/run.ts";
-import type { ScenarioOutcome } from "../engines/live_scenario.ts";
+import { outcomeOf } from "../engines/scenario_outcome.ts";
 import type { Estimate } from "./intervals.ts";
 import { stepsPerSecondOf } from "./load.ts";
 
@@ -92,8 +90,7 @@ export const CHOOSE = defineExperiment({
     const trial = trialOf(advice, whole, engine, seed);
     const { nodes } = trial.shape;
     const cluster = nameOf(trial.shape) + (nodes < whole.nodes ? ` (for ${whole.nodes})` : "");
-    const run = context.runScenario ?? simulate;
-    const figures = figuresOf(trial, await run(trial.scenario, context), engine);
+    const figures = figuresOf(trial, await outcomeOf(trial.scenario, context), engine);
     const rows = figures.flatMap((estimates, phase) => {
       const failure = phase === 0 ? "none" : question.survive;
       const isCovered = phase === 0 || whole.survives === failure;
@@ -129,16 +126,6 @@ export const CHOOSE = defineExperiment({
   answer: (rows, question) => `${answerFor(adviceFor(question))} ${findingOf(rows)}`.trim(),
   summary: (rows, question) => rows.length === 0 ? [] : [tableOf(rows, question)],
 });
-
-function simulate(scenario: Trial["scenario"], context: PointContext): ScenarioOutcome {
-  const run = Run.start(scenario, { json: false });
-  const total = scenario.workload.kind === "mix" ? scenario.workload.operations : 1;
-  while (!run.advance(20_000)) {
-    context.signal.throwIfAborted();
-    context.onProgress(Math.min(1, run.operationsBegun / total));
-  }
-  return { history: run.driver.history, checks: run.result().checks };
-}
 
 function isAsked(figure: string, { puts }: Question): boolean {
   return (puts > 0 || !/^put|fresh|kept/.test(figure)) && (puts < 1 || !/^get|fresh/.test(figure));

@@ -1,5 +1,4 @@
 /** Makes an experiment of a definition, so that it runs, stops, resumes and reports like the others. */
-import { Run } from "../../simulation/run.ts";
 import type { Scenario } from "../../simulation/scenario/scenario.ts";
 import {
   type Check,
@@ -7,19 +6,15 @@ import {
   type Engine,
   type Experiment,
   numberIn,
-  type PointContext,
   type Prepared,
   type Row,
 } from "../experiment.ts";
 import { type Bound, definitionWarnings, readDefinition, type Value } from "./definition.ts";
-import type { ScenarioOutcome } from "../engines/live_scenario.ts";
+import { outcomeOf } from "../engines/scenario_outcome.ts";
 import { FIGURE_ABOUTS, Figures } from "./figures.ts";
 
 const READING =
   "Each point runs the workload under the faults; then everything is healed. An operation is served if its client got a positive answer. A get is stale if it missed a write that was acknowledged before it began. A put is lost if it was acknowledged, and is missing on an owner after healing.";
-
-/** Steps of the simulator between two reports of progress. */
-const STEPS = 50_000;
 
 /** Throws a `ParameterError` that names the field, its value and what is allowed. */
 export function customExperiment(input: unknown): Experiment {
@@ -89,18 +84,6 @@ function settingsOf(scenarios: readonly Scenario[], engine: Engine): Prepared["p
       [path, [...all]],
     ) => [path, all.length > 1 ? all.map(listed) : all[0] as Value]),
   );
-}
-
-async function outcomeOf(scenario: Scenario, context: PointContext): Promise<ScenarioOutcome> {
-  if (context.engine === "live") {
-    if (context.runScenario === undefined) throw new Error("the live engine needs real processes");
-    return await context.runScenario(scenario, context);
-  }
-  const run = Run.start(scenario, { json: false });
-  const { workload } = scenario;
-  const total = workload.kind === "mix" ? workload.operations : workload.operations.length;
-  while (!run.advance(STEPS)) context.onProgress(Math.min(1, run.operationsBegun / total));
-  return { history: run.driver.history, checks: run.result().checks };
 }
 
 /** The bound holds in every row that it is about. No such row is a failure too. */
