@@ -184,7 +184,7 @@ export class GossipCore {
   }
 
   statesOf(ids: readonly NodeId[]): NodeState[] {
-    return ids.flatMap((id) => this.states.get(id) ?? []);
+    return ids.map((id) => this.states.get(id)).filter((state) => state !== undefined);
   }
 
   /**
@@ -213,10 +213,12 @@ export class GossipCore {
 
 /** Those of the states whose heartbeat has risen to that of the counts, as they are since. */
 export function advanced(states: readonly NodeState[], counts: readonly Counts[]): NodeState[] {
-  return states.flatMap((state, i) => {
-    const now = counts[i];
-    return now !== undefined && now.heartbeat > state.heartbeat ? [{ ...state, ...now }] : [];
-  });
+  const risen: NodeState[] = [];
+  for (const [i, state] of states.entries()) {
+    const { heartbeat, writes } = counts[i] ?? state;
+    if (heartbeat > state.heartbeat) risen.push({ ...state, heartbeat, writes });
+  }
+  return risen;
 }
 
 function isNewer(state: NodeState, known: NodeState): boolean {

@@ -17,7 +17,7 @@ import { Exchange, GROUP_RANGES, KeyRepair } from "./exchange.ts";
 import { ExchangeOrders } from "./exchange_orders.ts";
 import { ExchangeTurns } from "./exchange_turns.ts";
 import { type LeafScan, LeafScans } from "./leaf_scans.ts";
-import { MerkleTree, type TreeHash } from "./merkle.ts";
+import { MerkleTree, NOTHING, type TreeHash } from "./merkle.ts";
 
 export class AntiEntropy {
   private readonly scans: LeafScans;
@@ -113,7 +113,10 @@ export class AntiEntropy {
     ranges: readonly number[],
   ): void {
     const { grid } = exchange;
-    const roots = ranges.map((range) => [range, this.rootOf(grid, [range])] as const);
+    const { trees } = this.node;
+    const roots = ranges.map((range) =>
+      [range, trees.tree(grid, range)?.root() ?? NOTHING] as const
+    );
     this.ask(conversation, exchange, { method: "tree.roots", grid, roots });
   }
 

@@ -62,7 +62,7 @@ export class MerkleTree {
   constructor(readonly range: Range) {
     this.share = shareBetween(range.start, range.end);
     this.depth = depthFor(this.share);
-    this.leaves = FAN_OUT ** this.depth;
+    this.leaves = leavesAt(this.depth);
   }
 
   /** The leaf, in 0 … {@link leaves} - 1, that a position of the range falls into. */
@@ -140,8 +140,9 @@ export class MerkleTree {
   }
 
   hash(level: number, index: number): TreeHash {
+    if (this.words === null) return NOTHING;
     const at = 2 * (NODES_ABOVE[level] as number + index);
-    return hex(this.words?.[at] ?? 0) + hex(this.words?.[at + 1] ?? 0);
+    return hex(this.words[at] as number) + hex(this.words[at + 1] as number);
   }
 
   /** The leaves in `first` … `last` that are not empty, in order. */
@@ -168,8 +169,6 @@ export class MerkleTree {
 
   /** One root for several ranges: the xor of theirs. */
   static rootOf(trees: readonly MerkleTree[]): TreeHash {
-    const [first] = trees;
-    if (first !== undefined && trees.length === 1) return first.root();
     const sum = { high: 0, low: 0 };
     for (const { words } of trees) {
       sum.high ^= words?.[0] ?? 0;
@@ -190,11 +189,16 @@ export class MerkleTree {
 /** The levels of a tree for this share of the ring, in 0 … 1. */
 function depthFor(share: number): number {
   let depth = 1;
-  while (depth < DEPTH_MAX && FAN_OUT ** (depth + 1) <= share * RING_LEAVES_MAX) depth++;
+  while (depth < DEPTH_MAX && leavesAt(depth + 1) <= share * RING_LEAVES_MAX) depth++;
   return depth;
 }
 
-const NOTHING: TreeHash = "0".repeat(16);
+function leavesAt(depth: number): number {
+  return 1 << FAN_OUT_BITS * depth;
+}
+
+/** The hash of a part without keys. */
+export const NOTHING: TreeHash = "0".repeat(16);
 
 /** Nodes on all levels above each: 0, 1, 1 + 16, 1 + 16 + 256, … */
 const NODES_ABOVE = Array.from(

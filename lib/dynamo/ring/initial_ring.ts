@@ -133,9 +133,9 @@ function nextOwner(
   zones: ReadonlyMap<NodeId, string | undefined>,
   random: Random,
 ): NodeId {
-  const nearZones = new Set(near.map((id) => zones.get(id)).filter((zone) => zone !== undefined));
+  const nearZones = near.map((id) => zones.get(id)).filter((zone) => zone !== undefined);
   const penaltyOf = (id: NodeId) =>
-    near.includes(id) ? 2 : nearZones.size > 0 && nearZones.has(zones.get(id) as string) ? 1 : 0;
+    near.includes(id) ? 2 : nearZones.includes(zones.get(id) as string) ? 1 : 0;
   let best: NodeId[] = [];
   let leastPenalty = Infinity;
   let mostLeft = 0;

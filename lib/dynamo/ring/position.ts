@@ -21,7 +21,7 @@ const known = new Map<string, Position>();
 export function positionOf(key: string): Position {
   const remembered = known.get(key);
   if (remembered !== undefined) return remembered;
-  const position = hexOf(md5.array(key));
+  const position = md5Of(key);
   if (known.size >= KNOWN_MAX) known.clear();
   known.set(key, position);
   return position;
@@ -33,10 +33,11 @@ const HEX_DIGITS = Array.from("0123456789abcdef", (digit) => digit.charCodeAt(0)
 const codes: number[] = new Array(RING_BITS / 4).fill(0);
 
 /**
- * This function is several times as fast as `md5.hex`, which goes through Node's crypto where there is one.
- * Joining strings would leave a tree of them behind.
+ * 32 hex digits. This function is several times as fast as `md5.hex`, which goes through Node's crypto where
+ * there is one. Joining strings would leave a tree of them behind.
  */
-function hexOf(bytes: readonly number[]): Position {
+export function md5Of(text: string): string {
+  const bytes = md5.array(text);
   for (let i = 0; i < bytes.length; i++) {
     const byte = bytes[i] as number;
     codes[2 * i] = HEX_DIGITS[byte >> 4] as number;

@@ -12,14 +12,13 @@
  * A *range* is a half-open interval [start, end) of the ring with one preference list.
  * The state is plain data; {@link Ring} is the index over it.
  */
-import { md5 } from "js-md5";
 import type { NodeId } from "../types/ids.ts";
 import { assert } from "../util/assert.ts";
 import { fingerprintOfAll } from "../util/fingerprint.ts";
 import { lastIndexWhere } from "../util/search.ts";
 import { type Interval, isWithin, withSlots } from "./ownership.ts";
-import { boundaryOf, type Position, positionOf, shareBetween } from "./position.ts";
-import type { RangeRegister, RingState } from "./ring_state.ts";
+import { boundaryOf, md5Of, type Position, positionOf, shareBetween } from "./position.ts";
+import type { RangeRegister, RingState, Token } from "./ring_state.ts";
 import { firstOfSeries, seriesOf } from "./slots.ts";
 import { ownersAmong } from "./zones.ts";
 
@@ -66,9 +65,9 @@ export class Ring {
       ? before.tokenPositions
       : state.tokens.map((token) => token.position);
     this.starts = state.segments?.map((segment) => segment.start) ??
-      (state.partitioning === "random-tokens"
-        ? this.tokenPositions
-        : Array.from({ length: state.partitions }, (_, i) => boundaryOf(i, state.partitions)));
+      (state.partitioning === "random-tokens-equal-partitions"
+        ? Array.from({ length: state.partitions }, (_, i) => boundaryOf(i, state.partitions))
+        : this.tokenPositions);
     this.zones = isPlanSame
       ? before.zones
       : new Map(state.members.map((member) => [member.id, member.zone]));
@@ -140,9 +139,11 @@ export class Ring {
 
   /** Distinct owners clockwise, until there are `count`. */
   private walk(range: number, count: number): NodeId[] {
+    const { tokens } = this.state;
+    const first = this.firstTokenOf(range);
     const found = new Set<NodeId>();
-    for (const owner of this.ownersClockwise(range)) {
-      found.add(owner);
+    for (let step = 0; step < tokens.length; step++) {
+      found.add((tokens[(first + step) % tokens.length] as Token).owner);
       if (found.size >= count) break;
     }
     return [...found];
@@ -151,15 +152,6 @@ export class Ring {
   private zonedPrimaries(range: number): NodeId[] {
     const { members, zoneRule } = this.state;
     return ownersAmong(this.walk(range, members.length), this.n, this.zones, zoneRule);
-  }
-
-  private *ownersClockwise(range: number): Generator<NodeId> {
-    const { tokens } = this.state;
-    const first = this.firstTokenOf(range);
-    for (let step = 0; step < tokens.length; step++) {
-      const token = tokens[(first + step) % tokens.length];
-      if (token !== undefined) yield token.owner;
-    }
   }
 
   private firstTokenOf(range: number): number {
@@ -224,7 +216,7 @@ export class Ring {
   /** Equal on two nodes exactly when their rings are: 12 hex digits of a digest. */
   get version(): string {
     const { partitioning, partitions, tokens, members, segments } = this.state;
-    return this.cachedVersion ??= md5(
+    return this.cachedVersion ??= md5Of(
       [partitioning, partitions, fingerprintOfAll(tokens, members, segments ?? [])].join(),
     ).slice(0, 12);
   }
@@ -288,7 +280,7 @@ export class Ring {
 
   /** Equal where two rings are cut at the same places: only then do range numbers mean the same. */
   get grid(): string {
-    return this.cachedGrid ??= md5(this.starts.join()).slice(0, 12);
+    return this.cachedGrid ??= md5Of(this.starts.join()).slice(0, 12);
   }
 
   /** For every range whose owners are not the planned ones, the next change of one owner. */

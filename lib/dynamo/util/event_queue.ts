@@ -17,7 +17,7 @@ export class EventQueue<T> {
   private moments = new Float64Array(CAPACITY_MIN);
   private sequences = new Float64Array(CAPACITY_MIN);
   /** Where each item lies among `items`; behind the heap's end, the free slots. */
-  private slots = Int32Array.from({ length: CAPACITY_MIN }, (_, slot) => slot);
+  private slots = new Int32Array(CAPACITY_MIN).map((_, slot) => slot);
   private items: (T | undefined)[] = [];
   private count = 0;
   private lastSequence = 0;
@@ -72,7 +72,7 @@ export class EventQueue<T> {
 
   /** The waiting items, in no particular order. */
   waiting(): T[] {
-    return Array.from(this.slots.subarray(0, this.count), (slot) => this.items[slot] as T);
+    return this.items.filter((item) => item !== undefined);
   }
 
   /** The waiting items with their moments, in order. */
