@@ -6,8 +6,8 @@
  * parent or its siblings have drawn. One more draw in the network therefore never changes the
  * workload. (After TigerBeetle's `vopr.zig`. The generator is Blackman and Vigna's xoroshiro128+.)
  */
-import { md5 } from "js-md5";
 import { xoroshiro128plusFromState } from "pure-rand/generator/xoroshiro128plus";
+import { md5Of } from "../dynamo/ring/position.ts";
 import type { Random } from "../dynamo/types/random.ts";
 
 /** Random numbers, uniform in [0, 1). */
@@ -18,11 +18,25 @@ export interface FloatSource {
 type Generator = ReturnType<typeof xoroshiro128plusFromState>;
 
 export class SeededRandom implements Random, FloatSource {
+  // Both are made at their first use: most generators of a run, those of its spare nodes, have none.
+  private knownPath: string | undefined;
+  private begun: Generator | undefined;
+
   private constructor(
-    /** Identifies this generator: the digest of its path from the seed, 32 hex digits. */
-    private readonly path: string,
-    private readonly generator: Generator,
+    private readonly parent: SeededRandom | null,
+    private readonly name: string,
   ) {}
+
+  /** Identifies this generator: the digest of its path from the seed, 32 hex digits. */
+  private get path(): string {
+    // The parent's digest has a fixed length, so different paths give different texts.
+    const { parent, name } = this;
+    return this.knownPath ??= md5Of(parent === null ? `seed:${name}` : `${parent.path}/${name}`);
+  }
+
+  private get generator(): Generator {
+    return this.begun ??= xoroshiro128plusFromState(stateOf(this.path));
+  }
 
   /**
    * The generator of a seed. A number and its decimal text give the same generator, so a seed may
@@ -33,17 +47,12 @@ export class SeededRandom implements Random, FloatSource {
     if (typeof seed === "number" && !Number.isFinite(seed)) {
       throw new RangeError(`the seed must be a finite number or text: it is ${seed}`);
     }
-    return SeededRandom.at(md5(`seed:${seed}`));
-  }
-
-  private static at(path: string): SeededRandom {
-    return new SeededRandom(path, xoroshiro128plusFromState(stateOf(path)));
+    return new SeededRandom(null, `${seed}`);
   }
 
   /** The child of that name. It is always the same, whatever either of the two has drawn. */
   child(name: string): SeededRandom {
-    // The parent's digest has a fixed length, so different paths give different texts.
-    return SeededRandom.at(md5(`${this.path}/${name}`));
+    return new SeededRandom(this, name);
   }
 
   uint32(): number {
@@ -59,7 +68,9 @@ export class SeededRandom implements Random, FloatSource {
   }
 
   clone(): SeededRandom {
-    return new SeededRandom(this.path, xoroshiro128plusFromState(this.generator.getState()));
+    const copy = new SeededRandom(this.parent, this.name);
+    copy.begun = xoroshiro128plusFromState(this.generator.getState());
+    return copy;
   }
 }
 
