@@ -207,6 +207,17 @@ export class Replica {
     return this.parts.gossipDriver.statusOf(peer) === "recovering";
   }
 
+  /** Whether the node is a peer that is believed down. */
+  suspects(peer: NodeId): boolean {
+    return this.node.peers.includes(peer) && !this.node.liveness.isUp(peer);
+  }
+
+  /** The number of hints by the node that they are for. */
+  get hintCounts(): [NodeId, number][] {
+    const { hints } = this.node;
+    return hints.targets().map((node) => [node, hints.countFor(node)]);
+  }
+
   /** The latest heartbeat of a node, also of this one, that gossip has brought; 0 if none. */
   heartbeatOf(node: NodeId): number {
     return this.parts.gossipDriver.heartbeatOf(node);
@@ -239,7 +250,7 @@ export class Replica {
 
   /** Figures for people and for the bounds checker. They take time to gather. */
   stats(): ReplicaStats {
-    const { requests, conversations, deadlines, forwards, records, hints, counters } = this.node;
+    const { requests, conversations, deadlines, forwards, records, counters } = this.node;
     const isSound = Object.values(counters).every((count) => count >= 0);
     assert(isSound, "counters are never negative", counters);
     return {
@@ -249,7 +260,7 @@ export class Replica {
       deadlines: deadlines.size,
       forwardsKnown: forwards.size,
       recordsBusy: records.busy,
-      hints: Object.fromEntries(hints.targets().map((node) => [node, hints.countFor(node)])),
+      hints: Object.fromEntries(this.hintCounts),
       peers: this.peerHealth(),
       antiEntropy: this.parts.antiEntropy.state,
       crowdedKeys: this.completions.crowdedKeys(),

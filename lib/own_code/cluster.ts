@@ -6,7 +6,7 @@ import { SeededRandom } from "../random/seeded.ts";
 import { DURATION_MS_MAX, type Fault } from "../simulation/faults/faults.ts";
 import { divergentKeys, hintsHeld } from "../simulation/healing.ts";
 import { hasRequests, unsettled } from "../simulation/unfinished.ts";
-import type { Machine } from "../simulation/world/machine.ts";
+import { activeReplicasOf, type Machine } from "../simulation/world/machine.ts";
 import { latestStatus } from "../simulation/world/membership_orders.ts";
 import { isMoving, type Task } from "../simulation/world/tasks.ts";
 import { formatSpan } from "../text/format.ts";
@@ -190,7 +190,7 @@ export function clusterOf(
         [...world.faults.active.values()].some((fault) => !crashes.has(fault));
       return until(
         "restart()",
-        () => isHindered() || !machineOf(id).isUp ? undefined : whyNotServing(live, id),
+        () => isHindered() || !machineOf(id).isUp ? undefined : whyNotServing(live, [id]),
       );
     },
     async join() {
@@ -264,22 +264,25 @@ function whyUnsettled(live: LiveRun, underWay: ReadonlySet<Task>): string | unde
   const [held] = hintsHeld(world);
   const noHandoff = hintedHandoff ? "" : ", and hintedHandoff is off";
   if (held !== undefined) return `${held.node} holds hints for ${held.target}${noHandoff}`;
-  const unready = membersOf(live).map((id) => whyNotServing(live, id)).find(Boolean);
+  const unready = whyNotServing(live);
   if (unready !== undefined) return unready;
-  const states = world.machines.flatMap(({ id, replica }) =>
-    replica?.membership.isActive(id) ? replica.recovery : []
-  );
+  const states = activeReplicasOf(world.machines).map(({ recovery }) => recovery);
   const isCopied = states.every(({ status, ranges }) => status === "settled" && ranges === 0);
   return isCopied && states.some(({ doubtful }) => doubtful) ? IN_DOUBT : unsettled(world)[0];
 }
 
-function whyNotServing(live: LiveRun, id: string): string | undefined {
+/** Of these nodes, or else of all members. */
+function whyNotServing(live: LiveRun, ids?: readonly string[]): string | undefined {
   const replicaOf = (node: string) => live.world.machine(live.world.indexOf(node)).replica;
-  const replica = replicaOf(id);
-  if (replica?.isReady !== true) return `${id} is not ready`;
-  const running = membersOf(live).filter((peer) => replicaOf(peer) !== null);
-  const unheard = running.find((peer) => replica.withholdsFrom(peer));
-  if (unheard !== undefined) return `${id} has not heard from ${unheard} since its start`;
-  const doubter = running.find((peer) => replicaOf(peer)?.stats().peers[id]?.up === false);
-  return doubter === undefined ? undefined : `${doubter} believes that ${id} is down`;
+  const members = membersOf(live);
+  const running = members.filter((peer) => replicaOf(peer) !== null);
+  for (const id of ids ?? members) {
+    const replica = replicaOf(id);
+    if (replica?.isReady !== true) return `${id} is not ready`;
+    const unheard = running.find((peer) => replica.withholdsFrom(peer));
+    if (unheard !== undefined) return `${id} has not heard from ${unheard} since its start`;
+    const doubter = running.find((peer) => replicaOf(peer)?.suspects(id));
+    if (doubter !== undefined) return `${doubter} believes that ${id} is down`;
+  }
+  return undefined;
 }

@@ -10,14 +10,12 @@ import {
 import { isHealthy } from "../health/findings.ts";
 import type { Replica } from "../dynamo/replica.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
-import type { Machine } from "./world/machine.ts";
+import { activeReplicasOf, type Machine } from "./world/machine.ts";
 import type { World } from "./world/world.ts";
 
 /** Null while no member runs, or the running ones do not agree on the ring. */
 export function clusterViewOf(world: World): ClusterView | null {
-  const running = world.machines.flatMap(({ id, replica }) =>
-    replica?.membership.isActive(id) === true ? [replica] : []
-  );
+  const running = activeReplicasOf(world.machines);
   const [first] = running;
   if (first === undefined || running.some(({ ring }) => ring.version !== first.ring.version)) {
     return null;

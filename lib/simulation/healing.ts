@@ -5,11 +5,11 @@
  * or no disk can tell their key: only reads find those. Without anti-entropy, every key is read repeatedly
  * with R = all its owners, within the same time limit (`convergeWithinMs`).
  */
-import { MerkleTree, recordDigest } from "../dynamo/repair/merkle.ts";
+import { MerkleTree, NOTHING, recordDigest } from "../dynamo/repair/merkle.ts";
 import { positionOf } from "../dynamo/ring/position.ts";
 import { PAST_MAX, pastOf, type Siblings } from "../dynamo/versions/versions.ts";
 import { isLostWithRecord } from "./world/disk_damage.ts";
-import type { Machine } from "./world/machine.ts";
+import { type Machine, runningOf } from "./world/machine.ts";
 import type { World } from "./world/world.ts";
 
 /** One owner's replica of a key: `undefined` if there is none, `null` if it is unreadable. */
@@ -78,23 +78,26 @@ export function longPasts(world: World, keys: Iterable<string>): string[] {
 export function wrongTrees(
   { machines }: World,
 ): { readonly node: string; readonly range: number }[] {
-  return machines.flatMap(({ id, disk, replica }) => {
-    if (replica === null || replica.config.antiEntropyIntervalMs === 0) return [];
+  return runningOf(machines).flatMap(({ id, disk, replica }) => {
+    if (replica.config.antiEntropyIntervalMs === 0) return [];
     const { ring, trees } = replica;
     if (!trees.isSure) return [];
-    const right = new Map(trees.ranges.map((range) => [range, new MerkleTree(ring.range(range))]));
+    const right = new Map<number, MerkleTree>();
+    const unreadable = new Set<number>();
     for (const key of disk.keys()) {
       const range = ring.rangeOfKey(key);
       const record = disk.peek(key);
-      if (record === null) right.delete(range);
+      if (record === null) unreadable.add(range);
       else if (record !== undefined && replica.isCompared(record)) {
+        if (!right.has(range)) right.set(range, new MerkleTree(ring.range(range)));
         right.get(range)?.toggle(positionOf(key), recordDigest(key, record.siblings));
       }
     }
-    return [...right].filter(([range, tree]) =>
-      trees.tree(ring.grid, range)?.root() !== tree.root()
+    return trees.ranges.filter((range) =>
+      !unreadable.has(range) &&
+      trees.tree(ring.grid, range)?.root() !== (right.get(range)?.root() ?? NOTHING)
     )
-      .map(([range]) => ({ node: id, range }));
+      .map((range) => ({ node: id, range }));
   });
 }
 
@@ -111,10 +114,10 @@ function isRemoved({ id, replica }: Machine): boolean {
 
 /** The hints of running nodes, by target: on their disks, or else by their own count, which may be wrong. */
 export function hintsHeld(world: World) {
-  return world.machines.flatMap((machine) => {
+  return runningOf(world.machines).flatMap((machine) => {
     const { id: node, replica, disk } = machine;
-    if (replica === null || isRemoved(machine)) return [];
-    const counts = new Map([...Object.entries(replica.stats().hints), ...disk.hintCounts()]);
+    if (isRemoved(machine)) return [];
+    const counts = new Map([...replica.hintCounts, ...disk.hintCounts()]);
     return Array.from(counts, ([target, count]) => ({ node, target, count }));
   });
 }
@@ -122,9 +125,9 @@ export function hintsHeld(world: World) {
 /** Orphaned replicas: copies of keys, without hints, on nodes that do not own the keys. */
 export function orphanedReplicas(world: World): { readonly node: string; readonly key: string }[] {
   const { ring } = world;
-  return world.machines.flatMap((machine) => {
+  return runningOf(world.machines).flatMap((machine) => {
     const { id, disk, replica } = machine;
-    if (replica === null || replica.membership.isInitial || isRemoved(machine)) return [];
+    if (replica.membership.isInitial || isRemoved(machine)) return [];
     return [...disk.keys()]
       .filter((key) => disk.peek(key)?.hintFor === undefined && disk.peek(key) !== null)
       .filter((key) => !ring.primariesOfKey(key).includes(id))

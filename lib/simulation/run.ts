@@ -4,7 +4,7 @@
  */
 import type { Replica } from "../dynamo/replica.ts";
 import { versioning } from "../dynamo/versions/versions.ts";
-import { Causality, writesByKey } from "./checkers/causality.ts";
+import { Causality } from "./checkers/causality.ts";
 import {
   type Checker,
   type CheckResult,
@@ -35,6 +35,7 @@ import { hasLostMember, unsettled } from "./unfinished.ts";
 import type { OperationOutcome } from "./workload/history.ts";
 import { worldOf } from "./world/cluster.ts";
 import type { FaultHook } from "./world/fault_hook.ts";
+import { activeReplicasOf, runningOf } from "./world/machine.ts";
 import type { NetworkCounters } from "./world/network.ts";
 import { Simulation } from "./world/simulation.ts";
 import type { Tracer } from "./world/tracer.ts";
@@ -228,19 +229,18 @@ export class Run {
   evidence(isOver = this.exception === null): Evidence {
     const { scenario, simulation, driver, requestsInFlightPeak } = this;
     const { history, record } = driver;
-    const up = simulation.machines.flatMap(({ id, replica }) =>
-      replica === null ? [] : [{ node: id, replica }]
-    );
+    const causality = new Causality(history);
+    const up = runningOf(simulation.machines);
     // Concurrent membership changes can leave a dead member that is neither restarted nor removed.
     const canSettle = isOver && !hasLostMember(simulation);
     const mustReap = isOver && driver.mustReap(simulation);
-    const members = up.filter(({ node, replica }) => replica.membership.isActive(node));
+    const members = activeReplicasOf(up);
     return {
       scenario,
       history,
       record,
-      causality: new Causality(history),
-      writes: writesByKey(history),
+      causality,
+      writes: causality.byKey,
       final: isOver ? finalHoldings(simulation, driver) : new Map(),
       holdingsAtHealing: driver.holdingsAtHealing,
       healedAt: driver.phase === "safety" ? Infinity : driver.healedAt,
@@ -248,14 +248,13 @@ export class Run {
       converged: driver.convergedAt !== null || !isOver,
       rules: this.options.hook?.rules?.(simulation.initialConfig) ??
         versioning(scenario.config.mode),
-      rings: members.map(({ replica }) => replica.ring),
+      rings: members.map(({ ring }) => ring),
       members: members.length,
-      memberData: memberData(members[0]?.replica),
-      notRemoved: simulation.machines.flatMap(({ id }, index) =>
-        members[0]?.replica.membership.isGone(id) ? [] : [index]
-      ),
+      memberData: memberData(members[0]),
+      notRemoved: simulation.machines.filter(({ id }) => !members[0]?.membership.isGone(id))
+        .map(({ index }) => index),
       orphanedReplicas: isOver ? orphanedReplicas(simulation) : [],
-      stats: isOver ? up.map(({ node, replica }) => ({ node, stats: replica.stats() })) : [],
+      stats: isOver ? up.map(({ id, replica }) => ({ node: id, stats: replica.stats() })) : [],
       requestsInFlightPeak,
       handoffsPeak: Math.max(...simulation.machines.map((machine) => machine.handoffsPeak)),
       boots: simulation.machines.reduce((sum, machine) => sum + machine.boot, 0),
@@ -266,7 +265,7 @@ export class Run {
       rangesCut: canSettle ? rangesCut(simulation) : 0,
       wrongTrees: isOver ? wrongTrees(simulation) : [],
       formerMembers: canSettle && !wasClockSetBack(scenario)
-        ? members.flatMap(({ replica }) => formerMembersIn(replica))
+        ? members.flatMap(formerMembersIn)
         : [],
       actorsRenewed: simulation.machines.reduce((sum, { disk }) => sum + disk.actorsRenewed, 0),
       nodes: simulation.machines.map((machine) => machine.id),

@@ -2,6 +2,7 @@
 import type { Replica } from "../dynamo/replica.ts";
 import type { ClusterConfig } from "../dynamo/types/config.ts";
 import type { Life } from "../dynamo/types/life.ts";
+import { activeReplicasOf } from "./world/machine.ts";
 import type { World } from "./world/world.ts";
 
 /** Comparing the lives of all pairs of nodes is skipped in larger clusters. */
@@ -16,17 +17,15 @@ export function hasLostMember({ machines }: World): boolean {
 
 /** The unfinished membership changes and transfers; empty if everything is complete. */
 export function unsettled(world: World): string[] {
-  const replicas = world.machines.flatMap(({ id, replica }) =>
-    replica?.membership.isActive(id) === true ? [{ id, replica }] : []
-  );
-  const version = replicas[0]?.replica.membership.version;
-  const restless = replicas.flatMap(({ id, replica: { membership, ring, isAtRest, recovery } }) =>
+  const replicas = activeReplicasOf(world.machines);
+  const version = replicas[0]?.membership.version;
+  const restless = replicas.flatMap(({ self: id, membership, ring, isAtRest, recovery }) =>
     recovery.status !== "settled"
       ? [`${id} is ${recovery.status} and waits for ${recovery.waitingFor.join(", ")}`]
       : ring.steps.length > 0
       ? [`${id} has ${ring.steps.length} ranges that must still move`]
       : membership.version !== version
-      ? [`${id} has another membership than ${replicas[0]?.id}`]
+      ? [`${id} has another membership than ${replicas[0]?.self}`]
       : isAtRest
       ? []
       : [`${id} has unfinished transfers or orphaned replicas`]
@@ -35,18 +34,12 @@ export function unsettled(world: World): string[] {
   return world.orders.isIdle ? all : ["a membership change is not committed or refused", ...all];
 }
 
-interface RunningNode {
-  readonly id: string;
-  readonly replica: Replica;
-}
-
 /** Nodes whose current life is unknown to others; those could not recognise an older copy of its disk. */
-function unknownLives(replicas: readonly RunningNode[]): string[] {
+function unknownLives(replicas: readonly Replica[]): string[] {
   if (replicas.length > COMPARED_NODES_MAX) return [];
-  return replicas.flatMap(({ id, replica: { life } }) =>
-    replicas.filter((other) => other.id !== id)
-      .filter(({ replica }) => !knows(replica.remembers(id), life, replica.config))
-      .map((other) => `${other.id} does not know the current life of ${id}`)
+  return replicas.flatMap(({ self: id, life }) =>
+    replicas.filter((other) => other.self !== id && !knows(other.remembers(id), life, other.config))
+      .map((other) => `${other.self} does not know the current life of ${id}`)
   );
 }
 

@@ -373,11 +373,14 @@ function textOf({ epochsFrom: _, ...entry }: MemberEntry): string {
  * may register its directory meanwhile. Who lets the node join again does know, and keeps `removedData`.
  */
 export function isNewer(entry: MemberEntry, known: MemberEntry): boolean {
-  const order = (entry.removedData?.length ?? 0) - (known.removedData?.length ?? 0) ||
+  return (compareEntries(entry, known) || compareText(textOf(known), textOf(entry))) > 0;
+}
+
+/** The order of {@link isNewer} without its tie-break. Entries that tie have the same status. */
+export function compareEntries(entry: MemberEntry, known: MemberEntry): number {
+  return (entry.removedData?.length ?? 0) - (known.removedData?.length ?? 0) ||
     entry.version - known.version ||
-    MEMBER_STATUSES.indexOf(entry.memberStatus) - MEMBER_STATUSES.indexOf(known.memberStatus) ||
-    compareText(textOf(known), textOf(entry));
-  return order > 0;
+    MEMBER_STATUSES.indexOf(entry.memberStatus) - MEMBER_STATUSES.indexOf(known.memberStatus);
 }
 
 /** The same for who should own a token. All nodes have the first epoch from the configuration. */

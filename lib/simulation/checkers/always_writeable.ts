@@ -42,7 +42,7 @@ export const alwaysWriteable: Checker = {
     "coordinator is frozen, slow or cut off: also an owner that it was forwarded to",
   asserted: always,
   check({ scenario, history, record }) {
-    if (!isFast(scenario) || !hasOnly(scenario, WRITEABLE_FAULTS)) {
+    if (!hasOnly(scenario, WRITEABLE_FAULTS) || !isFast(scenario)) {
       return { examined: 0, findings: [] };
     }
     const findings: Finding[] = [];
@@ -65,7 +65,7 @@ export const alwaysWriteable: Checker = {
 
 /** Whether only processes that are down can make a put fail. */
 export function isCalm(scenario: Scenario): boolean {
-  return scenario.config.sloppy && isFast(scenario) && hasOnly(scenario, CALM_FAULTS);
+  return scenario.config.sloppy && hasOnly(scenario, CALM_FAULTS) && isFast(scenario);
 }
 
 function hasOnly({ faults }: Scenario, kinds: readonly FaultKind[]): boolean {

@@ -9,7 +9,7 @@
 import type { History, Operation } from "../workload/history.ts";
 
 export class Causality {
-  private readonly byKey: ReadonlyMap<string, KeyWrites>;
+  readonly byKey: ReadonlyMap<string, KeyWrites>;
   private readonly pasts = new Map<string, KeyPasts | null>();
   private wordsKept = 0;
 

@@ -3,7 +3,7 @@
  * is asked to plan and commit the change, until one commits it or it is no longer possible.
  */
 import { afterRefusal, isMemberFor } from "../../dynamo/membership/act_refusals.ts";
-import { isNewer } from "../../dynamo/membership/membership.ts";
+import { compareEntries } from "../../dynamo/membership/membership.ts";
 import type { MemberEntry } from "../../dynamo/membership/membership_state.ts";
 import type { AdminReply, AdminRequest } from "../../dynamo/types/admin.ts";
 import type { Member, MemberStatus, NodeId } from "../../dynamo/types/ids.ts";
@@ -11,7 +11,7 @@ import { pick } from "../../dynamo/types/random.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { US_PER_MS } from "../faults/link_rules.ts";
 import type { SimulatedDisk } from "./disk.ts";
-import type { Machine } from "./machine.ts";
+import { type Machine, runningOf } from "./machine.ts";
 import type { Requested, World } from "./world.ts";
 
 /** The time between two attempts, and the most attempts for one change. */
@@ -287,13 +287,13 @@ export function isKnownAsRemoved(world: World, id: NodeId): boolean {
 export function latestStatus({ machines }: World, id: NodeId): MemberStatus | null {
   let latest: MemberEntry | null = null;
   let memberStatus: MemberStatus | null = null;
-  for (const { id: witness, replica } of machines) {
+  for (const { id: witness, replica: { membership } } of runningOf(machines)) {
     // Members take no news from a node that was removed.
-    if (witness !== id && replica?.membership.memberStatus(witness) === "removed") continue;
-    const entry = replica?.membership.entry(id);
-    if (entry === undefined || (latest !== null && !isNewer(entry, latest))) continue;
+    if (witness !== id && membership.isGone(witness)) continue;
+    const entry = membership.entry(id);
+    if (entry === undefined || (latest !== null && compareEntries(entry, latest) <= 0)) continue;
     latest = entry;
-    memberStatus = replica?.membership.memberStatus(id) ?? null;
+    memberStatus = membership.memberStatus(id);
   }
   return memberStatus;
 }

@@ -332,7 +332,7 @@ export class Processes {
     const { witness } = world.driver;
     if (witness?.forwarded === undefined) return;
     const isKnownFrozen = world.machine(world.indexOf(to)).isPaused &&
-      replica?.stats().peers[to]?.up === false;
+      replica?.suspects(to) === true;
     witness.forwarded({ node: id, key, to, at: world.now, isKnownFrozen });
   }
 
