@@ -5,26 +5,33 @@ import { withPast } from "../checkers/causality.ts";
 import type { Versions } from "./copy_log.ts";
 import type { History } from "../workload/history.ts";
 
+/** The record that a node has on its disk. */
+export interface Holding {
+  readonly siblings: Siblings;
+  readonly descent: Descent;
+}
+
 /**
- * A record that a node has stored or is about to store. It has replaced all that the earlier ones held:
+ * Where a record comes from that a node has stored or is about to store. It has replaced all that the earlier ones held:
  * the node's record before it, and the first record with each of its versions. For nodes send whole
  * records, so who has a version has also merged what came with it.
  *
  * The clients' history does not show all of this. A client that reads a deleted key gets no value, but
  * its next write replaces what the tombstone had replaced.
+ *
+ * A run keeps the descents of all its records, so they leave out the versions with their clocks.
  */
-export interface Holding {
-  readonly siblings: Siblings;
+export interface Descent {
   /** For each version the put that wrote it; none for a tombstone. */
   readonly writes: readonly (number | undefined)[];
   /** For each version the first record with it, unless this is the one. */
-  readonly firsts: readonly (Holding | undefined)[];
-  readonly before: Holding | undefined;
+  readonly firsts: readonly (Descent | undefined)[];
+  readonly before: Descent | undefined;
 }
 
 /** The writes that the record holds or has replaced. */
-export function effectsOf(record: Holding, history: History): Set<number> {
-  const all = new Set([record]);
+export function effectsOf({ descent }: Holding, history: History): Set<number> {
+  const all = new Set([descent]);
   const writes: number[] = [];
   // The loop also visits what it adds.
   for (const { firsts, before, writes: own } of all) {
@@ -39,7 +46,7 @@ export function haveSameDots({ siblings: a }: Holding, { siblings: b }: Holding)
   return a.length === b.length && a.every((one) => b.some(({ dot }) => sameDot(one.dot, dot)));
 }
 
-export function versionsOf({ writes, siblings }: Holding): Versions {
+export function versionsOf({ descent: { writes }, siblings }: Holding): Versions {
   return {
     values: writes.filter((id) => id !== undefined),
     tombstones: siblings.filter(({ value }) => value === null).map(({ dot }) => textOf(dot)),

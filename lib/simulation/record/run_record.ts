@@ -18,7 +18,8 @@ import type { Verdict } from "../cluster_view.ts";
 import { type CopyChange, CopyLog } from "./copy_log.ts";
 import { DoubtLog } from "./doubt_log.ts";
 import { DotMap } from "./dot_map.ts";
-import { effectsOf, haveSameDots, type Holding, meaningOf, textOf, versionsOf } from "./holding.ts";
+import type { Descent, Holding } from "./holding.ts";
+import { effectsOf, haveSameDots, meaningOf, textOf, versionsOf } from "./holding.ts";
 import { type Fence, RegisterLog } from "./register_log.ts";
 import { RemovalLog } from "./removal_log.ts";
 import type { History, Operation } from "../workload/history.ts";
@@ -49,7 +50,7 @@ interface KnownDot {
   /** The put that wrote this value; none for a tombstone, a foreign value, or while `meaning` is null. */
   readonly writer: number | undefined;
   /** The first record that had it: what its coordinator stored, and sent. */
-  readonly first: Holding;
+  readonly first: Descent;
 }
 
 /** When a write first became durable on a node. Those of one write are a linked list, newest first. */
@@ -150,7 +151,7 @@ export class RunRecord implements Witness {
   }
 
   storing(node: number, { key, siblings, actor }: StoredRecord): void {
-    let first: Holding | undefined;
+    let first: Descent | undefined;
     for (const version of siblings) {
       const { dot } = version;
       if (dot[0] !== actor || typeof this.dots.get(key, dot)?.meaning === "string") continue;
@@ -160,7 +161,7 @@ export class RunRecord implements Witness {
           ? undefined
           : each
       );
-      first ??= this.holdingOf(node, key, siblings, known);
+      first ??= this.descentOf(node, key, siblings, known);
       const stored = meaningOf(version);
       this.dots.set(key, dot, { meaning: null, stored, writer: undefined, first });
     }
@@ -169,19 +170,20 @@ export class RunRecord implements Witness {
   committed(node: number, key: string, { siblings }: StoredRecord, at: number): void {
     this.siblingsPeak = Math.max(this.siblingsPeak, siblings.length);
     const known = this.knownOf(key, siblings);
-    const holding = this.holdingOf(node, key, siblings, known);
+    const descent = this.descentOf(node, key, siblings, known);
+    const holding = { siblings, descent };
     for (let i = 0; i < siblings.length; i++) {
       const version = siblings[i] as Version;
-      const writer = holding.writes[i];
+      const writer = descent.writes[i];
       this.clockEntriesPeak = Math.max(this.clockEntriesPeak, version.clock.length);
       if (version.value === null) {
         if (!this.tombstones.has(key)) this.tombstones.set(key, at);
       } else if (writer === undefined) this.foreign.push({ key, value: version.value, node });
-      else this.noteCommit(writer, node, at, holding);
+      else this.noteCommit(writer, node, at, descent);
       // The rest was noted when this dot first came with this value.
       if (version.value !== null && known[i]?.meaning === version.value) continue;
       if (writer !== undefined) this.noteWriter(writer, version);
-      this.noteDot(node, key, version, holding, writer, at);
+      this.noteDot(node, key, version, descent, writer, at);
     }
     const nodes = this.holdings.get(key);
     if (nodes === undefined) this.holdings.set(key, new Map([[node, holding]]));
@@ -223,14 +225,15 @@ export class RunRecord implements Witness {
     const lost = this.take(node, key);
     if (lost === undefined) return;
     this.copiesRemoved++;
+    const { writes } = lost.descent;
     // Mostly N others have the same values, and then the key's long history need not be read.
-    const equal = [...this.holdings.get(key)?.values() ?? []].filter(({ writes }) =>
-      lost.writes.every((id) => id !== undefined && writes.includes(id))
+    const equal = [...this.holdings.get(key)?.values() ?? []].filter(({ descent }) =>
+      writes.every((id) => id !== undefined && descent.writes.includes(id))
     );
     const isSpare = equal.length >= (this.registers.initialRing?.n ?? 0);
     const change = isSpare ? null : this.changeOf(node, key, lost, at);
     this.copies.onRemoved(this.idOf(node), key, at, change);
-    if (change?.owners.includes(change.node) && lost.writes.every((id) => id === undefined)) {
+    if (change?.owners.includes(change.node) && writes.every((id) => id === undefined)) {
       for (const write of change.writes.keys()) this.copies.reaped.add(write);
       this.amnesia.onReaped(key);
     }
@@ -374,7 +377,7 @@ export class RunRecord implements Witness {
     return this.commits[write] !== undefined;
   }
 
-  private noteCommit(write: number, node: number, at: number, { before }: Holding): void {
+  private noteCommit(write: number, node: number, at: number, { before }: Descent): void {
     const { reaped, revived, broughtBack, vanished } = this.copies;
     if (at === this.restoredAt && (reaped.has(write) || vanished.has(write))) {
       broughtBack.set(write, [...broughtBack.get(write) ?? [], at]);
@@ -397,13 +400,13 @@ export class RunRecord implements Witness {
     return siblings.map(({ dot }) => this.dots.get(key, dot));
   }
 
-  /** What the node has with these siblings. */
-  private holdingOf(
+  /** Of the node's record with these siblings. */
+  private descentOf(
     node: number,
     key: string,
     siblings: Siblings,
     known: readonly (KnownDot | undefined)[],
-  ): Holding {
+  ): Descent {
     return {
       writes: siblings.map(({ value }, i) =>
         value === null
@@ -412,9 +415,8 @@ export class RunRecord implements Witness {
           ? known[i].writer
           : this.history.writerOf(value)
       ),
-      siblings,
       firsts: known.map((each) => each?.first),
-      before: this.holdings.get(key)?.get(node),
+      before: this.holdings.get(key)?.get(node)?.descent,
     };
   }
 
@@ -423,7 +425,7 @@ export class RunRecord implements Witness {
     node: number,
     key: string,
     version: Version,
-    holding: Holding,
+    descent: Descent,
     writer: number | undefined,
     at: number,
   ): void {
@@ -431,7 +433,7 @@ export class RunRecord implements Witness {
     const meaning = meaningOf(version);
     const known = this.dots.get(key, dot);
     if (known === undefined || known.meaning === null) {
-      this.dots.set(key, dot, { meaning, writer, first: known?.first ?? holding });
+      this.dots.set(key, dot, { meaning, writer, first: known?.first ?? descent });
     } else if (known.meaning !== meaning && this.clashes.length < CLASHES_MAX) {
       this.clashes.push({ key, dot: textOf(dot), node, at, first: known.meaning, second: meaning });
     }
