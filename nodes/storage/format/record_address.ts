@@ -32,8 +32,18 @@ export const OBJECT_ID_BYTES = POSITION_BYTES + DISCRIMINATOR_BYTES;
 /** The bytes of an object's address. The array is reused, because every put of a new key makes an address. */
 const codes = ["o".charCodeAt(0), ...new Array<number>(OBJECT_ID_BYTES).fill(0)];
 
+/** A request asks for its key's address several times in a row: to load and to store, or for each peer. */
+let last: { key: string; position: Position; address: Address } | undefined;
+
 /** The address of a key's record. Throws TypeError for an invalid position or ill-formed Unicode. */
 export function objectAddress(key: string, position: Position): Address {
+  if (key !== last?.key || position !== last.position) {
+    last = { key, position, address: newAddress(key, position) };
+  }
+  return last.address;
+}
+
+function newAddress(key: string, position: Position): Address {
   if (!key.isWellFormed()) {
     throw new TypeError("A key must be well-formed Unicode: it has a lone surrogate");
   }
