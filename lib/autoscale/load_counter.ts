@@ -11,9 +11,17 @@ export class LoadCounter {
   offered = 0;
   /** The clients' requests in which this node has taken part as a replica. */
   asReplica = 0;
+  /** The keys of the requests in the last complete block, and in the present one. */
+  private lastBlock: readonly string[] = [];
+  private block: string[] = [];
+
   /** The key with the most requests of the last block, if it had a quarter of them or more. */
-  hotKey: string | null = null;
-  private readonly block = new Map<string, number>();
+  get hotKey(): string | null {
+    const counts = new Map<string, number>();
+    for (const key of this.lastBlock) counts.set(key, (counts.get(key) ?? 0) + 1);
+    const [busiest, count] = [...counts].reduce((a, b) => b[1] > a[1] ? b : a, ["", 0]);
+    return count >= HOT_SHARE * BLOCK ? busiest : null;
+  }
 
   /** A node that does not own the key only forwards the request. */
   onClient(key: string, isOwner: boolean): void {
@@ -31,10 +39,9 @@ export class LoadCounter {
   }
 
   private count(key: string): void {
-    this.block.set(key, (this.block.get(key) ?? 0) + 1);
-    if (++this.asReplica % BLOCK !== 0) return;
-    const [busiest, count] = [...this.block].reduce((a, b) => b[1] > a[1] ? b : a);
-    this.hotKey = count >= HOT_SHARE * BLOCK ? busiest : null;
-    this.block.clear();
+    this.asReplica++;
+    if (this.block.push(key) < BLOCK) return;
+    this.lastBlock = this.block;
+    this.block = [];
   }
 }

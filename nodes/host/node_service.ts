@@ -364,7 +364,7 @@ export class NodeService {
   client(request: ClientRequest, answer: (reply: ClientReply) => void): void {
     const startedAtMs = performance.now();
     const owners = this.membership.ring.primariesOfKey(request.key);
-    this.meter.load.onClient(request.key, owners.includes(this.self.id));
+    this.meter.load.onClient(request.key, owners.includes(this.boot.self));
     const finish = (reply: ClientReply) => {
       this.meter.answered(request.method, reply, performance.now() - startedAtMs);
       if (reply.status === "written") this.hasAcknowledged = true;
