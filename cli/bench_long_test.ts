@@ -41,6 +41,7 @@ Deno.test("bench --scale: rows for each number of keys and nodes", async () => {
     rows.map((row) => `${row[column]} ${row.operation}`);
   assert.deepEqual(names(scale.keys, "keys"), ["40 put", "40 get", "50 put", "50 get"]);
   assert.deepEqual(names(scale.nodes, "nodes"), ["4 put", "4 get"]);
+  assert.equal(scale.nodes[0].clients, 80);
   assert.ok(scale.keys[0].opsPerSecond > 0 && scale.nodes[0].startSeconds > 0);
 });
 

@@ -25,9 +25,10 @@ export interface ScaleRows {
 }
 
 const CLIENTS = 64;
-/** A hundred nodes that have just started share the cores: with 64 clients, requests run out of time. */
-const NODES_CLIENTS = 10;
-const NODES_WARM_UP_MAX = 20_000;
+const CLIENTS_PER_NODE = 20;
+/** More nodes share the cores so that they never warm up, and requests of many clients run out of time. */
+const EQUAL_LOAD_NODES_MAX = 10;
+const LARGE_CLUSTER = { clients: 10, warmUpMax: 20_000 };
 const KEYS = 2_000;
 /** How long idle nodes are watched, in durations of a load. */
 const IDLE_DURATIONS = 5;
@@ -79,13 +80,12 @@ async function rowsOfNodes(
     const idle = await idleUsage(system, IDLE_DURATIONS * options.durationMs);
     const rows = await runRounds([{ ...system, name: `${nodes} nodes` }], {
       ...loadOf(options),
-      clients: [NODES_CLIENTS],
-      fillClients: NODES_CLIENTS,
-      warmUp: Math.min(options.warmUp, NODES_WARM_UP_MAX),
+      ...loadOfNodes(nodes, options.warmUp),
     }, onStep);
     options.onRows(rows);
     return rows.map((row) => ({
       nodes,
+      clients: row.clients,
       operation: row.operation,
       failed: row.failed,
       cpuMsPerOperation: rounded(row.cpuMsPerOperation),
@@ -96,6 +96,15 @@ async function rowsOfNodes(
   } finally {
     await system.close();
   }
+}
+
+/** Each node gets the same number of clients, and the warm-up of one of three nodes. */
+function loadOfNodes(nodes: number, warmUp: number): Partial<BenchOptions> {
+  if (nodes <= EQUAL_LOAD_NODES_MAX) {
+    return { clients: [CLIENTS_PER_NODE * nodes], warmUp: Math.round(warmUp * nodes / 3) };
+  }
+  const { clients, warmUpMax } = LARGE_CLUSTER;
+  return { clients: [clients], fillClients: clients, warmUp: Math.min(warmUp, warmUpMax) };
 }
 
 function loadOf({ rounds, durationMs, warmUp }: ScaleOptions): BenchOptions {
