@@ -1,133 +1,121 @@
 /**
- * Compares the CPU time of the nodes of this checkout with those of another one, such as a clone
- * of an earlier commit, under the same load:
+ * Compares the time that this checkout takes with that of another one, in turns, so that whatever else
+ * the machine does affects both:
  *
- *     deno run -A --cached-only tools/bench/pairs.ts OTHER_CHECKOUT [--rounds 20] [--operations 1000]
- *         [--keys 100000]
+ *     deno run -A --cached-only tools/bench/pairs.ts OTHER_CHECKOUT [--pairs 5]
+ *         [--only simulate,fuzz,put,overwrite,get] [--rounds 7] [--warm-up 120000] [--keys 2000]
  *
- * Both clusters run at the same time and take turns, so that whatever else the machine does affects
- * both. Each has three nodes with N=3 R=W=2, 64 clients and values of 100 bytes. With `--keys` that many
- * are written first, and gets read all of them; otherwise they read those of the last round.
+ * For `simulate` and `fuzz` it is the duration of the whole command. For the others it is the CPU time of
+ * three nodes under the load of `bench`, after a warm-up. `--keys` are read and overwritten.
  */
-import { existsSync } from "node:fs";
-import { resolve } from "node:path";
-import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
-import { runBenchLoad } from "../../cli/bench/load.ts";
-import { usageOf } from "../../cli/bench/process_usage.ts";
 import { formatQuartiles, quartilesOf } from "../../cli/bench/quartiles.ts";
+import { type BenchOptions, OPERATIONS, runRounds } from "../../cli/bench/rounds.ts";
+import type { BenchedSystem } from "../../cli/bench/systems.ts";
+import { tableLines } from "../../lib/text/table.ts";
+import { wholeNumberIn } from "../../lib/whole_numbers.ts";
+import { bundledNode, checkoutsOf, chosen, launcherModule } from "./checkouts.ts";
+import { runSimulation, type Simulation, SIMULATIONS } from "./simulations.ts";
 
 type Launcher = typeof import("../../cluster/launcher/launcher.ts");
 
-interface Cluster {
+interface Timing {
+  readonly name: string;
   readonly checkout: string;
-  readonly hosts: readonly string[];
-  readonly pids: readonly number[];
-  close(): Promise<void>;
+  readonly ms: number;
 }
 
-/** The launcher's path differs between releases. */
-const LAUNCHER_PATHS = ["cluster/launcher/launcher.ts", "nodes/cluster/launcher.ts"];
-const CLIENTS = 64;
-const VALUE_BYTES = 100;
-const OPERATIONS = ["put", "get"] as const;
+const NUMBERS = ["pairs", "rounds", "warm-up", "keys"] as const;
+const LOAD = { clients: [64, 1], valueBytes: [100], durationMs: 400, workers: 1 };
 
-async function start(checkout: string): Promise<Cluster> {
-  const launcher = LAUNCHER_PATHS.map((path) => resolve(checkout, path)).find(existsSync);
-  if (launcher === undefined) throw new Error(`${checkout} is not a checkout: it has no launcher`);
-  // A launcher cannot bundle its nodes with the imports of another checkout, and their source is slower.
-  const program = pathToFileURL(resolve(launcher, "../node_program.ts"));
-  const bundle = `await (await import(${JSON.stringify(program)})).nodeProgram()`;
-  if (existsSync(program)) {
-    await new Deno.Command(Deno.execPath(), { args: ["eval", bundle], cwd: checkout }).output();
-  }
-  const { launchCluster }: Launcher = await import(pathToFileURL(launcher).href);
+async function start(checkout: string): Promise<BenchedSystem> {
+  await bundledNode(checkout);
+  const { launchCluster }: Launcher = await import(launcherModule(checkout, "launcher.ts"));
   const cluster = await launchCluster({ nodes: 3, port: 0, config: { n: 3, r: 2, w: 2 } });
   return {
-    checkout,
+    name: checkout,
+    dialect: "dynamo",
     hosts: cluster.nodes.map(({ url }) => new URL(url).host),
     pids: cluster.nodes.flatMap(({ pid }) => pid ?? []),
+    afterFill: () => Promise.resolve(),
     close: () => cluster.close(),
   };
 }
 
-async function cpuMs({ pids }: Cluster): Promise<number> {
-  const usages = await Promise.all(pids.map(usageOf));
-  return usages.reduce((sum, usage) => sum + (usage?.cpuMs ?? NaN), 0);
-}
-
-/** The CPU time of all nodes for each operation, ms. Puts write new keys, gets read `keys`. */
-async function measure(
-  cluster: Cluster,
-  operation: typeof OPERATIONS[number],
-  prefix: string,
-  count: number,
-  keys = count,
-): Promise<number> {
-  const before = await cpuMs(cluster);
-  const { failure } = await runBenchLoad({
-    dialect: "dynamo",
-    operation,
-    hosts: cluster.hosts,
-    clients: CLIENTS,
-    prefix,
-    keys,
-    firstKey: 0,
-    stride: 1,
-    valueBytes: VALUE_BYTES,
-    durationMs: 600_000,
-    countMost: count,
-    seed: `${Math.random()}`,
+/** Equal clusters differ by up to a sixth for as long as they run, so each call starts new ones. */
+async function timeRequests(checkouts: readonly string[], load: BenchOptions): Promise<Timing[]> {
+  await using running = new AsyncDisposableStack();
+  const systems: BenchedSystem[] = [];
+  for (const checkout of checkouts) {
+    systems.push(running.adopt(await start(checkout), (system) => system.close()));
+  }
+  const rows = await runRounds(systems, load, () => {});
+  return rows.map(({ system, operation, clients, cpuMsPerOperation, failure }) => {
+    if (failure !== null) throw new Error(`A request failed in ${system}: ${failure}`);
+    const name = `${operation}, ${clients} at a time`;
+    return { name, checkout: system, ms: cpuMsPerOperation ?? NaN };
   });
-  if (failure !== null) console.error(`${operation} failed in ${cluster.checkout}: ${failure}`);
-  return (await cpuMs(cluster) - before) / count;
 }
 
-const sumOf = (values: readonly number[]) => values.reduce((sum, value) => sum + value, 0);
+async function timeSimulation(checkout: string, simulation: Simulation): Promise<Timing> {
+  const { unit, v8Flags } = simulation;
+  const flags = v8Flags.length === 0 ? [] : [`--v8-flags=${v8Flags.join(",")}`];
+  const deno = [Deno.execPath(), "run", "-A", "--cached-only", ...flags];
+  const startedMs = performance.now();
+  const { units } = await runSimulation(simulation, checkout, "timed", deno);
+  return { name: unit, checkout, ms: (performance.now() - startedMs) / units };
+}
+
+/** The medians of both checkouts, and the quartiles of the pairs' ratios. */
+function rowOf(name: string, timings: readonly Timing[], checkouts: readonly string[]): string[] {
+  const [ours = [], theirs = []] = checkouts.map((wanted) =>
+    timings.filter(({ checkout }) => checkout === wanted).map(({ ms }) => ms)
+  );
+  const medians = [ours, theirs].map((ms) => `${Number(quartilesOf(ms)?.middle.toPrecision(3))}`);
+  const ratios = ours.map((ms, pair) => ms / (theirs[pair] as number));
+  return [name, ...medians, formatQuartiles(quartilesOf(ratios))];
+}
+
+function countOf(flag: string, text: string): number {
+  const count = wholeNumberIn(text, 1, 10_000_000);
+  if (count === undefined) {
+    throw new Error(`--${flag} must be a whole number from 1: it is '${text}'`);
+  }
+  return count;
+}
 
 if (import.meta.main) {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
     options: {
-      rounds: { type: "string", default: "20" },
-      operations: { type: "string", default: "1000" },
-      "warm-up": { type: "string", default: "20" },
-      keys: { type: "string", default: "0" },
+      only: { type: "string" },
+      pairs: { type: "string", default: "5" },
+      rounds: { type: "string", default: "7" },
+      "warm-up": { type: "string", default: "120000" },
+      keys: { type: "string", default: "2000" },
     },
   });
-  const [other] = positionals;
-  if (other === undefined) throw new Error("Name the directory of the other checkout");
-  const count = Number(values.operations);
-  const clusters: Cluster[] = [];
-  try {
-    for (const checkout of [".", other]) clusters.push(await start(checkout));
-    const warmUp = Number(values["warm-up"]);
-    const keys = Number(values.keys);
-    if (keys > 0) { for (const cluster of clusters) await measure(cluster, "put", "first-", keys); }
-    const spent = { put: [[], []] as number[][], get: [[], []] as number[][] };
-    for (let round = 0; round < warmUp + Number(values.rounds); round++) {
-      for (const operation of OPERATIONS) {
-        // The one that begins changes, because the second may profit from the first.
-        for (const index of round % 2 === 0 ? [0, 1] : [1, 0]) {
-          const cluster = clusters[index] as Cluster;
-          const ms = operation === "get" && keys > 0
-            ? await measure(cluster, operation, "first-", count, keys)
-            : await measure(cluster, operation, `round-${round}-`, count);
-          if (round >= warmUp) spent[operation][index]?.push(ms);
-        }
-      }
+  if (positionals.length !== 1) throw new Error("Name the directory of the other checkout");
+  const checkouts = checkoutsOf(positionals);
+  const only = chosen(values.only, [...SIMULATIONS.keys(), ...OPERATIONS]);
+  const [pairs = 0, rounds = 0, warmUp = 0, keys = 0] = NUMBERS.map((name) =>
+    countOf(name, values[name])
+  );
+  const operations = OPERATIONS.filter((operation) => only.includes(operation));
+  const load = { ...LOAD, operations, rounds, warmUp, keys };
+  const timings: Timing[] = [];
+  for (let pair = 0; pair < pairs; pair++) {
+    console.error(`Pair ${pair + 1} of ${pairs}`);
+    // The one that begins changes, because the second may profit from the first.
+    const order = pair % 2 === 0 ? checkouts : checkouts.toReversed();
+    for (const [name, simulation] of SIMULATIONS) {
+      if (!only.includes(name)) continue;
+      for (const checkout of order) timings.push(await timeSimulation(checkout, simulation));
     }
-    for (const operation of OPERATIONS) {
-      const [ours, theirs] = spent[operation] as [number[], number[]];
-      const ratios = ours.map((ms, i) => ms / (theirs[i] as number));
-      console.log(
-        `${operation}: ${(sumOf(ours) / ours.length).toFixed(3)} ms of CPU time, the other ` +
-          `${(sumOf(theirs) / theirs.length).toFixed(3)} ms; ratio ` +
-          `${(sumOf(ours) / sumOf(theirs)).toFixed(2)}, of single rounds ` +
-          formatQuartiles(quartilesOf(ratios)),
-      );
-    }
-  } finally {
-    await Promise.all(clusters.map((cluster) => cluster.close()));
+    if (operations.length > 0) timings.push(...await timeRequests(order, load));
   }
+  const rows = [...Map.groupBy(timings, ({ name }) => name)]
+    .map(([name, ofName]) => rowOf(name, ofName, checkouts));
+  const table = tableLines([["ms", "this", "other", "ratio"], ...rows], (column) => column > 0);
+  console.log(table.join("\n"));
 }

@@ -1,0 +1,56 @@
+/**
+ * Counts the instructions of one operation, in this checkout and in another one:
+ *
+ *     deno run -A --cached-only tools/bench/count.ts [OTHER_CHECKOUT] [--only simulate,fuzz,requests]
+ *
+ * Times differ by a tenth between runs, and these counts by less than a hundredth, also on a busy machine.
+ * Each is the difference between a long and a short run, so it leaves out the start. It needs Linux and
+ * valgrind, and a core for each checkout.
+ */
+import { parseArgs } from "node:util";
+import { formatCount } from "../../lib/text/format.ts";
+import { tableLines } from "../../lib/text/table.ts";
+import { checkoutsOf, chosen } from "./checkouts.ts";
+import { countRequests } from "./count/requests.ts";
+import { countedDeno, countsIn, requireValgrind } from "./count/valgrind.ts";
+import { runSimulation, type Simulation, SIMULATIONS } from "./simulations.ts";
+
+/** Instructions by the name of an operation. */
+type Counts = ReadonlyMap<string, number>;
+
+async function countSimulation(simulation: Simulation, checkout: string): Promise<Counts> {
+  const deno = countedDeno(simulation.v8Flags);
+  const short = await runSimulation(simulation, checkout, "short", deno);
+  const long = await runSimulation(simulation, checkout, "long", deno);
+  const [few = NaN, many = NaN] = countsIn(short.stderr + long.stderr);
+  return new Map([[simulation.unit, (many - few) / (long.units - short.units)]]);
+}
+
+function rowsOf([ours, theirs]: readonly Counts[]): string[][] {
+  return [...ours ?? []].map(([name, count]) => {
+    const other = theirs?.get(name);
+    const beside = other === undefined ? [] : [formatCount(other), (count / other).toFixed(3)];
+    return [name, formatCount(count), ...beside];
+  });
+}
+
+if (import.meta.main) {
+  const options = { only: { type: "string" } } as const;
+  const { values, positionals } = parseArgs({ allowPositionals: true, options });
+  if (positionals.length > 1) throw new Error("Name at most one other checkout");
+  const checkouts = checkoutsOf(positionals);
+  const only = chosen(values.only, [...SIMULATIONS.keys(), "requests"]);
+  requireValgrind();
+  const rows = [["instructions", "this", ...checkouts.length > 1 ? ["other", "ratio"] : []]];
+  for (const name of only) {
+    console.error(`Counting ${name}`);
+    const simulation = SIMULATIONS.get(name);
+    const counts = checkouts.map((checkout) =>
+      simulation === undefined ? countRequests(checkout) : countSimulation(simulation, checkout)
+    );
+    // After a failure in one checkout, the other one's processes must still be ended.
+    await Promise.allSettled(counts);
+    rows.push(...rowsOf(await Promise.all(counts)));
+  }
+  console.log(tableLines(rows, (column) => column > 0).join("\n"));
+}

@@ -1,0 +1,41 @@
+/** Deno under valgrind, which counts the instructions of all threads, but not those of the kernel. */
+
+/** Without these, V8 compiles and collects on other threads and by the clock, and counts differ by a fifth. */
+const PREDICTABLE = [
+  "--predictable",
+  "--predictable-gc-schedule",
+  "--random-seed=1",
+  "--hash-seed=1",
+];
+
+/** The command line of `deno run` under valgrind, up to the program. */
+export function countedDeno(v8Flags: readonly string[]): string[] {
+  return [
+    "valgrind",
+    "--tool=cachegrind",
+    "--cache-sim=no",
+    "--cachegrind-out-file=/dev/null",
+    // V8 writes code and runs it.
+    "--smc-check=all-non-file",
+    Deno.execPath(),
+    "run",
+    "-A",
+    "--cached-only",
+    "--no-code-cache",
+    `--v8-flags=${[...v8Flags, ...PREDICTABLE].join(",")}`,
+  ];
+}
+
+/** The counts in valgrind's output: one for each process that has ended. */
+export function countsIn(stderr: string): number[] {
+  return [...stderr.matchAll(/^==\d+== I +refs: +([\d,]+)\n/gm)]
+    .map(([, count = ""]) => Number(count.replaceAll(",", "")));
+}
+
+export function requireValgrind(): void {
+  try {
+    new Deno.Command("valgrind", { args: ["--version"] }).outputSync();
+  } catch {
+    throw new Error("The count needs valgrind on PATH: on Debian, apt-get install valgrind");
+  }
+}
