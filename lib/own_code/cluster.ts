@@ -92,6 +92,7 @@ type OfRun = { readonly [RUN]: LiveRun };
 /** Shared by all clusters: V8 would keep a getter of their own, and with it the run, among the old objects. */
 const GETTERS = {
   nodes: {
+    configurable: true,
     enumerable: true,
     get(this: OfRun): string[] {
       return membersOf(this[RUN]);
@@ -99,12 +100,14 @@ const GETTERS = {
   },
   // Not enumerable: a copy of the cluster does not use the URLs yet.
   urls: {
+    configurable: true,
     get(this: OfRun): string[] {
       if (routerOf() === undefined) this[RUN].warnings.add("urls", URLS_UNROUTED);
       return membersOf(this[RUN]).map(urlOf);
     },
   },
   nowMs: {
+    configurable: true,
     enumerable: true,
     get(this: OfRun): number {
       return this[RUN].world.now / 1_000;
@@ -254,10 +257,8 @@ export function clusterOf(
       return { up, ready, keys: disk.size, hints, requestsInFlight, counters: { ...counters } };
     },
   };
-  const cluster = Object.defineProperties(methods, {
-    ...GETTERS,
-    [RUN]: { value: live },
-  }) as Cluster;
+  const properties = { ...GETTERS, [RUN]: { value: live } };
+  const cluster = Object.defineProperties(methods, properties) as Cluster;
   return cluster;
 }
 

@@ -71,6 +71,7 @@ export class LiveRun {
     this.scenario = { ...given, workload, faults: this.faults, endWhenIdle: false };
     this.run = Run.start(this.scenario, { json: false });
     this.world = this.run.simulation;
+    // Bound, and no arrow function, for the reason that `RequestListener` gives.
     this.run.driver.onEnd = this.onEnd.bind(this);
   }
 

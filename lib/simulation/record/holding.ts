@@ -12,9 +12,9 @@ export interface Holding {
 }
 
 /**
- * Where a record comes from that a node has stored or is about to store. It has replaced all that the earlier ones held:
- * the node's record before it, and the first record with each of its versions. For nodes send whole
- * records, so who has a version has also merged what came with it.
+ * The ancestry of a record that a node has stored or is about to store. The record has replaced all that the
+ * earlier ones held: the node's record before it, and the first record with each of its versions. For nodes
+ * send whole records, so who has a version has also merged what came with it.
  *
  * The clients' history does not show all of this. A client that reads a deleted key gets no value, but
  * its next write replaces what the tombstone had replaced.
