@@ -92,6 +92,7 @@ const FILL_BYTES_MAX = 256 * 1_048_576;
 const FILL_CLIENTS = 64;
 /** More values at once would take longer than a request may. */
 const FILL_BYTES_IN_FLIGHT = 4 * 1_048_576;
+const WARM_UP_TURN = 10_000;
 const FILL_MS_MAX = 1_200_000;
 
 /** A system that may have another number of keys than the options say. */
@@ -126,6 +127,12 @@ async function measureInTurns(
   for (const store of stores) {
     onStep(`${store.system.name}: writing keys`);
     await store.fill();
+  }
+  // In turns: a node that waits for the whole warm-up of another system is cold again afterwards.
+  for (let done = 0; done < options.warmUp; done += WARM_UP_TURN) {
+    onStep(`warming up: ${done} of ${options.warmUp} operations`);
+    const count = Math.min(WARM_UP_TURN, options.warmUp - done);
+    for (const store of stores) await store.warmUp(`warm-up-${done}-`, count);
   }
   for (const { system } of stores) await system.afterFill();
   const kinds = options.loads ??
@@ -162,21 +169,25 @@ class StoreUnderLoad {
   ) {}
 
   async fill(): Promise<void> {
-    const { fillClients = FILL_CLIENTS } = this.options;
-    const clientsFor = (valueBytes: number) =>
-      Math.max(1, Math.min(fillClients, Math.floor(FILL_BYTES_IN_FLIGHT / valueBytes)));
     for (const valueBytes of this.options.valueBytes) {
-      const clients = clientsFor(valueBytes);
-      const kind = { operation: "put", clients, valueBytes } as const;
+      const kind = this.fillKind("put", valueBytes);
       await this.run(kind, { prefix: prefixOf(kind), countMost: this.keysOf(valueBytes) });
     }
-    if (this.options.warmUp === 0) return;
+  }
+
+  /** Half of the operations put new keys with this prefix, and half get the first keys. */
+  async warmUp(prefix: string, count: number): Promise<void> {
     const [valueBytes = 0] = this.options.valueBytes;
-    for (const operation of ["put", "get"] as const) {
-      const kind = { operation, clients: clientsFor(valueBytes), valueBytes };
-      const prefix = operation === "get" ? prefixOf(kind) : "warm-up-";
-      await this.run(kind, { prefix, countMost: Math.ceil(this.options.warmUp / 2) });
-    }
+    const countMost = Math.ceil(count / 2);
+    await this.run(this.fillKind("put", valueBytes), { prefix, countMost });
+    const gets = this.fillKind("get", valueBytes);
+    await this.run(gets, { prefix: prefixOf(gets), countMost });
+  }
+
+  private fillKind(operation: BenchOperation, valueBytes: number): LoadKind {
+    const { fillClients = FILL_CLIENTS } = this.options;
+    const fitting = Math.floor(FILL_BYTES_IN_FLIGHT / valueBytes);
+    return { operation, clients: Math.max(1, Math.min(fillClients, fitting)), valueBytes };
   }
 
   /** Throws {@link FillError} if an operation fails. */
