@@ -137,12 +137,7 @@ export class DynamoClient {
     }
     this.token = options.token === undefined ? null : readToken(options.token);
     this.own = sessionOf(options, (options as AllOptions)[INTERNAL]?.host);
-    Object.defineProperty(this, TIMING, { get: DynamoClient.timingOf, enumerable: true });
-  }
-
-  /** One getter for all clients: V8 would keep one of its own, and all that it sees, among the old objects. */
-  private static timingOf(this: DynamoClient): Timing {
-    return this.session.timing;
+    Object.defineProperty(this, TIMING, { get: () => this.session.timing, enumerable: true });
   }
 
   private get session(): Session {

@@ -86,35 +86,6 @@ const IN_DOUBT = "ranges are in doubt";
 /** The pause between two looks at the cluster grows from the first to the second. */
 const LOOK_MS = [5, 1_000] as const;
 
-const RUN = Symbol("run");
-type OfRun = { readonly [RUN]: LiveRun };
-
-/** Shared by all clusters: V8 would keep a getter of their own, and with it the run, among the old objects. */
-const GETTERS = {
-  nodes: {
-    configurable: true,
-    enumerable: true,
-    get(this: OfRun): string[] {
-      return membersOf(this[RUN]);
-    },
-  },
-  // Not enumerable: a copy of the cluster does not use the URLs yet.
-  urls: {
-    configurable: true,
-    get(this: OfRun): string[] {
-      if (routerOf() === undefined) this[RUN].warnings.add("urls", URLS_UNROUTED);
-      return membersOf(this[RUN]).map(urlOf);
-    },
-  },
-  nowMs: {
-    configurable: true,
-    enumerable: true,
-    get(this: OfRun): number {
-      return this[RUN].world.now / 1_000;
-    },
-  },
-};
-
 export function clusterOf(
   live: LiveRun,
   exchanged: Exchanged,
@@ -155,7 +126,17 @@ export function clusterOf(
     }
   };
 
-  const methods: Omit<Cluster, keyof typeof GETTERS> = {
+  const cluster: Cluster = {
+    get nodes() {
+      return membersOf(live);
+    },
+    get urls() {
+      if (routerOf() === undefined) live.warnings.add("urls", URLS_UNROUTED);
+      return cluster.nodes.map(urlOf);
+    },
+    get nowMs() {
+      return world.now / 1_000;
+    },
     client(given = {}) {
       // With a misspelt `nodes`, a client would silently reach both sides of a partition.
       const odd = Object.keys(given).find((name) => !CLIENT_OPTIONS.includes(name));
@@ -257,9 +238,8 @@ export function clusterOf(
       return { up, ready, keys: disk.size, hints, requestsInFlight, counters: { ...counters } };
     },
   };
-  const properties = { ...GETTERS, [RUN]: { value: live } };
-  const cluster = Object.defineProperties(methods, properties) as Cluster;
-  return cluster;
+  // A copy of the cluster does not use the URLs yet.
+  return Object.defineProperty(cluster, "urls", { enumerable: false });
 }
 
 /** While no node runs, every machine that has run counts. */

@@ -25,15 +25,6 @@ export interface Wait {
   readonly keep: (isKept: boolean) => void;
 }
 
-/**
- * An object, and no callbacks in fields: V8 makes a function that is assigned to a property among its old
- * objects. Its whole run would then be copied by each collection of the young ones.
- */
-interface RequestListener {
-  beforeRequest(request: ScriptedOperation): void;
-  afterRequest(): void;
-}
-
 const NEVER: Wait = { cancel: () => {}, keep: () => {} };
 
 export class LiveRun {
@@ -41,7 +32,8 @@ export class LiveRun {
   readonly scenario: Scenario;
   readonly run: Run;
   readonly world: Simulation;
-  listener: RequestListener | null = null;
+  beforeRequest: (request: ScriptedOperation) => void = () => {};
+  afterRequest: () => void = () => {};
   /** From then on, whatever the program calls does nothing and never settles. */
   isOver = false;
   /** The requests and timers so far. */
@@ -71,8 +63,13 @@ export class LiveRun {
     this.scenario = { ...given, workload, faults: this.faults, endWhenIdle: false };
     this.run = Run.start(this.scenario, { json: false });
     this.world = this.run.simulation;
-    // Bound, and no arrow function, for the reason that `RequestListener` gives.
-    this.run.driver.onEnd = this.onEnd.bind(this);
+    this.run.driver.onEnd = (operation, outcome) => {
+      const ended = this.requests.get(operation.startedAt);
+      this.requests.delete(operation.startedAt);
+      if (this.isOver || ended === undefined) return;
+      this.afterRequest();
+      this.at(this.world.now, () => ended(operation, outcome)).keep(!this.loose.delete(ended));
+    };
   }
 
   /** The program waits for nothing in the simulation, though a client's limit may end its wait. */
@@ -125,7 +122,7 @@ export class LiveRun {
     const atUs = this.world.now + 1;
     const fields = new Fields("", { atUs, ...given });
     const operation = readScripted(fields, this.ids, this.scenario.config, this.clients);
-    this.listener?.beforeRequest(operation);
+    this.beforeRequest(operation);
     this.waits++;
     this.requests.set(atUs, ended);
     this.world.scheduleRequest(atUs, this.operations.push(operation) - 1);
@@ -211,14 +208,6 @@ export class LiveRun {
       workload: { ...scenario.workload, clients: this.clients + 1 },
     });
     return run.finish();
-  }
-
-  private onEnd(operation: Operation, outcome: ClientOutcome | null): void {
-    const ended = this.requests.get(operation.startedAt);
-    this.requests.delete(operation.startedAt);
-    if (this.isOver || ended === undefined) return;
-    this.listener?.afterRequest();
-    this.at(this.world.now, () => ended(operation, outcome)).keep(!this.loose.delete(ended));
   }
 
   private shorten(fault: Fault, endUs: number): Fault {

@@ -303,10 +303,10 @@ Deno.test("simulate: a request that was aborted does not prolong the run", async
   assert.ok(virtualMs < 40_000, `${virtualMs}`);
 });
 
-Deno.test("a cluster's getters can be replaced, as by a spy, and work through a wrapper", async () => {
+Deno.test("a cluster's getters can be replaced, as by a spy, and need no `this`", async () => {
   await simulate({ nodes: 3 }, (cluster) => {
     assert.deepEqual(Object.create(cluster).nodes, ["n1", "n2", "n3"]);
-    assert.equal(new Proxy(cluster, {}).nowMs, cluster.nowMs);
+    assert.equal(Object.getOwnPropertyDescriptor(cluster, "nowMs").get.call(null), cluster.nowMs);
     for (const name of ["nodes", "urls", "nowMs"]) {
       Object.defineProperty(cluster, name, { get: () => "spied" });
       assert.equal(cluster[name], "spied");

@@ -54,13 +54,11 @@ export async function runTrial<T>(
   const main = async (): Promise<void> => {
     const fixture = await setup?.(cluster);
     setupRequests = live.run.driver.history.size;
-    live.listener = {
-      beforeRequest(request) {
-        part.onRequest(request.act, returned !== undefined);
-        drawn.onRequest(request);
-      },
-      afterRequest: () => part.onAnswer(),
+    live.beforeRequest = (request) => {
+      part.onRequest(request.act, returned !== undefined);
+      drawn.onRequest(request);
     };
+    live.afterRequest = () => part.onAnswer();
     returned = { value: await program(cluster, fixture as never) };
   };
   // Not at once: the stack of an error would show who called, and differ from that of the next run.
