@@ -6,7 +6,8 @@
  *         [--only simulate,fuzz,put,overwrite,get] [--rounds 7] [--warm-up 120000] [--keys 2000]
  *
  * For `simulate` and `fuzz` it is the duration of the whole command. For the others it is the CPU time of
- * three nodes under the load of `bench`, after a warm-up. `--keys` are read and overwritten.
+ * three nodes under the load of `bench`, after a warm-up. `--keys` are read and overwritten: with too few,
+ * clients write one key at once, and the run fails on siblings. `simulate` and `fuzz` need 0.3.0 or later.
  */
 import { parseArgs } from "node:util";
 import { formatQuartiles, quartilesOf } from "../../cli/bench/quartiles.ts";

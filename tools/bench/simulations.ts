@@ -1,6 +1,7 @@
 /** The simulator's two workloads, as commands that run in any checkout from 0.3.0 on. */
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
+import { onStopSignal } from "./checkouts.ts";
 
 /** After a short run V8 has compiled most of the code. */
 type Size = "short" | "long" | "timed";
@@ -50,10 +51,13 @@ export async function runSimulation(
   [program = "", ...deno]: readonly string[],
 ): Promise<{ readonly units: number; readonly stderr: string }> {
   const directory = await Deno.makeTempDir({ prefix: "dynamo-bench-" });
+  // The run ends with this process, which then cleans up.
+  const stop = new AbortController();
+  using _ = onStopSignal(() => stop.abort());
   try {
     const args = [...deno, ...argumentsOf(checkout, sizes[size], directory)];
     // The example saves the scenario of its wrong merge in a temporary directory.
-    const options = { args, cwd: checkout, env: { TMPDIR: directory } };
+    const options = { args, cwd: checkout, env: { TMPDIR: directory }, signal: stop.signal };
     const output = await new Deno.Command(program, options).output();
     const stderr = new TextDecoder().decode(output.stderr);
     if (!output.success) throw new Error(`The run for a ${unit} failed in ${checkout}:\n${stderr}`);

@@ -10,7 +10,7 @@ import { HttpConnection, httpRequest } from "../../../cli/bench/http_connection.
 import type { BenchOperation } from "../../../cli/bench/load.ts";
 import { OPERATIONS } from "../../../cli/bench/rounds.ts";
 import { freePorts } from "../../../nodes/system/ports.ts";
-import { bundledNode } from "../checkouts.ts";
+import { bundledNode, onStopSignal } from "../checkouts.ts";
 import { CountedNode } from "./counted_node.ts";
 
 interface Load {
@@ -40,17 +40,14 @@ const PASSES = 3;
 
 /** The instructions of all nodes for one operation, by a name such as "put, 64 at a time". */
 export async function countRequests(checkout: string): Promise<Map<string, number>> {
+  const program = await bundledNode(checkout);
   await using cleanUp = new AsyncDisposableStack();
   const directory = await Deno.makeTempDir({ prefix: "dynamo-count-" });
   cleanUp.defer(() => Deno.remove(directory, { recursive: true }));
   const cluster = cleanUp.adopt(new CountedCluster(), (cluster) => cluster.close());
   // A node that stands still would outlive this process. Its end makes the count fail, and clean up.
-  for (const signal of ["SIGINT", "SIGTERM"] as const) {
-    const end = () => cluster.endNodes();
-    Deno.addSignalListener(signal, end);
-    cleanUp.defer(() => Deno.removeSignalListener(signal, end));
-  }
-  await cluster.start(checkout, directory);
+  cleanUp.use(onStopSignal(() => cluster.endNodes()));
+  await cluster.start(checkout, program, directory);
   const counts = new Map<string, number>();
   for (const load of LOADS) {
     for (let pass = 0; pass < PASSES; pass++) {
@@ -77,8 +74,7 @@ class CountedCluster {
   private requests = 0;
   private readonly contexts = new Map<string, string>();
 
-  async start(checkout: string, directory: string): Promise<void> {
-    const program = await bundledNode(checkout);
+  async start(checkout: string, program: string, directory: string): Promise<void> {
     const ports = freePorts(HOST, IDS.length);
     const peers = IDS.map((id, i) => `${id}=http://${HOST}:${ports[i]}`).join(",");
     for (const id of IDS) {

@@ -15,6 +15,7 @@ export function countedDeno(v8Flags: readonly string[]): string[] {
     "--tool=cachegrind",
     "--cache-sim=no",
     "--cachegrind-out-file=/dev/null",
+    "--vgdb=no",
     // V8 writes code and runs it.
     "--smc-check=all-non-file",
     Deno.execPath(),
