@@ -10,7 +10,8 @@ import {
 import { isHealthy } from "../health/findings.ts";
 import type { Replica } from "../dynamo/replica.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
-import { activeReplicasOf, type Machine } from "./world/machine.ts";
+import type { Machine } from "./world/machine.ts";
+import { activeReplicasOf } from "./world/running.ts";
 import type { World } from "./world/world.ts";
 
 /** Null while no member runs, or the running ones do not agree on the ring. */

@@ -9,7 +9,8 @@ import { MerkleTree, NOTHING, recordDigest } from "../dynamo/repair/merkle.ts";
 import { positionOf } from "../dynamo/ring/position.ts";
 import { PAST_MAX, pastOf, type Siblings } from "../dynamo/versions/versions.ts";
 import { isLostWithRecord } from "./world/disk_damage.ts";
-import { type Machine, runningOf } from "./world/machine.ts";
+import type { Machine } from "./world/machine.ts";
+import { runningOf } from "./world/running.ts";
 import type { World } from "./world/world.ts";
 
 /** One owner's replica of a key: `undefined` if there is none, `null` if it is unreadable. */

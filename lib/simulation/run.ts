@@ -35,7 +35,7 @@ import { hasLostMember, unsettled } from "./unfinished.ts";
 import type { OperationOutcome } from "./workload/history.ts";
 import { worldOf } from "./world/cluster.ts";
 import type { FaultHook } from "./world/fault_hook.ts";
-import { activeReplicasOf, runningOf } from "./world/machine.ts";
+import { activeReplicasOf, runningOf } from "./world/running.ts";
 import type { NetworkCounters } from "./world/network.ts";
 import { Simulation } from "./world/simulation.ts";
 import type { Tracer } from "./world/tracer.ts";

@@ -181,18 +181,6 @@ export class Machine {
   }
 }
 
-type Running = Machine & { readonly replica: Replica };
-
-export function runningOf(machines: readonly Machine[]): Running[] {
-  return machines.filter((machine): machine is Running => machine.isUp);
-}
-
-/** The replicas that take themselves for members, also for leaving ones. */
-export function activeReplicasOf(machines: readonly Machine[]): Replica[] {
-  return runningOf(machines).map(({ replica }) => replica)
-    .filter(({ membership, self }) => membership.isActive(self));
-}
-
 /** Clones a replica, but shares what never changes: the initial configuration and the ring's index. */
 function cloneReplica(replica: Replica): Replica {
   const shared: object[] = [replica.initialConfig, replica.config, replica.ring];

@@ -11,7 +11,8 @@ import { pick } from "../../dynamo/types/random.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { US_PER_MS } from "../faults/link_rules.ts";
 import type { SimulatedDisk } from "./disk.ts";
-import { type Machine, runningOf } from "./machine.ts";
+import type { Machine } from "./machine.ts";
+import { runningOf } from "./running.ts";
 import type { Requested, World } from "./world.ts";
 
 /** The time between two attempts, and the most attempts for one change. */
