@@ -26,25 +26,26 @@ const LOAD_THRESHOLDS_MAX = 10;
 export const LOAD_CONCURRENCY_MAX = 512;
 const LOAD_KEYS_MAX = 1_000_000;
 
-export function wholeNumber(name: string, min: number, max: number) {
-  const error = (issue: { readonly input?: unknown }) =>
-    `${name} must be a whole number from ${min} to ${max}: it is ${formatValue(issue.input)}`;
-  return z.number({ error }).int({ error }).min(min, { error }).max(max, { error });
+/** The error of a schema, for a value that is not what is allowed. */
+export function mustBe(name: string, allowed: string) {
+  return {
+    error: (issue: { readonly input?: unknown }) =>
+      `${name} must be ${allowed}: it is ${formatValue(issue.input)}`,
+  };
 }
 
-export function oneOf<const T extends string>(name: string, allowed: readonly [T, ...T[]]) {
-  return z.enum(allowed, {
-    error: (issue) =>
-      `${name} must be one of ${allowed.join(", ")}: it is ${formatValue(issue.input)}`,
-  });
+export function wholeNumber(name: string, min: number, max: number) {
+  const error = mustBe(name, `a whole number from ${min} to ${max}`);
+  return z.number(error).int(error).min(min, error).max(max, error);
+}
+
+export function oneOf<const T extends string>(name: string, allowed: readonly T[]) {
+  return z.enum(allowed, mustBe(name, `one of ${allowed.join(", ")}`));
 }
 
 export function text(name: string, charactersMax: number) {
-  const error = (issue: { readonly input?: unknown }) =>
-    `${name} must be text of at most ${charactersMax} characters: it is ${
-      formatValue(issue.input)
-    }`;
-  return z.string({ error }).max(charactersMax, { error });
+  const error = mustBe(name, `text of at most ${charactersMax} characters`);
+  return z.string(error).max(charactersMax, error);
 }
 
 /** A value for an error message, shortened. */
@@ -54,24 +55,13 @@ export function formatValue(input: unknown): string {
   return json.length > 80 ? `${json.slice(0, 80)}…` : json;
 }
 
-/** Zod's enums need a type that says that the list is not empty. */
-function nonEmpty<T>(list: readonly T[]): readonly [T, ...T[]] {
-  return list as readonly [T, ...T[]];
-}
-
 export function numberFrom(name: string, min: number, max: number) {
-  const error = (issue: { readonly input?: unknown }) =>
-    `${name} must be a number from ${min} to ${max}: it is ${formatValue(issue.input)}`;
-  return z.number({ error }).min(min, { error }).max(max, { error });
+  const error = mustBe(name, `a number from ${min} to ${max}`);
+  return z.number(error).min(min, error).max(max, error);
 }
-
-const anItem = (name: string, allowed: string) => (issue: { readonly input?: unknown }) =>
-  `${name} must be ${allowed}: it is ${formatValue(issue.input)}`;
 
 export function trueOrFalse(name: string) {
-  return z.boolean({
-    error: (issue) => `${name} must be true or false: it is ${formatValue(issue.input)}`,
-  });
+  return z.boolean(mustBe(name, "true or false"));
 }
 
 type ConfigShape = {
@@ -102,7 +92,7 @@ function schemaOf(at: string, { name, input }: ClusterSetting): z.ZodType {
         ? wholeNumber(at, input.least, LAUNCH_LIMITS[name] ?? input.most)
         : numberFrom(at, input.least, input.most);
     default:
-      return oneOf(at, nonEmpty("options" in input ? input.options : []));
+      return oneOf(at, "options" in input ? input.options : []);
   }
 }
 
@@ -113,12 +103,10 @@ const Config = z.strictObject({ cluster: text("config.cluster", 64), ...configFi
   });
 
 export const LaunchBody = z.strictObject({
-  name: z.string().regex(NAME, {
-    error: (issue) =>
-      `name must be 1 to 40 of a-z 0-9 - and not start with -: it is ${formatValue(issue.input)}`,
-  }).optional().openapi({
-    description: "Part of the cluster's URL; by default a free name such as cluster-1",
-  }),
+  name: z.string().regex(NAME, mustBe("name", "1 to 40 of a-z 0-9 - and not start with -"))
+    .optional().openapi({
+      description: "Part of the cluster's URL; by default a free name such as cluster-1",
+    }),
   nodes: wholeNumber("nodes", 1, LAUNCH_LIMITS.nodes).default(5).openapi({
     description: "Number of node processes to start",
   }),
@@ -133,10 +121,9 @@ export const LaunchBody = z.strictObject({
     example: "uniform(0,20)",
   }),
   loss: numberFrom("loss", 0, LOSS_MAX).optional().openapi({ description: LAUNCH_ABOUT.loss }),
-  weights: z.array(z.number({ error: anItem("weights", "numbers") }), {
-    error: anItem("weights", "a list of numbers"),
-  }).max(LAUNCH_LIMITS.nodes).optional().openapi({ description: LAUNCH_ABOUT.weights }),
-  zones: z.array(text("zones", 64), { error: anItem("zones", "a list of names") })
+  weights: z.array(z.number(mustBe("weights", "numbers")), mustBe("weights", "a list of numbers"))
+    .max(LAUNCH_LIMITS.nodes).optional().openapi({ description: LAUNCH_ABOUT.weights }),
+  zones: z.array(text("zones", 64), mustBe("zones", "a list of names"))
     .max(LAUNCH_LIMITS.nodes).optional().openapi({ description: LAUNCH_ABOUT.zones }),
   seed: wholeNumber("seed", 0, 2 ** 32 - 1).optional().openapi({
     description: "Seed for the tokens of the initial ring; random by default",
@@ -148,7 +135,7 @@ export const LoadBody = z.strictObject({
   operation: oneOf("operation", ["get", "put"]).optional().openapi({
     description: "For a load of one kind, instead of `workload`",
   }),
-  workload: oneOf("workload", nonEmpty(WORKLOADS.map(({ name }) => name))).optional().openapi({
+  workload: oneOf("workload", WORKLOADS.map(({ name }) => name)).optional().openapi({
     description: WORKLOADS.map(({ name, about }) => `${name}: ${about}`).join("; "),
   }),
   name: text("name", LOAD_NAME_MAX).optional(),
@@ -166,7 +153,7 @@ export const LoadBody = z.strictObject({
   rampUpSeconds: numberFrom("rampUpSeconds", 0, LOAD_SECONDS_MAX).default(0).openapi({
     description: "The load grows from nothing in this time, which comes first and is not measured",
   }),
-  keys: oneOf("keys", nonEmpty(KEY_CHOICES)).optional().openapi({
+  keys: oneOf("keys", KEY_CHOICES).optional().openapi({
     description: "How keys are chosen; the workload's own way by default",
   }),
   keyCount: wholeNumber("keyCount", 1, LOAD_KEYS_MAX).default(1_000),
@@ -180,7 +167,7 @@ export const LoadBody = z.strictObject({
   }),
   r: wholeNumber("r", 1, N_MAX).optional(),
   w: wholeNumber("w", 1, N_MAX).optional(),
-  thresholds: z.array(text("thresholds", 100), { error: anItem("thresholds", "a list of texts") })
+  thresholds: z.array(text("thresholds", 100), mustBe("thresholds", "a list of texts"))
     .max(LOAD_THRESHOLDS_MAX).default([]).openapi({
       description: `Each is ${THRESHOLD_FORMAT}`,
       example: ["p99<50ms", "errors<0.1%"],
@@ -196,33 +183,29 @@ export const LoadChange = z.strictObject({
 }).openapi("LoadChange");
 
 export const ClusterParams = z.object({
-  id: z.string().openapi({ param: { name: "id", in: "path" }, example: "demo" }),
+  id: z.string().openapi({ example: "demo" }),
 });
 
 export const ClusterActParams = ClusterParams.extend({
-  act: oneOf("act", CLUSTER_ACTS).openapi({ param: { name: "act", in: "path" } }),
+  act: oneOf("act", CLUSTER_ACTS),
 });
 
 export const NodeParams = ClusterParams.extend({
-  node: z.string().openapi({ param: { name: "node", in: "path" }, example: "n1" }),
+  node: z.string().openapi({ example: "n1" }),
 });
 
 export const ActParams = NodeParams.extend({
-  act: oneOf("act", [...NODE_ACTS, "crash"]).openapi({
-    param: { name: "act", in: "path" },
-    example: "kill",
-  }),
+  act: oneOf("act", [...NODE_ACTS, "crash"]).openapi({ example: "kill" }),
 });
 
 export const RunParams = ClusterParams.extend({
-  run: z.string().regex(/^\d{1,9}$/, {
-    error: (issue) => `run must be the number of a load: it is ${formatValue(issue.input)}`,
-  }).openapi({ param: { name: "run", in: "path" }, example: "1" }),
+  run: z.string().regex(/^\d{1,9}$/, mustBe("run", "the number of a load")).openapi({
+    example: "1",
+  }),
 });
 
 export const LoadFileParams = RunParams.extend({
   file: z.string().openapi({
-    param: { name: "file", in: "path" },
     description: "`report.html`, `result.json`, `seconds.csv` or `figures.csv`",
     example: "report.html",
   }),

@@ -7,7 +7,7 @@ import { type FaultName, kindsNamed } from "../../lib/simulation/faults/fault_al
 import { FAULT_KINDS, FAULTS, LINK_KINDS, readFault } from "../../lib/simulation/faults/faults.ts";
 import { Fields, ScenarioError } from "../../lib/simulation/scenario/fields.ts";
 import { suggestion } from "../../lib/text/suggestion.ts";
-import { ClusterParams, formatValue, numberFrom, oneOf, text } from "./schemas.ts";
+import { ClusterParams, formatValue, mustBe, numberFrom, oneOf, text } from "./schemas.ts";
 
 const node = text("node", 64).openapi({ description: "A node's id", example: "n1" });
 const ms = numberFrom("ms", 1, DISK_SLOW_MS_MAX);
@@ -126,9 +126,9 @@ export const FaultBody = z.discriminatedUnion("kind", [
 }).openapi("FaultOrder");
 
 export const FaultParams = ClusterParams.extend({
-  fault: z.string().regex(/^\d{1,9}$/, {
-    error: (issue) => `fault must be the number of a fault: it is ${formatValue(issue.input)}`,
-  }).openapi({ param: { name: "fault", in: "path" }, example: "1" }),
+  fault: z.string().regex(/^\d{1,9}$/, mustBe("fault", "the number of a fault")).openapi({
+    example: "1",
+  }),
 });
 
 export const ActiveFaultSchema = z.looseObject({

@@ -5,13 +5,11 @@ import { ClusterParams } from "./schemas.ts";
 
 const KeyParams = ClusterParams.extend({
   key: z.string().openapi({
-    param: { name: "key", in: "path" },
     description: "One path segment, percent-encoded, with slashes as %2F",
     example: "greeting",
   }),
 });
 const viaNode = z.string().optional().openapi({
-  param: { name: "node", in: "query" },
   description:
     "The node to ask; any running node by default. Other parameters are passed to the node",
 });

@@ -6,36 +6,29 @@ import { memberStatus } from "../../lib/node_api/fields.ts";
 import { WEIGHT_MAX } from "../../lib/node_api/limits.ts";
 import { Plan, Transfers as NodeTransfers } from "../../lib/node_api/membership.ts";
 import { problemResponses, response } from "./operation.ts";
-import { ClusterParams, formatValue } from "./schemas.ts";
+import { ClusterParams, mustBe } from "./schemas.ts";
 
-const weightError = (issue: { readonly input?: unknown }) =>
-  `weight must be a number above 0, at most ${WEIGHT_MAX}: it is ${formatValue(issue.input)}`;
+const weightError = mustBe("weight", `a number above 0, at most ${WEIGHT_MAX}`);
+const zoneError = mustBe("zone", "1 to 64 of A-Z a-z 0-9 . _ - and start with a letter or digit");
 
 export const NewNode = z.strictObject({
-  weight: z.number({ error: weightError }).positive({ error: weightError })
-    .max(WEIGHT_MAX, { error: weightError }).optional()
+  weight: z.number(weightError).positive(weightError)
+    .max(WEIGHT_MAX, weightError).optional()
     .openapi({
       description:
         "Relative capacity: the node's share of the ring is proportional to it; 1 by default",
     }),
-  zone: z.string().regex(NAME_PATTERN, {
-    error: (issue) =>
-      "zone must be 1 to 64 of A-Z a-z 0-9 . _ - and start with a letter or digit: " +
-      `it is ${formatValue(issue.input)}`,
-  }).optional().openapi({
+  zone: z.string().regex(NAME_PATTERN, zoneError).optional().openapi({
     description: "Failure domain: a key's replicas are placed in different zones",
   }),
 }).openapi("NewNode");
 
 const queryFlag = (name: string, description: string) =>
-  z.enum(["true", "false"], {
-    error: (issue) => `${name} must be true or false: it is ${formatValue(issue.input)}`,
-  }).optional().openapi({ param: { name, in: "query" }, description });
+  z.enum(["true", "false"], mustBe(name, "true or false")).optional().openapi({ description });
 
 export const ChangeQuery = z.strictObject({
   plan: queryFlag("plan", "true: return the plan without making the change"),
   planId: z.string().max(200).optional().openapi({
-    param: { name: "planId", in: "query" },
     description:
       "Commit the plan with this id from an earlier response. Path and body are ignored then",
   }),
@@ -49,7 +42,7 @@ export const RemovalQuery = ChangeQuery.extend({
 });
 
 export const PlanParams = ClusterParams.extend({
-  plan: z.string().openapi({ param: { name: "plan", in: "path" } }),
+  plan: z.string(),
 });
 
 export const ChangePlan = z.object({

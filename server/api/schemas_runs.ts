@@ -1,7 +1,7 @@
 /** Schemas of the API's experiments and runs. */
 import { z } from "@hono/zod-openapi";
 import { ENGINES } from "../../lib/experiments/experiment.ts";
-import { formatValue, oneOf, text } from "./schemas.ts";
+import { formatValue, mustBe, oneOf, text } from "./schemas.ts";
 
 const EXPERIMENT_CHARACTERS_MAX = 100;
 const SEED_CHARACTERS_MAX = 100;
@@ -24,16 +24,11 @@ export const RunBody = z.strictObject({
   experiment: z.union([
     text("experiment", EXPERIMENT_CHARACTERS_MAX),
     z.record(z.string(), z.unknown()),
-  ], {
-    error: (issue) =>
-      `experiment must be a name, or an object that describes one: it is ${
-        formatValue(issue.input)
-      }`,
-  }).openapi({
+  ], mustBe("experiment", "a name, or an object that describes one")).openapi({
     description: "A name in `GET /api/experiments`, or an experiment as data: its question, " +
       "cluster, workload, faults, and what varies",
   }),
-  engine: oneOf("engine", ENGINES as readonly ["model", "simulated", "live"]).optional().openapi({
+  engine: oneOf("engine", ENGINES).optional().openapi({
     description: "By default the experiment's first one",
   }),
   seed: z.union([text("seed", SEED_CHARACTERS_MAX), z.number()]).default("1").openapi({
@@ -47,19 +42,15 @@ export type RunBody = z.infer<typeof RunBody>;
 
 const plan = { description: "Say what the run would do, and start nothing" };
 export const RunQuery = z.object({
-  plan: oneOf("plan", ["true", "false"]).optional().openapi({
-    param: { name: "plan", in: "query", ...plan },
-    ...plan,
-  }),
+  plan: oneOf("plan", ["true", "false"]).optional().openapi({ param: plan, ...plan }),
 });
 
 export const RunIdParams = z.object({
-  id: z.string().openapi({ param: { name: "id", in: "path" }, example: "1" }),
+  id: z.string().openapi({ example: "1" }),
 });
 
 export const RunFileParams = RunIdParams.extend({
   file: z.string().openapi({
-    param: { name: "file", in: "path" },
     description: "`report.html`, `result.json`, `rows.csv`, or a plot such as `delta-p.svg`",
     example: "report.html",
   }),
