@@ -39,7 +39,7 @@ import { tableLines } from "../lib/text/table.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { onInterrupt } from "./interrupts.ts";
 import { cannotWrite } from "./lines_file.ts";
-import { EXIT_REFUSED, fail, readArguments, writeAll } from "./options.ts";
+import { EXIT_REFUSED, fail, log, print, readArguments } from "./options.ts";
 import { showProgress } from "./progress.ts";
 import { addSampleFlags, readSamplesFile, refuseSampleFlags } from "./samples_file.ts";
 
@@ -96,7 +96,7 @@ function givenBy(flags: Flags): Record<string, string> {
     const isFile = /\/|\.[a-z]{3,5}$/.test(text) || (/^[a-z]/i.test(text) && existsSync(text));
     if (!/atency/.test(name) || !isFile) continue;
     const { legs, summary } = readSamplesFile(flagOf(name), text, flags);
-    writeAll(Deno.stderr, `${describeSamples(summary)}\n`);
+    log(describeSamples(summary));
     given[name] = measuredSpec(legs);
     hasFile = true;
   }
@@ -151,7 +151,7 @@ async function tryOn(engine: Engine, signal: AbortSignal): Promise<Result> {
 function save(path: string, { rows }: Result): void {
   const seed = rows.find(({ isBest }) => isBest)?.["seed"];
   if (best === null || typeof seed !== "number") {
-    return writeAll(Deno.stderr, `No cluster fits, so ${path} is not written.\n`);
+    return log(`No cluster fits, so ${path} is not written.`);
   }
   try {
     Deno.writeTextFileSync(path, formatScenario(trialOf(advice, best, "simulated", seed).scenario));
@@ -172,7 +172,7 @@ function questionOf(given: Readonly<Record<string, string>>): Question {
 }
 
 const flags = readFlags();
-const say = (text: string) => flags.json === true ? undefined : writeAll(Deno.stdout, `${text}\n`);
+const say = (text: string) => flags.json === true ? undefined : print(text);
 const given = givenBy(flags);
 if (flags.save !== undefined && !existsSync(dirname(flags.save))) {
   cannotWrite("save", flags.save, "its directory does not exist");
@@ -210,10 +210,7 @@ if (flags.json === true) {
     simulated,
     verified,
   };
-  writeAll(
-    Deno.stdout,
-    `${JSON.stringify({ ...all, ...verified && { limits: VERIFY_LIMITS } })}\n`,
-  );
+  print(JSON.stringify({ ...all, ...verified && { limits: VERIFY_LIMITS } }));
 }
 const isRefuted = [simulated, verified].some((result) =>
   result && verdictOf(result).kind === "bad"

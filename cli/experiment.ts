@@ -45,7 +45,7 @@ import {
   type RunFlags,
   runInto,
 } from "./experiment/run.ts";
-import { EXIT_REFUSED, fail, integer, readArguments, writeAll } from "./options.ts";
+import { EXIT_REFUSED, fail, integer, log, print, readArguments } from "./options.ts";
 import { addShardFlags, ShardError, type ShardFlags, shardOf } from "./shards.ts";
 
 /** A check of the experiment or one of its points has failed. */
@@ -60,9 +60,6 @@ interface Flags extends RunFlags, CurveOptions {
 }
 
 type ListFlags = Pick<Flags, "all" | "json">;
-
-const print = (text: string) => writeAll(Deno.stdout, `${text}\n`);
-const say = (text: string) => writeAll(Deno.stderr, text);
 
 /** The action of `list`, `run` or `merge`, which runs after all arguments are parsed. */
 let act: () => void | Promise<void> = () => {};
@@ -228,7 +225,7 @@ async function sourceOf(
     throw new ParameterError(`Cannot read ${name}: ${error.message}`);
   });
   const input = await withCurvePoints(parseJsonText(text, name), name, curve);
-  for (const warning of definitionWarnings(input)) writeAll(Deno.stderr, `warning: ${warning}\n`);
+  for (const warning of definitionWarnings(input)) log(`warning: ${warning}`);
   return { experiment: customExperiment(input).name, definition: JSON.stringify(input) };
 }
 
@@ -258,7 +255,7 @@ async function merge(dirs: readonly string[], out: string): Promise<void> {
   file.close();
   const result = await resultIn(out, prepared, { header, points });
   if (header.version !== VERSION) {
-    say(`warning: ${header.version} made these shards, and ${VERSION} may compute other points\n`);
+    log(`warning: ${header.version} made these shards, and ${VERSION} may compute other points`);
   }
   tell(out, prepared, result, await writeReports(out, prepared, result), false);
   if (missing !== null) fail(missing, EXIT_CHECKS);
@@ -300,10 +297,10 @@ function tellListed({ prepared, ended }: Listed, { json }: Flags, out: string): 
 }
 
 function tellWhatIsLeft({ done, wanted, failure }: Ended, out: string): void {
-  if (failure !== null) say(`error: ${failure}\n`);
+  if (failure !== null) log(`error: ${failure}`);
   if (done < wanted) {
-    say(
-      `stopped: ${done} of ${wanted} points are kept; the same command with --out ${out} continues the run\n`,
+    log(
+      `stopped: ${done} of ${wanted} points are kept; the same command with --out ${out} continues the run`,
     );
   }
 }

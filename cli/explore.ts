@@ -9,7 +9,7 @@ import { type Progress, Search } from "../lib/simulation/explore/search.ts";
 import { formatSeconds, plural } from "../lib/text/format.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { explain } from "./fuzz/explain.ts";
-import { EXIT_REFUSED, fail, integer, readArguments, writeAll } from "./options.ts";
+import { EXIT_REFUSED, fail, integer, print, readArguments } from "./options.ts";
 import { showProgress } from "./progress.ts";
 
 interface Flags {
@@ -85,7 +85,7 @@ function explore(scope: Scope, flags: Flags): Explored {
     name: scope.name,
     triesMax: SHRINK_TRIES_MAX,
   });
-  if (flags.json !== true) writeAll(Deno.stdout, `${text}\n`);
+  if (flags.json !== true) print(text);
   const violation = `${checker}: ${finding.violation.message}`;
   return { ...result, toTheEnd: false, violation, replay: files.shrunk };
 }
@@ -111,10 +111,7 @@ function main(): void {
   let isSound = true;
   for (const scope of scopes) {
     const explored = explore(scope, flags);
-    writeAll(
-      Deno.stdout,
-      `${flags.json === true ? JSON.stringify(explored) : describe(explored)}\n`,
-    );
+    print(flags.json === true ? JSON.stringify(explored) : describe(explored));
     isSound &&= explored.violation === null;
   }
   Deno.exit(isSound ? 0 : 1);

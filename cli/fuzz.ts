@@ -22,7 +22,7 @@ import { kindsOf } from "./faults_flag.ts";
 import { explain } from "./fuzz/explain.ts";
 import { fuzzOnWorkers } from "./fuzz/pool.ts";
 import { type FuzzRun, mergeShards, seedsOf, type Sweep, writeShard } from "./fuzz/shard_file.ts";
-import { EXIT_REFUSED, fail, integer, readArguments, writeAll } from "./options.ts";
+import { EXIT_REFUSED, fail, integer, log, print, readArguments } from "./options.ts";
 import { showProgress, SHOWS_PROGRESS } from "./progress.ts";
 import { addShardFlags, namedShards, ShardError, type ShardFlags, shardOf } from "./shards.ts";
 import { describeFuzz } from "./simulation_report.ts";
@@ -119,7 +119,7 @@ async function fuzz(flags: Flags, limits: SwarmLimits): Promise<FuzzSummary> {
           `${summary.seeds} of ${flags.seeds} seeds, ${summary.failures.length} failing, ` +
           `about ${formatAbout(leftMs)} left`;
         if (SHOWS_PROGRESS) showProgress(line);
-        else writeAll(Deno.stderr, `${line}\n`);
+        else log(line);
       },
     });
   } finally {
@@ -137,7 +137,7 @@ function announce({ seed, violations: [first] }: SeedOutcome, sweep: Sweep): voi
   const limits = `${held}${churn === true ? " --churn" : ""}${fanout}`;
   const again = `${commandLine("fuzz")} --seeds 1 --from ${seed}${limits}`;
   showProgress("");
-  writeAll(Deno.stderr, `seed ${seed}: ${first?.checker}: ${first?.message}\n  again: ${again}\n`);
+  log(`seed ${seed}: ${first?.checker}: ${first?.message}\n  again: ${again}`);
 }
 
 /** Exits with 2 when the directory cannot be created, instead of failing after hours of fuzzing. */
@@ -172,10 +172,9 @@ function merge(paths: readonly string[], flags: Flags): void {
   const merged = mergeShards(paths);
   const { version, summary, unfinished, n } = merged;
   if (version !== VERSION) {
-    writeAll(
-      Deno.stderr,
+    log(
       `warning: ${version} made these shards, and this is ${VERSION}. A seed repeats only within ` +
-        "its release\n",
+        "its release",
     );
   }
   if (summary.failures.length > 0) requireFolder(flags.out);
@@ -200,10 +199,10 @@ function report({ sweep, summary, realMs }: FuzzRun, flags: Flags): void {
   const explanations = summary.failures.slice(0, SHRUNK_MAX).flatMap(({ seed, violations }) => {
     // Shards may come from another release, or from code that was changed since.
     if (fuzzSeed(seed, limitsOf(sweep)).violations[0]?.checker !== violations[0]?.checker) {
-      writeAll(Deno.stderr, `warning: seed ${seed} does not fail here as it did in its shard\n`);
+      log(`warning: seed ${seed} does not fail here as it did in its shard`);
       return [];
     }
-    writeAll(Deno.stderr, `shrinking seed ${seed} with at most ${flags.shrinkTries} runs\n`);
+    log(`shrinking seed ${seed} with at most ${flags.shrinkTries} runs`);
     return explain(swarmScenario(seed, limitsOf(sweep)), {
       checker: violations[0]?.checker ?? "",
       out: flags.out,
@@ -212,21 +211,16 @@ function report({ sweep, summary, realMs }: FuzzRun, flags: Flags): void {
   });
   if (flags.json === true) {
     const seedsPerSecond = summary.seeds / realMs * 1_000;
-    writeAll(
-      Deno.stdout,
-      `${
-        JSON.stringify({
-          ...summary,
-          sometimes: withDeprecatedFields(summary.sometimes),
-          realMs: Math.round(realMs),
-          seedsPerSecond,
-          explanations: explanations.map(({ files }) => files),
-        })
-      }\n`,
-    );
+    print(JSON.stringify({
+      ...summary,
+      sometimes: withDeprecatedFields(summary.sometimes),
+      realMs: Math.round(realMs),
+      seedsPerSecond,
+      explanations: explanations.map(({ files }) => files),
+    }));
   } else {
-    for (const { text } of explanations) writeAll(Deno.stdout, `${text}\n`);
-    writeAll(Deno.stdout, `${describeFuzz(summary, realMs)}\n`);
+    for (const { text } of explanations) print(text);
+    print(describeFuzz(summary, realMs));
   }
 }
 

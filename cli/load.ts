@@ -28,7 +28,7 @@ import { readCredential, TOKEN_VARIABLE } from "../cluster/client/credentials.ts
 import { CA_HELP, readTrust, trustingFetch } from "../cluster/client/trust.ts";
 import { writeLoadReport } from "./load/report_files.ts";
 import { progressLine, summaryOf } from "./load/summary.ts";
-import { decimal, EXIT_REFUSED, fail, integer, readArguments, writeAll } from "./options.ts";
+import { decimal, EXIT_REFUSED, fail, integer, log, print, readArguments } from "./options.ts";
 import { showProgress } from "./progress.ts";
 
 const EXIT_THRESHOLD = 1;
@@ -72,9 +72,6 @@ URLs:
 
 Ctrl-C ends the load and shows what was measured. Exits with 1 if a threshold fails,
 if no operation succeeds, or if the keys cannot be written or read back.`;
-
-const print = (text: string) => writeAll(Deno.stdout, `${text}\n`);
-const say = (text: string) => writeAll(Deno.stderr, `${text}\n`);
 
 async function readCommandLine(): Promise<{ urls: readonly string[]; flags: Flags }> {
   const command = userCommand("load", "Puts load on a store and measures it.");
@@ -245,7 +242,7 @@ function warnOfBusyGenerator(
 ): void {
   const share = (user + system) / 1_000 / elapsedMs;
   if (share < BUSY_SHARE || elapsedMs < 1_000) return;
-  say(
+  log(
     `warning: this command needed ${
       Math.round(100 * share)
     }% of a core, so latencies may be its own`,
@@ -274,7 +271,7 @@ async function main(): Promise<void> {
     fetch: token === undefined && !needsCa ? fetch : trustingFetch(trust),
   });
   if (target.isTokenWithheld) {
-    say(`warning: ${TOKEN_VARIABLE} is sent only to nodes. For this server, give --kv-token-file`);
+    log(`warning: ${TOKEN_VARIABLE} is sent only to nodes. For this server, give --kv-token-file`);
   }
   const startedAt = new Date().toISOString();
   const { findings, isComplete } = await measure(target, settings, thresholds, json);

@@ -137,7 +137,7 @@ export function newCommand(name: string, description: string): Command {
  * error of the system, such as a full disk, ends the command with one line and not with a stack trace.
  * And no request to this machine goes to a proxy.
  */
-export function readArguments(command: Command, args: readonly string[] = Deno.args): void {
+export function readArguments(command: Command): void {
   bypassProxyForLoopback();
   const end = (error: unknown) => endForSystemError(error, (message) => fail(message, 1));
   globalThis.addEventListener("error", (event) => end(event.error));
@@ -147,7 +147,7 @@ export function readArguments(command: Command, args: readonly string[] = Deno.a
     writeErr: (text) => writeAll(Deno.stderr, text),
   });
   try {
-    command.parse([...args], { from: "user" });
+    command.parse(Deno.args, { from: "user" });
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error;
     Deno.exit(error.exitCode === 0 ? 0 : EXIT_REFUSED);
@@ -159,6 +159,9 @@ export function fail(message: string, code: number): never {
   writeAll(Deno.stderr, `error: ${message}\n`);
   Deno.exit(code);
 }
+
+export const print = (line: string) => writeAll(Deno.stdout, `${line}\n`);
+export const log = (line: string) => writeAll(Deno.stderr, `${line}\n`);
 
 /** Writes synchronously, so that nothing is lost when the process exits right afterwards. */
 export function writeAll(to: { writeSync(bytes: Uint8Array): number }, text: string): void {

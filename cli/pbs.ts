@@ -34,6 +34,7 @@ import {
   fail,
   integer,
   items,
+  print,
   readArguments,
   timed,
   writeAll,
@@ -60,7 +61,6 @@ interface Flags extends SampleOptions {
   readonly json?: boolean;
 }
 
-const print = (text: string) => writeAll(Deno.stdout, `${text}\n`);
 const PROFILE_NAMES = PROFILES.map((profile) => profile.name);
 
 function readFlags(): Flags {

@@ -33,8 +33,9 @@ import {
   initialConfigOptions,
   integer,
   items,
+  log,
+  print,
   readArguments,
-  writeAll,
 } from "./options.ts";
 import { openLines } from "./lines_file.ts";
 import { readScenarioFile, requireAlone } from "./scenario_flag.ts";
@@ -51,9 +52,6 @@ import {
 import { describe, describeFailedAct } from "./soak/report.ts";
 import { runSoak, type SoakOptions } from "../cluster/soak/run.ts";
 import { describeFaultMoment, describeLiveRun, runScenarioFile } from "./soak/scenario.ts";
-
-const log = (text: string) => writeAll(Deno.stderr, `${text}\n`);
-const print = (text: string) => writeAll(Deno.stdout, `${text}\n`);
 
 interface Options {
   readonly json: boolean;
