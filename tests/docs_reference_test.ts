@@ -27,7 +27,8 @@ Deno.test("docs/http-api.md has every problem of a node, with its status", () =>
 });
 
 Deno.test("docs/monitoring.md has every event of the log, and no other", async () => {
-  const [, table = ""] = /^\| `event` .*\n([^]*?)\n\n/m.exec(await docsPage("monitoring.md")) ?? [];
+  const [, table = ""] = /^\| `event` .*\n((?:\|.*\n)+)/m.exec(await docsPage("monitoring.md")) ??
+    [];
   const firstColumn = table.match(/^\|[^|]*/gm)?.join();
   assert.deepEqual(quotedIn(firstColumn), LOG_EVENTS.toSorted());
 });

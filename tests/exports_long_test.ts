@@ -46,7 +46,7 @@ const at = (url: string, { code }: Example) => code.replace(/https?:\/\/127\.0\.
 Deno.test("exports", async (t) => {
   const [plain, secure, merging, ...others] = await examplesOf("client.md");
   assert.ok(plain && secure && merging && others.length === 0);
-  const simulated = await examplesOf("simulation.md");
+  const simulated = await examplesOf("scenarios.md");
   await withDirectory(async (project) => {
     const built = await installExports(project);
     await t.step("the client's example runs, and uses no proxy", () => runsPlain(project, plain));

@@ -123,7 +123,12 @@ export function runsExamples(user: Installed): Promise<void> {
       const task = runTask("node", { args: [join(files, "examples", name)], cwd, env: { TMPDIR } });
       assert.equal((await task.ended).code, 0, `${name}: ${task.stdout()}${task.stderr()}`);
     }
-    for (const { code, prints } of await examplesOf("testing.md")) {
+    const [first, ...others] = await examplesOf("testing.md");
+    const [{ code: error }] = await examplesOf("testing.md", "text");
+    const failing = startProgram(user, NODE, first.code, { TMPDIR });
+    assert.equal((await failing.ended).code, 1);
+    assert.ok(failing.stderr().includes(error.split("/tmp/")[0]), failing.stderr());
+    for (const { code, prints } of others) {
       const task = startProgram(user, NODE, code, { TMPDIR });
       assert.equal((await task.ended).code, 0, task.stderr());
       assert.equal(task.stdout(), prints.map((line) => `${line}\n`).join(""));

@@ -1,4 +1,4 @@
-/** docs/guarantees.md names the checker, a mutant and a scope of each guarantee: they must exist. */
+/** docs/design.md names the checkers, mutants and scopes of each guarantee: they must exist. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { CHECKERS } from "../lib/simulation/checkers/mod.ts";
@@ -6,16 +6,19 @@ import { SCOPES } from "../lib/simulation/explore/scopes.ts";
 import { mutantNamed } from "../lib/simulation/mutants/mutants.ts";
 import { PROJECT } from "./sources.ts";
 
-Deno.test("the promises: every checker is named, with mutants and scopes that exist", async () => {
-  const text = await Deno.readTextFile(join(PROJECT, "docs/guarantees.md"));
-  const section = /## What is promised[\s\S]*?(?=\n## )/.exec(text)?.[0] ?? "";
-  const named = (word: string) =>
-    [...section.matchAll(new RegExp(`\\b${word}s?((?:,?\\s+\`[a-z-]+\`)+)`, "gi"))]
-      .flatMap(([, names = ""]) => [...names.matchAll(/`([a-z-]+)`/g)].map(([, name]) => name));
-  assert.deepEqual(named("checker").toSorted(), CHECKERS.map(({ name }) => name).toSorted());
-  const mutants = named("mutant");
-  assert.ok(mutants.length >= 15);
-  for (const name of mutants) assert.ok(mutantNamed(name ?? ""), `there is no mutant ${name}`);
-  const scopes = new Set(SCOPES.map(({ name }) => name));
-  assert.deepEqual(named("scope").filter((name) => !scopes.has(name ?? "")), []);
+async function section(page: string, heading: string) {
+  const text = await Deno.readTextFile(join(PROJECT, "docs", page));
+  return text.split(/^## /m).find((part) => part.startsWith(heading)) ?? "";
+}
+
+Deno.test("the promises: each has checkers and mutants that exist, and every checker has one", async () => {
+  const table = await section("design.md", "What checks each promise");
+  const rows = table.match(/^\|.*`.*/gm).map((row) => row.split("|").slice(2, 5));
+  const promises = (await section("guarantees.md", "What is promised")).match(/^- /gm);
+  assert.equal(rows.length, promises.length);
+  const named = (column) => rows.flatMap((row) => row[column].match(/[a-z-]+/g) ?? []);
+  assert.deepEqual(named(0).toSorted(), CHECKERS.map(({ name }) => name).toSorted());
+  assert.ok(rows.every(([, mutants]) => mutants.includes("`")));
+  for (const name of named(1)) assert.ok(mutantNamed(name), `there is no mutant ${name}`);
+  assert.deepEqual(named(2).toSorted(), SCOPES.map(({ name }) => name).toSorted());
 });

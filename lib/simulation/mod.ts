@@ -9,7 +9,7 @@ type WithDefaults<F> = F extends Fault
   ? Omit<F, Defaulted> & Partial<Pick<F, Extract<keyof F, Defaulted>>>
   : never;
 
-/** The content of a scenario file (docs/simulation.md). Every field is optional. */
+/** The content of a scenario file (docs/scenarios.md). Every field is optional. */
 export interface Scenario extends Omit<ScenarioInput, "faults"> {
   readonly faults?: readonly WithDefaults<Fault>[];
 }

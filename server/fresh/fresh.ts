@@ -1,6 +1,10 @@
 /**
- * The part of Fresh 2's API that the route files use, under Fresh's names. Decision 9 in
- * ARCHITECTURE.md says what a switch to Fresh would take.
+ * The part of Fresh 2's API that the route files use, under Fresh's names.
+ *
+ * A switch to Fresh re-exports it here, with an `App` in place of `hono_adapter.ts` and a middleware that
+ * fills `ctx.state`. Fresh must `ignore` tests, the subfolders of `islands` and `routes/manifest.ts`, and
+ * needs its nonce in `script-src`. It bundles no workers, answers a wrong method with 404 in place of 405,
+ * and marks links to `/` as current on every page.
  */
 import type { ComponentType, VNode } from "preact";
 

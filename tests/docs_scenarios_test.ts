@@ -1,4 +1,4 @@
-/** docs/simulation.md names all that a scenario can have. */
+/** docs/scenarios.md names all that a scenario can have. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { FAULT_KINDS } from "../lib/simulation/faults/faults.ts";
@@ -15,14 +15,14 @@ const PARSERS = [
 /** A parser asks for a field by name, as in `fields.number("atMs", …)`. */
 const FIELD = /\b(?:fields|network|disk|node)\.\w+\(\s*"(\w+)"/g;
 
-const page = await Deno.readTextFile(join(PROJECT, "docs/simulation.md"));
+const page = await Deno.readTextFile(join(PROJECT, "docs/scenarios.md"));
 
-Deno.test("docs: every kind of fault and of deviation has a row in simulation.md", () => {
+Deno.test("docs: every kind of fault and of deviation has a row in scenarios.md", () => {
   const kinds = [...FAULT_KINDS, ...DEVIATION_KINDS];
   assert.deepEqual(kinds.filter((kind) => !page.includes(`\n| \`${kind}\``)), []);
 });
 
-Deno.test("docs: simulation.md names every field of a scenario", async () => {
+Deno.test("docs: scenarios.md names every field of a scenario", async () => {
   const names: string[] = [...ACTS, ...ROUTINGS];
   for (const parser of PARSERS) {
     const code = await Deno.readTextFile(join(PROJECT, "lib/simulation", parser));
