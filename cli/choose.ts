@@ -37,7 +37,7 @@ import { describeSamples } from "../lib/experiments/wars/samples/samples.ts";
 import { formatScenario } from "../lib/simulation/scenario/scenario.ts";
 import { tableLines } from "../lib/text/table.ts";
 import { userCommand } from "./dynamo/user_command.ts";
-import { onInterrupt } from "./interrupts.ts";
+import { EXIT_INTERRUPTED, onInterrupt } from "./interrupts.ts";
 import { cannotWrite } from "./lines_file.ts";
 import { EXIT_REFUSED, fail, log, print, readArguments } from "./options.ts";
 import { showProgress } from "./progress.ts";
@@ -52,7 +52,6 @@ type Flags = SampleOptions & Partial<Record<Exclude<keyof Question, "p99Ms"> | "
 
 /** No cluster fits, or a run contradicts the advice. */
 const EXIT_UNMET = 1;
-const EXIT_STOPPED = 130;
 
 const NAMES = Object.keys(FLAGS) as (keyof Question)[];
 
@@ -128,7 +127,7 @@ async function tryOn(engine: Engine, signal: AbortSignal): Promise<Result> {
     if (error instanceof PointFailure) fail(error.message, EXIT_UNMET);
     throw error;
   });
-  if (signal.aborted) Deno.exit(EXIT_STOPPED);
+  if (signal.aborted) Deno.exit(EXIT_INTERRUPTED);
   const result = resultOf(prepared, points, {
     seed,
     startedAt,

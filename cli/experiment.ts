@@ -45,12 +45,12 @@ import {
   type RunFlags,
   runInto,
 } from "./experiment/run.ts";
+import { EXIT_INTERRUPTED } from "./interrupts.ts";
 import { EXIT_REFUSED, fail, integer, log, print, readArguments } from "./options.ts";
 import { addShardFlags, ShardError, type ShardFlags, shardOf } from "./shards.ts";
 
 /** A check of the experiment or one of its points has failed. */
 const EXIT_CHECKS = 1;
-const EXIT_STOPPED = 130;
 
 interface Flags extends RunFlags, CurveOptions {
   readonly all?: boolean;
@@ -185,7 +185,7 @@ async function run(name: string | undefined, flags: Flags): Promise<void> {
   }
   const failed = ended.some(({ failure }) => failure !== null);
   const isShort = ended.some(({ done, wanted }) => done < wanted);
-  if (stop.signal.aborted && (isShort || name === undefined)) Deno.exit(EXIT_STOPPED);
+  if (stop.signal.aborted && (isShort || name === undefined)) Deno.exit(EXIT_INTERRUPTED);
   if (failed || ended.some(({ result }) => result.checks.some((check) => !check.passed))) {
     Deno.exit(EXIT_CHECKS);
   }

@@ -5,6 +5,7 @@
 import { existsSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { Option } from "commander";
+import { forEachConcurrently } from "../cluster/client/convergence.ts";
 import { toCsv } from "../lib/experiments/report/csv.ts";
 import { plural } from "../lib/text/format.ts";
 import { log, print, printable } from "./admin/output.ts";
@@ -16,7 +17,7 @@ import { type Grade, lessonsWith } from "./grade/lessons.ts";
 import { readSavedWork } from "./grade/saved_work.ts";
 import { uploadsIn } from "./grade/students.ts";
 import { Walk } from "./grade/walk.ts";
-import { onInterrupt } from "./interrupts.ts";
+import { EXIT_INTERRUPTED, onInterrupt } from "./interrupts.ts";
 import { EXIT_REFUSED, fail, integer, readArguments } from "./options.ts";
 import { showProgress, SHOWS_PROGRESS } from "./progress.ts";
 
@@ -26,35 +27,20 @@ interface Flags extends CheckFlags {
   readonly excel?: boolean;
 }
 
-const EXIT_INTERRUPTED = 130;
-
 const progress = SHOWS_PROGRESS ? showProgress : log;
-
-async function inParallel<T, R>(
-  items: T[],
-  workers: number,
-  act: (item: T, i: number) => Promise<R>,
-) {
-  const results: R[] = [];
-  const waiting = items.entries();
-  await Promise.all(Array.from({ length: workers }, async () => {
-    for (const [i, item] of waiting) results[i] = await act(item, i);
-  }));
-  return results;
-}
 
 async function rowsFor(jobs: Job[], checks: Checks, workers: number): Promise<string[][]> {
   const total = plural(jobs.filter(({ file }) => "source" in file).length, "file");
   let done = 0;
   progress(`Checking ${total}`);
-  const rows = await inParallel(jobs, workers, async ({ student, tasks, file, note = "" }) => {
+  const rows = await forEachConcurrently(jobs, async ({ student, tasks, file, note = "" }) => {
     const grades = "source" in file ? await checks.grades(file.source, file.path, tasks) : [];
     if ("source" in file) progress(`Checked ${++done} of ${total}`);
     return tasks.map((task, k) => {
       const { result, detail } = grades[k] ?? file as Grade;
       return [student, task, result, `${detail} ${note}`.trim()].map(printable);
     });
-  });
+  }, workers);
   return rows.flat();
 }
 
@@ -96,10 +82,10 @@ async function grade(dir: string, flags: Flags, checks: Checks): Promise<void> {
   await orRefuse(`Cannot write '${out}'`, () => requireWritable(out));
   progress(`Reading ${printable(dir)}`);
   const groups = Map.groupBy(uploads, (each) => each.student ? `${each.student}/${each.id}` : each);
-  const files = await inParallel(
+  const files = await forEachConcurrently(
     [...groups.values()],
-    workers,
     (group, i) => new Walk(checks, join(checks.scratch, `${i}`)).filesIn(group),
+    workers,
   );
   const jobs = jobsFor(uploads, files.flat(), lessons);
   const problems = jobs.filter(({ tasks }) => tasks[0] === FILE_TASK);

@@ -5,7 +5,7 @@
  * that follows the first one within this time is such a copy.
  */
 const COPY_MS_MAX = 500;
-const EXIT_INTERRUPTED = 130;
+export const EXIT_INTERRUPTED = 130;
 
 /** The first SIGINT or SIGTERM calls `onFirst`. A later one ends the process. */
 export function onInterrupt(onFirst: () => void): void {

@@ -23,7 +23,7 @@ import { CURVE_FILE, CURVE_FORMAT, parseCurve } from "../lib/random/load_curve.t
 import { commandLine, quoted } from "../lib/text/command.ts";
 import { addCurveFlags, curveText } from "./curve_file.ts";
 import { userCommand } from "./dynamo/user_command.ts";
-import { onInterrupt } from "./interrupts.ts";
+import { EXIT_INTERRUPTED, onInterrupt } from "./interrupts.ts";
 import { readCredential, TOKEN_VARIABLE } from "../cluster/client/credentials.ts";
 import { CA_HELP, readTrust, trustingFetch } from "../cluster/client/trust.ts";
 import { writeLoadReport } from "./load/report_files.ts";
@@ -32,7 +32,6 @@ import { decimal, EXIT_REFUSED, fail, integer, log, print, readArguments } from 
 import { showProgress } from "./progress.ts";
 
 const EXIT_THRESHOLD = 1;
-const EXIT_STOPPED = 130;
 const SECONDS_DEFAULT = 30;
 const CLIENTS_DEFAULT = 10;
 /** Most operations in flight in an open loop. */
@@ -291,7 +290,7 @@ async function main(): Promise<void> {
     const written = await writeLoadReport(out, report);
     if (!json) print(`\n  ${written}`);
   }
-  if (report.all.attempted === 0 && !isComplete) Deno.exit(EXIT_STOPPED);
+  if (report.all.attempted === 0 && !isComplete) Deno.exit(EXIT_INTERRUPTED);
   if (report.all.ok === 0) fail("no operation succeeded", 1);
   Deno.exit(findings.thresholds.every(({ passed }) => passed) ? 0 : EXIT_THRESHOLD);
 }

@@ -62,19 +62,17 @@ export async function heldByPrimaries(
   );
 }
 
-/** Runs `work` for each item, at most {@link CONCURRENT_REQUESTS} at once. */
+/** Runs `work` for each item, at most `atOnce` at a time. */
 export async function forEachConcurrently<T, R>(
   items: readonly T[],
-  work: (item: T) => Promise<R>,
+  work: (item: T, index: number) => Promise<R>,
+  atOnce = CONCURRENT_REQUESTS,
 ): Promise<R[]> {
   const results: R[] = [];
-  let next = 0;
+  const waiting = items.entries();
   const worker = async () => {
-    while (next < items.length) {
-      const index = next++;
-      results[index] = await work(items[index] as T);
-    }
+    for (const [index, item] of waiting) results[index] = await work(item, index);
   };
-  await Promise.all(Array.from({ length: CONCURRENT_REQUESTS }, worker));
+  await Promise.all(Array.from({ length: atOnce }, worker));
   return results;
 }

@@ -2,10 +2,9 @@
 import fs from "node:fs";
 import { dirname } from "node:path";
 import { ClusterError } from "../../../cluster/client/cluster_error.ts";
-import { onInterrupt } from "../../interrupts.ts";
+import { EXIT_INTERRUPTED, onInterrupt } from "../../interrupts.ts";
 
 const CHUNK_BYTES = 65_536;
-const EXIT_INTERRUPTED = 130;
 
 type Sink = Pick<Deno.FsFile, "write">;
 type Source = Pick<Deno.FsFile, "read">;
