@@ -8,6 +8,7 @@
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import type { Marker } from "../../contract/api.ts";
+import { lastIndexWhere } from "../../lib/dynamo/util/search.ts";
 import { formatClock, formatSpan } from "../../lib/text/format.ts";
 import { niceStep } from "./histogram.ts";
 
@@ -203,14 +204,7 @@ function pathOf(
 
 /** The index of the last time that is not after `at`; 0 if there is none. */
 function indexAt(times: readonly number[], at: number): number {
-  let low = 0;
-  let high = times.length;
-  while (low < high) {
-    const middle = low + high >>> 1;
-    if ((times[middle] as number) <= at) low = middle + 1;
-    else high = middle;
-  }
-  return Math.max(0, low - 1);
+  return Math.max(0, lastIndexWhere(times.length, (i) => (times[i] as number) <= at));
 }
 
 function valueOf({ format }: TimePlot, { values }: TimeLine, index: number): string {

@@ -6,6 +6,7 @@ import { signal } from "@preact/signals";
 import type { SeenVersions } from "../../../contract/api.ts";
 import type { Dot } from "../../../lib/dynamo/versions/clock.ts";
 import type { GraphWrite } from "../../../components/plots/version_graph.ts";
+import { sameDot } from "../../../lib/dynamo/versions/versions.ts";
 
 export interface KnownVersion {
   /** Numbered from 1 in the order in which the page learned of them. */
@@ -38,7 +39,7 @@ export class KeyHistory {
 
   /** The version with that dot; null if this page has not seen it. */
   find(key: string, dot: Dot): KnownVersion | null {
-    return this.of(key).find((known) => isSame(known.dot, dot)) ?? null;
+    return this.of(key).find((known) => sameDot(known.dot, dot)) ?? null;
   }
 
   forget(): void {
@@ -125,8 +126,4 @@ export function writesOf(versions: readonly KnownVersion[]): GraphWrite[] {
   };
   versions.forEach(place);
   return writes;
-}
-
-function isSame(one: Dot, other: Dot): boolean {
-  return one[0] === other[0] && one[1] === other[1];
 }

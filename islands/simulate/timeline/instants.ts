@@ -1,4 +1,5 @@
 /** The instants at which anything happens: messages, disk accesses, timers, faults. */
+import { lastIndexWhere } from "../../../lib/dynamo/util/search.ts";
 import { stepSentence } from "../../../lib/simulation/timeline/message_words.ts";
 import type { Recorder } from "../../../lib/simulation/timeline/recorder.ts";
 import type { Things } from "../../../lib/simulation/timeline/things.ts";
@@ -48,12 +49,5 @@ export function happenedAt({ steps, notes }: Recorder, at: number, things: Thing
 
 /** The first index whose time is not before `at`, in a list that is ordered by time. */
 export function firstFrom(length: number, timeOf: (index: number) => number, at: number): number {
-  let low = 0;
-  let high = length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (timeOf(middle) < at) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return lastIndexWhere(length, (i) => timeOf(i) < at) + 1;
 }
