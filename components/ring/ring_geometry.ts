@@ -23,7 +23,6 @@ interface RankedNode {
 export interface KeyOnRing {
   readonly key: string;
   readonly position: Position;
-  readonly turn: number;
   readonly partition: number;
   readonly preferenceList: readonly RankedNode[];
 }
@@ -81,7 +80,7 @@ export function placeOf(ring: Ring, key: string): KeyOnRing {
     rank: i + 1,
     primary: primaries.includes(id),
   }));
-  return { key, position, turn: turnOf(position), partition, preferenceList };
+  return { key, position, partition, preferenceList };
 }
 
 export function pointAt(turn: number, radius: number, centre: number): Point {

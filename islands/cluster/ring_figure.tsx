@@ -27,9 +27,7 @@ export function RingFigure({ model }: ModelProps) {
   const [zoom, setZoom] = useState(WHOLE_RING);
   const moves = useMemo(() => {
     const plan = model.change.planned.value?.plan ?? model.change.committed.value;
-    return ring === null || plan === null
-      ? []
-      : movesLeft(plan, ring).filter(({ to }) => to !== null);
+    return ring === null || plan === null ? [] : movesLeft(plan, ring);
   }, [ring, model.change.planned.value, model.change.committed.value]);
   const isReplaying = model.replay.value !== null;
   const frame = useRef<HTMLDivElement>(null);

@@ -26,7 +26,7 @@ import {
 export type KeyRequestResult =
   | { readonly kind: "read"; readonly read: ReadResult }
   | { readonly kind: "written"; readonly method: "put" | "delete"; readonly written: WriteEnvelope }
-  | { readonly kind: "problem"; readonly method: Method; readonly problem: Problem };
+  | { readonly kind: "problem"; readonly problem: Problem };
 
 export interface ReadResult {
   readonly key: string;
@@ -216,7 +216,7 @@ export function getResult(key: string, answer: Answer<ReadEnvelope>): KeyRequest
   // The problem of an absent key may have a tombstone's context.
   const problem: Problem & Partial<ReadResult> = answer.problem;
   if (problem.status !== 404 || !problem.type.endsWith(":absent")) {
-    return { kind: "problem", method: "get", problem };
+    return { kind: "problem", problem };
   }
   const { context = null, coordinator = null, replicas = [], seen = null } = problem;
   return { kind: "read", read: { key, siblings: [], context, coordinator, replicas, seen } };
@@ -228,7 +228,7 @@ export function writeResult(
 ): KeyRequestResult {
   return answer.ok
     ? { kind: "written", method, written: answer.value }
-    : { kind: "problem", method, problem: answer.problem };
+    : { kind: "problem", problem: answer.problem };
 }
 
 function optionalNumber(text: string): number | undefined {
