@@ -2,6 +2,7 @@
 import type { ButtonHTMLAttributes } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { listed } from "../../lib/text/format.ts";
+import { QuietButton } from "../buttons.tsx";
 import { InlineChip } from "./chips.tsx";
 import { MENU_ACTS, type NodeAct, type NodeActs } from "./node_acts.ts";
 import type { SceneNode } from "./scene.ts";
@@ -60,7 +61,7 @@ export function NodeMenu({ node, acts, onClose, onLeave }: NodeMenuProps) {
         {acts !== undefined && state !== "gone" && (
           <ActButtons id={id} acts={acts} buttonOf={buttonOf} />
         )}
-        <button type="button" class="quiet" onClick={onClose}>Close</button>
+        <QuietButton onClick={onClose}>Close</QuietButton>
       </div>
     </div>
   );

@@ -1,4 +1,5 @@
 /** Says below the stage that ranges are lost or in doubt, and offers what an operator can do. */
+import { QuietButton } from "../../components/buttons.tsx";
 import type { Frame } from "../../lib/simulation/timeline/frame.ts";
 import { listed, plural, wordFor } from "../../lib/text/format.ts";
 
@@ -18,7 +19,7 @@ export function LossNote({ losses: { lost, doubtful, missing }, onAccept }: Loss
           ? "disks that are missing"
           : `the missing ${wordFor(missing.length, "disk")} of ${listed(missing)}`}.
       </p>
-      {onAccept && <button type="button" class="quiet" onClick={onAccept}>Accept the loss</button>}
+      {onAccept && <QuietButton onClick={onAccept}>Accept the loss</QuietButton>}
     </div>
   );
 }

@@ -1,6 +1,7 @@
 /** One cart and two shoppers: knobs, the picture, the shoppers, and a drawer with all the rest. */
 import type { ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
+import { QuietButton } from "../../../components/buttons.tsx";
 import type { NodeActs } from "../../../components/stage/node_acts.ts";
 import { useKeys } from "../controls.tsx";
 import { MachineView } from "../machine_view.tsx";
@@ -68,21 +69,12 @@ export function CartView({ stage, run, isOpen, onToggle, head, onward, examples 
       <div class="cart-knobs">
         <Knobs stage={stage} />
         <p class="cart-more">
-          <button
-            type="button"
-            class="quiet"
-            onClick={() => stage.startAgain()}
-          >
+          <QuietButton onClick={() => stage.startAgain()}>
             Start again
-          </button>
-          <button
-            type="button"
-            class="quiet"
-            aria-expanded={isOpen}
-            onClick={onToggle}
-          >
+          </QuietButton>
+          <QuietButton aria-expanded={isOpen} onClick={onToggle}>
             {isOpen ? "Close drawer" : "Open drawer"}
-          </button>
+          </QuietButton>
         </p>
         {isOpen ? <MoreKnobs stage={stage} /> : onward}
       </div>

@@ -1,5 +1,6 @@
 /** What all clients have met so far, beside what they met with the knobs as they were before. */
 import { useComputed } from "@preact/signals";
+import { QuietButton } from "../../../components/buttons.tsx";
 import type { RunView } from "../timeline/protocol.ts";
 import type { CartStage } from "./cart_stage.ts";
 import { figuresOf } from "./figures.ts";
@@ -37,16 +38,14 @@ export function Counts({ stage, run }: { readonly stage: CartStage; readonly run
             {before !== null && <td class="is-before">{before[i]?.text}</td>}
             <td class="is-now">{text}</td>
             <td>
-              <button
-                type="button"
-                class="quiet"
+              <QuietButton
                 aria-label={`Why? ${name}`}
                 disabled={example === undefined}
                 onClick={() =>
                   example && stage.ask(example)}
               >
                 Why?
-              </button>
+              </QuietButton>
             </td>
           </tr>
         ))}

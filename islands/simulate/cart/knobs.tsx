@@ -1,5 +1,6 @@
 /** The knobs of the stage, and the acts that are not those of a shopper or a node. */
 import { useComputed } from "@preact/signals";
+import { SecondaryButton } from "../../../components/buttons.tsx";
 import type { CartStage } from "./cart_stage.ts";
 import { KNOBS_MAX } from "./plot.ts";
 import { MACHINES_MAX } from "./scenario.ts";
@@ -26,14 +27,9 @@ export function Knobs({ stage }: KnobProps) {
       <Stepper stage={stage} field="n" />
       <Stepper stage={stage} field="r" />
       <Stepper stage={stage} field="w" />
-      <button
-        type="button"
-        class="secondary"
-        disabled={isAlone}
-        onClick={() => stage.act(isSplit ? "heal" : "split")}
-      >
+      <SecondaryButton disabled={isAlone} onClick={() => stage.act(isSplit ? "heal" : "split")}>
         {isSplit ? "Heal the network" : "Split the network"}
-      </button>
+      </SecondaryButton>
       <Switch
         name="Background traffic"
         isOn={hasTraffic}
@@ -52,14 +48,12 @@ export function MoreKnobs({ stage }: KnobProps) {
       <Switch name="Sloppy" isOn={sloppy} onTurn={() => stage.turn({ sloppy: !sloppy })}>
         stand-ins count too
       </Switch>
-      <button
-        type="button"
-        class="secondary"
+      <SecondaryButton
         disabled={stage.staging.value.ids.length >= MACHINES_MAX}
         onClick={() => stage.act("join")}
       >
         Add a node
-      </button>
+      </SecondaryButton>
     </div>
   );
 }

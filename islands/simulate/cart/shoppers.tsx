@@ -1,6 +1,7 @@
 /** The two shoppers: what each has last written or read, and what each can do. */
 import { useComputed } from "@preact/signals";
 import { useMemo } from "preact/hooks";
+import { QuietButton, SecondaryButton } from "../../../components/buttons.tsx";
 import { InlineChip } from "../../../components/stage/chips.tsx";
 import { SHOPPERS } from "../timeline/client_names.ts";
 import type { RunView } from "../timeline/protocol.ts";
@@ -29,14 +30,9 @@ export function Shoppers({ stage, run }: ShopperProps) {
             >
               Add an item
             </button>
-            <button
-              type="button"
-              class="secondary"
-              aria-label={`Read, ${name}`}
-              onClick={() => stage.act("read", name)}
-            >
+            <SecondaryButton aria-label={`Read, ${name}`} onClick={() => stage.act("read", name)}>
               Read
-            </button>
+            </SecondaryButton>
           </div>
         </section>
       ))}
@@ -76,14 +72,12 @@ function LastRequest({ stage, run, client }: ShopperProps & { readonly client: n
     <div class="shopper-cart">
       <p class={`shopper-result ${trouble === null ? "" : "is-trouble"}`}>
         {word}{" "}
-        <button
-          type="button"
-          class="quiet"
+        <QuietButton
           aria-label={`Why? ${SHOPPERS[client]}: ${word}`}
           onClick={() => stage.ask(trouble ?? request)}
         >
           Why?
-        </button>
+        </QuietButton>
       </p>
       {chips.map((chip) => (
         <p key={chip.mark}>
