@@ -4,8 +4,6 @@
  * people look for bugs. A named checker must catch it, or a named
  * invariant must stop it, within a given number of seeds.
  */
-import type { Scenario } from "../scenario/scenario.ts";
-import { swarmRun } from "../scenario/swarm.ts";
 import { INVARIANT_MUTANTS } from "./invariant_gallery.ts";
 import { LOSS_MUTANTS } from "./loss_gallery.ts";
 import { MEMBERSHIP_MUTANTS } from "./membership_gallery.ts";
@@ -25,10 +23,4 @@ export const MUTANTS: readonly Mutant[] = [
 
 export function mutantNamed(name: string): Mutant | undefined {
   return MUTANTS.find((mutant) => mutant.name === name);
-}
-
-/** The scenario in which to look for the bug. */
-export function scenarioFor(mutant: Mutant, seed: number): Scenario {
-  const limits = { mode: "dvv", readFanout: "all", style: "scattered", ...mutant.limits } as const;
-  return mutant.scenario?.(seed) ?? swarmRun(seed, limits, { hook: mutant.createHook() }).scenario;
 }

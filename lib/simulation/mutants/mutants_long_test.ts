@@ -1,12 +1,19 @@
 import assert from "node:assert/strict";
 import { CHECKERS } from "../checkers/mod.ts";
 import { runScenario } from "../run.ts";
-import { swarmScenario } from "../scenario/swarm.ts";
+import type { Scenario } from "../scenario/scenario.ts";
+import { swarmRun, swarmScenario } from "../scenario/swarm.ts";
 import type { Mutant } from "./mutant.ts";
-import { mutantNamed, MUTANTS, scenarioFor } from "./mutants.ts";
+import { mutantNamed, MUTANTS } from "./mutants.ts";
 
 /** The check that reports exceptions. It is part of the run, not one of the checkers. */
 const EXCEPTIONS = "no-exceptions";
+
+/** The scenario in which to look for the bug. */
+function scenarioFor(mutant: Mutant, seed: number): Scenario {
+  const limits = { mode: "dvv", readFanout: "all", style: "scattered", ...mutant.limits } as const;
+  return mutant.scenario?.(seed) ?? swarmRun(seed, limits, { hook: mutant.createHook() }).scenario;
+}
 
 /** Seeds that are tried first, to spare the search. One that no longer catches only costs time. */
 const LIKELY_SEEDS: Readonly<Record<string, number>> = {

@@ -1,15 +1,13 @@
 /**
- * Descriptions of events, effects and messages, one line each, for transcripts, traces and diagrams.
+ * Descriptions of events and messages, one line each, for transcripts, traces and diagrams.
  */
 import type { AdminRequest } from "../../dynamo/types/admin.ts";
-import { describeDownCause } from "../../dynamo/gossip/down_cause.ts";
 import type { CountsText } from "../../dynamo/gossip/counts.ts";
 import { type StateLine, stateOf } from "../../dynamo/gossip/gossip_core.ts";
 import type { MembershipState } from "../../dynamo/membership/membership_state.ts";
 import { BOOT_NUMBERS } from "../../dynamo/types/boot.ts";
 import type { ClientReply, ClientRequest } from "../../dynamo/types/client_messages.ts";
-import type { Effect, Event } from "../../dynamo/types/events.ts";
-import type { Observation } from "../../dynamo/types/observations.ts";
+import type { Event } from "../../dynamo/types/events.ts";
 import type { PeerReply, PeerRequest } from "../../dynamo/types/peer_messages.ts";
 import type { KeyDigest, StoredRecord } from "../../dynamo/types/records.ts";
 import type { Clock, Dot } from "../../dynamo/versions/clock.ts";
@@ -77,7 +75,7 @@ function describeRound(name: string): string {
   return name.replace(/^.*\./, "");
 }
 
-function describeRequest(request: ClientRequest | PeerRequest): string {
+export function describeRequest(request: ClientRequest | PeerRequest): string {
   switch (request.method) {
     case "get":
       return `get ${request.key}${describeOptions(request)}`;
@@ -320,93 +318,6 @@ function describeAdminRequest(request: AdminRequest): string {
       return "compare trees now";
     case "loss.accept":
       return `accept the loss of ${request.ranges.length} ranges`;
-  }
-}
-
-/** An output of a replica. */
-export function describeEffect(effect: Effect): string {
-  switch (effect.kind) {
-    case "call":
-      return `→ ${effect.to}: ${describeRequest(effect.request)}`;
-    case "respond":
-      return `answers: ${describeReply(effect.reply)}`;
-    case "load":
-      return `load ${effect.key}`;
-    case "store":
-      return `store ${effect.record.key}: ${describeSiblings(effect.record.siblings)}` +
-        (effect.record.hintFor ?? []).map((hint) => `, hint for ${hint.node}`).join("");
-    case "remove":
-      return `remove ${effect.key}`;
-    case "scan-hints":
-      return `scan hints for ${effect.target}`;
-    case "save":
-      return "save membership";
-    case "save-disk-state":
-      return `save disk state: ${effect.state.condition}, start ${effect.state.incarnation}`;
-    case "timer":
-      return "set timer";
-    case "emit":
-      return `observes: ${describeObservation(effect.observation)}`;
-    default:
-      return effect.kind;
-  }
-}
-
-function describeObservation(observation: Observation): string {
-  const { type } = observation;
-  switch (observation.type) {
-    case "request":
-      return `${observation.method} ${observation.key} done, ${observation.outcome}`;
-    case "forward":
-    case "read-repair":
-      return `${type} of ${observation.key} to ${observation.to}`;
-    case "siblings":
-      return `${observation.count} siblings of ${observation.key}`;
-    case "silent":
-      return `${observation.peer} does not answer for ${observation.key}`;
-    case "call-failed":
-      return `call to ${observation.to} failed (${observation.method}): ${observation.reason}`;
-    case "node-down":
-      return `${observation.peer} is believed down: ${
-        describeDownCause(observation.cause, observation.phi)
-      }`;
-    case "node-up":
-      return `${observation.peer} is up again`;
-    case "hint-stored":
-      return `hint kept for ${observation.for}: ${observation.key}`;
-    case "hint-delivered":
-      return `hint for ${observation.for} delivered to ${observation.to}: ${observation.key}`;
-    case "member":
-      return `status of ${observation.member}: ${observation.memberStatus}`;
-    case "range-taken":
-      return `range taken over from ${observation.from ?? "nobody"}, ${
-        plural(observation.keys, "key")
-      } copied`;
-    case "range-moved":
-      return `range register advanced: from ${observation.from ?? "nobody"} to ${
-        observation.to ?? "nobody"
-      }`;
-    case "reaped":
-      return `tombstone reaped: ${observation.key}`;
-    case "recovering":
-      return `its disk was ${observation.cause}: it recovers`;
-    case "old-directory":
-      return "its disk was removed from the cluster: it needs an empty one";
-    case "disk-outdated":
-      return "its disk is older than the last reaping: " +
-        (observation.refillable ? "it is set aside" : "no other owner can refill it");
-    case "caught-up":
-      return "its disk has all that the other owners hold";
-    case "anti-entropy":
-      return `trees compared with ${observation.peer}: ${observation.rangesDiffering} of ` +
-        `${plural(observation.ranges, "range")} differed, ` +
-        `${plural(observation.keysRepaired, "key")} repaired`;
-    default: {
-      const { type: _type, ...rest } = observation;
-      return `${type} ${
-        Object.entries(rest).map(([name, value]) => `${name} ${value}`).join(", ")
-      }`;
-    }
   }
 }
 
