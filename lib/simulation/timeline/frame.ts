@@ -10,7 +10,6 @@ import { clusterViewOf } from "../cluster_view.ts";
 import { areEqual, holdingsOf } from "../healing.ts";
 import type { Run } from "../run.ts";
 import type { Machine } from "../world/machine.ts";
-import { faultSentence } from "./fault_sentence.ts";
 import type { Things } from "./things.ts";
 
 export interface NodeFrame {
@@ -18,13 +17,9 @@ export interface NodeFrame {
   readonly state: "up" | "paused" | "down" | "gone" | "spare";
   /** The status that the node itself knows; null while it is down. */
   readonly memberStatus: MemberStatus | null;
-  /** The number of records on its disk. */
-  readonly records: number;
   readonly hints: readonly { readonly target: string; readonly count: number }[];
   /** What the node believes of the others. */
   readonly beliefs: Beliefs;
-  /** Requests of clients that it coordinates or forwards. */
-  readonly requests: number;
 }
 
 /**
@@ -73,10 +68,7 @@ export interface Frame {
     readonly state: RingState;
     readonly n: number;
   };
-  readonly phase: Run["driver"]["phase"];
   readonly nodes: readonly NodeFrame[];
-  /** The active faults, in words. */
-  readonly faults: readonly string[];
   /** The sides of the partition that began last; none while the network is whole. */
   readonly groups: readonly (readonly string[])[];
   /** Keys with different owners first; at most {@link KEYS_MAX}. */
@@ -107,9 +99,7 @@ export function frameOf({ simulation, driver }: Run, at: number, things: Things)
   return {
     at,
     ring: { version: `${ring.n} ${ring.version}`, state: ring.state, n: ring.n },
-    phase: driver.phase,
     nodes: simulation.machines.map((machine) => nodeFrameOf(machine, ids)),
-    faults: faults.map(faultSentence),
     groups: faults.findLast((fault) => fault.kind === "partition")?.groups ?? [],
     keys: shown.map(({ key, isEqual }) => {
       const owners = ring.primariesOfKey(key);
@@ -134,13 +124,12 @@ function lossesIn(world: Run["simulation"]): Pick<Frame, "losses"> {
 }
 
 function nodeFrameOf(machine: Machine, ids: readonly string[]): NodeFrame {
-  const { id, replica, disk } = machine;
+  const { id, replica } = machine;
   const stats = replica?.stats();
   return {
     id,
     state: stateOf(machine),
     memberStatus: replica?.membership.memberStatus(id) ?? null,
-    records: disk.size,
     hints: Object.entries(stats?.hints ?? {}).filter(([, count]) => count > 0)
       .map(([target, count]) => ({ target, count })),
     beliefs: {
@@ -148,7 +137,6 @@ function nodeFrameOf(machine: Machine, ids: readonly string[]): NodeFrame {
       phi: Float32Array.from(ids, (peer) => stats?.peers[peer]?.phi ?? NaN),
       heartbeat: Uint32Array.from(ids, (peer) => replica?.heartbeatOf(peer) ?? 0),
     },
-    requests: stats?.requestsInFlight ?? 0,
   };
 }
 

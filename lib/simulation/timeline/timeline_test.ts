@@ -71,7 +71,6 @@ Deno.test("timeline: an instant is the same from both directions", () => {
   const backwards = instants.toReversed().map((at) => timeline.frameAt(at)).toReversed();
   assert.deepEqual(backwards, forwards);
   assert.equal(forwards[3]?.nodes[1]?.state, "paused");
-  assert.match(forwards[3]?.faults[0] ?? "", /^For .*, n2 is paused$/);
 });
 
 Deno.test("timeline: every message has the step that sent it, and steps have their causes", () => {

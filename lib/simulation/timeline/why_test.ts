@@ -72,12 +72,11 @@ Deno.test("why: a suspicion blames the fault of the suspected node, not the late
   assert.deepEqual(remedy?.scenario.faults, [SKEW]);
 });
 
-Deno.test("faults read as sentences, in marks, notes and frames", () => {
+Deno.test("faults read as sentences, in marks and notes", () => {
   const delay = { kind: "delay", atMs: 0.5, forMs: 5, legs: ["W"], to: ["n2"], latency: "30" };
   const timeline = played([delay]);
   const sentence = "For 5 ms, writes to n2 are delayed by 30 ms";
   assert.deepEqual(timeline.marks.map(({ text }) => text), [sentence]);
-  assert.deepEqual(timeline.frameAt(1_000).faults, [sentence]);
   const faults = [1, 2, 3].flatMap((seed) => faultsFor(swarmScenario(seed), FAULT_KINDS));
   assert.ok(faults.length > 0);
   for (const fault of faults) assert.doesNotMatch(faultSentence(fault), /Ms\b|["[]|undefined|NaN/);
