@@ -76,7 +76,6 @@ export class RunDriver implements Driver {
   /** The number of liveness rounds so far. */
   rounds = 0;
   healedAt = 0;
-  finishedAt = 0;
   /** The keys whose owners differ at the end of the run. */
   divergent: readonly string[] = [];
   /** The replicas of each key at the end of the safety phase. */
@@ -114,7 +113,6 @@ export class RunDriver implements Driver {
     copy.convergedAt = this.convergedAt;
     copy.rounds = this.rounds;
     copy.healedAt = this.healedAt;
-    copy.finishedAt = this.finishedAt;
     copy.divergent = this.divergent;
     copy.holdingsAtHealing = [...this.holdingsAtHealing];
     copy.settleUs = this.settleUs;
@@ -414,6 +412,5 @@ export class RunDriver implements Driver {
       return;
     }
     this.phase = "done";
-    this.finishedAt = world.now;
   }
 }

@@ -167,6 +167,6 @@ export class Deleted {
 }
 
 /** When the operation can no longer take effect: never, if it was not answered. */
-function endOfEffects(operation: Operation): number {
+export function endOfEffects(operation: Operation): number {
   return operation.outcome === "ok" ? operation.endedAt : Infinity;
 }

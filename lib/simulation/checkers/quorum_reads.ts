@@ -11,7 +11,7 @@
  * fewer than W copies were destroyed before the read ended.
  */
 import type { Operation } from "../workload/history.ts";
-import type { Causality } from "./causality.ts";
+import { type Causality, endOfEffects } from "./causality.ts";
 import {
   type Checker,
   type Evidence,
@@ -142,9 +142,4 @@ function mayBeDeleted(
     each.outcome !== "failed" && each.startedAt < read.endedAt &&
     (each.blind ? endOfEffects(each) > write.startedAt : causality.covers(each.id, write.id))
   );
-}
-
-/** When the operation can no longer take effect: never, if it was not answered. */
-function endOfEffects(operation: Operation): number {
-  return operation.outcome === "ok" ? operation.endedAt : Infinity;
 }

@@ -31,7 +31,6 @@ interface DotClash {
   readonly key: string;
   readonly dot: string;
   readonly node: number;
-  readonly at: number;
   readonly first: string;
   readonly second: string;
 }
@@ -183,7 +182,7 @@ export class RunRecord implements Witness {
       // The rest was noted when this dot first came with this value.
       if (version.value !== null && known[i]?.meaning === version.value) continue;
       if (writer !== undefined) this.noteWriter(writer, version);
-      this.noteDot(node, key, version, descent, writer, at);
+      this.noteDot(node, key, version, descent, writer);
     }
     const nodes = this.holdings.get(key);
     if (nodes === undefined) this.holdings.set(key, new Map([[node, holding]]));
@@ -427,7 +426,6 @@ export class RunRecord implements Witness {
     version: Version,
     descent: Descent,
     writer: number | undefined,
-    at: number,
   ): void {
     const { dot } = version;
     const meaning = meaningOf(version);
@@ -435,7 +433,7 @@ export class RunRecord implements Witness {
     if (known === undefined || known.meaning === null) {
       this.dots.set(key, dot, { meaning, writer, first: known?.first ?? descent });
     } else if (known.meaning !== meaning && this.clashes.length < CLASHES_MAX) {
-      this.clashes.push({ key, dot: textOf(dot), node, at, first: known.meaning, second: meaning });
+      this.clashes.push({ key, dot: textOf(dot), node, first: known.meaning, second: meaning });
     }
   }
 }

@@ -37,7 +37,6 @@ export type PlannedOperation = Omit<ScriptedOperation, "atUs" | "client"> & {
 const UNANSWERED = ["refused", "reset", "no answer"];
 
 interface Client {
-  readonly index: number;
   readonly random: SeededRandom;
   readonly home: string;
   readonly knows: Map<string, Knowledge>;
@@ -62,7 +61,7 @@ export class Clients {
     for (let index = 0; index < workload.clients; index++) {
       const random = root.child(`client ${index}`);
       const home = pick(random, nodes).id;
-      this.clients.push({ index, random, home, knows: new Map() });
+      this.clients.push({ random, home, knows: new Map() });
     }
   }
 

@@ -2,6 +2,7 @@
 import type { Position } from "../../dynamo/ring/position.ts";
 import type { Effect } from "../../dynamo/types/events.ts";
 import type { KeyPlace } from "../../dynamo/types/records.ts";
+import { compareText } from "../../dynamo/util/compare.ts";
 
 type Scan = Pick<Extract<Effect, { kind: "scan" }>, "from" | "to" | "after" | "limit">;
 
@@ -45,8 +46,4 @@ function isWithin(
   }
   if (from === to) return true;
   return from < to ? position >= from && position < to : position >= from || position < to;
-}
-
-function compareText(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
 }

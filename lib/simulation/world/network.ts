@@ -56,10 +56,6 @@ export class Network<T> {
     return this.held.length;
   }
 
-  get ruleCount(): number {
-    return this.rules.size;
-  }
-
   /** The delay of a message between two nodes, µs. */
   delayUs(leg: MessageLeg, near: boolean, random: SeededRandom): number {
     return usOf(legDelayMs(this.legs, leg, random, near));
