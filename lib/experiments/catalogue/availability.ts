@@ -23,6 +23,7 @@ import {
   requireAtMost,
   requireNodes,
 } from "../parameters.ts";
+import { choose } from "../wars/order_statistics.ts";
 import { uniform } from "../workload/keys.ts";
 import { getsAndPuts } from "../workload/mixes.ts";
 import { percentRange, rankedBy } from "./sentences.ts";
@@ -236,11 +237,4 @@ export function servedStrictly(
     share += choose(alive, up) * choose(failed, n - up) / choose(nodes, n);
   }
   return share;
-}
-
-function choose(from: number, count: number): number {
-  if (count < 0 || count > from) return 0;
-  let ways = 1;
-  for (let i = 0; i < count; i++) ways *= (from - i) / (count - i);
-  return ways;
 }

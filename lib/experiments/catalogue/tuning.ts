@@ -26,7 +26,7 @@ import {
   quorumsOf,
 } from "../parameters.ts";
 import { LatencyRecorder } from "../stats/histogram.ts";
-import { type Judged, pLatestByAge, StalenessHistory, summarise } from "../stats/staleness.ts";
+import { type Judged, pLatestByAge, shareWithin, StalenessHistory } from "../stats/staleness.ts";
 
 const NODES = 6;
 const KEYS = 40;
@@ -141,10 +141,8 @@ export const TUNING = defineExperiment({
     });
     const of = (figure: (run: Measured) => number) => interval(runs.map(figure));
     const [p99, p99Within] = of((run) => run.p99);
-    const [stale, staleWithin] = of((run) => 100 * (1 - summarise(run.reads).pLatest));
-    const [behindAtMost1] = of((run) =>
-      100 * (summarise(run.reads).withinVersions.find(({ k }) => k === 1)?.p ?? NaN)
-    );
+    const [stale, staleWithin] = of((run) => 100 * (1 - shareWithin(run.reads, 0)));
+    const [behindAtMost1] = of((run) => 100 * shareWithin(run.reads, 1));
     const [served, servedWithin] = of((run) => 100 * run.served);
     const row: Row = {
       configuration: `${quorum}, ${patience} ms, ${repair}`,

@@ -25,12 +25,8 @@ export function resilientCluster(plan: SimulatedClusterPlan): SimulatedCluster {
   return new SimulatedCluster({ ...plan, config: { ...RESILIENT, ...plan.config } });
 }
 
-/** Stops random nodes for good, and returns the remaining ones. */
-export function failNodes(
-  cluster: SimulatedCluster,
-  count: number,
-  random: SeededRandom,
-): string[] {
+/** Stops random nodes for good. */
+export function failNodes(cluster: SimulatedCluster, count: number, random: SeededRandom): void {
   const left = [...cluster.ids];
   for (let i = 0; i < count; i++) {
     const [node] = left.splice(Math.floor(random.float() * left.length), 1);
@@ -39,7 +35,6 @@ export function failNodes(
     }
     crash(cluster, node, FOR_GOOD_MS);
   }
-  return left;
 }
 
 /** Stops a node's process now. It restarts after `downMs`. */

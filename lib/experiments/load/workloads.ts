@@ -1,15 +1,7 @@
 /** What a load test can do: the mixes of YCSB, or operations of one kind. */
-import type { KeyPattern } from "../workload/keys.ts";
-import { type Mix, type Operation, YCSB } from "../workload/mixes.ts";
+import { type Mix, type NamedMix, type Operation, YCSB } from "../workload/mixes.ts";
 
-interface Workload {
-  readonly name: string;
-  readonly about: string;
-  readonly mix: Mix;
-  readonly keys: KeyPattern;
-}
-
-export const WORKLOADS: readonly Workload[] = [
+export const WORKLOADS: readonly NamedMix[] = [
   ...YCSB,
   { name: "puts", about: "puts only", mix: only("put"), keys: "uniform" },
   { name: "gets", about: "gets only", mix: only("get"), keys: "uniform" },
@@ -20,7 +12,7 @@ export function only(operation: Operation): Mix {
 }
 
 /** In upper or lower case. Throws {@link RangeError} with the names allowed. */
-export function workloadNamed(name: string): Workload {
+export function workloadNamed(name: string): NamedMix {
   const found = WORKLOADS.find((each) => each.name.toLowerCase() === name.toLowerCase());
   if (found !== undefined) return found;
   const names = WORKLOADS.map((workload) => workload.name).join(", ");

@@ -53,12 +53,6 @@ export class LatencyRecorder {
     this.histogram = new Int32Histogram(1, RECORDED_MS_MAX * 1_000, digits);
   }
 
-  static from(snapshot: RecorderSnapshot): LatencyRecorder {
-    const recorder = new LatencyRecorder();
-    recorder.add(snapshot);
-    return recorder;
-  }
-
   get count(): number {
     return this.recorded;
   }

@@ -49,7 +49,7 @@ Deno.test("mean and standard deviation are exact", () => {
 Deno.test("adding a recorder, sent as JSON, equals recording everything in one", () => {
   fc.assert(fc.property(latencies, latencies, (first, second) => {
     const sum = recorded(first);
-    sum.add(LatencyRecorder.from(JSON.parse(JSON.stringify(recorded(second).snapshot()))));
+    sum.add(JSON.parse(JSON.stringify(recorded(second).snapshot())));
     const whole = recorded([...first, ...second]);
     assert.equal(sum.count, whole.count);
     near(sum.meanMs, whole.meanMs, 1e-9);

@@ -37,18 +37,6 @@ export class QuantileSketch {
     return total;
   }
 
-  /** The mean, accurate to a thousandth; NaN for an empty sketch. */
-  get mean(): number {
-    let total = 0;
-    let sum = 0;
-    for (let bucket = 0; bucket < BUCKETS; bucket++) {
-      const here = this.counts[bucket] as number;
-      total += here;
-      sum += here * (edgeOf(bucket) + edgeOf(bucket + 1)) / 2;
-    }
-    return sum / total;
-  }
-
   /** The edges of the buckets that are not empty, ascending: where the distribution bends. */
   edges(): number[] {
     const edges = new Set<number>();

@@ -48,11 +48,7 @@ Deno.test("sketches merge in any order", () => {
   }));
 });
 
-Deno.test("the mean is accurate to a thousandth, and an empty sketch has no figures", () => {
-  const given = Array.from({ length: 10_000 }, (_, i) => 1 + i / 100);
-  const mean = given.reduce((sum, value) => sum + value, 0) / given.length;
-  assert.ok(Math.abs(sketchOf(given).mean / mean - 1) < 0.001);
-  assert.equal(new QuantileSketch().mean, NaN);
+Deno.test("an empty sketch has no figures", () => {
   assert.equal(new QuantileSketch().quantile(0.5), NaN);
   assert.equal(new QuantileSketch().shareUpTo(1), NaN);
   assert.throws(() => new QuantileSketch().quantile(1.5), /from 0 to 1: it is 1.5/);

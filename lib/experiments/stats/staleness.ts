@@ -70,30 +70,9 @@ export class StalenessHistory {
   }
 }
 
-/** Shares of reads; NaN without reads. */
-interface StalenessSummary {
-  readonly reads: number;
-  readonly pLatest: number;
-  /** The share of reads at most k versions behind, for several k. */
-  readonly withinVersions: readonly { readonly k: number; readonly p: number }[];
-  /** The mean share of the R replies that hold the latest version; null when not known. */
-  readonly latestReplies: number | null;
-}
-
-const BEHIND: readonly number[] = [0, 1, 2, 3, 5, 10];
-
-export function summarise(reads: readonly Judged[]): StalenessSummary {
-  const share = (count: number) => count / reads.length;
-  const within = (k: number) => share(reads.filter(({ behind }) => behind <= k).length);
-  const known = reads.flatMap(({ latestReplies }) => latestReplies ?? []);
-  return {
-    reads: reads.length,
-    pLatest: within(0),
-    withinVersions: BEHIND.map((k) => ({ k, p: within(k) })),
-    latestReplies: known.length === 0
-      ? null
-      : known.reduce((sum, each) => sum + each, 0) / known.length,
-  };
+/** The share of reads that are at most `k` versions behind; NaN without reads. */
+export function shareWithin(reads: readonly Judged[], k: number): number {
+  return reads.filter(({ behind }) => behind <= k).length / reads.length;
 }
 
 /** P(latest) by age of the read. `edgesMs` are the starts of the bins, ascending from 0. */

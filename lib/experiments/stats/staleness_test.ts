@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { pLatestByAge, StalenessHistory, summarise, tVisibilityMs } from "./staleness.ts";
+import { pLatestByAge, shareWithin, StalenessHistory, tVisibilityMs } from "./staleness.ts";
 
 Deno.test("staleness: a read is compared with the newest write acknowledged before it began", () => {
   const history = new StalenessHistory();
@@ -42,10 +42,8 @@ Deno.test("staleness: shares, by age and overall", () => {
     { t: 1, reads: 1, p: 1 },
     { t: 10, reads: 1, p: 0 },
   ]);
-  const summary = summarise(reads);
-  assert.equal(summary.pLatest, 0.5);
-  assert.deepEqual(summary.withinVersions.find(({ k }) => k === 1), { k: 1, p: 0.75 });
-  assert.equal(summary.latestReplies, 0.5);
+  assert.equal(shareWithin(reads, 0), 0.5);
+  assert.equal(shareWithin(reads, 1), 0.75);
 });
 
 Deno.test("staleness: t-visibility is where the curve crosses for the last time", () => {

@@ -76,7 +76,9 @@ function atLeast(k: number, n: number, p: number): number {
   return Math.min(1, sum);
 }
 
-function choose(n: number, count: number): number {
+/** The binomial coefficient. */
+export function choose(n: number, count: number): number {
+  if (count < 0 || count > n) return 0;
   let ways = 1;
   for (let i = 0; i < count; i++) ways *= (n - i) / (count - i);
   return ways;

@@ -9,12 +9,12 @@ export interface Target {
   readonly consistent: number;
   /** … when they begin this long after the answer to the write, ms. */
   readonly afterMs: number;
-  /** Limits on the latency at `latencyShare`, ms; no limit by default. */
+  /** Limits on the latency at the 99.9th percentile, ms; no limit by default. */
   readonly readMs?: number;
   readonly writeMs?: number;
-  /** The 99.9th percentile by default. */
-  readonly latencyShare?: number;
 }
+
+const LATENCY_SHARE = 0.999;
 
 export interface QuorumFigures extends Quorum {
   readonly readMs: number;
@@ -28,14 +28,14 @@ export interface QuorumFigures extends Quorum {
 
 /** All quorums of a tally, those that meet the target first, and of these the fastest first. */
 export function rankQuorums(tally: WarsTally, target: Target): QuorumFigures[] {
-  requireShare("consistent", target.consistent);
-  const share = target.latencyShare ?? 0.999;
-  requireShare("latencyShare", share);
+  if (!(target.consistent > 0 && target.consistent <= 1)) {
+    throw new RangeError(`consistent must be above 0 and at most 1: it is ${target.consistent}`);
+  }
   const figures = allQuorums(tally.n).map((quorum) => {
     const found = {
       ...quorum,
-      readMs: tally.readMs(quorum.r, share),
-      writeMs: tally.writeMs(quorum.w, share),
+      readMs: tally.readMs(quorum.r, LATENCY_SHARE),
+      writeMs: tally.writeMs(quorum.w, LATENCY_SHARE),
       tVisibilityMs: tally.tVisibilityMs(quorum, target.consistent),
       pConsistent: tally.pConsistent(quorum, target.afterMs),
     };
@@ -70,10 +70,4 @@ export function suggestedQuorum(
 ): QuorumFigures {
   const misses = (figures: QuorumFigures) => missedLimits(figures, target).length;
   return ranking.reduce((best, figures) => misses(figures) < misses(best) ? figures : best);
-}
-
-function requireShare(name: string, value: number): void {
-  if (!(value > 0 && value <= 1)) {
-    throw new RangeError(`${name} must be above 0 and at most 1: it is ${value}`);
-  }
 }

@@ -34,8 +34,6 @@ export const KEY_PREFIX = "key-";
 interface KeyOptions {
   /** The name of a key is `prefix` and a number. */
   readonly prefix?: string;
-  /** The exponent of `zipfian` and `latest`, above 0 and below 1. */
-  readonly theta?: number;
   /** `hot-set`: the number of hot keys. */
   readonly hotKeys?: number;
   /** `hot-set`: the share of requests for hot keys, 0 … 1. */
@@ -119,7 +117,7 @@ export function uniform(count: number, options: KeyOptions = {}): KeyChooser {
  */
 export function zipfian(count: number, options: KeyOptions = {}): KeyChooser {
   requireCount(count);
-  const ranks = new ZipfRanks(options.theta ?? ZIPFIAN_THETA);
+  const ranks = new ZipfRanks();
   return new Chooser(count, options, (random, now) => {
     const rank = ranks.draw(random, now);
     // Keys inserted later keep their rank, so that the popular keys stay the same.
@@ -133,7 +131,7 @@ export function zipfian(count: number, options: KeyOptions = {}): KeyChooser {
  * Keys inserted later are not chosen.
  */
 function scrambledZipfian(count: number, options: KeyOptions): KeyChooser {
-  const ranks = new ZipfRanks(ZIPFIAN_THETA);
+  const ranks = new ZipfRanks();
   ranks.setSum(YCSB_RANKS, YCSB_ZETA);
   return new Chooser(
     count,
@@ -146,7 +144,7 @@ function scrambledZipfian(count: number, options: KeyOptions): KeyChooser {
  * The newest keys are the most popular (YCSB D): zipfian ranks, counted back from the last insert.
  */
 export function latest(count: number, options: KeyOptions = {}): KeyChooser {
-  const ranks = new ZipfRanks(options.theta ?? ZIPFIAN_THETA);
+  const ranks = new ZipfRanks();
   return new Chooser(count, options, (random, now) => now - 1 - ranks.draw(random, now));
 }
 
@@ -215,17 +213,10 @@ class Chooser implements KeyChooser {
  * Databases", SIGMOD 1994, section 3.2). The normalising sum is extended as keys are inserted.
  */
 class ZipfRanks {
-  private readonly alpha: number;
+  private readonly alpha = 1 / (1 - ZIPFIAN_THETA);
   private count = 0;
   private zeta = 0;
   private eta = 0;
-
-  constructor(private readonly theta: number) {
-    if (!(theta > 0 && theta < 1)) {
-      throw new RangeError(`theta must be above 0 and below 1: it is ${theta}`);
-    }
-    this.alpha = 1 / (1 - theta);
-  }
 
   /** A rank in 0 … count - 1; 0 is the most popular. */
   draw(random: FloatSource, count: number): number {
@@ -233,7 +224,7 @@ class ZipfRanks {
     const drawn = random.float();
     const scaled = drawn * this.zeta;
     if (scaled < 1 || count === 1) return 0;
-    if (scaled < 1 + 0.5 ** this.theta) return 1;
+    if (scaled < 1 + 0.5 ** ZIPFIAN_THETA) return 1;
     const rank = Math.floor(count * (this.eta * drawn - this.eta + 1) ** this.alpha);
     return Math.min(rank, count - 1);
   }
@@ -243,7 +234,7 @@ class ZipfRanks {
       this.count = 0;
       this.zeta = 0;
     }
-    for (let rank = this.count + 1; rank <= count; rank++) this.zeta += rank ** -this.theta;
+    for (let rank = this.count + 1; rank <= count; rank++) this.zeta += rank ** -ZIPFIAN_THETA;
     this.setSum(count, this.zeta);
   }
 
@@ -251,8 +242,8 @@ class ZipfRanks {
   setSum(count: number, zeta: number): void {
     this.count = count;
     this.zeta = zeta;
-    const zetaOfTwo = 1 + 0.5 ** this.theta;
-    this.eta = (1 - (2 / count) ** (1 - this.theta)) / (1 - zetaOfTwo / this.zeta);
+    const zetaOfTwo = 1 + 0.5 ** ZIPFIAN_THETA;
+    this.eta = (1 - (2 / count) ** (1 - ZIPFIAN_THETA)) / (1 - zetaOfTwo / this.zeta);
   }
 }
 

@@ -107,7 +107,6 @@ Deno.test("hot set: the hot keys get their share", () => {
 
 Deno.test("options out of range are rejected with what is allowed", () => {
   assert.throws(() => uniform(0), /count of keys must be a whole number from 1 to .*: it is 0/);
-  assert.throws(() => zipfian(10, { theta: 1 }), /theta must be above 0 and below 1: it is 1/);
   assert.throws(() => hotSet(10, { hotKeys: 11 }), /hotKeys must be .* from 1 to 10: it is 11/);
   assert.throws(() => hotSet(10, { hotShare: 2 }), /hotShare must be from 0 to 1: it is 2/);
   assert.throws(

@@ -15,7 +15,7 @@ export function isRead(operation: Operation): boolean {
 /** Operations and their shares; they need not add up to 1. */
 export type Mix = readonly { readonly operation: Operation; readonly share: number }[];
 
-interface NamedMix {
+export interface NamedMix {
   readonly name: string;
   readonly about: string;
   readonly mix: Mix;
