@@ -14,7 +14,7 @@
 import { type Position, shareBetween, toPosition } from "../ring/position.ts";
 import type { Range } from "../ring/ring.ts";
 import { assert } from "../util/assert.ts";
-import { type Digest64, digestOfParts } from "../util/digest.ts";
+import { type Digest64, digestOfParts, hex } from "../util/digest.ts";
 import type { Siblings } from "../versions/versions.ts";
 
 const FAN_OUT_BITS = 4;
@@ -205,10 +205,6 @@ const NODES_ABOVE = Array.from(
   { length: DEPTH_MAX + 2 },
   (_, level) => (FAN_OUT ** level - 1) / (FAN_OUT - 1),
 );
-
-function hex(word: number): string {
-  return (word >>> 0).toString(16).padStart(8, "0");
-}
 
 export function hexOf({ high, low }: Digest64): TreeHash {
   return hex(high) + hex(low);

@@ -31,6 +31,11 @@ export function digestOfParts(parts: readonly string[], start: number): Digest64
   return { high: finish(high ^ low), low: finish(low ^ Math.imul(high, 0x27d4eb2f)) };
 }
 
+/** A 32-bit number as 8 hex digits. */
+export function hex(word: number): string {
+  return (word >>> 0).toString(16).padStart(8, "0");
+}
+
 function finish(lane: number): number {
   let h = lane ^ (lane >>> 16);
   h = Math.imul(h, 0x85ebca6b);

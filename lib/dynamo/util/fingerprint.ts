@@ -2,7 +2,7 @@
  * Digests of entries that never change, each computed once: a list of thousands in which one entry
  * is new costs one digest and a pass over the known ones.
  */
-import { type Digest64, digest64 } from "./digest.ts";
+import { type Digest64, digest64, hex } from "./digest.ts";
 
 const known = new WeakMap<object, Digest64>();
 
@@ -27,9 +27,4 @@ export function fingerprintOfAll(...lists: readonly (readonly object[])[]): stri
     }
   }
   return hex(high) + hex(low);
-}
-
-/** A 32-bit number as 8 hex digits. */
-function hex(word: number): string {
-  return (word >>> 0).toString(16).padStart(8, "0");
 }
