@@ -15,7 +15,6 @@ export const CLOSING_MS_MAX = 10_000;
 export const CLOSING_POLL_MS = 5;
 
 interface LockedFile {
-  readonly path: string;
   release(): void;
 }
 
@@ -45,7 +44,7 @@ export async function lockFile(path: string): Promise<LockedFile> {
       `Another process has ${path} open. Give this node its own file, or stop the other process`,
     );
   }
-  return { path, release: () => file.close() };
+  return { release: () => file.close() };
 }
 
 /** The files that were ever set aside as outdated, and still exist. */
