@@ -4,8 +4,8 @@
  *
  * Three nodes, N=3 R=W=2, values of 100 bytes, every acknowledged write on disk. Puts write new
  * keys, overwrites replace the version that they know, gets read keys drawn uniformly. The load
- * comes from this process over keep-alive connections. The table also shows the CPU time of
- * the load, which on few cores the store lacks.
+ * comes from this process over keep-alive connections, for etcd by gRPC. The table also shows the
+ * CPU time of the load, which on few cores the store lacks.
  */
 import { InvalidArgumentError, Option } from "commander";
 import { type ClusterConfig, READ_FANOUTS } from "../lib/dynamo/types/config.ts";
@@ -71,6 +71,7 @@ interface Flags {
 }
 
 const print = (text: string) => writeAll(Deno.stdout, `${text}\n`);
+const warn = (text: string) => writeAll(Deno.stderr, `${text}\n`);
 
 function readFlags(): Flags {
   const command = userCommand("bench", "Measures the store, and etcd if it is installed.");
@@ -182,7 +183,7 @@ async function benchStore(flags: Flags, etcd: string | null): Promise<BenchRow[]
 
 function readEarlierRun(file: string): readonly BenchRow[] {
   try {
-    return parseEarlierRun(readUserFile(file, "JSON file"));
+    return parseEarlierRun(readUserFile(file, "JSON file"), warn);
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
     return fail(`Cannot compare with ${file}: ${reason}`, EXIT_REFUSED);
@@ -198,7 +199,7 @@ function tell(error: unknown): never {
 function reportFailures(rows: readonly BenchRow[]): void {
   for (const { system, operation, failure } of rows) {
     if (failure === null) continue;
-    writeAll(Deno.stderr, `${system} ${operation} failed: ${failure}\n`);
+    warn(`${system} ${operation} failed: ${failure}`);
     Deno.exitCode = 1;
   }
 }
@@ -254,6 +255,7 @@ if (flags.json === true) {
     arch: Deno.build.arch,
     cores: navigator.hardwareConcurrency,
     etcd,
+    etcdApi: etcd === null ? null : "grpc",
   };
   const load = { clients, operations, seconds, rounds, keys, valueBytes, warmUp, workers };
   const parameters = { ...load, r, w, readFanout, situation };
@@ -275,7 +277,7 @@ if (flags.json === true) {
     parts.push(
       ratios.map(({ operation, clients, valueBytes, rounds }) =>
         `${operation}, ${clients} clients, ${valueBytes} bytes: ` +
-        `${formatQuartiles(rounds)} times etcd ${etcd}`
+        `${formatQuartiles(rounds)} times etcd ${etcd}, asked by gRPC at its leader`
       ).join("\n"),
     );
   }

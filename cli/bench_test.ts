@@ -1,5 +1,8 @@
 /** The parts of the benchmark. */
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { createServer, type ServerHttp2Stream } from "node:http2";
+import type { AddressInfo } from "node:net";
 import { compareRows, compareWithEtcd, parseEarlierRun } from "./bench/comparison.ts";
 import { HttpConnection, httpRequest } from "./bench/http_connection.ts";
 import { type BenchLoad, runBenchLoad } from "./bench/load.ts";
@@ -20,7 +23,7 @@ async function withServer(
   }
 }
 
-Deno.test("a connection reads answers with any framing, one after the other", async () => {
+Deno.test("a connection reads answers of any length, one after the other", async () => {
   const chunked = () =>
     new ReadableStream({
       start(controller) {
@@ -41,12 +44,11 @@ Deno.test("a connection reads answers with any framing, one after the other", as
     const ask = (path: string) => connection.exchange(httpRequest("GET", path, host));
     assert.deepEqual(await ask("/large"), { status: 200, length: 100_000 });
     assert.equal((await ask("/empty")).status, 204);
-    assert.equal((await ask("/chunked")).status, 200);
-    assert.match(connection.body(), /ab[^]*cd/);
     const body = { contentType: "text/plain", text: "hello" };
     const echoed = await connection.exchange(httpRequest("PUT", "/", host, body));
     assert.deepEqual(echoed, { status: 503, length: 5 });
     assert.equal(connection.body(), "hello");
+    await assert.rejects(ask("/chunked"), /must have a Content-Length: it is chunked/);
     connection.close();
   });
 });
@@ -66,12 +68,12 @@ const load = (host: string, given: Partial<BenchLoad>): BenchLoad => ({
   ...given,
 });
 
-Deno.test("a load writes its own new keys and reads existing ones, in both dialects", async () => {
+Deno.test("a load writes its own new keys and reads existing ones", async () => {
   const seen: string[] = [];
   const handle = async (request: Request) => {
     const body = await request.text();
     seen.push(`${request.method} ${new URL(request.url).pathname} ${body.length}`);
-    return Response.json({ kvs: [] });
+    return new Response("");
   };
   await withServer(handle, async (host) => {
     const puts = await runBenchLoad(load(host, { countMost: 7 }));
@@ -82,12 +84,6 @@ Deno.test("a load writes its own new keys and reads existing ones, in both diale
 
     await runBenchLoad(load(host, { operation: "get", countMost: 50 }));
     for (const line of seen.splice(0)) assert.match(line, /^GET \/kv\/p-[0-9] 0$/);
-
-    const etcd = await runBenchLoad(
-      load(host, { dialect: "etcd", operation: "get", countMost: 5 }),
-    );
-    assert.equal(etcd.ok, 5);
-    for (const line of seen.splice(0)) assert.match(line, /^POST \/v3\/kv\/range \d+$/);
   });
 });
 
@@ -137,10 +133,25 @@ Deno.test("two runs are compared round by round, and only where both have the lo
   assert.deepEqual(comparison?.cpuMsPerOperation, { low: 0.5, middle: 0.5, high: 0.5 });
   assert.equal(compareRows([row([1], null)], [row([1], null)])[0]?.cpuMsPerOperation, null);
   assert.throws(
-    () => parseEarlierRun("no"),
+    () => parseEarlierRun("no", assert.fail),
     /it is not JSON; save a run with `bench --json > FILE`/,
   );
-  assert.throws(() => parseEarlierRun(`{"store":[{}]}`), /it has no measured rounds of a store/);
+  assert.throws(
+    () => parseEarlierRun(`{"store":[{}]}`, assert.fail),
+    /it has no measured rounds of a store/,
+  );
+});
+
+Deno.test("etcd's rows of an earlier run are compared only if it asked by gRPC", () => {
+  const store = [row([1], 1), { ...row([1], 1), system: "etcd" }];
+  const warnings: string[] = [];
+  const parse = (run: object) =>
+    parseEarlierRun(JSON.stringify(run), (text) => warnings.push(text));
+  assert.deepEqual(parse({ store, environment: { etcdApi: "grpc" } }), store);
+  assert.deepEqual(parse({ store: [store[0]] }), [store[0]]);
+  assert.equal(warnings.length, 0);
+  assert.deepEqual(parse({ store, environment: { etcd: "3.4.23" } }), [store[0]]);
+  assert.match(warnings.join(), /etcd is not compared .* JSON gateway/);
 });
 
 Deno.test("each round is compared with etcd's turn in it, and an outlier does not decide", () => {
@@ -201,12 +212,84 @@ Deno.test("a load counts failures separately and reports the first one", async (
     const { ok, failed, failure, latencies } = await runBenchLoad(load(host, { countMost: 4 }));
     assert.deepEqual([ok, failed, failure, latencies.count], [0, 4, "503 no room", 0]);
   });
-  await withServer(() => Response.json({ header: {} }), async (host) => {
-    const absent = await runBenchLoad(
-      load(host, { dialect: "etcd", operation: "get", countMost: 4 }),
-    );
-    assert.equal(absent.failed, 4, "a get that finds nothing is no success");
+});
+
+/** Runs a load on a mock of etcd. `answer` gets each request once it is complete. */
+async function loadOnEtcd(
+  given: Partial<BenchLoad>,
+  answer: (stream: ServerHttp2Stream, request: Buffer, path: unknown) => void,
+) {
+  // The window of a stream is smaller than the default, so a client must obey the setting.
+  const server = createServer({ settings: { initialWindowSize: 20_000 } });
+  server.on("stream", (stream: ServerHttp2Stream, headers) => {
+    const pieces: Buffer[] = [];
+    stream.on("error", () => {}).on("data", (piece: Buffer) => pieces.push(piece));
+    stream.on("end", () => answer(stream, Buffer.concat(pieces), headers[":path"]));
   });
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  try {
+    const host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+    return await runBenchLoad(load(host, { dialect: "etcd", countMost: 4, ...given }));
+  } finally {
+    await new Promise((resolve) => server.close(resolve));
+  }
+}
+
+/** A response's header, and the start of what a range has found. */
+const HEADER = Buffer.of(0x0a, 2, 0x18, 7);
+const FOUND = Buffer.of(...HEADER, 0x12);
+
+function reply(stream: ServerHttp2Stream, message: Buffer, length = message.length): void {
+  const prefix = Buffer.alloc(5);
+  prefix.writeUInt32BE(length, 1);
+  stream.respond({ ":status": 200 }, { waitForTrailers: true });
+  stream.on("wantTrailers", () => stream.sendTrailers({ "grpc-status": "0" }));
+  stream.end(Buffer.concat([prefix, message]));
+}
+
+Deno.test("etcd's clients share a connection, and put values beyond its windows", async () => {
+  const sessions = new Set<unknown>();
+  const seen: string[] = [];
+  const { ok } = await loadOnEtcd({ valueBytes: 1_048_576 }, (stream, request, path) => {
+    sessions.add(stream.session);
+    seen.push(`${path} ${request.toString("latin1", 0, 15)} ${request.length}`);
+    reply(stream, HEADER);
+  });
+  const put = (key: number) =>
+    `/etcdserverpb.KV/Put \0\0\x10\0\x09\x0a\x03p-${key}\x12\x80\x80\x40v 1048590`;
+  assert.deepEqual([ok, sessions.size, seen.sort()], [4, 1, [1, 3, 5, 7].map(put)]);
+});
+
+Deno.test("etcd's clients get more than a window of values, and acknowledge", async () => {
+  const large = Buffer.concat([FOUND], 1_048_576);
+  const seen = new Set<string>();
+  const { ok } = await loadOnEtcd({ operation: "get", countMost: 20 }, (stream, request, path) => {
+    stream.session?.ping((error) => {
+      seen.add(`${path} ${request.length} ${error} ${stream.session?.pendingSettingsAck}`);
+      reply(stream, large);
+    });
+  });
+  assert.deepEqual([ok, [...seen]], [20, ["/etcdserverpb.KV/Range 10 null false"]]);
+});
+
+Deno.test("a call to etcd fails with its reason, and GOAWAY ends the load", async () => {
+  const refusal = { ":status": 200, "grpc-status": "8", "grpc-message": "no space" };
+  const cases: [RegExp, (stream: ServerHttp2Stream) => void][] = [
+    [/^grpc-status 8: no space$/, (stream) => stream.respond(refusal, { endStream: true })],
+    [/^'p-\d' was not found$/, (stream) => reply(stream, HEADER)],
+    [/^the answer must have 105 bytes: it has 10$/, (stream) => reply(stream, FOUND, 100)],
+    [/^the call was reset with error 7$/, (stream) => stream.close(7)],
+    [/^the answer has no grpc-status$/, (stream) => stream.end(FOUND)],
+  ];
+  for (const [reason, answer] of cases) {
+    const { ok, failed, failure } = await loadOnEtcd({ operation: "get" }, answer);
+    assert.deepEqual([ok, failed], [0, 4]);
+    assert.match(failure ?? "", reason);
+  }
+  await assert.rejects(
+    loadOnEtcd({ clients: 1 }, (stream) => stream.session?.goaway(11)),
+    /the server sent GOAWAY with error 11/,
+  );
 });
 
 Deno.test("CPU time and memory are read from /proc", async () => {

@@ -63,9 +63,12 @@ function ratioOf(
   );
 }
 
-/** Reads the rows of a run that was saved with `--json`. Throws an Error that says what is wrong. */
-export function parseEarlierRun(text: string): readonly BenchRow[] {
-  let run: { readonly store?: unknown } | null;
+/**
+ * Reads the rows of a run that was saved with `--json`. Throws an Error that says what is wrong.
+ * Older versions asked etcd through its slower JSON gateway: those rows are left out, with a warning.
+ */
+export function parseEarlierRun(text: string, warn: (text: string) => void): readonly BenchRow[] {
+  let run: { readonly store?: unknown; readonly environment?: { etcdApi?: unknown } } | null;
   try {
     run = JSON.parse(text);
   } catch {
@@ -75,7 +78,10 @@ export function parseEarlierRun(text: string): readonly BenchRow[] {
   if (!Array.isArray(rows) || rows.length === 0 || !rows.every(hasRounds)) {
     throw new Error("it has no measured rounds of a store; save a run with `bench --json > FILE`");
   }
-  return rows;
+  const isEtcd = (row: BenchRow) => row.system === "etcd";
+  if (run?.environment?.etcdApi === "grpc" || !rows.some(isEtcd)) return rows;
+  warn("etcd is not compared with the earlier run, which used its JSON gateway and not gRPC.");
+  return rows.filter((row) => !isEtcd(row));
 }
 
 function hasRounds(row: Partial<BenchRow> | null): boolean {

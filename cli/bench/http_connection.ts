@@ -8,7 +8,6 @@
 const BUFFER_BYTES = 16_384;
 const CR = 13;
 const encoder = new TextEncoder();
-const LAST_CHUNK = encoder.encode("0\r\n\r\n");
 const decoder = new TextDecoder();
 
 interface Answer {
@@ -50,10 +49,6 @@ export class HttpConnection {
     const status = digits(this.buffer, 9);
     this.head = decoder.decode(this.buffer.subarray(0, head));
     const length = contentLength(this.head);
-    if (length === null) {
-      const skipped = await this.readChunks();
-      return { status, length: skipped + this.filled - head };
-    }
     if (head + length > this.buffer.length) await this.skip(head + length - this.filled);
     else while (this.filled < head + length) await this.fill();
     return { status, length };
@@ -64,10 +59,7 @@ export class HttpConnection {
     return new RegExp(`\\r\\n${name}: *([^\\r]*)`, "i").exec(this.head)?.[1];
   }
 
-  /**
-   * The body of the last answer, including chunk headers if it was chunked. Of a long one, only the
-   * beginning is certain.
-   */
+  /** The body of the last answer; empty if it had no room in the buffer. */
   body(): string {
     return decoder.decode(this.buffer.subarray(this.bodyFrom, this.filled));
   }
@@ -83,26 +75,6 @@ export class HttpConnection {
     const read = await this.connection.read(this.buffer.subarray(this.filled));
     if (read === null) throw new Error("the server closed the connection");
     this.filled += read;
-  }
-
-  /** Reads to the last chunk. Returns the number of bytes that had no room in the buffer. */
-  private async readChunks(): Promise<number> {
-    let skipped = 0;
-    while (!this.endsWithLastChunk()) {
-      if (this.filled === this.buffer.length) {
-        this.buffer.copyWithin(BUFFER_BYTES / 2, this.filled - LAST_CHUNK.length);
-        const kept = BUFFER_BYTES / 2 + LAST_CHUNK.length;
-        skipped += this.filled - kept;
-        this.filled = kept;
-      }
-      await this.fill();
-    }
-    return skipped;
-  }
-
-  private endsWithLastChunk(): boolean {
-    const from = this.filled - LAST_CHUNK.length;
-    return from >= this.bodyFrom && LAST_CHUNK.every((byte, i) => this.buffer[from + i] === byte);
   }
 
   private async skip(bytes: number): Promise<void> {
@@ -147,10 +119,10 @@ function digits(bytes: Uint8Array, from: number): number {
   return value;
 }
 
-/** The length of the body; null when it is chunked. */
-function contentLength(head: string): number | null {
+/** A node sends a value or an error in one piece, so it always knows the length. */
+function contentLength(head: string): number {
   const length = /\r\ncontent-length: *(\d+)/i.exec(head)?.[1];
   if (length !== undefined) return Number(length);
-  if (/\r\ntransfer-encoding: *chunked/i.test(head)) return null;
-  return 0;
+  if (!/\r\ntransfer-encoding:/i.test(head)) return 0;
+  throw new Error("the answer must have a Content-Length: it is chunked");
 }

@@ -5,12 +5,14 @@
  * What is sent next and how it is counted is `wall_clock_load.ts`, as everywhere. Measured against
  * a server that does nothing, a request takes the generator 9 µs of CPU time either way.
  */
+import { Buffer } from "node:buffer";
 import type { RecorderSnapshot } from "../../lib/experiments/stats/histogram.ts";
 import { inOrder, uniform } from "../../lib/experiments/workload/keys.ts";
 import { COUNT_MAX } from "../../lib/experiments/workload/load.ts";
 import type { Tally } from "../../lib/experiments/workload/tally.ts";
 import { runLoad } from "../../lib/experiments/workload/wall_clock_load.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
+import { GrpcConnection } from "./grpc_connection.ts";
 import { HttpConnection, httpRequest } from "./http_connection.ts";
 
 /** Puts write new keys. Overwrites replace the version that the last put of the key has written. */
@@ -55,82 +57,107 @@ export interface LoadOutcome {
   readonly contexts: Contexts;
 }
 
+/** Carries out the load's operation on a key. Resolves with the failure, or with null. */
+type Client = (key: string) => Promise<string | null>;
+
 export async function runBenchLoad(load: BenchLoad): Promise<LoadOutcome> {
-  const connections = await Promise.all(
-    Array.from({ length: load.clients }, (_, i) => connect(load, i)),
-  );
+  using connections = new DisposableStack();
+  const contexts = new Map(load.contexts);
+  const idle = load.dialect === "dynamo"
+    ? await dynamoClients(load, connections, contexts)
+    : await etcdClients(load, connections);
   const { prefix, firstKey: first, stride } = load;
   const operation = load.operation === "get" ? "get" : "put";
-  const text = "v".repeat(load.valueBytes);
-  // There are as many connections as clients, so each client finds an idle one.
-  const idle = [...connections];
-  const contexts = new Map(load.contexts);
   let failure: string | null = null;
-  try {
-    const { tallies, elapsedMs } = await runLoad({
-      mix: [{ operation, share: 1 }],
-      arrivals: { kind: "closed", concurrency: load.clients },
-      count: load.countMost ?? COUNT_MAX,
-      durationMs: load.durationMs,
-      keys: operation === "get" ? uniform(load.keys, { prefix }) : inOrder({
-        prefix,
-        first,
-        stride,
-        ...(load.operation === "put" ? {} : { end: load.keys }),
-      }),
-      // `requestFor` makes the value.
-      valueBytes: 0,
-      random: SeededRandom.from(load.seed),
-      send: async (_, key) => {
-        const client = idle.pop() as typeof connections[number];
-        const { connection, host } = client;
-        const context = contexts.get(key);
-        const { status } = await connection.exchange(requestFor(load, host, key, text, context));
-        idle.push(client);
-        if (load.contexts !== undefined) {
-          const seen = connection.header("x-dynamo-context");
-          if (seen !== undefined) contexts.set(key, seen);
-        }
-        if (isOk(load, status, connection)) return "ok";
-        failure ??= `${status} ${connection.body().slice(0, 300)}`;
-        return "failed";
-      },
-    });
-    const { ok, failed, latency } = tallies.get(operation) as Tally;
-    return { ok, failed, elapsedMs, latencies: latency.snapshot(), failure, contexts };
-  } finally {
-    for (const { connection } of connections) connection.close();
-  }
+  const { tallies, elapsedMs } = await runLoad({
+    mix: [{ operation, share: 1 }],
+    arrivals: { kind: "closed", concurrency: load.clients },
+    count: load.countMost ?? COUNT_MAX,
+    durationMs: load.durationMs,
+    keys: operation === "get" ? uniform(load.keys, { prefix }) : inOrder({
+      prefix,
+      first,
+      stride,
+      ...(load.operation === "put" ? {} : { end: load.keys }),
+    }),
+    // The client makes the value.
+    valueBytes: 0,
+    random: SeededRandom.from(load.seed),
+    send: async (_, key) => {
+      const client = idle.pop() as Client;
+      const reason = await client(key);
+      idle.push(client);
+      failure ??= reason;
+      return reason === null ? "ok" : "failed";
+    },
+  });
+  const { ok, failed, latency } = tallies.get(operation) as Tally;
+  return { ok, failed, elapsedMs, latencies: latency.snapshot(), failure, contexts };
 }
 
-async function connect(load: BenchLoad, client: number) {
-  const host = load.hosts[client % load.hosts.length] as string;
-  const { hostname, port } = new URL(`http://${host}`);
-  return { host, connection: await HttpConnection.open(hostname, Number(port)) };
-}
-
-function requestFor(
+/** Each client has a connection of its own. */
+function dynamoClients(
   load: BenchLoad,
-  host: string,
-  key: string,
-  value: string,
-  context: string | undefined,
-): Uint8Array {
+  connections: DisposableStack,
+  contexts: Map<string, string>,
+): Promise<Client[]> {
   const isPut = load.operation !== "get";
-  if (load.dialect === "dynamo") {
-    const body = isPut ? { contentType: "application/octet-stream", text: value } : undefined;
-    const headers = context === undefined ? undefined : { "X-Dynamo-Context": context };
-    return httpRequest(isPut ? "PUT" : "GET", `/kv/${key}`, host, body, headers);
-  }
-  // etcd's JSON gateway expects keys and values in base64 (API reference, "gRPC gateway").
-  const text = isPut ? `{"key":"${btoa(key)}","value":"${btoa(value)}"}` : `{"key":"${btoa(key)}"}`;
-  const path = isPut ? "/v3/kv/put" : "/v3/kv/range";
-  return httpRequest("POST", path, host, { contentType: "application/json", text });
+  const text = "v".repeat(load.valueBytes);
+  const body = isPut ? { contentType: "application/octet-stream", text } : undefined;
+  return Promise.all(
+    spread(load.hosts, load.clients).map(async (host): Promise<Client> => {
+      const connection = await HttpConnection.open(...addressOf(host));
+      connections.defer(() => connection.close());
+      return async (key) => {
+        const context = contexts.get(key);
+        const headers = context === undefined ? undefined : { "X-Dynamo-Context": context };
+        const request = httpRequest(isPut ? "PUT" : "GET", `/kv/${key}`, host, body, headers);
+        const { status } = await connection.exchange(request);
+        const seen = load.contexts && connection.header("x-dynamo-context");
+        if (seen !== undefined) contexts.set(key, seen);
+        return status === 200 ? null : `${status} ${connection.body().slice(0, 300)}`;
+      };
+    }),
+  );
 }
 
-/** A get that finds nothing has failed, because all requested keys exist. */
-function isOk(load: BenchLoad, status: number, connection: HttpConnection): boolean {
-  if (status !== 200) return false;
-  if (load.dialect === "dynamo" || load.operation !== "get") return true;
-  return connection.body().includes(`"kvs"`);
+/**
+ * The clients of a member share one connection, as they do in etcd's own client. The messages are
+ * those of etcd's `rpc.proto`: field 1 of a request is the key, and field 2 of a put is the value.
+ */
+async function etcdClients(load: BenchLoad, connections: DisposableStack): Promise<Client[]> {
+  const isPut = load.operation !== "get";
+  const path = `/etcdserverpb.KV/${isPut ? "Put" : "Range"}`;
+  const value = isPut ? protobufField(2, "v".repeat(load.valueBytes)) : [];
+  const members = await Promise.all(load.hosts.map(async (host): Promise<Client> => {
+    const connection = await GrpcConnection.open(...addressOf(host), path);
+    connections.defer(() => connection.close());
+    return async (key) => {
+      const { failure, beginning } = await connection.call([...protobufField(1, key), ...value]);
+      if (failure !== null || isPut) return failure;
+      // All requested keys exist, so field 2 with what was found must follow the short header.
+      return beginning[2 + (beginning[1] ?? 0)] === tagOf(2) ? null : `'${key}' was not found`;
+    };
+  }));
+  return spread(members, load.clients);
+}
+
+/** The first byte of a protobuf field that has a length. */
+const tagOf = (field: number): number => field << 3 | 2;
+
+function protobufField(field: number, text: string): Uint8Array[] {
+  const head = [tagOf(field)];
+  let length = text.length;
+  for (; length >= 128; length >>= 7) head.push(length & 127 | 128);
+  return [Uint8Array.of(...head, length), Buffer.from(text, "latin1")];
+}
+
+/** `length` items that take turns. */
+function spread<T>(items: readonly T[], length: number): T[] {
+  return Array.from({ length }, (_, i) => items[i % items.length] as T);
+}
+
+function addressOf(host: string): [hostname: string, port: number] {
+  const { hostname, port } = new URL(`http://${host}`);
+  return [hostname, Number(port)];
 }

@@ -14,7 +14,7 @@ export const SITUATIONS: readonly Situation[] = ["calm", "node-down", "anti-entr
 export interface BenchedSystem {
   readonly name: string;
   readonly dialect: Dialect;
-  /** `host:port` of each running node. */
+  /** `host:port` of each node that gets the load. */
   readonly hosts: readonly string[];
   readonly pids: readonly number[];
   /** Brings about the situation, once the first keys are written. */
@@ -88,6 +88,7 @@ export async function startEtcd(situation: Situation): Promise<BenchedSystem> {
     client: urls[i] as string,
     peer: urls[NODES + i] as string,
   }));
+  const hosts = members.map(({ client }) => new URL(client).host);
   const cluster = members.map(({ name, peer }) => `${name}=${peer}`).join(",");
   const children = members.map(({ name, client, peer }) =>
     new Deno.Command("etcd", {
@@ -128,12 +129,11 @@ export async function startEtcd(situation: Situation): Promise<BenchedSystem> {
     await Deno.remove(directory, { recursive: true });
   };
   try {
-    await Promise.all(members.map(({ client }) => untilHealthy(client)));
+    await Promise.all(hosts.map((host) => firstWith([host], "/health", `"true"`)));
   } catch (error) {
     await close();
     throw error;
   }
-  const hosts = members.map(({ client }) => new URL(client).host);
   const pids = children.map((child) => child.pid);
   return {
     name: "etcd",
@@ -141,28 +141,32 @@ export async function startEtcd(situation: Situation): Promise<BenchedSystem> {
     hosts,
     pids,
     afterFill: async () => {
-      if (situation !== "node-down") return;
-      const last = children.at(-1);
-      last?.kill("SIGKILL");
-      await last?.status;
-      hosts.pop();
-      pids.pop();
+      if (situation === "node-down") {
+        const last = children.at(-1);
+        last?.kill("SIGKILL");
+        await last?.status;
+        hosts.pop();
+        pids.pop();
+      }
+      // Followers forward to the leader, so members that share cores are fastest if it is asked.
+      const leader = await firstWith(hosts, "/metrics", "\netcd_server_is_leader 1");
+      hosts.splice(0, Infinity, leader);
     },
     close,
   };
 }
 
-async function untilHealthy(url: string): Promise<void> {
+/** Waits until the page at `path` of one of the members includes `text`. Returns that member. */
+async function firstWith(hosts: readonly string[], path: string, text: string): Promise<string> {
   const startedMs = performance.now();
   for (;;) {
-    try {
-      const body = await (await fetch(`${url}/health`)).text();
-      if (body.includes(`"true"`)) return;
-    } catch {
-      // It does not listen yet.
+    for (const host of hosts) {
+      // A member that has just started does not listen yet.
+      const body = await fetch(`http://${host}${path}`).then((page) => page.text()).catch(() => "");
+      if (body.includes(text)) return host;
     }
     if (performance.now() - startedMs > READY_MS) {
-      throw new Error(`etcd at ${url} must be healthy within ${READY_MS} ms: it is not`);
+      throw new Error(`etcd at ${hosts.join(", ")} must be ready within ${READY_MS} ms: it is not`);
     }
     await new Promise((resolve) => setTimeout(resolve, 20));
   }
