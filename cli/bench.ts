@@ -21,6 +21,7 @@ import { formatQuartiles } from "./bench/quartiles.ts";
 import { type BenchRow, FillError, OPERATIONS, runRounds } from "./bench/rounds.ts";
 import { markdownTable, measureScale, type ScaleRows } from "./bench/scale.ts";
 import { runSimulationBench } from "./bench/simulation_process.ts";
+import { onStopSignal } from "./bench/stop_signal.ts";
 import { measureSweep, type Sweep, SWEEP_DEFAULTS } from "./bench/sweep.ts";
 import {
   type BenchedSystem,
@@ -158,11 +159,10 @@ function operationsIn(text: string): BenchOperation[] {
 async function benchStore(flags: Flags, etcd: string | null): Promise<BenchRow[]> {
   const { r, w, readFanout, situation, profile } = flags;
   const systems: BenchedSystem[] = [];
-  const close = async () => {
-    await Promise.all(systems.splice(0).map((system) => system.close()));
-  };
-  const onSignal = () => void close().finally(() => Deno.exit(130));
-  for (const signal of ["SIGINT", "SIGTERM"] as const) Deno.addSignalListener(signal, onSignal);
+  // Closing makes the load fail. That failure must wait for the same closing, or data would stay.
+  let closing: Promise<unknown> | undefined;
+  const close = () => closing ??= Promise.all(systems.map((system) => system.close()));
+  using _ = onStopSignal(() => void close().finally(() => Deno.exit(130)));
   try {
     showProgress("starting three nodes");
     const profileDir = profile === undefined ? {} : { profileDir: profile };
@@ -175,9 +175,6 @@ async function benchStore(flags: Flags, etcd: string | null): Promise<BenchRow[]
   } finally {
     showProgress("");
     await close();
-    for (const signal of ["SIGINT", "SIGTERM"] as const) {
-      Deno.removeSignalListener(signal, onSignal);
-    }
   }
 }
 

@@ -38,12 +38,3 @@ export async function bundledNode(checkout: string): Promise<string> {
   const { stdout } = await new Deno.Command(Deno.execPath(), options).output();
   return new TextDecoder().decode(stdout).trim();
 }
-
-/** Until it is disposed of, Ctrl-C and SIGTERM call `stop` instead of ending this process. */
-export function onStopSignal(stop: () => void): Disposable {
-  const signals = ["SIGINT", "SIGTERM"] as const;
-  for (const signal of signals) Deno.addSignalListener(signal, stop);
-  return {
-    [Symbol.dispose]: () => signals.forEach((each) => Deno.removeSignalListener(each, stop)),
-  };
-}

@@ -12,6 +12,7 @@
 import { parseArgs } from "node:util";
 import { formatQuartiles, quartilesOf } from "../../cli/bench/quartiles.ts";
 import { type BenchOptions, OPERATIONS, runRounds } from "../../cli/bench/rounds.ts";
+import { onStopSignal } from "../../cli/bench/stop_signal.ts";
 import type { BenchedSystem } from "../../cli/bench/systems.ts";
 import { tableLines } from "../../lib/text/table.ts";
 import { wholeNumberIn } from "../../lib/whole_numbers.ts";
@@ -45,12 +46,15 @@ async function start(checkout: string): Promise<BenchedSystem> {
 
 /** Equal clusters differ by up to a sixth for as long as they run, so each call starts new ones. */
 async function timeRequests(checkouts: readonly string[], load: BenchOptions): Promise<Timing[]> {
+  const interrupted = Promise.withResolvers<null>();
+  using _ = onStopSignal(() => interrupted.resolve(null));
   await using running = new AsyncDisposableStack();
   const systems: BenchedSystem[] = [];
   for (const checkout of checkouts) {
     systems.push(running.adopt(await start(checkout), (system) => system.close()));
   }
-  const rows = await runRounds(systems, load, () => {});
+  const rows = await Promise.race([interrupted.promise, runRounds(systems, load, () => {})]);
+  if (rows === null) throw new Error("Interrupted");
   return rows.map(({ system, operation, clients, cpuMsPerOperation, failure }) => {
     if (failure !== null) throw new Error(`A request failed in ${system}: ${failure}`);
     const name = `${operation}, ${clients} at a time`;

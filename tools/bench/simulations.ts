@@ -1,7 +1,7 @@
 /** The simulator's two workloads, as commands that run in any checkout from 0.3.0 on. */
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { onStopSignal } from "./checkouts.ts";
+import { onStopSignal } from "../../cli/bench/stop_signal.ts";
 
 /** After a short run V8 has compiled most of the code. */
 type Size = "short" | "long" | "timed";

@@ -9,8 +9,9 @@ import { join } from "node:path";
 import { HttpConnection, httpRequest } from "../../../cli/bench/http_connection.ts";
 import type { BenchOperation } from "../../../cli/bench/load.ts";
 import { OPERATIONS } from "../../../cli/bench/rounds.ts";
+import { onStopSignal } from "../../../cli/bench/stop_signal.ts";
 import { freePorts } from "../../../nodes/system/ports.ts";
-import { bundledNode, onStopSignal } from "../checkouts.ts";
+import { bundledNode } from "../checkouts.ts";
 import { CountedNode } from "./counted_node.ts";
 
 interface Load {
