@@ -3,6 +3,7 @@
  * protocol core, at places drawn from a seed, and runs what should notice it: the tests of the core
  * and the transcripts that reach the place, then fuzz seeds. Mistakes that nothing notices are
  * listed. Each is dead code, or needs a test, or changes nothing (`mutate/equivalents.ts`).
+ * StrykerJS has no seeded samples, no removed statements, and no fuzz seeds as its last check.
  */
 import { Option } from "commander";
 import { SeededRandom } from "../lib/random/seeded.ts";

@@ -4,7 +4,8 @@
  * A switch to Fresh re-exports it here, with an `App` in place of `hono_adapter.ts` and a middleware that
  * fills `ctx.state`. Fresh must `ignore` tests, the subfolders of `islands` and `routes/manifest.ts`, and
  * needs its nonce in `script-src`. It bundles no workers, answers a wrong method with 404 in place of 405,
- * and marks links to `/` as current on every page.
+ * and marks links to `/` as current on every page. That holds for the routes and islands on Fresh 2.3.3;
+ * Vite, the static site, the package and the tests are not tried on it.
  */
 import type { ComponentType, VNode } from "preact";
 
