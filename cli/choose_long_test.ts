@@ -1,16 +1,9 @@
 import assert from "node:assert/strict";
-import { fileURLToPath } from "node:url";
 import { Run } from "../lib/simulation/run.ts";
 import { parseScenarioText } from "../lib/simulation/scenario/scenario.ts";
+import { runOwn } from "../tests/programs.ts";
 
-async function choose(...args) {
-  const program = fileURLToPath(new URL("./choose.ts", import.meta.url));
-  const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "-A", "--cached-only", program, ...args],
-  }).output();
-  const [out, error] = [stdout, stderr].map((bytes) => new TextDecoder().decode(bytes));
-  return { code, out, error };
-}
+const choose = (...args) => runOwn("cli/choose.ts", args);
 
 Deno.test("choose: exits with 1 if nothing fits, and with 2 for a bad flag", async () => {
   const { code, out } = await choose("--survive", "zone", "--zones", "2", "--json");
@@ -20,16 +13,16 @@ Deno.test("choose: exits with 1 if nothing fits, and with 2 for a bad flag", asy
   for (
     const [flag, value] of [["--p99", "soon"], ["--zone-latency", "exp("], ["--latency", "no.csv"]]
   ) {
-    const { code, error } = await choose(flag, value);
-    assert.deepEqual([code, error.includes(flag)], [2, true], error);
+    const { code, err } = await choose(flag, value);
+    assert.deepEqual([code, err.includes(flag)], [2, true], err);
   }
 });
 
 Deno.test("choose: --save writes the scenario, which passes in `simulate`", async () => {
   const file = await Deno.makeTempFile({ suffix: ".json" });
   try {
-    const { code, error } = await choose("--puts", "0.9", "--routing", "owners", "--save", file);
-    assert.equal(code, 0, error);
+    const { code, err } = await choose("--puts", "0.9", "--routing", "owners", "--save", file);
+    assert.equal(code, 0, err);
     const scenario = parseScenarioText(await Deno.readTextFile(file));
     assert.deepEqual([scenario.workload.acts.put, scenario.faults.length], [0.9, 1]);
     assert.ok(scenario.capacity.stepsPerSecond > 20_000);
@@ -44,8 +37,8 @@ Deno.test("choose: --verify kills a real node, with latencies from a file", asyn
   const file = await Deno.makeTempFile({ suffix: ".csv" });
   try {
     await Deno.writeTextFile(file, `ms\n${"30\n".repeat(100)}`);
-    const { out, error } = await choose("--latency", file, "--fresh", "1", "--verify", "--json");
-    assert.notEqual(out, "", error);
+    const { out, err } = await choose("--latency", file, "--fresh", "1", "--verify", "--json");
+    assert.notEqual(out, "", err);
     const { best: { nodes, n, r, w, sloppy }, verified: { rows } } = JSON.parse(out);
     assert.deepEqual([nodes, n, r, w, sloppy], [3, 3, 2, 2, false]);
     const last = (name) => rows.findLast(({ figure }) => figure === name);

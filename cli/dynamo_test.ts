@@ -2,19 +2,13 @@
 import assert from "node:assert/strict";
 import denoJson from "../deno.json" with { type: "json" };
 import packageJson from "../package.json" with { type: "json" };
-import { CACHED_ONLY, ownPath } from "../nodes/system/installation.ts";
+import { runOwn } from "../tests/programs.ts";
 import { type CommandName, COMMANDS } from "./dynamo/commands.ts";
 import { runtimeFlagsOf } from "./dynamo/runtime.ts";
 
 const NAMES = Object.keys(COMMANDS) as CommandName[];
 
-async function dynamo(...args: string[]): Promise<{ code: number; out: string; err: string }> {
-  const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "-A", ...CACHED_ONLY, ownPath("cli/dynamo.ts"), ...args],
-    env: { NO_COLOR: "1" },
-  }).output();
-  return { code, out: new TextDecoder().decode(stdout), err: new TextDecoder().decode(stderr) };
-}
+const dynamo = (...args: string[]) => runOwn("cli/dynamo.ts", args, { env: { NO_COLOR: "1" } });
 
 Deno.test("dynamo: every command is a task with the same program and runtime settings", () => {
   for (const name of NAMES) {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { runProgram } from "../tests/programs.ts";
 
 const VERSIONS = new URL("../lib/dynamo/versions/versions.ts", import.meta.url).href;
 
@@ -8,18 +9,12 @@ const SCRIPT = fileURLToPath(new URL("./exercise.ts", import.meta.url));
 const RIGHT =
   `import { versioning } from "${VERSIONS}";\nexport const merge = versioning("dvv").merge;`;
 
-async function outputOf(program: string, args: string[]) {
-  const { code, stdout, stderr } = await new Deno.Command(program, { args }).output();
-  const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
-  return { code, out: text(stdout), err: text(stderr) };
-}
-
 /** Runs the exercise. After a failure it also runs the printed command, with each of `edits`. */
 async function exercise(source: string, args: string[] = [], edits: string[] = []) {
   const folder = await Deno.makeTempDir({ prefix: "my work " });
   const file = join(folder, "merge.ts");
   await Deno.writeTextFile(file, source);
-  const first = await outputOf(Deno.execPath(), [
+  const first = await runProgram(Deno.execPath(), [
     "run",
     "-A",
     SCRIPT,
@@ -33,7 +28,7 @@ async function exercise(source: string, args: string[] = [], edits: string[] = [
   for (const edit of edits) {
     await Deno.writeTextFile(file, edit);
     replays.push(
-      await outputOf("sh", ["-c", `"$0" run -A "$1" ${printed}`, Deno.execPath(), SCRIPT]),
+      await runProgram("sh", ["-c", `"$0" run -A "$1" ${printed}`, Deno.execPath(), SCRIPT]),
     );
   }
   await Deno.remove(folder, { recursive: true });
@@ -64,7 +59,7 @@ Deno.test("exercise: a file without the function is refused", async () => {
 
 Deno.test("exercise: --start keeps a student's work, and a starter's failure can be replayed", async () => {
   const folder = await Deno.makeTempDir();
-  const run = (...args: string[]) => outputOf(Deno.execPath(), ["run", "-A", SCRIPT, ...args]);
+  const run = (...args: string[]) => runProgram(Deno.execPath(), ["run", "-A", SCRIPT, ...args]);
   await Deno.writeTextFile(join(folder, "merge.ts"), "mine");
   const started = await run("--start", folder);
   assert.match(started.out, /^wrote .*clocks.ts.*\nkept .*merge.ts.*\nwrote .*\nwrote .*\nBegin /);

@@ -1,15 +1,8 @@
 /** `deno task pbs` as users run it. */
 import assert from "node:assert/strict";
+import { runOwn } from "../tests/programs.ts";
 
-async function pbs(...args: string[]) {
-  const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "-A", "--no-check", new URL("./pbs.ts", import.meta.url).pathname, ...args],
-    stdout: "piped",
-    stderr: "piped",
-  }).output();
-  const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
-  return { code, out: text(stdout), err: text(stderr) };
-}
+const pbs = (...args: string[]) => runOwn("cli/pbs.ts", args);
 
 Deno.test("pbs --json: the requested figures, the same with any number of workers", async () => {
   const args = ["--profile", "LNKD-DISK", "--n", "3", "--r", "1", "--w", "1"];

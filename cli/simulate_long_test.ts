@@ -1,21 +1,14 @@
 import assert from "node:assert/strict";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { mutantNamed } from "../lib/simulation/mutants/mutants.ts";
 import { swarmScenario } from "../lib/simulation/scenario/swarm.ts";
 import { VERSION } from "../nodes/system/version.ts";
 import { withDirectory } from "../tests/live_cluster.ts";
+import { runOwn } from "../tests/programs.ts";
 import { explain } from "./fuzz/explain.ts";
 
-const CLI = dirname(fileURLToPath(import.meta.url));
-
-async function run(command: string, ...args: string[]) {
-  const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "-A", join(CLI, `${command}.ts`), ...args],
-  }).output();
-  const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
-  return { code, out: text(stdout), err: text(stderr) };
-}
+const run = (command: string, ...args: string[]) => runOwn(`cli/${command}.ts`, args);
 
 Deno.test("simulate: a run in which no write was acknowledged is not a success", async () => {
   const args = ["--ops", "30", "--timeout-ms", "5", "--latency", "20"];

@@ -4,6 +4,7 @@ import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { PutResult } from "../lib/client/client.ts";
 import { Ledger, setOfText, textOfSet } from "../cluster/soak/ledger.ts";
+import { runOwn } from "../tests/programs.ts";
 
 const PROJECT = dirname(dirname(fileURLToPath(import.meta.url)));
 const ERROR = { message: "", status: 503, code: "quorum-not-met", tried: [] };
@@ -52,11 +53,8 @@ Deno.test("soak: a wrong flag is rejected before anything starts", async () => {
     [["--acts", "move", "--node-program", "none.ts"], /--node-program.*there is no none\.ts/],
   ];
   for (const [flags, wrong] of cases) {
-    const { code, stderr } = await new Deno.Command(Deno.execPath(), {
-      args: ["run", "-A", "cli/soak.ts", ...flags],
-      cwd: PROJECT,
-    }).output();
+    const { code, err } = await runOwn("cli/soak.ts", flags, { cwd: PROJECT });
     assert.equal(code, 2);
-    assert.match(new TextDecoder().decode(stderr), wrong);
+    assert.match(err, wrong);
   }
 });

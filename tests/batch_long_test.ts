@@ -4,15 +4,12 @@ import { join } from "node:path";
 import { shardOf } from "../cli/shards.ts";
 import { verdictOf } from "./deploy_files.ts";
 import { withDirectory } from "./live_cluster.ts";
+import { runOwn } from "./programs.ts";
 import { PROJECT } from "./sources.ts";
 
-async function dynamo(cwd: string, [name, ...args]: readonly string[], index?: number) {
-  const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "-A", join(PROJECT, `cli/${name}.ts`), ...args],
-    cwd,
-    env: { SLURM_ARRAY_TASK_ID: "", JOB_COMPLETION_INDEX: `${index ?? ""}` },
-  }).output();
-  return { code, out: new TextDecoder().decode(stdout), err: new TextDecoder().decode(stderr) };
+function dynamo(cwd: string, [name, ...args]: readonly string[], index?: number) {
+  const env = { SLURM_ARRAY_TASK_ID: "", JOB_COMPLETION_INDEX: `${index ?? ""}` };
+  return runOwn(`cli/${name}.ts`, args, { cwd, env });
 }
 
 Deno.test("fuzz: merged shards equal the whole run, and a missing one is named", () =>

@@ -1,6 +1,5 @@
 /** `start --attach`, on nodes that were started by hand with TLS, a secret and a token. */
 import assert from "node:assert/strict";
-import { fileURLToPath } from "node:url";
 import { ClusterClient } from "../cluster/client/cluster_client.ts";
 import type { ClusterDetail } from "../contract/api.ts";
 import { directFetch } from "../nodes/client/direct_fetch.ts";
@@ -8,6 +7,7 @@ import { start, type Started } from "../nodes/process/node_under_test.ts";
 import { CERT, KEY } from "../nodes/rpc/testing/certificates.ts";
 import { checkPage, hydrated, inBrowser, openTab, put } from "./dashboard_session.ts";
 import { withDirectory } from "./live_cluster.ts";
+import { runOwn } from "./programs.ts";
 import { until } from "./until.ts";
 import { browserTest } from "./browser.ts";
 
@@ -17,13 +17,10 @@ const FILES = { secret: SECRET, token: TOKEN, cert: CERT, key: KEY, wrong: "some
 const send = directFetch(CERT);
 
 async function refusal(args: readonly string[]): Promise<string> {
-  const { code, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "-A", "main.ts", "--port", "0", ...args],
-    cwd: fileURLToPath(new URL("..", import.meta.url)),
-    // A dashboard that attaches in spite of all would never end.
-    signal: AbortSignal.timeout(60_000),
-  }).output();
-  return `${code} ${new TextDecoder().decode(stderr)}`;
+  // A dashboard that attaches in spite of all would never end.
+  const signal = AbortSignal.timeout(60_000);
+  const { code, err } = await runOwn("main.ts", ["--port", "0", ...args], { signal });
+  return `${code} ${err}`;
 }
 
 browserTest(

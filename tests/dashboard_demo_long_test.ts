@@ -11,6 +11,7 @@ import {
   startLoad,
   testInBrowser,
 } from "./dashboard_session.ts";
+import { runOwn } from "./programs.ts";
 import { until } from "./until.ts";
 
 testInBrowser("the demo cluster", [], {
@@ -118,14 +119,9 @@ Deno.test("the page answers while the cluster starts, a taken port is refused, a
   const { nodes } = await (await fetch(`${dashboard.url}/api/clusters/demo`)).json();
   const port = new URL(dashboard.url).port;
 
-  const second = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "-A", "main.ts", "--port", port],
-    stdout: "piped",
-    stderr: "piped",
-  }).output();
+  const second = await runOwn("main.ts", ["--port", port]);
   assert.equal(second.code, 2);
-  const message = new TextDecoder().decode(second.stderr);
-  assert.match(message, new RegExp(`port ${port} of 127.0.0.1: it is taken by pid \\d+`));
+  assert.match(second.err, new RegExp(`port ${port} of 127.0.0.1: it is taken by pid \\d+`));
 
   const { code } = await dashboard.end("SIGTERM");
   assert.equal(code, 0);

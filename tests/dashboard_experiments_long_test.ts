@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { startDashboard } from "./dashboard_process.ts";
 import { checkPage, hydrated, inBrowser } from "./dashboard_session.ts";
+import { runOwn } from "./programs.ts";
 
 const LOOKS = [
   { name: "light", colorScheme: "light" as const, viewport: { width: 1280, height: 860 } },
@@ -214,13 +215,9 @@ Deno.test("two dashboards do not share a directory of runs", async () => {
   const data = await Deno.makeTempDir();
   try {
     await using _first = await startDashboard(["--no-cluster", "--data", data]);
-    const second = await new Deno.Command(Deno.execPath(), {
-      args: ["run", "-A", "main.ts", "--port", "0", "--no-cluster", "--data", data],
-      stdout: "piped",
-      stderr: "piped",
-    }).output();
+    const second = await runOwn("main.ts", ["--port", "0", "--no-cluster", "--data", data]);
     assert.equal(second.code, 2);
-    assert.match(new TextDecoder().decode(second.stderr), /--data: Another process has .* open/);
+    assert.match(second.err, /--data: Another process has .* open/);
   } finally {
     await Deno.remove(data, { recursive: true });
   }

@@ -10,6 +10,7 @@ import { fuzzSeed } from "../lib/simulation/scenario/fuzz.ts";
 import { parseScenario } from "../lib/simulation/scenario/scenario.ts";
 import { swarmScenario } from "../lib/simulation/scenario/swarm.ts";
 import { browserTest, launchBrowser } from "./browser.ts";
+import { runOwn } from "./programs.ts";
 
 const PROJECT = dirname(dirname(fileURLToPath(import.meta.url)));
 const SEEDS = [3, 5, 12];
@@ -67,14 +68,7 @@ browserTest("headless Chromium gives the same trace hashes", async () => {
   }
 });
 
-async function simulate(args: readonly string[]) {
-  const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "-A", join(PROJECT, "cli/simulate.ts"), ...args],
-    cwd: PROJECT,
-  }).output();
-  const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
-  return { code, out: text(stdout), err: text(stderr) };
-}
+const simulate = (args: readonly string[]) => runOwn("cli/simulate.ts", args, { cwd: PROJECT });
 
 function inWorker(seed: number): Promise<unknown> {
   const worker = new Worker(new URL("../cli/fuzz/worker.ts", import.meta.url), { type: "module" });

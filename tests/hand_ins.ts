@@ -9,6 +9,7 @@ import { readCsv } from "../lib/experiments/report/csv.ts";
 import { parseScenario } from "../lib/simulation/scenario/scenario.ts";
 import { EXERCISES, LESSONS } from "../server/pages/lessons.ts";
 import { pageOf } from "./markdown.ts";
+import { runOwn } from "./programs.ts";
 import { PROJECT } from "./sources.ts";
 import { editable } from "../lib/simulation/timeline/timeline.ts";
 
@@ -98,12 +99,8 @@ export async function handIn(dir: string, files: Files): Promise<void> {
   }
 }
 
-export async function runCli(program: "grade" | "exercise", ...args: string[]) {
-  const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "-A", "--cached-only", join(PROJECT, "cli", `${program}.ts`), ...args],
-    env: { NO_COLOR: "1" },
-  }).output();
-  return { code, out: new TextDecoder().decode(stdout), err: new TextDecoder().decode(stderr) };
+export function runCli(program: "grade" | "exercise", ...args: string[]) {
+  return runOwn(`cli/${program}.ts`, args, { env: { NO_COLOR: "1" } });
 }
 
 /** Grades the directory into a file inside it. `of` gives a row as "result: detail". */

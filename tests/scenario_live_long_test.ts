@@ -10,6 +10,7 @@ import { parseScenario } from "../lib/simulation/scenario/scenario.ts";
 import { runScenarioLive } from "../cluster/scenario/run.ts";
 import { LinkFaults } from "../nodes/faults/link_faults.ts";
 import { withDirectory } from "./live_cluster.ts";
+import { runOwn } from "./programs.ts";
 import { until } from "./until.ts";
 
 const PROJECT = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -182,14 +183,7 @@ Deno.test("an open loop on real processes sends while an answer is outstanding",
   assert.ok(live.operations.indeterminate > 1);
 });
 
-async function soak(args: readonly string[]) {
-  const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "-A", "cli/soak.ts", ...args],
-    cwd: PROJECT,
-  }).output();
-  const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
-  return { code, stdout: text(stdout), stderr: text(stderr) };
-}
+const soak = (args: readonly string[]) => runOwn("cli/soak.ts", args, { cwd: PROJECT });
 
 const TINY = {
   nodes: 3,
@@ -206,13 +200,13 @@ Deno.test("soak --scenario: faults that are impossible on real processes are ref
     const path = join(directory, "tiny.json");
     await Deno.writeTextFile(path, JSON.stringify(TINY));
     const refused = await soak(["--scenario", path]);
-    assert.equal(refused.code, 2, refused.stderr);
-    assert.match(refused.stderr, /faults\[0\] \(clock-jump\): .*share its clock/);
-    assert.match(refused.stderr, /faults\[1\] \(slow-node\): .*\n.*--skip-unsupported/);
+    assert.equal(refused.code, 2, refused.err);
+    assert.match(refused.err, /faults\[0\] \(clock-jump\): .*share its clock/);
+    assert.match(refused.err, /faults\[1\] \(slow-node\): .*\n.*--skip-unsupported/);
 
-    const { code, stdout } = await soak(["--scenario", path, "--skip-unsupported", "--json"]);
-    const result = JSON.parse(stdout);
-    assert.equal(code, 0, stdout);
+    const { code, out } = await soak(["--scenario", path, "--skip-unsupported", "--json"]);
+    const result = JSON.parse(out);
+    assert.equal(code, 0, out);
     assert.equal(result.operations.total, 20);
     assert.deepEqual(result.faults, {});
     const skipped = result.skipped.map((each: { kind: string }) => each.kind);
@@ -232,9 +226,9 @@ Deno.test("soak --scenario: bad input is refused before anything starts", async 
       [["--skip-unsupported"], /--skip-unsupported needs --scenario/],
     ];
     for (const [args, wrong] of cases) {
-      const { code, stderr } = await soak(args);
-      assert.equal(code, 2, stderr);
-      assert.match(stderr, wrong);
+      const { code, err } = await soak(args);
+      assert.equal(code, 2, err);
+      assert.match(err, wrong);
     }
   });
 });

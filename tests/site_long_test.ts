@@ -9,7 +9,8 @@ import type { RunPlan } from "../lib/experiments/run_plan.ts";
 import { runPoint } from "../lib/experiments/runner.ts";
 import { launchBrowser } from "./browser.ts";
 import { checkPage, hydrated } from "./dashboard_session.ts";
-import { filesBelow, PROJECT } from "./sources.ts";
+import { runOwn } from "./programs.ts";
+import { filesBelow } from "./sources.ts";
 
 const TYPES: Readonly<Record<string, string>> = {
   css: "text/css",
@@ -67,12 +68,9 @@ Deno.test("the static site works below any path: a lesson, the time machine, a r
   const reports = await Deno.makeTempDir();
   await Deno.mkdir(join(reports, "table-1"));
   await Deno.writeTextFile(join(reports, "table-1", "report.html"), "<title>Table 1</title>");
-  const site = (...args: string[]) =>
-    new Deno.Command(Deno.execPath(), {
-      args: ["run", "-A", "--cached-only", join(PROJECT, "cli/site.ts"), ...args],
-    }).output();
-  const { success, stderr } = await site("--out", folder, "--reports", reports);
-  assert.ok(success, new TextDecoder().decode(stderr));
+  const site = (...args: string[]) => runOwn("cli/site.ts", args);
+  const { code, err } = await site("--out", folder, "--reports", reports);
+  assert.equal(code, 0, err);
   const refused = await site("--out", folder, "--reports", join(reports, "none"));
   assert.equal(refused.code, 2);
 
