@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { brotliDecompressSync } from "node:zlib";
 import { mergeRuns, resultIn } from "../cli/experiment/directory.ts";
 import { runInto } from "../cli/experiment/run.ts";
 import { reportView } from "../contract/report_views.ts";
@@ -10,6 +9,7 @@ import { preparePlan } from "../lib/experiments/prepare.ts";
 import { reportHtml } from "../lib/experiments/report/report_html.ts";
 import { readResult } from "../lib/experiments/report/result.ts";
 import { withDirectory } from "./live_cluster.ts";
+import { readPacked } from "./released_fixtures.ts";
 import { FIXTURES, releases } from "./survey/released_names.ts";
 
 const fileOf = (release: string) => join(FIXTURES, release, "experiments.json.br");
@@ -48,7 +48,7 @@ const recorded = releases().filter((release) => existsSync(fileOf(release)));
 assert.notDeepEqual(recorded, []);
 for (const release of recorded) {
   Deno.test(`${release}: every experiment's run opens`, async (t) => {
-    const runs = JSON.parse(brotliDecompressSync(Deno.readFileSync(fileOf(release))).toString());
+    const runs = readPacked(fileOf(release));
     assert.notDeepEqual(runs, []);
     for (const { points, result } of runs) {
       await t.step(

@@ -1,6 +1,5 @@
 /** The files and links that each release made still work. `tools/record_release.ts` records them. */
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { readLesson } from "../islands/lesson/lesson.ts";
@@ -15,11 +14,11 @@ import { parseScenario, parseScenarioText } from "../lib/simulation/scenario/sce
 import { editable } from "../lib/simulation/timeline/timeline.ts";
 import { grade, handIn } from "./hand_ins.ts";
 import { withDirectory } from "./live_cluster.ts";
+import { assertKeeps, testEach } from "./released_fixtures.ts";
 import { until } from "./until.ts";
 import { PROJECT } from "./sources.ts";
 import { Checkout } from "./survey/checkout.ts";
 import { serveDashboard } from "./survey/dashboard_api.ts";
-import { FIXTURES, releases } from "./survey/released_names.ts";
 
 interface Student {
   readonly localStorage: Readonly<Record<string, string>>;
@@ -29,27 +28,6 @@ interface Student {
 const readJson = (...path: string[]) => JSON.parse(Deno.readTextFileSync(join(...path)));
 const run = (scratch: string, program: string, args: string[]) =>
   new Checkout(PROJECT, scratch).deno(["run", "-A", "-q", program, ...args]);
-
-/** Declares a test for each release that made this file. */
-function testEach(file: string, title: string, test: (dir: string) => void | Promise<void>): void {
-  const found = releases().filter((release) => existsSync(join(FIXTURES, release, file)));
-  assert.notDeepEqual(found, [], `no release has ${file}`);
-  for (const release of found) {
-    Deno.test(`${release}: ${title}`, () => test(join(FIXTURES, release)));
-  }
-}
-
-/** `actual` has all that `expected` has, and may have more fields. */
-function assertKeeps(actual: unknown, expected: unknown, path = ""): void {
-  if (typeof expected !== "object" || expected === null) {
-    return assert.equal(actual, expected, `${path} is ${actual} instead of ${expected}`);
-  }
-  assert.ok(typeof actual === "object" && actual !== null, `${path} is missing`);
-  if (Array.isArray(expected)) assert.equal((actual as unknown[]).length, expected.length, path);
-  for (const [name, value] of Object.entries(expected)) {
-    assertKeeps((actual as Record<string, unknown>)[name], value, `${path}.${name}`);
-  }
-}
 
 testEach("scenario.json", "a scenario with all faults is read unchanged, and runs", (dir) => {
   const scenario = parseScenarioText(Deno.readTextFileSync(join(dir, "scenario.json")));

@@ -1,12 +1,14 @@
-/** A program that was written against the exports of a release compiles, and finds all of them. */
+/** A program that was written against the exports of a release compiles, finds all of them, and runs. */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import ts from "typescript";
 import { withDirectory } from "./live_cluster.ts";
+import { readPacked } from "./released_fixtures.ts";
 import { FIXTURES, releases } from "./survey/released_names.ts";
 import { installExports, runIn, RUNTIMES } from "./user_project.ts";
 
+const CLIENT = "dynamo-simulator/client";
 const OPTIONS: ts.CompilerOptions = {
   strict: true,
   exactOptionalPropertyTypes: true,
@@ -37,7 +39,7 @@ function comparison(released: string, entry: string, exported: readonly ts.Symbo
     const { name } = symbol;
     if (isValue(symbol)) return `const ${name}: Usable<typeof old.${name}> = now.${name};`;
     const declaration = symbol.declarations?.[0] as ts.InterfaceDeclaration;
-    const given = declaration.typeParameters?.map(() => "string");
+    const given = declaration.typeParameters?.map(() => "never");
     const type = given === undefined ? name : `${name}<${given}>`;
     return `const ${name}: Fields<now.${type}> = some<Fields<old.${type}>>();`;
   });
@@ -57,13 +59,57 @@ function exportsOf(file: string): ts.Symbol[] {
   );
 }
 
+/** What the compiler says of each module in the project. */
+function errorsOf(project: string, modules: readonly string[]): string[][] {
+  const files = modules.map((_, i) => join(project, `module${i}.ts`));
+  for (const [i, file] of files.entries()) Deno.writeTextFileSync(file, modules[i]);
+  const all = ts.getPreEmitDiagnostics(ts.createProgram(files, OPTIONS));
+  // An error in the declarations counts for every module.
+  const concerns = (file: string, at = "") => at === file || !files.includes(at);
+  return files.map((file) =>
+    all.filter((each) => concerns(file, each.file?.fileName)).map(({ code, messageText }) =>
+      `TS${code}: ${ts.flattenDiagnosticMessageText(messageText, "\n")}`
+    )
+  );
+}
+
+const BY_HAND = `resolve([{ value: new Uint8Array(), contentType: "text/plain" }]);`;
+const OPTION = `const resolve: NonNullable<client.ClientOptions["resolve"]> =`;
+
+/**
+ * 0.2.0 let a program call its `resolve` option with plain siblings, and 0.3.0 let that option use `text`
+ * and `json`. No type allows both, as the call would then throw. So the first program must name the type
+ * `Resolver`, as `docs/upgrading.md` says.
+ */
+function assertResolvers(project: string): void {
+  const programs = [
+    `${OPTION} (siblings) => siblings[0]; ${BY_HAND}`,
+    `${OPTION} (siblings) => siblings.flatMap((each) => each.json<string[]>()).join();`,
+    `const resolve: client.Resolver = (siblings) => siblings[0]; ${BY_HAND}
+    new client.DynamoClient({ nodes: [], resolve }).get("key", { resolve });`,
+  ];
+  const codesWith = (from: string) =>
+    errorsOf(project, programs.map((code) => `import * as client from "${from}"; ${code}`))
+      .map((errors) => errors.map((error) => error.split(":")[0]).join());
+  assert.deepEqual(codesWith("./e82594cd/client.mjs"), ["", "TS2339", ""]);
+  assert.deepEqual(codesWith("./650abf37/client.mjs"), ["TS2739", "", ""]);
+  assert.deepEqual(codesWith(CLIENT), ["TS2739", "", ""]);
+}
+
+/** An example without promised lines asserts for itself. */
+async function assertRun(project: string, file: string): Promise<void> {
+  const programs = readPacked(file);
+  assert.notDeepEqual(programs, []);
+  for (const { code, prints } of programs) {
+    const printed = await runIn(project, "node", code);
+    if (prints !== null) assert.deepEqual(printed, prints, code);
+  }
+}
+
 async function assertKept(project: string, release: string, entry: string): Promise<void> {
   const exported = exportsOf(join(project, release, `${entry}.d.mts`));
-  const file = join(project, "comparison.ts");
-  await Deno.writeTextFile(file, comparison(`./${release}/${entry}.mjs`, entry, exported));
-  const errors = ts.getPreEmitDiagnostics(ts.createProgram([file], OPTIONS))
-    .map(({ messageText }) => ts.flattenDiagnosticMessageText(messageText, "\n"));
-  assert.deepEqual(errors, []);
+  const code = comparison(`./${release}/${entry}.mjs`, entry, exported);
+  assert.deepEqual(errorsOf(project, [code]), [[]]);
 
   const values = exported.filter(isValue).map(({ name }) => name);
   assert.notDeepEqual(values, []);
@@ -85,10 +131,18 @@ Deno.test("the package has the released exports, with compatible types", (t) =>
       const files = [...Deno.readDirSync(types)].map(({ name }) => name.replace(/\.txt$/, ""));
       await Deno.mkdir(join(project, release));
       for (const file of files) {
-        await Deno.copyFile(join(types, `${file}.txt`), join(project, release, file));
+        const text = await Deno.readTextFile(join(types, `${file}.txt`));
+        // A simulated cluster hands out clients, and two classes with private members never match. So
+        // it gets today's, which the step for `client` compares with the released one.
+        const linked = text.replace(/(?<=^import .* from )"\.\/client\.cjs"/m, `"${CLIENT}"`);
+        await Deno.writeTextFile(join(project, release, file), linked);
       }
       for (const entry of files.flatMap((file) => /^.*(?=\.d\.mts$)/.exec(file) ?? [])) {
         await t.step(`${release}: ${entry}`, () => assertKept(project, release, entry));
       }
+      const programs = join(FIXTURES, release, "programs.json.br");
+      if (!existsSync(programs)) continue;
+      await t.step(`${release}: the programs of its docs`, () => assertRun(project, programs));
     }
+    await t.step("a resolver's type", () => assertResolvers(project));
   }));

@@ -17,6 +17,7 @@ import {
   writeNames,
 } from "../tests/survey/released_names.ts";
 import { developersLock, recordFiles } from "./record_release_files.ts";
+import { recordWork } from "./record_release_work.ts";
 
 /** Some fields appear only now and then. A name is recorded if every survey finds it. */
 const SURVEYS = 3;
@@ -47,4 +48,6 @@ if (fetched.code !== 0) throw new Error(`Cannot fetch the release's packages: ${
 const target = join(FIXTURES, release);
 await Deno.mkdir(target, { recursive: true });
 for (const part of Object.keys(PARTS) as Part[]) await recordNames(release, project, part);
-await withDirectory((scratch) => recordFiles(new Checkout(project, scratch), target));
+for (const record of [recordFiles, recordWork]) {
+  await withDirectory((scratch) => record(new Checkout(project, scratch), target));
+}

@@ -77,7 +77,7 @@ export function developersLock(checkout: Checkout): string[] {
 }
 
 /** Runs a program in the release's directory, and returns what it prints. */
-async function evaluate(checkout: Checkout, program: string): Promise<string> {
+export async function evaluate(checkout: Checkout, program: string): Promise<string> {
   const args = ["eval", "--frozen", ...developersLock(checkout), program];
   const { code, out, err } = await checkout.deno(args);
   if (code !== 0) throw new Error(`The release cannot run this program: ${program}\n${err}`);

@@ -6,14 +6,14 @@ import type { Names } from "./names.ts";
 /** The users' programs, with their subcommands. */
 const COMMANDS = [
   "main.ts",
-  ..."bench cluster exercise experiment explore fuzz load node pbs simulate site soak".split(" ")
-    .map((name) => `cli/${name}.ts`),
+  ..."bench choose cluster exercise experiment explore fuzz grade load node pbs simulate site soak"
+    .split(" ").map((name) => `cli/${name}.ts`),
   ...["list", "run", "merge"].map((name) => `cli/experiment.ts ${name}`),
 ];
 const WORD = "[A-Za-z][\\w-]*";
 /** The ways in which a help lists the values of a flag. */
 const VALUES = new RegExp(
-  `choices: ((?:"${WORD}",? ?)+)|(?:some of|latencies:|system:|operation:) ((?:${WORD}, ?)+${WORD})`,
+  `choices: ((?:"${WORD}",? ?)+)|(?:some of|one of|latencies:|samples:|system:|operation:) ((?:${WORD}, ?)+${WORD})`,
   "g",
 );
 
@@ -88,6 +88,7 @@ export async function surveyOutputs(checkout: Checkout, names: Names): Promise<v
     ),
     json("experiment", "run sibling-explosion --workers 1 --out", at("run")),
     addExperiments(checkout, names),
+    checkout.has("cli/choose.ts") && json("choose", "--rate 100 --p99 50"),
   ]);
   names.addFields("file scenario", JSON.parse(await Deno.readTextFile(at("scenario.json"))));
   // Deeper in a trace are the messages between nodes, which belong to the protocol's version.

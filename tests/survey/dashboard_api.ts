@@ -45,6 +45,7 @@ export async function surveyDashboard(checkout: Checkout, names: Names): Promise
   );
   await api.add(`GET ${CLUSTER}/load/1`);
   await addPages(api, names);
+  await addForms(api, names);
   await api.add(`GET ${CLUSTER}/transfers`);
 
   await api.add(`POST ${CLUSTER}/nodes?plan=true`);
@@ -76,4 +77,39 @@ async function addPages(api: Caller, names: Names): Promise<void> {
     await response.text();
     if (response.ok) names.add(`page ${path}`);
   }
+}
+
+/** Addresses that people share because their query fills in a form. */
+const FILLED = [
+  ..."read-heavy write-heavy original-reads original-writes".split(" ")
+    .map((preset) => `/?preset=${preset}`),
+  "/choose?zones=2&zoneLatency=3&latency=1&rate=500&nodeRate=900&keys=7000&nodeKeys=8000" +
+  "&survive=none&fresh=0.9&p99Ms=80",
+  "/experiments/sibling-explosion?seed=7&set.writes=12",
+];
+
+/** Adds the values that each query gives to the form. Defaults are left out, as they may change. */
+async function addForms(api: Caller, names: Names): Promise<void> {
+  const valuesAt = async (address: string) => {
+    const response = await fetch(`${api.url}${address}`);
+    const html = await response.text();
+    return new Set(response.ok ? formValues(html) : []);
+  };
+  for (const address of FILLED) {
+    const usual = await valuesAt(address.split("?")[0] as string);
+    for (const value of (await valuesAt(address)).difference(usual)) {
+      names.add(`address ${address} fills ${value}`);
+    }
+  }
+}
+
+/** What the forms of a page would send, each as `name=value`. */
+function formValues(html: string): string[] {
+  const attribute = (tag: string, name: string) => new RegExp(` ${name}="(.*?)"`).exec(tag)?.[1];
+  return (html.match(/<input [^>]*>|<select [^]*?<\/select>/g) ?? []).flatMap((field) => {
+    if (/type="(checkbox|radio)"/.test(field) && !/ checked\b/.test(field)) return [];
+    const chosen = /<option[^>]* selected\b[^>]*>/.exec(field)?.[0] ?? field;
+    const [name, value] = [attribute(field, "name"), attribute(chosen, "value")];
+    return name === undefined || value === undefined ? [] : [`${name}=${value}`];
+  });
 }

@@ -56,6 +56,9 @@ async function addAdmin(checkout: Checkout, names: Names, url: string): Promise<
     ...["status", "key a", "safe-to-stop n1", "transfers", "repair"].map((each) => each.split(" ")),
     ["export", "--out", file],
     ["import", "--in", file],
+    ...names.has(`command ${ADMIN} accept-loss`) ? [["accept-loss", "--dry-run"]] : [],
+    ...["--dry-run", "--overwrite"].filter((flag) => names.has(`flag ${ADMIN} import ${flag}`))
+      .map((flag) => ["import", "--in", file, "--key", "a", "--prefix", "b", flag]),
   ];
   for (const args of commands) {
     const output = await checkout.run(ADMIN, [...args, "--url", url, "--json"]);

@@ -1,0 +1,87 @@
+/** What users kept of a release's sandbox, lessons and fuzz runs still opens. */
+import assert from "node:assert/strict";
+import { lessonChecks } from "../cli/grade/lessons.ts";
+import { readLesson } from "../islands/lesson/lesson.ts";
+import { isSolved, workFile } from "../islands/lesson/progress.ts";
+import { timeMachine } from "../islands/simulate/testing/time_machine.ts";
+import { readLink, readLinkedLesson } from "../islands/simulate/timeline/link.ts";
+import { readCsv } from "../lib/experiments/report/csv.ts";
+import { runScenario } from "../lib/simulation/run.ts";
+import { parseScenario } from "../lib/simulation/scenario/scenario.ts";
+import { grade, handIn } from "./hand_ins.ts";
+import { withDirectory } from "./live_cluster.ts";
+import { assertKeeps, readPacked, testEach } from "./released_fixtures.ts";
+
+testEach("sandbox.json.br", "a sandbox's link opens with its knobs and acts", async (dir) => {
+  for (const { link, at, scenario } of readPacked(dir, "sandbox.json.br")) {
+    const linked = await readLink(link);
+    assert.ok(linked !== null);
+    const { machine, settled } = timeMachine();
+    machine.open(linked.scenario, linked);
+    await settled();
+    assert.equal(machine.refusal.value, null);
+    const { scenario: opened, violations } = machine.main.value;
+    // The page lists the clients' requests as its own run made them. Only those by hand are in the link.
+    const byHand = ({ workload, ...rest }) => {
+      const operations = workload.operations.filter(({ client }) =>
+        client === workload.clients - 1
+      );
+      return { ...rest, workload: { ...workload, operations } };
+    };
+    assertKeeps(byHand(opened), byHand(scenario));
+    assert.deepEqual([machine.at.value, violations], [at, []]);
+  }
+});
+
+testEach("failure.json.br", "the scenario of a user's failed test is replayed", (dir) => {
+  const file = readPacked(dir, "failure.json.br");
+  const scenario = parseScenario(file);
+  assertKeeps({ ...scenario, release: file.release }, file);
+  const { violations, operations } = runScenario(scenario);
+  assert.deepEqual([violations, operations.total], [[], file.workload.operations.length]);
+});
+
+testEach(
+  "lessons.json.br",
+  "own lessons open as files and links, and can be solved",
+  async (dir) => {
+    const lessons = [];
+    for (const { file, link } of readPacked(dir, "lessons.json.br")) {
+      assertKeeps(readLesson(file), file, file.id);
+      assertKeeps(readLesson(await readLinkedLesson(link)), file, `the link of ${file.id}`);
+      lessons.push(readLesson(file));
+    }
+    const work = JSON.parse(readPacked(dir, "work.json.br").files["work.json"]);
+    const checks = lessonChecks(lessons);
+    assert.equal(checks.size, work.answers.length + work.tasks.length);
+    for (const [task, check] of checks) {
+      const { result, detail } = await check(work);
+      assert.equal(result, "pass", `${task}: ${detail}`);
+    }
+  },
+);
+
+testEach("work.json.br", "a browser's saved work is read whole", (dir) => {
+  const { name, localStorage, files } = readPacked(dir, "work.json.br");
+  const storage = { getItem: (key: string) => localStorage[key] ?? null, setItem() {} };
+  const work = JSON.parse(files["work.json"]);
+  assertKeeps(JSON.parse(workFile(name, storage)), work);
+  assert.deepEqual(work.tasks.filter(({ lesson }) => !isSolved(storage, lesson)), []);
+});
+
+testEach(
+  "work.json.br",
+  "handed-in work and exercises get the marks that they got",
+  (dir) =>
+    withDirectory(async (handedIn) => {
+      const { name, files, marks } = readPacked(dir, "work.json.br");
+      await handIn(`${handedIn}/${name}`, files);
+      const { header, of } = await grade(handedIn, "--seeds", "5");
+      const [columns, ...rows] = readCsv(marks, ",").map(({ cells }) => cells);
+      assert.deepEqual(header.slice(0, columns.length), columns);
+      assert.deepEqual(
+        rows.map(([student, task]) => `${task} ${of(student, task).split(":")[0]}`),
+        rows.map(([, task, result]) => `${task} ${result}`),
+      );
+    }),
+);
