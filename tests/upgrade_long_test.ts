@@ -1,4 +1,4 @@
-/** A rolling upgrade: hand-started nodes of a release are replaced one by one, under load. */
+/** A rolling upgrade and its way back: hand-started nodes are replaced one by one, under load. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { ClusterView } from "../cluster/client/cluster_view.ts";
@@ -22,12 +22,19 @@ const CLIENTS = 4;
 const TOKEN = { DYNAMO_KV_TOKEN: "the-token-of-the-clients" };
 const SETTLE_MS = 60_000;
 
-for (const release of ["04a3087", "e82594cd", "650abf37"] as const) {
+/** The release to which a cluster of this version can go back. */
+const PREVIOUS = "650abf37";
+
+for (const release of ["04a3087", "e82594cd", PREVIOUS] as const) {
+  const goesBack = release === PREVIOUS;
   Deno.test(`upgrade: three nodes of ${release} are upgraded one by one, and lose no write`, async (t) => {
     await withRelease(release, async (project) => {
       const released = join(project, "cli", "node.ts");
-      await t.step("the founder first", () => upgrade(released, ["n1", "n2", "n3"]));
-      await t.step("the founder last", () => upgrade(released, ["n3", "n2", "n1"]));
+      await t.step(
+        goesBack ? "the founder first, and all go back" : "the founder first",
+        () => upgrade(released, ["n1", "n2", "n3"], goesBack ? ["n1", "n4", "n2", "n3"] : []),
+      );
+      await t.step("the founder last", () => upgrade(released, ["n3", "n2", "n1"], []));
     });
   });
 }
@@ -196,7 +203,8 @@ Deno.test("upgrade: a new cluster with N = 4 fills zones in rounds, and refuses 
   });
 });
 
-async function upgrade(released: string, order: readonly string[]): Promise<void> {
+/** After the upgrade, the nodes of `back` return to the release. n4 has joined as this version. */
+async function upgrade(released: string, order: string[], back: string[]): Promise<void> {
   const current = await nodeProgram();
   const output: string[] = [];
   const cluster = await HandStartedCluster.start({
@@ -209,15 +217,7 @@ async function upgrade(released: string, order: readonly string[]): Promise<void
     const ledger = new Ledger();
     await underLoad(cluster, ledger, async () => {
       for (const [upgraded, id] of order.entries()) {
-        await untilMoreWrites(ledger);
-        const node = cluster.member(id);
-        await node.end("SIGTERM");
-        await untilMoreWrites(ledger);
-        node.program = current;
-        await cluster.start(node);
-        const isReady = async () => await statusOf(`${node.url}/ready?quorum`) === 200;
-        await until(`${id} is ready for quorums`, isReady);
-        await untilAllAreUp(cluster);
+        await restartAs(current, id, cluster, ledger);
         await assertAllServe(cluster, `after ${id}`);
         assert.equal((await operatorOf(cluster).json(0, "status")).lostRanges, 0);
         if (upgraded > 0) continue;
@@ -227,9 +227,11 @@ async function upgrade(released: string, order: readonly string[]): Promise<void
         await untilAllAreUp(cluster);
         await assertAllServe(cluster, "after the join");
       }
+      for (const id of back) await restartAs(released, id, cluster, ledger);
       await untilMoreWrites(ledger);
     });
     await assertNothingLost(cluster, ledger);
+    await assertAllServe(cluster, "at the end");
     await assertOneClusterId(cluster);
   } catch (error) {
     console.error(`Output of the nodes:\n${output.slice(-40).join("\n")}`);
@@ -237,6 +239,19 @@ async function upgrade(released: string, order: readonly string[]): Promise<void
   } finally {
     await cluster.close();
   }
+}
+
+/** One step of a rolling change. Writes are acknowledged before the stop, and while the node is down. */
+async function restartAs(program: string, id: string, cluster: HandStartedCluster, ledger: Ledger) {
+  await untilMoreWrites(ledger);
+  const node = cluster.member(id);
+  await node.end("SIGTERM");
+  await untilMoreWrites(ledger);
+  node.program = program;
+  await cluster.start(node);
+  const isReady = async () => await statusOf(`${node.url}/ready?quorum`) === 200;
+  await until(`${id} is ready for quorums`, isReady);
+  await untilAllAreUp(cluster);
 }
 
 async function underLoad(cluster: HandStartedCluster, ledger: Ledger, work: () => Promise<void>) {
