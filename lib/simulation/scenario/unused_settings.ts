@@ -3,6 +3,7 @@
  * error. Background work is off in a scenario by default, which makes them easy to write.
  */
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
+import { isMembershipFault } from "../faults/faults.ts";
 import { parseScenario, type Scenario } from "./scenario.ts";
 import { forgetsForwards, FORWARDS_FORGOTTEN } from "../../random/latency.ts";
 import { Ring } from "../../dynamo/ring/ring.ts";
@@ -31,19 +32,22 @@ export function unusedSettings(scenario: Scenario): UnusedSetting[] {
 
 /** The settings whose values do not matter in this scenario. */
 export function ignoredSettings(scenario: Scenario): UnusedSetting[] {
-  const { durationMs, faults } = scenario;
+  const { config, durationMs, faults } = scenario;
   const settings = rulesFor(scenario).flatMap(([isUnused, reason, names]) =>
     isUnused ? names.map((name) => ({ field: `config.${name}`, reason })) : []
   );
-  const lateFaults = faults.flatMap(({ atMs }, i) =>
-    atMs > durationMs
-      ? [{ field: `faults[${i}]`, reason: `it begins after durationMs, ${durationMs}` }]
-      : []
-  );
+  const idleFaults = faults.flatMap((fault, i): UnusedSetting[] => {
+    const field = `faults[${i}]`;
+    if (fault.atMs > durationMs) {
+      return [{ field, reason: `it begins after durationMs, ${durationMs}` }];
+    }
+    const isRefused = isMembershipFault(fault) && config.gossipIntervalMs === 0;
+    return isRefused ? [{ field, on: "the members", reason: "gossipIntervalMs is 0" }] : [];
+  });
   const forwards = forgetsForwards(scenario.network.latency) && hasForwards(scenario)
     ? [{ field: LATENCY, on: "forwarded requests", reason: FORWARDS_FORGOTTEN }]
     : [];
-  return [...settings, ...lateFaults, ...forwards];
+  return [...settings, ...idleFaults, ...forwards];
 }
 
 export function describeUnused({ field, on, reason }: UnusedSetting): string {

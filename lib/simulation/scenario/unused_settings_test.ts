@@ -17,6 +17,14 @@ Deno.test("a setting without effect is named with the setting that turns it off"
   assert.match(warnings({ durationMs: 100, faults }).join(), /^faults\[0\] .* after durationMs/);
 });
 
+Deno.test("a change of members is named if gossip is off, which refuses it", () => {
+  const faults = [{ kind: "restart", node: "n1", atMs: 5 }, { kind: "leave", node: "n2", atMs: 9 }];
+  assert.deepEqual(warnings({ faults }), [
+    "faults[1] has no effect on the members, because gossipIntervalMs is 0",
+  ]);
+  assert.deepEqual(warnings({ faults, config: { gossipIntervalMs: 100 } }), []);
+});
+
 Deno.test("the defaults in a saved scenario get no warning", () => {
   const saved = formatScenario(
     parseScenario({ nodes: 70, config: { partitioning: "random-tokens" } }),
