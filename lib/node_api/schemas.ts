@@ -47,7 +47,7 @@ export const SCHEMAS = {
     ),
     needed: integer().optional(),
     got: integer().optional(),
-    unreachable: nodeIds().optional(),
+    unreachable: nodeIds("Those that had failed, or not yet answered").optional(),
     context: contextToken().nullable().optional(),
   }),
   // OpenAPI Generator fails on a property whose only type is null.
