@@ -27,11 +27,12 @@ Deno.test("a flag, value or program that is gone counts as missing", async () =>
   const gone = [
     "flag cli/node.ts --gone",
     "flag cli/pbs.ts --gone",
+    "flag cli/admin.ts import --gone",
     "flag cli/gone.ts --json",
     "value cli/pbs.ts gone",
   ];
   const offered = await Promise.all(gone.map((name) => isOfferedOtherwise(checkout, name)));
-  assert.deepEqual(offered, [false, false, false, false]);
+  assert.deepEqual(offered, gone.map(() => false));
 });
 
 Deno.test("released fields of soak, bench and explore are all there", async () => {

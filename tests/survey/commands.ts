@@ -69,7 +69,9 @@ export async function isOfferedOtherwise(checkout: Checkout, name: string): Prom
     "1",
     "--stop-here",
   ]);
-  return code === 2 && !err.toLowerCase().includes(`unknown option '${last}'`);
+  // A command that lacks a required flag says so before it looks for unknown ones.
+  const refusals = [`unknown option '${last}'`, "required option"];
+  return code === 2 && !refusals.some((refusal) => err.toLowerCase().includes(refusal));
 }
 
 /** The commands that end within a second or two. */
