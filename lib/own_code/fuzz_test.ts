@@ -106,6 +106,21 @@ Deno.test("fuzz: the error shows the requests that matter, with their values", a
   assert.deepEqual([lines.length, history.length], [12, 23]);
 });
 
+Deno.test("fuzz: a request that succeeded after its caller had aborted it says so", async () => {
+  const { message } = await failureOf({ kinds: [] }, async (cluster) => {
+    const [client, caller] = [cluster.client({ nodes: ["n1"] }), new AbortController()];
+    await client.put("early", "paid", { signal: caller.signal });
+    const late = client.put("late", "paid", { signal: caller.signal });
+    await cluster.sleep(0.05);
+    caller.abort();
+    assert.fail((await late).outcome);
+  });
+  assert.match(
+    message,
+    /^indeterminate\n[^]* early .* → ok\n.* late .* → ok, but the caller had aborted\n/,
+  );
+});
+
 Deno.test("fuzz: setup meets no fault, and its settle() spares the function none", async () => {
   const puts = async (client, count) => {
     for (let i = 0; i < count; i++) {

@@ -5,7 +5,7 @@ import { operationsOf } from "../simulation/scenario/script.ts";
 import { formatBytes, formatCount, formatSpan, plural, shorten } from "../text/format.ts";
 import type { Trial } from "./trial.ts";
 
-type Requests = Pick<Trial<unknown>, "operations" | "scenario">;
+type Requests = Pick<Trial<unknown>, "operations" | "scenario" | "aborted">;
 
 const LINES_MAX = 12;
 const TEXT_LENGTH_MAX = 100;
@@ -13,8 +13,8 @@ const TEXT_LENGTH_MAX = 100;
 /** Of many requests, those that most likely explain an error with this message. */
 export function requestLines(trial: Requests, message: string): string[] {
   const { operations } = trial;
-  const isOdd = ({ outcome, returned }: Operation): boolean =>
-    outcome !== "ok" || returned.length > 1;
+  const isOdd = ({ id, outcome, returned }: Operation): boolean =>
+    outcome !== "ok" || returned.length > 1 || trial.aborted.has(id);
   const oddKeys = new Set(operations.filter(isOdd).map(({ key }) => key));
   const rankOf = (each: Operation): number =>
     (message.includes(each.key) ? 8 : 0) + (oddKeys.has(each.key) ? 4 : 0) +
@@ -51,7 +51,7 @@ export function firstDifference(first: Requests, second: Requests): string[] | n
   return null;
 }
 
-function lineOf(operation: Operation, { scenario }: Requests, lengthMax: number): string {
+function lineOf(operation: Operation, { scenario, aborted }: Requests, lengthMax: number): string {
   const { id, kind, key, node, startedAt, outcome, reason, returned, contextFrom } = operation;
   const shown = (text: string): string => shorten(text, lengthMax).replace(/\p{Cc}/gu, "·");
   const valueOf = (put: number): string => {
@@ -62,10 +62,9 @@ function lineOf(operation: Operation, { scenario }: Requests, lengthMax: number)
     ? `put ${shown(key)} = ${valueOf(id)}${contextFrom === 0 ? " without context" : ""}`
     : `${kind} ${shown(key)}`;
   const found = returned.length === 0 ? "absent" : returned.map(valueOf).join(" and ");
-  const end = outcome !== "ok"
-    ? `${outcome} (${reason ?? "no answer"})`
-    : kind === "get"
-    ? found
-    : "ok";
+  const answer = `${kind === "get" ? found : "ok"}${
+    aborted.has(id) ? ", but the caller had aborted" : ""
+  }`;
+  const end = outcome === "ok" ? answer : `${outcome} (${reason ?? "no answer"})`;
   return `${formatSpan(startedAt / US_PER_MS)}: ${node} ${asked} → ${end}`;
 }

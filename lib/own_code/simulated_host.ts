@@ -48,6 +48,8 @@ export class Exchanged {
   readonly tokens = new Map<string, string>();
   /** By token: the key, and the start of the last request that returned it. */
   readonly contexts = new Map<string, { readonly key: string; readonly atUs: number }>();
+  /** The operations whose callers did not wait for the answer. The nodes carry them out all the same. */
+  readonly aborted = new Set<number>();
 }
 
 /** The time of a request that the core does not see, such as one for the ring. */
@@ -185,12 +187,16 @@ export class SimulatedHost implements ClientHost {
     const act = ACTS[method][token === null ? 0 : 1];
     const waitMs = Math.min(request.timeoutMs, DURATION_MS_MAX);
     const given = { client, act, key, node, options, waitMs, ...value, ...context };
+
+    const onAbort = () => exchanged.aborted.add(id);
     const wait = live.request(given, (operation, outcome) => {
+      request.signal?.removeEventListener("abort", onAbort);
       end(outcome === null ? silence(node, waitMs) : this.answerTo(head, operation, outcome));
     });
-    if (!live.isOver) {
-      exchanged.values.set(live.run.driver.history.size, { value: base64, contentType });
-    }
+    if (live.isOver) return wait;
+    const id = live.run.driver.history.size;
+    request.signal?.addEventListener("abort", onAbort);
+    exchanged.values.set(id, { value: base64, contentType });
     return wait;
   }
 

@@ -20,6 +20,8 @@ export interface Trial<T> {
   readonly ending: { readonly value: T } | { readonly error: unknown };
   readonly result: RunResult;
   readonly operations: readonly Operation[];
+  /** The ids of those that their callers have aborted. */
+  readonly aborted: ReadonlySet<number>;
   /** How many of them `setup` has made. */
   readonly setupRequests: number;
   /** Repeats the run without the program. */
@@ -86,6 +88,7 @@ export async function runTrial<T>(
     ending: surroundings.failure ?? returned as { readonly value: T },
     result,
     operations: live.run.driver.history.operations.filter(({ healing }) => !healing),
+    aborted: exchanged.aborted,
     setupRequests,
     scenario: live.scenario,
     drawn: drawn.timed,
