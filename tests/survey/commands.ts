@@ -90,7 +90,7 @@ export async function surveyOutputs(checkout: Checkout, names: Names): Promise<v
     ),
     json("experiment", "run sibling-explosion --workers 1 --out", at("run")),
     addExperiments(checkout, names),
-    checkout.has("cli/choose.ts") && json("choose", "--rate 100 --p99 50"),
+    checkout.has("cli/choose.ts") && json("choose", "--p99 50"),
   ]);
   names.addFields("file scenario", JSON.parse(await Deno.readTextFile(at("scenario.json"))));
   // Deeper in a trace are the messages between nodes, which belong to the protocol's version.
