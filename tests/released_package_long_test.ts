@@ -39,7 +39,7 @@ function comparison(released: string, entry: string, exported: readonly ts.Symbo
     const { name } = symbol;
     if (isValue(symbol)) return `const ${name}: Usable<typeof old.${name}> = now.${name};`;
     const declaration = symbol.declarations?.[0] as ts.InterfaceDeclaration;
-    const given = declaration.typeParameters?.map(() => "never");
+    const given = declaration.typeParameters?.map((each) => each.constraint ? "never" : "string");
     const type = given === undefined ? name : `${name}<${given}>`;
     return `const ${name}: Fields<now.${type}> = some<Fields<old.${type}>>();`;
   });
