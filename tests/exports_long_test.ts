@@ -9,6 +9,7 @@ import { faultsFor } from "../lib/simulation/scenario/swarm.ts";
 import { withDirectory } from "./live_cluster.ts";
 import { CERT, KEY, OTHER_CERT } from "../nodes/rpc/testing/certificates.ts";
 import { launchBrowser } from "./browser.ts";
+import { withRelease } from "./released.ts";
 import { PROJECT } from "./sources.ts";
 import { type Example, examplesOf, installExports, runIn, RUNTIMES } from "./user_project.ts";
 
@@ -52,6 +53,18 @@ Deno.test("exports", async (t) => {
     await t.step("the client's example runs, and uses no proxy", () => runsPlain(project, plain));
     await t.step("the example of sets and counters runs", () => runsPlain(project, merging));
     await t.step("the client takes a token and a CA", () => runsSecure(project, secure));
+    for (const release of ["e82594cd", "650abf37"] as const) {
+      await t.step(
+        `the client's examples of ${release} run`,
+        () =>
+          withRelease(release, async (old) => {
+            const [plain, secure, merging] = await examplesOf(join(old, "docs", "client.md"));
+            await runsPlain(project, plain);
+            await runsSecure(project, secure);
+            await runsPlain(project, merging);
+          }),
+      );
+    }
     await t.step(
       "a write is sent once, and has failed only if it was not sent",
       () => tellsOutcomes(project),

@@ -5,8 +5,9 @@ import { type Installed, outputOf } from "./installed_package.ts";
 import { isAlive, withDirectory } from "./live_cluster.ts";
 import { until } from "./until.ts";
 import { runTask, type Task } from "./new_machine.ts";
+import { withRelease } from "./released.ts";
 import { PROJECT } from "./sources.ts";
-import { examplesOf } from "./user_project.ts";
+import { type Example, examplesOf } from "./user_project.ts";
 
 const IMPORT = 'import { startCluster } from "dynamo-simulator/testing";';
 const NODE = ["node"];
@@ -111,27 +112,52 @@ export async function endsWithTest(user: Installed): Promise<void> {
   for (const result of results) if (result.status === "rejected") throw result.reason;
 }
 
-/** The files check their own results, and the manual's examples say what they print. */
+const examplesIn = (folder: string) =>
+  [...Deno.readDirSync(join(folder, "examples"))].map(({ name }) => name).toSorted();
+
+/** These files check their own results. */
+async function runsFiles({ cwd }: Installed, folder: string, TMPDIR: string): Promise<void> {
+  for (const name of examplesIn(folder)) {
+    const copy = join(cwd, name);
+    await Deno.copyFile(join(folder, "examples", name), copy);
+    const task = runTask("node", { args: [copy], cwd, env: { TMPDIR } });
+    assert.equal((await task.ended).code, 0, `${name}: ${task.stdout()}${task.stderr()}`);
+  }
+}
+
+async function assertPrint(user: Installed, examples: Example[], TMPDIR: string): Promise<void> {
+  assert.notDeepEqual(examples, []);
+  for (const { code, prints } of examples) {
+    const task = startProgram(user, NODE, code, { TMPDIR });
+    assert.equal((await task.ended).code, 0, task.stderr());
+    assert.equal(task.stdout(), prints.map((line) => `${line}\n`).join(""));
+  }
+}
+
 export function runsExamples(user: Installed): Promise<void> {
-  const { cwd, files } = user;
-  const namesIn = (folder: string) =>
-    [...Deno.readDirSync(join(folder, "examples"))].map(({ name }) => name).toSorted();
-  assert.deepEqual(namesIn(files), namesIn(PROJECT));
+  assert.deepEqual(examplesIn(user.files), examplesIn(PROJECT));
   // For the files of failing runs.
   return withDirectory(async (TMPDIR) => {
-    for (const name of namesIn(files)) {
-      const task = runTask("node", { args: [join(files, "examples", name)], cwd, env: { TMPDIR } });
-      assert.equal((await task.ended).code, 0, `${name}: ${task.stdout()}${task.stderr()}`);
-    }
+    await runsFiles(user, user.files, TMPDIR);
     const [first, ...others] = await examplesOf("testing.md");
     const [{ code: error }] = await examplesOf("testing.md", "text");
     const failing = startProgram(user, NODE, first.code, { TMPDIR });
     assert.equal((await failing.ended).code, 1);
     assert.ok(failing.stderr().includes(error.split("/tmp/")[0]), failing.stderr());
-    for (const { code, prints } of others) {
-      const task = startProgram(user, NODE, code, { TMPDIR });
-      assert.equal((await task.ended).code, 0, task.stderr());
-      assert.equal(task.stdout(), prints.map((line) => `${line}\n`).join(""));
-    }
+    await assertPrint(user, others, TMPDIR);
+  });
+}
+
+/** The programs that releases have shown run unchanged. `exports_long_test.ts` has the client's. */
+export function runsReleasedExamples(user: Installed): Promise<void> {
+  return withDirectory(async (TMPDIR) => {
+    const runsPage = async (old: string, page: string) =>
+      assertPrint(user, await examplesOf(join(old, "docs", page)), TMPDIR);
+    await withRelease("e82594cd", (old) => runsPage(old, "simulation.md"));
+    await withRelease("650abf37", async (old) => {
+      await runsPage(old, "simulation.md");
+      await runsPage(old, "testing.md");
+      await runsFiles(user, old, TMPDIR);
+    });
   });
 }

@@ -1,10 +1,9 @@
-/** A program that was written against the exports of a release compiles, finds all of them, and runs. */
+/** A program that was written against the exports of a release compiles, and finds all of them. */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import ts from "typescript";
 import { withDirectory } from "./live_cluster.ts";
-import { readPacked } from "./released_fixtures.ts";
 import { FIXTURES, releases } from "./survey/released_names.ts";
 import { installExports, runIn, RUNTIMES } from "./user_project.ts";
 
@@ -96,16 +95,6 @@ function assertResolvers(project: string): void {
   assert.deepEqual(codesWith(CLIENT), ["TS2739", "", ""]);
 }
 
-/** An example without promised lines asserts for itself. */
-async function assertRun(project: string, file: string): Promise<void> {
-  const programs = readPacked(file);
-  assert.notDeepEqual(programs, []);
-  for (const { code, prints } of programs) {
-    const printed = await runIn(project, "node", code);
-    if (prints !== null) assert.deepEqual(printed, prints, code);
-  }
-}
-
 async function assertKept(project: string, release: string, entry: string): Promise<void> {
   const exported = exportsOf(join(project, release, `${entry}.d.mts`));
   const code = comparison(`./${release}/${entry}.mjs`, entry, exported);
@@ -140,9 +129,6 @@ Deno.test("the package has the released exports, with compatible types", (t) =>
       for (const entry of files.flatMap((file) => /^.*(?=\.d\.mts$)/.exec(file) ?? [])) {
         await t.step(`${release}: ${entry}`, () => assertKept(project, release, entry));
       }
-      const programs = join(FIXTURES, release, "programs.json.br");
-      if (!existsSync(programs)) continue;
-      await t.step(`${release}: the programs of its docs`, () => assertRun(project, programs));
     }
     await t.step("a resolver's type", () => assertResolvers(project));
   }));

@@ -1,6 +1,6 @@
 /** A user's project with the built exports installed, and the programs that the docs show. */
 import assert from "node:assert/strict";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { buildExports } from "../tools/build_exports.ts";
 import { PROJECT } from "./sources.ts";
 
@@ -47,9 +47,9 @@ export interface Example {
   readonly prints: readonly string[];
 }
 
-/** `languages` is a pattern for the word after the fence. */
+/** `page` is in `docs`, or a whole path. `languages` is a pattern for the word after the fence. */
 export async function examplesOf(page: string, languages = "js"): Promise<Example[]> {
-  const text = await Deno.readTextFile(join(PROJECT, "docs", page));
+  const text = await Deno.readTextFile(resolve(PROJECT, "docs", page));
   const fenced = new RegExp(`^\`{3}(?:${languages})\n([^]*?)^\`{3}`, "gm");
   return [...text.matchAll(fenced)].map(([, code = ""]) => ({
     code,
