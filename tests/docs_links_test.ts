@@ -1,23 +1,6 @@
-/** Links in Markdown files lead somewhere. Those to other sites are not followed. */
+/** Links in Markdown files lead somewhere. */
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
-import { join, posix } from "node:path";
-import { anchorsOf, linksOf, type Page, pageOf, pages } from "./markdown.ts";
-import { PROJECT } from "./sources.ts";
-
-function brokenLinks(all: readonly Page[]): string[] {
-  const leadsSomewhere = (from: Page, link: string) => {
-    const [file = "", anchor] = decodeURI(link).split("#");
-    const path = file === "" ? from.path : posix.join(posix.dirname(from.path), file);
-    const target = all.find((page) => page.path === path);
-    if (target === undefined) return existsSync(join(PROJECT, path));
-    return anchor === undefined || anchorsOf(target).includes(anchor);
-  };
-  return all.flatMap((page) =>
-    linksOf(page).filter((link) => !/^[a-z]+:/.test(link) && !leadsSomewhere(page, link))
-      .map((link) => `${page.path}: ${link}`)
-  );
-}
+import { brokenLinks, linksOf, pageOf, pages } from "./markdown.ts";
 
 Deno.test("docs: every link, anchor and picture exists", async () => {
   const all = await pages();

@@ -1,5 +1,6 @@
 /** Reads the project's Markdown files: their blocks of code, their links and their headings. */
-import { relative } from "node:path";
+import { existsSync } from "node:fs";
+import { join, posix, relative } from "node:path";
 import { filesBelow, PROJECT } from "./sources.ts";
 
 export interface Page {
@@ -19,11 +20,11 @@ interface Block {
 
 const FENCED = /^( *)```(.*)\n([\s\S]*?)^\1```$/gm;
 
-export async function pages(): Promise<Page[]> {
+export async function pages(root = PROJECT): Promise<Page[]> {
   const found: Page[] = [];
-  for await (const file of filesBelow(PROJECT)) {
+  for await (const file of filesBelow(root)) {
     if (!file.endsWith(".md")) continue;
-    const path = relative(PROJECT, file).replaceAll("\\", "/");
+    const path = relative(root, file).replaceAll("\\", "/");
     found.push(pageOf(path, await Deno.readTextFile(file)));
   }
   return found.sort((a, b) => a.path.localeCompare(b.path));
@@ -59,4 +60,19 @@ export function anchorsOf({ prose }: Page): string[] {
     counts.set(anchor, earlier + 1);
     return earlier === 0 ? anchor : `${anchor}-${earlier}`;
   });
+}
+
+/** Links to other sites are not followed. */
+export function brokenLinks(all: readonly Page[], root = PROJECT): string[] {
+  const leadsSomewhere = (from: Page, link: string) => {
+    const [file = "", anchor] = decodeURI(link).split("#");
+    const path = file === "" ? from.path : posix.join(posix.dirname(from.path), file);
+    const target = all.find((page) => page.path === path);
+    if (target === undefined) return existsSync(join(root, path));
+    return anchor === undefined || anchorsOf(target).includes(anchor);
+  };
+  return all.flatMap((page) =>
+    linksOf(page).filter((link) => !/^[a-z]+:/.test(link) && !leadsSomewhere(page, link))
+      .map((link) => `${page.path}: ${link}`)
+  );
 }

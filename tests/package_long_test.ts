@@ -20,8 +20,14 @@ import {
   pack,
 } from "./installed_package.ts";
 import { testsApplication } from "./installed_application.ts";
-import { endsWithTest, keepsContract, runsExamples } from "./installed_testing.ts";
+import {
+  endsWithTest,
+  keepsContract,
+  runsExamples,
+  runsReleasedExamples,
+} from "./installed_testing.ts";
 import { isAlive, withDirectory } from "./live_cluster.ts";
+import { brokenLinks, pages } from "./markdown.ts";
 import { until } from "./until.ts";
 import type { Task } from "./new_machine.ts";
 import { filesBelow } from "./sources.ts";
@@ -181,6 +187,12 @@ Deno.test("package: it installs in both ways, and works with the clone gone", as
     await t.step("startCluster keeps its contract", () => keepsContract(project));
     await t.step("a test's cluster ends with the test", () => endsWithTest(project));
     await t.step("the examples run", () => runsExamples(project));
+    await t.step("so do those of the releases", () => runsReleasedExamples(project));
+    await t.step("the manual's links lead to files of the package", async () => {
+      const manual = await pages(project.files);
+      assert.ok(manual.length > 20);
+      assert.deepEqual(brokenLinks(manual, project.files), []);
+    });
     await t.step("an application runs on the simulated store", (t) => testsApplication(t, project));
     await t.step("programs, workers and pages all know that they are the package", async () => {
       const scripts = (await Array.fromAsync(filesBelow(join(project.files, "dist"))))
