@@ -9,7 +9,7 @@ import { preparePlan } from "../lib/experiments/prepare.ts";
 import { reportHtml } from "../lib/experiments/report/report_html.ts";
 import { readResult } from "../lib/experiments/report/result.ts";
 import { withDirectory } from "./live_cluster.ts";
-import { readPacked } from "./released_fixtures.ts";
+import { readJson } from "./released_fixtures.ts";
 import { FIXTURES, releases } from "./survey/released_names.ts";
 
 const fileOf = (release: string) => join(FIXTURES, release, "experiments.json.br");
@@ -48,7 +48,7 @@ const recorded = releases().filter((release) => existsSync(fileOf(release)));
 assert.notDeepEqual(recorded, []);
 for (const release of recorded) {
   Deno.test(`${release}: every experiment's run opens`, async (t) => {
-    const runs = readPacked(fileOf(release));
+    const runs = readJson(fileOf(release));
     assert.notDeepEqual(runs, []);
     for (const { points, result } of runs) {
       await t.step(

@@ -1,31 +1,19 @@
-/** The files and links that each release made still work. `tools/record_release.ts` records them. */
+/** The files that each release made still work. `tools/record_release.ts` records them. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { readLesson } from "../islands/lesson/lesson.ts";
-import { answersCsv, answersIn } from "../islands/lesson/progress.ts";
-import { pbsAddress, pbsState } from "../islands/pbs/pbs_model.ts";
-import { readLink, readLinkedLesson } from "../islands/simulate/timeline/link.ts";
 import { readResult } from "../lib/experiments/report/result.ts";
-import { mutantNamed } from "../lib/simulation/mutants/mutants.ts";
 import { runScenario } from "../lib/simulation/run.ts";
 import { RELEASE, releaseNote } from "../lib/simulation/scenario/release.ts";
-import { parseScenario, parseScenarioText } from "../lib/simulation/scenario/scenario.ts";
-import { editable } from "../lib/simulation/timeline/timeline.ts";
-import { grade, handIn } from "./hand_ins.ts";
+import { parseScenarioText } from "../lib/simulation/scenario/scenario.ts";
 import { withDirectory } from "./live_cluster.ts";
-import { assertKeeps, testEach } from "./released_fixtures.ts";
+import { assertKeeps, readJson, testEach } from "./released_fixtures.ts";
 import { until } from "./until.ts";
 import { PROJECT } from "./sources.ts";
 import { Checkout } from "./survey/checkout.ts";
 import { serveDashboard } from "./survey/dashboard_api.ts";
 
-interface Student {
-  readonly localStorage: Readonly<Record<string, string>>;
-  readonly csv: string;
-}
-
-const readJson = (...path: string[]) => JSON.parse(Deno.readTextFileSync(join(...path)));
 const run = (scratch: string, program: string, args: string[]) =>
   new Checkout(PROJECT, scratch).deno(["run", "-A", "-q", program, ...args]);
 
@@ -108,40 +96,4 @@ testEach("lesson.json", "a lesson and an exercise are read unchanged", (dir) => 
   for (const file of ["lesson.json", "exercise.json"]) {
     assertKeeps(readLesson(readJson(dir, file)), readJson(dir, file), file);
   }
-});
-
-testEach(
-  "answers.json",
-  "saved answers are read, and graded as they were",
-  (dir) =>
-    withDirectory(async (handedIn) => {
-      const students = Object.entries<Student>(readJson(dir, "answers.json"));
-      for (const [name, { csv }] of students) await handIn(handedIn, { [`${name}.csv`]: csv });
-      const { of } = await grade(handedIn);
-      for (const [name, { localStorage, csv }] of students) {
-        const answers = answersIn({ getItem: (key) => localStorage[key] ?? null, setItem() {} });
-        assert.equal(answersCsv(answers), csv);
-        assert.deepEqual(
-          answers.map(({ lesson }) => `${lesson} ${of(name, `question:${lesson}`)}`),
-          answers.map(({ lesson, answer, isRight }) =>
-            `${lesson} ${isRight ? "pass" : "fail"}: Answered: ${answer}`
-          ),
-        );
-      }
-    }),
-);
-
-testEach("links.json", "shared links open", async (dir) => {
-  const { run, lesson, staleness, bugs } = readJson(dir, "links.json");
-  assert.equal(readLesson(await readLinkedLesson(lesson)).id, "hints");
-  assert.equal(pbsAddress(pbsState(new URLSearchParams(staleness))), staleness);
-  assert.deepEqual(bugs.filter((name: string) => mutantNamed(name) === undefined), []);
-  const linked = await readLink(run);
-  assert.ok(linked !== null);
-  const opened = editable(parseScenario(linked.scenario));
-  const workload = { ...opened.workload, operations: linked.operations };
-  const { operations, faults } = runScenario(
-    parseScenario({ ...opened, faults: linked.faults, workload }),
-  );
-  assert.deepEqual([operations.total, faults], [1, { crash: 1 }]);
 });

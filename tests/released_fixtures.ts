@@ -1,25 +1,46 @@
 /** For tests of the files that releases made, in `tests/fixtures/interface`. */
 import assert from "node:assert/strict";
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { brotliDecompressSync } from "node:zlib";
+import { RECORDS, recordWork } from "../tools/record_release_work.ts";
+import { PROJECT } from "./sources.ts";
+import { Checkout } from "./survey/checkout.ts";
 import { FIXTURES, releases } from "./survey/released_names.ts";
 
-/** The content of a `.json.br` file. */
-export function readPacked(...path: string[]) {
-  return JSON.parse(brotliDecompressSync(Deno.readFileSync(join(...path))).toString());
+/** The content of a `.json` or `.json.br` file. */
+export function readJson(...parts: string[]) {
+  const path = join(...parts);
+  const bytes = readFileSync(path);
+  return JSON.parse((path.endsWith(".br") ? brotliDecompressSync(bytes) : bytes).toString());
 }
 
-/** Declares a test for each release that made this file. */
+let recording: Promise<string> | undefined;
+
+async function recordThisVersion(): Promise<string> {
+  const dir = await Deno.makeTempDir({ prefix: "dynamo-test-" });
+  addEventListener("unload", () => Deno.removeSync(dir, { recursive: true }));
+  await recordWork(new Checkout(PROJECT, dir), dir);
+  return dir;
+}
+
+/**
+ * Declares a test for each release that made this file. What a program of the recorder makes is also
+ * taken from this version, so that the program still works when the next release needs it.
+ */
 export function testEach(
   file: string,
   title: string,
   test: (dir: string) => void | Promise<void>,
 ): void {
   const found = releases().filter((release) => existsSync(join(FIXTURES, release, file)));
-  assert.notDeepEqual(found, [], `no release has ${file}`);
+  assert.ok(found.length > 0 || file in RECORDS, `no release has ${file}`);
   for (const release of found) {
     Deno.test(`${release}: ${title}`, () => test(join(FIXTURES, release)));
+  }
+  if (file in RECORDS) {
+    Deno.test(`this version: ${title}`, async () =>
+      test(await (recording ??= recordThisVersion())));
   }
 }
 

@@ -1,19 +1,36 @@
-/** What users kept of a release's sandbox, lessons and fuzz runs still opens. */
+/** What users kept of a release's pages, lessons and fuzz runs still opens. */
 import assert from "node:assert/strict";
 import { lessonChecks } from "../cli/grade/lessons.ts";
 import { readLesson } from "../islands/lesson/lesson.ts";
-import { isSolved, workFile } from "../islands/lesson/progress.ts";
-import { timeMachine } from "../islands/simulate/testing/time_machine.ts";
+import { answersCsv, answersIn, isSolved, workFile } from "../islands/lesson/progress.ts";
+import { pbsAddress, pbsState } from "../islands/pbs/pbs_model.ts";
+import { staged, timeMachine } from "../islands/simulate/testing/time_machine.ts";
 import { readLink, readLinkedLesson } from "../islands/simulate/timeline/link.ts";
 import { readCsv } from "../lib/experiments/report/csv.ts";
+import { mutantNamed } from "../lib/simulation/mutants/mutants.ts";
 import { runScenario } from "../lib/simulation/run.ts";
 import { parseScenario } from "../lib/simulation/scenario/scenario.ts";
+import { editable } from "../lib/simulation/timeline/timeline.ts";
 import { grade, handIn } from "./hand_ins.ts";
 import { withDirectory } from "./live_cluster.ts";
-import { assertKeeps, readPacked, testEach } from "./released_fixtures.ts";
+import { assertKeeps, readJson, testEach } from "./released_fixtures.ts";
+
+interface Student {
+  readonly localStorage: Readonly<Record<string, string>>;
+  readonly csv: string;
+}
+
+testEach("stage.json.br", "an address of the stage opens with its knobs and acts", async (dir) => {
+  for (const { query, plot, faults } of readJson(dir, "stage.json.br")) {
+    const { stage, machine } = await staged(query);
+    assertKeeps(stage.plot.value, plot);
+    assertKeeps(stage.staging.value.scenario.faults, faults);
+    assert.deepEqual([machine.refusal.value, machine.main.value.violations], [null, []]);
+  }
+});
 
 testEach("sandbox.json.br", "a sandbox's link opens with its knobs and acts", async (dir) => {
-  for (const { link, at, scenario } of readPacked(dir, "sandbox.json.br")) {
+  for (const { link, at, scenario } of readJson(dir, "sandbox.json.br")) {
     const linked = await readLink(link);
     assert.ok(linked !== null);
     const { machine, settled } = timeMachine();
@@ -34,7 +51,7 @@ testEach("sandbox.json.br", "a sandbox's link opens with its knobs and acts", as
 });
 
 testEach("failure.json.br", "the scenario of a user's failed test is replayed", (dir) => {
-  const file = readPacked(dir, "failure.json.br");
+  const file = readJson(dir, "failure.json.br");
   const scenario = parseScenario(file);
   assertKeeps({ ...scenario, release: file.release }, file);
   const { violations, operations } = runScenario(scenario);
@@ -46,12 +63,12 @@ testEach(
   "own lessons open as files and links, and can be solved",
   async (dir) => {
     const lessons = [];
-    for (const { file, link } of readPacked(dir, "lessons.json.br")) {
+    for (const { file, link } of readJson(dir, "lessons.json.br")) {
       assertKeeps(readLesson(file), file, file.id);
       assertKeeps(readLesson(await readLinkedLesson(link)), file, `the link of ${file.id}`);
       lessons.push(readLesson(file));
     }
-    const work = JSON.parse(readPacked(dir, "work.json.br").files["work.json"]);
+    const work = JSON.parse(readJson(dir, "work.json.br").files["work.json"]);
     const checks = lessonChecks(lessons);
     assert.equal(checks.size, work.answers.length + work.tasks.length);
     for (const [task, check] of checks) {
@@ -62,7 +79,7 @@ testEach(
 );
 
 testEach("work.json.br", "a browser's saved work is read whole", (dir) => {
-  const { name, localStorage, files } = readPacked(dir, "work.json.br");
+  const { name, localStorage, files } = readJson(dir, "work.json.br");
   const storage = { getItem: (key: string) => localStorage[key] ?? null, setItem() {} };
   const work = JSON.parse(files["work.json"]);
   assertKeeps(JSON.parse(workFile(name, storage)), work);
@@ -74,7 +91,7 @@ testEach(
   "handed-in work and exercises get the marks that they got",
   (dir) =>
     withDirectory(async (handedIn) => {
-      const { name, files, marks } = readPacked(dir, "work.json.br");
+      const { name, files, marks } = readJson(dir, "work.json.br");
       await handIn(`${handedIn}/${name}`, files);
       const { header, of } = await grade(handedIn, "--seeds", "5");
       const [columns, ...rows] = readCsv(marks, ",").map(({ cells }) => cells);
@@ -85,3 +102,39 @@ testEach(
       );
     }),
 );
+
+testEach(
+  "answers.json",
+  "saved answers are read, and graded as they were",
+  (dir) =>
+    withDirectory(async (handedIn) => {
+      const students = Object.entries<Student>(readJson(dir, "answers.json"));
+      for (const [name, { csv }] of students) await handIn(handedIn, { [`${name}.csv`]: csv });
+      const { of } = await grade(handedIn);
+      for (const [name, { localStorage, csv }] of students) {
+        const answers = answersIn({ getItem: (key) => localStorage[key] ?? null, setItem() {} });
+        assert.equal(answersCsv(answers), csv);
+        assert.deepEqual(
+          answers.map(({ lesson }) => `${lesson} ${of(name, `question:${lesson}`)}`),
+          answers.map(({ lesson, answer, isRight }) =>
+            `${lesson} ${isRight ? "pass" : "fail"}: Answered: ${answer}`
+          ),
+        );
+      }
+    }),
+);
+
+testEach("links.json", "shared links open", async (dir) => {
+  const { run, lesson, staleness, bugs } = readJson(dir, "links.json");
+  assert.equal(readLesson(await readLinkedLesson(lesson)).id, "hints");
+  assert.equal(pbsAddress(pbsState(new URLSearchParams(staleness))), staleness);
+  assert.deepEqual(bugs.filter((name: string) => mutantNamed(name) === undefined), []);
+  const linked = await readLink(run);
+  assert.ok(linked !== null);
+  const opened = editable(parseScenario(linked.scenario));
+  const workload = { ...opened.workload, operations: linked.operations };
+  const { operations, faults } = runScenario(
+    parseScenario({ ...opened, faults: linked.faults, workload }),
+  );
+  assert.deepEqual([operations.total, faults], [1, { crash: 1 }]);
+});

@@ -1,6 +1,7 @@
 /**
  * Records what a release offers and the files that it writes, in `tests/fixtures/interface/NAME`.
- * From then on the tests fail if any of it stops working. Run it once for each release:
+ * From then on the tests fail if any of it stops working. Run it once for each release, as it is in
+ * that release:
  *
  *     deno run -A tools/record_release.ts NAME DIRECTORY_WITH_THE_RELEASE
  */
@@ -16,7 +17,7 @@ import {
   survey,
   writeNames,
 } from "../tests/survey/released_names.ts";
-import { developersLock, recordFiles } from "./record_release_files.ts";
+import { DEVELOPERS_LOCK, recordFiles } from "./record_release_files.ts";
 import { recordWork } from "./record_release_work.ts";
 
 /** Some fields appear only now and then. A name is recorded if every survey finds it. */
@@ -43,7 +44,7 @@ if (release === undefined || directory === undefined || !/^\w[\w.-]*$/.test(rele
 const project = resolve(directory);
 // Nodes load some packages late, and only from the cache.
 const checkout = new Checkout(project, "");
-const fetched = await checkout.deno(["install", "--frozen", ...developersLock(checkout)]);
+const fetched = await checkout.deno(["install", "--frozen", DEVELOPERS_LOCK]);
 if (fetched.code !== 0) throw new Error(`Cannot fetch the release's packages: ${fetched.err}`);
 const target = join(FIXTURES, release);
 await Deno.mkdir(target, { recursive: true });

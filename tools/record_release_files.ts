@@ -18,68 +18,11 @@ const OWN_EXPERIMENT = {
   checks: [{ figure: "lost", most: 0 }],
 };
 
-/** The folders of the code that makes links. They differ between releases. */
-const LINK_FOLDERS = [
-  { pbs: "islands/pbs", lesson: "islands/lesson", timeline: "islands/simulate/timeline" },
-  { pbs: "islands/models", lesson: "islands/models/lessons", timeline: "islands/models/timeline" },
-] as const;
-
-/** Runs in the release's directory, so that the release's own code makes the links. */
-const linksProgram = (folders: typeof LINK_FOLDERS[number]): string => `
-  import { pbsAddress, pbsState } from "./${folders.pbs}/pbs_model.ts";
-  import { readLesson } from "./${folders.lesson}/lesson.ts";
-  import { EXAMPLES } from "./${folders.timeline}/examples.ts";
-  import { linkLesson, linkTo } from "./${folders.timeline}/link.ts";
-  import { MUTANTS } from "./lib/simulation/mutants/mutants.ts";
-  const question = "consistent=99&after=5&read=20&write=30&latency=exp(1)&n=4&coordinator=replica";
-  console.log(JSON.stringify({
-    run: await linkTo({
-      scenario: EXAMPLES[0].scenario,
-      faults: [{ kind: "crash", node: "n2", atMs: 10, downMs: 20 }],
-      operations: [{ atUs: 40000, client: 0, act: "get", key: "cart", node: "n3", options: {} }],
-      mutant: MUTANTS[0].name,
-      at: 20000,
-      traceHash: "",
-    }),
-    lesson: await linkLesson(
-      readLesson(JSON.parse(Deno.readTextFileSync("static/lessons/hints.json"))),
-    ),
-    staleness: pbsAddress(pbsState(new URLSearchParams(question + "&r=2&w=1"))),
-    bugs: MUTANTS.map(({ name }) => name),
-  }, null, 2));
-`;
-
-/**
- * A student who answers each question rightly, and one who does not: what the browser keeps, and the
- * file for the teacher.
- */
-const ANSWERS_PROGRAM = `
-  import { readLesson } from "./islands/lesson/lesson.ts";
-  import { answersCsv, answersIn, keepAnswer } from "./islands/lesson/progress.ts";
-  const lessons = ["static/lessons", "static/bugs"]
-    .flatMap((dir) => [...Deno.readDirSync(dir)].map(({ name }) => dir + "/" + name)).sort()
-    .map((path) => readLesson(JSON.parse(Deno.readTextFileSync(path))));
-  function student(isRight) {
-    const kept = {};
-    const storage = { getItem: (key) => kept[key] ?? null, setItem: (key, text) => kept[key] = text };
-    for (const { id, question: { answers, right } } of lessons) {
-      const answer = answers.at(isRight ? right : right - 1);
-      keepAnswer(storage, { lesson: id, answer, isRight, at: new Date().toISOString(), hintsSeen: 0 });
-    }
-    return { localStorage: kept, csv: answersCsv(answersIn(storage)) };
-  }
-  console.log(JSON.stringify({ right: student(true), wrong: student(false) }, null, 2));
-`;
-
-/** The flag for a release that locks its development packages apart from the users'. */
-export function developersLock(checkout: Checkout): string[] {
-  return checkout.has("tools/deno.lock") ? ["--lock=tools/deno.lock"] : [];
-}
+export const DEVELOPERS_LOCK = "--lock=tools/deno.lock";
 
 /** Runs a program in the release's directory, and returns what it prints. */
 export async function evaluate(checkout: Checkout, program: string): Promise<string> {
-  const args = ["eval", "--frozen", ...developersLock(checkout), program];
-  const { code, out, err } = await checkout.deno(args);
+  const { code, out, err } = await checkout.deno(["eval", "--frozen", DEVELOPERS_LOCK, program]);
   if (code !== 0) throw new Error(`The release cannot run this program: ${program}\n${err}`);
   return out;
 }
@@ -89,16 +32,8 @@ export async function recordFiles(checkout: Checkout, target: string): Promise<v
   await checkout.run("cli/simulate.ts", [...flags, join(target, "scenario.json")]);
   await recordShards(checkout, target);
   await recordExperiments(checkout, target);
-  if (checkout.has("routes/api/runs")) await recordDashboard(checkout, target);
-  if (checkout.has("tools/build_exports.ts")) await recordTypes(checkout, target);
-  if (checkout.has("islands/lesson/progress.ts")) {
-    const answers = await evaluate(checkout, ANSWERS_PROGRAM);
-    await Deno.writeTextFile(join(target, "answers.json"), answers);
-  }
-  const folders = LINK_FOLDERS.find(({ timeline }) => checkout.has(`${timeline}/link.ts`));
-  if (folders === undefined) return;
-  const links = await evaluate(checkout, linksProgram(folders));
-  await Deno.writeTextFile(join(target, "links.json"), links);
+  await recordDashboard(checkout, target);
+  await recordTypes(checkout, target);
   const exercise = join(checkout.project, "static", "bugs", "zombie.json");
   await Deno.copyFile(exercise, join(target, "exercise.json"));
 }

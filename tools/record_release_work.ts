@@ -1,46 +1,80 @@
-/** Lets a release make what users keep of its sandbox, its lessons and its package. */
+/**
+ * Lets a release make what users keep of its pages, its lessons and its package. The programs run in the
+ * release's directory, so that its own code does the work.
+ */
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { brotliCompressSync } from "node:zlib";
 import type { Checkout } from "../tests/survey/checkout.ts";
 import { evaluate } from "./record_release_files.ts";
 
-/** Links to the sandbox as it opens, and after every knob was turned and every act was done. */
-const SANDBOX_PROGRAM = `
-  import { Sandbox } from "./islands/simulate/sandbox/sandbox.ts";
-  import { timeMachine } from "./islands/simulate/testing/time_machine.ts";
-  import { linkTo } from "./islands/simulate/timeline/link.ts";
-  const { machine, settled } = timeMachine();
-  const sandbox = new Sandbox(machine, true);
-  const click = (tool, node) => () => {
-    sandbox.tool.value = tool;
-    sandbox.click(node);
-  };
-  async function linkAfter(...acts) {
-    for (const [i, act] of acts.entries()) {
-      machine.goTo(i * 500_000);
-      act();
-      await settled();
-      const refusal = machine.refusal.value ?? sandbox.notice.value;
-      if (refusal !== null) throw new Error(refusal);
-    }
-    const { linked, main } = machine;
-    return { link: await linkTo(linked), at: linked.at, scenario: main.value.scenario };
+/** The stage's address as it opens, and after every knob was turned and every act was done. */
+const STAGE_PROGRAM = `
+  import { queryOf } from "./islands/simulate/cart/plot.ts";
+  import { staged } from "./islands/simulate/testing/time_machine.ts";
+  const { stage, machine, settled } = await staged();
+  function shown() {
+    const refusal = machine.refusal.value ?? stage.notice.value;
+    if (refusal !== null) throw new Error(refusal);
+    const plot = stage.plot.value;
+    return { query: queryOf(plot), plot, faults: stage.staging.value.scenario.faults };
   }
-  const fresh = await linkAfter(() => sandbox.enter());
-  const played = await linkAfter(
-    () => sandbox.turn({ nodes: 6, n: 4, r: 1, w: 3, sloppy: false, latencyMs: 20 }),
-    click("crash", "n2"),
-    click("crash", "n2"),
-    () => sandbox.split(),
-    () => sandbox.heal(),
-    click("wipe", "n3"),
-    () => sandbox.addNode(),
-    click("remove", "n4"),
-    click("crash", "n5"),
-    click("remove", "n5"),
-    () => machine.addRequest("get", "k0", "n1"),
-  );
-  console.log(JSON.stringify([fresh, played]));
+  const fresh = shown();
+  stage.turn({ nodes: 6, n: 4, r: 1, w: 3, sloppy: false, latency: 20 });
+  const acts = "crash.n2 restart.n2 pause.n1 resume.n1 split move.n2 add.Bob heal read.Ann " +
+    "wipe.n3 join remove.n4 traffic quiet accept";
+  for (const act of acts.split(" ")) {
+    stage.act(...act.split("."));
+    await settled();
+  }
+  console.log(JSON.stringify([fresh, shown()]));
+`;
+
+/** Links to a run, a lesson and the calculator, and the names of the bugs that links can have. */
+const LINKS_PROGRAM = `
+  import { pbsAddress, pbsState } from "./islands/pbs/pbs_model.ts";
+  import { readLesson } from "./islands/lesson/lesson.ts";
+  import { EXAMPLES } from "./islands/simulate/timeline/examples.ts";
+  import { linkLesson, linkTo } from "./islands/simulate/timeline/link.ts";
+  import { MUTANTS } from "./lib/simulation/mutants/mutants.ts";
+  const question = "consistent=99&after=5&read=20&write=30&latency=exp(1)&n=4&coordinator=replica";
+  console.log(JSON.stringify({
+    run: await linkTo({
+      scenario: EXAMPLES[0].scenario,
+      faults: [{ kind: "crash", node: "n2", atMs: 10, downMs: 20 }],
+      operations: [{ atUs: 40000, client: 0, act: "get", key: "cart", node: "n3", options: {} }],
+      mutant: MUTANTS[0].name,
+      at: 20000,
+      traceHash: "",
+    }),
+    lesson: await linkLesson(
+      readLesson(JSON.parse(Deno.readTextFileSync("static/lessons/hints.json"))),
+    ),
+    staleness: pbsAddress(pbsState(new URLSearchParams(question + "&r=2&w=1"))),
+    bugs: MUTANTS.map(({ name }) => name),
+  }, null, 2));
+`;
+
+/**
+ * A student who answers each question rightly, and one who does not: what the browser keeps, and the
+ * file for the teacher.
+ */
+const ANSWERS_PROGRAM = `
+  import { readLesson } from "./islands/lesson/lesson.ts";
+  import { answersCsv, answersIn, keepAnswer } from "./islands/lesson/progress.ts";
+  const lessons = ["static/lessons", "static/bugs"]
+    .flatMap((dir) => [...Deno.readDirSync(dir)].map(({ name }) => dir + "/" + name)).sort()
+    .map((path) => readLesson(JSON.parse(Deno.readTextFileSync(path))));
+  function student(isRight) {
+    const kept = {};
+    const storage = { getItem: (key) => kept[key] ?? null, setItem: (key, text) => kept[key] = text };
+    for (const { id, question: { answers, right } } of lessons) {
+      const answer = answers.at(isRight ? right : right - 1);
+      keepAnswer(storage, { lesson: id, answer, isRight, at: new Date().toISOString(), hintsSeen: 0 });
+    }
+    return { localStorage: kept, csv: answersCsv(answersIn(storage)) };
+  }
+  console.log(JSON.stringify({ right: student(true), wrong: student(false) }, null, 2));
 `;
 
 /** Each lesson as a teacher downloads it to make one of their own, and as a link. */
@@ -67,15 +101,6 @@ const WORK_PROGRAM = `
   console.log(JSON.stringify({ name, localStorage: kept, files }));
 `;
 
-/** The docs' programs and the examples that need no process, with the lines that they promise. */
-const PROGRAMS_PROGRAM = `
-  import { examplesOf } from "./tests/user_project.ts";
-  const examples = [...Deno.readDirSync("examples")].map(({ name }) => name).sort()
-    .map((name) => ({ code: Deno.readTextFileSync("examples/" + name), prints: null }));
-  const all = [...await examplesOf("testing.md"), ...await examplesOf("simulation.md"), ...examples];
-  console.log(JSON.stringify(all.filter(({ code }) => !code.includes("dynamo-simulator/testing"))));
-`;
-
 /** The scenario that `fuzz` saves when a user's function fails under a drawn fault. */
 const FAILURE_PROGRAM = `
   import { fuzz } from "./lib/own_code/mod.ts";
@@ -89,21 +114,21 @@ const FAILURE_PROGRAM = `
   console.log(scenario.trimEnd());
 `;
 
-/** For each fixture, its program, and a file that only a release with that feature has. */
-const RECORDS = [
-  ["sandbox.json.br", SANDBOX_PROGRAM, "islands/simulate/sandbox/sandbox.ts"],
-  ["lessons.json.br", LESSONS_PROGRAM, "islands/lesson/task.ts"],
-  ["programs.json.br", PROGRAMS_PROGRAM, "lib/own_code/mod.ts"],
-  ["failure.json.br", FAILURE_PROGRAM, "lib/own_code/mod.ts"],
-] as const;
+/** For each fixture, what makes its text. */
+export const RECORDS: Readonly<Record<string, (checkout: Checkout) => Promise<string>>> = {
+  "stage.json.br": (checkout) => evaluate(checkout, STAGE_PROGRAM),
+  "links.json": (checkout) => evaluate(checkout, LINKS_PROGRAM),
+  "answers.json": (checkout) => evaluate(checkout, ANSWERS_PROGRAM),
+  "lessons.json.br": (checkout) => evaluate(checkout, LESSONS_PROGRAM),
+  "failure.json.br": (checkout) => evaluate(checkout, FAILURE_PROGRAM),
+  "work.json.br": gradedWork,
+};
 
 export async function recordWork(checkout: Checkout, target: string): Promise<void> {
-  const keep = (file: string, text: string) =>
-    Deno.writeFile(join(target, file), brotliCompressSync(text));
-  for (const [file, program, feature] of RECORDS) {
-    if (checkout.has(feature)) await keep(file, await evaluate(checkout, program));
+  for (const [file, record] of Object.entries(RECORDS)) {
+    const text = await record(checkout);
+    await writeFile(join(target, file), file.endsWith(".br") ? brotliCompressSync(text) : text);
   }
-  if (checkout.has("cli/grade.ts")) await keep("work.json.br", await gradedWork(checkout));
 }
 
 /** The student's work with the marks that the release gives it. */
