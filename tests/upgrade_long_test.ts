@@ -227,7 +227,10 @@ async function upgrade(released: string, order: string[], back: string[]): Promi
         await untilAllAreUp(cluster);
         await assertAllServe(cluster, "after the join");
       }
-      for (const id of back) await restartAs(released, id, cluster, ledger);
+      for (const id of back) {
+        await restartAs(released, id, cluster, ledger);
+        await assertAllServe(cluster, `after ${id} went back`);
+      }
       await untilMoreWrites(ledger);
     });
     await assertNothingLost(cluster, ledger);
