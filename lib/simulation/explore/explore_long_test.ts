@@ -113,6 +113,13 @@ Deno.test("an ordered run follows its deviations, and names events that never co
   const order = [{ next: "n1>n9 replica.put 1", do: "lose" }] as const;
   const { missingEvents, ok } = runScenario(parseScenario({ ...ORDERED, order }));
   assert.deepEqual([missingEvents, ok], [["n1>n9 replica.put 1"], true]);
+  const missed = (deviation) =>
+    runScenario(parseScenario({ ...ORDERED, order: [{ next: first, ...deviation }] }))
+      .missingEvents;
+  assert.deepEqual(missed({ do: "begin", event: "reqest 1 1" }), ["reqest 1 1"]);
+  assert.deepEqual(missed({ do: "delay", until: "reply>n9 stored 1" }), ["reply>n9 stored 1"]);
+  assert.deepEqual(missed({ do: "delay", until: "reply>n1 stored 1" }), []);
+  assert.deepEqual(missed({ do: "delay" }), []);
 });
 
 Deno.test("a fork of an ordered run goes its own way, and the original does not notice", () => {

@@ -48,6 +48,8 @@ export class EventOrder {
   private readonly counts = new Map<string, number>();
   private readonly toCome: Deviation[];
   private readonly late: Late[] = [];
+  /** Events that a deviation has looked or waited for in vain. */
+  private readonly missed: string[] = [];
   private change: (Deviation & { readonly do: "draw" }) | null = null;
 
   constructor(
@@ -63,12 +65,17 @@ export class EventOrder {
     for (const [name, count] of this.counts) copy.counts.set(name, count);
     copy.toCome.splice(0, copy.toCome.length, ...this.toCome);
     copy.late.push(...this.late);
+    copy.missed.push(...this.missed);
     return copy;
   }
 
   /** The events that deviations name and that have not come. */
   get missing(): readonly string[] {
-    return this.toCome.map(({ next }) => next);
+    return [...this.toCome.map(({ next }) => next), ...this.missed, ...this.awaited];
+  }
+
+  private get awaited(): string[] {
+    return this.late.flatMap(({ deviation }) => deviation.until ?? []);
   }
 
   /** The name of the task if it happens now. */
@@ -96,6 +103,7 @@ export class EventOrder {
 
   /** What is late comes now. */
   releaseAll(queue: OrderedQueue): void {
+    this.missed.push(...this.awaited);
     for (const { task } of this.late.splice(0).reverse()) queue.release(task);
   }
 
@@ -146,7 +154,8 @@ export class EventOrder {
         break;
       case "begin": {
         const plan = queue.plans.find(({ task }) => this.nameOf(world, task) === deviation.event);
-        if (plan !== undefined) queue.bringForward(plan.task);
+        if (plan === undefined) this.missed.push(deviation.event);
+        else queue.bringForward(plan.task);
         break;
       }
       case "fault":
