@@ -106,6 +106,7 @@ export class Replica {
         out.accept(event.id);
         if (this.diskSuspicion !== null) this.node.removal.refuse(event.id);
         else if (event.request.method === "anti-entropy") {
+          if (event.request.exchange !== null) this.parts.damagedRecords.recoverAgain();
           this.parts.antiEntropy.orders.onRequest(event.id, event.request);
         } else if (event.request.method === "loss.accept") {
           this.parts.recoveryDriver.acceptLoss(event.id, event.request.ranges);

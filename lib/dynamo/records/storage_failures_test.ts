@@ -206,6 +206,16 @@ Deno.test("disk: a damaged record that only a scan has found is given up if no o
   });
 });
 
+Deno.test("disk: an operator's repair asks at once for the damaged records that a scan has found", () => {
+  const bench = withDamageFound({ scrubIntervalMs: 0 });
+  const order = (id, exchange) =>
+    bench.step({ kind: "admin", id, request: { method: "anti-entropy", exchange } });
+  order(1, null);
+  assert.deepEqual(bench.calls("replica.get"), []);
+  order(2, {});
+  assert.deepEqual(afterAnswers(bench, []).seen, { type: "recovered", key: KEY, isLost: true });
+});
+
 Deno.test("disk: a sole owner replaces a damaged record by what any member still keeps", () => {
   const bench = withDamageFound({ n: 1, r: 1, w: 1 });
   const [away, ...others] = bench.calls("replica.get");
