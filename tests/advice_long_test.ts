@@ -56,6 +56,15 @@ const keysAt = async (it, id) => (await (await it.call(id, "/status")).json()).k
 const removeDisk = (it, id) => rmSync(dirname(it.kv(id)), { recursive: true });
 const filesIn = (text) => text.match(/(?<=set aside as )[^:\s]*[^:\s.]/g);
 
+async function damage(it, key, ids) {
+  await it.shell(`deno task admin export --url ${it.asked} --secret-file secret --out last.jsonl`);
+  await it.stop(...ids);
+  const address = objectAddress(key, positionOf(key));
+  for (const id of ids) await inDatabase(it.kv(id), (kv) => damageRecord(kv, address));
+  await it.startAll(undefined, ids);
+  await it.untilReady();
+}
+
 const rescue = (ids) => [
   `store-gone ${ids}`,
   /stop no node.* until `.*export .* start .* on an empty directory\. Once all .* ready.*import/,
@@ -172,12 +181,26 @@ stories(
     /repair it.* It goes on by itself/,
     (it) => it.call("n3", "/faults", { method: "DELETE" }),
   ]],
-  ["a record is damaged", async (it) => {
-    await it.stop("n3");
-    await inDatabase(it.kv("n3"), (kv) => damageRecord(kv, objectAddress("k1", positionOf("k1"))));
-    await it.start("n3");
-    await it.untilReady();
-  }, ["record-unreadable n3", /run `.*repair/, (it, next) => it.run(next, "repair")]],
+  ["a record is damaged", (it) => damage(it, "k1", ["n3"]), [
+    "record-unreadable n3",
+    /^Run `.*repair/,
+    (it, next) => it.run(next, "repair"),
+  ]],
+  ["every copy of a record is damaged", (it) => damage(it, "k2", ALL), [
+    "record-unreadable n1,n2,n3",
+    /^Run `.*repair.* If the warning stays.*import/,
+    async (it, next) => {
+      await it.run(next, "repair");
+      await it.run(next, "import", "last.jsonl");
+    },
+  ]],
+  ["such a record is read", async (it) => {
+    await damage(it, "k4", ALL);
+    await (await it.call("n1", "/kv/k4?r=3")).text();
+  }, ["record-lost n1,n2,n3", /^Run `.*import/, async (it, next, text) => {
+    match(text, /1 damaged record was given up/);
+    await it.run(next, "import", "last.jsonl");
+  }]],
   ["a store is damaged", async (it) => {
     await it.stop("n3");
     Deno.writeFileSync(it.kv("n3"), Deno.readFileSync(it.kv("n3")).fill(255, 4_096, 12_288));

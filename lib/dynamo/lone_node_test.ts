@@ -51,6 +51,7 @@ Deno.test("a node alone: a damaged record is given up, as nobody else can have i
     seen.flatMap((effect) => effect.kind === "emit" ? [effect.observation] : []),
     [{ type: "recovered", key: KEY, isLost: true }],
   );
+  assert.equal(replica.stats().counters.recovered, 0);
   assert.equal(replica.conversationsOpen, 0);
 });
 

@@ -156,8 +156,12 @@ export const STEPS = {
   "certificate-expired": () => `Check the machine's clock. ${RENEW}`,
   "certificate-not-yet-valid": () =>
     "Correct the machine's clock, or else send SIGHUP with a certificate that has begun.",
+  "record-lost": (nodes, it) =>
+    `Run ${it.admin("import --in FILE")} with your last export, or write those keys again. The ` +
+    `log names each as record-lost. To go on without them, restart ${oneByOne(nodes)}.`,
   "record-unreadable": onceAllAreIn((_, it) =>
-    `Read such a key, or run ${it.admin("repair")}: the other owners then replace the record.`
+    `Run ${it.admin("repair")}: the other owners then replace the record. If the warning stays, ` +
+    `none has a copy: run ${it.admin("import --in FILE")} with your last export.`
   ),
   "outdated-store": () =>
     "Move the file elsewhere, and keep it: it may hold the only copy of some writes. If keys " +

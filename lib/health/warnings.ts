@@ -8,6 +8,7 @@ export const WARNING_CODES = [
   "storage-failing",
   "store-gone",
   "record-unreadable",
+  "record-lost",
   "store-set-aside",
   "outdated-store",
   "ranges-lost",

@@ -20,18 +20,22 @@ export function copyWarnings({ n, r, w }: ClusterConfig, members: number): Warni
   return [{ code: "too-few-members", text }];
 }
 
-/** Warns of keys with many siblings. Without `namesKeys`, it names none of them. */
+/** Some of the keys that a warning speaks of. Without `namesKeys`, it names none of them. */
+export function forExample(keys: Iterable<string>, namesKeys: boolean): string {
+  const shown = Iterator.from(keys).take(3).map((key) => `'${key.slice(0, 60)}'`).toArray();
+  return namesKeys ? `, for example ${shown.join(", ")}` : "";
+}
+
+/** Warns of keys with many siblings. */
 export function siblingWarnings(
   { siblingsWarn }: ClusterConfig,
   crowded: readonly string[],
   namesKeys: boolean,
 ): Warning[] {
   if (crowded.length === 0) return [];
-  const shown = crowded.slice(0, 3).map((key) => `'${key.slice(0, 60)}'`).join(", ");
-  const examples = namesKeys ? `, for example ${shown}` : "";
-  const text = `${
-    plural(crowded.length, "key has", "keys have")
-  } ${siblingsWarn} siblings or more${examples}`;
+  const text = `${plural(crowded.length, "key has", "keys have")} ${siblingsWarn} siblings or more${
+    forExample(crowded, namesKeys)
+  }`;
   return [{ code: "many-siblings", text }];
 }
 

@@ -30,6 +30,7 @@ import { Host } from "./host.ts";
 import { KeyLimit } from "./key_limit.ts";
 import { type GateOptions, KvGate } from "./kv_gate.ts";
 import { lossWarnings, ownLosses } from "./loss.ts";
+import { LostRecords } from "./lost_records.ts";
 import { clusterIdsOf, openMethodsOf } from "./node_identity.ts";
 import { type ContactListener, PeerContacts } from "./peer_contacts.ts";
 import { callBack, Reachability } from "./reachability.ts";
@@ -104,6 +105,7 @@ export class NodeService {
   readonly reachability: Reachability;
   readonly readiness = new Readiness(this);
   private readonly transfers = new TransferWatch(this);
+  private readonly lostRecords = new LostRecords();
   private readonly membershipListeners = new Set<() => void>();
   private readonly closers: { close(): void }[] = [];
   private readonly startedAtMs = performance.now();
@@ -161,6 +163,7 @@ export class NodeService {
       this.meter.observe(observation);
       this.keyLimit.watch();
       this.contacts.observe(observation);
+      this.lostRecords.observe(observation);
       if (observation.type === "member") this.peers.onMembership();
     });
   }
@@ -322,6 +325,7 @@ export class NodeService {
     return [
       ...this.storageWarnings,
       ...lossWarnings(ownLosses(replica)),
+      ...this.lostRecords.warnings(this.store, namesKeys),
       ...this.keyLimit.warnings,
       ...this.options.warnings?.(namesKeys) ?? [],
       ...copyWarnings(config, this.members.length),

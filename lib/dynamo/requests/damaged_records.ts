@@ -111,7 +111,7 @@ export class DamagedRecords {
   onRecovered(key: string, isLost: boolean): void {
     this.underWay.delete(key);
     this.damaged.delete(key);
-    this.node.counters.recovered++;
+    if (!isLost) this.node.counters.recovered++;
     this.node.out.emit({ type: "recovered", key, ...(isLost ? { isLost } : {}) });
   }
 

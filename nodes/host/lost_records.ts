@@ -1,0 +1,30 @@
+/**
+ * The damaged records that this process has given up. Their keys look absent, so the node warns of each
+ * until it is stored again.
+ */
+import { type Position, positionOf } from "../../lib/dynamo/ring/position.ts";
+import type { Observation } from "../../lib/dynamo/types/observations.ts";
+import type { Warning } from "../../lib/health/warnings.ts";
+import { plural } from "../../lib/text/format.ts";
+import type { RecordStore } from "../storage/storage.ts";
+import { forExample } from "./fitness.ts";
+
+export class LostRecords {
+  private readonly lost = new Map<string, Position>();
+
+  observe(observation: Observation): void {
+    if (observation.type !== "recovered" || observation.isLost !== true) return;
+    this.lost.set(observation.key, positionOf(observation.key));
+  }
+
+  warnings(store: RecordStore, namesKeys: boolean): Warning[] {
+    const { lost } = this;
+    for (const [key, position] of lost) if (store.sizeOf(key, position) > 0) lost.delete(key);
+    if (lost.size === 0) return [];
+    const text = `${plural(lost.size, "damaged record was", "damaged records were")} given up` +
+      `${
+        forExample(lost.keys(), namesKeys)
+      }: no other owner had a copy, so such a key looks absent`;
+    return [{ code: "record-lost", text }];
+  }
+}
