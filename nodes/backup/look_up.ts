@@ -20,8 +20,6 @@ export async function lookUp(
     } catch (error) {
       if (!(error instanceof StorageError) || error.code !== "unreadable") throw error;
       versions.push(null);
-      // The core replaces a damaged record that it meets. No scan leads it there if all owners lack the key.
-      host.peer(boot.self, { method: "replica.get", key, purpose: "repair" }, () => {});
     }
   }
   return { node: boot.self, versions };

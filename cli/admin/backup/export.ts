@@ -2,7 +2,7 @@
 import { ClusterError } from "../../../cluster/client/cluster_error.ts";
 import { type Interval, isWithin } from "../../../lib/dynamo/ring/ownership.ts";
 import { versioning } from "../../../lib/dynamo/versions/versions.ts";
-import type { Shape } from "../../../lib/node_api/routes.ts";
+import type { NodeStatus, Shape } from "../../../lib/node_api/routes.ts";
 import { formatShare, plural } from "../../../lib/text/format.ts";
 import type { KeyVersions } from "../../../nodes/backup/messages.ts";
 import { showProgress } from "../../progress.ts";
@@ -20,8 +20,14 @@ export interface ExportFlags {
   readonly complete?: boolean;
 }
 
-const IN_DOUBT = "ranges are in doubt: the export lacks any writes that only the missing disks " +
-  "have. See `status`, and keep the earlier exports";
+/** Why the cluster may lack acknowledged writes, although all its members can be read. */
+function lossesOf(statuses: readonly NodeStatus[]): string[] {
+  return [
+    statuses.some(({ recovery }) => recovery.doubtful) && "ranges are in doubt",
+    statuses.some(({ warningCodes }) => warningCodes?.includes("record-lost")) &&
+    "damaged records were given up",
+  ].filter((cause) => cause !== false);
+}
 
 /** A cluster or a store. */
 interface Source {
@@ -39,13 +45,16 @@ export async function exportCluster(access: Access, flags: ExportFlags): Promise
   const { cluster, clusterId, config } = status;
   // A node that another cluster claims is exported alone, which must not pass for that cluster's backup.
   const doubts = members.length === 1 && !status.ready ? status.warnings : [];
-  const inDoubt = reached.some((member) => member.status.recovery.doubtful) ? [IN_DOUBT] : [];
+  const losses = lossesOf(reached.map((member) => member.status));
+  const lossy = losses.map((cause) =>
+    `${cause}: the export may lack acknowledged writes. See \`status\`, and keep the earlier exports`
+  );
   const claimed = reached.filter((member) => member.status.claimed);
   if (flags.complete && claimed.length > 0) {
     throw incomplete(claimed.map(({ id }) => `${id} is claimed by another cluster`));
   }
   const earlier = flags.out === "-" ? undefined : await headAt(flags.out);
-  const replaced = replacementWarnings(earlier, clusterId, inDoubt.length > 0, flags);
+  const replaced = replacementWarnings(earlier, clusterId, losses, flags);
   const settings = SETTINGS.parse(config);
   const ring = flags.partial ? await access.ask(url, "GET /ring") : null;
   const reader = new RingReader(access, members, versioning(settings.mode), flags.partial);
@@ -68,7 +77,7 @@ export async function exportCluster(access: Access, flags: ExportFlags): Promise
       { missingRanges: rangesAt(ring, reader.gaps), damagedRecords: reader.damaged };
     return {
       gaps: { unreachable, ...lacking },
-      warnings: [replaced, doubts, inDoubt, missed, missed.length > 0 ? [certain] : []].flat(),
+      warnings: [replaced, doubts, lossy, missed, missed.length > 0 ? [certain] : []].flat(),
     };
   };
   const head = { cluster, clusterId, startedAt, ...settings };
@@ -79,13 +88,13 @@ export async function exportCluster(access: Access, flags: ExportFlags): Promise
 function replacementWarnings(
   head: Head | undefined,
   clusterId: string | undefined,
-  isInDoubt: boolean,
+  [loss]: readonly string[],
   { out, complete }: ExportFlags,
 ): string[] {
-  if (complete && isInDoubt && head !== undefined) {
+  if (complete && loss !== undefined && head !== undefined) {
     throw new ClusterError(
       "failed",
-      `ranges are in doubt, and ${out} may have writes that the cluster lacks. See \`status\`, and ` +
+      `${loss}, and ${out} may have writes that the cluster lacks. See \`status\`, and ` +
         "choose another file",
     );
   }

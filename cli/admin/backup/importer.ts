@@ -43,7 +43,7 @@ export class Importer {
   ) {}
 
   async take(records: readonly KeyVersions[]): Promise<void> {
-    const copies = await this.owners.read(records);
+    const copies = await this.owners.read(records, !this.options.dryRun);
     const due = records.flatMap((record, i) => this.plan(record, copies[i] as Copies) ?? []);
     if (!this.options.dryRun) await this.owners.write(due);
   }

@@ -61,8 +61,13 @@ export class OwnerClient {
     this.ring = this.readRing();
   }
 
-  /** The copies of each record's key. Throws {@link ClusterError} if too few owners answer in time. */
-  async read(records: readonly KeyVersions[]): Promise<Copies[]> {
+  /**
+   * The copies of each record's key. Throws {@link ClusterError} if too few owners answer in time.
+   *
+   * With `mends`, an owner whose copy is damaged is sent the record. It refuses that, but then replaces its
+   * copy or gives it up, so that a later attempt can read it.
+   */
+  async read(records: readonly KeyVersions[], mends = false): Promise<Copies[]> {
     const ask = (member: NodeAddress, some: readonly KeyVersions[]) =>
       askVersions(this.access, member, some.map(({ key }) => key), this.batchTimeoutMs);
     // Stand-ins come first, so that a hint that is delivered meanwhile is found on its owner.
@@ -83,6 +88,8 @@ export class OwnerClient {
         if (held) copies.push(held);
         else refusals.set(owner.id, "it cannot read its record");
       });
+      const damaged = own.filter((_, i) => !versions[i]);
+      if (mends && damaged.length > 0) await this.offer(owner, damaged);
       return null;
     });
     for (const { refusals } of done) refusals.forEach((why, id) => this.unread.set(id, why));
@@ -96,10 +103,7 @@ export class OwnerClient {
   /** Throws {@link ClusterError} if a record does not reach its quorum in time. */
   async write(records: readonly KeyVersions[]): Promise<void> {
     const done = await this.untilQuorum(records, "is on", async (owner, own) => {
-      const answer = await askMember(this.access, owner, "POST /backup/records", {
-        body: { mode: this.mode, records: own.map(({ record }) => record) },
-        timeoutMs: this.batchTimeoutMs,
-      });
+      const answer = await this.offer(owner, own);
       if (answer instanceof ClusterError) return answer;
       for (const { index, message } of answer.refused) own[index]?.refusals.set(owner.id, message);
       if (answer.refused.some(({ code }) => code === "wrong-owner")) this.ring = this.readRing();
@@ -108,6 +112,16 @@ export class OwnerClient {
     for (const [id, reason] of done.flatMap(({ refusals }) => [...refusals])) {
       this.behind.set(id, { keys: (this.behind.get(id)?.keys ?? 0) + 1, reason });
     }
+  }
+
+  private offer(
+    owner: NodeAddress,
+    own: readonly Attempt[],
+  ): Promise<Shape<"MergeOutcome"> | ClusterError> {
+    return askMember(this.access, owner, "POST /backup/records", {
+      body: { mode: this.mode, records: own.map(({ record }) => record) },
+      timeoutMs: this.batchTimeoutMs,
+    });
   }
 
   private get batchTimeoutMs(): number {
