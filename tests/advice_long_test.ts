@@ -56,8 +56,11 @@ const keysAt = async (it, id) => (await (await it.call(id, "/status")).json()).k
 const removeDisk = (it, id) => rmSync(dirname(it.kv(id)), { recursive: true });
 const filesIn = (text) => text.match(/(?<=set aside as )[^:\s]*[^:\s.]/g);
 
+const accessTo = (it) => `--url ${it.asked} --secret-file secret`;
+const exportOf = (it) =>
+  it.shell(`deno task admin export ${accessTo(it)} --complete --out last.jsonl`);
+
 async function damage(it, key, ids) {
-  await it.shell(`deno task admin export --url ${it.asked} --secret-file secret --out last.jsonl`);
   await it.stop(...ids);
   const address = objectAddress(key, positionOf(key));
   for (const id of ids) await inDatabase(it.kv(id), (kv) => damageRecord(kv, address));
@@ -186,21 +189,42 @@ stories(
     /^Run `.*repair/,
     (it, next) => it.run(next, "repair"),
   ]],
-  ["every copy of a record is damaged", (it) => damage(it, "k2", ALL), [
+  ["every copy of a record is damaged", async (it) => {
+    await exportOf(it);
+    await damage(it, "k2", ALL);
+  }, [
     "record-unreadable n1,n2,n3",
-    /^Run `.*repair.* If the warning stays.*import/,
+    /^Run `.*repair.*\nIf the warning stays.*import/,
     async (it, next) => {
       await it.run(next, "repair");
+      await it.shell(`deno task admin import ${accessTo(it)} --in last.jsonl --dry-run`);
+      match((await exportOf(it)).stderr, /has a damaged record/, "a dry run gives nothing up");
       await it.run(next, "import", "last.jsonl");
     },
   ]],
   ["such a record is read", async (it) => {
     await damage(it, "k4", ALL);
     await (await it.call("n1", "/kv/k4?r=3")).text();
-  }, ["record-lost n1,n2,n3", /^Run `.*import/, async (it, next, text) => {
+  }, ["record-lost n1,n2,n3", /or run `.*import/, async (it, next, text) => {
     match(text, /1 damaged record was given up/);
+    match((await exportOf(it)).stderr, /^error: damaged records were given up, and last.jsonl/);
     await it.run(next, "import", "last.jsonl");
   }]],
+  ["such a record is in no export", async (it) => {
+    await it.set("n1", "latest?w=3", "value");
+    it.written.delete("latest?w=3");
+    it.written.set("latest", null);
+    await damage(it, "latest", ALL);
+  }, [
+    "record-unreadable n1,n2,n3",
+    /\nIf it still stays.* one at a time, on an empty directory\. Wait for "Healthy"/,
+    async (it) => {
+      for (const id of ALL) {
+        await it.start(id, it.empty());
+        await it.untilStatus("it is healthy", (all) => !all.some(({ grave }) => grave));
+      }
+    },
+  ]],
   ["a store is damaged", async (it) => {
     await it.stop("n3");
     Deno.writeFileSync(it.kv("n3"), Deno.readFileSync(it.kv("n3")).fill(255, 4_096, 12_288));

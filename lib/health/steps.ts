@@ -110,6 +110,18 @@ function oneByOne(nodes: readonly NodeId[]): string {
   return `${listed(nodes)}${nodes.length > 1 ? ", one at a time," : ""}`;
 }
 
+/** A record whose key is unreadable too, and that nobody else has, goes only with its disk. */
+function mendRecords(nodes: readonly NodeId[], it: Situation): string {
+  const discard = Math.min(it.asker.config.n, it.view.members.size) > 1
+    ? `start ${oneByOne(nodes)} on an empty directory. Wait for "Healthy" after each start, and ` +
+      "keep the old directory"
+    : `save the rest with ${it.admin("export --partial --out rest.jsonl")} for a new cluster`;
+  return `Run ${it.admin("repair")}: the other owners then replace the record.\n` +
+    `If the warning stays, none has a copy. Run ${it.admin("import --in FILE")} with your last ` +
+    "export, which lacks the key's later changes.\n" +
+    `If it still stays, the key is lost. To be rid of its record, ${discard}.`;
+}
+
 /** In the order of their gravity. */
 export const STEPS = {
   "store-gone": (nodes, it) =>
@@ -157,12 +169,10 @@ export const STEPS = {
   "certificate-not-yet-valid": () =>
     "Correct the machine's clock, or else send SIGHUP with a certificate that has begun.",
   "record-lost": (nodes, it) =>
-    `Run ${it.admin("import --in FILE")} with your last export, or write those keys again. The ` +
-    `log names each as record-lost. To go on without them, restart ${oneByOne(nodes)}.`,
-  "record-unreadable": onceAllAreIn((_, it) =>
-    `Run ${it.admin("repair")}: the other owners then replace the record. If the warning stays, ` +
-    `none has a copy: run ${it.admin("import --in FILE")} with your last export.`
-  ),
+    `Write those keys again, or run ${it.admin("import --in FILE")} with your last export, which ` +
+    "lacks their later changes. The log names each key as record-lost. Then restart " +
+    `${oneByOne(nodes)} if the warning stays.`,
+  "record-unreadable": onceAllAreIn(mendRecords),
   "outdated-store": () =>
     "Move the file elsewhere, and keep it: it may hold the only copy of some writes. If keys " +
     `are missing, ${storeExport("old.jsonl")} saves them for an import, which also brings ` +

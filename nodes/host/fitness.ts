@@ -33,9 +33,8 @@ export function siblingWarnings(
   namesKeys: boolean,
 ): Warning[] {
   if (crowded.length === 0) return [];
-  const text = `${plural(crowded.length, "key has", "keys have")} ${siblingsWarn} siblings or more${
-    forExample(crowded, namesKeys)
-  }`;
+  const count = plural(crowded.length, "key has", "keys have");
+  const text = `${count} ${siblingsWarn} siblings or more${forExample(crowded, namesKeys)}`;
   return [{ code: "many-siblings", text }];
 }
 

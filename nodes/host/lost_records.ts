@@ -1,6 +1,6 @@
 /**
  * The damaged records that this process has given up. Their keys look absent, so the node warns of each
- * until it is stored again.
+ * until it has stored that key again.
  */
 import { type Position, positionOf } from "../../lib/dynamo/ring/position.ts";
 import type { Observation } from "../../lib/dynamo/types/observations.ts";
@@ -13,6 +13,7 @@ export class LostRecords {
   private readonly lost = new Map<string, Position>();
 
   observe(observation: Observation): void {
+    if (observation.type === "reaped") this.lost.delete(observation.key);
     if (observation.type !== "recovered" || observation.isLost !== true) return;
     this.lost.set(observation.key, positionOf(observation.key));
   }
@@ -21,10 +22,9 @@ export class LostRecords {
     const { lost } = this;
     for (const [key, position] of lost) if (store.sizeOf(key, position) > 0) lost.delete(key);
     if (lost.size === 0) return [];
-    const text = `${plural(lost.size, "damaged record was", "damaged records were")} given up` +
-      `${
-        forExample(lost.keys(), namesKeys)
-      }: no other owner had a copy, so such a key looks absent`;
+    const count = plural(lost.size, "damaged record was", "damaged records were");
+    const examples = forExample(lost.keys(), namesKeys);
+    const text = `${count} given up${examples}. No owner had a copy, so the key may look absent`;
     return [{ code: "record-lost", text }];
   }
 }
