@@ -26,7 +26,9 @@ export function describeRun(scenario: Scenario, result: RunResult, realMs: numbe
     "",
     ...describeChecks(result.checks),
     ...describeUnproven(result),
-    ...result.missingEvents.map((event) => `the order names '${event}', which never came`),
+    ...result.missingEvents.map((event) =>
+      `the order names '${event}', which never came, or could not come at that point`
+    ),
     ...(result.checks.some(isUnused) ? ["(unused: there was nothing to check in this run)"] : []),
     "",
     `trace hash ${result.traceHash}`,
