@@ -134,18 +134,22 @@ async function assertPrint(user: Installed, examples: Example[], TMPDIR: string)
   }
 }
 
+/** The examples of a manual that is ordered as that of 0.4.0. The first of `testing.md` must fail. */
+async function runsManual(user: Installed, folder: string, TMPDIR: string): Promise<void> {
+  const page = (name: string) => join(folder, "docs", name);
+  await runsFiles(user, folder, TMPDIR);
+  const [first, ...others] = await examplesOf(page("testing.md"));
+  const [{ code: error }] = await examplesOf(page("testing.md"), "text");
+  const failing = startProgram(user, NODE, first.code, { TMPDIR });
+  assert.equal((await failing.ended).code, 1);
+  assert.ok(failing.stderr().includes(error.split("/tmp/")[0]), failing.stderr());
+  await assertPrint(user, [...others, ...await examplesOf(page("scenarios.md"))], TMPDIR);
+}
+
 export function runsExamples(user: Installed): Promise<void> {
   assert.deepEqual(examplesIn(user.files), examplesIn(PROJECT));
   // For the files of failing runs.
-  return withDirectory(async (TMPDIR) => {
-    await runsFiles(user, user.files, TMPDIR);
-    const [first, ...others] = await examplesOf("testing.md");
-    const [{ code: error }] = await examplesOf("testing.md", "text");
-    const failing = startProgram(user, NODE, first.code, { TMPDIR });
-    assert.equal((await failing.ended).code, 1);
-    assert.ok(failing.stderr().includes(error.split("/tmp/")[0]), failing.stderr());
-    await assertPrint(user, others, TMPDIR);
-  });
+  return withDirectory((TMPDIR) => runsManual(user, user.files, TMPDIR));
 }
 
 /** The programs that releases have shown run unchanged. `exports_long_test.ts` has the client's. */

@@ -101,7 +101,8 @@ async function assertKept(project: string, release: string, entry: string): Prom
   assert.deepEqual(errorsOf(project, [code]), [[]]);
 
   const values = exported.filter(isValue).map(({ name }) => name);
-  assert.notDeepEqual(values, []);
+  // That entry only replaces globals.
+  assert.equal(values.length === 0, entry === "globals");
   for (const runtime of RUNTIMES) {
     const code = `import * as all from "dynamo-simulator/${entry}";
       console.log(Object.keys(all).join("\\n"));`;
