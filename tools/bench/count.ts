@@ -19,6 +19,9 @@ import { runSimulation, type Simulation, SIMULATIONS } from "./simulations.ts";
 type Counts = ReadonlyMap<string, number>;
 
 async function countSimulation(simulation: Simulation, checkout: string): Promise<Counts> {
+  // The first run in a checkout translates its TypeScript, which would count for the short run alone.
+  const plain = [Deno.execPath(), "run", "-A", "--cached-only"];
+  await runSimulation(simulation, checkout, "short", plain);
   const deno = countedDeno(simulation.v8Flags);
   const short = await runSimulation(simulation, checkout, "short", deno);
   const long = await runSimulation(simulation, checkout, "long", deno);
