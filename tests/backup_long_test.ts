@@ -204,6 +204,24 @@ Deno.test("backup: replicas that differ or fail", async (t) => {
       await rejects(readAll(cluster, losing([first, second])), /damaged record .* no other owner/);
     });
 
+    await t.step(
+      "an import does not count its own offer to a damaged owner as a copy",
+      async () => {
+        const access = accessTo(cluster);
+        const offered = new Set();
+        const ask = async (url, route, question) => {
+          if (route === "POST /backup/records") offered.add(url);
+          const answer = await access.ask(url, route, question);
+          return route === "POST /backup/lookup" && !offered.has(url)
+            ? { ...answer, versions: [null] }
+            : answer;
+        };
+        const owners = new OwnerClient({ ask, timeoutMs: 3_000 }, await access.members(), "dvv");
+        const [{ ofOwners }] = await owners.read([MANY[1]], true);
+        deepEqual([ofOwners, offered.size], [[[], []], 2]);
+      },
+    );
+
     await t.step("an import that misses its quorum gives the cause", async () => {
       await cluster.setFaults(first, { disk: { full: true } });
       const record = { key: "key-0", siblings: [{ ...VERSION, dot: ["b", 1] as const }] };

@@ -20,13 +20,9 @@ export interface ExportFlags {
   readonly complete?: boolean;
 }
 
-/** Why the cluster may lack acknowledged writes, although all its members can be read. */
-function lossesOf(statuses: readonly NodeStatus[]): string[] {
-  return [
-    statuses.some(({ recovery }) => recovery.doubtful) && "ranges are in doubt",
-    statuses.some(({ warningCodes }) => warningCodes?.includes("record-lost")) &&
-    "damaged records were given up",
-  ].filter((cause) => cause !== false);
+interface Finished {
+  readonly gaps: Gaps;
+  readonly warnings: readonly string[];
 }
 
 /** A cluster or a store. */
@@ -35,7 +31,7 @@ interface Source {
   /** The keys in ring order, with the share that is done. */
   readonly windows: AsyncIterable<{ records: readonly KeyVersions[]; done: number }>;
   /** Is called after the last window. If it throws, the export is left without its last line. */
-  finish(): { gaps: Gaps; warnings: readonly string[] };
+  finish(): Finished | Promise<Finished>;
 }
 
 export async function exportCluster(access: Access, flags: ExportFlags): Promise<number> {
@@ -45,20 +41,18 @@ export async function exportCluster(access: Access, flags: ExportFlags): Promise
   const { cluster, clusterId, config } = status;
   // A node that another cluster claims is exported alone, which must not pass for that cluster's backup.
   const doubts = members.length === 1 && !status.ready ? status.warnings : [];
-  const losses = lossesOf(reached.map((member) => member.status));
-  const lossy = losses.map((cause) =>
-    `${cause}: the export may lack acknowledged writes. See \`status\`, and keep the earlier exports`
-  );
   const claimed = reached.filter((member) => member.status.claimed);
   if (flags.complete && claimed.length > 0) {
     throw incomplete(claimed.map(({ id }) => `${id} is claimed by another cluster`));
   }
   const earlier = flags.out === "-" ? undefined : await headAt(flags.out);
-  const replaced = replacementWarnings(earlier, clusterId, losses, flags);
+  // A refusal comes at once, and not after the whole ring was read.
+  lossWarnings(reached, earlier, flags);
+  const replaced = replacementWarnings(earlier, clusterId, flags);
   const settings = SETTINGS.parse(config);
   const ring = flags.partial ? await access.ask(url, "GET /ring") : null;
   const reader = new RingReader(access, members, versioning(settings.mode), flags.partial);
-  const finish = () => {
+  const finish = async () => {
     const unreachable = [...reader.missed.keys()].sort();
     const missed = unreachable.map((id) =>
       `${id} was not read completely: ${reader.missed.get(id)}`
@@ -71,6 +65,13 @@ export async function exportCluster(access: Access, flags: ExportFlags): Promise
           "keys. Keep it, and choose another file",
       );
     }
+    // A loss may have happened while the ring was read. For a member that has gone, its first status counts.
+    const latest = await Promise.all(
+      reached.map((member) =>
+        access.ask(member.url, "GET /status").then((status) => ({ status }), () => member)
+      ),
+    );
+    const lossy = lossWarnings([...reached, ...latest], earlier, flags);
     const certain = `only writes with W of ${missed.length + 1} or more are certain to be in the ` +
       `export (the cluster's W is ${config.w})`;
     const lacking = ring &&
@@ -84,20 +85,35 @@ export async function exportCluster(access: Access, flags: ExportFlags): Promise
   return await writeExport({ head, windows: reader.windows(), finish }, flags);
 }
 
+/** The cluster may lack acknowledged writes, although all its members can be read. */
+function lossWarnings(
+  members: readonly { readonly status: NodeStatus }[],
+  earlier: Head | undefined,
+  { out, complete }: ExportFlags,
+): string[] {
+  const causes = [
+    members.some(({ status }) => status.recovery.doubtful) && "ranges are in doubt",
+    members.some(({ status }) => status.warningCodes?.includes("record-lost")) &&
+    "damaged records were given up",
+  ].filter((cause) => cause !== false);
+  if (complete && earlier !== undefined && causes.length > 0) {
+    throw new ClusterError(
+      "failed",
+      `${causes[0]}, and ${out} may have writes that the cluster lacks. See \`status\`, and ` +
+        "choose another file",
+    );
+  }
+  return causes.map((cause) =>
+    `${cause}: the export may lack acknowledged writes. See \`status\`, and keep the earlier exports`
+  );
+}
+
 /** Nodes that all start without their volumes found an empty cluster, whose export is complete too. */
 function replacementWarnings(
   head: Head | undefined,
   clusterId: string | undefined,
-  [loss]: readonly string[],
   { out, complete }: ExportFlags,
 ): string[] {
-  if (complete && loss !== undefined && head !== undefined) {
-    throw new ClusterError(
-      "failed",
-      `${loss}, and ${out} may have writes that the cluster lacks. See \`status\`, and ` +
-        "choose another file",
-    );
-  }
   const earlier = head?.clusterId;
   if (earlier === undefined || clusterId === undefined || earlier === clusterId) return [];
   const whose = `an export of the cluster with the id ${earlier}, and this one has ${clusterId}`;
@@ -131,7 +147,7 @@ export async function writeExport(source: Source, { out, json }: ExportFlags): P
       if (taken.stderr) continue;
       showProgress(`exporting: ${formatShare(done)}, ${plural(text.keys, "key")}`);
     }
-    const finished = source.finish();
+    const finished = await source.finish();
     await write(text.end(finished.gaps));
     return finished;
   });

@@ -43,6 +43,8 @@ interface Case {
   readonly claimed?: boolean;
   readonly flags?: Omit<ExportFlags, "out">;
   readonly hasSecret?: boolean;
+  /** The answer to every request for the status but the first. */
+  readonly later?: (status: object) => Promise<object>;
 }
 
 /** Exports a cluster of which only n1 answers. */
@@ -69,6 +71,7 @@ async function exported(out: string, given: Case = {}) {
     antiEntropy: { ready: true },
     warnings: ["it is claimed"],
   };
+  let asked = 0;
   const access = {
     timeoutMs: members.timeoutMs,
     members() {
@@ -77,7 +80,7 @@ async function exported(out: string, given: Case = {}) {
     },
     ask: (url: string, route: "GET /status", question = {}) =>
       url === "http://n1" && route === "GET /status"
-        ? Promise.resolve(status)
+        ? asked++ > 0 && given.later ? given.later(status) : Promise.resolve(status)
         : members.ask(url, route, question),
   };
   using seen = capturing();
@@ -142,6 +145,17 @@ Deno.test("export: --complete fails without a member, or for a node that another
     });
     await rejects(exported(out, { flags, ready: false, claimed: true }), /complete: n1 is claimed/);
     deepEqual([namesIn(directory), await Deno.readTextFile(out)], [["file"], earlier]);
+  }));
+
+Deno.test("export: --complete keeps the earlier file if a record is lost meanwhile", () =>
+  withDirectory(async (directory) => {
+    const [out, flags] = [`${directory}/file`, { complete: true }];
+    const later = (status) => Promise.resolve({ ...status, warningCodes: ["record-lost"] });
+    match((await exported(out, { flags, later })).stderr, /^warning: damaged records were given/);
+    const earlier = await Deno.readTextFile(out);
+    await rejects(exported(out, { flags, later }), /given up, and .* may have writes/);
+    deepEqual([namesIn(directory), await Deno.readTextFile(out)], [["file"], earlier]);
+    equal((await exported(out, { flags, later: () => Promise.reject(DOWN) })).stderr, "");
   }));
 
 Deno.test("export: a file is private, and is synced before and after it gets its name", () =>

@@ -64,8 +64,8 @@ export class OwnerClient {
   /**
    * The copies of each record's key. Throws {@link ClusterError} if too few owners answer in time.
    *
-   * With `mends`, an owner whose copy is damaged is sent the record. It refuses that, but then replaces its
-   * copy or gives it up, so that a later attempt can read it.
+   * With `mends`, an owner whose copy is damaged is sent the record. It then replaces its copy or
+   * gives it up, so that a later attempt can read it. Such a copy counts as empty: it may be the one sent.
    */
   async read(records: readonly KeyVersions[], mends = false): Promise<Copies[]> {
     const ask = (member: NodeAddress, some: readonly KeyVersions[]) =>
@@ -80,13 +80,15 @@ export class OwnerClient {
       this.unread.set(member.id, versions.message);
       return [];
     }));
+    const mended = new Set<string>();
     const done = await this.untilQuorum(records, "was read from", async (owner, own) => {
       const versions = await ask(owner, own.map(({ record }) => record));
       if (versions instanceof ClusterError) return versions;
-      own.forEach(({ copies, refusals }, i) => {
-        const held = versions[i];
-        if (held) copies.push(held);
-        else refusals.set(owner.id, "it cannot read its record");
+      own.forEach(({ record, copies, refusals }, i) => {
+        const [held, place] = [versions[i], `${owner.id} ${record.key}`];
+        if (held) return void copies.push(mended.has(place) ? [] : held);
+        refusals.set(owner.id, "it cannot read its record");
+        if (mends) mended.add(place);
       });
       const damaged = own.filter((_, i) => !versions[i]);
       if (mends && damaged.length > 0) await this.offer(owner, damaged);
