@@ -115,8 +115,9 @@ function mendRecords(nodes: readonly NodeId[], it: Situation): string {
   const discard = Math.min(it.asker.config.n, it.view.members.size) > 1
     ? `start ${oneByOne(nodes)} on an empty directory. Wait for "Healthy" after each start, and ` +
       "keep the old directory"
-    : `save the rest with ${it.admin("export --partial --out rest.jsonl")} for a new cluster`;
-  return `Run ${it.admin("repair")}: the other owners then replace the record.\n` +
+    : `run ${it.admin("export --partial --out rest.jsonl")}, start all nodes on empty ` +
+      "directories, and import that file. Keep the old directories";
+  return `Run ${it.admin("repair")}: other owners that have a copy then replace the record.\n` +
     `If the warning stays, none has a copy. Run ${it.admin("import --in FILE")} with your last ` +
     "export, which lacks the key's later changes.\n" +
     `If it still stays, the key is lost. To be rid of its record, ${discard}.`;
@@ -170,7 +171,7 @@ export const STEPS = {
     "Correct the machine's clock, or else send SIGHUP with a certificate that has begun.",
   "record-lost": (nodes, it) =>
     `Write those keys again, or run ${it.admin("import --in FILE")} with your last export, which ` +
-    "lacks their later changes. The log names each key as record-lost. Then restart " +
+    "lacks their later changes. The log names each key. Then restart " +
     `${oneByOne(nodes)} if the warning stays.`,
   "record-unreadable": onceAllAreIn(mendRecords),
   "outdated-store": () =>

@@ -132,6 +132,7 @@ export class ChangeLog {
   }
 
   private look(): void {
+    this.node.lostRecords.forgetStored(this.node.store);
     const { replica, uptimeMs } = this.node;
     this.lookAtStorage();
     this.lookAtTransfers();

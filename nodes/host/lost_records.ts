@@ -13,18 +13,23 @@ export class LostRecords {
   private readonly lost = new Map<string, Position>();
 
   observe(observation: Observation): void {
-    if (observation.type === "reaped") this.lost.delete(observation.key);
     if (observation.type !== "recovered" || observation.isLost !== true) return;
     this.lost.set(observation.key, positionOf(observation.key));
   }
 
+  /** Must be called often: a key that is stored again may soon be deleted and reaped. */
+  forgetStored(store: RecordStore): void {
+    for (const [key, at] of this.lost) if (store.sizeOf(key, at) > 0) this.lost.delete(key);
+  }
+
   warnings(store: RecordStore, namesKeys: boolean): Warning[] {
     const { lost } = this;
-    for (const [key, position] of lost) if (store.sizeOf(key, position) > 0) lost.delete(key);
+    this.forgetStored(store);
     if (lost.size === 0) return [];
     const count = plural(lost.size, "damaged record was", "damaged records were");
     const examples = forExample(lost.keys(), namesKeys);
-    const text = `${count} given up${examples}. No owner had a copy, so the key may look absent`;
+    const text =
+      `${count} given up${examples}. No owner had a readable copy, so such a key may look absent`;
     return [{ code: "record-lost", text }];
   }
 }

@@ -105,7 +105,7 @@ export class NodeService {
   readonly reachability: Reachability;
   readonly readiness = new Readiness(this);
   private readonly transfers = new TransferWatch(this);
-  private readonly lostRecords = new LostRecords();
+  readonly lostRecords = new LostRecords();
   private readonly membershipListeners = new Set<() => void>();
   private readonly closers: { close(): void }[] = [];
   private readonly startedAtMs = performance.now();
