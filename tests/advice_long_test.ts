@@ -5,11 +5,8 @@
 import { deepEqual, doesNotMatch, match } from "node:assert/strict";
 import { cpSync, rmSync } from "node:fs";
 import { dirname } from "node:path";
-import { positionOf } from "../lib/dynamo/ring/position.ts";
 import { STEPS } from "../lib/health/steps.ts";
 import { DAY_MS, makeCertificate } from "../nodes/rpc/testing/make_certificate.ts";
-import { objectAddress } from "../nodes/storage/format/record_address.ts";
-import { damageRecord, inDatabase } from "../nodes/storage/testing/kv_files_under_test.ts";
 import { AdvisedCluster, ALL, SECRET } from "./advised_cluster.ts";
 import { withDirectory } from "./live_cluster.ts";
 import { until } from "./until.ts";
@@ -55,18 +52,6 @@ function stories(name, origin, found, ...all) {
 const keysAt = async (it, id) => (await (await it.call(id, "/status")).json()).keys;
 const removeDisk = (it, id) => rmSync(dirname(it.kv(id)), { recursive: true });
 const filesIn = (text) => text.match(/(?<=set aside as )[^:\s]*[^:\s.]/g);
-
-const accessTo = (it) => `--url ${it.asked} --secret-file secret`;
-const exportOf = (it) =>
-  it.shell(`deno task admin export ${accessTo(it)} --complete --out last.jsonl`);
-
-async function damage(it, key, ids) {
-  await it.stop(...ids);
-  const address = objectAddress(key, positionOf(key));
-  for (const id of ids) await inDatabase(it.kv(id), (kv) => damageRecord(kv, address));
-  await it.startAll(undefined, ids);
-  await it.untilReady();
-}
 
 const rescue = (ids) => [
   `store-gone ${ids}`,
@@ -184,37 +169,37 @@ stories(
     /repair it.* It goes on by itself/,
     (it) => it.call("n3", "/faults", { method: "DELETE" }),
   ]],
-  ["a record is damaged", (it) => damage(it, "k1", ["n3"]), [
+  ["a record is damaged", (it) => it.damage("k1", ["n3"]), [
     "record-unreadable n3",
     /^Run `.*repair/,
     (it, next) => it.run(next, "repair"),
   ]],
   ["every copy of a record is damaged", async (it) => {
-    await exportOf(it);
-    await damage(it, "k2", ALL);
+    await it.backUp();
+    await it.damage("k2", ALL);
   }, [
     "record-unreadable n1,n2,n3",
     /^Run `.*repair.*\nIf the warning stays.*import/,
     async (it, next) => {
       await it.run(next, "repair");
-      await it.shell(`deno task admin import ${accessTo(it)} --in last.jsonl --dry-run`);
-      match((await exportOf(it)).stderr, /has a damaged record/, "a dry run gives nothing up");
+      await it.admin("import --in last.jsonl --dry-run");
+      match((await it.backUp()).stderr, /has a damaged record/, "a dry run gives nothing up");
       await it.run(next, "import", "last.jsonl");
     },
   ]],
   ["such a record is read", async (it) => {
-    await damage(it, "k4", ALL);
+    await it.damage("k4", ALL);
     await (await it.call("n1", "/kv/k4?r=3")).text();
   }, ["record-lost n1,n2,n3", /or run `.*import/, async (it, next, text) => {
     match(text, /1 damaged record was given up/);
-    match((await exportOf(it)).stderr, /^error: damaged records were given up, and last.jsonl/);
+    match((await it.backUp()).stderr, /^error: damaged records were given up, and last.jsonl/);
     await it.run(next, "import", "last.jsonl");
   }]],
   ["such a record is in no export", async (it) => {
     await it.set("n1", "latest?w=3", "value");
     it.written.delete("latest?w=3");
     it.written.set("latest", null);
-    await damage(it, "latest", ALL);
+    await it.damage("latest", ALL);
   }, [
     "record-unreadable n1,n2,n3",
     /\nIf it still stays.* one at a time, on an empty directory\. Wait for "Healthy"/,

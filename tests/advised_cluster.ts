@@ -1,10 +1,13 @@
 /** Nodes that are started by hand, an operator's shell, and the list of the acknowledged writes. */
 import { deepEqual, equal } from "node:assert/strict";
 import { fileURLToPath } from "node:url";
+import { positionOf } from "../lib/dynamo/ring/position.ts";
 import type { Finding } from "../lib/health/findings.ts";
 import { quoted } from "../lib/text/command.ts";
 import { directFetch } from "../nodes/client/direct_fetch.ts";
 import { reload, start, type Started } from "../nodes/process/node_under_test.ts";
+import { objectAddress } from "../nodes/storage/format/record_address.ts";
+import { damageRecord, inDatabase } from "../nodes/storage/testing/kv_files_under_test.ts";
 import { freePorts } from "../nodes/system/ports.ts";
 import { until } from "./until.ts";
 
@@ -103,6 +106,19 @@ export class AdvisedCluster {
     const output = await new Deno.Command("sh", { args, cwd: this.directory }).output();
     const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
     return { code: output.code, stdout: text(output.stdout), stderr: text(output.stderr) };
+  }
+
+  admin = (words: string) =>
+    this.shell(`deno task admin ${words} --url ${this.asked} --secret-file secret`);
+  backUp = () => this.admin("export --complete --out last.jsonl");
+
+  /** Flips a bit of the key's record on these nodes, while they are stopped. */
+  async damage(key: string, ids: string[]): Promise<void> {
+    await this.stop(...ids);
+    const address = objectAddress(key, positionOf(key));
+    for (const id of ids) await inDatabase(this.kv(id), (kv) => damageRecord(kv, address));
+    await this.startAll(undefined, ids);
+    await this.untilReady();
   }
 
   /** Runs the command in backticks that has these words, on the store `file`. It must succeed. */

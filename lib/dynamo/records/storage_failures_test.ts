@@ -208,7 +208,7 @@ Deno.test("disk: a damaged record that only a scan has found is given up if no o
 
 Deno.test("disk: an operator's repair asks at once for the damaged records that a scan has found", () => {
   const bench = withDamageFound({ scrubIntervalMs: 0 });
-  const order = (id, exchange) =>
+  const order = (id: number, exchange: object | null) =>
     bench.step({ kind: "admin", id, request: { method: "anti-entropy", exchange } });
   order(1, null);
   assert.deepEqual(bench.calls("replica.get"), []);
