@@ -15,6 +15,9 @@ export function readJson(...parts: string[]) {
   return JSON.parse((path.endsWith(".br") ? brotliDecompressSync(bytes) : bytes).toString());
 }
 
+/** Kinds that no recorded release has yet. */
+const UNRELEASED = ["stage.json.br"];
+
 let recording: Promise<string> | undefined;
 
 async function recordThisVersion(): Promise<string> {
@@ -34,7 +37,7 @@ export function testEach(
   test: (dir: string) => void | Promise<void>,
 ): void {
   const found = releases().filter((release) => existsSync(join(FIXTURES, release, file)));
-  assert.ok(found.length > 0 || file in RECORDS, `no release has ${file}`);
+  assert.ok(found.length > 0 || UNRELEASED.includes(file), `no release has ${file}`);
   for (const release of found) {
     Deno.test(`${release}: ${title}`, () => test(join(FIXTURES, release)));
   }
