@@ -34,6 +34,9 @@ export async function readScenarioFile(
     // `--scenario` runs on real processes, where no trace repeats.
     const note = flag === "replay" ? releaseNote(file) : null;
     if (note !== null) writeAll(Deno.stderr, `warning: ${note}\n`);
+    if (flag === "scenario" && scenario.knobs !== undefined) {
+      writeAll(Deno.stderr, "warning: knobs have no effect on real processes\n");
+    }
     warnOfUnused(scenario);
     return scenario;
   } catch (error) {

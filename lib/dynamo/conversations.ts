@@ -100,8 +100,6 @@ interface Members {
 const NEWEST = 1 / 8;
 /** A peer is late when it is silent this many times longer than usual. */
 const LATE_FACTOR = 4;
-/** With more bytes of values under way, background work begins nothing new. */
-const BACKGROUND_BYTES_MAX = 32 * 1_048_576;
 
 export class Conversations implements PeerView {
   private readonly open = new IdTable<Conversation>();
@@ -110,11 +108,11 @@ export class Conversations implements PeerView {
   /** Of all values that open conversations have sent or received. */
   bytes = 0;
 
-  constructor(private readonly membership: Members) {}
+  constructor(private readonly membership: Members, private readonly bytesMax: number) {}
 
   /** Whether background work may begin to send another record. */
   get hasRoom(): boolean {
-    return this.bytes < BACKGROUND_BYTES_MAX;
+    return this.bytes < this.bytesMax;
   }
 
   get size(): number {

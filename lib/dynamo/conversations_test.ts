@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { Conversations } from "./conversations.ts";
+import { KNOBS } from "./types/knobs.ts";
 
 const MEBIBYTE = 1_048_576;
 const SELF = { kind: "self" } as const;
@@ -9,7 +10,7 @@ function membersIn(era: number, isActive = (_: string) => true) {
 }
 
 function opened(membership = membersIn(0)) {
-  const conversations = new Conversations(membership);
+  const conversations = new Conversations(membership, KNOBS.backgroundBytesMax);
   const conversation = conversations.add({ id: 1, kind: "test" }, SELF);
   return { conversations, conversation };
 }
@@ -47,9 +48,9 @@ Deno.test("conversations: what was read two eras ago is outdated", () => {
   assert.equal(conversations.hasOutdated(1), false);
   membership.era = 6;
   assert.equal(conversations.hasOutdated(1), true);
-  assert.equal(new Conversations(membersIn(1)).isOutdated(), false);
+  assert.equal(new Conversations(membersIn(1), KNOBS.backgroundBytesMax).isOutdated(), false);
   assert.equal(
-    new Conversations(membersIn(2)).isOutdated(),
+    new Conversations(membersIn(2), KNOBS.backgroundBytesMax).isOutdated(),
     true,
     "without an era it is the first",
   );

@@ -29,12 +29,14 @@ import type { Boot } from "./types/boot.ts";
 import type { ClusterConfig } from "./types/config.ts";
 import { MICROS_PER_MS, type NodeId } from "./types/ids.ts";
 import type { InitialClusterConfig } from "./types/initial_config.ts";
+import { KNOBS, type Knobs } from "./types/knobs.ts";
 import type { Random } from "./types/random.ts";
 import { Deadlines } from "./util/deadlines.ts";
 import { type Versioning, versioning } from "./versions/versions.ts";
 
 export class NodeContext {
   readonly config: ClusterConfig;
+  readonly knobs: Knobs;
   readonly self: NodeId;
   readonly membership: Membership;
   readonly registry: Registry;
@@ -42,7 +44,7 @@ export class NodeContext {
   readonly out = new Outbox();
   readonly conversations: Conversations;
   readonly deadlines = new Deadlines<Due>();
-  readonly forwards = new KnownForwards();
+  readonly forwards: KnownForwards;
   readonly records: LocalRecords;
   readonly hints: HintBook;
   readonly detector: FailureDetector;
@@ -59,7 +61,7 @@ export class NodeContext {
   incarnation: number;
   readonly counters = newCounters();
   readonly actors: Actors;
-  readonly calls: Calls = new Calls(this);
+  readonly calls: Calls;
   readonly hedges: Hedges = new Hedges(this);
   readonly liveness: Liveness = new Liveness(this);
   readonly ownership: LocalOwnership = new LocalOwnership(this);
@@ -72,9 +74,12 @@ export class NodeContext {
     rules: Versioning | undefined,
   ) {
     this.config = initialConfig.config;
+    const knobs = this.knobs = boot.knobs ?? KNOBS;
     this.self = boot.self;
+    this.calls = new Calls(this);
+    this.forwards = new KnownForwards(knobs.forwardsMax);
     this.membership = new Membership(initialConfig, boot.self, boot.membership);
-    this.conversations = new Conversations(this.membership);
+    this.conversations = new Conversations(this.membership, knobs.backgroundBytesMax);
     this.lives = new PeerLives(boot.membership?.peers);
     this.recovery = new Recovery(boot, initialConfig, this.membership);
     this.registry = new Registry(this, this.membership);
@@ -84,9 +89,9 @@ export class NodeContext {
     this.versioning = rules ?? versioning(initialConfig.config.mode);
     this.hints = new HintBook(boot.hints ?? [], initialConfig.config.hintsMax);
     this.detector = new FailureDetector(initialConfig.config);
-    this.trees = new TreeKeeper(this.ring, boot.self);
-    const { antiEntropyIntervalMs } = initialConfig.config;
-    this.tombstones = new TombstoneWatch(antiEntropyIntervalMs !== 0 ? this.trees : null);
+    this.trees = new TreeKeeper(this.ring, boot.self, knobs.pageRecords);
+    const trees = this.config.antiEntropyIntervalMs !== 0 ? this.trees : null;
+    this.tombstones = new TombstoneWatch(trees, knobs.watchedMax);
     this.disk = new DiskLatency(initialConfig.config.storageSlowMs * MICROS_PER_MS);
     this.records = new LocalRecords(this.versioning, initialConfig.config, this);
     this.removal = new Removal(this);

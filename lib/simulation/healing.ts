@@ -7,7 +7,7 @@
  */
 import { MerkleTree, NOTHING, recordDigest } from "../dynamo/repair/merkle.ts";
 import { positionOf } from "../dynamo/ring/position.ts";
-import { PAST_MAX, pastOf, type Siblings } from "../dynamo/versions/versions.ts";
+import { pastOf, type Siblings } from "../dynamo/versions/versions.ts";
 import { isLostWithRecord } from "./world/disk_damage.ts";
 import type { Machine } from "./world/machine.ts";
 import { runningOf } from "./world/running.ts";
@@ -67,7 +67,7 @@ export function tombstonesLeft(world: World, keys: Iterable<string>): string[] {
 export function longPasts(world: World, keys: Iterable<string>): string[] {
   return [...keys].filter((key) =>
     holdingsOf(world, key).some(({ siblings }) =>
-      (siblings ?? []).some((version) => pastOf(version) >= PAST_MAX)
+      (siblings ?? []).some((version) => pastOf(version) >= world.knobs.pastMax)
     )
   );
 }

@@ -70,36 +70,25 @@ const TUNED: Readonly<Record<string, readonly string[]>> = {
   "gossip/failure_detector.ts": ["let i = 0; i < 60;", "let high = 100;"],
   "gossip/gossip_core.ts": ["this.states.get(this.self)?.heartbeat ?? 0"],
   "gossip/gossip_driver.ts": ["JITTER_PERCENT = 20", "private livesSavedAt: Micros = 0;"],
-  "membership/membership_acts.ts": [
-    "TICK_MS = 50",
-    "private plans = 0;",
-    "version: entry.version + 1",
-  ],
+  "membership/membership_acts.ts": ["private plans = 0;", "version: entry.version + 1"],
   "membership/membership_difference.ts": ["ERA_PART = 0"],
-  "membership/orphaned_replicas.ts": [
-    "PAGE_RECORDS = 256",
-    "private lookedAt: Micros = 0;",
-    "private lookedIn = 0;",
-  ],
-  "membership/range_receiver.ts": ["PAGE_KEYS = 512"],
+  "membership/orphaned_replicas.ts": ["private lookedAt: Micros = 0;", "private lookedIn = 0;"],
   "membership/planned_tokens.ts": ["{ position, owner, epoch: 1 }"],
-  "membership/registry.ts": ["TOLD_MAX = 64", "private revision = 0;"],
+  "membership/registry.ts": ["private revision = 0;"],
   "membership/epochs.ts": ["(ring.n + 1) * UNHEARD_MAX"],
   "membership/membership_plan.ts": [
     "starts.map((start) => ({ start, owners: [], epoch: 1 }))",
     "(membership.entry(id)?.version ?? 0) + 1",
   ],
-  "context/calls.ts": ["DEADLINES_SWEEP_MIN = 1_024", "this.sweepAbove = Math.max("],
+  "context/calls.ts": ["this.sweepAbove = Math.max("],
   "context/liveness.ts": ["DOUBTS_PER_PATIENCE = 50", "SILENCES_PER_PATIENCE = 5"],
   "outbox.ts": ["now: Micros = 0;", "private lastId = 0;"],
   "recovery/lives.ts": ["INCARNATION_MAX = 33_554_432", "WITNESSES_MAX = 16"],
-  "recovery/recovery_driver.ts": ["TICK_MS = 250"],
   "replica.ts": ["OVERDUE_US = 50", "REST_MS = 1_000", "boot.idsFrom ?? 0"],
-  "records/local_records.ts": ["WORKS_KEPT = 64", "WORKS_KEPT + 2 * this.worksBusy"],
-  "repair/exchange.ts": ["NODES_PER_CALL = 64", "private level = 0;", "private depth = 0;"],
+  "records/local_records.ts": ["this.owner.knobs.worksKept + 2 * this.worksBusy"],
+  "repair/exchange.ts": ["private level = 0;", "private depth = 0;"],
   "repair/exchange_turns.ts": ["private turn = 0;"],
   "repair/leaf_check.ts": ["scan = 0;"],
-  "repair/leaf_scans.ts": ["PAGE_KEYS = 512"],
   "repair/merkle.ts": [
     "CHANGES_PER_CHECK = 8",
     "% CHANGES_PER_CHECK !== 0",
@@ -107,15 +96,8 @@ const TUNED: Readonly<Record<string, readonly string[]>> = {
     "{ length: DEPTH_MAX + 2 }",
     "words ??= new Int32Array(2 *",
   ],
-  "repair/reap_answers.ts": ["TIMEOUTS_WATCHED = 64"],
-  "repair/reaping.ts": [
-    "PAGE_RECORDS = 256",
-    "PAGES_PER_LOOK = 64",
-    "ROUND_KEYS = 256",
-    "ROUNDS_MAX = 64",
-    "private pagesLeft = 0;",
-  ],
-  "repair/tree_keeper.ts": ["PAGE_RECORDS = 256", "Math.max(1, count / 64)"],
+  "repair/reaping.ts": ["private pagesLeft = 0;"],
+  "repair/tree_keeper.ts": ["Math.max(1, count / 64)"],
   "requests/forward_driver.ts": ["private sent = 0;"],
   "util/event_queue.ts": [
     "CAPACITY_MIN = 64",
@@ -124,7 +106,7 @@ const TUNED: Readonly<Record<string, readonly string[]>> = {
     "private lastSequence = 0;",
   ],
   "util/id_table.ts": ["this.ids.length - (this.ids.length >> 2)"],
-  "versions/versions.ts": ["PAST_MAX = 32"],
+  "types/knobs.ts": [": "],
 };
 
 /** Without a mistake elsewhere nothing changes when these are missing. */
@@ -157,11 +139,11 @@ const SWEEPS: Readonly<Record<string, readonly string[]>> = {
   "context/calls.ts": [
     "this.node.deadlines.size > this.sweepAbove",
     "2 * this.node.deadlines.size",
-    "this.sweepAbove = Math.max(DEADLINES_SWEEP_MIN, 2 * this.node.deadlines.size);",
+    "this.sweepAbove = Math.max(this.node.knobs.deadlinesSweepMin, 2 * this.node.deadlines.size);",
   ],
   "records/local_records.ts": [
-    "this.works.size >= WORKS_KEPT + 2 * this.worksBusy",
-    "WORKS_KEPT + 2 * this.worksBusy",
+    "this.works.size >= this.owner.knobs.worksKept + 2 * this.worksBusy",
+    "this.owner.knobs.worksKept + 2 * this.worksBusy",
     "2 * this.worksBusy",
   ],
   "requests/forward_core.ts": ["incarnation !== floor"],
@@ -275,7 +257,10 @@ export const EQUIVALENTS: readonly Equivalent[] = [
     code,
     reason: "A microsecond more or less of a day.",
   })),
-  ...["this.rounds.length >= ROUNDS_MAX", "this.found.size >= ROUND_KEYS"].map((code) => ({
+  ...[
+    "this.rounds.length >= node.knobs.reapRoundsMax",
+    "this.found.size >= this.node.knobs.reapRoundKeys",
+  ].map((code) => ({
     file: "repair/reaping.ts",
     code,
     reason: "One round or key more is as good.",

@@ -9,20 +9,20 @@ import type { PeerRequest, RequestOf } from "../types/peer_messages.ts";
 import type { Deadlines } from "../util/deadlines.ts";
 import { requestBytes } from "../versions/message_bytes.ts";
 
-/** Deadlines of conversations long over are swept out when their number has doubled, from here on. */
-const DEADLINES_SWEEP_MIN = 1_024;
-
 interface Context {
   readonly config: ClusterConfig;
+  readonly knobs: { readonly deadlinesSweepMin: number };
   readonly out: Outbox;
   readonly conversations: Conversations;
   readonly deadlines: Deadlines<Due>;
 }
 
 export class Calls {
-  private sweepAbove = DEADLINES_SWEEP_MIN;
+  private sweepAbove: number;
 
-  constructor(private readonly node: Context) {}
+  constructor(private readonly node: Context) {
+    this.sweepAbove = node.knobs.deadlinesSweepMin;
+  }
 
   send(conversation: Conversation, to: NodeId, request: PeerRequest, timeoutMs: number): number {
     const id = this.node.out.call(to, request, timeoutMs);
@@ -73,6 +73,6 @@ export class Calls {
     this.node.deadlines.keep((due) =>
       !("conversation" in due) || this.node.conversations.get(due.conversation) !== undefined
     );
-    this.sweepAbove = Math.max(DEADLINES_SWEEP_MIN, 2 * this.node.deadlines.size);
+    this.sweepAbove = Math.max(this.node.knobs.deadlinesSweepMin, 2 * this.node.deadlines.size);
   }
 }

@@ -15,7 +15,7 @@ import {
   type PartDigests,
   partDigestsOf,
 } from "../membership/membership_difference.ts";
-import { type Afterwards, TOLD_MAX } from "../membership/registry.ts";
+import type { Afterwards } from "../membership/registry.ts";
 import type { NodeContext } from "../node_context.ts";
 import { type Micros, MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { Life, LifeStatus } from "../types/life.ts";
@@ -48,9 +48,6 @@ const SEEDS = 3;
 const SEED_EVERY = 10;
 /** Rounds come earlier by up to half of this share of the interval, so that nodes do not gossip in step. */
 const JITTER_PERCENT = 20;
-
-/** How often the write counts of peers are made durable. */
-const LIVES_SAVED_EVERY_MS = 60_000;
 
 /** Hears what peers remember of this node. */
 interface OwnLifeListener {
@@ -155,7 +152,7 @@ export class GossipDriver {
    */
   private saveLives(): void {
     const { now } = this.node.out;
-    const isTime = now - this.livesSavedAt >= LIVES_SAVED_EVERY_MS * MICROS_PER_MS;
+    const isTime = now - this.livesSavedAt >= this.node.knobs.livesSavedEveryMs * MICROS_PER_MS;
     if (!isTime || !this.node.lives.isBehind) return;
     this.livesSavedAt = now;
     this.node.registry.save();
@@ -188,11 +185,11 @@ export class GossipDriver {
   }
 
   /**
-   * Begins a round with each of these peers, at most the first {@link TOLD_MAX}. This node may be
+   * Begins a round with each of these peers, at most the first `toldMax`. This node may be
    * switched off soon, so it does not ask first whether they know the same as it does.
    */
   compareWith(peers: readonly NodeId[]): void {
-    for (const peer of peers.slice(0, TOLD_MAX)) {
+    for (const peer of peers.slice(0, this.node.knobs.toldMax)) {
       this.openWithDigest(peer);
       this.node.counters.gossipRounds++;
     }

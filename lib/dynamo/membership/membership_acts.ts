@@ -17,8 +17,6 @@ import type { RegisterWriter } from "./register_writer.ts";
 
 /** Plans that may wait for a commit; past it the oldest is forgotten. */
 const DRAFTS_MAX = 16;
-/** How often moves are looked at while there are any, ms. */
-const TICK_MS = 50;
 
 export class MembershipActs {
   private readonly drafts = new Map<string, Draft>();
@@ -200,7 +198,7 @@ export class MembershipActs {
 
   private schedule(): void {
     const { node } = this;
-    this.tickDueAt = node.out.now + TICK_MS * MICROS_PER_MS;
+    this.tickDueAt = node.out.now + node.knobs.moveTickMs * MICROS_PER_MS;
     node.deadlines.add(this.tickDueAt, { kind: "membership" });
   }
 

@@ -17,13 +17,10 @@ import type { PeerReply } from "../types/peer_messages.ts";
 import type { KeyDigest, KeyPlace, StoredRecord } from "../types/records.ts";
 import type { Siblings } from "../versions/versions.ts";
 
-const PAGE_RECORDS = 256;
 /** While clients need the disk, at most one page in this time, ms. */
 const BUSY_PAGE_MS = 250;
-/** Keys in one question. */
-const KEYS_MAX = 256;
-/** Copies of ended hints that wait for their question. A scan finds any further ones. */
-const DELIVERED_MAX = 4 * KEYS_MAX;
+/** So many pages of copies of ended hints wait for their question. A scan finds any further ones. */
+const DELIVERED_PAGES = 4;
 
 /** One page's question to one owner. */
 export class OrphanCall {
@@ -105,7 +102,7 @@ export class OrphanedReplicas {
   onHintDone(key: string, siblings: Siblings): void {
     if (siblings.length === 0 || !this.node.ownership.isForeign(key)) return;
     if (this.isClean) this.isAfterMove = false;
-    if (this.delivered.size >= DELIVERED_MAX) this.isDirty = true;
+    if (this.delivered.size >= DELIVERED_PAGES * this.node.knobs.pageRecords) this.isDirty = true;
     else this.delivered.set(key, this.copyOf({ key, siblings }, this.node.membership.era));
   }
 
@@ -149,7 +146,7 @@ export class OrphanedReplicas {
 
   private askAboutDelivered(): void {
     for (const [key, copy] of [...this.delivered]) {
-      if (this.copies.size === this.batch(KEYS_MAX)) break;
+      if (this.copies.size === this.batch(this.node.knobs.pageRecords)) break;
       if ([...copy.waiting].some((owner) => this.node.hedges.yieldsTo(owner))) continue;
       this.delivered.delete(key);
       this.copies.set(key, copy);
@@ -160,7 +157,8 @@ export class OrphanedReplicas {
   private nextPage(): void {
     this.lookedAt = this.node.out.now;
     this.lookedIn = this.node.membership.era;
-    const records = this.isAfterMove ? PAGE_RECORDS : this.batch(PAGE_RECORDS);
+    const { pageRecords } = this.node.knobs;
+    const records = this.isAfterMove ? pageRecords : this.batch(pageRecords);
     this.scan = this.node.out.scan("orphaned-replicas", {}, this.cursor, records);
   }
 
@@ -295,7 +293,7 @@ export class OrphanedReplicas {
   onAsked(request: number, keys: readonly KeyDigest[]): void {
     const { node } = this;
     // It cannot confirm keys that it does not own, or of which its data may be incomplete.
-    const look = keys.slice(0, KEYS_MAX)
+    const look = keys.slice(0, this.node.knobs.pageRecords)
       .filter(([key]) => node.ownership.isPrimaryOf(key) && node.ownership.isCompleteFor(key));
     const question = { missing: new Map(keys), looking: look.length };
     this.questions.set(request, question);

@@ -19,8 +19,6 @@ import { exactRange, refuseMoved } from "./range_requests.ts";
 import { KeyPull, RangeTransfer } from "./range_transfer.ts";
 import type { RegisterWriter } from "./register_writer.ts";
 
-const PAGE_KEYS = 512;
-
 /** A page of keys being read for a receiver. */
 interface Listing {
   readonly request: number;
@@ -140,7 +138,7 @@ export class RangeReceiver {
       "range-receiver",
       start === end ? {} : { from: start, to: end },
       after,
-      PAGE_KEYS,
+      this.node.knobs.pageKeys,
     );
   }
 

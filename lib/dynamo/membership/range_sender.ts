@@ -35,8 +35,6 @@ export class AdvanceCall {
   constructor(readonly id: number, readonly start: Position) {}
 }
 
-const ASKED_MAX = 16;
-
 export class RangeSender {
   private fencing: Fencing[] = [];
   /** Ranges for which a register writer has been asked, by start. */
@@ -180,7 +178,7 @@ export class RangeSender {
   private askRegisterWriter(range: number, sender: NodeId | null): void {
     const { node } = this;
     const { start, end } = node.ring.range(range);
-    if (this.asked.size >= ASKED_MAX || this.asked.has(start)) return;
+    if (this.asked.size >= node.knobs.advancesMax || this.asked.has(start)) return;
     const epoch = node.ring.epochOf(range);
     const step = { method: "range.advance", start, end, epoch, sender, receiver: null } as const;
     const writer = this.registerWriter.registerWriterOf(range);

@@ -41,6 +41,7 @@ export type Afterwards =
 interface RegistryOwner {
   readonly self: NodeId;
   readonly config: { readonly timeoutMs: number };
+  readonly knobs: { readonly toldMax: number };
   readonly lives: PeerLives;
   readonly recovery: { document(): Partial<MembershipDocument> };
   readonly out: Outbox;
@@ -61,9 +62,6 @@ interface Waiting {
   readonly next: Afterwards;
   readonly revision: number;
 }
-
-/** Peers that are told of a change directly; gossip reaches the others. */
-export const TOLD_MAX = 64;
 
 export class Registry {
   /** Says what may be learned of news: see `disk_age.ts`. */
@@ -199,13 +197,13 @@ export class Registry {
   }
 
   /**
-   * Sends the news to these nodes, at most the first {@link TOLD_MAX}, without waiting for
+   * Sends the news to these nodes, at most the first `toldMax`, without waiting for
    * answers. The era goes with them: a new member must not take old copies for new ones.
    */
   spread(news: MembershipState, to: readonly NodeId[]): void {
     const { node, durable: { state: { era } } } = this;
     const state = era === undefined ? news : { ...news, era };
-    for (const peer of new Set(to.slice(0, TOLD_MAX))) {
+    for (const peer of new Set(to.slice(0, this.node.knobs.toldMax))) {
       if (peer === node.self) continue;
       node.out.call(peer, { method: "membership", state }, node.config.timeoutMs);
     }

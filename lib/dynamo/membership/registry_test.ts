@@ -7,6 +7,7 @@ import { clusterConfig } from "../types/config.ts";
 import { Membership } from "./membership.ts";
 import type { MembershipState } from "./membership_state.ts";
 import { Registry } from "./registry.ts";
+import { KNOBS } from "../types/knobs.ts";
 
 const members = ["n1", "n2", "n3"].map((id) => ({ id, url: `http://${id}`, weight: 1 }));
 const config = clusterConfig({ partitions: 8 });

@@ -8,9 +8,6 @@
 import { type Actor, counterOf } from "../versions/clock.ts";
 import { type CausalContext, highestCounterIn, type Siblings } from "../versions/versions.ts";
 
-/** Keys that are remembered; the one that was given away first is forgotten first. */
-const KEYS_MAX = 10_000;
-
 interface Former {
   readonly actor: Actor;
   /** Of its last write of the key. */
@@ -20,12 +17,15 @@ interface Former {
 export class FormerActors {
   private readonly byKey = new Map<string, Former>();
 
+  /** Beyond `keysMax`, the key that was given away first is forgotten. */
+  constructor(private readonly keysMax: number) {}
+
   /** The record with these siblings goes. */
   note(key: string, siblings: Siblings, actor: Actor | undefined): void {
     this.byKey.delete(key);
     if (actor === undefined) return;
     this.byKey.set(key, { actor, counter: highestCounterIn(siblings, actor, 0) });
-    if (this.byKey.size <= KEYS_MAX) return;
+    if (this.byKey.size <= this.keysMax) return;
     for (const oldest of this.byKey.keys()) {
       this.byKey.delete(oldest);
       return;

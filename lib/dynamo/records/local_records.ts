@@ -14,6 +14,7 @@ import { isWithin } from "../ring/ownership.ts";
 import { type Position, positionOf } from "../ring/position.ts";
 import type { DynamoError } from "../types/errors.ts";
 import type { NodeId } from "../types/ids.ts";
+import type { Knobs } from "../types/knobs.ts";
 import type { StoredRecord } from "../types/records.ts";
 import { assert } from "../util/assert.ts";
 import { IdTable } from "../util/id_table.ts";
@@ -44,12 +45,6 @@ import {
 import { type SiblingBounds, siblingRefusal } from "./sibling_limits.ts";
 import { actorAfter, isDeleted, isSame, withSiblings } from "./stored_state.ts";
 
-/** Waiting changes of one key past which more are refused. */
-const CHANGES_PER_KEY_MAX = 1_024;
-
-/** Number of works past which idle ones are dropped. */
-const WORKS_KEPT = 64;
-
 const NO_SIBLINGS: Siblings = [];
 
 /** The bounds past which a change is refused. */
@@ -59,6 +54,7 @@ interface RecordBounds extends SiblingBounds {
 
 /** What changing a record needs to know of the node. */
 interface RecordOwner {
+  readonly knobs: Knobs;
   readonly actors: Actors;
   readonly ownership: {
     /** True if this node neither owns the key nor will own it by the plan. */
@@ -82,7 +78,7 @@ interface PendingRead {
 
 export class LocalRecords {
   private readonly reads = new IdTable<PendingRead>();
-  private readonly formerActors = new FormerActors();
+  private readonly formerActors: FormerActors;
   /** Idle ones too, up to a bound: dropping many at once is cheaper (`id_table.ts`). */
   private works = new Map<string, Work>();
   private worksBusy = 0;
@@ -98,7 +94,9 @@ export class LocalRecords {
     private readonly versioning: Versioning,
     private readonly bounds: RecordBounds,
     private readonly owner: RecordOwner,
-  ) {}
+  ) {
+    this.formerActors = new FormerActors(owner.knobs.formerActorsMax);
+  }
 
   /** Keys being changed and reads under way, for `/status` and the bounds checker. */
   get busy(): number {
@@ -170,13 +168,13 @@ export class LocalRecords {
       this.workOf.set(out.load(key, work.position), work);
       return true;
     }
-    if (work.waiting.length >= CHANGES_PER_KEY_MAX) return false;
+    if (work.waiting.length >= this.owner.knobs.changesPerKeyMax) return false;
     work.waiting.push(change);
     return true;
   }
 
   private addWork(key: string): Work {
-    if (this.works.size >= WORKS_KEPT + 2 * this.worksBusy) {
+    if (this.works.size >= this.owner.knobs.worksKept + 2 * this.worksBusy) {
       const busy = new Map<string, Work>();
       for (const work of this.works.values()) if (work.phase !== "idle") busy.set(work.key, work);
       this.works = busy;

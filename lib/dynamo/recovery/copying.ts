@@ -15,8 +15,6 @@ import type { BootChecks } from "./boot_checks.ts";
 import { W_MIN } from "./doubts.ts";
 import { removedDisks, verdictOf } from "./lives.ts";
 
-const POLL_EVERY_MS = 1_000;
-
 export class Copying {
   /** What other owners were making up for when they copied from this disk, should it be a backup. */
   private readonly copiers = new Map<NodeId, readonly MissingDisk[]>();
@@ -155,7 +153,7 @@ export class Copying {
   poll(inTurn: boolean): void {
     const { out: { now }, peers, recovery: { holdings } } = this.node;
     // A clock that was set back must not hold the questions up.
-    if (Math.abs(now - this.polledAt) < POLL_EVERY_MS * MICROS_PER_MS) return;
+    if (Math.abs(now - this.polledAt) < this.node.knobs.pollEveryMs * MICROS_PER_MS) return;
     this.polledAt = now;
     const owners = new Set(this.lost.flatMap((start) => holdings.othersAt(start)));
     const turn = inTurn ? this.polls++ % peers.length : -1;

@@ -37,9 +37,6 @@ import {
 } from "./registration.ts";
 import { counts, servingOf, type TrustEffect, type TrustEvent } from "./trust.ts";
 
-/** Peers that did not answer are asked again at this interval. */
-const TICK_MS = 250;
-
 export class RecoveryDriver {
   readonly disk: DiskStateKeeper;
   readonly age: DiskAge;
@@ -368,8 +365,9 @@ export class RecoveryDriver {
   private wake(isNeeded = this.isWaiting): void {
     if (this.isTicking || !isNeeded) return;
     this.isTicking = true;
-    const { deadlines, out, recovery: { rollCall } } = this.node;
-    const at = Math.min(out.now + TICK_MS * MICROS_PER_MS, rollCall.clientsWaitUntil ?? Infinity);
+    const { deadlines, knobs, out, recovery: { rollCall } } = this.node;
+    const tickAt = out.now + knobs.recoveryTickMs * MICROS_PER_MS;
+    const at = Math.min(tickAt, rollCall.clientsWaitUntil ?? Infinity);
     deadlines.add(at, { kind: "recovery" });
   }
 

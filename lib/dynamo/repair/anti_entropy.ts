@@ -13,7 +13,7 @@ import type { PeerReply, PeerRequest, RequestOf } from "../types/peer_messages.t
 import type { KeyPlace, StoredRecord } from "../types/records.ts";
 import { assert } from "../util/assert.ts";
 import { sameSiblings } from "../versions/versions.ts";
-import { Exchange, GROUP_RANGES, KeyRepair } from "./exchange.ts";
+import { Exchange, KeyRepair } from "./exchange.ts";
 import { ExchangeOrders } from "./exchange_orders.ts";
 import { ExchangeTurns } from "./exchange_turns.ts";
 import { type LeafScan, LeafScans } from "./leaf_scans.ts";
@@ -95,13 +95,13 @@ export class AntiEntropy {
     this.exchange = exchange.id;
     const conversation = node.conversations.add(exchange, { kind: "self" });
     node.counters.treesCompared += ranges.length;
-    const groups = exchange.group(ranges);
+    const groups = exchange.group(ranges, node.knobs.groupRanges);
     if (groups === null) this.askRoots(conversation, exchange, ranges);
     else {
       const roots = [...groups].map(([group, members]) =>
         [group, this.rootOf(grid, members)] as const
       );
-      const rangesEach = GROUP_RANGES;
+      const rangesEach = node.knobs.groupRanges;
       this.ask(conversation, exchange, { method: "tree.roots", grid, roots, rangesEach });
     }
     return exchange.id;
@@ -173,7 +173,7 @@ export class AntiEntropy {
 
   private advance(conversation: Conversation, exchange: Exchange): void {
     const { grid } = exchange;
-    const step = exchange.next();
+    const step = exchange.next(this.node.knobs.treeNodesPerCall);
     switch (step.kind) {
       case "children": {
         const { range, level, nodes } = step;

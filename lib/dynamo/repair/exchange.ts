@@ -10,14 +10,6 @@ import type { KeyDigest, KeyPlace } from "../types/records.ts";
 import { FAN_OUT, type MerkleTree, type TreeHash } from "./merkle.ts";
 import { TreeKeeper } from "./tree_keeper.ts";
 
-/** Nodes asked for in one call. */
-const NODES_PER_CALL = 64;
-/**
- * Neighbouring ranges whose roots are compared together first, where more than twice as many are
- * shared: with 65,536 ranges that are equal, 256 hashes travel and not 65,536.
- */
-export const GROUP_RANGES = 256;
-
 type Step =
   | {
     readonly kind: "children";
@@ -86,9 +78,9 @@ export class Exchange {
   }
 
   /** The shared ranges in groups, by number, if the groups have to be compared first. */
-  group(shared: readonly number[]): ReadonlyMap<number, readonly number[]> | null {
-    if (shared.length <= 2 * GROUP_RANGES) return null;
-    return this.groups = Map.groupBy(shared, (range) => Math.floor(range / GROUP_RANGES));
+  group(shared: readonly number[], size: number): ReadonlyMap<number, readonly number[]> | null {
+    if (shared.length <= 2 * size) return null;
+    return this.groups = Map.groupBy(shared, (range) => Math.floor(range / size));
   }
 
   /** The roots that differ, of groups or of ranges. */
@@ -107,10 +99,10 @@ export class Exchange {
   }
 
   /** What to ask the peer for next. */
-  next(): Step {
+  next(nodesMax: number): Step {
     while (true) {
       if (this.frontier.length > 0) {
-        const nodes = this.frontier.splice(0, NODES_PER_CALL);
+        const nodes = this.frontier.splice(0, nodesMax);
         this.asked = nodes;
         return { kind: "children", range: this.currentRange, level: this.level, nodes };
       }

@@ -4,6 +4,7 @@ import { boundaryOf, positionOf } from "../ring/position.ts";
 import type { KeyDigest } from "../types/records.ts";
 import { Exchange } from "./exchange.ts";
 import { hexOf, MerkleTree, recordDigest } from "./merkle.ts";
+import { KNOBS } from "../types/knobs.ts";
 
 type Held = Readonly<Record<string, number>>;
 
@@ -36,7 +37,11 @@ function compared(own: Held, theirs: Held) {
   const [ownTree, theirTree] = [treeOf(own), treeOf(theirs)];
   exchange.onRoots([7]);
   const asked = { nodes: 0, leaves: 0, calls: 0, fruitless: 0 };
-  for (let step = exchange.next(); step.kind !== "done"; step = exchange.next()) {
+  for (
+    let step = exchange.next(KNOBS.treeNodesPerCall);
+    step.kind !== "done";
+    step = exchange.next(KNOBS.treeNodesPerCall)
+  ) {
     asked.calls++;
     if (step.kind === "children") {
       const { level, nodes } = step;
@@ -84,13 +89,13 @@ Deno.test("exchange: many nodes are asked for in several calls", () => {
 Deno.test("exchange: leaves that differ without a key that does are in doubt", () => {
   const exchange = new Exchange(1, "peer", "grid", 0, 1);
   exchange.onRoots([0]);
-  exchange.next();
+  exchange.next(KNOBS.treeNodesPerCall);
   const [own, theirs] = [treeOf({}), treeOf({ a: 1 })];
-  let step = exchange.next();
+  let step = exchange.next(KNOBS.treeNodesPerCall);
   for (let level = 0; level < own.depth; level++) {
     const nodes = step.kind === "children" ? step.nodes : [0];
     exchange.onChildren(nodes.map((index) => theirs.children(level, index)), own);
-    step = exchange.next();
+    step = exchange.next(KNOBS.treeNodesPerCall);
   }
   assert.ok(step.kind === "keys");
   exchange.onKeys("own", [], true);
@@ -103,19 +108,24 @@ Deno.test("exchange: above 512 shared ranges, groups of 256 are compared first",
   const ranges = Array.from({ length: 513 }, (_, range) => range);
   const exchange = new Exchange(1, "peer", "grid", 0, 1);
   assert.throws(() => exchange.currentRange, /before one is compared/);
-  assert.equal(exchange.group(ranges.slice(1)), null);
-  const groups = exchange.group(ranges);
+  assert.equal(exchange.group(ranges.slice(1), KNOBS.groupRanges), null);
+  const groups = exchange.group(ranges, KNOBS.groupRanges);
   assert.deepEqual([...groups ?? []].map(([group, { length }]) => [group, length]), [
     [0, 256],
     [1, 256],
     [2, 1],
   ]);
   exchange.onRoots([2, 9]);
-  assert.deepEqual(exchange.next(), { kind: "roots", ranges: [512] });
+  assert.deepEqual(exchange.next(KNOBS.treeNodesPerCall), { kind: "roots", ranges: [512] });
   assert.equal(exchange.rangesDiffering, 0);
   exchange.onRoots([512]);
-  assert.deepEqual(exchange.next(), { kind: "children", range: 512, level: 0, nodes: [0] });
+  assert.deepEqual(exchange.next(KNOBS.treeNodesPerCall), {
+    kind: "children",
+    range: 512,
+    level: 0,
+    nodes: [0],
+  });
   assert.equal(exchange.rangesDiffering, 1);
   exchange.onChildren([[]], treeOf({}));
-  assert.deepEqual(exchange.next(), { kind: "done" });
+  assert.deepEqual(exchange.next(KNOBS.treeNodesPerCall), { kind: "done" });
 });

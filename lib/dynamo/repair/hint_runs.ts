@@ -9,8 +9,6 @@ import { shuffled } from "../types/random.ts";
 import type { KeyPlace } from "../types/records.ts";
 import { assert } from "../util/assert.ts";
 
-const PAGE_KEYS = 64;
-
 /** One pass over all that is held for a target. */
 export interface Run {
   readonly target: NodeId;
@@ -66,8 +64,8 @@ export class HintRuns {
   }
 
   private scan(target: NodeId, after: KeyPlace | null): Pick<Run, "scan" | "addedBefore"> {
-    const { out, hints } = this.node;
-    return { scan: out.scanHints(target, after, PAGE_KEYS), addedBefore: hints.added };
+    const { out, hints, knobs } = this.node;
+    return { scan: out.scanHints(target, after, knobs.pageHints), addedBefore: hints.added };
   }
 
   private runOf(scan: number): Run | undefined {
@@ -77,12 +75,12 @@ export class HintRuns {
   onScanned(id: number, places: readonly KeyPlace[]): void {
     const run = this.runOf(id);
     if (run === undefined) return;
-    const { hints } = this.node;
+    const { hints, knobs } = this.node;
     if (places.length === 0 && run.after === null && run.addedBefore === hints.added) {
       hints.settle(run.target);
     }
     run.queue = [...places];
-    run.after = places[PAGE_KEYS - 1] ?? null;
+    run.after = places[knobs.pageHints - 1] ?? null;
     this.pump(run);
   }
 

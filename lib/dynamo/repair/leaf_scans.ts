@@ -7,8 +7,6 @@ import { positionOf } from "../ring/position.ts";
 import type { KeyDigest, KeyPlace, StoredRecord } from "../types/records.ts";
 import { hexOf, recordDigest } from "./merkle.ts";
 
-const PAGE_KEYS = 512;
-
 export interface LeafScan {
   readonly grid: string;
   readonly range: number;
@@ -24,12 +22,13 @@ export class LeafScans {
 
   /** Reads the next page; false when this node has no such leaves, or has none any more. */
   begin(scan: LeafScan): boolean {
-    const tree = this.node.trees.tree(scan.grid, scan.range);
+    const { knobs, out, trees } = this.node;
+    const tree = trees.tree(scan.grid, scan.range);
     const [first] = scan.leaves;
     const last = scan.leaves.at(-1);
     if (tree === undefined || first === undefined || last === undefined) return false;
     this.open.set(
-      this.node.out.scan("anti-entropy", tree.rangeOf(first, last), scan.after, PAGE_KEYS),
+      out.scan("anti-entropy", tree.rangeOf(first, last), scan.after, knobs.pageKeys),
       scan,
     );
     return true;

@@ -10,9 +10,6 @@ import type { PeerReply, RequestOf, RoundAnswer } from "../types/peer_messages.t
 import type { KeyDigest, StoredRecord } from "../types/records.ts";
 import type { TreeHash } from "./merkle.ts";
 
-/** Keys are watched for so many request timeouts: several times as long as a round takes. */
-const TIMEOUTS_WATCHED = 64;
-
 type ReapReply = PeerReply & { readonly status: "reap" };
 
 /** A peer's request, or a call of this node, which asks itself as it asks the others. */
@@ -159,8 +156,8 @@ export class ReapAnswers {
 
   /** Forgets what was asked so long ago that nobody will come back to it. */
   forget(): void {
-    const { tombstones, out, config } = this.node;
-    tombstones.forget(out.now - TIMEOUTS_WATCHED * config.timeoutMs * MICROS_PER_MS);
+    const { tombstones, out, config, knobs } = this.node;
+    tombstones.forget(out.now - knobs.timeoutsWatched * config.timeoutMs * MICROS_PER_MS);
   }
 
   private answer(asker: Asker, reply: ReapReply | { readonly status: "stored" }): void {

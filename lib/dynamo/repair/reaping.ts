@@ -35,17 +35,10 @@ import { isDeleted } from "../records/stored_state.ts";
 import { MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { PeerReply, PeerRequest } from "../types/peer_messages.ts";
 import type { KeyDigest, KeyPlace, StoredRecord } from "../types/records.ts";
-import { PAST_MAX, pastOf, type Siblings } from "../versions/versions.ts";
+import { pastOf, type Siblings } from "../versions/versions.ts";
 import { hexOf, recordDigest, type TreeHash } from "./merkle.ts";
 import { ReapAnswers } from "./reap_answers.ts";
 
-const PAGE_RECORDS = 256;
-/** Pages of the disk that are looked at in one go. */
-const PAGES_PER_LOOK = 64;
-/** With so many tombstones a round begins; a page may add some more. */
-const ROUND_KEYS = 256;
-/** Rounds that wait for their era. */
-const ROUNDS_MAX = 64;
 /** Eras between the questions and the marks of a round. */
 const ERAS_TO_WAIT = 3;
 /** An era lasts so many request timeouts: only requests that are long over find it gone. */
@@ -144,7 +137,7 @@ export class Reaping {
   // Looking for tombstones ------------------------------------------------------------------------
 
   private lookAgain(): void {
-    this.pagesLeft = PAGES_PER_LOOK;
+    this.pagesLeft = this.node.knobs.reapPagesPerLook;
     this.look();
   }
 
@@ -152,11 +145,10 @@ export class Reaping {
   private look(): void {
     const { node } = this;
     const isBusy = this.scan !== null || this.isAsking || node.disk.isBusy(node.out.now);
-    if (isBusy || this.pagesLeft === 0 || this.rounds.length >= ROUNDS_MAX || !this.canAskAll) {
-      return;
-    }
+    const isFull = this.rounds.length >= node.knobs.reapRoundsMax;
+    if (isBusy || this.pagesLeft === 0 || isFull || !this.canAskAll) return;
     this.pagesLeft--;
-    this.scan = node.out.scan("reaping", {}, this.cursor, PAGE_RECORDS);
+    this.scan = node.out.scan("reaping", {}, this.cursor, node.knobs.pageRecords);
   }
 
   onScanned(id: number, records: readonly StoredRecord[], next: KeyPlace | null): void {
@@ -167,7 +159,7 @@ export class Reaping {
       if (this.isDue(record)) this.found.set(record.key, digestOf(record));
     }
     if (next === null) this.pagesLeft = 0;
-    const isEnough = this.found.size >= ROUND_KEYS || this.pagesLeft === 0;
+    const isEnough = this.found.size >= this.node.knobs.reapRoundKeys || this.pagesLeft === 0;
     if (isEnough && this.found.size > 0) this.ask();
     else this.look();
   }
@@ -177,11 +169,11 @@ export class Reaping {
   }
 
   private isDue(record: StoredRecord): boolean {
-    const { ring, self } = this.node;
+    const { knobs, ring, self } = this.node;
     const { key, siblings, hintFor } = record;
     const isWorthwhile = isDeleted(record)
       ? this.isOld(siblings)
-      : hintFor === undefined && siblings.some((version) => pastOf(version) >= PAST_MAX);
+      : hintFor === undefined && siblings.some((version) => pastOf(version) >= knobs.pastMax);
     if (!isWorthwhile || this.underWay.has(key)) return false;
     const range = ring.rangeOfKey(key);
     return ring.primaries(range)[0] === self && !ring.isMoving(range);

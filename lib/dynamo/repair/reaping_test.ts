@@ -24,7 +24,8 @@ import { Membership } from "../membership/membership.ts";
 import type { Replica } from "../replica.ts";
 import type { NodeId } from "../types/ids.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
-import { PAST_MAX, type Siblings } from "../versions/versions.ts";
+import type { Siblings } from "../versions/versions.ts";
+import { KNOBS } from "../types/knobs.ts";
 
 const { ring } = replica;
 
@@ -239,7 +240,7 @@ Deno.test("reaping: a range is listed only by nodes that know of its transfer", 
 
 Deno.test("reaping: a clock with many entries is forgotten in the same way, and its actor with it", () => {
   const clock = Array.from(
-    { length: PAST_MAX },
+    { length: KNOBS.pastMax },
     (_, i) => [`${FIRST}/d1/1-${i + 10}.1`, 3] as const,
   );
   const [version] = OLD;

@@ -15,9 +15,6 @@ import type { Micros } from "../types/ids.ts";
 import type { StoredRecord } from "../types/records.ts";
 import { sameSiblings, type Siblings } from "../versions/versions.ts";
 
-/** Keys that a member watches at once, for all who ask. */
-const WATCHED_MAX = 131_072;
-
 interface Watched {
   readonly round: string;
   /** The tombstone; nothing where the key has a value, or this node does not own it. */
@@ -45,13 +42,13 @@ export class TombstoneWatch {
   private asked = 0;
 
   /** `trees` is null where anti-entropy is off. */
-  constructor(private readonly trees: Trees | null) {}
+  constructor(private readonly trees: Trees | null, private readonly watchedMax: number) {}
 
   // What is asked ---------------------------------------------------------------------------------
 
   /** Whether so many more keys can be watched. */
   hasRoom(keys: number): boolean {
-    return this.asked + keys <= WATCHED_MAX;
+    return this.asked + keys <= this.watchedMax;
   }
 
   /**

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { Siblings } from "../versions/versions.ts";
 import { TombstoneWatch } from "./tombstone_watch.ts";
+import { KNOBS } from "../types/knobs.ts";
 
 const TOMBSTONE: Siblings = [
   { value: null, contentType: "", dot: ["a", 2], clock: [], stampUs: 0 },
@@ -13,7 +14,7 @@ function watching() {
   const watch = new TombstoneWatch({
     onChange: (key, before, after) => told.push([key, before, after]),
     onDoubt: (key) => told.push(key),
-  });
+  }, KNOBS.watchedMax);
   watch.begin("r1", ["a", "b", "c"], 100);
   watch.noteTombstone("r1", "a", TOMBSTONE);
   return { watch, told };

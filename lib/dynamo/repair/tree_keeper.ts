@@ -20,8 +20,6 @@ import type { Siblings } from "../versions/versions.ts";
 import { LeafCheck } from "./leaf_check.ts";
 import { MerkleTree, recordDigest } from "./merkle.ts";
 
-const PAGE_RECORDS = 256;
-
 export class TreeKeeper {
   private readonly trees = new Map<number, MerkleTree>();
   private scan: number | null = null;
@@ -44,7 +42,8 @@ export class TreeKeeper {
   /** The ring for which the trees have to be built again. */
   private nextRing: Ring | null = null;
 
-  constructor(private ring: Ring, private readonly self: NodeId) {
+  /** `page`: how many records a scan reads at once. */
+  constructor(private ring: Ring, private readonly self: NodeId, private readonly page: number) {
     for (const range of ring.ranges) {
       if (ring.primaries(range).includes(self)) {
         this.trees.set(range, new MerkleTree(ring.range(range)));
@@ -80,7 +79,7 @@ export class TreeKeeper {
 
   /** Begins anew: of what is known of the old ranges, nothing holds for the new ones. */
   private replant(ring: Ring, out: Outbox): void {
-    Object.assign(this, new TreeKeeper(ring, this.self));
+    Object.assign(this, new TreeKeeper(ring, this.self, this.page));
     this.start(out);
   }
 
@@ -110,7 +109,7 @@ export class TreeKeeper {
   }
 
   start(out: Outbox): void {
-    this.scan = out.scan("trees", {}, null, PAGE_RECORDS);
+    this.scan = out.scan("trees", {}, null, this.page);
   }
 
   /** A record of the key was committed. */
@@ -168,7 +167,7 @@ export class TreeKeeper {
       if (tree !== undefined) toggle(tree, position, key, [], siblings);
     }
     this.cursor = next;
-    if (next !== null) this.scan = out.scan("trees", {}, next, PAGE_RECORDS);
+    if (next !== null) this.scan = out.scan("trees", {}, next, this.page);
     else this.changedAhead = null;
   }
 
@@ -186,7 +185,7 @@ export class TreeKeeper {
   resume(out: Outbox): void {
     if (this.nextRing !== null) this.replant(this.nextRing, out);
     else if (this.changedAhead === null) this.reread(out);
-    else if (this.scan === null) this.scan = out.scan("trees", {}, this.cursor, PAGE_RECORDS);
+    else if (this.scan === null) this.scan = out.scan("trees", {}, this.cursor, this.page);
   }
 
   /** Reads the next owned range again, whether or not anything is in doubt; true when it could begin. */
@@ -221,7 +220,7 @@ export class TreeKeeper {
     const range = this.trees.get(check.range)?.rangeOf(check.first, check.last);
     if (range === undefined) return;
     // To a scan, equal ends do not mean the whole circle.
-    check.scan = out.scanDisk("trees", range.from === range.to ? {} : range, after, PAGE_RECORDS);
+    check.scan = out.scanDisk("trees", range.from === range.to ? {} : range, after, this.page);
     this.checking = check;
   }
 

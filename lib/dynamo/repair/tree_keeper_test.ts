@@ -13,6 +13,7 @@ import type { Observation } from "../types/observations.ts";
 import type { StoredRecord } from "../types/records.ts";
 import { MerkleTree, recordDigest } from "./merkle.ts";
 import { TreeKeeper } from "./tree_keeper.ts";
+import { KNOBS } from "../types/knobs.ts";
 
 const PLAN = { partitioning: "equal-partitions", partitions: 16, tokensPerNode: 4, n: 2 } as const;
 const MEMBERS = ["n1", "n2", "n3"].map((id) => ({ id, weight: 1 }));
@@ -108,7 +109,7 @@ class Disk {
 }
 
 function built(self: string): Disk {
-  const disk = new Disk(new TreeKeeper(before, self));
+  const disk = new Disk(new TreeKeeper(before, self, KNOBS.pageRecords));
   disk.keeper.start(disk.out);
   disk.answerScans();
   assert.ok(disk.keeper.ready);
@@ -184,7 +185,7 @@ Deno.test("trees: a range that is lost during its scan has no tree", () => {
 Deno.test("trees: where the ring is cut anew, all trees are built again", () => {
   const plan = { ...PLAN, partitions: 32 };
   const finer = new Ring(makeInitialRing(MEMBERS, plan, SeededRandom.from(3)), PLAN.n);
-  const half = new Disk(new TreeKeeper(before, "n1"));
+  const half = new Disk(new TreeKeeper(before, "n1", KNOBS.pageRecords));
   half.keeper.start(half.out);
   for (const disk of [half, built("n1")]) {
     const keys = [...disk.records.keys()];
@@ -245,7 +246,7 @@ Deno.test("trees: a leaf in doubt that could not be read is read again", () => {
 });
 
 Deno.test("trees: writes before and behind the first scan are entered once, page after page", () => {
-  const disk = new Disk(new TreeKeeper(before, "n1"));
+  const disk = new Disk(new TreeKeeper(before, "n1", KNOBS.pageRecords));
   const out = new Outbox();
   const effects: Effect[] = [];
   out.open(0, effects);

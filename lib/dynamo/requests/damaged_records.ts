@@ -10,9 +10,6 @@ import { merged } from "../versions/sound.ts";
 import type { Siblings } from "../versions/versions.ts";
 import { PutCoordinator } from "./put_coordinator.ts";
 
-/** Damaged records that are remembered for another try; a read finds those beyond. */
-const DAMAGED_MAX = 1_000;
-
 /** Asks the other holders of one damaged record for their copies. */
 export class RecordRescue {
   readonly kind = "record-rescue";
@@ -121,6 +118,7 @@ export class DamagedRecords {
   }
 
   private remember(key: string, askedAt = this.damaged.get(key) ?? -Infinity): void {
-    if (this.damaged.size < DAMAGED_MAX || this.damaged.has(key)) this.damaged.set(key, askedAt);
+    const { damagedMax } = this.node.knobs;
+    if (this.damaged.size < damagedMax || this.damaged.has(key)) this.damaged.set(key, askedAt);
   }
 }

@@ -124,9 +124,6 @@ export function rankCoordinators(
   }
 }
 
-/** Forwarded writes that a node remembers at once. */
-const FORWARDS_MAX = 65_536;
-
 /** A forward that this node has taken on. */
 interface Known {
   readonly waiting: number[];
@@ -164,6 +161,8 @@ export class KnownForwards {
   private readonly floors = new Map<string, number>();
   private count = 0;
 
+  constructor(private readonly countMax: number) {}
+
   get size(): number {
     return this.count;
   }
@@ -184,14 +183,14 @@ export class KnownForwards {
       return refused("too-late", why);
     }
     this.senders.set(sender.name, sender);
-    if (this.count >= FORWARDS_MAX) {
+    if (this.count >= this.countMax) {
       // The refusal is definite: no copy of it may be carried out when there is room again.
       sender.forgottenTo = sequence;
       return refused("overloaded", "This node remembers as many forwarded writes as it may");
     }
     sender.known.set(sequence, { waiting: [peerRequest], reply: null });
     this.count++;
-    assert(this.count <= FORWARDS_MAX, "forwards remembered stay within their bound", this.count);
+    assert(this.count <= this.countMax, "forwards remembered stay within their bound", this.count);
     return { kind: "new" };
   }
 

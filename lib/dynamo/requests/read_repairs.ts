@@ -11,9 +11,6 @@ import { withEra } from "../repair/era.ts";
 import type { NodeId } from "../types/ids.ts";
 import type { GetCoordinator } from "./get_coordinator.ts";
 
-/** What is above this waits for later reads, or for anti-entropy. */
-const UNDER_WAY_MAX = 256;
-
 /** One record on its way to a stale replica. */
 export class ReadRepair {
   readonly kind = "read-repair";
@@ -57,7 +54,8 @@ export class ReadRepairs {
 
   private admit(key: string, to: NodeId): boolean {
     const repair = `${to}/${key}`;
-    if (this.underWay.has(repair) || this.underWay.size >= UNDER_WAY_MAX) return false;
+    const { readRepairsMax } = this.node.knobs;
+    if (this.underWay.has(repair) || this.underWay.size >= readRepairsMax) return false;
     this.underWay.add(repair);
     return true;
   }

@@ -2,6 +2,7 @@
 import type { MembershipDocument } from "../membership/membership_state.ts";
 import type { Position } from "../ring/position.ts";
 import type { NodeId } from "./ids.ts";
+import type { Knobs } from "./knobs.ts";
 
 /**
  * What a disk has recorded about itself. `whole`: it holds what it should. `recovering`: it lacks
@@ -45,6 +46,8 @@ export interface Boot {
   readonly hints?: readonly (readonly [NodeId, number])[];
   /** Ids of calls and of disk accesses are above this (default 0): a host can tell them from other numbers. */
   readonly idsFrom?: number;
+  /** Only the simulator gives other values than the usual ones. */
+  readonly knobs?: Knobs;
 }
 
 export type RecoveryCause = "replaced" | "restored";

@@ -338,9 +338,6 @@ function sorted(versions: Version[]): Siblings {
 
 // Not in the paper: the eras of `reaping.ts` let a version forget its past ------------------------
 
-/** With so many entries and dots a version's past is worth forgetting: see `reaping.ts`. */
-export const PAST_MAX = 32;
-
 /**
  * The siblings without what their writers had seen. Only for siblings of which no predecessor exists
  * anywhere any more (`reaping.ts`): then nothing is left that a clock could tell apart.

@@ -16,6 +16,7 @@ import {
   withDot,
   withoutPast,
 } from "./versions.ts";
+import { KNOBS } from "../types/knobs.ts";
 
 /**
  * A small cluster with an oracle. Replicas write and exchange siblings at random. Clients keep
@@ -90,7 +91,7 @@ function play(mode: VersionMode, script: readonly Act[], check?: (world: World) 
     past: new Map(),
     agreed: Array(REPLICAS).fill(null),
     actors: Array(REPLICAS).fill(0),
-    former: new FormerActors(),
+    former: new FormerActors(KNOBS.formerActorsMax),
     isFresh: Array(REPLICAS).fill(false),
   };
   const contexts: (CausalContext | null)[] = Array(CLIENTS).fill(null);

@@ -2,7 +2,7 @@
  * Checker 7: limits hold. During the run nothing grows beyond its configured limit. At the end no
  * work is left, and what grew with the number of writes and membership changes is small again.
  */
-import { CLOCK_ENTRIES_MAX, PAST_MAX } from "../../dynamo/versions/versions.ts";
+import { CLOCK_ENTRIES_MAX } from "../../dynamo/versions/versions.ts";
 import { always, type Checker, type Evidence, type Finding, isRestless } from "./checker.ts";
 
 export const bounds: Checker = {
@@ -39,9 +39,7 @@ export const bounds: Checker = {
       });
     }
     for (const key of evidence.longPasts ?? []) {
-      const message =
-        `the clocks of ${key} still have ${PAST_MAX} entries or more, long after the ` +
-        `faults`;
+      const message = `the clocks of ${key} have not been shortened, long after the faults`;
       findings.push({ message, key });
     }
     const { rangesCut = 0 } = evidence;

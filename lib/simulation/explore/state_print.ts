@@ -34,7 +34,7 @@ type Class = abstract new (...args: never[]) => object;
 /** Fields that never change, or do not change what a node does. */
 const LEFT_OUT: ReadonlyMap<unknown, ReadonlySet<string>> = new Map<Class, Set<string>>([
   [Replica, new Set(["initialConfig", "wake"])],
-  [NodeContext, new Set(["config", "counters"])],
+  [NodeContext, new Set(["config", "counters", "knobs"])],
   [Membership, new Set(["initialConfig"])],
   [MembershipActs, new Set(["tickDueAt"])],
   [Outbox, new Set(["now", "lastId"])],

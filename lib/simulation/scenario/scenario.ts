@@ -8,6 +8,7 @@
  */
 import type { RingMember } from "../../dynamo/ring/ring_state.ts";
 import { type ClusterConfig, clusterConfig, ConfigError } from "../../dynamo/types/config.ts";
+import { KNOBS, type Knobs } from "../../dynamo/types/knobs.ts";
 import {
   CLOCK_OFFSET_MS_MAX,
   DURATION_MS_MAX,
@@ -49,6 +50,8 @@ export interface Scenario {
   readonly disk: { readonly load: string; readonly store: string };
   /** The capacity of each node. Without it, steps take no time. */
   readonly capacity?: Capacity;
+  /** The inner limits of the core that differ from those of a process. */
+  readonly knobs?: Partial<Knobs>;
   readonly workload: WorkloadPlan;
   /** The longest duration of the safety phase. */
   readonly durationMs: number;
@@ -80,6 +83,7 @@ export interface ScenarioInput {
   readonly network?: { readonly latency?: string; readonly clients?: string };
   readonly disk?: { readonly load?: string; readonly store?: string };
   readonly capacity?: Capacity;
+  readonly knobs?: Partial<Knobs>;
   readonly workload?: unknown;
   readonly durationMs?: number;
   readonly endWhenIdle?: boolean;
@@ -118,6 +122,7 @@ export function parseScenario(input: unknown, ownFields: readonly string[] = [])
       store: disk.latency("store", DISK_DEFAULT.store),
     },
     ...(fields.has("capacity") ? { capacity: readCapacity(fields) } : {}),
+    ...(fields.has("knobs") ? { knobs: readKnobs(fields.object("knobs")) } : {}),
     workload: readWorkload(fields.object("workload"), ids, config),
     durationMs: fields.number("durationMs", 0, DURATION_MS_MAX, 3_600_000),
     endWhenIdle: fields.boolean("endWhenIdle", true),
@@ -162,6 +167,13 @@ function readCapacity(scenario: Fields): Capacity {
   };
   fields.refuseOthers();
   return capacity;
+}
+
+function readKnobs(fields: Fields): Partial<Knobs> {
+  const knobs = Object.entries(KNOBS).filter(([name]) => fields.has(name))
+    .map(([name, usual]) => [name, fields.integer(name, 1, usual)]);
+  fields.refuseOthers();
+  return Object.fromEntries(knobs);
 }
 
 /** The format of text fields of a configuration, such as the cluster's name. */

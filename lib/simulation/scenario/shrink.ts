@@ -45,6 +45,7 @@ export function shrink(scenario: Scenario, options: ShrinkOptions): Shrunk {
     before = JSON.stringify(search.best);
     shrinkFaults(search);
     shrinkOrder(search);
+    shrinkKnobs(search);
     shrinkOperations(search);
     shrinkNodes(search);
     simplify(search);
@@ -117,6 +118,11 @@ function shrinkFaults(search: Search): void {
 function shrinkOrder(search: Search): void {
   if (search.best.order === undefined) return;
   ddmin(search, () => search.best.order ?? [], (order) => ({ ...search.best, order }));
+}
+
+function shrinkKnobs(search: Search): void {
+  const turned = (): [string, number][] => Object.entries(search.best.knobs ?? {});
+  ddmin(search, turned, (some) => ({ ...search.best, knobs: Object.fromEntries(some) }));
 }
 
 function shrinkOperations(search: Search): void {

@@ -31,6 +31,7 @@ export function worldOf(scenario: Scenario): Omit<SimulationOptions, "driver" | 
       store: parseDistribution(scenario.disk.store),
     },
     capacity: scenario.capacity,
+    knobs: scenario.knobs,
     ...(scenario.order === undefined ? {} : { order: scenario.order }),
   };
 }

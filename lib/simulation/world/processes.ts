@@ -52,7 +52,7 @@ export class Processes {
     const { world, hook } = this;
     const replica = machine.start(
       world.initialConfig,
-      (boot) => hook?.boot?.(boot) ?? boot,
+      (boot) => ({ ...hook?.boot?.(boot) ?? boot, knobs: world.knobs }),
       this.rules,
     );
     hook?.replica?.(replica);

@@ -13,6 +13,7 @@ import { Ring } from "../../dynamo/ring/ring.ts";
 import type { ClientRequest } from "../../dynamo/types/client_messages.ts";
 import type { Member } from "../../dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../dynamo/types/initial_config.ts";
+import { KNOBS, type Knobs } from "../../dynamo/types/knobs.ts";
 import { EventQueue } from "../../dynamo/util/event_queue.ts";
 import type { Distribution, Legs } from "../../random/latency.ts";
 import { SeededRandom } from "../../random/seeded.ts";
@@ -45,6 +46,7 @@ export interface SimulationOptions {
   readonly disk: { readonly load: Distribution; readonly store: Distribution };
   /** The capacity of each node. Without it, steps take no time. */
   readonly capacity?: Capacity | undefined;
+  readonly knobs?: Partial<Knobs> | undefined;
   /** Copies every message, request and record through JSON. This does not change the trace hash. */
   readonly json: boolean;
   readonly driver: Driver;
@@ -66,6 +68,7 @@ export class Simulation implements World {
   tracer: Tracer | null = null;
   readonly initialConfig: InitialClusterConfig;
   readonly capacity: Capacity | undefined;
+  readonly knobs: Knobs;
   readonly orders: MembershipOrders;
   readonly driver: Driver;
   readonly machines: Machine[];
@@ -90,6 +93,7 @@ export class Simulation implements World {
     const { initialConfig, driver, seed, hook } = options;
     this.initialConfig = initialConfig;
     this.capacity = options.capacity;
+    this.knobs = original?.knobs ?? { ...KNOBS, ...options.knobs };
     this.driver = driver;
     this.wire = options.json ? JSON_WIRE : DIRECT_WIRE;
     this.indexes = original?.indexes ??

@@ -13,6 +13,7 @@ import type { ClientRequest } from "../../dynamo/types/client_messages.ts";
 import type { Effect, Event } from "../../dynamo/types/events.ts";
 import type { Member, NodeId } from "../../dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../dynamo/types/initial_config.ts";
+import type { Knobs } from "../../dynamo/types/knobs.ts";
 import type { Life } from "../../dynamo/types/life.ts";
 import type { MembershipAct } from "../../dynamo/types/membership_plan.ts";
 import type { Observation } from "../../dynamo/types/observations.ts";
@@ -43,6 +44,7 @@ export interface World {
   readonly initialConfig: InitialClusterConfig;
   /** The capacity of each node; undefined if steps take no time. */
   readonly capacity: Capacity | undefined;
+  readonly knobs: Knobs;
   readonly machines: readonly Machine[];
   /** The ring as the first running member knows it. */
   readonly ring: Ring;
