@@ -22,6 +22,7 @@ function world() {
     self: "n1",
     config,
     lives: new PeerLives(),
+    knobs: KNOBS,
     recovery: { document: () => ({}) },
     out: {
       save: (document: unknown) => saves.push({ id: saves.length + 1, document }),
