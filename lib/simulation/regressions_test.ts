@@ -122,10 +122,12 @@ const MENDED = {
   era_back_with_a_held_message: "an era that began before a range was lost may be heard of later",
   owner_stands_in_on_a_new_disk: "an owner that has forgotten the ring counts as a stand-in",
   former_member_with_a_damaged_record: "a disk without a readable record may be set aside",
+  get_begins_at_a_sweep: "a get keeps its timeout if the deadlines are swept as it begins",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */
 const UNPROVEN = [
+  "get_begins_at_a_sweep",
   "killed_in_the_last_microsecond",
   "range_grown_beyond_its_fence",
   "two_lives_of_one_incarnation",

@@ -63,10 +63,11 @@ export class Calls {
    * are over before, so fewer deadlines are kept.
    */
   watch(conversation: number, startedAt: Micros, timeoutMs: number): void {
+    // The sweep comes first: it would take the new deadline of a conversation that is yet to be added.
+    if (this.node.deadlines.size > this.sweepAbove) this.sweep();
     const endsAt = startedAt + timeoutMs * MICROS_PER_MS;
     const at = startedAt + this.patienceUs({ timeoutMs });
     this.node.deadlines.add(at, { kind: "patience", conversation, endsAt });
-    if (this.node.deadlines.size > this.sweepAbove) this.sweep();
   }
 
   private sweep(): void {
