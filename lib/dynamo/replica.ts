@@ -229,6 +229,20 @@ export class Replica {
     return this.parts.acts.isAtRest && this.parts.recoveryDriver.isAtRest;
   }
 
+  get isReaping(): boolean {
+    return this.parts.reaping.hasRounds;
+  }
+
+  /** The conversations and periodic scans under way. Each has a name that no later one gets. */
+  get workUnderWay(): string[] {
+    const { conversations, trees } = this.node;
+    const scans = [trees.checkScan, this.parts.reaping.scan].filter((id) => id !== null);
+    return [
+      ...conversations.all.map(({ coordinator: { kind, id } }) => `conversation ${id} (${kind})`),
+      ...scans.map((id) => `scan ${id}`),
+    ];
+  }
+
   /** Client requests in progress. */
   get requestsInFlight(): number {
     return this.node.requests.inFlight;

@@ -73,16 +73,16 @@ export function longPasts(world: World, keys: Iterable<string>): string[] {
 }
 
 /**
- * The ranges of which a node's Merkle tree says something else than its disk, although the node takes
- * the tree for right. Ranges with an unreadable record are left out.
+ * The ranges of which a node's Merkle tree says something else than its disk. Ranges with an
+ * unreadable record are left out. `hadTime`: members have had the time to read their disks again.
  */
 export function wrongTrees(
   { machines }: World,
+  hadTime: boolean,
 ): { readonly node: string; readonly range: number }[] {
   return runningOf(machines).flatMap(({ id, disk, replica }) => {
-    if (replica.config.antiEntropyIntervalMs === 0) return [];
-    const { ring, trees } = replica;
-    if (!trees.isSure) return [];
+    const { membership, ring, trees } = replica;
+    if (!trees.isSure && !(hadTime && membership.isActive(id))) return [];
     const right = new Map<number, MerkleTree>();
     const unreadable = new Set<number>();
     for (const key of disk.keys()) {

@@ -31,7 +31,7 @@ import { type SometimesCounts, sometimesOf } from "./report/sometimes.ts";
 import { RunDriver } from "./run_driver.ts";
 import type { Scenario } from "./scenario/scenario.ts";
 import { operationsOf } from "./scenario/script.ts";
-import { hasLostMember, unsettled } from "./unfinished.ts";
+import { hasLostMember, hasTimeFor } from "./unfinished.ts";
 import type { OperationOutcome } from "./workload/history.ts";
 import { worldOf } from "./world/cluster.ts";
 import type { FaultHook } from "./world/fault_hook.ts";
@@ -234,6 +234,8 @@ export class Run {
     // Concurrent membership changes can leave a dead member that is neither restarted nor removed.
     const canSettle = isOver && !hasLostMember(simulation);
     const mustReap = isOver && driver.mustReap(simulation);
+    const { antiEntropyIntervalMs: treesMs } = scenario.config;
+    const hasTrees = isOver && treesMs > 0;
     const members = activeReplicasOf(up);
     return {
       scenario,
@@ -261,9 +263,9 @@ export class Run {
       tombstonesLeft: mustReap ? tombstonesLeft(simulation, driver.keys) : null,
       longPasts: mustReap ? longPasts(simulation, driver.keys) : null,
       hintsLeft: isOver ? hintsHeld(simulation) : [],
-      unsettled: canSettle ? unsettled(simulation) : [],
+      unsettled: canSettle ? driver.workLeft(simulation) : [],
       rangesCut: canSettle ? rangesCut(simulation) : 0,
-      wrongTrees: isOver ? wrongTrees(simulation) : [],
+      wrongTrees: hasTrees ? wrongTrees(simulation, hasTimeFor(treesMs, scenario)) : [],
       formerMembers: canSettle && !wasClockSetBack(scenario)
         ? members.flatMap(formerMembersIn)
         : [],

@@ -25,7 +25,16 @@ import {
 import { RunRecord } from "./record/run_record.ts";
 import type { Scenario } from "./scenario/scenario.ts";
 import { operationsOf } from "./scenario/script.ts";
-import { hasBacklog, hasLostMember, hasRequests, isBusy, unsettled } from "./unfinished.ts";
+import {
+  hasBacklog,
+  hasLostMember,
+  hasRequests,
+  hasTimeFor,
+  isBusy,
+  unrest,
+  unsettled,
+  workUnderWay,
+} from "./unfinished.ts";
 import {
   Clients,
   endOf,
@@ -93,6 +102,7 @@ export class RunDriver implements Driver {
   private toRead: string[] = [];
   /** The round whose end is scheduled. */
   private roundEnding = 0;
+  private workAtRoundStart: readonly string[] = [];
 
   constructor(private scenario: Scenario) {
     const { workload } = scenario;
@@ -123,6 +133,7 @@ export class RunDriver implements Driver {
     copy.scriptLeft = this.scriptLeft;
     copy.toRead = [...this.toRead];
     copy.roundEnding = this.roundEnding;
+    copy.workAtRoundStart = this.workAtRoundStart;
     return copy;
   }
 
@@ -342,13 +353,14 @@ export class RunDriver implements Driver {
    * is dead and was not removed.
    */
   mustReap(world: World): boolean {
-    const { scenario: { config, faults, convergeWithinMs } } = this;
-    const clocksMs = faults.reduce(
-      (sum, fault) => "byMs" in fault && "node" in fault ? sum + Math.abs(fault.byMs) : sum,
-      0,
-    );
-    return config.reapIntervalMs > 0 && this.healsItself && !hasLostMember(world) &&
-      config.tombstoneGraceMs + clocksMs <= convergeWithinMs / 2;
+    const { reapIntervalMs, tombstoneGraceMs } = this.scenario.config;
+    return reapIntervalMs > 0 && this.healsItself && !hasLostMember(world) &&
+      hasTimeFor(tombstoneGraceMs, this.scenario);
+  }
+
+  /** What the members have yet to finish, at the end of a round. */
+  workLeft(world: World): string[] {
+    return [...unsettled(world), ...unrest(world, this.scenario, this.workAtRoundStart)];
   }
 
   /** When the owners must be equal. */
@@ -358,6 +370,7 @@ export class RunDriver implements Driver {
 
   private startRound(world: World): void {
     this.rounds++;
+    this.workAtRoundStart = workUnderWay(world);
     switchOffStranded(world);
     // Every disk that will ever return is back.
     acceptLoss(world);
@@ -401,7 +414,7 @@ export class RunDriver implements Driver {
   private endRound(world: World): void {
     this.divergent = divergentKeys(world, this.keys);
     const isEqual = this.divergent.length === 0 && hintsHeld(world).length === 0 &&
-      unsettled(world).length === 0;
+      this.workLeft(world).length === 0;
     const isReaped = !this.mustReap(world) ||
       (tombstonesLeft(world, this.keys).length === 0 && longPasts(world, this.keys).length === 0);
     const isDone = isEqual && isReaped;

@@ -2,6 +2,7 @@
 import type { Replica } from "../dynamo/replica.ts";
 import type { ClusterConfig } from "../dynamo/types/config.ts";
 import type { Life } from "../dynamo/types/life.ts";
+import type { Scenario } from "./scenario/scenario.ts";
 import { activeReplicasOf } from "./world/running.ts";
 import type { World } from "./world/world.ts";
 
@@ -32,6 +33,39 @@ export function unsettled(world: World): string[] {
   );
   const all = [...restless, ...unknownLives(replicas)];
   return world.orders.isIdle ? all : ["a membership change is not committed or refused", ...all];
+}
+
+/** Whether a period leaves enough of the time to heal in, also if wrong clocks prolong it. */
+export function hasTimeFor(periodMs: number, { faults, convergeWithinMs }: Scenario): boolean {
+  const clocksMs = faults.reduce(
+    (sum, fault) => "byMs" in fault && "node" in fault ? sum + Math.abs(fault.byMs) : sum,
+    0,
+  );
+  return periodMs + clocksMs <= convergeWithinMs / 2;
+}
+
+export function workUnderWay({ machines }: World): string[] {
+  return activeReplicasOf(machines)
+    .flatMap(({ self, workUnderWay }) => workUnderWay.map((work) => `${self} still has ${work}`));
+}
+
+/**
+ * What keeps members from rest. Gossip, comparisons and scrubs never end, so some work is always under
+ * way. It counts only if it is the same as `earlier`, several timeouts ago.
+ */
+export function unrest(world: World, scenario: Scenario, earlier: readonly string[]): string[] {
+  const { antiEntropyIntervalMs: treesMs, tombstoneGraceMs, timeoutMs } = scenario.config;
+  const members = activeReplicasOf(world.machines);
+  const unsure = members.filter(({ trees }) => treesMs > 0 && !trees.isSure)
+    .map(({ self }) => `${self} is not sure of its trees`);
+  const reaping = members.filter(({ isReaping }) => isReaping)
+    .map(({ self }) => `${self} still has a round of reaping`);
+  const stuck = new Set(workUnderWay(world)).intersection(new Set(earlier));
+  return [
+    ...hasTimeFor(treesMs, scenario) ? unsure : [],
+    ...hasTimeFor(tombstoneGraceMs, scenario) ? reaping : [],
+    ...hasTimeFor(timeoutMs, scenario) ? stuck : [],
+  ];
 }
 
 /** Nodes whose current life is unknown to others; those could not recognise an older copy of its disk. */

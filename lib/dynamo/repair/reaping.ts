@@ -79,7 +79,8 @@ const NO_KEYS: ReadonlyMap<string, TreeHash> = new Map();
 
 export class Reaping {
   readonly answers: ReapAnswers;
-  private scan: number | null = null;
+  /** The page that is being read. */
+  scan: number | null = null;
   private cursor: KeyPlace | null = null;
   private pagesLeft = 0;
   /** Tombstones for the next round. */
@@ -95,6 +96,11 @@ export class Reaping {
   constructor(private readonly node: NodeContext) {
     this.answers = new ReapAnswers(node);
     this.answers.own = this;
+  }
+
+  /** Whether any tombstone is asked about, or waits for its era. */
+  get hasRounds(): boolean {
+    return this.underWay.size > 0;
   }
 
   /** What was said under another plan no longer counts. */

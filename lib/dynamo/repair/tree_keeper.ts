@@ -88,9 +88,14 @@ export class TreeKeeper {
     return this.changedAhead === null && this.nextRing === null && this.unread.size === 0;
   }
 
-  /** Whether the trees agree with the disk, and no leaf is in doubt. */
+  /** Whether the trees agree with the disk, and no leaf is in doubt. A scrub raises no doubt. */
   get isSure(): boolean {
-    return this.ready && this.doubted.size === 0 && this.checking === null;
+    return this.ready && this.doubted.size === 0 && this.checking?.isWhole !== false;
+  }
+
+  /** The scan that a scrub, or the check of a leaf, waits for. */
+  get checkScan(): number | null {
+    return this.checking?.scan ?? null;
   }
 
   /** The tree of a range of that grid; undefined where there is none, or the ring is cut anew. */

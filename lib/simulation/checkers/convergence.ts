@@ -1,13 +1,13 @@
 /**
  * Checker 3: within a time limit after healing, the owners of every key have equal replicas, all
- * hints are delivered, and all membership changes and range transfers are complete.
+ * hints are delivered, and every member has come to rest (`unfinished.ts`).
  */
 import { always, type Checker } from "./checker.ts";
 
 export const convergence: Checker = {
   name: "convergence",
   about:
-    "within a time limit after healing, the owners of every key agree and all hints are delivered",
+    "within a time limit after healing, the owners of every key agree and all nodes come to rest",
   asserted: always,
   check({ final, converged, divergentKeys, hintsLeft, unsettled = [], scenario }) {
     const undelivered = hintsLeft.map(({ node, target, count }) => ({

@@ -6,7 +6,7 @@ import { always, type Checker } from "./checker.ts";
 
 export const trueTrees: Checker = {
   name: "true-trees",
-  about: "each Merkle tree says what its node's disk has, unless the node itself doubts it",
+  about: "each Merkle tree says what its node's disk has",
   asserted: always,
   check({ wrongTrees = [], stats }) {
     const findings = wrongTrees.map(({ node, range }) => ({
