@@ -17,9 +17,8 @@ export interface Span {
 /** What the clients of a run do. */
 export interface Habits {
   readonly clients: number;
-  /** Each key has its options, so that one run has both strict and sloppy keys. */
-  readonly keys: ReadonlyMap<string, RequestOptions>;
-  readonly writes: readonly Act[];
+  /** Each key has its own, so that one run has strict and sloppy keys, with deletes and without. */
+  readonly keys: ReadonlyMap<string, { options: RequestOptions; writes: readonly Act[] }>;
 }
 
 /** Reads come together, as the first to end repairs what the others could have missed. One may follow. */
@@ -32,22 +31,19 @@ export function requestsAt(
   nodes: readonly string[],
   does: "reads" | "writes",
   { atUs, forUs }: Span,
-  { clients, keys, writes }: Habits,
+  { clients, keys }: Habits,
   random: SeededRandom,
 ): ScriptedOperation[] {
   const isRead = does === "reads";
-  const acts: readonly Act[] = isRead
-    ? ["get"]
-    : chance(random, 0.4)
-    ? [pick(random, writes)]
-    : writes;
   const share = pick(random, [0.5, 1, 1]);
-  return [...keys].filter((_, i) => i === 0 || chance(random, share)).flatMap(([key, options]) => {
+  const chosen = [...keys].filter((_, i) => i === 0 || chance(random, share));
+  return chosen.flatMap(([key, { options, writes }]) => {
+    const acts = chance(random, 0.4) ? [pick(random, writes)] : writes;
     const firstUs = atUs + integer(random, 0, forUs);
     return pick(random, isRead ? READS_US : WRITES_US).map((laterUs) => ({
       atUs: firstUs + laterUs,
       client: integer(random, 0, clients - 1),
-      act: pick(random, acts),
+      act: isRead ? "get" : pick(random, acts),
       key,
       node: pick(random, nodes),
       options,
@@ -67,6 +63,12 @@ export function faultsAt(
   const copiesLost = { kind: "loss", atMs, forMs, legs: ["W"] } as const;
   if (harm === "lag") return [{ ...copiesLost, to: [node], probability: 1 }];
   if (harm === "thin") return [{ ...copiesLost, probability: 0.4 }];
+  const rare = { atMs, forMs, probability: pick(random, [0.03, 0.1, 0.2]) };
+  if (harm === "flaky-link") return [{ kind: "loss", ...rare, to: [node] }];
+  if (harm === "flaky-disk") return [{ kind: "disk-failing", ...rare, node, operations: "both" }];
+  if (harm === "late") {
+    return [{ kind: "reorder", ...rare, to: [node], byMs: integer(random, 150, 1_500) }];
+  }
   if (harm === "join") return [{ kind: harm, atMs, node }];
   if (harm === "restore") {
     const downMs = pick(random, [0, 20, 300]);
@@ -90,7 +92,7 @@ export function faultsAt(
     ..."forMs" in fault ? { forMs } : "downMs" in fault && { downMs: forMs },
     ..."groups" in fault ? { groups: [[node], others] } : isLinkFault(fault) && links,
     ..."probability" in fault && chance(random, 0.6) && { probability: 1 },
-    ..."records" in fault && { records: fault.records * 3 },
+    ..."records" in fault && { records: fault.records * 5 },
     ...fault.kind === "remove" && chance(random, 0.4) && { force: true },
     ...fault.kind === "return" && chance(random, 0.5) && { rebuilt: true },
   } as Fault));

@@ -1,14 +1,19 @@
 /** An aimed run: a small cluster with short timers, and a plot that is acted out on it. */
 import { PARTITIONINGS } from "../../dynamo/ring/ring_state.ts";
 import type { RequestOptions } from "../../dynamo/types/client_messages.ts";
-import { type ClusterConfig, COORDINATOR_CHOICES } from "../../dynamo/types/config.ts";
+import {
+  type ClusterConfig,
+  COORDINATOR_CHOICES,
+  timeoutMsMax,
+} from "../../dynamo/types/config.ts";
 import { pick } from "../../dynamo/types/random.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { WRITEABLE_FAULTS } from "../checkers/always_writeable.ts";
 import type { FaultKind } from "../faults/faults.ts";
 import type { Run, RunOptions } from "../run.ts";
 import { parseScenario } from "../scenario/scenario.ts";
-import { chance, integer } from "../scenario/swarm_faults.ts";
+import { chance, drawDisk, integer } from "../scenario/swarm_faults.ts";
+import { drawKnobs } from "../scenario/swarm_knobs.ts";
 import type { Act } from "../workload/workload_plan.ts";
 import type { Habits } from "./acts.ts";
 import { Director } from "./director.ts";
@@ -37,6 +42,8 @@ const QUORUMS = [
 /** With the last one transfers and repairs are slow, so that more happens while they last. */
 const LATENCIES = ["all=1", "all=uniform(0,5)", "all=exp(0.3)", "uniform(0,5);other=uniform(5,25)"];
 const TIMEOUT_MS = 200;
+/** A request with this timeout can outlast two eras. */
+const LONG_TIMEOUT_MS = 1_000;
 
 /** The run after its last step, and not yet done. Its scenario is complete. */
 export function aimedRun(seed: number, random: SeededRandom, aim: Aim, options?: RunOptions): Run {
@@ -56,8 +63,9 @@ export function aimedRun(seed: number, random: SeededRandom, aim: Aim, options?:
     nodes: Math.max(2, quorums.w, quorums.r, quorums.n + room),
     spares: [{ id: "s1" }, { id: "s2" }],
     config: { ...quorums, sloppy, ...drawSettings(random, isCalm), ...aim.config },
+    knobs: drawKnobs(random.child("knobs"), isCalm),
     network: { latency: isCalm ? "all=uniform(0,3)" : pick(random, LATENCIES) },
-    disk: { store: isCalm ? "uniform(0,2)" : pick(random, ["0.2", "exp(1)", "uniform(0,5)"]) },
+    disk: isCalm ? { store: "uniform(0,2)" } : drawDisk(random),
     durationMs: Math.max(...plot.flat().map(({ endMs }) => endMs)) + TIMEOUT_MS,
     // A cluster that a known hole has split never converges, and would take ten minutes to show it.
     convergeWithinMs: 150_000,
@@ -76,41 +84,46 @@ function drawSettings(random: SeededRandom, isCalm: boolean): Partial<ClusterCon
     tokensPerNode: pick(random, [1, 2]),
     coordinator: pick(random, COORDINATOR_CHOICES),
     timeoutMs: TIMEOUT_MS,
-    gossipIntervalMs: pick(random, [100, 200]),
+    gossipIntervalMs: pick(random, [100, 200, 300]),
     phiThreshold: pick(random, [3, 8]),
     hintedHandoff: true,
-    handoffIntervalMs: pick(random, [100, 1_000, 4_000, 6_000]),
+    handoffIntervalMs: pick(random, [200, 1_000, 4_000, 6_000]),
     hintTtlMs: pick(random, [300, 1_500, 10_800_000]),
     antiEntropyIntervalMs: pick(random, [0, 0, 300, 3_000, 3_000]),
     ...!isCalm && chance(random, 0.2) && { hintsMax: 2 },
     ...chance(random, 0.3) && { transferKeysMax: 1, transfersMax: 1 },
     ...chance(random, 0.3) && { antiEntropyKeysMax: 1, handoffSendMax: 1, handoffReceiveMax: 1 },
+    ...!isCalm && chance(random, 0.06) && { requestsMax: 4, siblingsMax: 3, siblingsWarn: 2 },
     ...chance(random, 0.15) && { scrubIntervalMs: 200 },
     ...chance(random, 0.5) &&
-      { reapIntervalMs: 100, tombstoneGraceMs: pick(random, [200, 200, 600]) },
+      { reapIntervalMs: 300, tombstoneGraceMs: pick(random, [200, 200, LONG_TIMEOUT_MS]) },
   };
 }
 
 function drawHabits(random: SeededRandom, config: ClusterConfig, isCalm: boolean): Habits {
   const { n, sloppy, reapIntervalMs } = config;
+  const isPatient = timeoutMsMax(config) >= LONG_TIMEOUT_MS &&
+    chance(random, reapIntervalMs > 0 ? 0.6 : 0.1);
   const drawOptions = (): RequestOptions => {
     const w = integer(random, 1, n);
     return {
       ...chance(random, 0.25) && { sloppy: !sloppy },
       ...chance(random, isCalm ? 0.6 : 0.12) && { w, r: n + 1 - w },
-      ...chance(random, 0.05) && { pr: integer(random, 0, n), pw: integer(random, 0, n) },
+      ...isPatient && chance(random, 0.5) && { timeoutMs: LONG_TIMEOUT_MS },
+      ...chance(random, 0.08) && { pr: integer(random, 0, n), pw: integer(random, 0, n) },
     };
   };
-  const keys = Array.from({ length: pick(random, [4, 8, 12]) }, (_, i) => `k${i}`);
-  const withContext: Act[] = ["put-with-context", "update", "delete"];
+  const drawWrites = (): Act[] => [
+    "put",
+    ...(["put-with-context", "update", "delete"] as const).filter(() => chance(random, 0.6)),
+    // The checkers cannot know all that a blind delete covers, so most keys get none.
+    ...chance(random, reapIntervalMs > 0 ? 0.4 : 0.1)
+      ? ["delete-blind", "delete-blind"] as const
+      : [],
+  ];
+  const keys = Array.from({ length: pick(random, [6, 12, 20]) }, (_, i) => `k${i}`);
   return {
     clients: integer(random, 1, 3),
-    keys: new Map(keys.map((key) => [key, drawOptions()])),
-    writes: [
-      "put",
-      ...withContext.filter(() => chance(random, 0.7)),
-      // The checkers cannot know all that a blind delete covers, so most runs have none.
-      ...reapIntervalMs > 0 || chance(random, 0.2) ? ["delete", "delete-blind"] as const : [],
-    ],
+    keys: new Map(keys.map((key) => [key, { options: drawOptions(), writes: drawWrites() }])),
   };
 }

@@ -13,7 +13,7 @@ import type { SeededRandom } from "../../random/seeded.ts";
 import type { FaultKind } from "../faults/faults.ts";
 import { chance, integer } from "../scenario/swarm_faults.ts";
 import { MOMENTS, type Sign } from "./moments.ts";
-import { type Draft, type Harm, type Plot, timed } from "./plot.ts";
+import { type Draft, FORMS, type Harm, type Plot, timed } from "./plot.ts";
 import type { Role } from "./roles.ts";
 
 type Family = readonly Harm[];
@@ -45,7 +45,10 @@ function families(weights: Partial<Record<keyof typeof FAMILIES, number>>): Fami
 const WEAKENINGS = families({ lags: 4, stops: 2, ailments: 2, noise: 1 });
 const HARMS = families({ stops: 2, losses: 4, changes: 3, ailments: 1, noise: 1 });
 /** Requests succeed in spite of these, even on all links. */
-const WEATHER = weighted<Harm>({ duplicate: 1, reorder: 2, priorities: 1 });
+const WEATHER = [
+  ...weighted<Harm>({ duplicate: 2, reorder: 2, priorities: 1, "clock-skew": 1 }),
+  ...weighted<Harm>({ "flaky-link": 1, "flaky-disk": 3, late: 2 }),
+];
 
 /** What may happen next to the same node. */
 const SEQUELS: Partial<Record<Harm, Family>> = {
@@ -54,7 +57,9 @@ const SEQUELS: Partial<Record<Harm, Family>> = {
   remove: ["return"],
   replace: ["return"],
   unmount: ["accept-loss", "remove"],
-  wipe: ["unmount", "accept-loss"],
+  wipe: ["unmount", "accept-loss", "restart", "disk-failing"],
+  restore: ["restart", "kill"],
+  "disk-corrupt": ["leave", "restart"],
 };
 
 const TARGETS = [
@@ -80,7 +85,7 @@ export class Grammar {
 
   plot(): Plot {
     const weather = [
-      ...this.weather(0.33, WEATHER, "member", Infinity),
+      ...this.weather(0.55, WEATHER, "member", Infinity),
       ...this.weather(0.4, ["lag"], pick(this.random, ["owner", "owner", "spare"]), 1),
       ...this.weather(0.12, ["unmount"], "owner", 1),
     ];
@@ -198,7 +203,7 @@ export class Grammar {
   /** A family, then one of its harms; none if the run may have none of them. */
   private oneOf(families: readonly Family[]): Harm[] {
     const isAllowed = (harm: Harm): boolean =>
-      this.kinds.includes(harm === "lag" || harm === "thin" ? "loss" : harm);
+      this.kinds.includes(FORMS[harm as keyof typeof FORMS] ?? harm);
     const allowed = families.map((family) => family.filter(isAllowed))
       .filter((family) => family.length > 0);
     return allowed.length === 0 ? [] : [pick(this.random, pick(this.random, allowed))];

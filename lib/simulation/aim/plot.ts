@@ -6,8 +6,19 @@ import { integer } from "../scenario/swarm_faults.ts";
 import type { Sign } from "./moments.ts";
 import type { Role } from "./roles.ts";
 
-/** `lag`: one node gets no copies of writes. `thin`: every node misses some. */
-export type Harm = FaultKind | "lag" | "thin";
+/** Faults in a special form, each with its kind. */
+export const FORMS = {
+  /** One node gets no copies of writes. */
+  "lag": "loss",
+  /** Every node misses some. */
+  "thin": "loss",
+  /** These three hit few messages or accesses, so that long work fails in the middle. */
+  "flaky-link": "loss",
+  "flaky-disk": "disk-failing",
+  "late": "reorder",
+} as const;
+
+export type Harm = FaultKind | keyof typeof FORMS;
 
 interface Deed {
   readonly does: Harm | "writes" | "reads";

@@ -21,19 +21,21 @@ import { parseScenario, type Scenario } from "./scenario.ts";
 import {
   chance,
   drawChurn,
+  drawDisk,
   drawFault,
   type FaultDice,
   integer,
   plainDice,
 } from "./swarm_faults.ts";
+import { drawKnobs } from "./swarm_knobs.ts";
 import { drawOverload } from "./swarm_overload.ts";
 import { drawStory, STORY_NAMES, type StoryName } from "./swarm_stories.ts";
 
 /** `overload`: nodes with a capacity, and a spike of load above it. */
 type Style = "aimed" | "scattered" | "overload" | StoryName;
 
-/** Of the seeds; the rest are scattered. An overload costs as much as eight aimed runs. */
-const SHARES = { aimed: 0.72, overload: 0.039, story: 0.04 };
+/** Of the seeds; the rest are scattered. An overload costs eight aimed runs, and a story four. */
+const SHARES = { aimed: 0.8, overload: 0.008, story: 0.02 };
 
 /** Restrictions on the random scenarios. */
 export interface SwarmLimits {
@@ -127,6 +129,7 @@ function drawScattered(
       readFanout,
       tombstoneGraceMs: story === null ? GRACE_MS : STORY_GRACE_MS,
     },
+    knobs: drawKnobs(random.child("knobs"), calm),
     network: calm ? { latency: "1" } : drawNetwork(random.child("network")),
     disk: calm ? {} : drawDisk(random.child("disk")),
     workload: load.workload,
@@ -291,13 +294,6 @@ function drawNetwork(random: SeededRandom) {
     "exp(0.3);other=exp(1);remote=5",
   ];
   return { latency: pick(random, specs), clients: pick(random, ["0", "0.3", "uniform(0,3)"]) };
-}
-
-function drawDisk(random: SeededRandom) {
-  return {
-    load: pick(random, ["0", "0.05", "exp(5)", "uniform(0,2)"]),
-    store: pick(random, ["0.01", "0.2", "exp(1)", "uniform(0,5)"]),
-  };
 }
 
 /**

@@ -202,6 +202,13 @@ export function drawFault(
 /** One crash in this many stops all nodes. They start again in any order. */
 const OUTAGE_EVERY = 8;
 
+export function drawDisk(random: SeededRandom): Record<"load" | "store", string> {
+  return {
+    load: pick(random, ["0", "0.05", "exp(5)", "uniform(0,2)"]),
+    store: pick(random, ["0.01", "0.2", "exp(1)", "uniform(0,5)"]),
+  };
+}
+
 export function chance(random: SeededRandom, probability: number): boolean {
   return random.float() < probability;
 }
