@@ -123,6 +123,8 @@ const MENDED = {
   owner_stands_in_on_a_new_disk: "an owner that has forgotten the ring counts as a stand-in",
   former_member_with_a_damaged_record: "a disk without a readable record may be set aside",
   get_begins_at_a_sweep: "a get keeps its timeout if the deadlines are swept as it begins",
+  sole_owner_lost_during_an_older_doubt:
+    "the end of a doubt about other disks does not end the loss of a range's only owner",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */

@@ -131,15 +131,19 @@ export class Copying {
 
   /**
    * Merges a peer's doubts; true if any of it was new. A lost range whose doubts have all ended has what
-   * it will ever get, even if that came from disks of former owners.
+   * it will ever get, even if that came from disks of former owners. But fewer than W owners raise no
+   * doubt when they lose their disks, so a doubt that does not name this node was about an earlier loss.
    */
   learn(record: DoubtRecord): boolean {
-    const { recovery, ring } = this.node;
-    const { doubts, holdings } = recovery;
+    const { config, recovery: { doubts, holdings }, ring, self } = this.node;
+    const isNamed = !holdings.isAllComplete && doubts.missing.some(({ id }) => id === self);
     const doubted = new Set(holdings.isAllComplete ? [] : doubts.startsIn(ring));
     if (!doubts.merge(record)) return false;
     for (const start of doubted.size === 0 ? [] : doubts.startsIn(ring)) doubted.delete(start);
-    for (const start of this.lost) if (doubted.has(start)) holdings.setComplete(start, true);
+    for (const start of this.lost) {
+      const hasQuorum = holdings.othersAt(start).length + 1 >= Math.max(W_MIN, config.w);
+      if (doubted.has(start) && (isNamed || hasQuorum)) holdings.setComplete(start, true);
+    }
     return true;
   }
 
