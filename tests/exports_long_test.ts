@@ -53,7 +53,7 @@ Deno.test("exports", async (t) => {
     await t.step("the client's example runs, and uses no proxy", () => runsPlain(project, plain));
     await t.step("the example of sets and counters runs", () => runsPlain(project, merging));
     await t.step("the client takes a token and a CA", () => runsSecure(project, secure));
-    for (const release of ["e82594cd", "650abf37"] as const) {
+    for (const release of ["e82594cd", "650abf37", "56d213ac"] as const) {
       await t.step(
         `the client's examples of ${release} run`,
         () =>

@@ -163,5 +163,6 @@ export function runsReleasedExamples(user: Installed): Promise<void> {
       await runsPage(old, "testing.md");
       await runsFiles(user, old, TMPDIR);
     });
+    await withRelease("56d213ac", (old) => runsManual(user, old, TMPDIR));
   });
 }

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { PROJECT } from "./sources.ts";
 
 /** The commits that were released, the oldest first. */
-export const RELEASES = ["036b341", "04a3087", "e82594cd", "650abf37"] as const;
+export const RELEASES = ["036b341", "04a3087", "e82594cd", "650abf37", "56d213ac"] as const;
 export type Release = typeof RELEASES[number];
 
 /** Deno compiles a release anew for each directory, so the tests of a file share one. */

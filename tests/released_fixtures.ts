@@ -16,7 +16,7 @@ export function readJson(...parts: string[]) {
 }
 
 /** Kinds that no recorded release has yet. */
-const UNRELEASED = ["stage.json.br"];
+const UNRELEASED: readonly string[] = [];
 
 let recording: Promise<string> | undefined;
 

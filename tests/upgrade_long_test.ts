@@ -22,11 +22,11 @@ const CLIENTS = 4;
 const TOKEN = { DYNAMO_KV_TOKEN: "the-token-of-the-clients" };
 const SETTLE_MS = 60_000;
 
-/** The release to which a cluster of this version can go back. */
-const PREVIOUS = "650abf37";
+/** The releases to which a cluster of this version can go back. */
+const PREVIOUS = ["650abf37", "56d213ac"] as const;
 
-for (const release of ["04a3087", "e82594cd", PREVIOUS] as const) {
-  const goesBack = release === PREVIOUS;
+for (const release of ["04a3087", "e82594cd", ...PREVIOUS] as const) {
+  const goesBack = PREVIOUS.some((each) => each === release);
   Deno.test(`upgrade: three nodes of ${release} are upgraded one by one, and lose no write`, async (t) => {
     await withRelease(release, async (project) => {
       const released = join(project, "cli", "node.ts");
