@@ -125,6 +125,8 @@ const MENDED = {
   get_begins_at_a_sweep: "a get keeps its timeout if the deadlines are swept as it begins",
   sole_owner_lost_during_an_older_doubt:
     "the end of a doubt about other disks does not end the loss of a range's only owner",
+  leave_of_a_refilled_founder:
+    "a founder that leaves after a refill fences its ranges again on another disk",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */

@@ -81,7 +81,9 @@ export class Membership {
   /** Whether any range may ever have been planned to move: members or tokens have changed. */
   get hadOtherPlans(): boolean {
     const { members, tokens } = this.known;
-    return [...tokens, ...members].some((entry) => !("asInitial" in entry));
+    // An entry keeps `asInitial` when its member leaves or is removed.
+    return tokens.length > 0 ||
+      members.some((each) => !each.asInitial || each.memberStatus !== "member");
   }
 
   // Members ---------------------------------------------------------------------------------------
