@@ -3,7 +3,7 @@ import type { CheckResult } from "../lib/simulation/checkers/mod.ts";
 import type { RunResult } from "../lib/simulation/run.ts";
 import type { FuzzSummary } from "../lib/simulation/scenario/fuzz.ts";
 import type { Scenario } from "../lib/simulation/scenario/scenario.ts";
-import { formatSeconds } from "../lib/text/format.ts";
+import { formatSeconds, plural } from "../lib/text/format.ts";
 
 /** The results of a run and of its checks. */
 export function describeRun(scenario: Scenario, result: RunResult, realMs: number): string {
@@ -21,6 +21,7 @@ export function describeRun(scenario: Scenario, result: RunResult, realMs: numbe
     `${result.events} events and ${messages} messages (${dropped} dropped, ${refused} refused, ` +
     `${held} held, ${delayed} delayed, ${duplicated} duplicated)`,
     `faults: ${counts(result.faults) || "none"}`,
+    ...describeBudget(result),
     `virtual time ${(result.virtualMs / 1_000).toFixed(3)} s, real time ` +
     `${(realMs / 1_000).toFixed(3)} s (${perSecond} events per second)`,
     "",
@@ -40,13 +41,30 @@ export function describeChecks(checks: readonly CheckResult[]): string[] {
   return checks.flatMap((check) => [
     `${verdict(check)} ${check.name.padEnd(22)} ${check.about} ` +
     `(${check.examined} examined${check.found === 0 ? "" : `, ${check.found} found`}` +
-    `${check.excused === 0 ? "" : `, ${check.excused} lost and excused`})`,
+    `${describeExcused(check)})`,
     ...(check.note === undefined ? [] : [`       ${check.note}`]),
     ...[...check.violations, ...check.excuses].slice(0, 5).map(({ message }) =>
       `       ${message}`
     ),
     ...(check.holes ?? []).map(({ hole, message }) => `       known hole ${hole}: ${message}`),
   ]);
+}
+
+function describeExcused({ excused, excusedOperations: { length } = [] }: CheckResult): string {
+  return length === 0 ? "" : `, ${length} ${excused > 0 ? "lost and " : ""}excused`;
+}
+
+/** No line without a successful operation, or for the shards of a release that did not count. */
+function describeBudget({ budget }: Pick<RunResult, "budget">): string[] {
+  const { within, beyond, excusedReads, excusedWrites } = budget;
+  // Rounded down, so that 100% means all.
+  const percent = Math.floor(1_000 * within / (within + beyond)) / 10;
+  return within + beyond === 0 ? [] : [
+    `fault budget: ${within} of ${
+      within + beyond
+    } successful operations within it (${percent}%); ` +
+    `beyond it, ${plural(excusedReads, "read")} and ${plural(excusedWrites, "write")} were excused`,
+  ];
 }
 
 /** A line if the run shows nothing. */
@@ -82,6 +100,7 @@ export function describeFuzz(summary: FuzzSummary, realMs: number): string {
     `sometimes: ${counts(summary.sometimes)}`,
     `never: ${summary.never.join(", ") || "-"}`,
     `reported in modes with weaker guarantees: ${counts(summary.reported) || "-"}`,
+    ...describeBudget(summary),
     `excused: ${summary.excused}`,
     `known holes: ${counts(summary.holes) || "-"}`,
     `failing seeds: ${summary.failures.map(({ seed }) => seed).join(", ") || "none"}`,

@@ -35,7 +35,8 @@ export const merge: Step = {
   starter: STARTER,
   praise: "your merge loses nothing",
   showsMessages: true,
-  scenario: (seed) => swarmScenario(seed, { mode: "dvv", style: "scattered" }),
+  // With small knobs reaping shortens clocks, which the exercise does not ask a merge to handle.
+  scenario: (seed) => ({ ...swarmScenario(seed, { mode: "dvv", style: "scattered" }), knobs: {} }),
   attempt(solution) {
     const calls = new MergeCalls(checked(solution as Merge));
     const rules = { ...versioning("dvv"), isExact: false, merge: calls.merge };

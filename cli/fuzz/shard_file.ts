@@ -46,6 +46,8 @@ const fileSchema = z.object({
     never: z.array(z.string()),
     reported: z.record(z.string(), count),
     excused: count,
+    budget: z.object({ within: count, beyond: count, excusedReads: count, excusedWrites: count })
+      .default(emptySummary().budget),
     holes: z.record(z.string(), count).default({}),
     failures: z.array(z.object({
       seed: count,

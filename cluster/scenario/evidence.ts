@@ -9,6 +9,7 @@
 import type { Ring } from "../../lib/dynamo/ring/ring.ts";
 import { versioning } from "../../lib/dynamo/versions/versions.ts";
 import type { Version } from "../../lib/dynamo/versions/versions.ts";
+import { News } from "../../lib/simulation/budget/news.ts";
 import { alwaysWriteable } from "../../lib/simulation/checkers/always_writeable.ts";
 import { answersInTime } from "../../lib/simulation/checkers/answers_in_time.ts";
 import { Causality, writesByKey } from "../../lib/simulation/checkers/causality.ts";
@@ -102,6 +103,7 @@ export function evidenceOf(
     scenario,
     history,
     record,
+    news: new News([], scenario),
     causality: new Causality(history),
     writes: writesByKey(history),
     final,

@@ -127,8 +127,8 @@ export function hintsHeld(world: World) {
 export function orphanedReplicas(world: World): { readonly node: string; readonly key: string }[] {
   const { ring } = world;
   return runningOf(world.machines).flatMap((machine) => {
-    const { id, disk, replica } = machine;
-    if (replica.membership.isInitial || isRemoved(machine)) return [];
+    const { id, disk } = machine;
+    if (isRemoved(machine)) return [];
     return [...disk.keys()]
       .filter((key) => disk.peek(key)?.hintFor === undefined && disk.peek(key) !== null)
       .filter((key) => !ring.primariesOfKey(key).includes(id))

@@ -43,13 +43,16 @@ const cut = (a, b, atMs, forMs) => ({
   how: "refuse",
 });
 
+const UNNOTICED = ["backup-unnoticed in quorum-reads", "backup-unnoticed in honest-absence"];
+const STALE = ["quorum-reads fails", "honest-absence fails"];
+
 const MET = {
-  restored_while_nobody_remembers: ["backup-unnoticed in quorum-reads"],
+  restored_while_nobody_remembers: UNNOTICED,
   delete_reads_an_unnoticed_backup: [
     "backup-unnoticed in deleted-stays-deleted",
     "backup-unnoticed in blind-deletes",
   ],
-  directory_without_an_age_returns: ["backup-unnoticed in deleted-stays-deleted"],
+  directory_without_an_age_returns: ["reaping-forgotten in deleted-stays-deleted"],
   fence_lost_with_all_who_knew: ["fence-lost in fences-hold"],
   fence_lost_and_counted_as_owner: ["fence-lost in fences-hold", "fence-lost in distinct-copies"],
   range_taken_twice: ["range-taken-twice in one-owner-list"],
@@ -59,18 +62,18 @@ const MET = {
     "reaping-forgotten in deleted-stays-deleted",
   ],
   leave_without_a_successor: ["left-unreplaced in quorum-reads"],
-  directory_back_unnoticed: ["backup-unnoticed in quorum-reads"],
+  directory_back_unnoticed: UNNOTICED,
   epoch_used_again_after_a_restore: ["backup-unnoticed in one-owner-list"],
   fence_lost_and_told_too_late: ["fence-lost in fences-hold"],
-  joined_beside_unnoticed_backups: ["backup-unnoticed in deleted-stays-deleted"],
-  former_owner_returns_on_its_old_disk: ["backup-unnoticed in quorum-reads"],
+  joined_beside_unnoticed_backups: ["reaping-forgotten in deleted-stays-deleted"],
+  former_owner_returns_on_its_old_disk: ["fence-lost in quorum-reads"],
   superseded_put_on_a_disk_without_an_age: [
-    "backup-unnoticed in exact-siblings",
-    "backup-unnoticed in deleted-stays-deleted",
+    "reaping-forgotten in exact-siblings",
+    "reaping-forgotten in deleted-stays-deleted",
   ],
   vanished_put_on_a_disk_without_an_age: [
-    "backup-unnoticed in quorum-reads",
-    "backup-unnoticed in deleted-stays-deleted",
+    "reaping-forgotten in quorum-reads",
+    "reaping-forgotten in deleted-stays-deleted",
     "backup-unnoticed in honest-health",
   ],
   restored_after_a_wipe: ["backup-unnoticed in quorum-reads"],
@@ -90,7 +93,7 @@ const MET = {
   leaving_disk_lost_without_a_doubt: ["left-unreplaced in honest-health"],
   copy_left_with_a_removed_node: ["removed-unaware in no-lost-write"],
   owners_forgotten: ["owners-forgotten in one-owner-list"],
-  removal_forgotten_by_all: ["removed-unaware in honest-health"],
+  removal_forgotten_by_all: ["owners-forgotten in honest-health"],
   removed_node_takes_a_write: ["removed-unaware in distinct-copies"],
 };
 
@@ -124,9 +127,9 @@ Deno.test("holes: a backup is excused only if no peer has told its node of later
     recoveryDriver["assess"] = () => true;
   });
   assert.deepEqual(outcomeOf(restored()), []);
-  assert.deepEqual(outcomeOf(restored(), credulous), ["quorum-reads fails"]);
+  assert.deepEqual(outcomeOf(restored(), credulous), STALE);
   const unheard = restored(cut(["n2"], ["n1", "n3"], 450, 1_160));
-  assert.deepEqual(outcomeOf(unheard), ["backup-unnoticed in quorum-reads"]);
+  assert.deepEqual(outcomeOf(unheard), UNNOTICED);
 });
 
 Deno.test("holes: a backup is not excused if its node trusts it without any answer", () => {
@@ -138,7 +141,7 @@ Deno.test("holes: a backup is not excused if its node trusts it without any answ
     cut(["n3"], ["n1", "n2"], 1_500, 3_000),
   ]);
   assert.deepEqual(outcomeOf(alone), []);
-  assert.deepEqual(outcomeOf(alone, hasty), ["quorum-reads fails"]);
+  assert.ok(outcomeOf(alone, hasty).includes("quorum-reads fails"));
   const readmitted = putAndGet({ r: 1, w: 3 }, [
     { kind: "join", atMs: 10, node: "s1" },
     { kind: "remove", atMs: 300, node: "n3" },
@@ -148,7 +151,7 @@ Deno.test("holes: a backup is not excused if its node trusts it without any answ
     cut(["n3"], ["n1", "n2", "s1"], 2_700, 3_000),
   ], 2_500_000);
   assert.deepEqual(outcomeOf(readmitted), []);
-  assert.deepEqual(outcomeOf(readmitted, hasty), ["quorum-reads fails"]);
+  assert.ok(outcomeOf(readmitted, hasty).includes("quorum-reads fails"));
 });
 
 Deno.test("holes: a lost fence is not excused if its node does not wait, or ignores the answer", () => {
@@ -186,7 +189,7 @@ Deno.test("holes: a lost fence is not excused if its node does not wait, or igno
 function recordOf(scenario) {
   const run = Run.start(parseScenario(scenario));
   run.finish();
-  return { ...run.driver.record, put: run.driver.history.operations[0] };
+  return { ...run.driver.record, news: run.evidence().news, put: run.driver.history.operations[0] };
 }
 
 Deno.test("holes: copies that are destroyed in turn, each after a repair, excuse no read", () => {
@@ -198,7 +201,7 @@ Deno.test("holes: copies that are destroyed in turn, each after a repair, excuse
       downMs: 0,
     }];
     const { copies, put } = recordOf(putAndGet({}, faults));
-    return copies.mostMissing(put, Infinity);
+    return [1, 2, 3].findLast((count) => copies.missingFrom(put, count) < Infinity);
   };
   for (const first of [{ kind: "wipe", node: "n1", downMs: 0 }, { kind: "remove", node: "n1" }]) {
     assert.deepEqual([missing(first, 1_000), missing(first, 2_500)], [2, 1], first.kind);
@@ -209,7 +212,11 @@ Deno.test("holes: a node that was removed once may still leave unreplaced", () =
   const scenario = saved("leave_without_a_successor");
   const [{ node }] = scenario.faults.filter(({ kind }) => kind === "leave");
   const run = Run.start(parseScenario(scenario));
-  run.driver.record.removals.started(node, "an earlier directory");
+  run.driver.record.faults.entries.push({ kind: "removal", node, at: 0 }, {
+    kind: "join",
+    node,
+    at: 0,
+  });
   assert.deepEqual(run.finish().holes.map(({ hole }) => hole), ["left-unreplaced"]);
 });
 
@@ -224,7 +231,8 @@ Deno.test("holes: a sound disk that its node sets aside excuses no loss", () => 
 
 Deno.test("holes: a restore is noticed if the answer that ends the node's wait tells of it", () => {
   const faults = [{ kind: "restore", atMs: 1_500, node: "n3", agoMs: 1_200, downMs: 0 }];
-  assert.deepEqual(recordOf(putAndGet({}, faults)).boots.unnoticed(0, Infinity, true), []);
+  const { news } = recordOf(putAndGet({}, faults));
+  assert.deepEqual(news.restores.map((swap) => news.unnoticed(swap)), [[]]);
 });
 
 Deno.test("holes: a fuzz run counts the seeds that meet each", () => {

@@ -38,6 +38,10 @@ export interface ScenarioResult {
     readonly checker: string;
     readonly message: string;
   }[];
+  /** Successful operations within and beyond the fault budget, and the reads and writes that were excused. */
+  readonly budget?: Readonly<
+    Record<"within" | "beyond" | "excusedReads" | "excusedWrites", number>
+  >;
   /** The clients' operations, by outcome. */
   readonly operations: Readonly<Record<"total" | "ok" | "failed" | "indeterminate", number>>;
   readonly virtualMs: number;
@@ -54,7 +58,7 @@ export function runScenario(scenario: Scenario): ScenarioResult {
 }
 
 export function publicResultOf(result: RunResult): ScenarioResult {
-  const { ok, unproven, excused, holes, virtualMs, traceHash } = result;
+  const { ok, unproven, excused, holes, budget, virtualMs, traceHash } = result;
   const { byKind: _byKind, ...operations } = result.operations;
   const violations = result.violations.map(({ checker, message }) => ({ checker, message }));
   const checks = result.checks
@@ -69,6 +73,7 @@ export function publicResultOf(result: RunResult): ScenarioResult {
     excused,
     excuses,
     holes,
+    budget,
     operations,
     virtualMs,
     traceHash,

@@ -4,9 +4,12 @@
  */
 import type { Replica } from "../dynamo/replica.ts";
 import { versioning } from "../dynamo/versions/versions.ts";
+import { Budget, type BudgetCounts } from "./budget/budget.ts";
+import { News } from "./budget/news.ts";
 import { Causality } from "./checkers/causality.ts";
 import {
   type Checker,
+  CHECKERS,
   type CheckResult,
   type Evidence,
   type HoleMet,
@@ -69,6 +72,7 @@ export interface RunResult {
   /** Acknowledged writes that are lost because faults destroyed W of their copies. */
   readonly excused: number;
   readonly holes: readonly HoleMet[];
+  readonly budget: BudgetCounts;
   readonly virtualMs: number;
   /** The total number of steps of all replicas. */
   readonly events: number;
@@ -81,14 +85,18 @@ export interface RunResult {
   readonly traceHash: string;
 }
 
-/** The requests in flight and the cluster's health are sampled once in this many steps. */
+/** The requests in flight and the cluster's health are sampled once in this many steps, and at the end. */
 const SAMPLE_EVERY = 256;
+/** No sound run takes so many steps in one instant, for each of its operations and ranges. */
+const SPIN_STEPS = 1_000;
 const VERDICTS_MAX = 1_000;
 
 export class Run {
   readonly simulation: Simulation;
   private requestsInFlightPeak = 0;
   private sinceSample = 0;
+  /** The time and the number of operations when either last changed, and the steps until then. */
+  private progress = { mark: 0, steps: 0 };
   private exception: string | null = null;
 
   private constructor(
@@ -132,7 +140,7 @@ export class Run {
     } catch (error) {
       this.exception = error instanceof Error ? `${error.name}: ${error.message}` : `${error}`;
     }
-    if (++this.sinceSample >= SAMPLE_EVERY) this.sample();
+    if (++this.sinceSample >= SAMPLE_EVERY || this.isDone) this.sample();
   }
 
   /** Executes at most this many steps. Returns whether the run is done. */
@@ -162,6 +170,7 @@ export class Run {
     const copy = new Run(scenario, options, simulation);
     copy.requestsInFlightPeak = this.requestsInFlightPeak;
     copy.sinceSample = this.sinceSample;
+    copy.progress = this.progress;
     copy.exception = this.exception;
     return copy;
   }
@@ -200,7 +209,9 @@ export class Run {
   result(): RunResult {
     if (!this.isDone) throw new Error("Cannot check a run that is not done");
     const { scenario, simulation } = this;
-    const checks = [this.exceptionCheck(), ...runCheckers(scenario, this.evidence())];
+    const evidence = this.evidence();
+    const budget = new Budget(evidence);
+    const checks = [this.exceptionCheck(), ...runCheckers(scenario, evidence, CHECKERS, budget)];
     const violations = checks.filter((check) => check.asserted)
       .flatMap((check) => check.violations);
     const counts = this.operationCounts();
@@ -215,6 +226,9 @@ export class Run {
       violations,
       excused: checks.reduce((sum, each) => sum + (each.asserted ? each.excused : 0), 0),
       holes: checks.flatMap(({ asserted, holes = [] }) => asserted ? holes : []),
+      budget: budget.counts(
+        checks.flatMap((each) => each.asserted && each.excusedOperations || []),
+      ),
       virtualMs: simulation.now / 1_000,
       events: simulation.steps,
       messages: { ...simulation.messageCounters },
@@ -241,6 +255,7 @@ export class Run {
       scenario,
       history,
       record,
+      news: new News(record.faults.entries, scenario),
       causality,
       writes: causality.byKey,
       final: isOver ? finalHoldings(simulation, driver) : new Map(),
@@ -320,13 +335,20 @@ export class Run {
 
   private sample(): void {
     this.sinceSample = 0;
+    const { simulation: { now, steps, machines, ring }, driver: { history } } = this;
+    if (now + history.size > this.progress.mark) {
+      this.progress = { mark: now + history.size, steps };
+    }
+    if (steps - this.progress.steps > SPIN_STEPS * (history.size + ring.rangeCount)) {
+      this.exception ??= "a node spins: events follow each other, and no time passes";
+    }
     const { verdicts, copiesDestroyed } = this.driver.record;
     // Until a copy is destroyed, the disks can contradict no verdict.
     if (copiesDestroyed > 0 && verdicts.length < VERDICTS_MAX && this.exception === null) {
       const verdict = verdictOn(this.simulation, verdicts.length);
       if (verdict !== null) verdicts.push(verdict);
     }
-    for (const { replica } of this.simulation.machines) {
+    for (const { replica } of machines) {
       if (replica === null) continue;
       this.requestsInFlightPeak = Math.max(
         this.requestsInFlightPeak,

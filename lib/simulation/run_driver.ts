@@ -153,7 +153,6 @@ export class RunDriver implements Driver {
   begin(world: World): void {
     const { workload, faults, durationMs, config } = this.scenario;
     this.record.registers.initialRing = Ring.over(world.initialConfig.ring, config.n);
-    this.record.amnesia.founders = this.scenario.nodes.map(({ id }) => id);
     world.scheduleActs({ faults, operations: operationsOf(this.scenario) });
     this.endSafetyAt(world, usOf(durationMs));
     if (workload.kind === "mix") {
@@ -381,7 +380,8 @@ export class RunDriver implements Driver {
       : [...this.keys];
     this.toRead = keys.reverse();
     if (keys.length === 0) this.endRoundLater(world);
-    for (let i = 0; i < KEYS_AT_ONCE; i++) this.readNext(world);
+    const atOnce = Math.min(KEYS_AT_ONCE, Math.ceil(this.scenario.config.requestsMax / 2));
+    for (let i = 0; i < atOnce; i++) this.readNext(world);
   }
 
   private readNext(world: World): void {

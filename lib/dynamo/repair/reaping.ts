@@ -41,8 +41,6 @@ import { ReapAnswers } from "./reap_answers.ts";
 
 /** Eras between the questions and the marks of a round. */
 const ERAS_TO_WAIT = 3;
-/** An era lasts so many request timeouts: only requests that are long over find it gone. */
-const TIMEOUTS_PER_ERA = 2;
 /** Each era takes a call to every member: in large clusters it lasts so many ms for each of them. */
 const ERA_MS_PER_MEMBER = 10;
 
@@ -130,8 +128,8 @@ export class Reaping {
   }
 
   private get eraMs(): number {
-    const { config: { timeoutMs }, peers } = this.node;
-    return Math.max(TIMEOUTS_PER_ERA * timeoutMs, ERA_MS_PER_MEMBER * peers.length);
+    const { config: { timeoutMs }, knobs, peers } = this.node;
+    return Math.max(knobs.timeoutsPerEra * timeoutMs, ERA_MS_PER_MEMBER * peers.length);
   }
 
   /** Every member has to answer. */

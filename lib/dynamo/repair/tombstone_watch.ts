@@ -92,10 +92,14 @@ export class TombstoneWatch {
     this.trees?.onChange(key, watched.tombstone, NOTHING);
   }
 
-  /** Forgets rounds that began before `since`. */
+  /**
+   * Forgets rounds that began before `since`, and those of which no key is watched any more. A tombstone
+   * that one member refuses is asked about again and again. If all those rounds took room, members would
+   * be full in turns, and no round would find room on all of them.
+   */
   forget(since: Micros): void {
     for (const [name, { since: began, keys }] of this.rounds) {
-      if (began >= since) continue;
+      if (began >= since && keys.some((key) => this.isUnchanged(name, key))) continue;
       this.rounds.delete(name);
       this.asked -= keys.length;
       for (const key of keys) if (this.isUnchanged(name, key)) this.release(key);

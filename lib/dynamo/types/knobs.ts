@@ -38,6 +38,8 @@ export const KNOBS = {
   reapRoundKeys: 256,
   /** Rounds that wait for their era. */
   reapRoundsMax: 64,
+  /** An era lasts so many request timeouts: only requests that are long over find it gone. */
+  timeoutsPerEra: 2,
   /** Keys that a member watches at once, for all who reap. */
   watchedMax: 131_072,
   /** Keys are watched for so many request timeouts: several times as long as a round takes. */

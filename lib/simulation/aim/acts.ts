@@ -18,13 +18,22 @@ export interface Span {
 export interface Habits {
   readonly clients: number;
   /** Each key has its own, so that one run has strict and sloppy keys, with deletes and without. */
-  readonly keys: ReadonlyMap<string, { options: RequestOptions; writes: readonly Act[] }>;
+  readonly keys: ReadonlyMap<string, KeyHabits>;
+}
+
+interface KeyHabits {
+  readonly options: RequestOptions;
+  readonly writes: readonly Act[];
+  /** The share of the steps that use the key. Every request repairs, so only a cold key stays harmed. */
+  readonly heat: Readonly<Record<"reads" | "writes", number>>;
 }
 
 /** Reads come together, as the first to end repairs what the others could have missed. One may follow. */
 const READS_US = [[0, 1], [0, 1, 2], [0, 1, 40_000]];
 /** Writes come alone, at once, or one after the other. */
 const WRITES_US = [[0], [0], [0], [0, 500], [0, 15_000], [0, 500, 15_000], [0, 15_000, 30_000]];
+/** A stream of writes meets the background work that its first ones have caused. */
+const STREAM_US = Array.from({ length: 12 }, (_, i) => i * 45_000);
 
 /** Each key draws its own requests and their time, so one run tries many histories. */
 export function requestsAt(
@@ -35,12 +44,12 @@ export function requestsAt(
   random: SeededRandom,
 ): ScriptedOperation[] {
   const isRead = does === "reads";
-  const share = pick(random, [0.5, 1, 1]);
-  const chosen = [...keys].filter((_, i) => i === 0 || chance(random, share));
-  return chosen.flatMap(([key, { options, writes }]) => {
+  const chosen = [...keys].filter(([, { heat }], i) => i === 0 || chance(random, heat[does]));
+  return chosen.flatMap(([key, { options, writes }], i) => {
     const acts = chance(random, 0.4) ? [pick(random, writes)] : writes;
     const firstUs = atUs + integer(random, 0, forUs);
-    return pick(random, isRead ? READS_US : WRITES_US).map((laterUs) => ({
+    const isStream = !isRead && i < 2 && chance(random, 0.3);
+    return (isStream ? STREAM_US : pick(random, isRead ? READS_US : WRITES_US)).map((laterUs) => ({
       atUs: firstUs + laterUs,
       client: integer(random, 0, clients - 1),
       act: isRead ? "get" : pick(random, acts),

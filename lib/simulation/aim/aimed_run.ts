@@ -60,7 +60,12 @@ export function aimedRun(seed: number, random: SeededRandom, aim: Aim, options?:
   const scenario = parseScenario({
     name: `swarm ${seed}, aimed`,
     seed,
-    nodes: Math.max(2, quorums.w, quorums.r, quorums.n + room),
+    nodes: Math.max(
+      2,
+      quorums.w,
+      quorums.r,
+      quorums.n + room + (isCalm ? integer(random, 0, 2) : 0),
+    ),
     spares: [{ id: "s1" }, { id: "s2" }],
     config: { ...quorums, sloppy, ...drawSettings(random, isCalm), ...aim.config },
     knobs: drawKnobs(random.child("knobs"), isCalm),
@@ -96,7 +101,7 @@ function drawSettings(random: SeededRandom, isCalm: boolean): Partial<ClusterCon
     ...!isCalm && chance(random, 0.06) && { requestsMax: 4, siblingsMax: 3, siblingsWarn: 2 },
     ...chance(random, 0.15) && { scrubIntervalMs: 200 },
     ...chance(random, 0.5) &&
-      { reapIntervalMs: 300, tombstoneGraceMs: pick(random, [200, 200, LONG_TIMEOUT_MS]) },
+      { reapIntervalMs: 200, tombstoneGraceMs: pick(random, [200, 200, LONG_TIMEOUT_MS]) },
   };
 }
 
@@ -117,13 +122,13 @@ function drawHabits(random: SeededRandom, config: ClusterConfig, isCalm: boolean
     "put",
     ...(["put-with-context", "update", "delete"] as const).filter(() => chance(random, 0.6)),
     // The checkers cannot know all that a blind delete covers, so most keys get none.
-    ...chance(random, reapIntervalMs > 0 ? 0.4 : 0.1)
+    ...chance(random, reapIntervalMs > 0 ? 0.5 : 0.1)
       ? ["delete-blind", "delete-blind"] as const
       : [],
   ];
-  const keys = Array.from({ length: pick(random, [6, 12, 20]) }, (_, i) => `k${i}`);
-  return {
-    clients: integer(random, 1, 3),
-    keys: new Map(keys.map((key) => [key, { options: drawOptions(), writes: drawWrites() }])),
-  };
+  const keys = Array.from({ length: pick(random, [6, 12, 24]) }, (_, i) => {
+    const heat = { reads: pick(random, [0.3, 0.7, 1]), writes: pick(random, [0.3, 0.7, 1]) };
+    return [`k${i}`, { options: drawOptions(), writes: drawWrites(), heat }] as const;
+  });
+  return { clients: integer(random, 1, 3), keys: new Map(keys) };
 }

@@ -3,7 +3,7 @@
  * with few copies, something happens to those, and a read follows:
  *
  *     plot  = weather*  round+  [late restore]
- *     round = weakening*  writes  [writes]  [hiding]  (harm [sequel])*  reads
+ *     round = weakening*  writes  [writes]  [hiding]  (harm [sequel])*  [restarts]  reads
  *
  * A step between the first writes and the reads may wait for a moment, and so may further requests.
  * Where a list has an entry twice, that is drawn twice as often.
@@ -47,7 +47,7 @@ const HARMS = families({ stops: 2, losses: 4, changes: 3, ailments: 1, noise: 1 
 /** Requests succeed in spite of these, even on all links. */
 const WEATHER = [
   ...weighted<Harm>({ duplicate: 2, reorder: 2, priorities: 1, "clock-skew": 1 }),
-  ...weighted<Harm>({ "flaky-link": 1, "flaky-disk": 3, late: 2 }),
+  ...weighted<Harm>({ "flaky-link": 1, late: 2 }),
 ];
 
 /** What may happen next to the same node. */
@@ -85,8 +85,10 @@ export class Grammar {
 
   plot(): Plot {
     const weather = [
-      ...this.weather(0.55, WEATHER, "member", Infinity),
+      ...this.weather(0.45, WEATHER, "member", Infinity),
+      ...this.weather(0.22, ["flaky-disk"], "member", Infinity),
       ...this.weather(0.4, ["lag"], pick(this.random, ["owner", "owner", "spare"]), 1),
+      ...this.weather(0.2, FAMILIES.ailments, "owner", 1),
       ...this.weather(0.12, ["unmount"], "owner", 1),
     ];
     const rounds = this.some([1, 2, 3, 4, 5], () => [this.round()]);
@@ -117,6 +119,7 @@ export class Grammar {
       ...chance(random, 0.35) ? this.hiding() : [],
       ...this.isChurn ? this.harm([FAMILIES.changes]) : [],
       ...this.some(this.isWild ? [1, 2, 2, 3, 4] : [1, 1, 1, 2], () => this.harm(HARMS)),
+      ...chance(random, 0.2) ? this.restarts() : [],
     ].flatMap((step, i, all) => {
       const before = all[i - 1];
       const meanwhile = this.requests(pick(random, ["writes", "writes", "reads"]));
@@ -146,22 +149,34 @@ export class Grammar {
     const { random } = this;
     return this.oneOf(WEAKENINGS).map((does) => ({
       does,
-      role: pick(random, ["owner", "owner", "first owner"]),
-      nodes: does !== "thin" && chance(random, 0.15) ? 2 : 1,
+      role: pick(random, ["owner", "owner", "first owner", "member"]),
+      nodes: does !== "thin" && chance(random, 0.25) ? integer(random, 2, 3) : 1,
       gap: pick(random, ["short", "short", "medium"]),
-      lasts: pick(random, does === "thin" ? [2, 6, 16] : [2, 2, 2, 3, 4, 6]),
+      lasts: pick(random, does === "thin" ? [2, 6, 16] : [2, 2, 2, 3, 4, 6, 12]),
     }));
   }
 
   /** Keeps a good copy from those who would repair with it. */
   private hiding(): Draft[] {
-    const lasts = integer(this.random, 3, 6);
-    return this.oneOf([FAMILIES.stops]).map((does) => ({
+    const lasts = integer(this.random, 3, 8);
+    return this.oneOf([[...FAMILIES.stops, "disk-failing", "disk-failing"]]).map((does) => ({
       does,
       role: "holder",
       nodes: 1,
       gap: "short",
       lasts,
+    }));
+  }
+
+  /** Shows what nodes have kept only in memory. */
+  private restarts(): Draft[] {
+    const nodes = pick(this.random, [2, Infinity, Infinity]);
+    return this.oneOf([["restart"]]).map((does) => ({
+      does,
+      role: "member",
+      nodes,
+      gap: "medium",
+      lasts: 0,
     }));
   }
 
@@ -171,10 +186,11 @@ export class Grammar {
       const isBrief = chance(random, does === "wipe" ? 0.8 : 0.2);
       const isWide = this.isWild &&
         chance(random, does === "wipe" || does === "unmount" ? 0.5 : 0.2);
+      const wideRole = pick<Role>(random, ["owner", "owner", "holder"]);
       const harm: Draft = {
         does,
-        role: does === "join" && role !== "last hit" ? "spare" : isWide ? "owner" : role,
-        nodes: isWide ? pick(random, [2, Infinity, Infinity]) : 1,
+        role: does === "join" && role !== "last hit" ? "spare" : isWide ? wideRole : role,
+        nodes: isWide ? pick(random, [2, Infinity]) : 1,
         gap: pick(random, FAMILIES.changes.includes(does) ? ["medium", "medium", "change"] : GAPS),
         lasts: isBrief ? 0 : pick(random, this.isWild ? [1, 2, 3, 4, 8, 16] : [1, 2, 3, 3, 4, 8]),
       };

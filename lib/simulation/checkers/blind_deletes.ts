@@ -12,7 +12,6 @@ import {
   labelOf,
   ownersCount,
 } from "./checker.ts";
-import { gravest, judged, whyMayMiss } from "./excuses.ts";
 
 export const blindDeletes: Checker = {
   name: "blind-deletes",
@@ -38,19 +37,11 @@ export const blindDeletes: Checker = {
       for (const id of read.returned) {
         const put = evidence.history.get(id);
         if (put.outcome !== "ok" || put.options.sloppy) continue;
-        const missed = before.filter((each) => meets(put, each, evidence)).flatMap((deletion) => {
-          const message = `${labelOf(read)} returned write #${id}, although ` +
-            `${
-              labelOf(deletion)
-            }, which began after the write was acknowledged, ended before the ` +
-            "read began";
-          return judged(
-            { message, key, operations: [read.id, id, deletion.id] },
-            whyMayMiss(put, deletion, evidence),
-            whyMayMiss(deletion, read, evidence),
-          );
-        });
-        findings.push(...gravest(missed));
+        for (const deletion of before.filter((each) => meets(put, each, evidence))) {
+          const message = `${labelOf(read)} returned write #${id}, although ${labelOf(deletion)}` +
+            ", which began after the write was acknowledged, ended before the read began";
+          findings.push({ message, key, operations: [read.id, id, deletion.id] });
+        }
       }
     }
     return { examined, findings };

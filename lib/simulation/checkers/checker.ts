@@ -2,8 +2,10 @@
  * A checker tests one guarantee against the evidence of a finished run.
  */
 import type { ReplicaStats } from "../../dynamo/counters.ts";
+import type { Position } from "../../dynamo/ring/position.ts";
 import type { Ring } from "../../dynamo/ring/ring.ts";
 import type { Versioning } from "../../dynamo/versions/versions.ts";
+import type { News } from "../budget/news.ts";
 import type { FormerMemberEntry } from "../former_members.ts";
 import type { Holding } from "../healing.ts";
 import type { RunRecord } from "../record/run_record.ts";
@@ -17,6 +19,7 @@ export interface Evidence {
   readonly scenario: Scenario;
   readonly history: History;
   readonly record: RunRecord;
+  readonly news: News;
   readonly causality: Causality;
   readonly writes: ReadonlyMap<string, KeyWrites>;
   /** The replicas of every key on its owners, at the end. */
@@ -87,37 +90,23 @@ export interface Violation {
   readonly operations?: readonly number[];
 }
 
-/**
- * The known holes of docs/guarantees.md that break a checker's rule. A checker gives a finding the name
- * of a hole only where the simulator has seen the hole's cause. It is then counted, and is no violation.
- */
-export const HOLES = [
-  "backup-unnoticed",
-  "removed-unaware",
-  "fence-lost",
-  "range-taken-twice",
-  "owners-forgotten",
-  "reaping-forgotten",
-  "left-unreplaced",
-] as const;
-
-export type Hole = typeof HOLES[number];
-
-export interface Finding {
-  readonly message: string;
-  /** The known hole that has caused it. */
-  readonly hole?: Hole | undefined;
-  /** When it was so, if no operation says that. By default at the end. */
+/** A broken rule, and where and when it broke. Only the fault budget decides whether that is a violation. */
+export interface Finding extends Omit<Violation, "checker"> {
+  /** For a checker with several rules, which the budget tells apart. By default the checker's name. */
+  readonly rule?: "reaped" | "restored" | "lost-range" | "doubt" | "vacancy";
+  /** The operations to which the rule has promised something. By default all `operations`. */
+  readonly about?: readonly number[];
+  /** Where no key says it: the point of the ring. */
+  readonly position?: Position;
+  /** Where no read says them: the nodes that took part, and the period. By default the end of the run. */
+  readonly nodes?: readonly string[];
+  readonly since?: number;
   readonly at?: number;
-  readonly key?: string;
-  readonly operations?: readonly number[];
 }
 
 interface Examination {
   readonly examined: number;
   readonly findings: readonly Finding[];
-  /** Losses that the guarantee allows, each with its reason. */
-  readonly excuses?: readonly Finding[];
   /** For people: what was measured, or why nothing was examined. */
   readonly note?: string;
 }

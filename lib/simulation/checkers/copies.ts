@@ -1,7 +1,12 @@
 /** What several checkers ask of the log of copies (`copy_log.ts`). */
 import { positionOf } from "../../dynamo/ring/position.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
+import { parseDistribution, parseLegs } from "../../random/latency.ts";
+import { endOf } from "../faults/faults.ts";
+import { usOf } from "../faults/link_rules.ts";
+import type { Gap } from "../record/copy_log.ts";
 import type { Operation } from "../workload/history.ts";
+import { Deleted } from "./causality.ts";
 import type { Evidence } from "./checker.ts";
 
 /** Whether the write, or one that supersedes it, had been on the node's disk by that time. */
@@ -23,6 +28,17 @@ export function hasCommitted(
     );
 }
 
+/** Whether a tombstone may stand for the write by then. The log of copies cannot always tell that. */
+export function mayBeDeleted(put: Operation, at: number, { causality, writes }: Evidence): boolean {
+  const deletes = (writes.get(put.key)?.deletes ?? [])
+    .filter(({ outcome, startedAt }) => outcome !== "failed" && startedAt < at);
+  return new Deleted(causality, deletes).has(put);
+}
+
+export function wasRemoved(node: NodeId, { news }: Evidence): boolean {
+  return news.all("removal", node).length > 0;
+}
+
 /** The nodes that owned the key during all that time. */
 export function steadyOwners(
   key: string,
@@ -35,21 +51,44 @@ export function steadyOwners(
 }
 
 /**
- * The owners that during all that time were without a write which they had lost with their disk,
- * while another owner had it. Their disks must not count, as they have not copied from that owner.
+ * The owners that during all that time were without a write which a fault had taken from them, while
+ * another owner had it. Their disks must not count, as they have not copied from that owner.
  */
-export function ownersWithoutData(
-  key: string,
-  from: number,
-  until: number,
-  evidence: Evidence,
-): NodeId[] {
-  const { copies, removals } = evidence.record;
-  return (copies.gaps.get(key) ?? []).filter((gap) => {
-    if (gap.from >= from || gap.to <= until) return false;
-    const owners = steadyOwners(key, gap.from, until, evidence);
+export function gapsDuring(key: string, from: number, until: number, evidence: Evidence): Gap[] {
+  return (evidence.record.copies.gaps.get(key) ?? []).filter((gap) => {
+    const { touchedAt = Infinity, write } = gap;
+    // Until a damaged record is replaced, it is read from the cache or not at all.
+    if ((gap.how === "damaged" ? touchedAt : gap.from) >= from || gap.to <= until) return false;
+    if (touchedAt <= until && mayBeDeleted(evidence.history.get(write), until, evidence)) {
+      return false;
+    }
     // Nobody copies from a removed node.
-    return owners.includes(gap.node) &&
-      [...gap.keepers].some(([id, to]) => to > until && owners.includes(id) && !removals.has(id));
-  }).map(({ node }) => node);
+    const owners = steadyOwners(key, gap.from, until, evidence);
+    const keepers = owners.filter((id) => (gap.keepers.get(id) ?? 0) > until);
+    return owners.includes(gap.node) && keepers.some((id) => !wasRemoved(id, evidence));
+  });
+}
+
+/**
+ * Whether a new disk still lacked the key at that time, although it had had a long calm to copy it in: ten
+ * times a timeout, a round of gossip, and a call for each key and each range.
+ */
+export function isRefillOverdue(key: string, at: number, evidence: Evidence): boolean {
+  const { rings, writes, scenario: { config, capacity, disk, faults, network } } = evidence;
+  const { R, S, other, remoteMs, far } = parseLegs(network.latency);
+  const steps = [
+    R,
+    S,
+    other,
+    far?.other ?? other,
+    ...[disk.load, disk.store].map(parseDistribution),
+  ];
+  const callMs = steps.reduce((sum, step) => sum + step.mean(), 2 * remoteMs);
+  const calls = writes.size + (rings[0]?.rangeCount ?? 0);
+  const calmMs = 10 * (config.timeoutMs + config.gossipIntervalMs + calls * callMs);
+  return capacity === undefined && faults.map(endOf).some((fromMs) =>
+    usOf(fromMs + calmMs) < at &&
+    faults.every((fault) => endOf(fault) <= fromMs || fault.atMs > fromMs + calmMs) &&
+    gapsDuring(key, usOf(fromMs) + 1, at - 1, evidence).some(({ how }) => how === "wiped")
+  );
 }

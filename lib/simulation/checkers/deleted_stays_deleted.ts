@@ -16,7 +16,6 @@ import {
   ownersCount,
   writesIn,
 } from "./checker.ts";
-import { gravest, judged, wasLentByBackup, whyMayBeLost, whyMayMiss } from "./excuses.ts";
 
 export const deletedStaysDeleted: Checker = {
   name: "deleted-stays-deleted",
@@ -24,37 +23,28 @@ export const deletedStaysDeleted: Checker = {
   asserted: isExact,
   check(evidence) {
     const { history, causality, writes, final, record } = evidence;
-    const findings: Finding[] = [...record.copies.revived].map(([id, { node }]) => ({
+    const findings: Finding[] = [...record.copies.revived].map(([id, node]) => ({
       message: `${node} stored ${labelOf(history.get(id))} again after its tombstone was reaped`,
       key: history.get(id).key,
       operations: [id],
-      hole: wasLentByBackup(id, evidence) ? "backup-unnoticed" : undefined,
+      rule: "reaped",
     }));
     let examined = 0;
     for (const [key, { deletes }] of writes) {
-      const acknowledged = deletes
-        .filter((each) =>
-          each.outcome === "ok" && whyMayBeLost(each, Infinity, evidence) !== "copies-lost"
-        );
+      const acknowledged = deletes.filter((each) => each.outcome === "ok");
       if (acknowledged.length === 0) continue;
       examined += acknowledged.length;
       const present = new Set((final.get(key) ?? []).flatMap((each) => writesIn(each, history)));
       for (const id of present) {
         const put = history.get(id);
-        const returned = acknowledged.flatMap((by) => {
+        for (const by of acknowledged) {
           const hasSeen = causality.covers(by.id, id);
-          if (!hasSeen && !(by.blind && mustHaveRead(by, put, evidence))) return [];
+          if (!hasSeen && !(by.blind && mustHaveRead(by, put, evidence))) continue;
           const message = `${labelOf(put)} is still there at the end, although ${labelOf(by)} ` +
             "had seen it and was acknowledged";
-          const excuse = hasSeen ? null : whyMayMiss(put, by, evidence);
-          const isLent = wasLentByBackup(id, evidence);
-          return judged(
-            { message, key, operations: [id, by.id] },
-            excuse,
-            isLent ? "backup-unnoticed" : null,
-          );
-        });
-        findings.push(...gravest(returned));
+          const about = hasSeen ? [by.id] : [by.id, id];
+          findings.push({ message, key, operations: [id, by.id], about });
+        }
       }
     }
     return { examined, findings };

@@ -7,15 +7,7 @@ import { positionOf } from "../../dynamo/ring/position.ts";
 import type { RangeRegister } from "../../dynamo/ring/ring_state.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import type { Operation } from "../workload/history.ts";
-import {
-  always,
-  type Checker,
-  type Evidence,
-  type Finding,
-  type Hole,
-  labelOf,
-} from "./checker.ts";
-import { isBehindLostFence, isTakenByBackup, wasOut } from "./excuses.ts";
+import { always, type Checker, type Finding, labelOf } from "./checker.ts";
 
 export const distinctCopies: Checker = {
   name: "distinct-copies",
@@ -27,39 +19,34 @@ export const distinctCopies: Checker = {
     const { registers } = record;
     const findings: Finding[] = [];
     let examined = 0;
-    if (registers.size === 0) return { examined, findings };
+    if (registers.starts.length === 0) return { examined, findings };
     for (const operation of history.operations) {
       if (operation.kind === "get" || operation.outcome !== "ok") continue;
       const { key, startedAt, endedAt } = operation;
       const during = registers.during(positionOf(key), startedAt, endedAt);
       if (during.length === 0) continue;
       examined++;
-      const problem = problemWith(operation, during, () => false);
+      const problem = problemWith(operation, during);
       if (problem === null) continue;
       // Without a successor, nothing waits for the coordinator to hear of an owner's removal.
       const hasVacancy = (during[0] as RangeRegister).owners.length < scenario.config.n;
-      const isVacant = hasVacancy &&
-        problemWith(operation, during, (id) => wasOut(id, operation, evidence)) === null;
-      const isUnaware = isVacant || operation.acks.every((id) => wasOut(id, operation, evidence));
-      const hole = isUnaware ? "removed-unaware" : whyUnfenced(operation, evidence);
       const message = `${labelOf(operation)} ${problem}; the owners were ${
         during.map(({ epoch, owners }) => `${owners.join(", ")} (epoch ${epoch})`).join(", then ")
       }`;
-      findings.push({ message, key, operations: [operation.id], hole });
+      findings.push({
+        message,
+        key,
+        operations: [operation.id],
+        ...hasVacancy && { rule: "vacancy" },
+      });
     }
     return { examined, findings };
   },
 };
 
-function whyUnfenced(write: Operation, evidence: Evidence): Hole | undefined {
-  if (isBehindLostFence(write, evidence)) return "fence-lost";
-  return isTakenByBackup(write, evidence) ? "backup-unnoticed" : undefined;
-}
-
 function problemWith(
   { acks, hints, options: { w, pw } }: Operation,
   registers: readonly RangeRegister[],
-  hadVacantPlace: (node: NodeId) => boolean,
 ): string | null {
   const places = placesOf(registers);
   const standIns = new Set(hints.map(({ holder }) => holder));
@@ -68,8 +55,8 @@ function problemWith(
   let foreign = 0;
   for (const node of new Set(acks)) {
     const own = places.get(node) ?? [];
-    if (standIns.has(node) || (own.length === 0 && !hadVacantPlace(node))) foreign++;
-    // Its place is vacant now, or it gave up one and took another, and may count for either.
+    if (standIns.has(node) || own.length === 0) foreign++;
+    // It gave up one place and took another, and may count for either.
     else if (own.length !== 1) ambiguous++;
     else held.add(own[0] as number);
   }

@@ -13,7 +13,6 @@ import {
   readable,
   writesIn,
 } from "./checker.ts";
-import { hadOwnerOut, wasLentByBackup } from "./excuses.ts";
 
 export const exactSiblings: Checker = {
   name: "exact-siblings",
@@ -32,6 +31,7 @@ export const exactSiblings: Checker = {
           `which supersedes it`,
         key: operation.key,
         operations: [operation.id, ...pair],
+        rule: "reaped",
       });
     }
     for (const [key, writes] of evidence.writes) {
@@ -79,7 +79,6 @@ function survivors(key: string, { puts }: KeyWrites, evidence: Evidence): Findin
         `supersedes it took effect`,
       key,
       operations: [id, ...effective.filter((p) => causality.covers(p.id, id)).map((p) => p.id)],
-      hole: wasLentByBackup(id, evidence) ? "backup-unnoticed" as const : undefined,
     }))
   );
 }
@@ -105,7 +104,7 @@ function dropped(key: string, { puts, deletes }: KeyWrites, evidence: Evidence):
           `a write that supersedes it`,
         key,
         operations: [put.id, ...held],
-        hole: hadOwnerOut(put, evidence) ? "removed-unaware" as const : undefined,
+        about: [put.id],
       }));
   });
 }

@@ -8,8 +8,7 @@ import { endOf } from "../faults/faults.ts";
 import { usOf } from "../faults/link_rules.ts";
 import type { Operation } from "../workload/history.ts";
 import { type Checker, type Evidence, type Finding, isExact, labelOf } from "./checker.ts";
-import { ownersWithoutData, steadyOwners } from "./copies.ts";
-import { wasOut } from "./excuses.ts";
+import { gapsDuring, steadyOwners } from "./copies.ts";
 
 export const honestAbsence: Checker = {
   name: "honest-absence",
@@ -30,19 +29,25 @@ export const honestAbsence: Checker = {
 
 function problemWith(read: Operation, evidence: Evidence): Finding | null {
   const { key, acks, startedAt, endedAt, returned, options: { r } } = read;
-  const { amnesia, copies, registers, tombstones } = evidence.record;
+  const { copies, registers, tombstones } = evidence.record;
   // An owner that has lost the ring with its disk takes itself for a stand-in.
-  const standsIn = (id: string): boolean =>
-    read.options.sloppy && amnesia.hadLapsed(id, positionOf(key), startedAt, endedAt) &&
-    registers.initialRing?.primariesOfKey(key).includes(id) === false;
-  const unfit = ownersWithoutData(key, startedAt, endedAt, evidence)
-    .find((id) => acks.includes(id) && !standsIn(id));
+  const standsIn = (id: string): boolean => {
+    const changes = registers.changesAfter(positionOf(key), 0).filter(({ owners }) =>
+      owners.includes(id)
+    );
+    return read.options.sloppy &&
+      registers.initialRing?.primariesOfKey(key).includes(id) === false &&
+      evidence.news.spread(changes)(id, startedAt) > startedAt;
+  };
+  const unfit = gapsDuring(key, startedAt, endedAt, evidence)
+    .find(({ node }) => acks.includes(node) && !standsIn(node));
   if (unfit !== undefined) {
-    // It may also have been refilled by former owners, while nobody knew better.
-    const isForgotten = amnesia.hadLapsedAlone(unfit, positionOf(key), startedAt, endedAt) ||
-      amnesia.wasForgotten(positionOf(key), 0, endedAt);
-    const hole = isForgotten ? "owners-forgotten" : undefined;
-    return { message: `counted ${unfit}, which had not got its lost data back`, hole };
+    const message = `counted ${unfit.node}, which had not got its lost data back`;
+    return {
+      message,
+      about: [read.id, unfit.write],
+      ...unfit.how === "restored" && { rule: "restored" },
+    };
   }
   if (returned.length > 0) return null;
   const full = acks.filter((id) => wasRefusing(id, read, evidence));
@@ -61,9 +66,7 @@ function problemWith(read: Operation, evidence: Evidence): Finding | null {
   );
   const isStandIn = (id: string): boolean => !owners.includes(id) || holders?.includes(id) === true;
   if (read.options.sloppy && isDeleted && acks.every(isStandIn)) return null;
-  // A removed node that is cut off answers from its old disk.
-  const hole = acks.some((id) => wasOut(id, read, evidence)) ? "removed-unaware" : undefined;
-  return isLost ? { message: "was absent, but its range was lost", hole } : null;
+  return isLost ? { message: "was absent, but its range was lost", rule: "lost-range" } : null;
 }
 
 /** Such a delete would be undone by the disks that return. Stand-ins cannot know of the loss. */
@@ -77,7 +80,7 @@ function blindInLostRanges(evidence: Evidence): Finding[] {
         message: `${labelOf(each)} was acknowledged, but its range was lost`,
         key,
         operations: [each.id],
-        hole: each.acks.some((id) => wasOut(id, each, evidence)) ? "removed-unaware" : undefined,
+        rule: "lost-range",
       }))
   );
 }

@@ -4,16 +4,15 @@
  */
 import { positionOf } from "../../dynamo/ring/position.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
+import { covers } from "../budget/news.ts";
 import type { Verdict } from "../cluster_view.ts";
 import type { Shortage } from "../record/copy_log.ts";
-import type { Evidence, Finding, Hole } from "./checker.ts";
-import { steadyOwners } from "./copies.ts";
-import { wasOut } from "./excuses.ts";
+import type { Evidence, Finding } from "./checker.ts";
+import { mayBeDeleted, steadyOwners, wasRemoved } from "./copies.ts";
 
 /** The times in which a doubt is due, whatever the nodes say. */
 export function dueDoubts(evidence: Evidence): Shortage[] {
-  const { history, record: { copies, doubts, registers, tombstones }, scenario: { config } } =
-    evidence;
+  const { history, record: { copies, doubts, registers }, scenario: { config } } = evidence;
   const w = Math.max(2, config.w);
   return copies.shortages.flatMap((shortage) => {
     const { key, write, nodes, since, from, isLast } = shortage;
@@ -21,13 +20,13 @@ export function dueDoubts(evidence: Evidence): Shortage[] {
     const owners = registers.ownersDuring(positionOf(key), put.startedAt, put.endedAt).flat();
     const wasOnOwners = put.outcome === "ok" && put.endedAt < since && put.options.w >= w &&
       put.hints.length === 0 && put.acks.every((id) => owners.includes(id) && nodes.includes(id));
-    // The log cannot always tell whether a tombstone stands for the write.
-    const mayBeDeleted = (tombstones.get(key) ?? Infinity) <= from;
-    if (nodes.length < w || (isLast && (mayBeDeleted || !wasOnOwners))) return [];
+    if (nodes.length < w || (isLast && (mayBeDeleted(put, from, evidence) || !wasOnOwners))) {
+      return [];
+    }
     const last = nodes.at(-1) as NodeId;
     if (!isLast && nodes.some((id) => doubts.hasListed(id, last, since, from))) return [];
     // Any earlier disk may be the missing one. If the write is gone, it has to bring the write.
-    const returns = isLast ? [] : doubts.returns.map(({ at }) => at);
+    const returns = isLast ? [] : evidence.news.restores.map(({ at }) => at);
     const to = Math.min(
       shortage.to,
       ...[...doubts.acceptances, ...returns].filter((at) => at >= since),
@@ -41,7 +40,7 @@ export function missedDoubts(
   due: readonly Shortage[],
   evidence: Evidence,
 ): Finding[] {
-  const { at, isHealthy } = verdict;
+  const { at, isHealthy, running } = verdict;
   return due.filter(({ from, to }) => isHealthy && from < at && to > at)
     .filter((shortage) => shortage.isLast || hasSteadyOwners(shortage, at, evidence))
     .map((shortage) => ({
@@ -50,7 +49,8 @@ export function missedDoubts(
         `had been missing at once, with their copies of ${shortage.key}`,
       key: shortage.key,
       at,
-      hole: whyUnseen(shortage, verdict, evidence),
+      rule: "doubt",
+      nodes: [...shortage.nodes, ...running.filter((id) => wasRemoved(id, evidence))],
     }));
 }
 
@@ -61,37 +61,16 @@ export function hasSteadyOwners(
   evidence: Evidence,
 ): boolean {
   const owners = steadyOwners(key, since, until, evidence);
-  return nodes.every((id) => owners.includes(id) && !evidence.record.removals.has(id));
-}
-
-/** The hole in which no member could know that one of the disks was missing with its copy. */
-function whyUnseen(
-  { key, nodes, since }: Shortage,
-  { at, running }: Verdict,
-  evidence: Evidence,
-): Hole | undefined {
-  const { boots, doubts, registers, removals } = evidence.record;
-  const isUnnoticed = doubts.hasPassedForMissing(nodes, since, at) ||
-    boots.unnoticed(at, at, true).some(({ node }) =>
-      nodes.includes(evidence.nodes[node] as NodeId)
-    );
-  if (isUnnoticed) return "backup-unnoticed";
-  if (running.some((id) => wasOut(id, { startedAt: since, endedAt: at }, evidence))) {
-    return "removed-unaware";
-  }
-  const hasLeft = registers.changesAfter(positionOf(key), 0).some(({ before, owners }) =>
-    owners.length < before.length &&
-    nodes.some((id) => before.includes(id) && !owners.includes(id) && !removals.has(id))
-  );
-  return hasLeft ? "left-unreplaced" : undefined;
+  return nodes.every((id) => owners.includes(id) && !wasRemoved(id, evidence));
 }
 
 export function falseDoubts(evidence: Evidence): Finding[] {
-  const { boots, doubts, removals, verdicts } = evidence.record;
+  const { news, record: { doubts, verdicts } } = evidence;
+  if (doubts.raised.size === 0) return [];
   // Nobody can wait for a disk whose loss no node knows of.
-  const healthyAt = verdicts
-    .filter(({ at, isHealthy }) => isHealthy && boots.unnoticed(at, at, true).length === 0)
-    .map(({ at }) => at);
+  const unknown = news.restores.flatMap((swap) => news.unnoticed(swap));
+  const healthyAt = verdicts.filter(({ isHealthy }) => isHealthy).map(({ at }) => at)
+    .filter((at) => !unknown.some((period) => covers(period, at)));
   const expelled = evidence.scenario.faults
     .flatMap((fault) => "alive" in fault && fault.alive === true ? [fault.node] : []);
   const hasty = doubts.swaps.find((swap, i) =>
@@ -103,7 +82,9 @@ export function falseDoubts(evidence: Evidence): Finding[] {
     // A node that is removed while it runs counts from a commit that the log hears of only later.
     .filter(({ disks }) => !disks.some(({ id }) => expelled.includes(id)))
     // A removed founder that starts on an empty disk looks like one more replacement.
-    .filter(({ disks, isBlind }) => !isBlind || !disks.some(({ id }) => removals.has(id)))
+    .filter(({ disks, node, at }) =>
+      news.isDated(node, at) || !disks.some(({ id }) => wasRemoved(id, evidence))
+    )
     .map(({ disks, at }) => ({
       message:
         `at ${at} µs a range was in doubt for the disks of ${

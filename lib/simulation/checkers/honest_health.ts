@@ -7,9 +7,8 @@
 import type { Verdict } from "../cluster_view.ts";
 import type { Shortage } from "../record/copy_log.ts";
 import { type Checker, type Evidence, type Finding, isExact } from "./checker.ts";
-import { ownersWithoutData, steadyOwners } from "./copies.ts";
+import { gapsDuring, steadyOwners } from "./copies.ts";
 import { dueDoubts, falseDoubts, hasSteadyOwners, missedDoubts } from "./honest_doubt.ts";
-import { gravest, wasOut } from "./excuses.ts";
 
 export const honestHealth: Checker = {
   name: "honest-health",
@@ -20,7 +19,7 @@ export const honestHealth: Checker = {
     const { verdicts } = evidence.record;
     const due = dueDoubts(evidence);
     const findings = verdicts.flatMap((verdict) =>
-      gravest([...contradictions(verdict, evidence), ...missedDoubts(verdict, due, evidence)])
+      contradictions(verdict, evidence).concat(missedDoubts(verdict, due, evidence))
     );
     // No era waits for a removed node's disk, or for a backup that nobody knows of.
     const awaited = [
@@ -41,27 +40,23 @@ function contradictions(verdict: Verdict, evidence: Evidence): Finding[] {
   const said = `at ${at} µs ${
     isHealthy ? "the cluster was healthy" : `it was safe to stop ${safeToStop}`
   }`;
-  // The disks that knew of a removal are lost too, so the node goes on as an owner with its old disk.
-  const hole = running.some((id) => wasOut(id, { startedAt: at, endedAt: at }, evidence))
-    ? "removed-unaware"
-    : undefined;
+  const rule = "lost-range" as const;
   const lost = copies.losses.filter(({ from, to }) => from < at && to > at)
-    .map(({ key }): Finding => ({
-      message: `${said}, but the range of ${key} was lost`,
-      key,
-      hole,
-    }));
+    .map(({ key }) => ({ message: `${said}, but the range of ${key} was lost`, key, rule }));
   const lacking = [...copies.gaps.keys()].flatMap((key): Finding[] => {
-    const unfit = ownersWithoutData(key, at, at, evidence).filter((id) => running.includes(id));
+    const unfit = gapsDuring(key, at, at, evidence)
+      .filter(({ node, how }) => how !== "restored" && running.includes(node)).map(({ node }) =>
+        node
+      );
     const left = steadyOwners(key, at, at, evidence)
       .filter((id) => id !== safeToStop && running.includes(id) && !unfit.includes(id));
     if (unfit.length === 0 || (!isHealthy && left.length >= Math.max(r, w))) return [];
     const message = `${said}, but ${unfit[0]} had not got its data of ${key} back`;
-    // Then the members count one more owner.
+    // Members that have lost the news of a removal count one more owner.
     const isMiscounted = !isHealthy && left.length + 1 >= Math.max(r, w);
-    return [{ message, key, hole: isMiscounted ? hole : undefined }];
+    return [{ message, key, ...isMiscounted && { rule } }];
   });
-  return [...lost, ...lacking].map((finding) => ({ ...finding, at }));
+  return [...lost, ...lacking].map((finding) => ({ ...finding, at, nodes: running }));
 }
 
 /** All members may have confirmed an era just before the loss, so one more may begin. */
@@ -78,6 +73,6 @@ function erasBegun(
     );
     const later = eras.find((era) => era > first + 1);
     const message = `era ${later} began while disks with ${key} were missing, since era ${first}`;
-    return later === undefined ? [] : [{ message, key }];
-  }).slice(0, 1);
+    return later === undefined ? [] : [{ message, key, since: from }];
+  });
 }

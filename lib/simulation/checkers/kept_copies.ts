@@ -1,21 +1,13 @@
 /**
  * Checker: a node that drops a hint or an orphaned copy leaves the write on W nodes, and so does an owner
  * whose place another one takes. Otherwise a read could miss the write, or a later fault could lose it,
- * although it destroys fewer than W copies.
+ * although it destroys fewer than W copies. A node cannot know W, so it has to reach every owner.
  */
 import { positionOf } from "../../dynamo/ring/position.ts";
+import { plural } from "../../text/format.ts";
 import type { Operation } from "../workload/history.ts";
-import { Deleted } from "./causality.ts";
-import {
-  type Checker,
-  type Evidence,
-  type Finding,
-  type Hole,
-  isExact,
-  labelOf,
-} from "./checker.ts";
-import { hasCommitted } from "./copies.ts";
-import { isBehindLostFence, judged, lastOwnersRemoved, wasOut, whyMayBeLost } from "./excuses.ts";
+import { type Checker, type Evidence, type Finding, isExact, labelOf } from "./checker.ts";
+import { hasCommitted, mayBeDeleted, wasRemoved } from "./copies.ts";
 
 export const keptCopies: Checker = {
   name: "kept-copies",
@@ -23,7 +15,7 @@ export const keptCopies: Checker = {
   asserted: isExact,
   check(evidence) {
     const { history, record } = evidence;
-    const handedOver = record.registers.size === 0 ? [] : history.operations
+    const handedOver = record.registers.starts.length === 0 ? [] : history.operations
       .filter(({ kind, outcome, hints }) =>
         kind === "put" && outcome === "ok" && hints.length === 0
       );
@@ -40,15 +32,16 @@ export const keptCopies: Checker = {
   },
 };
 
-function earlyDrops({ history, record, causality, writes }: Evidence): Finding[] {
-  return record.copies.earlyDrops.flatMap(({ write, node, at, left }) => {
-    const put = history.get(write);
-    const deletes = (writes.get(put.key)?.deletes ?? [])
-      .filter(({ outcome, startedAt }) => outcome !== "failed" && startedAt < at);
-    if (put.outcome !== "ok" || new Deleted(causality, deletes).has(put)) return [];
-    const message = `${node} dropped its copy of ${labelOf(put)} at ${at} µs, which left ` +
-      `${left} of the ${put.options.w} copies that it was acknowledged with`;
-    return [{ message, key: put.key, operations: [write] }];
+function earlyDrops(evidence: Evidence): Finding[] {
+  return evidence.record.copies.earlyDrops.flatMap(({ write, node, at, left, isThin }) => {
+    const put = evidence.history.get(write);
+    if (put.outcome !== "ok" || mayBeDeleted(put, at, evidence)) return [];
+    // While owners change, the node may have asked earlier ones.
+    const hasMoved = evidence.record.registers.during(positionOf(put.key), 0, at).length > 0;
+    if (hasMoved && !isThin) return [];
+    const message = `${node} dropped its copy of ${labelOf(put)} at ${at} µs, although an owner ` +
+      `lacked it, which left ${plural(left, "copy", "copies")}`;
+    return [{ message, key: put.key, operations: [write], about: [], at }];
   });
 }
 
@@ -62,28 +55,13 @@ function leftBehind(put: Operation, evidence: Evidence): Finding[] {
     const successor = owners.find((id) => !before.includes(id));
     if (former === undefined || successor === undefined) return [];
     const holders = owners.filter((id) => hasCommitted(put, id, Math.max(at, endedAt), evidence));
-    if (holders.includes(successor) || holders.length >= w) return [];
+    // If two owners go and one comes, the place with the copy may be the one that stays vacant.
+    const vacated = Math.max(0, before.length - owners.length);
+    // A sender that stays a member hands over all that it has acknowledged, whoever else has it.
+    const mayLack = endedAt > at || wasRemoved(former, evidence) || vacated > 0;
+    if (holders.includes(successor) || (mayLack && holders.length >= w - vacated)) return [];
     const message = `${successor} took the place of ${former} at ${at} µs without ` +
-      `${labelOf(put)}, which left ${holders.length} of its ${w} copies on owners`;
-    // A removed owner that returns may hear only from a peer for which the range is still its own.
-    const isRetaken = lastOwnersRemoved(positionOf(key), startedAt, evidence).includes(successor);
-    const excuses = [
-      whyMayBeLost(put, at, evidence),
-      isRetaken ? "range-taken-twice" as const : whyNotHandedOn(put, at, evidence),
-    ];
-    return judged({ message, key, operations: [put.id] }, ...excuses);
+      `${labelOf(put)}, which left it on ${holders.length} of the owners`;
+    return [{ message, key, operations: [put.id], nodes: [successor], at }];
   });
-}
-
-/** The hole in which a node that has acknowledged the write could not know that it had to hand it on. */
-function whyNotHandedOn(put: Operation, until: number, evidence: Evidence): Hole | null {
-  const { nodes, record: { boots, copies } } = evidence;
-  if (put.acks.some((id) => wasOut(id, put, evidence))) return "removed-unaware";
-  if (isBehindLostFence(put, evidence)) return "fence-lost";
-  const isRestored = boots.unnoticed(0, until, true).some(({ node, at }) =>
-    copies.woundsOf(put, until).some((wound) =>
-      wound.node === nodes[node] && wound.from <= at && wound.to > until
-    )
-  );
-  return isRestored ? "backup-unnoticed" : null;
 }

@@ -1,19 +1,19 @@
 /**
  * All checkers. For each of them, a mutant shows that it can fail: see `mutants.ts`.
  */
+import { Budget, type Cause } from "../budget/budget.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import { alwaysWriteable } from "./always_writeable.ts";
 import { answersInTime } from "./answers_in_time.ts";
 import { blindDeletes } from "./blind_deletes.ts";
 import { bounds } from "./bounds.ts";
 import { calmSuspicions } from "./calm_suspicions.ts";
-import { type Checker, type Evidence, type Hole, HOLES, type Violation } from "./checker.ts";
+import type { Checker, Evidence, Finding, Violation } from "./checker.ts";
 import { convergence } from "./convergence.ts";
 import { deletedStaysDeleted } from "./deleted_stays_deleted.ts";
 import { distinctCopies } from "./distinct_copies.ts";
 import { durableBeforeTold } from "./durable_before_told.ts";
 import { exactSiblings } from "./exact_siblings.ts";
-import { unlessForgotten } from "./excuses.ts";
 import { fencesHold } from "./fences_hold.ts";
 import { honestAbsence } from "./honest_absence.ts";
 import { honestHealth } from "./honest_health.ts";
@@ -32,35 +32,35 @@ import { uniqueDots } from "./unique_dots.ts";
 export type { Checker, Evidence, Violation } from "./checker.ts";
 
 export const CHECKERS: readonly Checker[] = [
-  unlessForgotten(noLostWrite),
-  unlessForgotten(exactSiblings),
-  unlessForgotten(convergence),
-  unlessForgotten(quorumReads),
-  unlessForgotten(ownership),
-  unlessForgotten(deletedStaysDeleted),
-  unlessForgotten(tombstonesGo),
-  unlessForgotten(bounds),
+  noLostWrite,
+  exactSiblings,
+  convergence,
+  quorumReads,
+  ownership,
+  deletedStaysDeleted,
+  tombstonesGo,
+  bounds,
   uniqueDots,
   honestReplies,
   answersInTime,
   alwaysWriteable,
   durableBeforeTold,
-  unlessForgotten(removedStayOut),
+  removedStayOut,
   oneOwnerList,
   fencesHold,
-  unlessForgotten(distinctCopies),
-  unlessForgotten(blindDeletes),
+  distinctCopies,
+  blindDeletes,
   calmSuspicions,
   trueTrees,
-  unlessForgotten(keptCopies),
-  unlessForgotten(honestAbsence),
-  unlessForgotten(honestHealth),
+  keptCopies,
+  honestAbsence,
+  honestHealth,
   overloadEnds,
 ];
 
 /** A broken rule that a known hole explains. */
 export interface HoleMet {
-  readonly hole: Hole;
+  readonly hole: Exclude<Cause, "copies-lost">;
   readonly checker: string;
   readonly message: string;
 }
@@ -79,6 +79,8 @@ export interface CheckResult {
   /** The number of losses that the guarantee allows. {@link excuses} has the first few, and why. */
   readonly excused: number;
   readonly excuses: readonly Violation[];
+  /** The reads and writes for which the rule broke beyond the fault budget, by their ids. */
+  readonly excusedOperations?: readonly number[];
   /** The first finding of each known hole. These are not among those that were `found`. */
   readonly holes?: readonly HoleMet[];
   /** What was measured, or why nothing was examined. */
@@ -92,31 +94,56 @@ export function runCheckers(
   scenario: Scenario,
   evidence: Evidence,
   checkers: readonly Checker[] = CHECKERS,
+  budget = new Budget(evidence),
 ): CheckResult[] {
   return checkers.map((checker) => {
-    const { examined, findings: all, excuses = [], note } = checker.check(evidence);
+    const { examined, findings, note } = checker.check(evidence);
     const { name, about } = checker;
-    const findings = all.filter(({ hole }) => hole === undefined);
-    const holes = HOLES.flatMap((hole) => {
-      const message = all.find((finding) => finding.hole === hole)?.message;
-      return message === undefined ? [] : [{ hole, checker: name, message }];
-    });
-    const shown = (some: typeof all): Violation[] =>
-      some.slice(0, VIOLATIONS_SHOWN_MAX).map(({ hole: _, at: _at, ...finding }) => ({
+    const byCause = Map.groupBy(findings, (finding) => budget.causeOf(name, finding));
+    const found = onceEach(
+      byCause.get(undefined) ?? [],
+      ({ operations: [id] = [] }) =>
+        id !== undefined && evidence.history.get(id).kind === "get" ? id : undefined,
+    );
+    byCause.delete(undefined);
+    const ids = [...new Set([...byCause.values()].flat().flatMap((each) => subjectOf(each) ?? []))];
+    const lost = name === noLostWrite.name
+      ? onceEach(byCause.get("copies-lost") ?? [], subjectOf)
+      : [];
+    byCause.delete("copies-lost");
+    const holes = [...byCause].map((
+      [hole, [first]],
+    ) => ({ hole, checker: name, message: first?.message } as HoleMet));
+    const shown = (some: readonly Finding[]): Violation[] =>
+      some.slice(0, VIOLATIONS_SHOWN_MAX).map(({ message, key, operations }) => ({
         checker: name,
-        ...finding,
+        message,
+        ...key !== undefined && { key },
+        ...operations && { operations },
       }));
     return {
       name,
       about,
       asserted: checker.asserted(scenario),
       examined,
-      found: findings.length,
-      violations: shown(findings),
-      excused: excuses.length,
-      excuses: shown(excuses),
+      found: found.length,
+      violations: shown(found),
+      excused: lost.length,
+      excuses: shown(lost),
+      ...(ids.length === 0 ? {} : { excusedOperations: ids }),
       ...(holes.length === 0 ? {} : { holes }),
       ...(note === undefined ? {} : { note }),
     };
   });
+}
+
+function subjectOf({ about, operations }: Finding): number | undefined {
+  return about?.[0] ?? operations?.[0];
+}
+
+/** The first finding of each operation: a read may miss several writes, and several owners lack a lost one. */
+function onceEach(findings: readonly Finding[], idOf: typeof subjectOf): Finding[] {
+  return [...Map.groupBy(findings, (each) => idOf(each) ?? each).values()].map(([first]) =>
+    first as Finding
+  );
 }

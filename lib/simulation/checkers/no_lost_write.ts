@@ -5,16 +5,7 @@
 import type { DestroyedCopy } from "../record/copy_log.ts";
 import type { Operation } from "../workload/history.ts";
 import { Deleted } from "./causality.ts";
-import {
-  type Checker,
-  type Evidence,
-  type Finding,
-  isExact,
-  labelOf,
-  readable,
-  writesIn,
-} from "./checker.ts";
-import { hadOwnerOut, wasOut } from "./excuses.ts";
+import { type Checker, type Finding, isExact, labelOf, readable, writesIn } from "./checker.ts";
 
 export const noLostWrite: Checker = {
   name: "no-lost-write",
@@ -24,7 +15,6 @@ export const noLostWrite: Checker = {
     const { history, causality, writes, final, record } = evidence;
     const findings: Finding[] = [];
     let examined = 0;
-    const excused = new Map<number, Finding>();
     for (const [key, { puts, deletes }] of writes) {
       const deleted = new Deleted(causality, deletes.filter((each) => each.outcome !== "failed"));
       for (const holding of readable(final.get(key))) {
@@ -35,28 +25,17 @@ export const noLostWrite: Checker = {
           examined++;
           if (held.has(put.id) || superseded.has(put.id) || deleted.has(put)) continue;
           const destroyed = record.copies.excused.get(put.id);
-          if (destroyed !== undefined) {
-            excused.set(put.id, excuseOf(put, destroyed));
-            continue;
-          }
-          const message = `${labelOf(put)} was acknowledged by ${put.acks.join(", ")}, but ` +
-            `${holding.node} has neither it nor a write that supersedes it`;
-          const hole = wasLeftToRemoved(put, evidence) ? "removed-unaware" : undefined;
-          findings.push({ message, key, operations: [put.id, ...held], hole });
+          const message = destroyed !== undefined
+            ? describeLoss(put, destroyed)
+            : `${labelOf(put)} was acknowledged by ${put.acks.join(", ")}, but ` +
+              `${holding.node} has neither it nor a write that supersedes it`;
+          findings.push({ message, key, operations: [put.id, ...held], about: [put.id] });
         }
       }
     }
-    return { examined, findings, excuses: [...excused.values()] };
+    return { examined, findings };
   },
 };
-
-/** Whether all who acknowledged the write were removed, or have left it to an owner that was. */
-function wasLeftToRemoved(put: Operation, evidence: Evidence): boolean {
-  const owners = evidence.final.get(put.key)?.map(({ node }) => node) ?? [];
-  return put.acks.every((id) =>
-    wasOut(id, put, evidence) || (!owners.includes(id) && hadOwnerOut(put, evidence))
-  );
-}
 
 const FATES: Readonly<Record<DestroyedCopy["how"], string>> = {
   wiped: "lost its disk",
@@ -65,12 +44,8 @@ const FATES: Readonly<Record<DestroyedCopy["how"], string>> = {
   disowned: "was removed",
 };
 
-function excuseOf(put: Operation, destroyed: readonly DestroyedCopy[]): Finding {
+function describeLoss(put: Operation, destroyed: readonly DestroyedCopy[]): string {
   const fates = destroyed
     .map(({ node, how, at }) => `${node} ${FATES[how]} at ${Math.round(at / 1_000)} ms`);
-  return {
-    message: `${labelOf(put)} is lost, which W=${put.options.w} allows: ${fates.join(", ")}`,
-    key: put.key,
-    operations: [put.id],
-  };
+  return `${labelOf(put)} is lost, which W=${put.options.w} allows: ${fates.join(", ")}`;
 }

@@ -20,9 +20,6 @@ import {
   labelOf,
   ownersCount,
 } from "./checker.ts";
-import { type Excuse, gravest, judged, whyMayMiss } from "./excuses.ts";
-
-type WhyMissed = (write: Operation, read: Operation) => Excuse | null;
 
 export const quorumReads: Checker = {
   name: "quorum-reads",
@@ -44,8 +41,7 @@ export const quorumReads: Checker = {
         );
         const ofR = reads.filter((each) => each.options.r === r);
         examined += ofR.length;
-        const why: WhyMissed = (write, read) => whyMayMiss(write, read, evidence);
-        findings.push(...checkReads(ofR, strict, deletes, evidence.causality, why));
+        findings.push(...checkReads(ofR, strict, deletes, evidence.causality).flat());
       }
     }
     return { examined, findings };
@@ -62,19 +58,20 @@ export function staleReads({ history, writes, causality }: Evidence): Finding[] 
   const readsByKey = Map.groupBy(successful, (each) => each.key);
   return [...writes].flatMap(([key, { puts, deletes }]) => {
     const acknowledged = [...puts, ...deletes].filter((each) => each.outcome === "ok");
-    return checkReads(readsByKey.get(key) ?? [], acknowledged, deletes, causality);
+    return checkReads(readsByKey.get(key) ?? [], acknowledged, deletes, causality).map(([first]) =>
+      first as Finding
+    );
   });
 }
 
-/** Reads that missed an acknowledged write. All operations are of one key. */
+/** For each read that missed acknowledged writes, a finding for each of them. All operations are of one key. */
 export function checkReads(
   reads: readonly Operation[],
   acknowledged: readonly Operation[],
   deletes: readonly Operation[],
   causality: Causality,
-  whyMissed: WhyMissed = () => null,
-): Finding[] {
-  const findings: Finding[] = [];
+): Finding[][] {
+  const findings: Finding[][] = [];
   const byEnd = acknowledged.toSorted((a, b) => a.endedAt - b.endedAt);
   const byStart = reads.toSorted((a, b) => a.startedAt - b.startedAt);
   const frontier = new Set<Operation>();
@@ -89,11 +86,8 @@ export function checkReads(
       }
       if (![...frontier].some((other) => causality.covers(other.id, write.id))) frontier.add(write);
     }
-    const misses = [...frontier].flatMap((write) => {
-      const miss = missOf(write, read, deletes, causality);
-      return miss === null ? [] : judged(miss, whyMissed(write, read));
-    });
-    findings.push(...gravest(misses));
+    const misses = [...frontier].flatMap((write) => missOf(write, read, deletes, causality) ?? []);
+    if (misses.length > 0) findings.push(misses);
   }
   return findings;
 }
@@ -128,6 +122,7 @@ function findingOf(read: Operation, others: readonly number[], what: string): Fi
     message: `${labelOf(read)} at R=${read.options.r} ${what}`,
     key: read.key,
     operations: [read.id, ...others],
+    about: [read.id, ...others.slice(-1)],
   };
 }
 

@@ -8,9 +8,20 @@ export const removedStayOut: Checker = {
   name: "removed-stay-out",
   about: "no removed node is a member again with its old data directory",
   asserted: always,
-  check({ record, memberData, notRemoved }) {
+  check({ record, memberData, news }) {
+    // A removal is committed on one disk, and is undone if all disks that have heard of it are lost.
+    const isRemembered = (id: string): boolean => {
+      const sources = news.all("removal", id).slice(-1).map(({ peer = id, at }) => ({
+        node: peer,
+        at,
+      }));
+      const fact = news.spread(sources);
+      return memberData.some(({ node }) => node !== id && fact(node, Number.MAX_VALUE) < Infinity);
+    };
     const findings = memberData
-      .filter(({ node, dataId }) => record.removals.forbids(node, dataId, notRemoved))
+      .filter(({ node, dataId }) =>
+        record.removedData.has(`${node}/${dataId}`) && isRemembered(node)
+      )
       .map(({ node, dataId }) => ({
         message: `${node} was removed, and is a member again with its old data directory ${dataId}`,
       }));

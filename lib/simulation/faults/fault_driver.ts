@@ -24,10 +24,10 @@ import { ruleOf, usOf } from "./link_rules.ts";
 /** How often a machine is looked at that is to be switched off when its node has left. */
 const LEFT_CHECK_MS = 20;
 
-/** A copy of a disk, and how often its machine had been started by then. */
+/** A copy of a disk, and when it was made. */
 interface Backup {
   readonly disk: SimulatedDisk;
-  readonly boot: number;
+  readonly at: number;
 }
 
 type Newcomer = Omit<Extract<MembershipAct, { kind: "join" }>, "kind">;
@@ -42,7 +42,7 @@ export class FaultDriver {
   /** The disks that are not mounted, by the number of the fault. */
   private readonly unmounted = new Map<number, Backup>();
   /** The disks of destroyed machines, by node. */
-  private readonly removedDisks = new Map<number, SimulatedDisk>();
+  private readonly removedDisks = new Map<number, Backup>();
   /** Nodes that joined again. They are not removed again, as the two changes could overlap. */
   private readonly rejoined = new Set<number>();
   /** After healing, no fault begins any more. */
@@ -90,8 +90,8 @@ export class FaultDriver {
 
   /** Copies the disk that the fault will restore. */
   backUp(world: World, fault: RestoreFault): void {
-    const { disk, boot } = world.machine(world.indexOf(fault.node));
-    if (!this.closed) this.backups.set(fault, { disk: disk.clone(), boot });
+    const { disk } = world.machine(world.indexOf(fault.node));
+    if (!this.closed) this.backups.set(fault, { disk: disk.clone(), at: world.now });
   }
 
   onFelt({ id }: Machine, kinds: readonly FaultKind[]): void {
@@ -180,7 +180,7 @@ export class FaultDriver {
       case "unmount":
         restartAround(world, machine, () => {
           if (!isUsed) return;
-          this.unmounted.set(act, { disk: disk.clone(), boot: machine.boot });
+          this.unmounted.set(act, { disk: disk.clone(), at: world.now });
           machine.wipe(watcher);
         });
         return isUsed;
@@ -296,13 +296,14 @@ export class FaultDriver {
   /** Destroys the machine with its disk. Returns the disk's data id, if a member knows it. */
   private destroy(world: World, machine: Machine, act: number): string | undefined {
     if (machine.disk.lastBoot !== null) this.tally.tookEffect(act, "wipe");
-    if (!machine.isGone) this.removedDisks.set(machine.index, machine.disk.clone());
-    const removed = this.removedDisks.get(machine.index);
+    const backup = { disk: machine.disk.clone(), at: world.now };
+    if (!machine.isGone) this.removedDisks.set(machine.index, backup);
+    const removed = this.removedDisks.get(machine.index)?.disk;
     const dataId = removed && isKnownDirectory(world.machines, machine.id, removed)
       ? removed.dataId
       : undefined;
     if (!machine.isGone && dataId !== undefined) {
-      world.driver.witness?.removalStarted?.(machine.id, dataId);
+      world.driver.witness?.removedWith?.(machine.id, dataId);
     }
     world.processes.destroy(machine);
     return dataId;
@@ -313,7 +314,7 @@ export class FaultDriver {
    * removed, or while another change still removes it.
    */
   private rejoin(world: World, machine: Machine, isRebuilt: boolean): boolean {
-    const disk = this.removedDisks.get(machine.index);
+    const backup = this.removedDisks.get(machine.index);
     if (!isKnownAsRemoved(world, machine.id) || world.orders.isBeingRemoved(machine.id)) {
       return false;
     }
@@ -322,10 +323,10 @@ export class FaultDriver {
       const state = member?.replica?.durableMembership;
       if (state !== undefined) machine.disk.document = { state, marks: [] };
     } else if (machine.isGone) {
-      if (disk === undefined) return false;
+      if (backup === undefined) return false;
       this.removedDisks.delete(machine.index);
       world.driver.witness?.disowned?.(machine.index, world.now);
-      machine.disk.restore(disk, world.processes.diskWatcher(machine));
+      machine.disk.restore(backup.disk, backup.at, world.processes.diskWatcher(machine));
     }
     this.rejoined.add(machine.index);
     if (world.ring.rangesOf(machine.id).length > 0) this.reached.ownerReadmitted++;
@@ -379,22 +380,10 @@ export class FaultDriver {
 }
 
 /** Gives the machine an earlier disk. One from before the node's first start is an empty disk. */
-function putBack(world: World, machine: Machine, { disk, boot }: Backup): void {
+function putBack(world: World, machine: Machine, { disk, at }: Backup): void {
   const watcher = world.processes.diskWatcher(machine);
-  if (disk.lastBoot === null) return machine.wipe(watcher);
-  const { dataId, incarnation, writes } = disk;
-  const kept = { dataId, incarnation, writes, bootNumber: disk.lastBoot.bootNumber };
-  const bootNumbers = Array
-    .from({ length: machine.boot - boot }, (_, i) => machine.bootNumberOf(boot + i + 1));
-  const { document: saved, state } = disk;
-  const isAgeless = saved === null ? state === null : saved.blank === true;
-  world.driver.witness?.restored?.(machine.index, {
-    kept,
-    bootNumbers,
-    isAgeless,
-    era: saved?.state.era ?? 0,
-  }, world.now);
-  machine.disk.restore(disk, watcher);
+  if (disk.lastBoot === null) machine.wipe(watcher);
+  else machine.disk.restore(disk, at, watcher);
 }
 
 /** Changes the machine while its process, if it has one, is stopped. */

@@ -27,12 +27,14 @@ export interface DestroyedCopy {
   readonly at: number;
 }
 
-/** A node has dropped its copy, and left the write on fewer than W nodes. */
+/** A node has dropped its copy of a write that an owner lacks. */
 interface EarlyDrop {
   readonly write: number;
   readonly node: NodeId;
   readonly at: number;
   readonly left: number;
+  /** Fewer than W copies are left. */
+  readonly isThin: boolean;
 }
 
 interface Period {
@@ -43,9 +45,12 @@ interface Period {
   to: number;
 }
 
-/** An owner has lost a write with its disk, and has got nothing of the key since. */
-interface Gap extends Period {
+/** A fault has taken a write from an owner, which has not got it back. */
+export interface Gap extends Period {
   readonly node: NodeId;
+  readonly how: Destroyed;
+  /** When the node first stored or dropped a record of the key again. */
+  touchedAt?: number;
   /** The other owners that had the write then, and until when. */
   readonly keepers: Map<NodeId, number>;
 }
@@ -86,30 +91,34 @@ export class CopyLog {
   readonly shortages: Shortage[] = [];
   /** Writes whose tombstones were reaped. */
   readonly reaped = new Set<number>();
-  /** Reaped or vanished writes that have come back with an earlier disk, with the times. */
-  readonly broughtBack = new Map<number, readonly number[]>();
-  /** Reaped writes that a node has stored again, with the first such node and the time. */
-  readonly revived = new Map<number, { readonly node: NodeId; readonly at: number }>();
+  /** By key: an owner has dropped its tombstone, or the past of its versions. */
+  readonly reapings = new Map<string, { readonly node: NodeId; readonly at: number }[]>();
+  /** Reaped writes that a node has stored again, with the first such node. */
+  readonly revived = new Map<number, NodeId>();
   /** By key, the writes that all owners had, and that have since gone only with whole disks. */
   private readonly everywhere = new Map<string, Set<number>>();
   private readonly wounds = new Map<string, Wound[]>();
 
-  /** The most copies of the write that were missing at once, until then. By default on any nodes. */
-  mostMissing(write: Operation, until: number, nodes?: readonly NodeId[]): number {
-    const wounds = this.woundsOf(write, until).filter(({ node }) => nodes?.includes(node) ?? true);
-    return wounds.reduce((most, { from: at }) => {
-      const open = wounds.filter(({ from, to }) => from <= at && to > at);
-      return Math.max(most, new Set(open.map(({ node }) => node)).size);
-    }, 0);
+  /**
+   * When so many copies of the write had first been destroyed while one of them was not yet made up for;
+   * infinite if never. By default on any nodes.
+   */
+  missingFrom(write: Operation, count: number, nodes?: readonly NodeId[]): number {
+    const wounds = this.woundsOf(write).filter(({ node }) => nodes?.includes(node) ?? true);
+    return wounds.find(({ from: at }) => {
+      const since = wounds.find(({ to }) => to > at)?.from ?? at;
+      const open = wounds.filter(({ from, to }) => from <= at && to > since);
+      return new Set(open.map(({ node }) => node)).size >= count;
+    })?.from ?? Infinity;
   }
 
   /**
-   * The copies of the write that faults have destroyed by then. The log cannot tell which delete a
+   * The copies of the write that faults have destroyed. The log cannot tell which delete a
    * tombstone is of, so for a delete every record counts that was destroyed since it began.
    */
-  woundsOf({ id, kind, key, startedAt }: Operation, until: number): readonly Wound[] {
+  woundsOf({ id, kind, key, startedAt }: Operation): readonly Wound[] {
     return (this.wounds.get(key) ?? []).filter(({ from, writes }) =>
-      from >= startedAt && from <= until && (kind === "delete" || writes.includes(id))
+      from >= startedAt && (kind === "delete" || writes.includes(id))
     );
   }
 
@@ -134,8 +143,8 @@ export class CopyLog {
     for (const [write, w] of writes) {
       if (holdersOf(write, change).length === 0) this.onVanished(write, w, change);
     }
-    if (how === "wiped") { for (const write of values) this.onWiped(change, write); }
-    else this.everywhere.delete(key);
+    for (const write of values) this.noteGap(change, how, write);
+    if (how !== "wiped") this.everywhere.delete(key);
   }
 
   private onVanished(write: number, w: number, change: CopyChange): void {
@@ -151,7 +160,9 @@ export class CopyLog {
   /** The node loses its disk. Owners that have lost theirs may not have copied the key from it yet. */
   private noteUncopied(node: NodeId, key: string, at: number): void {
     const open = (this.gaps.get(key) ?? [])
-      .filter(({ to, keepers }) => to > at && keepers.get(node) === Infinity);
+      .filter(({ how, to, touchedAt = to, keepers }) =>
+        how === "wiped" && touchedAt > at && keepers.get(node) === Infinity
+      );
     const [first] = open;
     if (first === undefined) return;
     const nodes = [...new Set([...open.map((gap) => gap.node), node])];
@@ -170,24 +181,26 @@ export class CopyLog {
       .map(({ node, how, from }) => ({ node, how, at: from }));
   }
 
-  private onWiped(change: CopyChange, write: number): void {
+  private noteGap(change: CopyChange, how: Destroyed, write: number): void {
     const { node, key, at, owners } = change;
     const holders = holdersOf(write, change);
     const period = { key, write, from: at, to: Infinity };
     if (owners.every((id) => id === node || holders.includes(id))) {
       this.everywhere.set(key, (this.everywhere.get(key) ?? new Set<number>()).add(write));
     }
-    if (change.others.size === 0 && this.everywhere.get(key)?.has(write)) this.losses.push(period);
+    const isLast = how === "wiped" && change.others.size === 0;
+    if (isLast && this.everywhere.get(key)?.has(write)) this.losses.push(period);
     const keepers = new Map(
       holders.filter((id) => owners.includes(id)).map((id) => [id, Infinity]),
     );
-    if (!owners.includes(node) || keepers.size === 0) return;
-    this.gaps.set(key, [...this.gaps.get(key) ?? [], { ...period, node, keepers }]);
+    if (how === "disowned" || !owners.includes(node) || keepers.size === 0) return;
+    this.gaps.set(key, [...this.gaps.get(key) ?? [], { ...period, node, how, keepers }]);
   }
 
   /** The node has removed its record. `change` is null if all owners have the same versions. */
   onRemoved(node: NodeId, key: string, at: number, change: CopyChange | null): void {
     this.endKeeping(node, key, at);
+    this.touch(node, key, new Set(), at);
     this.everywhere.delete(key);
     // An owner removes only tombstones that all members have agreed on.
     if (change === null || change.owners.includes(node)) return;
@@ -195,11 +208,14 @@ export class CopyLog {
       const holders = holdersOf(write, change);
       // An owner may lose its copy just after it has said that it has one.
       const lacking = change.owners.filter((id) => !holders.includes(id)).length;
-      if (holders.length >= w) continue;
       if (lacking > this.missing(write, change).length) {
-        this.earlyDrops.push({ write, node, at, left: holders.length });
+        this.earlyDrops.push({ write, node, at, left: holders.length, isThin: holders.length < w });
       } else if (holders.length === 0) this.onVanished(write, w, change);
     }
+  }
+
+  onReaped(node: NodeId, key: string, at: number): void {
+    this.reapings.set(key, [...this.reapings.get(key) ?? [], { node, at }]);
   }
 
   /** Whether {@link onCommitted} has to hear of the key. */
@@ -220,7 +236,7 @@ export class CopyLog {
       this.vanished.delete(write);
       this.excused.delete(write);
     }
-    end(this.gaps.get(key)?.filter((gap) => gap.node === node) ?? [], at);
+    this.touch(node, key, writes, at);
     const vanished = [...this.losses, ...this.shortages.filter(({ isLast }) => isLast)];
     end(vanished.filter(({ write }) => writes.has(write)), at);
   }
@@ -250,6 +266,12 @@ export class CopyLog {
       wound.tombstones.every((each) => tombstones.includes(each))
     );
     end(mended ?? [], at);
+  }
+
+  private touch(node: NodeId, key: string, writes: ReadonlySet<number>, at: number): void {
+    const gaps = this.gaps.get(key)?.filter((gap) => gap.node === node && gap.to > at) ?? [];
+    for (const gap of gaps) if (at > gap.from) gap.touchedAt ??= at;
+    end(gaps.filter(({ write }) => writes.has(write)), at);
   }
 
   private endKeeping(node: NodeId, key: string, at: number): void {

@@ -2,7 +2,6 @@
 import type { MembershipDocument } from "../../dynamo/membership/membership_state.ts";
 import type { MissingDisk } from "../../dynamo/types/doubt.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
-import type { Life } from "../../dynamo/types/life.ts";
 
 interface Swap {
   readonly node: NodeId;
@@ -10,18 +9,13 @@ interface Swap {
 }
 
 /** A doubt, when it was first on a disk. */
-interface Raised {
+interface Raised extends Swap {
   readonly disks: readonly MissingDisk[];
-  readonly at: number;
-  /** That disk had met only other empty ones, so it knew of no change of the members. */
-  readonly isBlind: boolean;
 }
 
 export class DoubtLog {
   /** A node has got another disk, or was removed with its own. */
   readonly swaps: Swap[] = [];
-  /** Those in which it got an earlier disk, with the last life of that. */
-  readonly returns: (Swap & { readonly kept: Life })[] = [];
   readonly acceptances: number[] = [];
   /** By id. */
   readonly raised = new Map<string, Raised>();
@@ -41,20 +35,9 @@ export class DoubtLog {
       false;
   }
 
-  onSaved({ doubts, blank }: MembershipDocument, at: number): void {
+  onSaved(node: NodeId, { doubts }: MembershipDocument, at: number): void {
     for (const { id, disks } of doubts?.open ?? []) {
-      if (!this.raised.has(id)) this.raised.set(id, { disks, at, isBlind: blank === true });
+      if (!this.raised.has(id)) this.raised.set(id, { disks, at, node });
     }
-  }
-
-  /** Whether one of the nodes got a backup in that time that no doubt could tell from its missing disk. */
-  hasPassedForMissing(nodes: readonly NodeId[], since: number, until: number): boolean {
-    const named = [...this.raised.values()].flatMap(({ disks }) => disks);
-    return this.returns.some(({ node, at, kept }) =>
-      nodes.includes(node) && at > since && at < until &&
-      named.some(({ id, dataId, writes }) =>
-        id === node && dataId === kept.dataId && writes <= kept.writes
-      )
-    );
   }
 }

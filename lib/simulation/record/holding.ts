@@ -1,6 +1,6 @@
 /** What a node's record says about the writes of a run. */
 import type { Dot } from "../../dynamo/versions/clock.ts";
-import { sameDot, type Siblings, type Version } from "../../dynamo/versions/versions.ts";
+import { pastOf, sameDot, type Siblings, type Version } from "../../dynamo/versions/versions.ts";
 import { withPast } from "../checkers/causality.ts";
 import type { Versions } from "./copy_log.ts";
 import type { History } from "../workload/history.ts";
@@ -44,6 +44,12 @@ export function effectsOf({ descent }: Holding, history: History): Set<number> {
 
 export function haveSameDots({ siblings: a }: Holding, { siblings: b }: Holding): boolean {
   return a.length === b.length && a.every((one) => b.some(({ dot }) => sameDot(one.dot, dot)));
+}
+
+/** Whether reaping has shortened the clocks of the record since it was as `before`. */
+export function hasLostPast(holding: Holding, before = holding): boolean {
+  const hasPast = ({ siblings }: Holding): boolean => siblings.some((each) => pastOf(each) > 0);
+  return !hasPast(holding) && hasPast(before) && haveSameDots(holding, before);
 }
 
 export function versionsOf({ descent: { writes }, siblings }: Holding): Versions {

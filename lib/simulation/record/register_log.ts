@@ -6,30 +6,29 @@ import type { MembershipDocument } from "../../dynamo/membership/membership_stat
 import { isWithin } from "../../dynamo/ring/ownership.ts";
 import { type Position, positionOf } from "../../dynamo/ring/position.ts";
 import type { Ring } from "../../dynamo/ring/ring.ts";
-import type { LocalMark, RangeRegister } from "../../dynamo/ring/ring_state.ts";
+import type { RangeRegister } from "../../dynamo/ring/ring_state.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 
 interface LoggedRegister extends RangeRegister {
   /** The node whose disk had it first, and the virtual µs. */
-  readonly node: number;
+  readonly node: NodeId;
   readonly at: number;
 }
 
-interface OwnerChange {
+/** `senders` have given a range up, and `node` was the first to learn it. */
+interface Step extends Pick<LoggedRegister, "node" | "at"> {
+  readonly senders: readonly NodeId[];
+}
+
+export interface OwnerChange extends Step {
   readonly before: readonly NodeId[];
   readonly owners: readonly NodeId[];
-  readonly at: number;
   /** Two lists of one epoch, so nothing was handed over. */
   readonly isConflict: boolean;
 }
 
 /** A range that a node has given up. */
 export type Fence = Pick<RangeRegister, "start" | "end" | "epoch">;
-
-interface PromisedFence extends Fence {
-  /** Since when the node has had a disk without it. */
-  readonly lostAt?: number;
-}
 
 /** Two lists of owners for one point of the ring under one epoch. */
 interface RegisterConflict {
@@ -44,30 +43,31 @@ export class RegisterLog {
   initialRing: Ring | null = null;
   readonly conflicts: RegisterConflict[] = [];
   private readonly byEpoch = new Map<number, LoggedRegister[]>();
-  /** The fences that each node has promised to others. It keeps them even with a new disk. */
-  private readonly fences = new Map<number, readonly PromisedFence[]>();
+  /**
+   * Each time that a node has told another one that it serves a range no more under an epoch. The promise
+   * binds it even with a new disk.
+   */
+  readonly fences: (Fence & Step)[] = [];
   /** The registers that each node's disk had last. */
-  private readonly saved = new Map<number, readonly RangeRegister[]>();
+  private readonly saved = new Map<NodeId, readonly RangeRegister[]>();
 
   clone(): RegisterLog {
     const copy = new RegisterLog();
     copy.initialRing = this.initialRing;
     copy.conflicts.push(...this.conflicts);
     for (const [epoch, registers] of this.byEpoch) copy.byEpoch.set(epoch, [...registers]);
-    for (const [node, marks] of this.fences) copy.fences.set(node, marks);
+    copy.fences.push(...this.fences);
     for (const [node, registers] of this.saved) copy.saved.set(node, registers);
     return copy;
   }
 
-  /** The number of different registers. */
-  get size(): number {
-    let sum = 0;
-    for (const registers of this.byEpoch.values()) sum += registers.length;
-    return sum;
+  /** The start of each different register. */
+  get starts(): Position[] {
+    return [...this.byEpoch.values()].flat().map(({ start }) => start);
   }
 
   /** The node's disk has this document from now on. */
-  note(node: number, { state: { registers } }: MembershipDocument, at: number): void {
+  note(node: NodeId, { state: { registers } }: MembershipDocument, at: number): void {
     const before = this.saved.get(node) ?? [];
     this.saved.set(node, registers);
     let i = 0;
@@ -79,33 +79,12 @@ export class RegisterLog {
     }
   }
 
-  /**
-   * The node has told another one that it serves the range no more under this epoch. The fence is on
-   * its disk earlier, while it still finishes the changes that it had begun.
-   */
-  fenced(node: number, { start, end, epoch }: Fence): void {
-    this.fences.set(node, [...this.fences.get(node) ?? [], { start, end, epoch }]);
-  }
-
-  /** The node has another disk, with these marks. */
-  diskReplaced(node: number, marks: readonly LocalMark[], at: number): void {
-    const fences = this.fences.get(node)?.map(({ lostAt = at, ...fence }) => {
-      const isKept = marks.some((each) =>
-        each.mark === "fenced" && each.epoch === fence.epoch && overlap(each, fence)
-      );
-      return isKept ? fence : { ...fence, lostAt };
-    });
-    if (fences !== undefined) this.fences.set(node, fences);
-  }
-
-  /** The node's promises to give up the key's range, under the epoch that this ring has for it. */
-  fencesAround(node: number, key: string, ring: Ring): readonly PromisedFence[] {
-    const fences = this.fences.get(node);
-    if (fences === undefined) return [];
-    const epoch = ring.epochOf(ring.rangeOfKey(key));
-    const position = positionOf(key);
-    return fences
-      .filter((fence) => fence.epoch === epoch && isWithin(position, fence.start, fence.end));
+  /** Whether the node has promised to give up the key's range, under the epoch that this ring has for it. */
+  isFenced(node: NodeId, key: string, ring: Ring): boolean {
+    return this.fences.some(({ senders, epoch, start, end }) =>
+      senders[0] === node && epoch === ring.epochOf(ring.rangeOfKey(key)) &&
+      isWithin(positionOf(key), start, end)
+    );
   }
 
   private add(register: LoggedRegister): void {
@@ -125,11 +104,10 @@ export class RegisterLog {
   changesAfter(position: Position, from: number): OwnerChange[] {
     const registers = this.during(position, from, Infinity);
     return registers.slice(1).map((register, i) => {
-      const [{ owners, at, epoch }, before] = [
-        register as LoggedRegister,
-        registers[i] as RangeRegister,
-      ];
-      return { before: before.owners, owners, at, isConflict: epoch === before.epoch };
+      const { owners, node, at, epoch } = register as LoggedRegister;
+      const { owners: before, epoch: earlier } = registers[i] as RangeRegister;
+      const senders = before.filter((id) => !owners.includes(id));
+      return { before, owners, senders, node, at, isConflict: epoch === earlier };
     });
   }
 

@@ -7,24 +7,23 @@
 import type { MembershipDocument } from "../../dynamo/membership/membership_state.ts";
 import { positionOf } from "../../dynamo/ring/position.ts";
 import type { Ring } from "../../dynamo/ring/ring.ts";
+import type { Effect, Event } from "../../dynamo/types/events.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import type { StoredRecord } from "../../dynamo/types/records.ts";
 import { deepClone } from "../../dynamo/util/clone.ts";
 import type { Dot } from "../../dynamo/versions/clock.ts";
 import { sameDot, type Siblings, type Version } from "../../dynamo/versions/versions.ts";
-import { AmnesiaLog } from "./amnesia_log.ts";
-import { BootLog } from "./boot_log.ts";
 import type { Verdict } from "../cluster_view.ts";
 import { type CopyChange, CopyLog } from "./copy_log.ts";
 import { DoubtLog } from "./doubt_log.ts";
 import { DotMap } from "./dot_map.ts";
 import type { Descent, Holding } from "./holding.ts";
-import { effectsOf, haveSameDots, meaningOf, textOf, versionsOf } from "./holding.ts";
+import { effectsOf, hasLostPast, haveSameDots, meaningOf, textOf, versionsOf } from "./holding.ts";
 import { type Fence, RegisterLog } from "./register_log.ts";
-import { RemovalLog } from "./removal_log.ts";
+import { FaultLog } from "./fault_log.ts";
 import type { History, Operation } from "../workload/history.ts";
 import type { Destroyed } from "../world/disk.ts";
-import type { BootStep, Forwarding, Rollback, Suspicion, Witness } from "../world/world.ts";
+import type { Forwarding, Suspicion, Witness } from "../world/world.ts";
 
 /** One dot with two different values. */
 interface DotClash {
@@ -37,7 +36,6 @@ interface DotClash {
 
 const CLASHES_MAX = 100;
 const SENT_BEFORE_DURABLE_MAX = 100;
-const BEHIND_FENCE_MAX = 100;
 const SUSPICIONS_MAX = 10_000;
 
 /** The version with a dot. */
@@ -83,22 +81,15 @@ export class RunRecord implements Witness {
     readonly at: number;
   }[] = [];
   /** Acknowledgements of writes in ranges that the node had durably given up. */
-  readonly acknowledgedBehindFence: {
-    readonly node: number;
-    readonly key: string;
-    readonly at: number;
-    /** The fence went with a disk, and no peer could tell the node. */
-    readonly isUnaware: boolean;
-  }[] = [];
-  readonly joins: { readonly node: NodeId; readonly at: number }[] = [];
+  readonly acknowledgedBehindFence: { node: NodeId; key: string; at: number }[] = [];
   /** Disks that nodes took for outdated, although no earlier disk had been put in any place. */
   readonly setAsideInVain: { readonly node: NodeId; readonly at: number }[] = [];
   readonly suspicions: Suspicion[] = [];
   readonly forwardings: Forwarding[] = [];
   registers = new RegisterLog();
-  removals = new RemovalLog();
-  boots = new BootLog();
-  amnesia = new AmnesiaLog();
+  faults = new FaultLog();
+  /** The data directories that nodes were removed with, as `node/dataId`. */
+  readonly removedData = new Set<string>();
   doubts = new DoubtLog();
   /** The number of messages that were checked for such state. */
   messagesChecked = 0;
@@ -135,14 +126,12 @@ export class RunRecord implements Witness {
     copy.clockEntriesPeak = this.clockEntriesPeak;
     copy.sentBeforeDurable.push(...this.sentBeforeDurable);
     copy.acknowledgedBehindFence.push(...this.acknowledgedBehindFence);
-    copy.joins.push(...this.joins);
     copy.setAsideInVain.push(...this.setAsideInVain);
     copy.suspicions.push(...this.suspicions);
     for (const forwarding of this.forwardings) copy.forwardings.push(forwarding);
     copy.registers = this.registers.clone();
-    copy.removals = this.removals.clone();
-    copy.boots = deepClone(this.boots);
-    copy.amnesia = this.amnesia.clone();
+    copy.faults = this.faults.clone();
+    for (const name of this.removedData) copy.removedData.add(name);
     copy.doubts = deepClone(this.doubts);
     copy.messagesChecked = this.messagesChecked;
     for (const node of this.expelled) copy.expelled.add(node);
@@ -167,6 +156,7 @@ export class RunRecord implements Witness {
   }
 
   committed(node: number, key: string, { siblings }: StoredRecord, at: number): void {
+    this.faults.changedAt.set(this.idOf(node), at);
     this.siblingsPeak = Math.max(this.siblingsPeak, siblings.length);
     const known = this.knownOf(key, siblings);
     const descent = this.descentOf(node, key, siblings, known);
@@ -185,6 +175,7 @@ export class RunRecord implements Witness {
       this.noteDot(node, key, version, descent, writer);
     }
     const nodes = this.holdings.get(key);
+    if (hasLostPast(holding, nodes?.get(node))) this.copies.onReaped(this.idOf(node), key, at);
     if (nodes === undefined) this.holdings.set(key, new Map([[node, holding]]));
     else nodes.set(node, holding);
     if (this.copies.isWatched(key)) {
@@ -202,14 +193,13 @@ export class RunRecord implements Witness {
   disowned(node: number, at: number): void {
     this.expelled.add(node);
     this.doubts.swaps.push({ node: this.idOf(node), at });
-    this.amnesia.onLost(this.idOf(node), at);
     for (const [key, nodes] of this.holdings) {
       if (nodes.has(node)) this.destroyed(node, key, "disowned", at);
     }
   }
 
   joined(node: number, at: number): void {
-    this.joins.push({ node: this.idOf(node), at });
+    this.faults.entries.push({ kind: "join", node: this.idOf(node), at });
     this.expelled.delete(node);
   }
 
@@ -234,12 +224,17 @@ export class RunRecord implements Witness {
     this.copies.onRemoved(this.idOf(node), key, at, change);
     if (change?.owners.includes(change.node) && writes.every((id) => id === undefined)) {
       for (const write of change.writes.keys()) this.copies.reaped.add(write);
-      this.amnesia.onReaped(key);
+      this.copies.onReaped(change.node, key, at);
     }
   }
 
-  listing(node: NodeId, source: NodeId, at: number): void {
-    this.doubts.onListing(node, source, at);
+  called(node: NodeId, call: Effect & { kind: "call" }, at: number): void {
+    if (call.request.method === "range.keys") this.doubts.onListing(node, call.to, at);
+    this.faults.onCall(node, call, at);
+  }
+
+  delivered(node: NodeId, event: Event, at: number): void {
+    this.faults.onDelivered(node, event, at);
   }
 
   lossAccepted(at: number): void {
@@ -281,46 +276,29 @@ export class RunRecord implements Witness {
     return { node: this.idOf(node), key, at, writes, others, owners, isUniform };
   }
 
-  saved(node: number, document: MembershipDocument, at: number): void {
+  saved(node: NodeId, document: MembershipDocument, at: number): void {
     this.registers.note(node, document, at);
-    this.removals.note(node, document);
-    const { state } = document;
-    this.doubts.onSaved(document, at);
-    if (!this.expelled.has(node)) this.amnesia.onSaved(this.idOf(node), state, at);
+    this.doubts.onSaved(node, document, at);
+    this.faults.changedAt.set(node, at);
   }
 
-  diskReplaced(
-    node: number,
-    document: MembershipDocument | null,
-    isEmpty: boolean,
-    at: number,
-  ): void {
-    if (!isEmpty) {
+  diskReplaced(node: NodeId, diskAt: number | undefined, at: number): void {
+    if (diskAt !== undefined) {
       this.restoredAt = at;
-      this.copies.onDiskReturned(this.idOf(node), at);
+      this.copies.onDiskReturned(node, at);
     }
-    this.doubts.swaps.push({ node: this.idOf(node), at });
-    this.removals.replaced(node, document);
-    this.amnesia.onLost(this.idOf(node), at, this.expelled.has(node) ? undefined : document?.state);
-    this.registers.diskReplaced(node, document?.marks ?? [], at);
+    this.doubts.swaps.push({ node, at });
+    this.faults.entries.push({ kind: "swap", node, at, diskAt });
   }
 
-  setAside(node: number, at: number): void {
-    const hasRecords = [...this.holdings.values()].some((nodes) => nodes.has(node));
-    if (hasRecords && this.restoredAt < 0) this.setAsideInVain.push({ node: this.idOf(node), at });
+  setAside(index: number, at: number): void {
+    const node = this.idOf(index);
+    const hasRecords = [...this.holdings.values()].some((nodes) => nodes.has(index));
+    if (hasRecords && this.restoredAt < 0) this.setAsideInVain.push({ node, at });
   }
 
-  restored(node: number, rollback: Rollback, at: number): void {
-    this.boots.onRestored(node, rollback, at);
-    this.doubts.returns.push({ node: this.idOf(node), at, kept: rollback.kept });
-  }
-
-  booting(node: number, step: BootStep, at: number): void {
-    this.boots.onStep(node, step, at);
-  }
-
-  fenced(node: number, fence: Fence): void {
-    this.registers.fenced(node, fence);
+  fenced(sender: NodeId, { start, end, epoch }: Fence, node: NodeId, at: number): void {
+    this.registers.fences.push({ start, end, epoch, senders: [sender], node, at });
   }
 
   forwarded(forwarding: Forwarding): void {
@@ -331,19 +309,10 @@ export class RunRecord implements Witness {
     if (this.suspicions.length < SUSPICIONS_MAX) this.suspicions.push(suspicion);
   }
 
-  acknowledged(node: number, key: string, ring: Ring, at: number): void {
-    const fences = this.registers.fencesAround(node, key, ring);
-    if (fences.length === 0 || this.acknowledgedBehindFence.length >= BEHIND_FENCE_MAX) return;
-    const position = positionOf(key);
-    // A node takes an epoch for new if the register writer has answered without it.
-    const isMisled = (since: number): boolean =>
-      this.registers.ownersDuring(position, -1, at).some(([writer]) =>
-        writer !== this.idOf(node) && this.amnesia.hadLapsed(writer as NodeId, position, since, at)
-      );
-    const isUnaware = fences.every(({ lostAt }) =>
-      lostAt !== undefined && this.boots.isUnawareOfFences(node, key, lostAt, at, isMisled)
-    );
-    this.acknowledgedBehindFence.push({ node, key, at, isUnaware });
+  acknowledged(node: NodeId, key: string, ring: Ring, at: number): void {
+    if (this.registers.isFenced(node, key, ring)) {
+      this.acknowledgedBehindFence.push({ node, key, at });
+    }
   }
 
   /** A node sent state. `notDurable` names the part that was not on its disk; null if all of it was. */
@@ -354,16 +323,16 @@ export class RunRecord implements Witness {
     }
   }
 
-  removalStarted(node: NodeId, dataId: string): void {
-    this.removals.started(node, dataId);
+  removalOrdered(node: NodeId, peer: NodeId, at: number): void {
+    this.faults.entries.push({ kind: "removal", node, peer, at });
   }
 
-  removalCommitted(node: NodeId, dataId: string): void {
-    this.removals.committed(node, dataId);
+  removedWith(node: NodeId, dataId: string): void {
+    this.removedData.add(`${node}/${dataId}`);
   }
 
   removalFailed(node: NodeId, dataId: string): void {
-    this.removals.failed(node, dataId);
+    this.removedData.delete(`${node}/${dataId}`);
   }
 
   /** When the write first became durable on the node; undefined if it never did. */
@@ -377,13 +346,10 @@ export class RunRecord implements Witness {
   }
 
   private noteCommit(write: number, node: number, at: number, { before }: Descent): void {
-    const { reaped, revived, broughtBack, vanished } = this.copies;
-    if (at === this.restoredAt && (reaped.has(write) || vanished.has(write))) {
-      broughtBack.set(write, [...broughtBack.get(write) ?? [], at]);
-    }
+    const { reaped, revived } = this.copies;
     const isNew = at !== this.restoredAt && !before?.writes.includes(write);
     if (isNew && reaped.has(write) && !revived.has(write) && !this.expelled.has(node)) {
-      revived.set(write, { node: this.idOf(node), at });
+      revived.set(write, this.idOf(node));
     }
     const earlier = this.commits[write];
     if (commitOn(node, earlier) === undefined) this.commits[write] = { node, at, earlier };

@@ -149,13 +149,6 @@ export function sometimesOf(
   };
 }
 
-/** The sum of two counts. */
-export function addSometimes(a: SometimesCounts, b: SometimesCounts): SometimesCounts {
-  return Object.fromEntries(
-    SOMETIMES_NAMES.map((name) => [name, a[name] + b[name]]),
-  ) as SometimesCounts;
-}
-
 export function noSometimes(): SometimesCounts {
   return Object.fromEntries(SOMETIMES_NAMES.map((name) => [name, 0])) as SometimesCounts;
 }

@@ -1,31 +1,18 @@
 /**
  * Runs of many seeds: the outcome of one seed, as JSON that a worker can send, and the summary of all.
  */
+import type { BudgetCounts } from "../budget/budget.ts";
 import type { Violation } from "../checkers/mod.ts";
 import type { FaultKind } from "../faults/faults.ts";
-import {
-  addSometimes,
-  noSometimes,
-  SOMETIMES_NAMES,
-  type SometimesCounts,
-} from "../report/sometimes.ts";
+import { noSometimes, SOMETIMES_NAMES, type SometimesCounts } from "../report/sometimes.ts";
 import type { OutcomeCounts, Run } from "../run.ts";
 import { type SwarmLimits, swarmRun } from "./swarm.ts";
 
 /** The outcome of the run of one seed. Plain JSON. */
-export interface SeedOutcome {
+export interface SeedOutcome extends Omit<FuzzSummary, "seeds" | "never" | "failures"> {
   readonly seed: number;
   readonly mode: string;
-  readonly operations: OutcomeCounts;
-  readonly events: number;
-  readonly virtualUs: number;
-  readonly faults: Readonly<Partial<Record<FaultKind, number>>>;
-  readonly sometimes: SometimesCounts;
   readonly violations: readonly Violation[];
-  /** Findings that are not failures, by mode and checker: modes other than `dvv` may violate rules. */
-  readonly reported: Readonly<Partial<Record<string, number>>>;
-  readonly excused: number;
-  readonly holes: Readonly<Partial<Record<string, number>>>;
 }
 
 export interface FuzzSummary {
@@ -37,9 +24,10 @@ export interface FuzzSummary {
   readonly sometimes: SometimesCounts;
   /** The "sometimes" situations that occurred with none of these seeds. */
   readonly never: readonly string[];
-  /** The number of runs in which a checker found something that is not a failure. */
+  /** The number of runs in which a checker found what a weaker mode allows, by mode and checker. */
   readonly reported: Readonly<Partial<Record<string, number>>>;
   readonly excused: number;
+  readonly budget: BudgetCounts;
   /** The number of runs that met each known hole. */
   readonly holes: Readonly<Partial<Record<string, number>>>;
   readonly failures: readonly {
@@ -70,6 +58,7 @@ export function finishSeed(run: Run): SeedOutcome {
     violations: result.violations,
     reported: Object.fromEntries(reported),
     excused: result.excused,
+    budget: result.budget,
     holes: Object.fromEntries(result.holes.map(({ hole }) => [hole, 1])),
   };
 }
@@ -85,6 +74,7 @@ export function emptySummary(): FuzzSummary {
     never: SOMETIMES_NAMES,
     reported: {},
     excused: 0,
+    budget: { within: 0, beyond: 0, excusedReads: 0, excusedWrites: 0 },
     holes: {},
     failures: [],
   };
@@ -99,14 +89,10 @@ export function addOutcome(summary: FuzzSummary, outcome: SeedOutcome): FuzzSumm
 
 /** The summary of two runs that have no seed in common. */
 export function addSummaries(a: FuzzSummary, b: FuzzSummary): FuzzSummary {
-  const sometimes = addSometimes(a.sometimes, b.sometimes);
+  const sometimes = added(a.sometimes, b.sometimes);
   return {
     seeds: a.seeds + b.seeds,
-    operations: {
-      ok: a.operations.ok + b.operations.ok,
-      failed: a.operations.failed + b.operations.failed,
-      indeterminate: a.operations.indeterminate + b.operations.indeterminate,
-    },
+    operations: added(a.operations, b.operations),
     events: a.events + b.events,
     virtualUs: a.virtualUs + b.virtualUs,
     faults: added(a.faults, b.faults),
@@ -114,6 +100,7 @@ export function addSummaries(a: FuzzSummary, b: FuzzSummary): FuzzSummary {
     never: SOMETIMES_NAMES.filter((name) => sometimes[name] === 0),
     reported: added(a.reported, b.reported),
     excused: a.excused + b.excused,
+    budget: added(a.budget, b.budget),
     holes: added(a.holes, b.holes),
     failures: b.failures.length === 0
       ? a.failures
@@ -121,13 +108,8 @@ export function addSummaries(a: FuzzSummary, b: FuzzSummary): FuzzSummary {
   };
 }
 
-function added<K extends string>(
-  a: Readonly<Partial<Record<K, number>>>,
-  b: Readonly<Partial<Record<K, number>>>,
-): Partial<Record<K, number>> {
-  const sum: Partial<Record<K, number>> = { ...a };
-  for (const [name, count] of Object.entries(b) as [K, number][]) {
-    sum[name] = (sum[name] ?? 0) + count;
-  }
-  return sum;
+function added<Counts extends object>(a: Counts, b: Counts): Counts {
+  const sum = { ...a } as Record<string, number>;
+  for (const [name, count] of Object.entries(b)) sum[name] = (sum[name] ?? 0) + count;
+  return sum as Counts;
 }

@@ -41,7 +41,7 @@ const SHARES = { aimed: 0.8, overload: 0.008, story: 0.02 };
 export interface SwarmLimits {
   /** The kinds of faults that may occur; default: all. */
   readonly kinds?: readonly FaultKind[];
-  /** Only stopped or frozen processes, slow or full disks and partitions, with a fast network and a sloppy quorum; default: one seed in ten. */
+  /** Only stopped or frozen processes, slow or full disks and partitions, with a fast network and a sloppy quorum; default: one seed in seven. */
   readonly calm?: boolean;
   /** Members of a small cluster come and go, and the other faults begin while they do. */
   readonly churn?: boolean;
@@ -68,7 +68,7 @@ export function swarmRun(seed: number, limits: SwarmLimits = {}, options?: RunOp
   const readFanout = limits.readFanout ??
     (chance(random.child("read fanout"), 1 / 3) ? "quorum" : "all");
   const isChurn = limits.churn === true;
-  const calm = limits.calm ?? (!isChurn && story === null && chance(random.child("calm"), 0.1));
+  const calm = limits.calm ?? (!isChurn && story === null && chance(random.child("calm"), 1 / 7));
   const config = { mode: limits.mode ?? "dvv", readFanout };
   if (style === "aimed") {
     const aim = { kinds: limits.kinds ?? FAULT_KINDS, isCalm: calm, isChurn, config };

@@ -9,6 +9,7 @@ const VALUES: Partial<Record<string, readonly number[]>> = {
   // With less, a round of reaping would never fit, or be forgotten before its end.
   watchedMax: [64],
   timeoutsWatched: [12, 20],
+  timeoutsPerEra: [1],
   moveTickMs: [20],
   recoveryTickMs: [50, 100],
   pollEveryMs: [200],

@@ -29,9 +29,9 @@ const STOPS: readonly FaultKind[] = ["crash", "kill", "restart"];
 /** One for each write, also if its loss is one that the guarantees allow. */
 export function lossesOf({ steps }: Recorder, evidence: Evidence, healedAt: number): Loss[] {
   const { history, causality, record, scenario } = evidence;
-  const { findings, excuses = [] } = noLostWrite.check(evidence);
+  const { findings } = noLostWrite.check(evidence);
   const returned = deletedStaysDeleted.check(evidence).findings;
-  if (findings.length + excuses.length + returned.length === 0) return [];
+  if (findings.length + returned.length === 0) return [];
   const byKey = Map.groupBy(
     steps.flatMap(({ node, at, stores = [] }) =>
       stores.map(({ key, values }) => {
@@ -76,7 +76,7 @@ export function lossesOf({ steps }: Recorder, evidence: Evidence, healedAt: numb
       at: timeOf(history.get(id)),
     }));
   return [
-    ...losses("lost", [...findings, ...excuses], lostAt),
+    ...losses("lost", findings, lostAt),
     ...losses("returned", returned, returnedAt),
   ];
 }

@@ -53,8 +53,8 @@ export interface DiskWatcher {
   removed(key: string): void;
   /** The disk has another membership document. */
   saved?(document: MembershipDocument): void;
-  /** The disk was replaced by one with this membership document: an empty or an earlier one. */
-  replaced?(document: MembershipDocument | null, isEmpty: boolean): void;
+  /** The disk was replaced by an empty one, or by a copy from that time. */
+  replaced?(copiedAt?: number): void;
 }
 
 /** The active faults of a disk; there may be several. */
@@ -320,17 +320,17 @@ export class SimulatedDisk {
     this.state = null;
     this.lastBoot = null;
     this.writes = 0;
-    watcher.replaced?.(null, true);
+    watcher.replaced?.();
     for (const key of lost) watcher.destroyed(key, "wiped");
   }
 
   /** Replaces the contents by those of the backup. */
-  restore(backup: SimulatedDisk, watcher: DiskWatcher): void {
+  restore(backup: SimulatedDisk, copiedAt: number, watcher: DiskWatcher): void {
     const readable = [...this.records].filter(([key]) => this.damaged.isReadable(key));
     this.empty();
     this.copyFrom(backup);
     this.damaged.dropCache();
-    watcher.replaced?.(this.document, false);
+    watcher.replaced?.(copiedAt);
     for (const [key, record] of readable) {
       if (this.peek(key) !== record) watcher.destroyed(key, "restored");
     }

@@ -24,7 +24,7 @@ export class DiskDamage {
 
   /** Whether only the disk's copy of the record is damaged. */
   isCached(key: string): boolean {
-    return this.cached.has(key);
+    return this.cached.has(key) && this.isReadable(key);
   }
 
   add(key: string, isCached: boolean): void {

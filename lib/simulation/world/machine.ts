@@ -108,7 +108,7 @@ export class Machine {
     if (this.replica !== null) throw new Error(`Cannot start node ${this.id}: it is running`);
     this.boot++;
     const drawn = this.replicaRandom.child(`boot ${this.boot}`);
-    const bootNumber = this.bootNumberOf(this.boot);
+    const bootNumber = below(drawn.child("number"), BOOT_NUMBERS);
     const { dice } = this;
     const random = dice === undefined ? drawn : new CountedRandom(drawn, dice);
     const ids = dice === undefined ? {} : { idsFrom: CALL_IDS_FROM };
@@ -119,11 +119,6 @@ export class Machine {
     this.isTimerQueued = false;
     this.freeAt = 0;
     return this.replica;
-  }
-
-  /** The random number by which the process of that start is known. */
-  bootNumberOf(boot: number): number {
-    return below(this.replicaRandom.child(`boot ${boot}`).child("number"), BOOT_NUMBERS);
   }
 
   /**

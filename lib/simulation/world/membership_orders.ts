@@ -189,6 +189,9 @@ export class MembershipOrders {
         const removedDataId = isKnownDirectory([machine], node, disk) ? disk.dataId : undefined;
         this.open.set(id, { ...order, removedDataId });
       }
+      if (order.act.kind === "remove" || order.act.kind === "replace") {
+        world.driver.witness?.removalOrdered?.(order.act.node, machine.id, world.now);
+      }
       this.send(world, machine, id, { method: "membership.commit", planId });
     } else if (reply?.status === "committed") {
       const { act } = order;
@@ -213,7 +216,7 @@ export class MembershipOrders {
     }
     if (!order.isAlive) this.removals.set(machine.id, order);
     if (order.removedDataId !== undefined) {
-      witness?.removalCommitted?.(machine.id, order.removedDataId);
+      witness?.removedWith?.(machine.id, order.removedDataId);
     }
   }
 

@@ -6,7 +6,6 @@ import type { Effect, EffectSink, Event } from "../../dynamo/types/events.ts";
 import type { Observation } from "../../dynamo/types/observations.ts";
 import type { Versioning } from "../../dynamo/versions/versions.ts";
 import type { FaultKind } from "../faults/faults.ts";
-import { US_PER_MS } from "../faults/link_rules.ts";
 import { stepUsOf, whyQueueFull } from "./capacity.ts";
 import { type DiskOperation, type DiskWatcher, HEALTHY, NO_SPACE } from "./disk.ts";
 import { fencePromised, keyAcknowledged, notYetDurable } from "./durability.ts";
@@ -30,13 +29,12 @@ export class Processes {
   constructor(private readonly world: World, private readonly hook: FaultHook | null) {
     this.rules = hook?.rules?.(world.initialConfig);
     this.executors = world.machines.map(({ index }) => new EffectExecutor(this, world, index));
-    this.diskWatchers = world.machines.map(({ index: node }) => ({
+    this.diskWatchers = world.machines.map(({ id, index: node }) => ({
       committed: (key, record) => world.driver.witness?.committed?.(node, key, record, world.now),
       destroyed: (key, how) => world.driver.witness?.destroyed?.(node, key, how, world.now),
       removed: (key) => world.driver.witness?.removed?.(node, key, world.now),
-      saved: (document) => world.driver.witness?.saved?.(node, document, world.now),
-      replaced: (document, isEmpty) =>
-        world.driver.witness?.diskReplaced?.(node, document, isEmpty, world.now),
+      saved: (document) => world.driver.witness?.saved?.(id, document, world.now),
+      replaced: (copiedAt) => world.driver.witness?.diskReplaced?.(id, copiedAt, world.now),
     }));
   }
 
@@ -139,7 +137,7 @@ export class Processes {
     const isHandoff = event.kind === "peer" && event.request.method === "replica.put" &&
       event.request.purpose === "handoff";
     if (isHandoff) machine.handoffs.add(event.id);
-    this.reportBoot(machine, event);
+    world.driver.witness?.delivered?.(machine.id, event, world.now);
     this.step(machine, event);
     // A refused hint has been answered already, so it does not count.
     if (isHandoff) machine.handoffsPeak = Math.max(machine.handoffsPeak, machine.handoffs.size);
@@ -227,21 +225,7 @@ export class Processes {
     switch (effect.kind) {
       case "call":
         this.reportDurability(machine, effect);
-        if (effect.request.method === "boot.check") {
-          world.driver.witness?.booting?.(
-            machine.index,
-            {
-              kind: "ask",
-              call: effect.id,
-              peer: effect.to,
-              timeoutUs: effect.timeoutMs * US_PER_MS,
-            },
-            world.now,
-          );
-        }
-        if (effect.request.method === "range.keys") {
-          world.driver.witness?.listing?.(machine.id, effect.to, world.now);
-        }
+        world.driver.witness?.called?.(machine.id, effect, world.now);
         world.router.call(machine, effect);
         break;
       case "respond":
@@ -276,22 +260,6 @@ export class Processes {
     }
   }
 
-  private reportBoot({ index, disk }: Machine, event: Event): void {
-    const { driver: { witness }, initialConfig, now } = this.world;
-    if (event.kind === "start") {
-      const patienceUs = initialConfig.config.patienceMs * US_PER_MS;
-      witness?.booting?.(index, { kind: "start", patienceUs }, now);
-    } else if (event.kind === "peer" && event.request.method === "replica.put") {
-      witness?.booting?.(index, { kind: "write", key: event.request.key }, now);
-    } else if (event.kind === "call-failed") {
-      witness?.booting?.(index, { kind: "failure", call: event.id }, now);
-    } else if (event.kind === "reply" && event.reply.status === "boot") {
-      const { remembered, membership } = event.reply;
-      const views = [disk.document, membership].flatMap((each) => each?.state ?? []);
-      witness?.booting?.(index, { kind: "answer", call: event.id, remembered, views }, now);
-    }
-  }
-
   private reportDurability(
     machine: Machine,
     message: Effect & { kind: "call" | "respond" },
@@ -304,10 +272,11 @@ export class Processes {
     const what = notYetDurable(id, message, asked, disk);
     if (what !== undefined) witness.stateSent?.(index, what, now);
     const fence = fencePromised(id, message, asked);
-    if (fence !== null) witness.fenced?.(index, fence);
+    const told = route?.kind === "node" ? this.world.machine(route.node).id : id;
+    if (fence !== null) witness.fenced?.(id, fence, told, now);
     const key = keyAcknowledged(message, asked);
     if (key !== null && machine.replica !== null) {
-      witness.acknowledged?.(index, key, machine.replica.ring, now);
+      witness.acknowledged?.(id, key, machine.replica.ring, now);
     }
   }
 

@@ -3,10 +3,7 @@
  * services that the parts offer each other. `simulation.ts` implements it.
  */
 import type { DownCause } from "../../dynamo/gossip/down_cause.ts";
-import type {
-  MembershipDocument,
-  MembershipState,
-} from "../../dynamo/membership/membership_state.ts";
+import type { MembershipDocument } from "../../dynamo/membership/membership_state.ts";
 import type { Ring } from "../../dynamo/ring/ring.ts";
 import type { AdminReply } from "../../dynamo/types/admin.ts";
 import type { ClientRequest } from "../../dynamo/types/client_messages.ts";
@@ -14,7 +11,6 @@ import type { Effect, Event } from "../../dynamo/types/events.ts";
 import type { Member, NodeId } from "../../dynamo/types/ids.ts";
 import type { InitialClusterConfig } from "../../dynamo/types/initial_config.ts";
 import type { Knobs } from "../../dynamo/types/knobs.ts";
-import type { Life } from "../../dynamo/types/life.ts";
 import type { MembershipAct } from "../../dynamo/types/membership_plan.ts";
 import type { Observation } from "../../dynamo/types/observations.ts";
 import type { Fence } from "../record/register_log.ts";
@@ -121,37 +117,7 @@ export interface Forwarding {
   readonly isKnownFrozen: boolean;
 }
 
-/** What a restore has undone. */
-export interface Rollback {
-  /** The life in which the backup was made, and the changes that the disk had taken by then. */
-  readonly kept: Life;
-  /** The lives that began between the backup and the restore. */
-  readonly bootNumbers: readonly number[];
-  readonly era: number;
-  /** A new directory on which no member's answer was saved yet, so its era says nothing. */
-  readonly isAgeless: boolean;
-}
-
-/** A node starts, a boot check begins or ends, any other call fails, or a peer's write arrives. */
-export type BootStep =
-  | { readonly kind: "start"; readonly patienceUs: number }
-  | {
-    readonly kind: "ask";
-    readonly call: number;
-    readonly peer: NodeId;
-    readonly timeoutUs: number;
-  }
-  | { readonly kind: "failure"; readonly call: number }
-  | { readonly kind: "write"; readonly key: string }
-  | {
-    readonly kind: "answer";
-    readonly call: number;
-    readonly remembered: Life | null;
-    /** The membership on the node's disk, and what the peer has that differs. */
-    readonly views: readonly MembershipState[];
-  };
-
-/** Gets what checkers need to know about nodes and their disks. `node`: its index. */
+/** Gets what checkers need to know about nodes and their disks. `node`: its id or index. */
 export interface Witness {
   /** A node begins to store a record. It may send it at the same time. */
   storing?(node: number, record: StoredRecord): void;
@@ -162,38 +128,30 @@ export interface Witness {
   /** A node has dropped its copy. */
   removed?(node: number, key: string, at: number): void;
   /** A node's disk has this membership document from now on. */
-  saved?(node: number, document: MembershipDocument, at: number): void;
-  /** A node's disk was replaced by one with this membership document: an empty or an earlier one. */
-  diskReplaced?(
-    node: number,
-    document: MembershipDocument | null,
-    isEmpty: boolean,
-    at: number,
-  ): void;
-  /** A backup has taken the place of a node's disk. */
-  restored?(node: number, rollback: Rollback, at: number): void;
+  saved?(node: NodeId, document: MembershipDocument, at: number): void;
+  /** A node's disk was replaced: by an empty one, or by one that was copied at `diskAt`. */
+  diskReplaced?(node: NodeId, diskAt: number | undefined, at: number): void;
   /** A node has found its disk outdated, and goes on with an empty one. */
   setAside?(node: number, at: number): void;
-  booting?(node: number, step: BootStep, at: number): void;
+  called?(node: NodeId, call: Effect & { kind: "call" }, at: number): void;
+  delivered?(node: NodeId, event: Event, at: number): void;
   suspected?(suspicion: Suspicion): void;
   forwarded?(forwarding: Forwarding): void;
   /** A node told another one that it serves the range no more. */
-  fenced?(node: number, fence: Fence): void;
+  fenced?(node: NodeId, fence: Fence, told: NodeId, at: number): void;
   /** A node acknowledged a peer's write as an owner. `ring`: as it knows it. */
-  acknowledged?(node: number, key: string, ring: Ring, at: number): void;
+  acknowledged?(node: NodeId, key: string, ring: Ring, at: number): void;
   /**
    * A node sent membership state, its life or a fence. `notDurable` names the part that was not yet on
    * its disk; null if all of it was.
    */
   stateSent?(node: number, notDurable: string | null, at: number): void;
-  /** A machine was destroyed so that its node can be removed. `dataId`: its data directory. */
-  removalStarted?(node: NodeId, dataId: string): void;
-  /** A node was removed, with this data directory. */
-  removalCommitted?(node: NodeId, dataId: string): void;
+  /** A member is ordered to commit the node's removal. */
+  removalOrdered?(node: NodeId, member: NodeId, at: number): void;
+  /** A node was removed with this data directory, or its machine was destroyed to that end. */
+  removedWith?(node: NodeId, dataId: string): void;
   /** A running node was removed: until it joins again, what its disk holds counts for nobody. */
   disowned?(node: number, at: number): void;
-  /** A node asks the source for the keys of a range. */
-  listing?(node: NodeId, source: NodeId, at: number): void;
   joined?(node: number, at: number): void;
   /** An operator accepts the loss of all ranges that are lost. */
   lossAccepted?(at: number): void;

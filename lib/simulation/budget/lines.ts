@@ -1,0 +1,201 @@
+/**
+ * The lines of the fault budget (docs/guarantees.md). Each gives the periods in which the faults of a run
+ * have overrun it in one range, and names the rules that may break then. All other rules still hold.
+ */
+import { isWithin } from "../../dynamo/ring/ownership.ts";
+import type { Position } from "../../dynamo/ring/position.ts";
+import type { NodeId } from "../../dynamo/types/ids.ts";
+import type { Evidence } from "../checkers/checker.ts";
+import { isRefillOverdue, steadyOwners } from "../checkers/copies.ts";
+import type { OwnerChange } from "../record/register_log.ts";
+import type { Operation } from "../workload/history.ts";
+import { covers, type Fact, isNotice } from "./news.ts";
+
+export interface Overrun {
+  readonly from: number;
+  /** By default it never ends. */
+  readonly to?: number;
+  /** Names of checkers, or of single rules of theirs. */
+  readonly suspends: readonly string[];
+  /** It concerns only what this node takes part in. */
+  readonly node?: NodeId;
+  /** It concerns only these operations. */
+  readonly only?: (operation: Operation) => boolean;
+}
+
+/** A point of the ring, with its changes of owners, the key that lies there, and its writes. */
+interface Point {
+  readonly position: Position;
+  readonly changes: readonly OwnerChange[];
+  readonly key: string;
+  readonly writes: readonly Operation[];
+}
+
+const FRESH = ["quorum-reads", "blind-deletes", "deleted-stays-deleted", "kept-copies"];
+const COUNTED = [...FRESH, "distinct-copies", "vacancy"];
+const KEPT = [...COUNTED, "no-lost-write", "exact-siblings"];
+const VERDICTS = ["honest-absence", "honest-health", "lost-range", "doubt", "restored"];
+const REST = ["convergence", "ownership", "tombstones-go", "bounds"];
+const NEVER = Infinity;
+
+export const LINES = {
+  "copies-lost": copiesLost,
+  "range-taken-twice": rangeTakenTwice,
+  "owners-forgotten": ownersForgotten,
+  "backup-unnoticed": backupUnnoticed,
+  "reaping-forgotten": reapingForgotten,
+  "removed-unaware": removedUnaware,
+  "fence-lost": fenceLost,
+  "left-unreplaced": leftUnreplaced,
+};
+
+/** W copies of a write were missing at once. It may be lost only if a fault took the last one. */
+function copiesLost({ key, writes, changes }: Point, evidence: Evidence): Overrun[] {
+  const { copies } = evidence.record;
+  return writes.flatMap((write) => {
+    const only = ({ id }: Operation): boolean => id === write.id;
+    // A range with fewer owners than W has only as many copies.
+    const shrunk = changes.filter((change) => isShrink(change) && change.at > write.startedAt)
+      .map(({ owners, at }) => Math.max(at, copies.missingFrom(write, owners.length, owners)));
+    const from = Math.min(copies.missingFrom(write, write.options.w), ...shrunk);
+    if (from < NEVER && isRefillOverdue(key, from, evidence)) return [];
+    const mended = Math.max(...copies.woundsOf(write).map((wound) => wound.to));
+    // A successor may have inherited the gap.
+    const to = changes.some(({ at }) => at > from && at < mended) ? NEVER : mended;
+    const gone = { from: 0, only, suspends: ["no-lost-write", "deleted-stays-deleted"] };
+    return [{ from, to, only, suspends: FRESH }, ...copies.excused.has(write.id) ? [gone] : []];
+  });
+}
+
+/** All owners of the range were removed by force, so it has no register writer. */
+function rangeTakenTwice({ changes }: Point, { news, scenario }: Evidence): Overrun[] {
+  if (!scenario.faults.some((fault) => fault.kind === "remove" && fault.force)) return [];
+  return changes.flatMap(({ before, owners }) => [before, owners]).flatMap((owners) => {
+    const from = Math.max(...owners.map((id) => news.next("removal", id, 0)));
+    const returns = owners.map((node) => ({ from, node, suspends: ["kept-copies"] }));
+    return [{ from, suspends: ["one-owner-list"] }, ...returns];
+  });
+}
+
+/** All owners of a range, or all founders, have lost the disks that knew of its move. */
+function ownersForgotten({ changes }: Point, { news, scenario }: Evidence): Overrun[] {
+  const founders = scenario.nodes.map(({ id }) => id);
+  const losses = [...news.all("swap"), ...news.all("removal")];
+  return changes.flatMap((change) => {
+    let fact: Fact | undefined;
+    return losses.filter(({ at }) => at >= change.at).flatMap(({ at: from, node }): Overrun[] => {
+      const toldAt = (ids: readonly NodeId[]): number =>
+        Math.min(...ids.map((id) => (fact ??= news.spread([change]))(id, from)));
+      const bereft = losses.filter(({ at }) => at <= from).map((loss) => loss.node);
+      const all = [change.owners, founders].filter((ids) => ids.every((id) => bereft.includes(id)));
+      const back = Math.max(from, ...all.map(toldAt));
+      if (back === from) {
+        // The register writer is refilled from the earlier owners if it alone knew of the new ones.
+        const to = node === change.node ? toldAt(change.owners) : from;
+        return [{ from, to, node, suspends: ["honest-absence"] }];
+      }
+      const to = changes.some(({ at }) => at > from && at < back) ? NEVER : back;
+      const forked = { from, to, suspends: ["one-owner-list"] };
+      // A node on an empty disk asks the founders, so one of them is enough to tell it.
+      if (toldAt(founders) === from) return [forked];
+      const split = { from, to, suspends: [...KEPT, ...REST, "reaped"] };
+      return [forked, split, { from, suspends: VERDICTS }];
+    });
+  });
+}
+
+/** A node serves on an earlier disk, and has not heard that its disk had gone on. */
+function backupUnnoticed({ changes }: Point, { news, record, scenario }: Evidence): Overrun[] {
+  const { n, w } = scenario.config;
+  return news.restores.flatMap((swap) => {
+    const { node, at, diskAt = at } = swap;
+    const only = (write: Operation): boolean =>
+      record.copies.woundsOf(write).some((wound) => wound.node === node && covers(wound, at));
+    const isHandedOn = changes.some((change) => change.at > at && change.senders.includes(node));
+    // Where writes wait for all owners, a node answers no strict read without a peer's word.
+    const reads = news.unnoticed(swap, n === 1 || w < n ? undefined : Math.max)
+      .map(({ from, to }) => ({ from, only, suspends: FRESH, ...!isHandedOn && { to, node } }));
+    const suspends = ["doubt", "restored", "one-owner-list"];
+    // If the disk itself went missing after the backup, the backup may pass for it.
+    const missingAt = news.next("swap", node, diskAt);
+    const mistaken = { from: missingAt > diskAt && missingAt < at ? at : NEVER, node, suspends };
+    return [
+      ...reads,
+      mistaken,
+      ...news.unnoticed(swap).map((each) => ({ ...each, node, suspends })),
+    ];
+  });
+}
+
+/** A node serves on a disk from before the key's tombstone was reaped, and has not heard of that. */
+function reapingForgotten({ key }: Point, { news, record: { copies } }: Evidence): Overrun[] {
+  return news.restores.flatMap((swap) => {
+    const { node, at, diskAt = at } = swap;
+    const missed = copies.reapings.get(key)?.filter((each) => each.at > diskAt && each.at <= at);
+    if (!missed?.length) return [];
+    const fact = news.spread(news.isDated(node, diskAt) ? missed : [], isNotice);
+    const only = ({ kind, startedAt }: Operation): boolean => kind !== "get" && startedAt < at;
+    // A peer that has answered, and knows no better, may copy a deleted value and keep it.
+    const copied = news.unaware(swap, fact, Math.max).map(({ from }) => ({ from }));
+    const suspends = [...FRESH, "exact-siblings", "reaped"];
+    return [...news.unaware(swap, fact), ...copied].map((each) => ({ ...each, only, suspends }));
+  });
+}
+
+/** A removed node goes on as an owner. An owner that stays, and takes part in a request, makes it safe. */
+function removedUnaware({ key }: Point, evidence: Evidence): Overrun[] {
+  const { news, news: { removals } } = evidence;
+  return removals.flatMap(({ node, from, to }) => {
+    const only = ({ kind, acks, startedAt: start, endedAt: end }: Operation): boolean => {
+      const out = removals.filter((each) => each.from <= end && each.to > start).map((each) =>
+        each.node
+      );
+      const owners = steadyOwners(key, start, kind === "get" ? end : NEVER, evidence);
+      return out.includes(node) && acks.every((id) => !owners.includes(id) || out.includes(id)) &&
+        [...acks, ...steadyOwners(key, start, start, evidence)].includes(node);
+    };
+    const running = news.all("start", node).map(({ at }) => ({
+      from: Math.max(from, at),
+      to: Math.min(to, news.next("swap", node, at + 1)),
+      node,
+      suspends: ["kept-copies", "vacancy", "lost-range", "doubt"],
+    }));
+    return [{ from, to, only, suspends: KEPT }, ...running];
+  });
+}
+
+/** A node serves on another disk, and it, or the range's first owner, has not heard that it gave the range up. */
+function fenceLost({ position, changes }: Point, { news, record }: Evidence): Overrun[] {
+  const fences = record.registers.fences.filter(({ start, end }) => isWithin(position, start, end));
+  const steps = [...fences, ...changes].sort((a, b) => a.at - b.at);
+  return news.all("swap").flatMap((swap) => {
+    const { node, diskAt = 0 } = swap;
+    const own = steps.filter(({ at, senders }) => at <= swap.at && senders.includes(node));
+    const [lost] = own.filter(({ at }) => at >= diskAt);
+    if (lost === undefined) return [];
+    const fact = news.spread(steps.filter(({ at }) => at >= lost.at));
+    const misled = record.registers.ownersDuring(position, lost.at - 1, swap.at)
+      .map(([first = node]) => first).filter((id) => news.next("swap", id, lost.at) < NEVER);
+    const heard: Fact = (_, since) => Math.max(...[node, ...misled].map((id) => fact(id, since)));
+    // A node that takes a backup for its own disk believes the first peer that answers.
+    return [...news.unaware(swap, heard), ...news.unnoticed(swap, Math.min)]
+      .map((period) => ({ ...period, node, suspends: [...COUNTED, "fences-hold"] }));
+  });
+}
+
+/** An owner has left without a successor. Its copy counts as missing beside those that faults destroy. */
+function leftUnreplaced({ changes }: Point, { news, record: { copies } }: Evidence): Overrun[] {
+  return changes.filter(isShrink).flatMap(({ senders: [node = ""], owners, at: from }) => {
+    if (news.removals.some((each) => each.node === node && covers(each, from))) return [];
+    const vacant = Math.max(...changes.map(({ before }) => before.length)) - owners.length;
+    const only = (write: Operation): boolean =>
+      write.startedAt < from && write.acks.includes(node) &&
+      copies.woundsOf(write).some((wound) => !wound.isUniform && wound.to > from) &&
+      copies.missingFrom(write, write.options.w - vacant) < NEVER;
+    return [{ from, only, suspends: FRESH }, { from, node, suspends: ["doubt"] }];
+  });
+}
+
+function isShrink({ before, owners }: OwnerChange): boolean {
+  return owners.length < before.length;
+}

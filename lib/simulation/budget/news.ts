@@ -1,0 +1,176 @@
+/**
+ * Who must know a fact, by the messages that were delivered. No node is asked: one that has ignored,
+ * garbled or failed to save the news counts as knowing it, so its bug cannot excuse itself.
+ *
+ * For example, n2 takes a write after its backup was made. That is the fact, and n2 is its source. After
+ * some rounds of gossip n3 must know it. Then n2 is restored, and forgets it with its disk. n2 must know
+ * it again as soon as n3 has answered its boot check.
+ */
+import type { NodeId } from "../../dynamo/types/ids.ts";
+import { KNOBS } from "../../dynamo/types/knobs.ts";
+import { endOf } from "../faults/faults.ts";
+import { usOf } from "../faults/link_rules.ts";
+import type { Entry } from "../record/fault_log.ts";
+import type { Scenario } from "../scenario/scenario.ts";
+import { OPERATION_US_MAX } from "../world/disk.ts";
+
+/** One call finds a difference, and further ones carry it. Any of them may be lost. */
+const ROUNDS = 4;
+
+interface Period {
+  readonly from: number;
+  /** Infinite while it lasts. */
+  to: number;
+}
+
+export function covers({ from, to }: Period, at: number): boolean {
+  return from <= at && at < to;
+}
+
+export const isNotice = ({ kind }: Entry): boolean => kind === "notice";
+
+/** The first moment, from `since` on, at which the node must know the fact; infinite if there is none. */
+export type Fact = (node: NodeId, since: number) => number;
+
+type Kind = Entry["kind"];
+type Source = Pick<Entry, "node" | "at">;
+
+export class News {
+  /** The swaps to earlier disks. */
+  readonly restores: readonly Entry[];
+  /** From each order to remove a node until that node joins again. */
+  readonly removals: readonly (Period & Entry)[];
+  private readonly laterDisks = new Map<Entry, Fact>();
+  private readonly byKind: Map<Kind, Entry[]>;
+
+  constructor(private readonly entries: readonly Entry[], private readonly scenario: Scenario) {
+    this.byKind = Map.groupBy(entries, ({ kind }) => kind);
+    this.restores = this.all("swap").filter(({ diskAt }) => diskAt !== undefined);
+    this.removals = this.all("removal")
+      .map((each) => ({ ...each, from: each.at, to: this.next("join", each.node, each.at) }));
+  }
+
+  all(kind: Kind, node?: NodeId, since = 0): Entry[] {
+    const entries = this.byKind.get(kind) ?? [];
+    return entries.filter((each) => each.at >= since && each.node === (node ?? each.node));
+  }
+
+  next(kind: Kind, node: NodeId, since: number): number {
+    return this.all(kind, node, since)[0]?.at ?? Infinity;
+  }
+
+  /**
+   * Follows a fact from its sources. `skips`: the messages that do not carry it. `disk`: the fact is about
+   * that node's disk, and the others forget it with a restart unless they have had the time to save it.
+   */
+  spread(
+    sources: readonly Source[],
+    skips?: (entry: Entry) => boolean,
+    disk?: { node: NodeId; savedMs: number },
+  ): Fact {
+    const known = new Map<NodeId, Period[]>();
+    /** The times of each node's rounds with nodes that knew, since its start. */
+    const rounds = new Map<NodeId, number[]>();
+    const fact: Fact = (node, since) =>
+      Math.max(since, known.get(node)?.find(({ to }) => to > since)?.from ?? Infinity);
+    const knows = (node: NodeId, at: number): boolean => fact(node, at) === at;
+    const learn = (node: NodeId, from: number): void => {
+      if (!knows(node, from)) known.set(node, [...known.get(node) ?? [], { from, to: Infinity }]);
+    };
+    const hear = (node: NodeId, peer: NodeId, at: number): void => {
+      if (!knows(peer, at) || this.isAiling(node, at) || this.isAiling(peer, at)) return;
+      if ((rounds.get(node)?.push(at) ?? 0) >= ROUNDS) learn(node, at);
+    };
+    const entries = this.entries.filter((entry) => !skips?.(entry));
+    const origins = sources.map(({ node, at }) => ({ kind: "source", node, at } as const));
+    for (const entry of [...origins, ...entries].sort((a, b) => a.at - b.at)) {
+      const { kind, node, at, peer = node, diskAt } = entry as Entry;
+      const last = known.get(node)?.at(-1) ?? { from: at, to: at };
+      if (entry.kind === "source") learn(node, at);
+      else if (kind === "round") {
+        hear(node, peer, at);
+        hear(peer, node, at);
+      } else if (kind === "answer" || kind === "notice") {
+        const isCarried = disk !== undefined || !this.isAiling(peer, at);
+        if (isCarried && knows(peer, at)) learn(node, at);
+      } else if (kind === "swap") {
+        last.to = Math.min(last.to, at);
+        if (disk === undefined && diskAt !== undefined && knows(node, diskAt - 1)) {
+          learn(node, at);
+        }
+      } else if (kind === "start") {
+        const isSaved = (rounds.get(node)?.at(-1) ?? 0) - last.from >= usOf(disk?.savedMs ?? 0);
+        if (!isSaved && node !== (disk?.node ?? node)) last.to = Math.min(last.to, at);
+        rounds.set(node, []);
+      }
+    }
+    return fact;
+  }
+
+  /**
+   * The periods in which a node serves on the disk of that swap without knowing the fact. After each start
+   * it has to wait for its peers. `ready` has the end of that wait and the first answer, and gives the time
+   * from which it may serve.
+   */
+  unaware(
+    swap: Entry,
+    fact: Fact,
+    ready = (waited: number, _answered: number) => waited,
+  ): Period[] {
+    const { node } = swap;
+    return this.all("start", node, swap.at).map(({ at }) => {
+      const patienceEnds = at + usOf(this.scenario.config.patienceMs);
+      const waited = Math.min(patienceEnds, this.next("quiet", node, at));
+      const from = ready(waited, this.next("answer", node, at));
+      const ends = [this.next("start", node, at + 1), this.next("swap", node, swap.at + 1)];
+      return { from, to: Math.min(fact(node, from), ...ends) };
+    }).filter(({ from, to }) => from < to);
+  }
+
+  /** The periods in which the node of a swap need not know that its disk is an earlier one. */
+  unnoticed(swap: Entry, ready?: typeof Math.max): Period[] {
+    if (swap.diskAt === undefined) return [];
+    if (!this.laterDisks.has(swap)) this.laterDisks.set(swap, this.laterDisk(swap, swap.diskAt));
+    return this.unaware(swap, this.laterDisks.get(swap) as Fact, ready);
+  }
+
+  /** The fact that a disk went on after it was copied. Its node tells that in its gossip. */
+  private laterDisk({ node, at: swappedAt }: Entry, copiedAt: number): Fact {
+    // A life on another directory looks later only if it has heard of the backup's life.
+    const startedAt = this.all("start", node).findLast(({ at }) => at < copiedAt)?.at ?? 0;
+    const life = this.spread([{ node, at: startedAt + 1 }], isNotice);
+    const calls = this.all("round", node).filter(({ at }) =>
+      at < swappedAt && life(node, at) === at
+    );
+    // After the swap, gossip is about the node's new life. So the node itself has to ask a witness.
+    const skips = ({ kind, at, node: caller }: Entry): boolean =>
+      kind === "notice" ||
+      (caller !== node && (kind === "answer" || (kind === "round" && at >= swappedAt)));
+    const changed = (since: number, savedMs: number): Fact =>
+      this.spread(calls.filter(({ diskAt = 0 }) => diskAt >= since), skips, { node, savedMs });
+    // Peers save a new start at once, and further changes only now and then.
+    const { config: { timeoutMs }, knobs } = this.scenario;
+    const started = changed(this.next("start", node, copiedAt), 1);
+    const written = changed(copiedAt, { ...KNOBS, ...knobs }.livesSavedEveryMs + 2 * timeoutMs);
+    return (id, since) => Math.min(started(id, since), written(id, since));
+  }
+
+  /** Whether the node's disk must have saved an era by then. A new one gets it with an answer. */
+  isDated(node: NodeId, at: number): boolean {
+    const { nodes, config } = this.scenario;
+    const founders = nodes.map(({ id }) => ({ node: id, at: 0 }));
+    const fact = this.spread(founders, (each) => isNotice(each) || each.kind === "round");
+    return [Math.max(0, at - usOf(config.patienceMs)), at - 1]
+      .every((time) => fact(node, time) === time && !this.isAiling(node, time));
+  }
+
+  /** Whether a fault keeps the node from saving what it hears. A node passes on only what it has saved. */
+  private isAiling(node: NodeId, at: number): boolean {
+    return this.scenario.faults.some((fault) =>
+      (fault.kind === "disk-full" || fault.kind === "disk-slow" ||
+        (fault.kind === "disk-failing" && fault.probability > 0.2)) &&
+      fault.node === node && usOf(fault.atMs) <= at &&
+      at <= usOf(endOf(fault)) + (fault.kind === "disk-slow" ? OPERATION_US_MAX : 0)
+    );
+  }
+}

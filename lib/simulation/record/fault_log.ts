@@ -1,0 +1,68 @@
+/** What the simulator did to nodes, and which calls it delivered. It notes nothing that a node has said. */
+import type { Effect, Event } from "../../dynamo/types/events.ts";
+import type { NodeId } from "../../dynamo/types/ids.ts";
+import { usOf } from "../faults/link_rules.ts";
+
+export interface Entry {
+  /**
+   * `swap`: the node got another disk. `removal`: `peer` was ordered to commit the node's removal.
+   * `quiet`: it awaits no first answer any more. `answer`, `round`: `peer` answered its boot check, or its
+   * gossip, in time. `notice`: `peer` sent it news of the membership.
+   */
+  readonly kind: "start" | "swap" | "removal" | "join" | "quiet" | "answer" | "round" | "notice";
+  readonly node: NodeId;
+  readonly at: number;
+  readonly peer?: NodeId;
+  /** For a swap to an earlier disk, when that was copied. For a call, when the caller's disk had last changed. */
+  readonly diskAt?: number | undefined;
+}
+
+export class FaultLog {
+  constructor(
+    readonly entries: Entry[] = [],
+    readonly changedAt = new Map<NodeId, number>(),
+    /** Each node's open calls. The time of these entries is that of the timeout. */
+    private readonly calls = new Map<NodeId, readonly (Entry & { id: number })[]>(),
+  ) {}
+
+  clone(): FaultLog {
+    return new FaultLog([...this.entries], new Map(this.changedAt), new Map(this.calls));
+  }
+
+  onCall(node: NodeId, call: Effect & { kind: "call" }, now: number): void {
+    const { id, to: peer, request: { method }, timeoutMs } = call;
+    if (method !== "boot.check" && method !== "gossip" && method !== "gossip.counts") return;
+    const kind = method === "boot.check" ? "answer" : "round";
+    const open = this.calls.get(node)?.filter(({ at }) => at >= now) ?? [];
+    const diskAt = this.changedAt.get(node);
+    this.calls.set(node, [...open, { kind, id, node, peer, diskAt, at: now + usOf(timeoutMs) }]);
+  }
+
+  onDelivered(node: NodeId, event: Event, at: number): void {
+    if (event.kind === "start") {
+      this.calls.delete(node);
+      this.changedAt.set(node, at);
+      this.entries.push({ kind: "start", node, at });
+    } else if (event.kind === "peer" && event.request.method === "membership") {
+      this.entries.push({ kind: "notice", node, peer: event.from, at });
+    } else if (event.kind === "reply" || event.kind === "call-failed") {
+      const call = this.calls.get(node)?.find(({ id }) => id === event.id);
+      if (call === undefined) return;
+      const open = this.calls.get(node)?.filter((each) => each !== call) ?? [];
+      this.calls.set(node, open);
+      const isAnswered = event.kind === "reply" && event.reply.status !== "error" && at <= call.at;
+      if (isAnswered) this.entries.push({ ...call, at });
+      const isQuiet = call.kind === "answer" && open.every((each) => !this.isAwaited(each));
+      if (isQuiet) this.entries.push({ kind: "quiet", node, at });
+    }
+  }
+
+  /** Whether the call is a boot check of a peer that has answered none since the node's start. */
+  private isAwaited({ kind, node, peer }: Entry): boolean {
+    return kind === "answer" &&
+      this.entries.findLast((each) =>
+          each.node === node &&
+          (each.kind === "start" || (each.kind === kind && each.peer === peer))
+        )?.kind === "start";
+  }
+}
