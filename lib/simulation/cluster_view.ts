@@ -51,12 +51,12 @@ export interface Verdict {
   /** The member that was asked about, if it was safe to stop. */
   readonly safeToStop: NodeId | null;
   readonly running: readonly NodeId[];
-  /** The highest era on any disk, or known to a node whose disk is full. */
+  /** The highest era that was ever on a disk, or is known to a node whose disk is full. */
   readonly era: number;
 }
 
 /** `turn` chooses the member that is to be stopped. Null if there is no view of the cluster. */
-export function verdictOn(world: World, turn: number): Verdict | null {
+export function verdictOn(world: World, turn: number, eraPeak: number): Verdict | null {
   const view = clusterViewOf(world);
   if (view === null) return null;
   const members = [...view.members.keys()];
@@ -66,11 +66,7 @@ export function verdictOn(world: World, turn: number): Verdict | null {
     isHealthy: isHealthy(view, world.initialConfig),
     safeToStop: shortfallWithout(id, view, world.initialConfig.config) === null ? id : null,
     running: members.filter((each) => view.members.get(each) !== null),
-    era: Math.max(
-      ...world.machines.map(({ disk, replica }) =>
-        Math.max(disk.document?.state.era ?? 0, replica?.membership.era ?? 0)
-      ),
-    ),
+    era: Math.max(eraPeak, ...world.machines.map(({ replica }) => replica?.membership.era ?? 0)),
   };
 }
 

@@ -342,10 +342,10 @@ export class Run {
     if (steps - this.progress.steps > SPIN_STEPS * (history.size + ring.rangeCount)) {
       this.exception ??= "a node spins: events follow each other, and no time passes";
     }
-    const { verdicts, copiesDestroyed } = this.driver.record;
+    const { verdicts, copiesDestroyed, eraPeak } = this.driver.record;
     // Until a copy is destroyed, the disks can contradict no verdict.
     if (copiesDestroyed > 0 && verdicts.length < VERDICTS_MAX && this.exception === null) {
-      const verdict = verdictOn(this.simulation, verdicts.length);
+      const verdict = verdictOn(this.simulation, verdicts.length, eraPeak);
       if (verdict !== null) verdicts.push(verdict);
     }
     for (const { replica } of machines) {

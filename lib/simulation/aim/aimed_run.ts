@@ -75,7 +75,12 @@ export function aimedRun(seed: number, random: SeededRandom, aim: Aim, options?:
     // A cluster that a known hole has split never converges, and would take ten minutes to show it.
     convergeWithinMs: 150_000,
   });
-  const habits = drawHabits(random, scenario.config, isCalm);
+  // Long requests matter where they can outlast eras, and where clocks are set while they last.
+  const isTimed = scenario.config.reapIntervalMs > 0 ||
+    plot.flat().some(({ does }) => does.startsWith("clock"));
+  const isPatient = chance(random, isTimed ? 0.6 : 0.05) &&
+    timeoutMsMax(scenario.config) >= LONG_TIMEOUT_MS;
+  const habits = drawHabits(random, scenario.config, isCalm, isPatient);
   const director = new Director(scenario, habits, random.child("cast"), options);
   for (const round of plot) director.play(round);
   return director.run;
@@ -105,10 +110,13 @@ function drawSettings(random: SeededRandom, isCalm: boolean): Partial<ClusterCon
   };
 }
 
-function drawHabits(random: SeededRandom, config: ClusterConfig, isCalm: boolean): Habits {
+function drawHabits(
+  random: SeededRandom,
+  config: ClusterConfig,
+  isCalm: boolean,
+  isPatient: boolean,
+): Habits {
   const { n, sloppy, reapIntervalMs } = config;
-  const isPatient = timeoutMsMax(config) >= LONG_TIMEOUT_MS &&
-    chance(random, reapIntervalMs > 0 ? 0.6 : 0.1);
   const drawOptions = (): RequestOptions => {
     const w = integer(random, 1, n);
     return {

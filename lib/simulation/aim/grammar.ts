@@ -87,7 +87,12 @@ export class Grammar {
     const weather = [
       ...this.weather(0.45, WEATHER, "member", Infinity),
       ...this.weather(0.22, ["flaky-disk"], "member", Infinity),
-      ...this.weather(0.4, ["lag"], pick(this.random, ["owner", "owner", "spare"]), 1),
+      ...this.weather(
+        0.55,
+        ["lag", "lag", "thin"],
+        pick(this.random, ["owner", "owner", "spare"]),
+        1,
+      ),
       ...this.weather(0.2, FAMILIES.ailments, "owner", 1),
       ...this.weather(0.12, ["unmount"], "owner", 1),
     ];

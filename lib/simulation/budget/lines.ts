@@ -7,9 +7,10 @@ import type { Position } from "../../dynamo/ring/position.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import type { Evidence } from "../checkers/checker.ts";
 import { isRefillOverdue, steadyOwners } from "../checkers/copies.ts";
+import { usOf } from "../faults/link_rules.ts";
 import type { OwnerChange } from "../record/register_log.ts";
 import type { Operation } from "../workload/history.ts";
-import { covers, type Fact, isNotice } from "./news.ts";
+import { covers, type Fact } from "./news.ts";
 
 export interface Overrun {
   readonly from: number;
@@ -127,19 +128,32 @@ function backupUnnoticed({ changes }: Point, { news, record, scenario }: Evidenc
   });
 }
 
-/** A node serves on a disk from before the key's tombstone was reaped, and has not heard of that. */
-function reapingForgotten({ key }: Point, { news, record: { copies } }: Evidence): Overrun[] {
-  return news.restores.flatMap((swap) => {
+/** A node has a copy from before the key's tombstone was reaped, and has not heard of that. */
+function reapingForgotten({ key }: Point, { news, record, scenario }: Evidence): Overrun[] {
+  const reapings = record.copies.reapings.get(key) ?? [];
+  const restored = news.restores.flatMap((swap) => {
     const { node, at, diskAt = at } = swap;
-    const missed = copies.reapings.get(key)?.filter((each) => each.at > diskAt && each.at <= at);
-    if (!missed?.length) return [];
-    const fact = news.spread(news.isDated(node, diskAt) ? missed : [], isNotice);
-    const only = ({ kind, startedAt }: Operation): boolean => kind !== "get" && startedAt < at;
+    const missed = reapings.filter((each) => each.at > diskAt && each.at <= at);
+    if (missed.length === 0) return [];
+    const sources = news.isDated(node, diskAt) ? missed : [];
+    const fact = news.spread(sources, (each) => news.lacksEra(each));
     // A peer that has answered, and knows no better, may copy a deleted value and keep it.
     const copied = news.unaware(swap, fact, Math.max).map(({ from }) => ({ from }));
-    const suspends = [...FRESH, "exact-siblings", "reaped"];
-    return [...news.unaware(swap, fact), ...copied].map((each) => ({ ...each, only, suspends }));
+    return [...news.unaware(swap, fact), ...copied];
   });
+  // A member has admitted the node without having heard that it left. The others may not ask it when they reap.
+  const unasked = news.all("join").flatMap(({ node, peer = node, at }) => {
+    const left = scenario.faults
+      .findLast((fault) => fault.kind === "leave" && fault.node === node && usOf(fault.atMs) < at);
+    const from = reapings.find((each) => each.at > at)?.at;
+    if (!left || from === undefined) return [];
+    return news.spread([{ node, at: usOf(left.atMs) }])(peer, at) > at ? [{ from }] : [];
+  });
+  return [...restored, ...unasked].map((period) => ({
+    ...period,
+    only: ({ kind, startedAt }) => kind !== "get" && startedAt < period.from,
+    suspends: [...FRESH, "exact-siblings", "reaped"],
+  }));
 }
 
 /** A removed node goes on as an owner. An owner that stays, and takes part in a request, makes it safe. */
@@ -171,7 +185,7 @@ function fenceLost({ position, changes }: Point, { news, record }: Evidence): Ov
   return news.all("swap").flatMap((swap) => {
     const { node, diskAt = 0 } = swap;
     const own = steps.filter(({ at, senders }) => at <= swap.at && senders.includes(node));
-    const [lost] = own.filter(({ at }) => at >= diskAt);
+    const lost = own.find(({ at }) => at >= diskAt || news.next("swap", node, at) < diskAt);
     if (lost === undefined) return [];
     const fact = news.spread(steps.filter(({ at }) => at >= lost.at));
     const misled = record.registers.ownersDuring(position, lost.at - 1, swap.at)

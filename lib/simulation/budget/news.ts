@@ -27,8 +27,6 @@ export function covers({ from, to }: Period, at: number): boolean {
   return from <= at && at < to;
 }
 
-export const isNotice = ({ kind }: Entry): boolean => kind === "notice";
-
 /** The first moment, from `since` on, at which the node must know the fact; infinite if there is none. */
 export type Fact = (node: NodeId, since: number) => number;
 
@@ -40,11 +38,15 @@ export class News {
   readonly restores: readonly Entry[];
   /** From each order to remove a node until that node joins again. */
   readonly removals: readonly (Period & Entry)[];
+  private readonly entries: readonly Entry[];
   private readonly laterDisks = new Map<Entry, Fact>();
   private readonly byKind: Map<Kind, Entry[]>;
 
-  constructor(private readonly entries: readonly Entry[], private readonly scenario: Scenario) {
-    this.byKind = Map.groupBy(entries, ({ kind }) => kind);
+  constructor(log: readonly Entry[], private readonly scenario: Scenario) {
+    this.entries = log.filter(({ kind, node, peer = node, at }) =>
+      kind !== "round" || !(this.isAiling(node, at) || this.isAiling(peer, at))
+    );
+    this.byKind = Map.groupBy(log, ({ kind }) => kind);
     this.restores = this.all("swap").filter(({ diskAt }) => diskAt !== undefined);
     this.removals = this.all("removal")
       .map((each) => ({ ...each, from: each.at, to: this.next("join", each.node, each.at) }));
@@ -78,8 +80,8 @@ export class News {
       if (!knows(node, from)) known.set(node, [...known.get(node) ?? [], { from, to: Infinity }]);
     };
     const hear = (node: NodeId, peer: NodeId, at: number): void => {
-      if (!knows(peer, at) || this.isAiling(node, at) || this.isAiling(peer, at)) return;
-      if ((rounds.get(node)?.push(at) ?? 0) >= ROUNDS) learn(node, at);
+      if (disk === undefined && knows(node, at)) return;
+      if (knows(peer, at) && (rounds.get(node)?.push(at) ?? 0) >= ROUNDS) learn(node, at);
     };
     const entries = this.entries.filter((entry) => !skips?.(entry));
     const origins = sources.map(({ node, at }) => ({ kind: "source", node, at } as const));
@@ -91,8 +93,8 @@ export class News {
         hear(node, peer, at);
         hear(peer, node, at);
       } else if (kind === "answer" || kind === "notice") {
-        const isCarried = disk !== undefined || !this.isAiling(peer, at);
-        if (isCarried && knows(peer, at)) learn(node, at);
+        if (knows(node, at) || !knows(peer, at)) continue;
+        if (disk !== undefined || !this.isAiling(peer, at)) learn(node, at);
       } else if (kind === "swap") {
         last.to = Math.min(last.to, at);
         if (disk === undefined && diskAt !== undefined && knows(node, diskAt - 1)) {
@@ -138,7 +140,7 @@ export class News {
   private laterDisk({ node, at: swappedAt }: Entry, copiedAt: number): Fact {
     // A life on another directory looks later only if it has heard of the backup's life.
     const startedAt = this.all("start", node).findLast(({ at }) => at < copiedAt)?.at ?? 0;
-    const life = this.spread([{ node, at: startedAt + 1 }], isNotice);
+    const life = this.spread([{ node, at: startedAt + 1 }], ({ kind }) => kind === "notice");
     const calls = this.all("round", node).filter(({ at }) =>
       at < swappedAt && life(node, at) === at
     );
@@ -159,9 +161,20 @@ export class News {
   isDated(node: NodeId, at: number): boolean {
     const { nodes, config } = this.scenario;
     const founders = nodes.map(({ id }) => ({ node: id, at: 0 }));
-    const fact = this.spread(founders, (each) => isNotice(each) || each.kind === "round");
+    const fact = this.spread(founders, (each) => each.kind === "round" || this.lacksEra(each));
     return [Math.max(0, at - usOf(config.patienceMs)), at - 1]
       .every((time) => fact(node, time) === time && !this.isAiling(node, time));
+  }
+
+  /** A notice need not carry the era, and a former member follows no eras. */
+  lacksEra({ kind, node, peer, at }: Entry): boolean {
+    return kind === "notice" ||
+      (peer !== undefined &&
+        this.scenario.faults.some((fault) =>
+          (fault.kind === "leave" || fault.kind === "remove") &&
+          (fault.node === peer || (kind === "round" && fault.node === node)) &&
+          usOf(fault.atMs) < at && at < this.next("join", fault.node, usOf(fault.atMs))
+        ));
   }
 
   /** Whether a fault keeps the node from saving what it hears. A node passes on only what it has saved. */

@@ -66,11 +66,7 @@ function erasBegun(
 ): Finding[] {
   return periods.flatMap(({ key, from, to }) => {
     const eras = verdicts.filter(({ at }) => at > from && at < to).map(({ era }) => era);
-    // A message that was held up may bring back an era that all disks have lost.
-    const first = Math.max(
-      eras[0] ?? 0,
-      ...verdicts.filter(({ at }) => at <= from).map(({ era }) => era),
-    );
+    const [first = 0] = eras;
     const later = eras.find((era) => era > first + 1);
     const message = `era ${later} began while disks with ${key} were missing, since era ${first}`;
     return later === undefined ? [] : [{ message, key, since: from }];

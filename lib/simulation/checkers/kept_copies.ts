@@ -49,17 +49,13 @@ function earlyDrops(evidence: Evidence): Finding[] {
 function leftBehind(put: Operation, evidence: Evidence): Finding[] {
   const { key, acks, startedAt, endedAt, options: { w } } = put;
   const changes = evidence.record.registers.changesAfter(positionOf(key), startedAt);
-  // `one_owner_list.ts` reports the conflicts.
-  return changes.filter(({ isConflict }) => !isConflict).flatMap(({ before, owners, at }) => {
-    const former = before.find((id) => acks.includes(id) && !owners.includes(id));
-    const successor = owners.find((id) => !before.includes(id));
+  return changes.flatMap(({ senders, receiver: successor, owners, at }) => {
+    const former = senders.find((id) => acks.includes(id));
     if (former === undefined || successor === undefined) return [];
     const holders = owners.filter((id) => hasCommitted(put, id, Math.max(at, endedAt), evidence));
-    // If two owners go and one comes, the place with the copy may be the one that stays vacant.
-    const vacated = Math.max(0, before.length - owners.length);
     // A sender that stays a member hands over all that it has acknowledged, whoever else has it.
-    const mayLack = endedAt > at || wasRemoved(former, evidence) || vacated > 0;
-    if (holders.includes(successor) || (mayLack && holders.length >= w - vacated)) return [];
+    const mayLack = endedAt > at || wasRemoved(former, evidence) || senders.length > 1;
+    if (holders.includes(successor) || (mayLack && holders.length >= w)) return [];
     const message = `${successor} took the place of ${former} at ${at} µs without ` +
       `${labelOf(put)}, which left it on ${holders.length} of the owners`;
     return [{ message, key, operations: [put.id], nodes: [successor], at }];

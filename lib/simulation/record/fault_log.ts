@@ -5,7 +5,7 @@ import { usOf } from "../faults/link_rules.ts";
 
 export interface Entry {
   /**
-   * `swap`: the node got another disk. `removal`: `peer` was ordered to commit the node's removal.
+   * `swap`: the node got another disk. `removal`, `join`: `peer` was ordered to remove or admit it.
    * `quiet`: it awaits no first answer any more. `answer`, `round`: `peer` answered its boot check, or its
    * gossip, in time. `notice`: `peer` sent it news of the membership.
    */

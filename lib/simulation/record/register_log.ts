@@ -13,6 +13,8 @@ interface LoggedRegister extends RangeRegister {
   /** The node whose disk had it first, and the virtual µs. */
   readonly node: NodeId;
   readonly at: number;
+  /** The owners that this disk had until then. It may not have heard of the register before. */
+  readonly basis: readonly NodeId[];
 }
 
 /** `senders` have given a range up, and `node` was the first to learn it. */
@@ -23,8 +25,8 @@ interface Step extends Pick<LoggedRegister, "node" | "at"> {
 export interface OwnerChange extends Step {
   readonly before: readonly NodeId[];
   readonly owners: readonly NodeId[];
-  /** Two lists of one epoch, so nothing was handed over. */
-  readonly isConflict: boolean;
+  /** Nothing was handed to an owner that is back because its register has won over an unheard one. */
+  readonly receiver: NodeId | undefined;
 }
 
 /** A range that a node has given up. */
@@ -75,7 +77,17 @@ export class RegisterLog {
       // Both are sorted by start, and most registers are the same as before.
       while (i < before.length && (before[i] as RangeRegister).start < register.start) i++;
       const former = before[i];
-      if (former === undefined || !isSame(former, register)) this.add({ ...register, node, at });
+      if (former !== undefined && isSame(former, register)) continue;
+      const { initialRing: ring } = this;
+      const basis = [former, before.at(i - 1)].find((each) =>
+        each && isWithin(register.start, each.start, each.end)
+      )?.owners;
+      this.add({
+        ...register,
+        node,
+        at,
+        basis: basis ?? ring?.primaries(ring.rangeAt(register.start)) ?? [],
+      });
     }
   }
 
@@ -104,10 +116,13 @@ export class RegisterLog {
   changesAfter(position: Position, from: number): OwnerChange[] {
     const registers = this.during(position, from, Infinity);
     return registers.slice(1).map((register, i) => {
-      const { owners, node, at, epoch } = register as LoggedRegister;
+      const { owners, node, at, epoch, basis } = register as LoggedRegister;
       const { owners: before, epoch: earlier } = registers[i] as RangeRegister;
       const senders = before.filter((id) => !owners.includes(id));
-      return { before, owners, senders, node, at, isConflict: epoch === earlier };
+      const receiver = owners.find((id) =>
+        epoch !== earlier && ![...before, ...basis].includes(id)
+      );
+      return { before, owners, senders, node, at, receiver };
     });
   }
 

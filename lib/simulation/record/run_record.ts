@@ -74,6 +74,7 @@ export class RunRecord implements Witness {
   readonly appliedTwice = new Map<number, readonly [string, string]>();
   siblingsPeak = 0;
   clockEntriesPeak = 0;
+  eraPeak = 0;
   /** State that nodes sent before it was durable. */
   readonly sentBeforeDurable: {
     readonly node: number;
@@ -122,6 +123,7 @@ export class RunRecord implements Witness {
     copy.commits = this.commits.slice();
     copy.dots = this.dots.clone();
     for (const [key, nodes] of this.holdings) copy.holdings.set(key, new Map(nodes));
+    copy.eraPeak = this.eraPeak;
     copy.siblingsPeak = this.siblingsPeak;
     copy.clockEntriesPeak = this.clockEntriesPeak;
     copy.sentBeforeDurable.push(...this.sentBeforeDurable);
@@ -198,8 +200,8 @@ export class RunRecord implements Witness {
     }
   }
 
-  joined(node: number, at: number): void {
-    this.faults.entries.push({ kind: "join", node: this.idOf(node), at });
+  joined(node: number, by: number, at: number): void {
+    this.faults.entries.push({ kind: "join", node: this.idOf(node), peer: this.idOf(by), at });
     this.expelled.delete(node);
   }
 
@@ -278,6 +280,7 @@ export class RunRecord implements Witness {
 
   saved(node: NodeId, document: MembershipDocument, at: number): void {
     this.registers.note(node, document, at);
+    this.eraPeak = Math.max(this.eraPeak, document.state.era ?? 0);
     this.doubts.onSaved(node, document, at);
     this.faults.changedAt.set(node, at);
   }

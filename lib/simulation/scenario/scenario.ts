@@ -171,7 +171,7 @@ function readCapacity(scenario: Fields): Capacity {
 
 function readKnobs(fields: Fields): Partial<Knobs> {
   const knobs = Object.entries(KNOBS).filter(([name]) => fields.has(name))
-    .map(([name, usual]) => [name, fields.integer(name, 1, usual)]);
+    .map(([name, usual]) => [name, fields.integer(name, 1, 10 * usual)]);
   fields.refuseOthers();
   return Object.fromEntries(knobs);
 }

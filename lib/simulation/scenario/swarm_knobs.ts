@@ -10,7 +10,7 @@ const VALUES: Partial<Record<string, readonly number[]>> = {
   watchedMax: [64],
   timeoutsWatched: [12, 20],
   timeoutsPerEra: [1],
-  moveTickMs: [20],
+  moveTickMs: [20, 100, 100],
   recoveryTickMs: [50, 100],
   pollEveryMs: [200],
   livesSavedEveryMs: [300, 1_000],

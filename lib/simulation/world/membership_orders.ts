@@ -202,7 +202,7 @@ export class MembershipOrders {
         world.unshare();
         this.onRemoved(world, world.machine(world.indexOf(act.node)), order);
       } else if (act.kind === "join") {
-        world.driver.witness?.joined?.(world.indexOf(act.member.id), world.now);
+        world.driver.witness?.joined?.(world.indexOf(act.member.id), order.asked, world.now);
       }
     } else this.refused(world, id, order, reply);
   }

@@ -152,7 +152,7 @@ export interface Witness {
   removedWith?(node: NodeId, dataId: string): void;
   /** A running node was removed: until it joins again, what its disk holds counts for nobody. */
   disowned?(node: number, at: number): void;
-  joined?(node: number, at: number): void;
+  joined?(node: number, admittedBy: number, at: number): void;
   /** An operator accepts the loss of all ranges that are lost. */
   lossAccepted?(at: number): void;
   /** The node could not be removed. It is still a member, with this data directory. */
