@@ -127,6 +127,9 @@ const MENDED = {
     "the end of a doubt about other disks does not end the loss of a range's only owner",
   leave_of_a_refilled_founder:
     "a founder that leaves after a refill fences its ranges again on another disk",
+  readmitted_during_a_refill:
+    "a refill asks a removed owner that is admitted again, and so counts its missing disk",
+  removed_owner_retakes_its_range: "an owner that is back with an earlier register is no successor",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */

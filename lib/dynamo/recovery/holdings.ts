@@ -28,6 +28,8 @@ interface Copy {
    * - `loss`: the range was never complete here, and another owner has it.
    */
   readonly reason: (typeof REASONS)[number];
+  /** The other owners, without removed ones. */
+  readonly others: readonly NodeId[];
   /** The owners that are left, the next one first. */
   readonly sources: readonly NodeId[];
   /** The removed disks without a successor that it makes up for. */
@@ -132,7 +134,7 @@ export class Holdings {
       seen: [],
       hasCompleteSource: false,
     };
-    this.copies.set(start, { ...fresh, ...known, reason });
+    this.copies.set(start, { ...fresh, ...known, others: fresh.sources, reason });
   }
 
   /** Everything that the owner held of the range is on this disk. */
@@ -223,7 +225,10 @@ export class Holdings {
     if (reason === undefined) return;
     // A new owner may hold more than the one before it, so only an unchanged range keeps its progress.
     const [{ had, copy }] = parts as [Part];
-    const kept = parts.length === 1 && had.join() === owners.join() ? copy : undefined;
+    // A removed owner that is admitted again is a new one: only it can still tell of its missing disk.
+    const isSame = had.join() === owners.join() &&
+      this.othersAt(start).every((id) => copy?.others.includes(id));
+    const kept = parts.length === 1 && isSame ? copy : undefined;
     const sources = (kept?.sources ?? this.othersAt(start)).filter((id) => !membership.isGone(id));
     const removed = stage === "untold" ? [] : parts.flatMap(removedFrom);
     this.begin(start, reason, { ...kept, sources, removed });
