@@ -89,7 +89,7 @@ export class SimulatedSite {
     this.stop(id);
     const had = machine.disk.clone();
     if (disk === undefined) machine.wipe(watcher);
-    else machine.disk.restore(disk, watcher);
+    else machine.disk.restore(disk, 0, watcher);
     this.bereft.add(id);
     return had;
   }

@@ -83,7 +83,7 @@ const MET = {
     "reaping-forgotten in deleted-stays-deleted",
     "reaping-forgotten in blind-deletes",
   ],
-  removed_owner_retakes_its_range: ["range-taken-twice in kept-copies"],
+  readmitted_unheard_and_not_asked: ["reaping-forgotten in exact-siblings"],
   delete_left_unreplaced: ["left-unreplaced in blind-deletes"],
   move_known_to_one_lost_disk: ["owners-forgotten in honest-absence"],
   refilled_by_a_removed_founder: [

@@ -130,6 +130,8 @@ const MENDED = {
   readmitted_during_a_refill:
     "a refill asks a removed owner that is admitted again, and so counts its missing disk",
   removed_owner_retakes_its_range: "an owner that is back with an earlier register is no successor",
+  register_wins_over_an_unheard_one:
+    "an owner whose leave was not heard of has taken nobody's place",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */

@@ -22,7 +22,7 @@ const on = (...signs) => ({ cue: { signs, nth: 1 } });
 function played(...round) {
   const config = { partitions: 8, sloppy: true, hintedHandoff: true, gossipIntervalMs: 100 };
   const scenario = parseScenario({ nodes: 4, spares: [{ id: "s1" }], config, durationMs: 6_000 });
-  const habits = { clients: 1, keys: new Map([["k", {}]]), writes: ["put"] };
+  const habits = { clients: 1, keys: new Map([["k", { options: {}, writes: ["put"] }]]) };
   const director = new Director(scenario, habits, SeededRandom.from(1));
   const { ring } = director.run.simulation;
   const [first, ...others] = ring.preferenceList(ring.rangeOfKey("k"));

@@ -71,11 +71,10 @@ function copiesLost({ key, writes, changes }: Point, evidence: Evidence): Overru
 /** All owners of the range were removed by force, so it has no register writer. */
 function rangeTakenTwice({ changes }: Point, { news, scenario }: Evidence): Overrun[] {
   if (!scenario.faults.some((fault) => fault.kind === "remove" && fault.force)) return [];
-  return changes.flatMap(({ before, owners }) => [before, owners]).flatMap((owners) => {
-    const from = Math.max(...owners.map((id) => news.next("removal", id, 0)));
-    const returns = owners.map((node) => ({ from, node, suspends: ["kept-copies"] }));
-    return [{ from, suspends: ["one-owner-list"] }, ...returns];
-  });
+  return changes.flatMap(({ before, owners }) => [before, owners]).map((owners) => ({
+    from: Math.max(...owners.map((id) => news.next("removal", id, 0))),
+    suspends: ["one-owner-list"],
+  }));
 }
 
 /** All owners of a range, or all founders, have lost the disks that knew of its move. */
@@ -116,15 +115,14 @@ function backupUnnoticed({ changes }: Point, { news, record, scenario }: Evidenc
     // Where writes wait for all owners, a node answers no strict read without a peer's word.
     const reads = news.unnoticed(swap, n === 1 || w < n ? undefined : Math.max)
       .map(({ from, to }) => ({ from, only, suspends: FRESH, ...!isHandedOn && { to, node } }));
-    const suspends = ["doubt", "restored", "one-owner-list"];
-    // If the disk itself went missing after the backup, the backup may pass for it.
+    const unnoticed = news.unnoticed(swap);
+    // No doubt is ever raised if the backup goes unnoticed, or passes for a disk that was missing.
     const missingAt = news.next("swap", node, diskAt);
-    const mistaken = { from: missingAt > diskAt && missingAt < at ? at : NEVER, node, suspends };
-    return [
-      ...reads,
-      mistaken,
-      ...news.unnoticed(swap).map((each) => ({ ...each, node, suspends })),
-    ];
+    const isForGood = (missingAt > diskAt && missingAt < at) ||
+      unnoticed.at(-1)?.to === news.next("swap", node, at + 1);
+    const suspends = ["doubt", "restored", "one-owner-list"];
+    const verdicts = unnoticed.map((each) => ({ ...each, node, suspends }));
+    return [...reads, ...verdicts, { from: isForGood ? at : NEVER, node, suspends: ["doubt"] }];
   });
 }
 

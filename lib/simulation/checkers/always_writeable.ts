@@ -72,9 +72,9 @@ function hasOnly({ faults }: Scenario, kinds: readonly FaultKind[]): boolean {
   return faults.every((fault) => kinds.includes(fault.kind));
 }
 
-/** Whether messages, nodes and disks are fast, and there is room for hints. */
-function isFast({ config, network, disk, capacity }: Scenario): boolean {
-  if (capacity !== undefined) return false;
+/** Whether messages, nodes and disks are fast, and there is room for hints and for waiting writes. */
+function isFast({ config, network, disk, capacity, knobs }: Scenario): boolean {
+  if ((capacity ?? knobs?.forwardsMax ?? knobs?.changesPerKeyMax) !== undefined) return false;
   const legs = parseLegs(network.latency);
   const { far = legs } = legs;
   const slowestMs = Math.max(

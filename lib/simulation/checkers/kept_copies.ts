@@ -58,6 +58,6 @@ function leftBehind(put: Operation, evidence: Evidence): Finding[] {
     if (holders.includes(successor) || (mayLack && holders.length >= w)) return [];
     const message = `${successor} took the place of ${former} at ${at} µs without ` +
       `${labelOf(put)}, which left it on ${holders.length} of the owners`;
-    return [{ message, key, operations: [put.id], nodes: [successor], at }];
+    return [{ message, key, operations: [put.id], at }];
   });
 }

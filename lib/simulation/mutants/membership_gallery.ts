@@ -34,8 +34,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     about: "the receiver of a range serves it before it has the data",
     story: "Riak lost writes when ownership handoff ended before all data had arrived " +
       "(riak_kv#1754): replicated stores often fail during membership changes",
-    caughtBy: "quorum-reads",
-    seeds: 200,
+    caughtBy: "kept-copies",
+    seeds: 20,
     limits: { kinds: ["join", "leave", "pause"] },
     createHook: newOwnerTooSoon,
   },

@@ -280,7 +280,8 @@ export class RunRecord implements Witness {
 
   saved(node: NodeId, document: MembershipDocument, at: number): void {
     this.registers.note(node, document, at);
-    this.eraPeak = Math.max(this.eraPeak, document.state.era ?? 0);
+    const { state: { era = 0 } } = document;
+    this.eraPeak = Math.max(this.eraPeak, era);
     this.doubts.onSaved(node, document, at);
     this.faults.changedAt.set(node, at);
   }

@@ -22,6 +22,8 @@ function weakScenario(seed: number): Scenario {
   const mode = seed % 3 === 0 ? "lww" : "dvv";
   return editable({
     ...scenario,
+    // The time machine has no control for knobs, so none can be a remedy.
+    knobs: {},
     config: { ...scenario.config, mode, r: 1, w: 1, pr: 0, pw: 0 },
     workload: workload.kind === "mix" ? { ...workload, options: [{}] } : workload,
   });
