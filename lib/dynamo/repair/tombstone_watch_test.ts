@@ -83,3 +83,12 @@ Deno.test("tombstones: a member watches 131,072 keys at once", () => {
   watch.forget(101);
   assert.equal(watch.hasRoom(131_072), true);
 });
+
+Deno.test("tombstones: keys that are asked about again and again take their room once", () => {
+  const watch = new TombstoneWatch(null, 4);
+  for (const round of ["r1", "r2", "r3"]) {
+    watch.forget(0);
+    assert.ok(watch.hasRoom(2), round);
+    watch.begin(round, ["a", "b"], 100);
+  }
+});

@@ -4,7 +4,6 @@
  */
 import { type Position, positionOf } from "../../dynamo/ring/position.ts";
 import type { Evidence, Finding } from "../checkers/checker.ts";
-import type { Operation } from "../workload/history.ts";
 import { LINES, type Overrun } from "./lines.ts";
 
 export type Cause = keyof typeof LINES;
@@ -20,13 +19,15 @@ export interface BudgetCounts {
   readonly excusedWrites: number;
 }
 
+type Caused = Overrun & { readonly cause: Cause };
+
 export class Budget {
-  private readonly overruns = new Map<Position, (Overrun & { cause: Cause })[]>();
+  private readonly overruns = new Map<Position, Caused[]>();
 
   constructor(private readonly evidence: Evidence) {}
 
-  /** The line that excuses the finding of this checker; undefined within the budget. */
-  causeOf(checker: string, finding: Omit<Finding, "message">): Cause | undefined {
+  /** The overruns that excuse this checker's finding; none within the budget. */
+  excusesOf(checker: string, finding: Omit<Finding, "message">): Caused[] {
     const { history, record } = this.evidence;
     const { key, rule = checker, about = finding.operations ?? [], at = END, since = at } = finding;
     const operations = about.map((id) => history.get(id));
@@ -34,55 +35,54 @@ export class Budget {
     const moments = operations.some(({ kind }) => kind === "get")
       ? operations
       : [...operations, { startedAt: since, endedAt: at, acks: finding.nodes ?? [], blind: false }];
-    const position = key === undefined ? finding.position : positionOf(key);
-    // A finding about the whole cluster may come from any range that has moved.
-    const points = position === undefined ? record.registers.starts : [position];
-    return points.flatMap((each) => this.overrunsAt(each, key)).find((
-      { suspends, only, node, from, to = Infinity },
-    ) =>
+    const applies = ({ suspends, only, node, from, to = Infinity }: Overrun): boolean =>
       suspends.includes(rule) && (only === undefined || operations.some(only)) &&
       // The history does not say whom a delete without a context has read from.
       moments.some(({ startedAt, endedAt, acks, blind }) =>
         from <= endedAt && startedAt < to && (node === undefined || blind || acks.includes(node))
-      )
-    )?.cause;
+      );
+    const position = key === undefined ? finding.position : positionOf(key);
+    // A finding about the whole cluster may come from any range that has moved.
+    const points = position === undefined ? record.registers.starts : [position];
+    return points.flatMap((each) => this.overrunsAt(each, key)).filter(applies);
   }
 
   /** A write is beyond the budget if reads could ever miss it, and a read if it could miss a write. */
   counts(excusedIds: readonly number[]): BudgetCounts {
-    const { history, news, record } = this.evidence;
+    const { history, news, nodes, record } = this.evidence;
     const excused = new Set(excusedIds.map((id) => history.get(id)));
-    const isHarmed =
-      record.copiesDestroyed + news.all("swap").length + news.all("removal").length > 0;
-    const isBeyond = ({ id, key, startedAt: since }: Operation, ...others: number[]): boolean =>
-      this.causeOf("quorum-reads", { key, about: [id, ...others], since }) !== undefined;
     const done = history.operations.filter(({ outcome, healing }) => outcome === "ok" && !healing);
-    const beyond = isHarmed ? done.filter((each) => excused.has(each) || isBeyond(each)) : [];
-    const writes = Map.groupBy(beyond.filter(({ kind }) => kind !== "get"), ({ key }) => key);
-    const reads = done.filter((read) =>
-      read.kind === "get" &&
-      writes.get(read.key)?.some(({ id, endedAt }) =>
-        endedAt < read.startedAt && isBeyond(read, id)
-      )
-    );
-    const { size } = new Set([...beyond, ...reads]);
+    const isHarmed = record.copiesDestroyed + news.all("swap").length + news.removals.length > 0;
+    /** The first write that each overrun has hit. It stands for the later ones. */
+    const firsts = new Map<Overrun, number>();
+    const { length: beyond } = (isHarmed ? done : []).filter((operation) => {
+      const { id, kind, key, startedAt: since } = operation;
+      const hit = this.overrunsAt(positionOf(key), key).flatMap((each) => firsts.get(each) ?? []);
+      const about = kind === "get" ? [id, ...hit] : [id];
+      const own = this.excusesOf("quorum-reads", { key, about, since });
+      // Any node may answer a later read.
+      const later = this.excusesOf("quorum-reads", { key, about, since, nodes }).filter((
+        { only },
+      ) => only);
+      for (const each of kind === "get" ? [] : [...own, ...later]) {
+        firsts.set(each, firsts.get(each) ?? id);
+      }
+      return own.length + later.length > 0 || excused.has(operation);
+    });
     const excusedReads = [...excused].filter(({ kind }) => kind === "get").length;
     const excusedWrites = excused.size - excusedReads;
-    return { within: done.length - size, beyond: size, excusedReads, excusedWrites };
+    return { within: done.length - beyond, beyond, excusedReads, excusedWrites };
   }
 
-  private overrunsAt(position: Position, key = ""): (Overrun & { cause: Cause })[] {
+  private overrunsAt(position: Position, key = ""): Caused[] {
     const known = this.overruns.get(position);
     if (known !== undefined) return known;
     const { puts = [], deletes = [] } = this.evidence.writes.get(key) ?? {};
     const changes = this.evidence.record.registers.changesAfter(position, 0);
     const point = { position, changes, key, writes: [...puts, ...deletes] };
-    const overruns = Object.entries(LINES).flatMap(([cause, line]) =>
-      line(point, this.evidence).filter(({ from, to = Infinity }) => from < to).map((each) => ({
-        ...each,
-        cause: cause as Cause,
-      }))
-    );
+    const overruns = (Object.keys(LINES) as Cause[])
+      .flatMap((cause) => LINES[cause](point, this.evidence).map((each) => ({ ...each, cause })))
+      .filter(({ from, to = Infinity }) => from < to);
     this.overruns.set(position, overruns);
     return overruns;
   }

@@ -34,7 +34,7 @@ interface Point {
 
 const FRESH = ["quorum-reads", "blind-deletes", "deleted-stays-deleted", "kept-copies"];
 const COUNTED = [...FRESH, "distinct-copies", "vacancy"];
-const KEPT = [...COUNTED, "no-lost-write", "exact-siblings"];
+const KEPT = ["no-lost-write", "exact-siblings"];
 const VERDICTS = ["honest-absence", "honest-health", "lost-range", "doubt", "restored"];
 const REST = ["convergence", "ownership", "tombstones-go", "bounds"];
 const NEVER = Infinity;
@@ -50,21 +50,30 @@ export const LINES = {
   "left-unreplaced": leftUnreplaced,
 };
 
-/** W copies of a write were missing at once. It may be lost only if a fault took the last one. */
+/** W copies of a write were destroyed before a repair. It may be lost only if a fault took the last one. */
 function copiesLost({ key, writes, changes }: Point, evidence: Evidence): Overrun[] {
   const { copies } = evidence.record;
-  return writes.flatMap((write) => {
-    const only = ({ id }: Operation): boolean => id === write.id;
+  const byTime = Map.groupBy(writes, (write) => {
     // A range with fewer owners than W has only as many copies.
     const shrunk = changes.filter((change) => isShrink(change) && change.at > write.startedAt)
       .map(({ owners, at }) => Math.max(at, copies.missingFrom(write, owners.length, owners)));
-    const from = Math.min(copies.missingFrom(write, write.options.w), ...shrunk);
+    return Math.min(copies.missingFrom(write, write.options.w), ...shrunk);
+  });
+  return [...byTime].flatMap(([from, hit]) => {
     if (from < NEVER && isRefillOverdue(key, from, evidence)) return [];
-    const mended = Math.max(...copies.woundsOf(write).map((wound) => wound.to));
+    const wounds = new Set(hit.flatMap((write) => copies.woundsOf(write)));
+    const mended = Math.max(...[...wounds].map((wound) => wound.to));
     // A successor may have inherited the gap.
     const to = changes.some(({ at }) => at > from && at < mended) ? NEVER : mended;
-    const gone = { from: 0, only, suspends: ["no-lost-write", "deleted-stays-deleted"] };
-    return [{ from, to, only, suspends: FRESH }, ...copies.excused.has(write.id) ? [gone] : []];
+    const ids = new Set(hit.map(({ id }) => id));
+    return [
+      { from, to, only: ({ id }) => ids.has(id), suspends: FRESH },
+      {
+        from: 0,
+        only: ({ id }) => ids.has(id) && copies.excused.has(id),
+        suspends: ["no-lost-write"],
+      },
+    ];
   });
 }
 
@@ -81,13 +90,16 @@ function rangeTakenTwice({ changes }: Point, { news, scenario }: Evidence): Over
 function ownersForgotten({ changes }: Point, { news, scenario }: Evidence): Overrun[] {
   const founders = scenario.nodes.map(({ id }) => id);
   const losses = [...news.all("swap"), ...news.all("removal")];
-  return changes.flatMap((change) => {
-    let fact: Fact | undefined;
-    return losses.filter(({ at }) => at >= change.at).flatMap(({ at: from, node }): Overrun[] => {
+  return changes.flatMap((change, i) =>
+    losses.filter(({ at }) => at >= change.at).flatMap(({ at: from, node }): Overrun[] => {
       const toldAt = (ids: readonly NodeId[]): number =>
-        Math.min(...ids.map((id) => (fact ??= news.spread([change]))(id, from)));
+        Math.min(...ids.map((id) => news.of([change])(id, from)));
       const bereft = losses.filter(({ at }) => at <= from).map((loss) => loss.node);
-      const all = [change.owners, founders].filter((ids) => ids.every((id) => bereft.includes(id)));
+      // Founders that are gone for good mislead nobody.
+      const hasFounder = founders.some((id) => news.lives(id).some(({ to }) => to > from));
+      const all = [change.owners, ...hasFounder ? [founders] : []].filter((ids) =>
+        ids.every((id) => bereft.includes(id))
+      );
       const back = Math.max(from, ...all.map(toldAt));
       if (back === from) {
         // The register writer is refilled from the earlier owners if it alone knew of the new ones.
@@ -97,11 +109,13 @@ function ownersForgotten({ changes }: Point, { news, scenario }: Evidence): Over
       const to = changes.some(({ at }) => at > from && at < back) ? NEVER : back;
       const forked = { from, to, suspends: ["one-owner-list"] };
       // A node on an empty disk asks the founders, so one of them is enough to tell it.
-      if (toldAt(founders) === from) return [forked];
-      const split = { from, to, suspends: [...KEPT, ...REST, "reaped"] };
+      if (toldAt(founders) === from || (!hasFounder && (changes[i + 1]?.at ?? NEVER) < from)) {
+        return [forked];
+      }
+      const split = { from, to, suspends: [...COUNTED, ...KEPT, ...REST, "reaped"] };
       return [forked, split, { from, suspends: VERDICTS }];
-    });
-  });
+    })
+  );
 }
 
 /** A node serves on an earlier disk, and has not heard that its disk had gone on. */
@@ -145,7 +159,7 @@ function reapingForgotten({ key }: Point, { news, record, scenario }: Evidence):
       .findLast((fault) => fault.kind === "leave" && fault.node === node && usOf(fault.atMs) < at);
     const from = reapings.find((each) => each.at > at)?.at;
     if (!left || from === undefined) return [];
-    return news.spread([{ node, at: usOf(left.atMs) }])(peer, at) > at ? [{ from }] : [];
+    return news.of([{ node, at: usOf(left.atMs) }])(peer, at) > at ? [{ from }] : [];
   });
   return [...restored, ...unasked].map((period) => ({
     ...period,
@@ -156,23 +170,27 @@ function reapingForgotten({ key }: Point, { news, record, scenario }: Evidence):
 
 /** A removed node goes on as an owner. An owner that stays, and takes part in a request, makes it safe. */
 function removedUnaware({ key }: Point, evidence: Evidence): Overrun[] {
-  const { news, news: { removals } } = evidence;
-  return removals.flatMap(({ node, from, to }) => {
-    const only = ({ kind, acks, startedAt: start, endedAt: end }: Operation): boolean => {
-      const out = removals.filter((each) => each.from <= end && each.to > start).map((each) =>
-        each.node
-      );
-      const owners = steadyOwners(key, start, kind === "get" ? end : NEVER, evidence);
-      return out.includes(node) && acks.every((id) => !owners.includes(id) || out.includes(id)) &&
-        [...acks, ...steadyOwners(key, start, start, evidence)].includes(node);
+  const { news } = evidence;
+  return news.removals.flatMap(({ node, peer = node, from, to }) => {
+    const isAlone = ({ acks, startedAt, endedAt }: Operation, until = endedAt): boolean => {
+      const isOut = (id: NodeId): boolean =>
+        news.removals.some((each) =>
+          each.node === id && each.from <= endedAt && each.to > startedAt
+        );
+      const owners = steadyOwners(key, startedAt, until, evidence);
+      return isOut(node) && acks.every((id) => !owners.includes(id) || isOut(id)) &&
+        [...acks, ...steadyOwners(key, startedAt, startedAt, evidence)].includes(node);
     };
-    const running = news.all("start", node).map(({ at }) => ({
-      from: Math.max(from, at),
-      to: Math.min(to, news.next("swap", node, at + 1)),
-      node,
-      suspends: ["kept-copies", "vacancy", "lost-range", "doubt"],
-    }));
-    return [{ from, to, only, suspends: KEPT }, ...running];
+    const running = news.lives(node).flatMap((life): Overrun[] => {
+      const period = { from: Math.max(from, life.from), to: Math.min(to, life.to), node };
+      const told = Math.min(period.to, news.of([{ node: peer, at: from }])(node, period.from));
+      return [
+        { ...period, to: told, only: (each) => isAlone(each), suspends: COUNTED },
+        { ...period, suspends: ["kept-copies", "vacancy", "lost-range", "doubt"] },
+      ];
+    });
+    // Stand-ins and leaving owners may hand their copies to the removed node.
+    return [...running, { from, to, only: (each) => isAlone(each, NEVER), suspends: KEPT }];
   });
 }
 
@@ -185,7 +203,7 @@ function fenceLost({ position, changes }: Point, { news, record }: Evidence): Ov
     const own = steps.filter(({ at, senders }) => at <= swap.at && senders.includes(node));
     const lost = own.find(({ at }) => at >= diskAt || news.next("swap", node, at) < diskAt);
     if (lost === undefined) return [];
-    const fact = news.spread(steps.filter(({ at }) => at >= lost.at));
+    const fact = news.of(steps.filter(({ at }) => at >= lost.at));
     const misled = record.registers.ownersDuring(position, lost.at - 1, swap.at)
       .map(([first = node]) => first).filter((id) => news.next("swap", id, lost.at) < NEVER);
     const heard: Fact = (_, since) => Math.max(...[node, ...misled].map((id) => fact(id, since)));

@@ -39,7 +39,7 @@ export class News {
   /** From each order to remove a node until that node joins again. */
   readonly removals: readonly (Period & Entry)[];
   private readonly entries: readonly Entry[];
-  private readonly laterDisks = new Map<Entry, Fact>();
+  private readonly facts = new Map<Entry | string, Fact>();
   private readonly byKind: Map<Kind, Entry[]>;
 
   constructor(log: readonly Entry[], private readonly scenario: Scenario) {
@@ -59,6 +59,21 @@ export class News {
 
   next(kind: Kind, node: NodeId, since: number): number {
     return this.all(kind, node, since)[0]?.at ?? Infinity;
+  }
+
+  /** Each life of the node since that time, until its next start or disk. */
+  lives(node: NodeId, since = 0): Period[] {
+    return this.all("start", node, since).map(({ at }) => ({
+      from: at,
+      to: Math.min(this.next("start", node, at + 1), this.next("swap", node, at + 1)),
+    }));
+  }
+
+  /** A fact about the membership. All keys of a range ask for the same ones. */
+  of(sources: readonly Source[]): Fact {
+    const name = sources.map(({ node, at }) => `${node} ${at}`).join();
+    if (!this.facts.has(name)) this.facts.set(name, this.spread(sources));
+    return this.facts.get(name) as Fact;
   }
 
   /**
@@ -120,24 +135,32 @@ export class News {
     ready = (waited: number, _answered: number) => waited,
   ): Period[] {
     const { node } = swap;
-    return this.all("start", node, swap.at).map(({ at }) => {
+    return this.lives(node, swap.at).map(({ from: at, to }) => {
       const patienceEnds = at + usOf(this.scenario.config.patienceMs);
       const waited = Math.min(patienceEnds, this.next("quiet", node, at));
       const from = ready(waited, this.next("answer", node, at));
-      const ends = [this.next("start", node, at + 1), this.next("swap", node, swap.at + 1)];
-      return { from, to: Math.min(fact(node, from), ...ends) };
+      return { from, to: Math.min(fact(node, from), to, this.next("swap", node, swap.at + 1)) };
     }).filter(({ from, to }) => from < to);
   }
 
   /** The periods in which the node of a swap need not know that its disk is an earlier one. */
   unnoticed(swap: Entry, ready?: typeof Math.max): Period[] {
     if (swap.diskAt === undefined) return [];
-    if (!this.laterDisks.has(swap)) this.laterDisks.set(swap, this.laterDisk(swap, swap.diskAt));
-    return this.unaware(swap, this.laterDisks.get(swap) as Fact, ready);
+    if (!this.facts.has(swap)) this.facts.set(swap, this.laterDisk(swap, swap.diskAt));
+    return this.unaware(swap, this.facts.get(swap) as Fact, ready);
   }
 
   /** The fact that a disk went on after it was copied. Its node tells that in its gossip. */
   private laterDisk({ node, at: swappedAt }: Entry, copiedAt: number): Fact {
+    const { config: { gossipIntervalMs, timeoutMs }, knobs } = this.scenario;
+    const restartedAt = this.next("start", node, copiedAt);
+    if (gossipIntervalMs === 0) {
+      // Without gossip it tells only of a new start, in its second boot check of each peer.
+      const checks = this.all("answer", node, restartedAt).filter(({ at }) => at < swappedAt);
+      const seconds = [...Map.groupBy(checks, ({ peer = node }) => peer)]
+        .map(([peer, [, second]]) => ({ node: peer, at: second?.at ?? Infinity }));
+      return this.spread(seconds, (each) => each.peer !== undefined && each.node !== node);
+    }
     // A life on another directory looks later only if it has heard of the backup's life.
     const startedAt = this.all("start", node).findLast(({ at }) => at < copiedAt)?.at ?? 0;
     const life = this.spread([{ node, at: startedAt + 1 }], ({ kind }) => kind === "notice");
@@ -151,8 +174,7 @@ export class News {
     const changed = (since: number, savedMs: number): Fact =>
       this.spread(calls.filter(({ diskAt = 0 }) => diskAt >= since), skips, { node, savedMs });
     // Peers save a new start at once, and further changes only now and then.
-    const { config: { timeoutMs }, knobs } = this.scenario;
-    const started = changed(this.next("start", node, copiedAt), 1);
+    const started = changed(restartedAt, 1);
     const written = changed(copiedAt, { ...KNOBS, ...knobs }.livesSavedEveryMs + 2 * timeoutMs);
     return (id, since) => Math.min(started(id, since), written(id, since));
   }

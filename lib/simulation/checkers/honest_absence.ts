@@ -37,7 +37,7 @@ function problemWith(read: Operation, evidence: Evidence): Finding | null {
     );
     return read.options.sloppy &&
       registers.initialRing?.primariesOfKey(key).includes(id) === false &&
-      evidence.news.spread(changes)(id, startedAt) > startedAt;
+      evidence.news.of(changes)(id, startedAt) > startedAt;
   };
   const unfit = gapsDuring(key, startedAt, endedAt, evidence)
     .find(({ node }) => acks.includes(node) && !standsIn(node));

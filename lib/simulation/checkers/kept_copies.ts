@@ -23,8 +23,7 @@ export const keptCopies: Checker = {
       ...earlyDrops(evidence),
       // Other checkers take such a disk for one that a fault has destroyed.
       ...record.setAsideInVain.map(({ node, at }) => ({
-        message:
-          `${node} set its disk aside at ${at} µs, although no disk of the run was an earlier one`,
+        message: `${node} set its disk aside at ${at} µs, although it cannot be outdated`,
       })),
       ...handedOver.flatMap((put) => leftBehind(put, evidence)),
     ];

@@ -99,17 +99,16 @@ export function runCheckers(
   return checkers.map((checker) => {
     const { examined, findings, note } = checker.check(evidence);
     const { name, about } = checker;
-    const byCause = Map.groupBy(findings, (finding) => budget.causeOf(name, finding));
-    const found = onceEach(
-      byCause.get(undefined) ?? [],
-      ({ operations: [id] = [] }) =>
-        id !== undefined && evidence.history.get(id).kind === "get" ? id : undefined,
-    );
+    const byCause = Map.groupBy(findings, (finding) => budget.excusesOf(name, finding)[0]?.cause);
+    const unexcused = byCause.get(undefined) ?? [];
+    // These two count the owners that are wrong.
+    const found = [noLostWrite, exactSiblings].includes(checker) ? unexcused : onceEach(unexcused);
     byCause.delete(undefined);
-    const ids = [...new Set([...byCause.values()].flat().flatMap((each) => subjectOf(each) ?? []))];
-    const lost = name === noLostWrite.name
-      ? onceEach(byCause.get("copies-lost") ?? [], subjectOf)
-      : [];
+    const excused = [...byCause.values()].flat();
+    const ids = [
+      ...new Set(excused.flatMap((each) => each.about?.[0] ?? each.operations?.[0] ?? [])),
+    ];
+    const lost = checker === noLostWrite ? onceEach(byCause.get("copies-lost") ?? []) : [];
     byCause.delete("copies-lost");
     const holes = [...byCause].map((
       [hole, [first]],
@@ -137,13 +136,8 @@ export function runCheckers(
   });
 }
 
-function subjectOf({ about, operations }: Finding): number | undefined {
-  return about?.[0] ?? operations?.[0];
-}
-
 /** The first finding of each operation: a read may miss several writes, and several owners lack a lost one. */
-function onceEach(findings: readonly Finding[], idOf: typeof subjectOf): Finding[] {
-  return [...Map.groupBy(findings, (each) => idOf(each) ?? each).values()].map(([first]) =>
-    first as Finding
-  );
+function onceEach(findings: readonly Finding[]): Finding[] {
+  const groups = Map.groupBy(findings, (each) => each.operations?.[0] ?? each);
+  return [...groups.values()].map(([first]) => first as Finding);
 }

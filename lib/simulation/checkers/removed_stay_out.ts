@@ -15,7 +15,7 @@ export const removedStayOut: Checker = {
         node: peer,
         at,
       }));
-      const fact = news.spread(sources);
+      const fact = news.of(sources);
       return memberData.some(({ node }) => node !== id && fact(node, Number.MAX_VALUE) < Infinity);
     };
     const findings = memberData

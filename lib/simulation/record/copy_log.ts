@@ -74,7 +74,7 @@ export interface Versions {
 interface Wound extends Pick<Period, "from" | "to"> {
   readonly node: NodeId;
   readonly how: Destroyed;
-  readonly writes: readonly number[];
+  readonly writes: CopyChange["writes"];
   readonly tombstones: readonly string[];
   readonly isUniform: boolean;
 }
@@ -118,7 +118,7 @@ export class CopyLog {
    */
   woundsOf({ id, kind, key, startedAt }: Operation): readonly Wound[] {
     return (this.wounds.get(key) ?? []).filter(({ from, writes }) =>
-      from >= startedAt && (kind === "delete" || writes.includes(id))
+      from >= startedAt && (kind === "delete" || writes.has(id))
     );
   }
 
@@ -128,15 +128,7 @@ export class CopyLog {
     const isEverywhere = (write: number): boolean =>
       change.owners.every((id) => (id === node ? writes : change.others.get(id))?.has(write));
     this.mend(key, null, { has: isEverywhere }, isUniform ? tombstones : [], at);
-    const wound = {
-      node,
-      how,
-      from: at,
-      to: Infinity,
-      writes: [...writes.keys()],
-      tombstones,
-      isUniform,
-    };
+    const wound = { node, how, from: at, to: Infinity, writes, tombstones, isUniform };
     this.wounds.set(key, [...this.wounds.get(key) ?? [], wound]);
     if (how === "wiped") this.noteUncopied(node, key, at);
     this.endKeeping(node, key, at);
@@ -174,7 +166,7 @@ export class CopyLog {
   private missing(write: number, { key, at, others, owners }: CopyChange): DestroyedCopy[] {
     const open = (this.wounds.get(key) ?? []).filter(({ node, writes, to }) =>
       // A receiver may lose its copy while all owners have theirs, and then become one of them.
-      (to > at || owners.includes(node)) && writes.includes(write) &&
+      (to > at || owners.includes(node)) && writes.has(write) &&
       others.get(node)?.has(write) !== true
     );
     return open.filter((wound) => wound === open.findLast(({ node }) => node === wound.node))
@@ -262,7 +254,7 @@ export class CopyLog {
   ): void {
     const mended = this.wounds.get(key)?.filter((wound) =>
       (node === null || wound.node === node) && wound.to > at &&
-      wound.writes.every((each) => writes.has(each)) &&
+      [...wound.writes.keys()].every((each) => writes.has(each)) &&
       wound.tombstones.every((each) => tombstones.includes(each))
     );
     end(mended ?? [], at);

@@ -93,9 +93,11 @@ export class RegisterLog {
 
   /** Whether the node has promised to give up the key's range, under the epoch that this ring has for it. */
   isFenced(node: NodeId, key: string, ring: Ring): boolean {
-    return this.fences.some(({ senders, epoch, start, end }) =>
-      senders[0] === node && epoch === ring.epochOf(ring.rangeOfKey(key)) &&
-      isWithin(positionOf(key), start, end)
+    if (this.fences.length === 0) return false;
+    const epoch = ring.epochOf(ring.rangeOfKey(key));
+    return this.fences.some((each) =>
+      each.epoch === epoch && each.senders[0] === node &&
+      isWithin(positionOf(key), each.start, each.end)
     );
   }
 

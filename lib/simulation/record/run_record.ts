@@ -83,7 +83,7 @@ export class RunRecord implements Witness {
   }[] = [];
   /** Acknowledgements of writes in ranges that the node had durably given up. */
   readonly acknowledgedBehindFence: { node: NodeId; key: string; at: number }[] = [];
-  /** Disks that nodes took for outdated, although no earlier disk had been put in any place. */
+  /** Disks that nodes took for outdated, although no fault can have made them so. */
   readonly setAsideInVain: { readonly node: NodeId; readonly at: number }[] = [];
   readonly suspicions: Suspicion[] = [];
   readonly forwardings: Forwarding[] = [];
@@ -298,7 +298,9 @@ export class RunRecord implements Witness {
   setAside(index: number, at: number): void {
     const node = this.idOf(index);
     const hasRecords = [...this.holdings.values()].some((nodes) => nodes.has(index));
-    if (hasRecords && this.restoredAt < 0) this.setAsideInVain.push({ node, at });
+    // A node can be behind on its own backup, or on a new disk when that of another node returns.
+    const wasSwapped = this.doubts.swaps.some((each) => each.node === node);
+    if (hasRecords && (this.restoredAt < 0 || !wasSwapped)) this.setAsideInVain.push({ node, at });
   }
 
   fenced(sender: NodeId, { start, end, epoch }: Fence, node: NodeId, at: number): void {
