@@ -132,6 +132,8 @@ const MENDED = {
   removed_owner_retakes_its_range: "an owner that is back with an earlier register is no successor",
   register_wins_over_an_unheard_one:
     "an owner whose leave was not heard of has taken nobody's place",
+  damaged_beside_an_unheard_owner:
+    "a damaged record need not be asked of an owner that nobody has heard of",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */

@@ -52,7 +52,7 @@ Deno.test("budget: peers that restart must have saved a start, and in time other
   const { ok, holes, budget } = runScenario(scenarioOf(PEERS_RESTART), {
     hook: alterReplica(unsaved),
   });
-  assert.deepEqual([ok, holes[0].hole, budget.excusedReads], [true, "backup-unnoticed", 4]);
+  assert.deepEqual([ok, holes[0].hole, budget.excusedReads], [true, "backup-unnoticed", 8]);
 });
 
 Deno.test("budget: a refill that stalls does not excuse the loss of the next disk", () => {

@@ -6,7 +6,7 @@ import { isWithin } from "../../dynamo/ring/ownership.ts";
 import type { Position } from "../../dynamo/ring/position.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import type { Evidence } from "../checkers/checker.ts";
-import { isRefillOverdue, steadyOwners } from "../checkers/copies.ts";
+import { isRefillOverdue, steadyOwners, wasRemoved } from "../checkers/copies.ts";
 import { usOf } from "../faults/link_rules.ts";
 import type { OwnerChange } from "../record/register_log.ts";
 import type { Operation } from "../workload/history.ts";
@@ -35,7 +35,14 @@ interface Point {
 const FRESH = ["quorum-reads", "blind-deletes", "deleted-stays-deleted", "kept-copies"];
 const COUNTED = [...FRESH, "distinct-copies", "vacancy"];
 const KEPT = ["no-lost-write", "exact-siblings"];
-const VERDICTS = ["honest-absence", "honest-health", "lost-range", "doubt", "restored"];
+const VERDICTS = [
+  "honest-absence",
+  "honest-health",
+  "lost-range",
+  "doubt",
+  "false-doubt",
+  "restored",
+];
 const REST = ["convergence", "ownership", "tombstones-go", "bounds"];
 const NEVER = Infinity;
 
@@ -119,8 +126,8 @@ function ownersForgotten({ changes }: Point, { news, scenario }: Evidence): Over
 }
 
 /** A node serves on an earlier disk, and has not heard that its disk had gone on. */
-function backupUnnoticed({ changes }: Point, { news, record, scenario }: Evidence): Overrun[] {
-  const { n, w } = scenario.config;
+function backupUnnoticed({ changes }: Point, evidence: Evidence): Overrun[] {
+  const { news, record, scenario: { config: { n, w } } } = evidence;
   return news.restores.flatMap((swap) => {
     const { node, at, diskAt = at } = swap;
     const only = (write: Operation): boolean =>
@@ -136,7 +143,15 @@ function backupUnnoticed({ changes }: Point, { news, record, scenario }: Evidenc
       unnoticed.at(-1)?.to === news.next("swap", node, at + 1);
     const suspends = ["doubt", "restored", "one-owner-list"];
     const verdicts = unnoticed.map((each) => ({ ...each, node, suspends }));
-    return [...reads, ...verdicts, { from: isForGood ? at : NEVER, node, suspends: ["doubt"] }];
+    // The backup remembers the old disk of a node that has left since, and is back with a new one.
+    const misled = news.all("join", undefined, diskAt).map((join) => join.node)
+      .filter((id) => news.next("swap", id, diskAt) < at && !wasRemoved(id, evidence))
+      .map((id) => ({ from: at, node: id, suspends: ["false-doubt"] }));
+    return [...reads, ...verdicts, ...misled, {
+      from: isForGood ? at : NEVER,
+      node,
+      suspends: ["doubt"],
+    }];
   });
 }
 
@@ -195,7 +210,7 @@ function removedUnaware({ key }: Point, evidence: Evidence): Overrun[] {
 }
 
 /** A node serves on another disk, and it, or the range's first owner, has not heard that it gave the range up. */
-function fenceLost({ position, changes }: Point, { news, record }: Evidence): Overrun[] {
+function fenceLost({ position, changes }: Point, { news, record, scenario }: Evidence): Overrun[] {
   const fences = record.registers.fences.filter(({ start, end }) => isWithin(position, start, end));
   const steps = [...fences, ...changes].sort((a, b) => a.at - b.at);
   return news.all("swap").flatMap((swap) => {
@@ -206,7 +221,16 @@ function fenceLost({ position, changes }: Point, { news, record }: Evidence): Ov
     const fact = news.of(steps.filter(({ at }) => at >= lost.at));
     const misled = record.registers.ownersDuring(position, lost.at - 1, swap.at)
       .map(([first = node]) => first).filter((id) => news.next("swap", id, lost.at) < NEVER);
-    const heard: Fact = (_, since) => Math.max(...[node, ...misled].map((id) => fact(id, since)));
+    const heard: Fact = (_, since) => {
+      const at = Math.max(...[node, ...misled].map((id) => fact(id, since)));
+      // If all whom it knows have answered without the news, only the new owners' register stops the node.
+      const peers = news.all("answer", node, swap.at).filter((each) => each.at < at).map((
+        { peer },
+      ) => peer);
+      const isSure = at > since &&
+        scenario.nodes.every(({ id }) => id === node || peers.includes(id));
+      return isSure ? news.of(changes.filter((each) => each.at >= lost.at))(node, at) : at;
+    };
     // A node that takes a backup for its own disk believes the first peer that answers.
     return [...news.unaware(swap, heard), ...news.unnoticed(swap, Math.min)]
       .map((period) => ({ ...period, node, suspends: [...COUNTED, "fences-hold"] }));

@@ -93,7 +93,7 @@ export interface Violation {
 /** A broken rule, and where and when it broke. Only the fault budget decides whether that is a violation. */
 export interface Finding extends Omit<Violation, "checker"> {
   /** For a checker with several rules, which the budget tells apart. By default the checker's name. */
-  readonly rule?: "reaped" | "restored" | "lost-range" | "doubt" | "vacancy";
+  readonly rule?: "reaped" | "restored" | "lost-range" | "doubt" | "false-doubt" | "vacancy";
   /** The operations to which the rule has promised something. By default all `operations`. */
   readonly about?: readonly number[];
   /** Where no key says it: the point of the ring. */

@@ -62,6 +62,10 @@ export function gapsDuring(key: string, from: number, until: number, evidence: E
     if (touchedAt <= until && mayBeDeleted(evidence.history.get(write), until, evidence)) {
       return false;
     }
+    // A damaged record is replaced from the owners that its node has heard of.
+    const moves = evidence.record.registers.changesAfter(positionOf(key), 0);
+    const move = gap.how === "damaged" && moves.findLast(({ at }) => at <= gap.from);
+    if (move && evidence.news.of([move])(gap.node, gap.from) > gap.from) return false;
     // Nobody copies from a removed node.
     const owners = steadyOwners(key, gap.from, until, evidence);
     const keepers = owners.filter((id) => (gap.keepers.get(id) ?? 0) > until);

@@ -95,6 +95,9 @@ function wasRefusing(node: string, read: Operation, evidence: Evidence): boolean
       usOf(fault.atMs) < startedAt && usOf(endOf(fault)) > endedAt
     );
   if (!isFull || record.tombstones.has(key)) return false;
+  // An owner that is giving the range up may be asked as a stand-in.
+  const [move] = record.registers.changesAfter(positionOf(key), startedAt);
+  if (read.options.sloppy && move?.senders.includes(node)) return false;
   const owners = steadyOwners(key, startedAt, endedAt, evidence);
   const hasStored = ({ id }: Operation): boolean =>
     (record.committedAt(id, nodes.indexOf(node)) ?? Infinity) <= endedAt;

@@ -85,11 +85,10 @@ export function falseDoubts(evidence: Evidence): Finding[] {
     .filter(({ disks, node, at }) =>
       news.isDated(node, at) || !disks.some(({ id }) => wasRemoved(id, evidence))
     )
-    .map(({ disks, at }) => ({
-      message:
-        `at ${at} µs a range was in doubt for the disks of ${
-          disks.map(({ id }) => id).join(", ")
-        }, although ` +
-        'no disk had gone missing between the loss of another and "Healthy"',
-    })).slice(0, 1);
+    .map(({ disks, at }) => {
+      const nodes = disks.map(({ id }) => id);
+      const message = `at ${at} µs a range was in doubt for the disks of ${nodes.join(", ")}, ` +
+        'although no disk had gone missing between the loss of another and "Healthy"';
+      return { message, nodes, at, rule: "false-doubt" };
+    });
 }
