@@ -74,15 +74,15 @@ export function longPasts(world: World, keys: Iterable<string>): string[] {
 
 /**
  * The ranges of which a node's Merkle tree says something else than its disk. Ranges with an
- * unreadable record are left out. `hadTime`: members have had the time to read their disks again.
+ * unreadable record are left out. `hadTime`: the node has had the time to read its disk again.
  */
 export function wrongTrees(
   { machines }: World,
-  hadTime: boolean,
+  hadTime: (node: string) => boolean,
 ): { readonly node: string; readonly range: number }[] {
   return runningOf(machines).flatMap(({ id, disk, replica }) => {
     const { membership, ring, trees } = replica;
-    if (!trees.isSure && !(hadTime && membership.isActive(id))) return [];
+    if (!trees.isSure && !(hadTime(id) && membership.isActive(id))) return [];
     const right = new Map<number, MerkleTree>();
     const unreadable = new Set<number>();
     for (const key of disk.keys()) {

@@ -280,7 +280,7 @@ export class Run {
       hintsLeft: isOver ? hintsHeld(simulation) : [],
       unsettled: canSettle ? driver.workLeft(simulation) : [],
       rangesCut: canSettle ? rangesCut(simulation) : 0,
-      wrongTrees: hasTrees ? wrongTrees(simulation, hasTimeFor(treesMs, scenario)) : [],
+      wrongTrees: hasTrees ? wrongTrees(simulation, (id) => hasTimeFor(treesMs, scenario, id)) : [],
       formerMembers: canSettle && !wasClockSetBack(scenario)
         ? members.flatMap(formerMembersIn)
         : [],

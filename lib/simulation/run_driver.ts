@@ -33,7 +33,6 @@ import {
   isBusy,
   unrest,
   unsettled,
-  workUnderWay,
 } from "./unfinished.ts";
 import {
   Clients,
@@ -102,7 +101,7 @@ export class RunDriver implements Driver {
   private toRead: string[] = [];
   /** The round whose end is scheduled. */
   private roundEnding = 0;
-  private workAtRoundStart: readonly string[] = [];
+  private workAtRoundStart: readonly string[][] = [];
 
   constructor(private scenario: Scenario) {
     const { workload } = scenario;
@@ -369,7 +368,7 @@ export class RunDriver implements Driver {
 
   private startRound(world: World): void {
     this.rounds++;
-    this.workAtRoundStart = workUnderWay(world);
+    this.workAtRoundStart = world.machines.map(({ replica }) => replica?.workUnderWay ?? []);
     switchOffStranded(world);
     // Every disk that will ever return is back.
     acceptLoss(world);

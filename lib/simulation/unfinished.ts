@@ -2,12 +2,15 @@
 import type { Replica } from "../dynamo/replica.ts";
 import type { ClusterConfig } from "../dynamo/types/config.ts";
 import type { Life } from "../dynamo/types/life.ts";
+import { clocksMs } from "./faults/faults.ts";
 import type { Scenario } from "./scenario/scenario.ts";
 import { activeReplicasOf } from "./world/running.ts";
 import type { World } from "./world/world.ts";
 
 /** Comparing the lives of all pairs of nodes is skipped in larger clusters. */
 const COMPARED_NODES_MAX = 64;
+/** More than a round of reaping takes. */
+const ROUND_TIMEOUTS = 12;
 
 /** Whether a permanently removed machine is still a member. Then its ranges cannot move. */
 export function hasLostMember({ machines }: World): boolean {
@@ -35,37 +38,40 @@ export function unsettled(world: World): string[] {
   return world.orders.isIdle ? all : ["a membership change is not committed or refused", ...all];
 }
 
-/** Whether a period leaves enough of the time to heal in, also if wrong clocks prolong it. */
-export function hasTimeFor(periodMs: number, { faults, convergeWithinMs }: Scenario): boolean {
-  const clocksMs = faults.reduce(
-    (sum, fault) => "byMs" in fault && "node" in fault ? sum + Math.abs(fault.byMs) : sum,
-    0,
+/**
+ * Whether a period leaves enough of the time to heal in, also if wrong clocks prolong it. With `node`, it is
+ * a timer of that node, which is late only if its own clock is set back.
+ */
+export function hasTimeFor(periodMs: number, scenario: Scenario, node?: string): boolean {
+  const faults = scenario.faults.filter((each) =>
+    node === undefined ||
+    ("node" in each && each.node === node && !(each.kind === "clock-jump" && each.byMs > 0))
   );
-  return periodMs + clocksMs <= convergeWithinMs / 2;
-}
-
-export function workUnderWay({ machines }: World): string[] {
-  return activeReplicasOf(machines)
-    .flatMap(({ self, workUnderWay }) => workUnderWay.map((work) => `${self} still has ${work}`));
+  return periodMs + clocksMs(faults) <= scenario.convergeWithinMs / 2;
 }
 
 /**
  * What keeps members from rest. Gossip, comparisons and scrubs never end, so some work is always under
  * way. It counts only if it is the same as `earlier`, several timeouts ago.
  */
-export function unrest(world: World, scenario: Scenario, earlier: readonly string[]): string[] {
-  const { antiEntropyIntervalMs: treesMs, tombstoneGraceMs, timeoutMs } = scenario.config;
-  const members = activeReplicasOf(world.machines);
-  const unsure = members.filter(({ trees }) => treesMs > 0 && !trees.isSure)
-    .map(({ self }) => `${self} is not sure of its trees`);
-  const reaping = members.filter(({ isReaping }) => isReaping)
-    .map(({ self }) => `${self} still has a round of reaping`);
-  const stuck = new Set(workUnderWay(world)).intersection(new Set(earlier));
-  return [
-    ...hasTimeFor(treesMs, scenario) ? unsure : [],
-    ...hasTimeFor(tombstoneGraceMs, scenario) ? reaping : [],
-    ...hasTimeFor(timeoutMs, scenario) ? stuck : [],
-  ];
+export function unrest(world: World, scenario: Scenario, earlier: readonly string[][]): string[] {
+  const { antiEntropyIntervalMs: treesMs, reapIntervalMs, tombstoneGraceMs, timeoutMs } =
+    scenario.config;
+  const canReap = hasTimeFor(
+    tombstoneGraceMs + reapIntervalMs + ROUND_TIMEOUTS * timeoutMs,
+    scenario,
+  );
+  return activeReplicasOf(world.machines).flatMap(({ self, trees, isReaping, workUnderWay }) => {
+    const isUnsure = treesMs > 0 && !trees.isSure && hasTimeFor(treesMs, scenario, self);
+    const stuck = workUnderWay
+      .filter((work) =>
+        earlier[world.indexOf(self)]?.includes(work) && hasTimeFor(timeoutMs, scenario, self)
+      );
+    if (isReaping && canReap) stuck.push("a round of reaping");
+    return isUnsure
+      ? `${self} is not sure of its trees`
+      : stuck.map((work) => `${self} still has ${work}`);
+  });
 }
 
 /** Nodes whose current life is unknown to others; those could not recognise an older copy of its disk. */

@@ -1,7 +1,7 @@
 /**
  * The core's inner sizes, bounds and periods. They are no settings: a process always has these values.
  * But a simulated run has a few dozen keys, and would never reach a second page or a full table. So the
- * fuzzer turns them down, as FoundationDB does with its knobs. No guarantee may depend on their values.
+ * fuzzer turns them down, as FoundationDB does with its knobs. No value may put data at risk.
  */
 export const KNOBS = {
   /** Records in a page of a scan: for the trees, for tombstones and for orphaned replicas. */
@@ -40,7 +40,7 @@ export const KNOBS = {
   reapRoundsMax: 64,
   /** An era lasts so many request timeouts: only requests that are long over find it gone. */
   timeoutsPerEra: 2,
-  /** Keys that a member watches at once, for all who reap. */
+  /** Keys that a member watches at once, for all who reap. A round that is larger never ends. */
   watchedMax: 131_072,
   /** Keys are watched for so many request timeouts: several times as long as a round takes. */
   timeoutsWatched: 64,

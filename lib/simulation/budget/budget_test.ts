@@ -41,6 +41,20 @@ Deno.test("budget: peers that forget what gossip has told them excuse no backup"
     lives.note = (id, life, status) => note(id, { ...life, writes: 0 }, status);
   };
   assertCaught(scenarioOf([RESTORE, down("n1", 2_400, 3_000)]), "quorum-reads", forgetful);
+  // A peer that keeps running needs no disk to remember.
+  const full = { kind: "disk-full", atMs: 0, forMs: 2_400, node: "n3" };
+  assertCaught(scenarioOf([full, RESTORE, down("n1", 2_400, 3_000)]), "quorum-reads", forgetful);
+});
+
+Deno.test("budget: a node that does not ask its peers has no excuse", () => {
+  const scenario = scenarioOf([down("n2", 1_000), ...PEERS_RESTART], {
+    config: { gossipIntervalMs: 0 },
+  });
+  assertCaught(
+    scenario,
+    "quorum-reads",
+    ({ node }) => node.recovery.apply({ kind: "all-answered" }),
+  );
 });
 
 Deno.test("budget: peers that restart must have saved a start, and in time other changes", () => {
@@ -59,8 +73,9 @@ Deno.test("budget: a refill that stalls does not excuse the loss of the next dis
   const stalled = ({ node, parts }) => {
     if (node.self === "n1" && node.boot.incarnation === 1) parts.rangeReceiver.recover = () => {};
   };
-  const faults = [wiped("n1", 1_000), wiped("n2", 6_000), down("n1", 6_500)];
-  assertCaught(scenarioOf(faults, { readMs: 8_000 }), "no-lost-write", stalled);
+  const skew = { kind: "clock-skew", atMs: 0, forMs: 9_000, node: "n3", byMs: 1 };
+  const faults = [skew, wiped("n1", 1_000), wiped("n2", 6_000), down("n1", 6_500)];
+  assertCaught(scenarioOf(faults, { readMs: 8_000 }), "no-lost-write", stalled, /overdue/);
 });
 
 Deno.test("budget: beyond it, reads and writes are counted, and a doubt is still due", () => {
@@ -102,7 +117,8 @@ Deno.test("rest: a node that calls its trees unsure is checked like any other", 
     trees.onChange = () => {};
     Object.defineProperty(trees, "isSure", { value: false });
   };
-  assertCaught(scenarioOf([], { config: { antiEntropyIntervalMs: 300 } }), "true-trees", blind);
+  const jump = { kind: "clock-jump", atMs: 100, node: "n1", byMs: 300_000 };
+  assertCaught(scenarioOf([jump], { config: { antiEntropyIntervalMs: 300 } }), "true-trees", blind);
 });
 
 Deno.test("rest: a node that spins ends the run", () => {

@@ -8,7 +8,8 @@
  */
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import { KNOBS } from "../../dynamo/types/knobs.ts";
-import { endOf } from "../faults/faults.ts";
+import { parseDistribution } from "../../random/latency.ts";
+import { endOf, isMembershipFault } from "../faults/faults.ts";
 import { usOf } from "../faults/link_rules.ts";
 import type { Entry } from "../record/fault_log.ts";
 import type { Scenario } from "../scenario/scenario.ts";
@@ -38,11 +39,14 @@ export class News {
   readonly restores: readonly Entry[];
   /** From each order to remove a node until that node joins again. */
   readonly removals: readonly (Period & Entry)[];
+  /** The log without the rounds whose news a node could not save. */
   private readonly entries: readonly Entry[];
+  private readonly ailments: ReturnType<typeof ailmentsOf>;
   private readonly facts = new Map<Entry | string, Fact>();
   private readonly byKind: Map<Kind, Entry[]>;
 
-  constructor(log: readonly Entry[], private readonly scenario: Scenario) {
+  constructor(private readonly log: readonly Entry[], private readonly scenario: Scenario) {
+    this.ailments = ailmentsOf(scenario);
     this.entries = log.filter(({ kind, node, peer = node, at }) =>
       kind !== "round" || !(this.isAiling(node, at) || this.isAiling(peer, at))
     );
@@ -98,7 +102,7 @@ export class News {
       if (disk === undefined && knows(node, at)) return;
       if (knows(peer, at) && (rounds.get(node)?.push(at) ?? 0) >= ROUNDS) learn(node, at);
     };
-    const entries = this.entries.filter((entry) => !skips?.(entry));
+    const entries = (disk ? this.log : this.entries).filter((entry) => !skips?.(entry));
     const origins = sources.map(({ node, at }) => ({ kind: "source", node, at } as const));
     for (const entry of [...origins, ...entries].sort((a, b) => a.at - b.at)) {
       const { kind, node, at, peer = node, diskAt } = entry as Entry;
@@ -116,7 +120,8 @@ export class News {
           learn(node, at);
         }
       } else if (kind === "start") {
-        const isSaved = (rounds.get(node)?.at(-1) ?? 0) - last.from >= usOf(disk?.savedMs ?? 0);
+        const ranUntil = rounds.get(node)?.findLast((time) => !this.isAiling(node, time)) ?? 0;
+        const isSaved = ranUntil - last.from >= usOf(disk?.savedMs ?? 0);
         if (!isSaved && node !== (disk?.node ?? node)) last.to = Math.min(last.to, at);
         rounds.set(node, []);
       }
@@ -135,10 +140,16 @@ export class News {
     ready = (waited: number, _answered: number) => waited,
   ): Period[] {
     const { node } = swap;
+    const changed = this.scenario.faults.filter(isMembershipFault).map((fault) => fault.node);
+    const founders = this.scenario.nodes.map(({ id }) => id).filter((id) => !changed.includes(id));
     return this.lives(node, swap.at).map(({ from: at, to }) => {
       const patienceEnds = at + usOf(this.scenario.config.patienceMs);
       const waited = Math.min(patienceEnds, this.next("quiet", node, at));
-      const from = ready(waited, this.next("answer", node, at));
+      const asked = this.all("ask", node, at).filter((each) => each.at <= waited);
+      // Any disk of a founder knows the other founders. Not to ask them is no excuse.
+      const isIdle = founders.includes(node) &&
+        founders.some((id) => id !== node && !asked.some(({ peer }) => peer === id));
+      const from = isIdle ? Infinity : ready(waited, this.next("answer", node, at));
       return { from, to: Math.min(fact(node, from), to, this.next("swap", node, swap.at + 1)) };
     }).filter(({ from, to }) => from < to);
   }
@@ -165,7 +176,8 @@ export class News {
     const startedAt = this.all("start", node).findLast(({ at }) => at < copiedAt)?.at ?? 0;
     const life = this.spread([{ node, at: startedAt + 1 }], ({ kind }) => kind === "notice");
     const calls = this.all("round", node).filter(({ at }) =>
-      at < swappedAt && life(node, at) === at
+      at < swappedAt && life(node, at) === at &&
+      (at < this.next("start", node, 1) || !this.isAiling(node, at))
     );
     // After the swap, gossip is about the node's new life. So the node itself has to ask a witness.
     const skips = ({ kind, at, node: caller }: Entry): boolean =>
@@ -201,11 +213,19 @@ export class News {
 
   /** Whether a fault keeps the node from saving what it hears. A node passes on only what it has saved. */
   private isAiling(node: NodeId, at: number): boolean {
-    return this.scenario.faults.some((fault) =>
-      (fault.kind === "disk-full" || fault.kind === "disk-slow" ||
-        (fault.kind === "disk-failing" && fault.probability > 0.2)) &&
-      fault.node === node && usOf(fault.atMs) <= at &&
-      at <= usOf(endOf(fault)) + (fault.kind === "disk-slow" ? OPERATION_US_MAX : 0)
-    );
+    return this.ailments.some((each) => each.node === node && covers(each, at));
   }
+}
+
+function ailmentsOf({ config, disk, faults }: Scenario): (Period & { node: NodeId })[] {
+  return faults.flatMap((fault) => {
+    const storeMs = fault.kind === "disk-slow"
+      ? 5 * fault.factor * parseDistribution(disk.store).mean()
+      : 0;
+    const fails = fault.kind === "disk-full" ||
+      (fault.kind === "disk-failing" && fault.probability > 0.2);
+    if (!("node" in fault) || (!fails && storeMs < config.patienceMs)) return [];
+    const to = usOf(endOf(fault)) + Math.min(OPERATION_US_MAX, usOf(storeMs)) + 1;
+    return [{ node: fault.node, from: usOf(fault.atMs), to }];
+  });
 }

@@ -2,7 +2,7 @@
 import { positionOf } from "../../dynamo/ring/position.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import { parseDistribution, parseLegs } from "../../random/latency.ts";
-import { endOf } from "../faults/faults.ts";
+import { clocksMs, endOf } from "../faults/faults.ts";
 import { usOf } from "../faults/link_rules.ts";
 import type { Gap } from "../record/copy_log.ts";
 import type { Operation } from "../workload/history.ts";
@@ -74,25 +74,28 @@ export function gapsDuring(key: string, from: number, until: number, evidence: E
 }
 
 /**
- * Whether a new disk still lacked the key at that time, although it had had a long calm to copy it in: ten
+ * Whether a new or restored disk still lacked the key at that time, although it had had a long calm to copy it in: ten
  * times a timeout, a round of gossip, and a call for each key and each range.
  */
 export function isRefillOverdue(key: string, at: number, evidence: Evidence): boolean {
-  const { rings, writes, scenario: { config, capacity, disk, faults, network } } = evidence;
+  const { news, rings, writes, scenario: { config, capacity, disk, faults, network } } = evidence;
   const { R, S, other, remoteMs, far } = parseLegs(network.latency);
-  const steps = [
-    R,
-    S,
-    other,
-    far?.other ?? other,
-    ...[disk.load, disk.store].map(parseDistribution),
-  ];
-  const callMs = steps.reduce((sum, step) => sum + step.mean(), 2 * remoteMs);
+  const accesses = [disk.load, disk.store].map(parseDistribution);
+  const queueMs = capacity ? 1_000 * capacity.queueMax / capacity.stepsPerSecond : 0;
+  const callMs = [R, S, other, far?.other ?? other, ...accesses]
+    .reduce((sum, step) => sum + step.mean(), 2 * remoteMs + queueMs);
   const calls = writes.size + (rings[0]?.rangeCount ?? 0);
-  const calmMs = 10 * (config.timeoutMs + config.gossipIntervalMs + calls * callMs);
-  return capacity === undefined && faults.map(endOf).some((fromMs) =>
+  const calmMs = 10 * (config.timeoutMs + config.gossipIntervalMs + calls * callMs) +
+    clocksMs(faults);
+  const obstacles = faults.filter((fault) =>
+    !fault.kind.startsWith("clock") && fault.kind !== "duplicate" &&
+    !("legs" in fault && fault.legs?.join() === "W")
+  );
+  const unnoticed = news.restores.flatMap((swap) => news.unnoticed(swap));
+  return obstacles.map(endOf).some((fromMs) =>
     usOf(fromMs + calmMs) < at &&
-    faults.every((fault) => endOf(fault) <= fromMs || fault.atMs > fromMs + calmMs) &&
-    gapsDuring(key, usOf(fromMs) + 1, at - 1, evidence).some(({ how }) => how === "wiped")
+    obstacles.every((fault) => endOf(fault) <= fromMs || fault.atMs > fromMs + calmMs) &&
+    gapsDuring(key, usOf(fromMs) + 1, at - 1, evidence)
+      .some(({ how }) => how === "wiped" || (how === "restored" && unnoticed.length === 0))
   );
 }

@@ -5,7 +5,9 @@
 import type { DestroyedCopy } from "../record/copy_log.ts";
 import type { Operation } from "../workload/history.ts";
 import { Deleted } from "./causality.ts";
-import { type Checker, type Finding, isExact, labelOf, readable, writesIn } from "./checker.ts";
+import { isExact, labelOf, readable, writesIn } from "./checker.ts";
+import type { Checker, Evidence, Finding } from "./checker.ts";
+import { isRefillOverdue } from "./copies.ts";
 
 export const noLostWrite: Checker = {
   name: "no-lost-write",
@@ -26,7 +28,7 @@ export const noLostWrite: Checker = {
           if (held.has(put.id) || superseded.has(put.id) || deleted.has(put)) continue;
           const destroyed = record.copies.excused.get(put.id);
           const message = destroyed !== undefined
-            ? describeLoss(put, destroyed)
+            ? describeLoss(put, destroyed, evidence)
             : `${labelOf(put)} was acknowledged by ${put.acks.join(", ")}, but ` +
               `${holding.node} has neither it nor a write that supersedes it`;
           findings.push({ message, key, operations: [put.id, ...held], about: [put.id] });
@@ -44,8 +46,14 @@ const FATES: Readonly<Record<DestroyedCopy["how"], string>> = {
   disowned: "was removed",
 };
 
-function describeLoss(put: Operation, destroyed: readonly DestroyedCopy[]): string {
+function describeLoss(
+  put: Operation,
+  destroyed: readonly DestroyedCopy[],
+  evidence: Evidence,
+): string {
   const fates = destroyed
     .map(({ node, how, at }) => `${node} ${FATES[how]} at ${Math.round(at / 1_000)} ms`);
-  return `${labelOf(put)} is lost, which W=${put.options.w} allows: ${fates.join(", ")}`;
+  const isOverdue = destroyed.some(({ at }) => isRefillOverdue(put.key, at, evidence));
+  const why = isOverdue ? "as a refill was long overdue" : `which W=${put.options.w} allows`;
+  return `${labelOf(put)} is lost, ${why}: ${fates.join(", ")}`;
 }

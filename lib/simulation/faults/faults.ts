@@ -391,6 +391,12 @@ export function endOf(fault: Fault): number {
   return "downMs" in fault ? fault.atMs + fault.downMs : fault.atMs;
 }
 
+/** By how much these faults set clocks, in all. */
+export function clocksMs(faults: readonly Fault[]): number {
+  const shifts = faults.map((fault) => "byMs" in fault && "node" in fault ? fault.byMs : 0);
+  return shifts.reduce((sum, byMs) => sum + Math.abs(byMs), 0);
+}
+
 /** Whether these faults keep the node from answering at that time. */
 export function isStopped(faults: readonly Fault[], node: string, atMs: number): boolean {
   const past = faults.filter((each) => "node" in each && each.node === node && each.atMs <= atMs);

@@ -3,13 +3,15 @@ import type { Effect, Event } from "../../dynamo/types/events.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import { usOf } from "../faults/link_rules.ts";
 
+type Message = "ask" | "answer" | "round" | "notice";
+
 export interface Entry {
   /**
    * `swap`: the node got another disk. `removal`, `join`: `peer` was ordered to remove or admit it.
-   * `quiet`: it awaits no first answer any more. `answer`, `round`: `peer` answered its boot check, or its
-   * gossip, in time. `notice`: `peer` sent it news of the membership.
+   * `ask`: it sent `peer` a boot check. `quiet`: it awaits no first answer any more. `answer`, `round`:
+   * `peer` answered that check, or its gossip, in time. `notice`: `peer` sent it news of the membership.
    */
-  readonly kind: "start" | "swap" | "removal" | "join" | "quiet" | "answer" | "round" | "notice";
+  readonly kind: "start" | "swap" | "removal" | "join" | "quiet" | Message;
   readonly node: NodeId;
   readonly at: number;
   readonly peer?: NodeId;
@@ -34,6 +36,7 @@ export class FaultLog {
     if (method !== "boot.check" && method !== "gossip" && method !== "gossip.counts") return;
     const kind = method === "boot.check" ? "answer" : "round";
     const open = this.calls.get(node)?.filter(({ at }) => at >= now) ?? [];
+    if (kind === "answer") this.entries.push({ kind: "ask", node, peer, at: now });
     const diskAt = this.changedAt.get(node);
     this.calls.set(node, [...open, { kind, id, node, peer, diskAt, at: now + usOf(timeoutMs) }]);
   }

@@ -11,6 +11,7 @@ import { type ClusterConfig, clusterConfig, ConfigError } from "../../dynamo/typ
 import { KNOBS, type Knobs } from "../../dynamo/types/knobs.ts";
 import {
   CLOCK_OFFSET_MS_MAX,
+  clocksMs,
   DURATION_MS_MAX,
   type Fault,
   FAULTS_MAX,
@@ -169,9 +170,12 @@ function readCapacity(scenario: Fields): Capacity {
   return capacity;
 }
 
+/** With less, reaping would find no room for a round, or forget it before its end. */
+const KNOBS_MIN: Partial<Record<string, number>> = { watchedMax: 64, timeoutsWatched: 12 };
+
 function readKnobs(fields: Fields): Partial<Knobs> {
   const knobs = Object.entries(KNOBS).filter(([name]) => fields.has(name))
-    .map(([name, usual]) => [name, fields.integer(name, 1, 10 * usual)]);
+    .map(([name, usual]) => [name, fields.integer(name, KNOBS_MIN[name] ?? 1, 10 * usual)]);
   fields.refuseOthers();
   return Object.fromEntries(knobs);
 }
@@ -255,12 +259,7 @@ function readConfig(fields: Fields, nodes: number): ClusterConfig {
 /** The jumps and skews of a clock add up; together they must keep it above zero. */
 function requireClocksInBounds(scenario: Scenario): void {
   for (const { id } of [...scenario.nodes, ...scenario.spares]) {
-    let offsetMs = 0;
-    for (const fault of scenario.faults) {
-      if ((fault.kind === "clock-jump" || fault.kind === "clock-skew") && fault.node === id) {
-        offsetMs += Math.abs(fault.byMs);
-      }
-    }
+    const offsetMs = clocksMs(scenario.faults.filter((each) => "node" in each && each.node === id));
     if (offsetMs > CLOCK_OFFSET_MS_MAX) {
       throw new ScenarioError(
         "faults",

@@ -6,7 +6,6 @@ import { chance } from "./swarm_faults.ts";
 
 /** Any other knob, also a new one, is drawn from 1 to 3. */
 const VALUES: Partial<Record<string, readonly number[]>> = {
-  // With less, a round of reaping would never fit, or be forgotten before its end.
   watchedMax: [64],
   timeoutsWatched: [12, 20],
   timeoutsPerEra: [1],
