@@ -49,6 +49,7 @@ import { switchOffStranded } from "./world/membership_orders.ts";
 import type { ClientOutcome } from "./world/tasks.ts";
 import type { World } from "./world/world.ts";
 import type { Driver } from "./world/world.ts";
+import { copyFields } from "./world/copy_fields.ts";
 
 type Phase = "safety" | "healing" | "liveness" | "done";
 
@@ -116,23 +117,9 @@ export class RunDriver implements Driver {
 
   clone(): RunDriver {
     const copy = new RunDriver(this.scenario);
-    copy.phase = this.phase;
-    copy.history = this.history.clone();
+    copyFields<RunDriver>(this, copy, ["record", "pending", "onEnd"]);
     copy.record = this.record.clone(copy.history);
-    copy.convergedAt = this.convergedAt;
-    copy.rounds = this.rounds;
-    copy.healedAt = this.healedAt;
-    copy.divergent = this.divergent;
-    copy.holdingsAtHealing = [...this.holdingsAtHealing];
-    copy.settleUs = this.settleUs;
-    copy.clients = this.clients.clone();
-    for (const key of this.keys) copy.keys.add(key);
     for (const [id, pending] of this.pending.entries()) copy.pending.set(id, pending);
-    copy.putsToCome = this.putsToCome;
-    copy.scriptLeft = this.scriptLeft;
-    copy.toRead = [...this.toRead];
-    copy.roundEnding = this.roundEnding;
-    copy.workAtRoundStart = this.workAtRoundStart;
     return copy;
   }
 

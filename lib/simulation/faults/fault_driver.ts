@@ -20,6 +20,7 @@ import {
   type RestoreFault,
 } from "./faults.ts";
 import { ruleOf, usOf } from "./link_rules.ts";
+import { copyFields } from "../world/copy_fields.ts";
 
 /** How often a machine is looked at that is to be switched off when its node has left. */
 const LEFT_CHECK_MS = 20;
@@ -51,14 +52,8 @@ export class FaultDriver {
   constructor(private readonly random: SeededRandom, readonly tally = new FaultTally()) {}
 
   clone(): FaultDriver {
-    const copy = new FaultDriver(this.random, this.tally.clone());
+    const copy = copyFields<FaultDriver>(this, new FaultDriver(this.random), ["reached"]);
     Object.assign(copy.reached, this.reached);
-    for (const [act, fault] of this.faults) copy.faults.set(act, fault);
-    for (const [fault, backup] of this.backups) copy.backups.set(fault, backup);
-    for (const [node, disk] of this.removedDisks) copy.removedDisks.set(node, disk);
-    for (const [act, disk] of this.unmounted) copy.unmounted.set(act, disk);
-    for (const node of this.rejoined) copy.rejoined.add(node);
-    copy.closed = this.closed;
     return copy;
   }
 

@@ -1,5 +1,6 @@
 /** Counts the faults that took effect. One that met no message, process or record has tested nothing. */
 import type { FaultKind } from "./faults.ts";
+import { copyFields } from "../world/copy_fields.ts";
 
 export class FaultTally {
   /** The kinds of the faults that have begun, by their numbers less one. */
@@ -8,10 +9,7 @@ export class FaultTally {
   private felt = new Map<number, FaultKind>();
 
   clone(): FaultTally {
-    const copy = new FaultTally();
-    copy.kinds = [...this.kinds];
-    copy.felt = new Map(this.felt);
-    return copy;
+    return copyFields<FaultTally>(this, new FaultTally());
   }
 
   /** Returns the number of the fault. */

@@ -8,6 +8,7 @@ import { type Position, positionOf } from "../../dynamo/ring/position.ts";
 import type { Ring } from "../../dynamo/ring/ring.ts";
 import type { RangeRegister } from "../../dynamo/ring/ring_state.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
+import { copyFields } from "../world/copy_fields.ts";
 
 interface LoggedRegister extends RangeRegister {
   /** The node whose disk had it first, and the virtual µs. */
@@ -54,12 +55,8 @@ export class RegisterLog {
   private readonly saved = new Map<NodeId, readonly RangeRegister[]>();
 
   clone(): RegisterLog {
-    const copy = new RegisterLog();
-    copy.initialRing = this.initialRing;
-    copy.conflicts.push(...this.conflicts);
+    const copy = copyFields<RegisterLog>(this, new RegisterLog());
     for (const [epoch, registers] of this.byEpoch) copy.byEpoch.set(epoch, [...registers]);
-    copy.fences.push(...this.fences);
-    for (const [node, registers] of this.saved) copy.saved.set(node, registers);
     return copy;
   }
 

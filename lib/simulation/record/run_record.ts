@@ -24,6 +24,7 @@ import { FaultLog } from "./fault_log.ts";
 import type { History, Operation } from "../workload/history.ts";
 import type { Destroyed } from "../world/disk.ts";
 import type { Forwarding, Suspicion, Witness } from "../world/world.ts";
+import { copyFields } from "../world/copy_fields.ts";
 
 /** One dot with two different values. */
 interface DotClash {
@@ -109,34 +110,10 @@ export class RunRecord implements Witness {
 
   /** `history`: the history of the copy. */
   clone(history: History): RunRecord {
-    const copy = new RunRecord(history, this.nodes);
-    copy.copiesDestroyed = this.copiesDestroyed;
-    copy.clashes.push(...this.clashes);
-    copy.foreign.push(...this.foreign);
+    const copy = copyFields<RunRecord>(this, new RunRecord(history, this.nodes), ["history"]);
     copy.copies = deepClone(this.copies);
-    copy.copiesRemoved = this.copiesRemoved;
-    copy.restoredAt = this.restoredAt;
-    copy.verdicts.push(...this.verdicts);
-    for (const [id, dots] of this.appliedTwice) copy.appliedTwice.set(id, dots);
-    for (const [id, dot] of this.dotOf) copy.dotOf.set(id, dot);
-    for (const [key, at] of this.tombstones) copy.tombstones.set(key, at);
-    copy.commits = this.commits.slice();
-    copy.dots = this.dots.clone();
-    for (const [key, nodes] of this.holdings) copy.holdings.set(key, new Map(nodes));
-    copy.eraPeak = this.eraPeak;
-    copy.siblingsPeak = this.siblingsPeak;
-    copy.clockEntriesPeak = this.clockEntriesPeak;
-    copy.sentBeforeDurable.push(...this.sentBeforeDurable);
-    copy.acknowledgedBehindFence.push(...this.acknowledgedBehindFence);
-    copy.setAsideInVain.push(...this.setAsideInVain);
-    copy.suspicions.push(...this.suspicions);
-    for (const forwarding of this.forwardings) copy.forwardings.push(forwarding);
-    copy.registers = this.registers.clone();
-    copy.faults = this.faults.clone();
-    for (const name of this.removedData) copy.removedData.add(name);
     copy.doubts = deepClone(this.doubts);
-    copy.messagesChecked = this.messagesChecked;
-    for (const node of this.expelled) copy.expelled.add(node);
+    for (const [key, nodes] of this.holdings) copy.holdings.set(key, new Map(nodes));
     return copy;
   }
 

@@ -11,6 +11,7 @@
 import type { RequestOptions } from "../../dynamo/types/client_messages.ts";
 import { VALUE_BYTES_MAX } from "../../dynamo/types/config.ts";
 import type { Act, CartRule } from "./workload_plan.ts";
+import { copyFields } from "../world/copy_fields.ts";
 
 export type OperationOutcome = "pending" | "ok" | "failed" | "indeterminate";
 
@@ -106,11 +107,7 @@ export class History {
   constructor(private readonly valueBytes: number) {}
 
   clone(): History {
-    const copy = new History(this.valueBytes);
-    for (const operation of this.operations) copy.operations.push(operation);
-    for (const [value, id] of this.writers) copy.writers.set(value, id);
-    copy.firstAttempts = this.firstAttempts;
-    return copy;
+    return copyFields<History>(this, new History(this.valueBytes), ["listener"]);
   }
 
   get size(): number {

@@ -11,6 +11,7 @@ import { Dice } from "./dice.ts";
 import type { OrderedQueue } from "./ordered_queue.ts";
 import type { Delivery, Task } from "./tasks.ts";
 import type { World } from "./world.ts";
+import { copyFields } from "./copy_fields.ts";
 
 interface Before {
   /** The event that would be next. */
@@ -61,12 +62,7 @@ export class EventOrder {
   }
 
   clone(): EventOrder {
-    const copy = new EventOrder(this.deviations, this.nameWake, this.dice);
-    for (const [name, count] of this.counts) copy.counts.set(name, count);
-    copy.toCome.splice(0, copy.toCome.length, ...this.toCome);
-    copy.late.push(...this.late);
-    copy.missed.push(...this.missed);
-    return copy;
+    return copyFields<EventOrder>(this, new EventOrder(this.deviations, this.nameWake, this.dice));
   }
 
   /** The events that deviations name and that have not come. */

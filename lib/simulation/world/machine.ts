@@ -15,6 +15,7 @@ import type { MessageLeg } from "../../random/latency.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import type { DiskWatcher, SimulatedDisk } from "./disk.ts";
 import { CALL_IDS_FROM, CountedRandom, type Dice } from "./dice.ts";
+import { copyFields } from "./copy_fields.ts";
 
 /** Where the answer to a request goes. */
 export type Route =
@@ -146,31 +147,10 @@ export class Machine {
   }
 
   clone(): Machine {
-    const copy = new Machine(
-      this.index,
-      this.id,
-      this.zone,
-      this.disk.clone(),
-      this.networkRandom.clone(),
-      this.replicaRandom,
-      this.dice,
-    );
+    const { index, id, zone, disk, networkRandom, replicaRandom, dice } = this;
+    const copy = new Machine(index, id, zone, disk, networkRandom, replicaRandom, dice);
+    copyFields<Machine>(this, copy, ["inbound", "dice"]);
     copy.replica = this.replica === null ? null : cloneReplica(this.replica);
-    copy.boot = this.boot;
-    copy.listeningBoot = this.listeningBoot;
-    copy.wipes = this.wipes;
-    for (const id of this.handoffs) copy.handoffs.add(id);
-    copy.handoffsPeak = this.handoffsPeak;
-    copy.isGone = this.isGone;
-    copy.pauses = this.pauses;
-    copy.backlog = [...this.backlog];
-    copy.stepUs = this.stepUs;
-    copy.freeAt = this.freeAt;
-    copy.clockOffsetUs = this.clockOffsetUs;
-    copy.timerId = this.timerId;
-    copy.timerDue = this.timerDue;
-    copy.timerScheduled = this.timerScheduled;
-    copy.isTimerQueued = this.isTimerQueued;
     for (const [id, route] of this.inbound.entries()) copy.inbound.set(id, route);
     return copy;
   }

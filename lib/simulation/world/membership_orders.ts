@@ -14,6 +14,7 @@ import type { SimulatedDisk } from "./disk.ts";
 import type { Machine } from "./machine.ts";
 import { runningOf } from "./running.ts";
 import type { Requested, World } from "./world.ts";
+import { copyFields } from "./copy_fields.ts";
 
 /** The time between two attempts, and the most attempts for one change. */
 const RETRY_MS = 100;
@@ -39,12 +40,7 @@ export class MembershipOrders {
   constructor(private readonly random: SeededRandom) {}
 
   clone(): MembershipOrders {
-    const copy = new MembershipOrders(this.random.clone());
-    for (const [id, order] of this.open) copy.open.set(id, order);
-    for (const [node, order] of this.removals) copy.removals.set(node, order);
-    copy.orders = this.orders;
-    copy.attempts = this.attempts;
-    return copy;
+    return copyFields<MembershipOrders>(this, new MembershipOrders(this.random));
   }
 
   /** Whether all changes are decided. */

@@ -7,6 +7,7 @@
  * same state. `explore/` searches such runs, and `event_order.ts` repeats one.
  */
 import { isMoving, type Task } from "./tasks.ts";
+import { copyFields } from "./copy_fields.ts";
 
 interface Planned {
   readonly at: number;
@@ -111,14 +112,7 @@ export class OrderedQueue {
   }
 
   clone(): OrderedQueue {
-    const copy = new OrderedQueue();
-    copy.moment = this.moment;
-    copy.lastAt = this.lastAt;
-    copy.moving = [...this.moving];
-    copy.planned = [...this.planned];
-    copy.timers = [...this.timers];
-    copy.late = [...this.late];
-    return copy;
+    return copyFields<OrderedQueue>(this, new OrderedQueue());
   }
 
   // Other orders ----------------------------------------------------------------------------------
