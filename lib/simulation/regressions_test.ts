@@ -134,6 +134,8 @@ const MENDED = {
     "an owner whose leave was not heard of has taken nobody's place",
   damaged_beside_an_unheard_owner:
     "a damaged record need not be asked of an owner that nobody has heard of",
+  register_before_its_removal:
+    "a survivor makes up for a removed owner, also if it first hears that the range has lost one",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */

@@ -12,7 +12,7 @@ import type { Position } from "../ring/position.ts";
 import type { Ring } from "../ring/ring.ts";
 import type { MissingDisk } from "../types/doubt.ts";
 import type { NodeId } from "../types/ids.ts";
-import { removedDisks } from "./lives.ts";
+import { lifeOfDirectory, removedDisks } from "./lives.ts";
 
 /** The gravest first. */
 const REASONS = ["refill", "new-owner", "removal", "loss"] as const;
@@ -205,10 +205,15 @@ export class Holdings {
   ): void {
     const { membership, self } = this;
     const isFilling = stage !== "done";
+    // The register may arrive before the removal. An owner that goes, and is not leaving, was removed.
+    const diskOf = (id: NodeId): MissingDisk[] =>
+      membership.memberStatus(id) === "member"
+        ? [{ id, ...lifeOfDirectory(membership.entry(id)?.member.dataId) }]
+        : removedDisks(membership, [id]);
     const removedFrom = ({ had, copy }: Part): MissingDisk[] => [
       ...copy?.removed ?? [],
       ...had.includes(self) && had.length > owners.length
-        ? removedDisks(membership, had.filter((id) => !owners.includes(id)))
+        ? had.filter((id) => !owners.includes(id)).flatMap(diskOf)
         : [],
     ];
     const needs: Record<Copy["reason"], (part: Part) => boolean> = {
