@@ -15,9 +15,16 @@ export interface Entry {
   readonly node: NodeId;
   readonly at: number;
   readonly peer?: NodeId;
-  /** For a swap to an earlier disk, when that was copied. For a call, when the caller's disk had last changed. */
+  /** For a swap to an earlier disk, when that was copied. For a call, the caller's last start or store. */
   readonly diskAt?: number | undefined;
 }
+
+const KINDS: Partial<Record<string, Message>> = {
+  "boot.check": "answer",
+  "gossip": "round",
+  "gossip.counts": "round",
+  "membership": "notice",
+};
 
 export class FaultLog {
   constructor(
@@ -33,8 +40,8 @@ export class FaultLog {
 
   onCall(node: NodeId, call: Effect & { kind: "call" }, now: number): void {
     const { id, to: peer, request: { method }, timeoutMs } = call;
-    if (method !== "boot.check" && method !== "gossip" && method !== "gossip.counts") return;
-    const kind = method === "boot.check" ? "answer" : "round";
+    const kind = KINDS[method];
+    if (kind === undefined) return;
     const open = this.calls.get(node)?.filter(({ at }) => at >= now) ?? [];
     if (kind === "answer") this.entries.push({ kind: "ask", node, peer, at: now });
     const diskAt = this.changedAt.get(node);
@@ -47,10 +54,14 @@ export class FaultLog {
       this.changedAt.set(node, at);
       this.entries.push({ kind: "start", node, at });
     } else if (event.kind === "peer" && event.request.method === "membership") {
-      this.entries.push({ kind: "notice", node, peer: event.from, at });
+      // A notice that was held up has only old news.
+      const sent = this.calls.get(event.from)?.findLast(({ kind, peer }) =>
+        kind === "notice" && peer === node
+      );
+      if (sent && at <= sent.at) this.entries.push({ kind: "notice", node, peer: event.from, at });
     } else if (event.kind === "reply" || event.kind === "call-failed") {
       const call = this.calls.get(node)?.find(({ id }) => id === event.id);
-      if (call === undefined) return;
+      if (call === undefined || call.kind === "notice") return;
       const open = this.calls.get(node)?.filter((each) => each !== call) ?? [];
       this.calls.set(node, open);
       const isAnswered = event.kind === "reply" && event.reply.status !== "error" && at <= call.at;

@@ -260,7 +260,6 @@ export class RunRecord implements Witness {
     const { state: { era = 0 } } = document;
     this.eraPeak = Math.max(this.eraPeak, era);
     this.doubts.onSaved(node, document, at);
-    this.faults.changedAt.set(node, at);
   }
 
   diskReplaced(node: NodeId, diskAt: number | undefined, at: number): void {
