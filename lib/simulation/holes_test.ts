@@ -47,6 +47,7 @@ const UNNOTICED = ["backup-unnoticed in quorum-reads", "backup-unnoticed in hone
 const STALE = ["quorum-reads fails", "honest-absence fails"];
 
 const MET = {
+  register_before_its_leave: ["left-unreplaced in kept-copies"],
   backup_remembers_a_disk_that_has_left: ["backup-unnoticed in honest-health"],
   fence_lost_after_all_have_answered: ["fence-lost in fences-hold", "fence-lost in kept-copies"],
   restored_while_nobody_remembers: UNNOTICED,

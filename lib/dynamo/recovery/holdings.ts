@@ -205,13 +205,17 @@ export class Holdings {
   ): void {
     const { membership, self } = this;
     const isFilling = stage !== "done";
-    // The register may arrive before the removal. An owner that goes, and is not leaving, was removed.
+    // The register may arrive before the removal. So an owner that goes counts as removed, until its
+    // leave is heard of.
     const diskOf = (id: NodeId): MissingDisk[] =>
       membership.memberStatus(id) === "member"
         ? [{ id, ...lifeOfDirectory(membership.entry(id)?.member.dataId) }]
         : removedDisks(membership, [id]);
+    const hasLeftWith = ({ id, dataId }: MissingDisk): boolean =>
+      ["leaving", "left"].includes(membership.memberStatus(id) ?? "") &&
+      membership.entry(id)?.member.dataId === dataId;
     const removedFrom = ({ had, copy }: Part): MissingDisk[] => [
-      ...copy?.removed ?? [],
+      ...copy?.removed.filter((disk) => !hasLeftWith(disk)) ?? [],
       ...had.includes(self) && had.length > owners.length
         ? had.filter((id) => !owners.includes(id)).flatMap(diskOf)
         : [],
