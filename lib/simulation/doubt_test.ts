@@ -138,7 +138,7 @@ for (const nodes of [3, 4, 5]) {
     const story = afterLag(faults, { nodes, config: { antiEntropyIntervalMs: 0 } });
     for (const ms of [4_900, 6_900, 8_900, 12_000]) assert.ok(story.isHealthy(ms), `${ms}`);
     assert.equal(story.end().excused, 0);
-    assert.equal(story.run.driver.record.doubts.raised.size, 0);
+    assert.equal(story.run.driver.record.doubts.size, 0);
   });
 }
 

@@ -140,11 +140,14 @@ export class News {
     ready = (waited: number, _answered: number) => waited,
   ): Period[] {
     const { node } = swap;
-    const changed = this.scenario.faults.filter(isMembershipFault).map((fault) => fault.node);
-    const founders = this.scenario.nodes.map(({ id }) => id).filter((id) => !changed.includes(id));
+    const { faults, nodes } = this.scenario;
     return this.lives(node, swap.at).map(({ from: at, to }) => {
       const patienceEnds = at + usOf(this.scenario.config.patienceMs);
       const waited = Math.min(patienceEnds, this.next("quiet", node, at));
+      const changes = faults.filter(isMembershipFault).filter(({ atMs }) => usOf(atMs) <= waited);
+      const founders = nodes.map(({ id }) => id).filter((id) =>
+        changes.every((each) => each.node !== id)
+      );
       const asked = this.all("ask", node, at).filter((each) => each.at <= waited);
       // Any disk of a founder knows the other founders. Not to ask them is no excuse.
       const isIdle = founders.includes(node) &&

@@ -2,7 +2,7 @@
 import { positionOf } from "../../dynamo/ring/position.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import { parseDistribution, parseLegs } from "../../random/latency.ts";
-import { clocksMs, endOf } from "../faults/faults.ts";
+import { clocksMs, endOf, type Fault } from "../faults/faults.ts";
 import { usOf } from "../faults/link_rules.ts";
 import type { Gap } from "../record/copy_log.ts";
 import type { Operation } from "../workload/history.ts";
@@ -59,9 +59,8 @@ export function gapsDuring(key: string, from: number, until: number, evidence: E
     const { touchedAt = Infinity, write } = gap;
     // Until a damaged record is replaced, it is read from the cache or not at all.
     if ((gap.how === "damaged" ? touchedAt : gap.from) >= from || gap.to <= until) return false;
-    if (touchedAt <= until && mayBeDeleted(evidence.history.get(write), until, evidence)) {
-      return false;
-    }
+    const hasRecord = touchedAt <= until || gap.how === "restored";
+    if (hasRecord && mayBeDeleted(evidence.history.get(write), until, evidence)) return false;
     // A damaged record is replaced from the owners that its node has heard of.
     const moves = evidence.record.registers.changesAfter(positionOf(key), 0);
     const move = gap.how === "damaged" && moves.findLast(({ at }) => at <= gap.from);
@@ -74,23 +73,22 @@ export function gapsDuring(key: string, from: number, until: number, evidence: E
 }
 
 /**
- * Whether a new or restored disk still lacked the key at that time, although it had had a long calm to copy it in: ten
- * times a timeout, a round of gossip, and a call for each key and each range.
+ * Whether a new or restored disk still lacked the key at that time, although it had had a long calm to
+ * copy it in: ten times a timeout, a round of gossip, and a call for each key and each range.
  */
 export function isRefillOverdue(key: string, at: number, evidence: Evidence): boolean {
   const { news, rings, writes, scenario: { config, capacity, disk, faults, network } } = evidence;
   const { R, S, other, remoteMs, far } = parseLegs(network.latency);
-  const accesses = [disk.load, disk.store].map(parseDistribution);
+  const diskMs = parseDistribution(disk.load).mean() + parseDistribution(disk.store).mean();
   const queueMs = capacity ? 1_000 * capacity.queueMax / capacity.stepsPerSecond : 0;
-  const callMs = [R, S, other, far?.other ?? other, ...accesses]
-    .reduce((sum, step) => sum + step.mean(), 2 * remoteMs + queueMs);
+  const trifles = faults.filter((fault) => delayMsOf(fault, diskMs) < config.patienceMs / 4);
+  const obstacles = faults.filter((fault) => !trifles.includes(fault));
+  const callMs = [R, S, other, far?.other ?? other].map((leg) => leg.mean())
+    .concat(trifles.map((fault) => delayMsOf(fault, diskMs)))
+    .reduce((sum, ms) => sum + ms, diskMs + 2 * remoteMs + queueMs);
   const calls = writes.size + (rings[0]?.rangeCount ?? 0);
   const calmMs = 10 * (config.timeoutMs + config.gossipIntervalMs + calls * callMs) +
-    clocksMs(faults);
-  const obstacles = faults.filter((fault) =>
-    !fault.kind.startsWith("clock") && fault.kind !== "duplicate" &&
-    !("legs" in fault && fault.legs?.join() === "W")
-  );
+    clocksMs(faults.filter((each) => "node" in each && news.next("swap", each.node, 0) < at));
   const unnoticed = news.restores.flatMap((swap) => news.unnoticed(swap));
   return obstacles.map(endOf).some((fromMs) =>
     usOf(fromMs + calmMs) < at &&
@@ -98,4 +96,13 @@ export function isRefillOverdue(key: string, at: number, evidence: Evidence): bo
     gapsDuring(key, usOf(fromMs) + 1, at - 1, evidence)
       .some(({ how }) => how === "wiped" || (how === "restored" && unnoticed.length === 0))
   );
+}
+
+/** By how much the fault slows a call of a refill down; infinite if it can stop the call. */
+function delayMsOf(fault: Fault, diskMs: number): number {
+  if (fault.kind.startsWith("clock") || fault.kind === "duplicate") return 0;
+  if ("legs" in fault && fault.legs?.join() === "W") return 0;
+  if (fault.kind === "delay") return 2 * parseDistribution(fault.latency).mean();
+  if (fault.kind === "reorder") return 2 * fault.byMs;
+  return fault.kind === "disk-slow" ? fault.factor * diskMs : Infinity;
 }

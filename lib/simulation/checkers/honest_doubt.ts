@@ -3,7 +3,6 @@
  * once. And no doubt arises if each disk went missing only after "Healthy". In between, either is right.
  */
 import { positionOf } from "../../dynamo/ring/position.ts";
-import type { NodeId } from "../../dynamo/types/ids.ts";
 import { covers } from "../budget/news.ts";
 import type { Verdict } from "../cluster_view.ts";
 import type { Shortage } from "../record/copy_log.ts";
@@ -12,7 +11,8 @@ import { mayBeDeleted, steadyOwners, wasRemoved } from "./copies.ts";
 
 /** The times in which a doubt is due, whatever the nodes say. */
 export function dueDoubts(evidence: Evidence): Shortage[] {
-  const { history, record: { copies, doubts, registers }, scenario: { config } } = evidence;
+  const { history, news, record: { acceptances, copies, registers }, scenario: { config } } =
+    evidence;
   const w = Math.max(2, config.w);
   return copies.shortages.flatMap((shortage) => {
     const { key, write, nodes, since, from, isLast } = shortage;
@@ -23,14 +23,12 @@ export function dueDoubts(evidence: Evidence): Shortage[] {
     if (nodes.length < w || (isLast && (mayBeDeleted(put, from, evidence) || !wasOnOwners))) {
       return [];
     }
-    const last = nodes.at(-1) as NodeId;
-    if (!isLast && nodes.some((id) => doubts.hasListed(id, last, since, from))) return [];
+    // The last disk's records may be on their way to a node that has listed them.
+    const listings = isLast ? [] : nodes.flatMap((id) => news.all("listing", id, since));
+    if (listings.some(({ peer, at }) => peer === nodes.at(-1) && at <= from)) return [];
     // Any earlier disk may be the missing one. If the write is gone, it has to bring the write.
-    const returns = isLast ? [] : evidence.news.restores.map(({ at }) => at);
-    const to = Math.min(
-      shortage.to,
-      ...[...doubts.acceptances, ...returns].filter((at) => at >= since),
-    );
+    const returns = isLast ? [] : news.restores.map(({ at }) => at);
+    const to = Math.min(shortage.to, ...[...acceptances, ...returns].filter((at) => at >= since));
     return to > from ? [{ ...shortage, to }] : [];
   });
 }
@@ -65,28 +63,27 @@ export function hasSteadyOwners(
 }
 
 export function falseDoubts(evidence: Evidence): Finding[] {
-  const { news, record: { doubts, verdicts } } = evidence;
-  if (doubts.raised.size === 0) return [];
+  const { news, record: { doubts, swaps, verdicts } } = evidence;
+  if (doubts.size === 0) return [];
   // Nobody can wait for a disk whose loss no node knows of.
   const unknown = news.restores.flatMap((swap) => news.unnoticed(swap));
   const healthyAt = verdicts.filter(({ isHealthy }) => isHealthy).map(({ at }) => at)
     .filter((at) => !unknown.some((period) => covers(period, at)));
   const expelled = evidence.scenario.faults
     .flatMap((fault) => "alive" in fault && fault.alive === true ? [fault.node] : []);
-  const hasty = doubts.swaps.find((swap, i) =>
-    doubts.swaps.slice(0, i).some((earlier) =>
+  const hasty = swaps.find((swap, i) =>
+    swaps.slice(0, i).some((earlier) =>
       earlier.node !== swap.node && !healthyAt.some((at) => at > earlier.at && at < swap.at)
     )
   );
-  return [...doubts.raised.values()].filter(({ at }) => at < (hasty?.at ?? Infinity))
+  return [...doubts.values()].filter(({ at }) => at < (hasty?.at ?? Infinity))
     // A node that is removed while it runs counts from a commit that the log hears of only later.
-    .filter(({ disks }) => !disks.some(({ id }) => expelled.includes(id)))
+    .filter(({ missing }) => !missing.some((id) => expelled.includes(id)))
     // A removed founder that starts on an empty disk looks like one more replacement.
-    .filter(({ disks, node, at }) =>
-      news.isDated(node, at) || !disks.some(({ id }) => wasRemoved(id, evidence))
+    .filter(({ missing, node, at }) =>
+      news.isDated(node, at) || !missing.some((id) => wasRemoved(id, evidence))
     )
-    .map(({ disks, at }) => {
-      const nodes = disks.map(({ id }) => id);
+    .map(({ missing: nodes, at }) => {
       const message = `at ${at} µs a range was in doubt for the disks of ${nodes.join(", ")}, ` +
         'although no disk had gone missing between the loss of another and "Healthy"';
       return { message, nodes, at, rule: "false-doubt" };

@@ -104,15 +104,12 @@ export function runCheckers(
     // These two count the owners that are wrong.
     const found = [noLostWrite, exactSiblings].includes(checker) ? unexcused : onceEach(unexcused);
     byCause.delete(undefined);
-    const excused = [...byCause.values()].flat();
-    const ids = [
-      ...new Set(excused.flatMap((each) => each.about?.[0] ?? each.operations?.[0] ?? [])),
-    ];
+    const ids = [...byCause.values()].flat()
+      .flatMap((each) => each.about?.[0] ?? each.operations?.[0] ?? []);
     const lost = checker === noLostWrite ? onceEach(byCause.get("copies-lost") ?? []) : [];
     byCause.delete("copies-lost");
-    const holes = [...byCause].map((
-      [hole, [first]],
-    ) => ({ hole, checker: name, message: first?.message } as HoleMet));
+    const holes = [...byCause]
+      .map(([hole, [first]]) => ({ hole, checker: name, message: first?.message } as HoleMet));
     const shown = (some: readonly Finding[]): Violation[] =>
       some.slice(0, VIOLATIONS_SHOWN_MAX).map(({ message, key, operations }) => ({
         checker: name,
@@ -129,7 +126,7 @@ export function runCheckers(
       violations: shown(found),
       excused: lost.length,
       excuses: shown(lost),
-      ...(ids.length === 0 ? {} : { excusedOperations: ids }),
+      ...(ids.length === 0 ? {} : { excusedOperations: [...new Set(ids)] }),
       ...(holes.length === 0 ? {} : { holes }),
       ...(note === undefined ? {} : { note }),
     };

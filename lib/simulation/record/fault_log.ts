@@ -2,14 +2,16 @@
 import type { Effect, Event } from "../../dynamo/types/events.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import { usOf } from "../faults/link_rules.ts";
+import { copyFields } from "../world/copy_fields.ts";
 
-type Message = "ask" | "answer" | "round" | "notice";
+type Message = "ask" | "answer" | "round" | "notice" | "listing";
 
 export interface Entry {
   /**
    * `swap`: the node got another disk. `removal`, `join`: `peer` was ordered to remove or admit it.
    * `ask`: it sent `peer` a boot check. `quiet`: it awaits no first answer any more. `answer`, `round`:
    * `peer` answered that check, or its gossip, in time. `notice`: `peer` sent it news of the membership.
+   * `listing`: it asked `peer` for the keys of a range.
    */
   readonly kind: "start" | "swap" | "removal" | "join" | "quiet" | Message;
   readonly node: NodeId;
@@ -27,19 +29,20 @@ const KINDS: Partial<Record<string, Message>> = {
 };
 
 export class FaultLog {
-  constructor(
-    readonly entries: Entry[] = [],
-    readonly changedAt = new Map<NodeId, number>(),
-    /** Each node's open calls. The time of these entries is that of the timeout. */
-    private readonly calls = new Map<NodeId, readonly (Entry & { id: number })[]>(),
-  ) {}
+  readonly entries: Entry[] = [];
+  /** When each disk last took a record, and when it last did so without reporting a failure. */
+  readonly committedAt = new Map<NodeId, number>();
+  private readonly changedAt = new Map<NodeId, number>();
+  /** Each node's open calls. The time of these entries is that of the timeout. */
+  private readonly calls = new Map<NodeId, readonly (Entry & { id: number })[]>();
 
   clone(): FaultLog {
-    return new FaultLog([...this.entries], new Map(this.changedAt), new Map(this.calls));
+    return copyFields<FaultLog>(this, new FaultLog());
   }
 
   onCall(node: NodeId, call: Effect & { kind: "call" }, now: number): void {
     const { id, to: peer, request: { method }, timeoutMs } = call;
+    if (method === "range.keys") this.entries.push({ kind: "listing", node, peer, at: now });
     const kind = KINDS[method];
     if (kind === undefined) return;
     const open = this.calls.get(node)?.filter(({ at }) => at >= now) ?? [];
@@ -53,6 +56,8 @@ export class FaultLog {
       this.calls.delete(node);
       this.changedAt.set(node, at);
       this.entries.push({ kind: "start", node, at });
+    } else if (event.kind === "stored" && this.committedAt.get(node) === at) {
+      this.changedAt.set(node, at);
     } else if (event.kind === "peer" && event.request.method === "membership") {
       // A notice that was held up has only old news.
       const sent = this.calls.get(event.from)?.findLast(({ kind, peer }) =>

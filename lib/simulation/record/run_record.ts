@@ -7,7 +7,6 @@
 import type { MembershipDocument } from "../../dynamo/membership/membership_state.ts";
 import { positionOf } from "../../dynamo/ring/position.ts";
 import type { Ring } from "../../dynamo/ring/ring.ts";
-import type { Effect, Event } from "../../dynamo/types/events.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import type { StoredRecord } from "../../dynamo/types/records.ts";
 import { deepClone } from "../../dynamo/util/clone.ts";
@@ -15,7 +14,6 @@ import type { Dot } from "../../dynamo/versions/clock.ts";
 import { sameDot, type Siblings, type Version } from "../../dynamo/versions/versions.ts";
 import type { Verdict } from "../cluster_view.ts";
 import { type CopyChange, CopyLog } from "./copy_log.ts";
-import { DoubtLog } from "./doubt_log.ts";
 import { DotMap } from "./dot_map.ts";
 import type { Descent, Holding } from "./holding.ts";
 import { effectsOf, hasLostPast, haveSameDots, meaningOf, textOf, versionsOf } from "./holding.ts";
@@ -92,7 +90,11 @@ export class RunRecord implements Witness {
   faults = new FaultLog();
   /** The data directories that nodes were removed with, as `node/dataId`. */
   readonly removedData = new Set<string>();
-  doubts = new DoubtLog();
+  /** Each doubt by its id: the first node that saved it, and the nodes whose disks it names. */
+  readonly doubts = new Map<string, { node: NodeId; at: number; missing: NodeId[] }>();
+  readonly acceptances: number[] = [];
+  /** A node has got another disk, or was removed with its own. */
+  readonly swaps: { node: NodeId; at: number }[] = [];
   /** The number of messages that were checked for such state. */
   messagesChecked = 0;
   /** When an earlier disk was last put in place. Its records count as committed at that time. */
@@ -112,7 +114,6 @@ export class RunRecord implements Witness {
   clone(history: History): RunRecord {
     const copy = copyFields<RunRecord>(this, new RunRecord(history, this.nodes), ["history"]);
     copy.copies = deepClone(this.copies);
-    copy.doubts = deepClone(this.doubts);
     for (const [key, nodes] of this.holdings) copy.holdings.set(key, new Map(nodes));
     return copy;
   }
@@ -135,7 +136,7 @@ export class RunRecord implements Witness {
   }
 
   committed(node: number, key: string, { siblings }: StoredRecord, at: number): void {
-    this.faults.changedAt.set(this.idOf(node), at);
+    this.faults.committedAt.set(this.idOf(node), at);
     this.siblingsPeak = Math.max(this.siblingsPeak, siblings.length);
     const known = this.knownOf(key, siblings);
     const descent = this.descentOf(node, key, siblings, known);
@@ -171,7 +172,7 @@ export class RunRecord implements Witness {
 
   disowned(node: number, at: number): void {
     this.expelled.add(node);
-    this.doubts.swaps.push({ node: this.idOf(node), at });
+    this.swaps.push({ node: this.idOf(node), at });
     for (const [key, nodes] of this.holdings) {
       if (nodes.has(node)) this.destroyed(node, key, "disowned", at);
     }
@@ -207,18 +208,9 @@ export class RunRecord implements Witness {
     }
   }
 
-  called(node: NodeId, call: Effect & { kind: "call" }, at: number): void {
-    if (call.request.method === "range.keys") this.doubts.onListing(node, call.to, at);
-    this.faults.onCall(node, call, at);
-  }
-
-  delivered(node: NodeId, event: Event, at: number): void {
-    this.faults.onDelivered(node, event, at);
-  }
-
   lossAccepted(at: number): void {
     this.copies.endLosses(at);
-    this.doubts.acceptances.push(at);
+    this.acceptances.push(at);
   }
 
   private idOf(node: number): NodeId {
@@ -257,9 +249,17 @@ export class RunRecord implements Witness {
 
   saved(node: NodeId, document: MembershipDocument, at: number): void {
     this.registers.note(node, document, at);
-    const { state: { era = 0 } } = document;
+    const { doubts, state: { era = 0 } } = document;
     this.eraPeak = Math.max(this.eraPeak, era);
-    this.doubts.onSaved(node, document, at);
+    for (const { id, disks } of doubts?.open ?? []) {
+      if (!this.doubts.has(id)) {
+        this.doubts.set(id, {
+          node,
+          at,
+          missing: disks.map((disk) => disk.id),
+        });
+      }
+    }
   }
 
   diskReplaced(node: NodeId, diskAt: number | undefined, at: number): void {
@@ -267,7 +267,7 @@ export class RunRecord implements Witness {
       this.restoredAt = at;
       this.copies.onDiskReturned(node, at);
     }
-    this.doubts.swaps.push({ node, at });
+    this.swaps.push({ node, at });
     this.faults.entries.push({ kind: "swap", node, at, diskAt });
   }
 
@@ -275,7 +275,7 @@ export class RunRecord implements Witness {
     const node = this.idOf(index);
     const hasRecords = [...this.holdings.values()].some((nodes) => nodes.has(index));
     // A node can be behind on its own backup, or on a new disk when that of another node returns.
-    const wasSwapped = this.doubts.swaps.some((each) => each.node === node);
+    const wasSwapped = this.swaps.some((each) => each.node === node);
     if (hasRecords && (this.restoredAt < 0 || !wasSwapped)) this.setAsideInVain.push({ node, at });
   }
 
@@ -303,10 +303,6 @@ export class RunRecord implements Witness {
     if (notDurable !== null && this.sentBeforeDurable.length < SENT_BEFORE_DURABLE_MAX) {
       this.sentBeforeDurable.push({ node, what: notDurable, at });
     }
-  }
-
-  removalOrdered(node: NodeId, peer: NodeId, at: number): void {
-    this.faults.entries.push({ kind: "removal", node, peer, at });
   }
 
   removedWith(node: NodeId, dataId: string): void {

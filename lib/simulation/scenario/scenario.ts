@@ -175,7 +175,12 @@ const KNOBS_MIN: Partial<Record<string, number>> = { watchedMax: 64, timeoutsWat
 
 function readKnobs(fields: Fields): Partial<Knobs> {
   const knobs = Object.entries(KNOBS).filter(([name]) => fields.has(name))
-    .map(([name, usual]) => [name, fields.integer(name, KNOBS_MIN[name] ?? 1, 10 * usual)]);
+    .map((
+      [name, usual],
+    ) => [
+      name,
+      fields.integer(name, KNOBS_MIN[name] ?? 1, name.endsWith("Ms") ? 10 * usual : usual),
+    ]);
   fields.refuseOthers();
   return Object.fromEntries(knobs);
 }

@@ -186,7 +186,8 @@ export class MembershipOrders {
         this.open.set(id, { ...order, removedDataId });
       }
       if (order.act.kind === "remove" || order.act.kind === "replace") {
-        world.driver.witness?.removalOrdered?.(order.act.node, machine.id, world.now);
+        const removal = { node: order.act.node, peer: machine.id, at: world.now };
+        world.driver.witness?.faults?.entries.push({ kind: "removal", ...removal });
       }
       this.send(world, machine, id, { method: "membership.commit", planId });
     } else if (reply?.status === "committed") {

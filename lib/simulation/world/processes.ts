@@ -137,7 +137,7 @@ export class Processes {
     const isHandoff = event.kind === "peer" && event.request.method === "replica.put" &&
       event.request.purpose === "handoff";
     if (isHandoff) machine.handoffs.add(event.id);
-    world.driver.witness?.delivered?.(machine.id, event, world.now);
+    world.driver.witness?.faults?.onDelivered(machine.id, event, world.now);
     this.step(machine, event);
     // A refused hint has been answered already, so it does not count.
     if (isHandoff) machine.handoffsPeak = Math.max(machine.handoffsPeak, machine.handoffs.size);
@@ -225,7 +225,7 @@ export class Processes {
     switch (effect.kind) {
       case "call":
         this.reportDurability(machine, effect);
-        world.driver.witness?.called?.(machine.id, effect, world.now);
+        world.driver.witness?.faults?.onCall(machine.id, effect, world.now);
         world.router.call(machine, effect);
         break;
       case "respond":

@@ -13,6 +13,7 @@ import type { InitialClusterConfig } from "../../dynamo/types/initial_config.ts"
 import type { Knobs } from "../../dynamo/types/knobs.ts";
 import type { MembershipAct } from "../../dynamo/types/membership_plan.ts";
 import type { Observation } from "../../dynamo/types/observations.ts";
+import type { FaultLog } from "../record/fault_log.ts";
 import type { Fence } from "../record/register_log.ts";
 import type { StoredRecord } from "../../dynamo/types/records.ts";
 import type { FaultTally } from "../faults/fault_tally.ts";
@@ -119,6 +120,7 @@ export interface Forwarding {
 
 /** Gets what checkers need to know about nodes and their disks. `node`: its id or index. */
 export interface Witness {
+  readonly faults?: FaultLog;
   /** A node begins to store a record. It may send it at the same time. */
   storing?(node: number, record: StoredRecord): void;
   /** A record became durable on a node. */
@@ -133,8 +135,6 @@ export interface Witness {
   diskReplaced?(node: NodeId, diskAt: number | undefined, at: number): void;
   /** A node has found its disk outdated, and goes on with an empty one. */
   setAside?(node: number, at: number): void;
-  called?(node: NodeId, call: Effect & { kind: "call" }, at: number): void;
-  delivered?(node: NodeId, event: Event, at: number): void;
   suspected?(suspicion: Suspicion): void;
   forwarded?(forwarding: Forwarding): void;
   /** A node told another one that it serves the range no more. */
@@ -146,8 +146,6 @@ export interface Witness {
    * its disk; null if all of it was.
    */
   stateSent?(node: number, notDurable: string | null, at: number): void;
-  /** A member is ordered to commit the node's removal. */
-  removalOrdered?(node: NodeId, member: NodeId, at: number): void;
   /** A node was removed with this data directory, or its machine was destroyed to that end. */
   removedWith?(node: NodeId, dataId: string): void;
   /** A running node was removed: until it joins again, what its disk holds counts for nobody. */
