@@ -207,9 +207,10 @@ export class TreeKeeper {
   private reread(out: Outbox): void {
     if (this.checking !== null) return;
     const [unread] = this.unread;
-    const [doubted] = this.doubted;
     if (unread !== undefined) this.checkWhole(unread, out);
-    else if (doubted !== undefined) {
+    // Leaves of ranges that were given up begin no check, and must not hold up the others.
+    for (const doubted of this.doubted) {
+      if (this.checking !== null) return;
       this.doubted.delete(doubted);
       const [range, leaf] = doubted.split("/").map(Number) as [number, number];
       this.check(new LeafCheck(range, leaf, leaf), null, out);

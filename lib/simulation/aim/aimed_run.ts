@@ -57,15 +57,11 @@ export function aimedRun(seed: number, random: SeededRandom, aim: Aim, options?:
   const room = chance(random, 0.22)
     ? -1
     : pick(random, needsRoom ? [1, 1, 1, 1, 1, 0, 2] : [0, 0, 0, 1]);
+  const standIns = isCalm ? integer(random, 0, 2) : 0;
   const scenario = parseScenario({
     name: `swarm ${seed}, aimed`,
     seed,
-    nodes: Math.max(
-      2,
-      quorums.w,
-      quorums.r,
-      quorums.n + room + (isCalm ? integer(random, 0, 2) : 0),
-    ),
+    nodes: Math.max(2, quorums.w, quorums.r, quorums.n + room + standIns),
     spares: [{ id: "s1" }, { id: "s2" }],
     config: { ...quorums, sloppy, ...drawSettings(random, isCalm), ...aim.config },
     knobs: drawKnobs(random.child("knobs"), isCalm),
