@@ -142,7 +142,9 @@ async function runsManual(user: Installed, folder: string, TMPDIR: string): Prom
   const [{ code: error }] = await examplesOf(page("testing.md"), "text");
   const failing = startProgram(user, NODE, first.code, { TMPDIR });
   assert.equal((await failing.ended).code, 1);
-  assert.ok(failing.stderr().includes(error.split("/tmp/")[0]), failing.stderr());
+  // What a seed draws repeats only within a release, so an earlier manual binds only the assertion.
+  const [shown] = error.split(folder === user.files ? "/tmp/" : /\d+ fails/);
+  assert.ok(failing.stderr().includes(shown), failing.stderr());
   await assertPrint(user, [...others, ...await examplesOf(page("scenarios.md"))], TMPDIR);
 }
 
