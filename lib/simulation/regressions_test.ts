@@ -136,6 +136,7 @@ const MENDED = {
     "a damaged record need not be asked of an owner that nobody has heard of",
   register_before_its_removal:
     "a survivor makes up for a removed owner, also if it first hears that the range has lost one",
+  readmitted_founder_restarts: "a founder that is admitted anew does not miss its old disk",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */

@@ -167,11 +167,21 @@ export class Recovery {
     return [...own.map((life) => ({ id, ...life })), ...removed];
   }
 
+  /**
+   * Whether the node was admitted with this disk, and has no range left from its earlier one. A founder
+   * that has left or was removed, and starts on an empty disk, cannot know that at first.
+   */
+  private get isAdmittedAnew(): boolean {
+    const { boot: { self, dataId }, holdings, membership } = this;
+    return this.cause === "replaced" && membership.entry(self)?.member.dataId === dataId &&
+      this.knowsItsRanges && !holdings.hasCopyFor("refill");
+  }
+
   /** This part of the membership document. It is durable together with the ring. */
   document(): Partial<MembershipDocument> {
     const { current: { age, olderThan }, doubts: { record }, holdings, returnedAt } = this;
     const serving = servingOf(this.current);
-    const replaced = isFilling(serving) ? serving.replaced : null;
+    const replaced = isFilling(serving) && !this.isAdmittedAnew ? serving.replaced : null;
     return {
       // Without the list, the next start finds again that only the configuration vouches for the disk.
       ...(age === "first" && holdings.isAllComplete && holdings.copies.size === 0
