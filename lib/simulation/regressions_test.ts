@@ -137,6 +137,7 @@ const MENDED = {
   register_before_its_removal:
     "a survivor makes up for a removed owner, also if it first hears that the range has lost one",
   readmitted_founder_restarts: "a founder that is admitted anew does not miss its old disk",
+  backup_remembers_a_removed_disk: "a peer's backup does not make a removed disk count as missing",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */

@@ -198,7 +198,7 @@ export class RecoveryDriver {
     }
     const entry = membership.entry(self);
     // An old backup of a peer may remember a directory that was removed before this one was admitted.
-    if (entry?.removedData?.includes(dataId) === true && recovery.cause === null) return false;
+    if (entry?.removedData?.includes(dataId) && recovery.cause !== "replaced") return false;
     // A node that founded its cluster alone, and has an empty disk, is in its own new configuration.
     const isFoundedAnew = boot.previous === undefined && entry?.version === 1;
     if (verdict === "older") this.on({ kind: "other-disk", cause: "restored", life });
