@@ -35,8 +35,10 @@ export class Budget {
     const moments = operations.some(({ kind }) => kind === "get")
       ? operations
       : [...operations, { startedAt: since, endedAt: at, acks: finding.nodes ?? [], blind: false }];
+    const readers = operations.filter(({ kind, blind }) => kind === "get" || blind);
+    const r = readers.length === 0 ? 0 : Math.min(...readers.map(({ options }) => options.r));
     const applies = ({ suspends, only, node, from, to = Infinity }: Overrun): boolean =>
-      suspends.includes(rule) && (only === undefined || operations.some(only)) &&
+      suspends.includes(rule) && (only === undefined || operations.some((each) => only(each, r))) &&
       // The history does not say whom a delete without a context has read from.
       moments.some(({ startedAt, endedAt, acks, blind }) =>
         from <= endedAt && startedAt < to && (node === undefined || blind || acks.includes(node))
@@ -61,9 +63,8 @@ export class Budget {
       const about = kind === "get" ? [id, ...hit] : [id];
       const own = this.excusesOf("quorum-reads", { key, about, since });
       // Any node may answer a later read.
-      const later = this.excusesOf("quorum-reads", { key, about, since, nodes }).filter((
-        { only },
-      ) => only);
+      const later = this.excusesOf("quorum-reads", { key, about, since, nodes })
+        .filter(({ only }) => only);
       for (const each of kind === "get" ? [] : [...own, ...later]) {
         firsts.set(each, firsts.get(each) ?? id);
       }

@@ -69,6 +69,14 @@ Deno.test("budget: peers that restart must have saved a start, and in time other
   assert.deepEqual([ok, holes[0].hole, budget.excusedReads], [true, "backup-unnoticed", 8]);
 });
 
+Deno.test("budget: one unnoticed backup excuses no miss where quorums share two nodes", () => {
+  const run = Run.start(scenarioOf(PEERS_RESTART), { hook: alterReplica(unsaved) });
+  const quorumReads = () => run.finish().checks.find(({ name }) => name === "quorum-reads");
+  const read = run.driver.history.get(quorumReads().excusedOperations[0]);
+  read.options = { ...read.options, r: 3 };
+  assert.deepEqual(quorumReads().violations.map(({ operations }) => operations[0]), [read.id]);
+});
+
 Deno.test("budget: a refill that stalls does not excuse the loss of the next disk", () => {
   const stalled = ({ node, parts }) => {
     if (node.self === "n1" && node.boot.incarnation === 1) parts.rangeReceiver.recover = () => {};

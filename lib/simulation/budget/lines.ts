@@ -5,9 +5,9 @@
 import { isWithin } from "../../dynamo/ring/ownership.ts";
 import type { Position } from "../../dynamo/ring/position.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
-import type { Evidence } from "../checkers/checker.ts";
-import { isRefillOverdue, steadyOwners, wasRemoved } from "../checkers/copies.ts";
-import { usOf } from "../faults/link_rules.ts";
+import { type Evidence, ownersCount } from "../checkers/checker.ts";
+import { isRefillOverdue, steadyOwners } from "../checkers/copies.ts";
+import type { Entry } from "../record/fault_log.ts";
 import type { OwnerChange } from "../record/register_log.ts";
 import type { Operation } from "../workload/history.ts";
 import { covers, type Fact } from "./news.ts";
@@ -20,8 +20,8 @@ export interface Overrun {
   readonly suspends: readonly string[];
   /** It concerns only what this node takes part in. */
   readonly node?: NodeId;
-  /** It concerns only these operations. */
-  readonly only?: (operation: Operation) => boolean;
+  /** It concerns only these operations. `r` is the smallest R of those that have missed one, or 0. */
+  readonly only?: (operation: Operation, r: number) => boolean;
 }
 
 /** A point of the ring, with its changes of owners, the key that lies there, and its writes. */
@@ -128,10 +128,15 @@ function ownersForgotten({ changes }: Point, { news, scenario }: Evidence): Over
 /** A node serves on an earlier disk, and has not heard that its disk had gone on. */
 function backupUnnoticed({ changes }: Point, evidence: Evidence): Overrun[] {
   const { news, record, scenario: { config: { n, w } } } = evidence;
+  const hidden = news.restores.filter((swap) => news.unnoticed(swap).length > 0);
+  const hides = ({ node, at }: Entry, write: Operation): boolean =>
+    record.copies.woundsOf(write).some((wound) => wound.node === node && covers(wound, at));
+  const copiesLeft = (write: Operation): number =>
+    write.options.w - new Set(hidden.flatMap((each) => hides(each, write) ? each.node : [])).size;
   return news.restores.flatMap((swap) => {
     const { node, at, diskAt = at } = swap;
-    const only = (write: Operation): boolean =>
-      record.copies.woundsOf(write).some((wound) => wound.node === node && covers(wound, at));
+    const only: Overrun["only"] = (write, r) =>
+      hides(swap, write) && copiesLeft(write) + r <= ownersCount(evidence);
     const isHandedOn = changes.some((change) => change.at > at && change.senders.includes(node));
     // Where writes wait for all owners, a node answers no strict read without a peer's word.
     const reads = news.unnoticed(swap, n === 1 || w < n ? undefined : Math.max)
@@ -143,39 +148,35 @@ function backupUnnoticed({ changes }: Point, evidence: Evidence): Overrun[] {
       unnoticed.at(-1)?.to === news.next("swap", node, at + 1);
     const suspends = ["doubt", "restored", "one-owner-list"];
     const verdicts = unnoticed.map((each) => ({ ...each, node, suspends }));
+    if (isForGood) verdicts.push({ from: at, to: NEVER, node, suspends: ["doubt"] });
     // The backup remembers the old disk of a node that has left since, and is back with a new one.
-    const misled = news.all("join", undefined, diskAt).map((join) => join.node)
-      .filter((id) => news.next("swap", id, diskAt) < at && !wasRemoved(id, evidence))
-      .map((id) => ({ from: at, node: id, suspends: ["false-doubt"] }));
-    return [...reads, ...verdicts, ...misled, {
-      from: isForGood ? at : NEVER,
-      node,
-      suspends: ["doubt"],
-    }];
+    const misled = news.absences
+      .filter((each) =>
+        each.hasLeft && each.to < NEVER && news.next("swap", each.node, diskAt) < at
+      )
+      .map((each) => ({ from: at, node: each.node, suspends: ["false-doubt"] }));
+    return [...reads, ...verdicts, ...misled];
   });
 }
 
 /** A node has a copy from before the key's tombstone was reaped, and has not heard of that. */
-function reapingForgotten({ key }: Point, { news, record, scenario }: Evidence): Overrun[] {
+function reapingForgotten({ key }: Point, { news, record }: Evidence): Overrun[] {
   const reapings = record.copies.reapings.get(key) ?? [];
   const restored = news.restores.flatMap((swap) => {
     const { node, at, diskAt = at } = swap;
     const missed = reapings.filter((each) => each.at > diskAt && each.at <= at);
     if (missed.length === 0) return [];
-    const sources = news.isDated(node, diskAt) ? missed : [];
-    const fact = news.spread(sources, (each) => news.lacksEra(each));
+    const fact = news.ofEra(news.isDated(node, diskAt) ? missed : []);
     // A peer that has answered, and knows no better, may copy a deleted value and keep it.
     const copied = news.unaware(swap, fact, Math.max).map(({ from }) => ({ from }));
     return [...news.unaware(swap, fact), ...copied];
   });
   // A member has admitted the node without having heard that it left. The others may not ask it when they reap.
-  const unasked = news.all("join").flatMap(({ node, peer = node, at }) => {
-    const left = scenario.faults
-      .findLast((fault) => fault.kind === "leave" && fault.node === node && usOf(fault.atMs) < at);
-    const from = reapings.find((each) => each.at > at)?.at;
-    if (!left || from === undefined) return [];
-    return news.of([{ node, at: usOf(left.atMs) }])(peer, at) > at ? [{ from }] : [];
-  });
+  const unasked = news.absences
+    .filter(({ hasLeft, node, peer, from: at, to }) =>
+      hasLeft && news.of([{ node, at }])(peer, to) > to
+    )
+    .map(({ to }) => ({ from: reapings.find(({ at }) => at > to)?.at ?? NEVER }));
   return [...restored, ...unasked].map((period) => ({
     ...period,
     only: ({ kind, startedAt }) => kind !== "get" && startedAt < period.from,
@@ -197,10 +198,11 @@ function removedUnaware({ key }: Point, evidence: Evidence): Overrun[] {
         [...acks, ...steadyOwners(key, startedAt, startedAt, evidence)].includes(node);
     };
     const running = news.lives(node).flatMap((life): Overrun[] => {
-      const period = { from: Math.max(from, life.from), to: Math.min(to, life.to), node };
-      const told = Math.min(period.to, news.of([{ node: peer, at: from }])(node, period.from));
+      const since = Math.max(from, life.from);
+      const told = news.of([{ node: peer, at: from }])(node, since);
+      const period = { from: since, to: Math.min(to, life.to, told), node };
       return [
-        { ...period, to: told, only: (each) => isAlone(each), suspends: COUNTED },
+        { ...period, only: (each) => isAlone(each), suspends: COUNTED },
         { ...period, suspends: ["kept-copies", "vacancy", "lost-range", "doubt"] },
       ];
     });
@@ -210,7 +212,7 @@ function removedUnaware({ key }: Point, evidence: Evidence): Overrun[] {
 }
 
 /** A node serves on another disk, and it, or the range's first owner, has not heard that it gave the range up. */
-function fenceLost({ position, changes }: Point, { news, record, scenario }: Evidence): Overrun[] {
+function fenceLost({ position, changes }: Point, { news, record }: Evidence): Overrun[] {
   const fences = record.registers.fences.filter(({ start, end }) => isWithin(position, start, end));
   const steps = [...fences, ...changes].sort((a, b) => a.at - b.at);
   return news.all("swap").flatMap((swap) => {
@@ -221,16 +223,10 @@ function fenceLost({ position, changes }: Point, { news, record, scenario }: Evi
     const fact = news.of(steps.filter(({ at }) => at >= lost.at));
     const misled = record.registers.ownersDuring(position, lost.at - 1, swap.at)
       .map(([first = node]) => first).filter((id) => news.next("swap", id, lost.at) < NEVER);
-    const heard: Fact = (_, since) => {
-      const at = Math.max(...[node, ...misled].map((id) => fact(id, since)));
-      // If all whom it knows have answered without the news, only the new owners' register stops the node.
-      const peers = news.all("answer", node, swap.at).filter((each) => each.at < at).map((
-        { peer },
-      ) => peer);
-      const isSure = at > since &&
-        scenario.nodes.every(({ id }) => id === node || peers.includes(id));
-      return isSure ? news.of(changes.filter((each) => each.at >= lost.at))(node, at) : at;
-    };
+    // Once the node serves the range, only the register of the new owners is sure to stop it.
+    const moved = news.of(changes.filter(({ at }) => at >= lost.at));
+    const heard: Fact = (_, since) =>
+      [node, ...misled].every((id) => fact(id, since) === since) ? since : moved(node, since);
     // A node that takes a backup for its own disk believes the first peer that answers.
     return [...news.unaware(swap, heard), ...news.unnoticed(swap, Math.min)]
       .map((period) => ({ ...period, node, suspends: [...COUNTED, "fences-hold"] }));

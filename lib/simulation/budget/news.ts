@@ -31,6 +31,7 @@ export function covers({ from, to }: Period, at: number): boolean {
 /** The first moment, from `since` on, at which the node must know the fact; infinite if there is none. */
 export type Fact = (node: NodeId, since: number) => number;
 
+type NodePeriod = Period & { readonly node: NodeId };
 type Kind = Entry["kind"];
 type Source = Pick<Entry, "node" | "at">;
 
@@ -39,21 +40,23 @@ export class News {
   readonly restores: readonly Entry[];
   /** From each order to remove a node until that node joins again. */
   readonly removals: readonly (Period & Entry)[];
-  /** The log without the rounds whose news a node could not save. */
-  private readonly entries: readonly Entry[];
-  private readonly ailments: ReturnType<typeof ailmentsOf>;
+  /** From each fault by which a node leaves or is removed until `peer` admits it again. */
+  readonly absences: readonly (NodePeriod & { peer: NodeId; hasLeft: boolean })[];
+  private readonly ailments: readonly NodePeriod[];
   private readonly facts = new Map<Entry | string, Fact>();
   private readonly byKind: Map<Kind, Entry[]>;
 
   constructor(private readonly log: readonly Entry[], private readonly scenario: Scenario) {
     this.ailments = ailmentsOf(scenario);
-    this.entries = log.filter(({ kind, node, peer = node, at }) =>
-      kind !== "round" || !(this.isAiling(node, at) || this.isAiling(peer, at))
-    );
     this.byKind = Map.groupBy(log, ({ kind }) => kind);
     this.restores = this.all("swap").filter(({ diskAt }) => diskAt !== undefined);
     this.removals = this.all("removal")
       .map((each) => ({ ...each, from: each.at, to: this.next("join", each.node, each.at) }));
+    this.absences = scenario.faults.filter(isMembershipFault).flatMap(({ kind, node, atMs }) => {
+      if (kind === "join" || kind === "return") return [];
+      const { at: to = Infinity, peer = node } = this.all("join", node, usOf(atMs))[0] ?? {};
+      return [{ node, peer, from: usOf(atMs), to, hasLeft: kind === "leave" }];
+    });
   }
 
   all(kind: Kind, node?: NodeId, since = 0): Entry[] {
@@ -80,11 +83,19 @@ export class News {
     return this.facts.get(name) as Fact;
   }
 
+  /** A fact that travels with the era. A notice need not carry that, and a former member follows no eras. */
+  ofEra(sources: readonly Source[], skipped: readonly Kind[] = ["notice"]): Fact {
+    return this.spread(
+      sources,
+      (entry) => skipped.includes(entry.kind) || hits(this.absences, entry),
+    );
+  }
+
   /**
    * Follows a fact from its sources. `skips`: the messages that do not carry it. `disk`: the fact is about
    * that node's disk, and the others forget it with a restart unless they have had the time to save it.
    */
-  spread(
+  private spread(
     sources: readonly Source[],
     skips?: (entry: Entry) => boolean,
     disk?: { node: NodeId; savedMs: number },
@@ -102,23 +113,22 @@ export class News {
       if (disk === undefined && knows(node, at)) return;
       if (knows(peer, at) && (rounds.get(node)?.push(at) ?? 0) >= ROUNDS) learn(node, at);
     };
-    const entries = (disk ? this.log : this.entries).filter((entry) => !skips?.(entry));
+    const entries = this.log.filter((each) =>
+      !skips?.(each) && (disk || !hits(this.ailments, each))
+    );
     const origins = sources.map(({ node, at }) => ({ kind: "source", node, at } as const));
     for (const entry of [...origins, ...entries].sort((a, b) => a.at - b.at)) {
-      const { kind, node, at, peer = node, diskAt } = entry as Entry;
+      const { kind, node, at, peer = node, diskAt = 0 } = entry as Entry;
       const last = known.get(node)?.at(-1) ?? { from: at, to: at };
       if (entry.kind === "source") learn(node, at);
       else if (kind === "round") {
         hear(node, peer, at);
         hear(peer, node, at);
       } else if (kind === "answer" || kind === "notice") {
-        if (knows(node, at) || !knows(peer, at)) continue;
-        if (disk !== undefined || !this.isAiling(peer, at)) learn(node, at);
+        if (knows(peer, at)) learn(node, at);
       } else if (kind === "swap") {
         last.to = Math.min(last.to, at);
-        if (disk === undefined && diskAt !== undefined && knows(node, diskAt - 1)) {
-          learn(node, at);
-        }
+        if (disk === undefined && knows(node, diskAt - 1)) learn(node, at);
       } else if (kind === "start") {
         const ranUntil = rounds.get(node)?.findLast((time) => !this.isAiling(node, time)) ?? 0;
         const isSaved = ranUntil - last.from >= usOf(disk?.savedMs ?? 0);
@@ -140,14 +150,11 @@ export class News {
     ready = (waited: number, _answered: number) => waited,
   ): Period[] {
     const { node } = swap;
-    const { faults, nodes } = this.scenario;
+    const { config, nodes } = this.scenario;
     return this.lives(node, swap.at).map(({ from: at, to }) => {
-      const patienceEnds = at + usOf(this.scenario.config.patienceMs);
-      const waited = Math.min(patienceEnds, this.next("quiet", node, at));
-      const changes = faults.filter(isMembershipFault).filter(({ atMs }) => usOf(atMs) <= waited);
-      const founders = nodes.map(({ id }) => id).filter((id) =>
-        changes.every((each) => each.node !== id)
-      );
+      const waited = Math.min(at + usOf(config.patienceMs), this.next("quiet", node, at));
+      const gone = this.absences.filter(({ from }) => from <= waited).map((each) => each.node);
+      const founders = nodes.map(({ id }) => id).filter((id) => !gone.includes(id));
       const asked = this.all("ask", node, at).filter((each) => each.at <= waited);
       // Any disk of a founder knows the other founders. Not to ask them is no excuse.
       const isIdle = founders.includes(node) &&
@@ -198,29 +205,25 @@ export class News {
   isDated(node: NodeId, at: number): boolean {
     const { nodes, config } = this.scenario;
     const founders = nodes.map(({ id }) => ({ node: id, at: 0 }));
-    const fact = this.spread(founders, (each) => each.kind === "round" || this.lacksEra(each));
+    const fact = this.ofEra(founders, ["notice", "round"]);
     return [Math.max(0, at - usOf(config.patienceMs)), at - 1]
       .every((time) => fact(node, time) === time && !this.isAiling(node, time));
   }
 
-  /** A notice need not carry the era, and a former member follows no eras. */
-  lacksEra({ kind, node, peer, at }: Entry): boolean {
-    return kind === "notice" ||
-      (peer !== undefined &&
-        this.scenario.faults.some((fault) =>
-          (fault.kind === "leave" || fault.kind === "remove") &&
-          (fault.node === peer || (kind === "round" && fault.node === node)) &&
-          usOf(fault.atMs) < at && at < this.next("join", fault.node, usOf(fault.atMs))
-        ));
-  }
-
-  /** Whether a fault keeps the node from saving what it hears. A node passes on only what it has saved. */
   private isAiling(node: NodeId, at: number): boolean {
     return this.ailments.some((each) => each.node === node && covers(each, at));
   }
 }
 
-function ailmentsOf({ config, disk, faults }: Scenario): (Period & { node: NodeId })[] {
+/** Whether the entry is a message from a node in one of its periods. In a round both nodes send. */
+function hits(periods: readonly NodePeriod[], { kind, node, peer, at }: Entry): boolean {
+  return periods.some((each) =>
+    covers(each, at) && (each.node === peer || (kind === "round" && each.node === node))
+  );
+}
+
+/** When faults keep nodes from saving what they hear. A node passes on only what it has saved. */
+function ailmentsOf({ config, disk, faults }: Scenario): NodePeriod[] {
   return faults.flatMap((fault) => {
     const storeMs = fault.kind === "disk-slow"
       ? 5 * fault.factor * parseDistribution(disk.store).mean()
