@@ -128,11 +128,11 @@ function ownersForgotten({ changes }: Point, { news, scenario }: Evidence): Over
 /** A node serves on an earlier disk, and has not heard that its disk had gone on. */
 function backupUnnoticed({ changes }: Point, evidence: Evidence): Overrun[] {
   const { news, record, scenario: { config: { n, w } } } = evidence;
-  const hidden = news.restores.filter((swap) => news.unnoticed(swap).length > 0);
   const hides = ({ node, at }: Entry, write: Operation): boolean =>
     record.copies.woundsOf(write).some((wound) => wound.node === node && covers(wound, at));
   const copiesLeft = (write: Operation): number =>
-    write.options.w - new Set(hidden.flatMap((each) => hides(each, write) ? each.node : [])).size;
+    write.options.w -
+    new Set(news.hidden.flatMap((each) => hides(each, write) ? each.node : [])).size;
   return news.restores.flatMap((swap) => {
     const { node, at, diskAt = at } = swap;
     const only: Overrun["only"] = (write, r) =>

@@ -42,6 +42,8 @@ export class News {
   readonly removals: readonly (Period & Entry)[];
   /** From each fault by which a node leaves or is removed until `peer` admits it again. */
   readonly absences: readonly (NodePeriod & { peer: NodeId; hasLeft: boolean })[];
+  /** Each period in which a node need not have noticed its restore. */
+  readonly hidden: readonly (Period & Entry)[];
   private readonly ailments: readonly NodePeriod[];
   private readonly facts = new Map<Entry | string, Fact>();
   private readonly byKind: Map<Kind, Entry[]>;
@@ -57,6 +59,8 @@ export class News {
       const { at: to = Infinity, peer = node } = this.all("join", node, usOf(atMs))[0] ?? {};
       return [{ node, peer, from: usOf(atMs), to, hasLeft: kind === "leave" }];
     });
+    this.hidden = this.restores
+      .flatMap((swap) => this.unnoticed(swap).map((period) => ({ ...swap, ...period })));
   }
 
   all(kind: Kind, node?: NodeId, since = 0): Entry[] {

@@ -89,12 +89,11 @@ export function isRefillOverdue(key: string, at: number, evidence: Evidence): bo
   const calls = writes.size + (rings[0]?.rangeCount ?? 0);
   const calmMs = 10 * (config.timeoutMs + config.gossipIntervalMs + calls * callMs) +
     clocksMs(faults.filter((each) => "node" in each && news.next("swap", each.node, 0) < at));
-  const unnoticed = news.restores.flatMap((swap) => news.unnoticed(swap));
   return obstacles.map(endOf).some((fromMs) =>
     usOf(fromMs + calmMs) < at &&
     obstacles.every((fault) => endOf(fault) <= fromMs || fault.atMs > fromMs + calmMs) &&
     gapsDuring(key, usOf(fromMs) + 1, at - 1, evidence)
-      .some(({ how }) => how === "wiped" || (how === "restored" && unnoticed.length === 0))
+      .some(({ how }) => how === "wiped" || (how === "restored" && news.hidden.length === 0))
   );
 }
 

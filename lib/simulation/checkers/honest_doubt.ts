@@ -66,9 +66,8 @@ export function falseDoubts(evidence: Evidence): Finding[] {
   const { news, record: { doubts, swaps, verdicts } } = evidence;
   if (doubts.size === 0) return [];
   // Nobody can wait for a disk whose loss no node knows of.
-  const unknown = news.restores.flatMap((swap) => news.unnoticed(swap));
   const healthyAt = verdicts.filter(({ isHealthy }) => isHealthy).map(({ at }) => at)
-    .filter((at) => !unknown.some((period) => covers(period, at)));
+    .filter((at) => !news.hidden.some((period) => covers(period, at)));
   const expelled = evidence.scenario.faults
     .flatMap((fault) => "alive" in fault && fault.alive === true ? [fault.node] : []);
   const hasty = swaps.find((swap, i) =>

@@ -212,7 +212,9 @@ export class CopyLog {
 
   /** Whether {@link onCommitted} has to hear of the key. */
   isWatched(key: string): boolean {
-    return this.wounds.has(key);
+    return [this.wounds, this.gaps].some((each) =>
+      each.get(key)?.some(({ to }) => to === Infinity)
+    );
   }
 
   /** The node holds these writes from now on. */
