@@ -163,7 +163,10 @@ export class RegisterWriter {
         if (id !== node.self && node.membership.isActive(id)) concerned.add(id);
       }
     }
-    const state: MembershipState = { members: [], tokens: [], registers };
+    // Owners must know whether one that goes without a successor has left or was removed.
+    const isShort = registers.some(({ owners }) => owners.length < node.config.n);
+    const members = isShort ? node.membership.state().members : [];
+    const state: MembershipState = { members, tokens: [], registers };
     node.counters.rangesAdvanced += registers.length;
     const answer = request === null
       ? []

@@ -205,17 +205,13 @@ export class Holdings {
   ): void {
     const { membership, self } = this;
     const isFilling = stage !== "done";
-    // The register may arrive before the removal. So an owner that goes counts as removed, until its
-    // leave is heard of.
+    // The register may arrive before the removal. So an owner is made up for unless it is known to leave.
     const diskOf = (id: NodeId): MissingDisk[] =>
       membership.memberStatus(id) === "member"
         ? [{ id, ...lifeOfDirectory(membership.entry(id)?.member.dataId) }]
         : removedDisks(membership, [id]);
-    const hasLeftWith = ({ id, dataId }: MissingDisk): boolean =>
-      ["leaving", "left"].includes(membership.memberStatus(id) ?? "") &&
-      membership.entry(id)?.member.dataId === dataId;
     const removedFrom = ({ had, copy }: Part): MissingDisk[] => [
-      ...copy?.removed.filter((disk) => !hasLeftWith(disk)) ?? [],
+      ...copy?.removed ?? [],
       ...had.includes(self) && had.length > owners.length
         ? had.filter((id) => !owners.includes(id)).flatMap(diskOf)
         : [],

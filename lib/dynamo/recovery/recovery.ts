@@ -156,7 +156,11 @@ export class Recovery {
     const { self: id, dataId } = this.boot;
     const serving = servingOf(this.current);
     const copy = this.holdings.copies.get(start);
-    const removed = copy?.removed ?? [];
+    // A disk with which its node is a member, or has left, is not missing.
+    const removed = (copy?.removed ?? []).filter((disk) =>
+      this.membership.isGone(disk.id) ||
+      this.membership.entry(disk.id)?.member.dataId !== disk.dataId
+    );
     if (copy?.reason !== "refill" || !isFilling(serving) || serving.replaced === null) {
       return removed;
     }
