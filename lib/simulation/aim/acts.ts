@@ -78,6 +78,14 @@ export function faultsAt(
   if (harm === "late") {
     return [{ kind: "reorder", ...rare, to: [node], byMs: integer(random, 150, 1_500) }];
   }
+  if (harm === "crash-loop") {
+    const restart = (): Fault => ({
+      kind: "restart",
+      atMs: atMs + integer(random, 0, Math.floor(forMs)),
+      node,
+    });
+    return Array.from({ length: forMs / pick(random, [400, 1_500]) }, restart);
+  }
   if (harm === "join") return [{ kind: harm, atMs, node }];
   if (harm === "restore") {
     const downMs = pick(random, [0, 20, 300]);

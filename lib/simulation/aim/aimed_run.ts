@@ -56,7 +56,7 @@ export function aimedRun(seed: number, random: SeededRandom, aim: Aim, options?:
   const needsRoom = sloppy || plot.flat().some(({ does }) => does === "remove" || does === "leave");
   const room = chance(random, 0.22)
     ? -1
-    : pick(random, needsRoom ? [1, 1, 1, 1, 1, 0, 2] : [0, 0, 0, 1]);
+    : pick(random, needsRoom ? [1, 1, 1, 1, 0, 0, 2] : [0, 0, 0, 1]);
   const standIns = isCalm ? integer(random, 0, 2) : 0;
   const scenario = parseScenario({
     name: `swarm ${seed}, aimed`,
@@ -90,7 +90,7 @@ function drawSettings(random: SeededRandom, isCalm: boolean): Partial<ClusterCon
     tokensPerNode: pick(random, [1, 2]),
     coordinator: pick(random, COORDINATOR_CHOICES),
     timeoutMs: TIMEOUT_MS,
-    gossipIntervalMs: pick(random, [100, 200, 300]),
+    gossipIntervalMs: pick(random, [100, 300, 300, 500]),
     phiThreshold: pick(random, [3, 8]),
     hintedHandoff: true,
     handoffIntervalMs: pick(random, [200, 1_000, 4_000, 6_000]),

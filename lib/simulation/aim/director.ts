@@ -14,6 +14,7 @@ import { faultsAt, type Habits, requestsAt, type Span } from "./acts.ts";
 import { signOf } from "./moments.ts";
 import type { Harm, Step } from "./plot.ts";
 import { nodesIn, type Scene } from "./roles.ts";
+import { integer } from "../scenario/swarm_faults.ts";
 
 type Moment = Pick<Scene, "sender" | "receiver">;
 
@@ -55,7 +56,10 @@ export class Director {
         // Nodes that were spared so far come first: faults on one node mostly hide each other.
         const nodes = cast.toSorted((a, b) => Number(hit.includes(a)) - Number(hit.includes(b)))
           .slice(0, step.nodes);
-        for (const node of nodes) this.harm(step.does, node, { atUs, forUs });
+        for (const node of nodes) {
+          this.harm(step.does, node, { atUs, forUs });
+          for (const does of step.welcome ?? []) this.welcome(does, node, atUs + forUs);
+        }
         hit.push(...nodes);
       }
       this.runUntil(atUs + 1, () => false);
@@ -89,6 +93,14 @@ export class Director {
     for (const operation of requestsAt(nodes, does, span, this.habits, this.random)) {
       this.run.simulation.scheduleRequest(operation.atUs, this.operations.push(operation) - 1);
     }
+  }
+
+  /** Clients ask the node while the harm lasts. A kill comes when the node has begun to recover. */
+  private welcome(does: Harm, node: string, atUs: number): void {
+    const forUs = integer(this.random, 100, 700) * US_PER_MS;
+    const span = { atUs: does === "kill" ? atUs + forUs : atUs, forUs };
+    this.harm(does, node, does === "kill" ? { ...span, forUs: 0 } : span);
+    this.request("reads", [node], span);
   }
 
   private harm(does: Harm, node: string, span: Span): void {

@@ -2,7 +2,7 @@
  * The grammar of aimed runs. A quorum hides any one fault. So most bugs show only if a write is left
  * with few copies, something happens to those, and a read follows:
  *
- *     plot  = weather*  round+  [late restore]
+ *     plot  = weather*  round+  [ending]
  *     round = weakening*  writes  [writes]  [hiding]  (harm [sequel])*  [restarts]  reads
  *
  * A step between the first writes and the reads may wait for a moment, and so may further requests.
@@ -62,6 +62,9 @@ const SEQUELS: Partial<Record<Harm, Family>> = {
   "disk-corrupt": ["leave", "restart"],
 };
 
+/** What a node may meet as it comes back on another disk. */
+const WELCOMES = weighted<Harm>({ partition: 2, kill: 2, "flaky-disk": 1 });
+
 const TARGETS = [
   ...weighted<Role>({ owner: 4, "first owner": 1, holder: 2, coordinator: 1, "stand-in": 1 }),
   ...weighted<Role>({ sender: 1, receiver: 1, "last hit": 1 }),
@@ -95,17 +98,15 @@ export class Grammar {
       ),
       ...this.weather(0.2, FAMILIES.ailments, "owner", 1),
       ...this.weather(0.12, ["unmount"], "owner", 1),
+      ...this.weather(0.15, ["crash-loop"], "member", pick(this.random, [1, 2])),
     ];
     const rounds = this.some([1, 2, 3, 4, 5], () => [this.round()]);
-    return timed(this.random, [
-      weather,
-      ...rounds,
-      ...chance(this.random, 0.2) ? [this.lateRestore()] : [],
-    ]);
+    return timed(this.random, [weather, ...rounds, this.ending()]);
   }
 
-  /** Only after a quiet time are tombstones reaped, so that a backup is outdated. */
-  private lateRestore(): Draft[] {
+  private ending(): Draft[] {
+    if (!chance(this.random, 0.25)) return this.isWild ? this.restarts() : [];
+    // Only after a quiet time are tombstones reaped, so that a backup is outdated.
     const writes = { ...this.requests("writes"), gap: "long" } as const;
     return [writes, ...this.harm([["restore"]], "owner"), this.requests("reads")];
   }
@@ -198,6 +199,9 @@ export class Grammar {
         nodes: isWide ? pick(random, [2, Infinity]) : 1,
         gap: pick(random, FAMILIES.changes.includes(does) ? ["medium", "medium", "change"] : GAPS),
         lasts: isBrief ? 0 : pick(random, this.isWild ? [1, 2, 3, 4, 8, 16] : [1, 2, 3, 3, 4, 8]),
+        welcome: FAMILIES.losses.includes(does) && chance(random, 0.5)
+          ? this.oneOf([WELCOMES])
+          : [],
       };
       return [harm, ...chance(random, 0.3) ? this.harm([SEQUELS[does] ?? []], "last hit") : []];
     });
@@ -209,7 +213,7 @@ export class Grammar {
     const likely: readonly Sign[] = before.does === "writes"
       ? MOMENTS.write
       : isIn(FAMILIES.changes, before)
-      ? ["range.keys", ...MOMENTS.transfer]
+      ? ["range.keys", "range.keys recovery", ...MOMENTS.transfer]
       : isIn(FAMILIES.losses, before)
       ? MOMENTS.refill
       : [];

@@ -16,6 +16,8 @@ export const FORMS = {
   "flaky-link": "loss",
   "flaky-disk": "disk-failing",
   "late": "reorder",
+  /** A node restarts again and again. */
+  "crash-loop": "restart",
 } as const;
 
 export type Harm = FaultKind | keyof typeof FORMS;
@@ -27,6 +29,8 @@ interface Deed {
   readonly nodes: number;
   /** Its moment: the `nth` of these signs since the step before. */
   readonly cue?: { readonly signs: readonly Sign[]; readonly nth: number };
+  /** What happens to its nodes as it ends. */
+  readonly welcome?: readonly Harm[];
 }
 
 /** A step before it has its times. */
@@ -85,12 +89,7 @@ export function timed(random: SeededRandom, rounds: readonly (readonly Draft[])[
       const from = pick(random, [number, number, 1, integer(random, 1, number)]);
       const earlier = rounds[from]?.filter((each) => drafts.indexOf(each) <= index) ?? [];
       const dueMs = dueOf(drafts.indexOf(pick(random, earlier))) - 1;
-      const backup = {
-        does: "restore",
-        role: "owner",
-        nodes: deed.nodes,
-        forMs: Infinity,
-      } as const;
+      const { cue: _cue, ...backup } = { ...deed, role: "owner", forMs: Infinity } as const;
       return { number: from, step: { ...backup, dueMs, endMs: step.dueMs } };
     })
   ).toSorted((a, b) => a.step.dueMs - b.step.dueMs);

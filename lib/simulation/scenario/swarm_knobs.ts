@@ -6,6 +6,8 @@ import { chance } from "./swarm_faults.ts";
 
 /** Any other knob, also a new one, is drawn from 1 to 3. */
 const VALUES: Partial<Record<string, readonly number[]>> = {
+  // These scans never end, so with the smallest pages they take much of a run's time.
+  pageRecords: [1, 3, 5, 5, 9],
   watchedMax: [64],
   timeoutsWatched: [12, 20],
   timeoutsPerEra: [1],
