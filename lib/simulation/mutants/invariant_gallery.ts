@@ -23,7 +23,6 @@ import {
   repliedAfterEnd,
   rootNotRehashed,
 } from "./invariant_mutants.ts";
-import { oldNewsWhileLeaving } from "./membership_scenarios.ts";
 import type { Mutant } from "./mutant.ts";
 import {
   boundariesUnsorted,
@@ -303,8 +302,8 @@ export const INVARIANT_MUTANTS: readonly Mutant[] = [
       "ties its fences to epoch numbers for that reason",
     caughtBy,
     invariant: "only a higher epoch lifts a fence",
-    seeds: 1,
-    scenario: oldNewsWhileLeaving,
+    seeds: 60,
+    limits: { style: "aimed" },
     createHook: fenceLifted,
   },
   {

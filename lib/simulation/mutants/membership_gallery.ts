@@ -11,7 +11,6 @@ import {
 import {
   ownersChangeDuringDeletes,
   ownersChangeDuringPuts,
-  ownersDownAfterJoin,
   pausedRegisterWriter,
   putsDuringTakeover,
   restartWhileLeaving,
@@ -134,8 +133,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
       "PW exists for clients that want to read their write from the primaries at once. Riak added " +
       "it because W alone can be met by fallbacks",
     caughtBy: "distinct-copies",
-    seeds: 1,
-    scenario: ownersDownAfterJoin,
+    seeds: 100,
+    limits: { style: "aimed" },
     createHook: standInsPromoted,
   },
   {

@@ -94,35 +94,6 @@ export function pausedRegisterWriter(seed: number): Scenario {
   });
 }
 
-/** A node joins. Later three of five nodes are down while many keys are put with W = PW = 2. */
-export function ownersDownAfterJoin(seed: number): Scenario {
-  const operations = Array.from({ length: 24 }, (_, i) => (
-    { atUs: at(5_000 + i), client: 0, act: "put", key: `k${i}`, node: "n1", options: {} }
-  ));
-  const crashed = { kind: "crash", atMs: 3_000, downMs: 5_000 } as const;
-  return parseScenario({
-    name: "owners are down after a join",
-    seed,
-    nodes: 4,
-    spares: [{ id: "s1" }],
-    config: {
-      n: 3,
-      w: 2,
-      pw: 2,
-      sloppy: true,
-      hintedHandoff: true,
-      gossipIntervalMs: 50,
-      partitions: 32,
-    },
-    workload: { kind: "script", clients: 1, operations },
-    durationMs: 10_000,
-    faults: [
-      { kind: "join", atMs: 100, node: "s1" },
-      ...["n2", "n3", "n4"].map((node) => ({ ...crashed, node })),
-    ],
-  });
-}
-
 /**
  * n3 leaves while n5 is paused. It has fenced the ranges of which n5 is the register writer, and must
  * keep them fenced when it restarts.
@@ -146,30 +117,6 @@ export function restartWhileLeaving(seed: number): Scenario {
       { kind: "leave", atMs: 200, node: "n3" },
       { kind: "pause", atMs: 210, forMs: 600, node: "n5" },
       { kind: "restart", atMs: 500, node: "n3" },
-    ],
-  });
-}
-
-/**
- * s1 joins, and what n1 tells n3 of it is held up. n3 leaves. It has fenced the ranges of which n1 is
- * the register writer, and n1 is paused, when the old news arrives.
- */
-export function oldNewsWhileLeaving(seed: number): Scenario {
-  // The faults last as long as a client has something to do.
-  const last = { atUs: at(1_500), client: 0, act: "get", key: "k0", node: "n2", options: {} };
-  return parseScenario({
-    name: "old news reaches a node that leaves",
-    seed,
-    nodes: 3,
-    spares: [{ id: "s1" }],
-    config: { n: 3, gossipIntervalMs: 50, partitions: 32 },
-    workload: { kind: "script", clients: 1, operations: [last] },
-    durationMs: 2_000,
-    faults: [
-      { kind: "join", atMs: 100, node: "s1" },
-      { kind: "clog", atMs: 100, forMs: 1_000, from: ["n1"], to: ["n3"] },
-      { kind: "leave", atMs: 800, node: "n3" },
-      { kind: "pause", atMs: 820, forMs: 600, node: "n1" },
     ],
   });
 }

@@ -28,7 +28,6 @@ import {
   lateCopies,
   missedDeletes,
   oldValueOnItsWay,
-  writtenAfterRestarts,
 } from "./scenarios.ts";
 
 export const REPAIR_MUTANTS: readonly Mutant[] = [
@@ -193,8 +192,8 @@ export const REPAIR_MUTANTS: readonly Mutant[] = [
     story: "Riak's vector clocks grew with every client and node that wrote a key, until pruning " +
       "was introduced. Pruned too early, old versions came back as siblings",
     caughtBy: "bounds",
-    seeds: 1,
-    scenario: writtenAfterRestarts,
+    seeds: 60,
+    limits: { style: "aimed" },
     createHook: pastKept,
   },
 ];

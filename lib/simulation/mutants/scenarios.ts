@@ -206,39 +206,3 @@ export function oldValueOnItsWay(): Scenario {
   const order = { next: "reply>n4 record 1", do: "delay", until: "n1>n3 reap.ask 1" } as const;
   return explored("reaping-with-transfer", order);
 }
-
-/** A restarted node writes under a new actor, which adds an entry to the clocks of the keys. */
-const RESTARTS = 40;
-const RESTART_EVERY_MS = 500;
-
-/** n1 restarts again and again, and every key is read and written there each time. */
-export function writtenAfterRestarts(seed: number): Scenario {
-  const starts = Array.from({ length: RESTARTS }, (_, i) => 1_000 + i * RESTART_EVERY_MS);
-  return parseScenario({
-    name: "keys are written after each of many restarts",
-    nodes: 3,
-    seed,
-    config: {
-      n: 3,
-      r: 1,
-      w: 2,
-      timeoutMs: 100,
-      gossipIntervalMs: 100,
-      antiEntropyIntervalMs: 500,
-      reapIntervalMs: 1_000,
-      tombstoneGraceMs: 1_000,
-    },
-    network: { latency: "0.5" },
-    workload: {
-      kind: "script",
-      clients: 1,
-      operations: starts.flatMap((ms) => [
-        ...each("put-with-context", ms + 200),
-        ...each("get", ms + 300),
-      ]),
-    },
-    durationMs: 1_000 + RESTARTS * RESTART_EVERY_MS,
-    convergeWithinMs: 30_000,
-    faults: starts.map((atMs) => ({ kind: "restart", atMs, node: "n1" })),
-  });
-}
