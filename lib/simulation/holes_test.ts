@@ -50,6 +50,15 @@ const MET = {
   register_before_its_leave: ["left-unreplaced in kept-copies"],
   backup_remembers_a_disk_that_has_left: ["backup-unnoticed in honest-health"],
   fence_lost_after_all_have_answered: ["fence-lost in fences-hold", "fence-lost in kept-copies"],
+  backup_after_an_unconfirmed_start: ["backup-unnoticed in honest-absence"],
+  backup_catches_up_by_a_restart: ["backup-unnoticed in honest-absence"],
+  backup_of_a_node_that_nobody_remembers: UNNOTICED,
+  outdated_backups_mounted_again: [
+    "reaping-forgotten in exact-siblings",
+    "reaping-forgotten in deleted-stays-deleted",
+  ],
+  removal_unsaved_on_a_slow_disk: ["backup-unnoticed in honest-health"],
+  successor_leaves_unreplaced: ["left-unreplaced in kept-copies"],
   restored_while_nobody_remembers: UNNOTICED,
   delete_reads_an_unnoticed_backup: [
     "backup-unnoticed in deleted-stays-deleted",

@@ -138,10 +138,19 @@ const MENDED = {
     "a survivor makes up for a removed owner, also if it first hears that the range has lost one",
   readmitted_founder_restarts: "a founder that is admitted anew does not miss its old disk",
   backup_remembers_a_removed_disk: "a peer's backup does not make a removed disk count as missing",
+  removed_after_leaving: "a node that had given its ranges up leaves nothing to make up for",
+  successor_damaged_beside_a_removal:
+    "a removed disk that a successor has made up for is not missing",
+  leave_heard_late_beside_a_refill: "a node that has left does not count as a missing disk",
+  leave_unheard_beside_a_removal:
+    "an owner that has gone raises no doubt until its removal is known",
+  lost_write_on_an_outdated_backup: "an outdated backup with a lost write makes no doubt due",
+  joined_beside_outdated_disks: "a node that was filled from outdated disks may set its own aside",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */
 const UNPROVEN = [
+  "leave_heard_late_beside_a_refill",
   "get_begins_at_a_sweep",
   "killed_in_the_last_microsecond",
   "range_grown_beyond_its_fence",

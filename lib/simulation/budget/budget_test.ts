@@ -105,6 +105,12 @@ Deno.test("budget: a removed node that is dead excuses no missing doubt", () => 
   assertCaught(scenario, "honest-health", ({ node }) => node.recovery.doubts.raise = () => null);
 });
 
+Deno.test("health: a removed owner without a successor must be made up for", () => {
+  const scenario = scenarioOf([{ kind: "remove", atMs: 1_000, node: "n2" }], { readMs: 9_000 });
+  const idle = ({ node }) => node.recovery.holdings.begin = () => {};
+  assertCaught(scenario, "honest-health", idle, /healthy, but n3 lacked put/);
+});
+
 const RESTLESS = {
   "is not sure of its trees": ({ node }) => node.trees["reread"] = () => node.trees.doubt(0, [0]),
   "still has a round of reaping": ({ parts }) => parts.reaping["underWay"].add("k0"),

@@ -98,10 +98,11 @@ function ownersForgotten({ changes }: Point, { news, scenario }: Evidence): Over
   const founders = scenario.nodes.map(({ id }) => id);
   const losses = [...news.all("swap"), ...news.all("removal")];
   return changes.flatMap((change, i) =>
-    losses.filter(({ at }) => at >= change.at).flatMap(({ at: from, node }): Overrun[] => {
+    losses.filter(({ at }) => at >= change.at).flatMap((loss): Overrun[] => {
+      const { at: from, node } = loss;
       const toldAt = (ids: readonly NodeId[]): number =>
         Math.min(...ids.map((id) => news.of([change])(id, from)));
-      const bereft = losses.filter(({ at }) => at <= from).map((loss) => loss.node);
+      const bereft = losses.filter(({ at }) => at <= from).map((each) => each.node);
       // Founders that are gone for good mislead nobody.
       const hasFounder = founders.some((id) => news.lives(id).some(({ to }) => to > from));
       const all = [change.owners, ...hasFounder ? [founders] : []].filter((ids) =>
@@ -109,9 +110,9 @@ function ownersForgotten({ changes }: Point, { news, scenario }: Evidence): Over
       );
       const back = Math.max(from, ...all.map(toldAt));
       if (back === from) {
-        // The register writer is refilled from the earlier owners if it alone knew of the new ones.
-        const to = node === change.node ? toldAt(change.owners) : from;
-        return [{ from, to, node, suspends: ["honest-absence"] }];
+        // A node is refilled from the earlier owners if its peers answer without news of the move.
+        const periods = loss.kind === "swap" ? news.unaware(loss, news.of([change]), Math.max) : [];
+        return periods.map((each) => ({ ...each, node, suspends: ["honest-absence"] }));
       }
       const to = changes.some(({ at }) => at > from && at < back) ? NEVER : back;
       const forked = { from, to, suspends: ["one-owner-list"] };
@@ -164,7 +165,10 @@ function reapingForgotten({ key }: Point, { news, record }: Evidence): Overrun[]
   const reapings = record.copies.reapings.get(key) ?? [];
   const restored = news.restores.flatMap((swap) => {
     const { node, at, diskAt = at } = swap;
-    const missed = reapings.filter((each) => each.at > diskAt && each.at <= at);
+    // The disk may have been an earlier one already when it was copied.
+    const earlier = news.restores.filter((each) => each.node === node && each.at <= diskAt);
+    const since = Math.min(diskAt, ...earlier.map((each) => each.diskAt ?? at));
+    const missed = reapings.filter((each) => each.at > since && each.at <= at);
     if (missed.length === 0) return [];
     const fact = news.ofEra(news.isDated(node, diskAt) ? missed : []);
     // A peer that has answered, and knows no better, may copy a deleted value and keep it.
@@ -238,8 +242,9 @@ function leftUnreplaced({ changes }: Point, { news, record: { copies } }: Eviden
   return changes.filter(isShrink).flatMap(({ senders: [node = ""], owners, at: from }) => {
     if (news.removals.some((each) => each.node === node && covers(each, from))) return [];
     const vacant = Math.max(...changes.map(({ before }) => before.length)) - owners.length;
+    const cameAt = changes.findLast(({ receiver, at }) => receiver === node && at < from)?.at ?? 0;
     const only = (write: Operation): boolean =>
-      write.startedAt < from && write.acks.includes(node) &&
+      write.startedAt < (write.acks.includes(node) ? from : cameAt) &&
       copies.woundsOf(write).some((wound) => !wound.isUniform && wound.to > from) &&
       copies.missingFrom(write, write.options.w - vacant) < NEVER;
     return [{ from, only, suspends: FRESH }, { from, node, suspends: ["doubt"] }];

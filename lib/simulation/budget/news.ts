@@ -83,7 +83,13 @@ export class News {
   /** A fact about the membership. All keys of a range ask for the same ones. */
   of(sources: readonly Source[]): Fact {
     const name = sources.map(({ node, at }) => `${node} ${at}`).join();
-    if (!this.facts.has(name)) this.facts.set(name, this.spread(sources));
+    // A notice has only the change that its sender has just made.
+    const isOther = ({ kind, peer, at }: Entry): boolean =>
+      kind === "notice" &&
+      !sources.some((each) =>
+        each.node === peer && at - each.at < usOf(this.scenario.config.timeoutMs)
+      );
+    if (!this.facts.has(name)) this.facts.set(name, this.spread(sources, isOther));
     return this.facts.get(name) as Fact;
   }
 
@@ -101,7 +107,7 @@ export class News {
    */
   private spread(
     sources: readonly Source[],
-    skips?: (entry: Entry) => boolean,
+    skips: (entry: Entry) => boolean,
     disk?: { node: NodeId; savedMs: number },
   ): Fact {
     const known = new Map<NodeId, Period[]>();
@@ -117,9 +123,7 @@ export class News {
       if (disk === undefined && knows(node, at)) return;
       if (knows(peer, at) && (rounds.get(node)?.push(at) ?? 0) >= ROUNDS) learn(node, at);
     };
-    const entries = this.log.filter((each) =>
-      !skips?.(each) && (disk || !hits(this.ailments, each))
-    );
+    const entries = this.log.filter((each) => !skips(each) && (disk || !hits(this.ailments, each)));
     const origins = sources.map(({ node, at }) => ({ kind: "source", node, at } as const));
     for (const entry of [...origins, ...entries].sort((a, b) => a.at - b.at)) {
       const { kind, node, at, peer = node, diskAt = 0 } = entry as Entry;
@@ -136,7 +140,8 @@ export class News {
       } else if (kind === "start") {
         const ranUntil = rounds.get(node)?.findLast((time) => !this.isAiling(node, time)) ?? 0;
         const isSaved = ranUntil - last.from >= usOf(disk?.savedMs ?? 0);
-        if (!isSaved && node !== (disk?.node ?? node)) last.to = Math.min(last.to, at);
+        const isVolatile = disk ? node !== disk.node : this.isAiling(node, last.from);
+        if (isVolatile && !isSaved) last.to = Math.min(last.to, at);
         rounds.set(node, []);
       }
     }
@@ -193,16 +198,35 @@ export class News {
       at < swappedAt && life(node, at) === at &&
       (at < this.next("start", node, 1) || !this.isAiling(node, at))
     );
+    const unconfirmed = this.unconfirmed(node);
     // After the swap, gossip is about the node's new life. So the node itself has to ask a witness.
-    const skips = ({ kind, at, node: caller }: Entry): boolean =>
-      kind === "notice" ||
-      (caller !== node && (kind === "answer" || (kind === "round" && at >= swappedAt)));
+    const skips = (entry: Entry): boolean =>
+      entry.kind === "round"
+        ? entry.at < swappedAt ? hits(unconfirmed, entry) : entry.node !== node
+        : entry.kind === "notice" || (entry.kind === "answer" && entry.node !== node);
     const changed = (since: number, savedMs: number): Fact =>
       this.spread(calls.filter(({ diskAt = 0 }) => diskAt >= since), skips, { node, savedMs });
     // Peers save a new start at once, and further changes only now and then.
     const started = changed(restartedAt, 1);
     const written = changed(copiedAt, { ...KNOBS, ...knobs }.livesSavedEveryMs + 2 * timeoutMs);
-    return (id, since) => Math.min(started(id, since), written(id, since));
+    // A backup that goes on unnoticed catches up: by its next start with the changes, then with a start.
+    const lives = this.lives(node, swappedAt);
+    const facts = [written, started]
+      .filter((fact, i) => fact(node, swappedAt) < (lives[i]?.to ?? Infinity));
+    return (id, since) => Math.min(...facts.map((fact) => fact(id, since)));
+  }
+
+  /** Peers remember no life until one that remembers an earlier life has answered, or all have. */
+  private unconfirmed(node: NodeId): NodePeriod[] {
+    const starts = this.all("start", node);
+    const known = this.spread(starts, ({ kind }) => kind === "answer" || kind === "notice");
+    return this.lives(node).map(({ from, to }) => {
+      const answers = this.all("answer", node, from);
+      const first = answers.find(({ peer = node }) => known(peer, from) === from);
+      const all = this.all("ask", node, from).filter(({ at }) => at < to)
+        .map(({ peer }) => answers.find((each) => each.peer === peer)?.at ?? to);
+      return { node, from, to: Math.min(to, first?.at ?? to, Math.max(from, ...all)) };
+    });
   }
 
   /** Whether the node's disk must have saved an era by then. A new one gets it with an answer. */

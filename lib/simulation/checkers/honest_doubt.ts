@@ -23,6 +23,9 @@ export function dueDoubts(evidence: Evidence): Shortage[] {
     if (nodes.length < w || (isLast && (mayBeDeleted(put, from, evidence) || !wasOnOwners))) {
       return [];
     }
+    // A write that was lost without a doubt may be back only on a disk that is outdated by then.
+    const first = copies.shortages.find((each) => each.write === write && each.isLast);
+    if (isLast && first !== undefined && first.nodes.length < w) return [];
     // The last disk's records may be on their way to a node that has listed them.
     const listings = isLast ? [] : nodes.flatMap((id) => news.all("listing", id, since));
     if (listings.some(({ peer, at }) => peer === nodes.at(-1) && at <= from)) return [];

@@ -4,10 +4,13 @@
  * data. Doubts are raised where they are due, and nowhere else (`honest_doubt.ts`). And while a range is
  * lost or in doubt no era begins, or a disk that returns would be outdated.
  */
+import { positionOf } from "../../dynamo/ring/position.ts";
+import { covers } from "../budget/news.ts";
 import type { Verdict } from "../cluster_view.ts";
 import type { Shortage } from "../record/copy_log.ts";
-import { type Checker, type Evidence, type Finding, isExact } from "./checker.ts";
-import { gapsDuring, steadyOwners } from "./copies.ts";
+import type { Operation } from "../workload/history.ts";
+import { type Checker, type Evidence, type Finding, isExact, labelOf } from "./checker.ts";
+import { gapsDuring, hasCommitted, steadyOwners } from "./copies.ts";
 import { dueDoubts, falseDoubts, hasSteadyOwners, missedDoubts } from "./honest_doubt.ts";
 
 export const honestHealth: Checker = {
@@ -26,9 +29,10 @@ export const honestHealth: Checker = {
       ...evidence.record.copies.losses,
       ...due.filter((each) => !each.isLast && hasSteadyOwners(each, each.to, evidence)),
     ];
+    const thin = evidence.history.operations.flatMap((each) => notMadeUpFor(each, evidence));
     return {
       examined: verdicts.length,
-      findings: [...findings, ...falseDoubts(evidence), ...erasBegun(awaited, evidence)],
+      findings: [...findings, ...thin, ...falseDoubts(evidence), ...erasBegun(awaited, evidence)],
     };
   },
 };
@@ -57,6 +61,28 @@ function contradictions(verdict: Verdict, evidence: Evidence): Finding[] {
     return [{ message, key, ...isMiscounted && { rule } }];
   });
   return [...lost, ...lacking].map((finding) => ({ ...finding, at, nodes: running }));
+}
+
+/** Where a removed owner has no successor, its writes have a copy less until all other owners have them. */
+function notMadeUpFor(put: Operation, evidence: Evidence): Finding[] {
+  const { news, record: { copies, registers, verdicts } } = evidence;
+  const { key, acks } = put;
+  const removed = news.removals.filter(({ node, at }) => acks.includes(node) && put.endedAt < at);
+  if (removed.length === 0 || put.kind !== "put") return [];
+  const [change, next] = registers.changesAfter(positionOf(key), put.startedAt);
+  if (change === undefined || change.receiver !== undefined) return [];
+  if (!removed.some((each) => change.senders.includes(each.node) && covers(each, change.at))) {
+    return [];
+  }
+  const at = verdicts.find((each) => each.isHealthy && each.at > change.at)?.at ?? Infinity;
+  const wounds = copies.woundsOf(put).filter(({ from }) => from < at);
+  const hasSource = change.owners
+    .some((id) => acks.includes(id) && wounds.every(({ node }) => node !== id));
+  const lacking = change.owners.find((id) => !hasCommitted(put, id, at, evidence));
+  if (!hasSource || lacking === undefined || at >= (next?.at ?? Infinity)) return [];
+  const message = `at ${at} µs the cluster was healthy, but ${lacking} lacked ${labelOf(put)}, ` +
+    "which a removed owner had acknowledged";
+  return [{ message, key, at, nodes: change.before, rule: "doubt" }];
 }
 
 /** All members may have confirmed an era just before the loss, so one more may begin. */

@@ -19,6 +19,7 @@ export const oneOwnerList: Checker = {
         `for ${first.node} (${first.at} µs)`,
       position: isWithin(second.start, first.start, first.end) ? second.start : first.start,
       nodes: [first.node],
+      since: first.at,
       at: second.at,
     }));
     return { examined: registers.starts.length, findings };

@@ -70,7 +70,7 @@ export interface Versions {
   readonly tombstones: readonly string[];
 }
 
-/** A fault has destroyed a node's record, and neither that node nor all owners have all that it held. */
+/** A fault has destroyed a node's record, and what it held is not repaired yet. */
 interface Wound extends Pick<Period, "from" | "to"> {
   readonly node: NodeId;
   readonly how: Destroyed;
@@ -78,6 +78,8 @@ interface Wound extends Pick<Period, "from" | "to"> {
   readonly tombstones: readonly string[];
   readonly isUniform: boolean;
 }
+
+type Repair = (wound: Wound, write: number, w: number) => boolean;
 
 export class CopyLog {
   /** Writes whose last copy a fault has destroyed. */
@@ -124,10 +126,13 @@ export class CopyLog {
 
   onDestroyed(change: CopyChange, how: Destroyed, { values, tombstones }: Versions): void {
     const { node, key, at, writes, isUniform } = change;
-    // A node that was removed never gets its copy back, but its successor does.
-    const isEverywhere = (write: number): boolean =>
-      change.owners.every((id) => (id === node ? writes : change.others.get(id))?.has(write));
-    this.mend(key, null, { has: isEverywhere }, isUniform ? tombstones : [], at);
+    const { owners, others } = change;
+    const copiesOf = (write: number): number =>
+      owners.filter((id) => (id === node ? writes : others.get(id))?.has(write)).length;
+    // A former owner never gets its copy back, so it is enough that W owners have one.
+    const isRepaired: Repair = (wound, write, w) =>
+      copiesOf(write) >= (owners.includes(wound.node) ? owners.length : Math.min(w, owners.length));
+    this.mend(key, null, isRepaired, isUniform ? tombstones : [], at);
     const wound = { node, how, from: at, to: Infinity, writes, tombstones, isUniform };
     this.wounds.set(key, [...this.wounds.get(key) ?? [], wound]);
     if (how === "wiped") this.noteUncopied(node, key, at);
@@ -225,7 +230,7 @@ export class CopyLog {
     { tombstones }: Versions,
     at: number,
   ): void {
-    this.mend(key, node, writes, tombstones, at);
+    this.mend(key, node, (_, write) => writes.has(write), tombstones, at);
     for (const write of writes) {
       this.vanished.delete(write);
       this.excused.delete(write);
@@ -246,17 +251,17 @@ export class CopyLog {
     this.everywhere.clear();
   }
 
-  /** Ends the wounds of the node, or of all, that a record with this content makes up for. */
+  /** Ends the wounds of the node, or of all, whose writes are repaired and whose tombstones are these. */
   private mend(
     key: string,
     node: NodeId | null,
-    writes: Pick<ReadonlySet<number>, "has">,
+    isRepaired: Repair,
     tombstones: readonly string[],
     at: number,
   ): void {
     const mended = this.wounds.get(key)?.filter((wound) =>
       (node === null || wound.node === node) && wound.to > at &&
-      [...wound.writes.keys()].every((each) => writes.has(each)) &&
+      [...wound.writes].every(([write, w]) => isRepaired(wound, write, w)) &&
       wound.tombstones.every((each) => tombstones.includes(each))
     );
     end(mended ?? [], at);

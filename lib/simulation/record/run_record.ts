@@ -275,7 +275,8 @@ export class RunRecord implements Witness {
     const node = this.idOf(index);
     const hasRecords = [...this.holdings.values()].some((nodes) => nodes.has(index));
     // A node can be behind on its own backup, or on a new disk when that of another node returns.
-    const wasSwapped = this.swaps.some((each) => each.node === node);
+    const joins = this.faults.entries.filter(({ kind }) => kind === "join");
+    const wasSwapped = [...this.swaps, ...joins].some((each) => each.node === node);
     if (hasRecords && (this.restoredAt < 0 || !wasSwapped)) this.setAsideInVain.push({ node, at });
   }
 
