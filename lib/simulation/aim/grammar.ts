@@ -105,7 +105,10 @@ export class Grammar {
   }
 
   private ending(): Draft[] {
-    if (!chance(this.random, 0.25)) return this.isWild ? this.restarts() : [];
+    if (!chance(this.random, 0.25)) {
+      // A loss must still be known after restarts, until it is accepted.
+      return this.isWild ? [...this.restarts(), ...this.harm([["accept-loss"]])] : [];
+    }
     // Only after a quiet time are tombstones reaped, so that a backup is outdated.
     const writes = { ...this.requests("writes"), gap: "long" } as const;
     return [writes, ...this.harm([["restore"]], "owner"), this.requests("reads")];
