@@ -156,7 +156,8 @@ Deno.test("range sender: the register writer advances a range as its own plan sa
   harness.saved();
   const { start: _, ...place } = step;
   const registers = [ring.registerAfter({ range: ring.rangeAt(step.start), ...place })];
-  const state = { members: [], tokens: [], registers };
+  const members = [harness.replica.membership.entry(LEAVING)];
+  const state = { members, tokens: [], registers };
   assert.deepEqual(harness.answerTo(), { status: "membership", state });
   assert.equal(registers[0]?.epoch, 2);
   assert.equal(registers[0]?.owners.includes(LEAVING), false);

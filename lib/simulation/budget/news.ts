@@ -83,13 +83,10 @@ export class News {
   /** A fact about the membership. All keys of a range ask for the same ones. */
   of(sources: readonly Source[]): Fact {
     const name = sources.map(({ node, at }) => `${node} ${at}`).join();
-    // A notice has only the change that its sender has just made.
-    const isOther = ({ kind, peer, at }: Entry): boolean =>
-      kind === "notice" &&
-      !sources.some((each) =>
-        each.node === peer && at - each.at < usOf(this.scenario.config.timeoutMs)
-      );
-    if (!this.facts.has(name)) this.facts.set(name, this.spread(sources, isOther));
+    // A notice may have only the latest change, which is too little for a disk that came since.
+    const isPartial = ({ kind, node, at }: Entry): boolean =>
+      kind === "notice" && sources.every((each) => this.next("swap", node, each.at) <= at);
+    if (!this.facts.has(name)) this.facts.set(name, this.spread(sources, isPartial));
     return this.facts.get(name) as Fact;
   }
 
