@@ -37,6 +37,7 @@ import { operationsOf } from "./scenario/script.ts";
 import { hasLostMember, hasTimeFor } from "./unfinished.ts";
 import type { OperationOutcome } from "./workload/history.ts";
 import { worldOf } from "./world/cluster.ts";
+import { copyFields } from "./world/copy_fields.ts";
 import type { FaultHook } from "./world/fault_hook.ts";
 import { activeReplicasOf, runningOf } from "./world/running.ts";
 import type { NetworkCounters } from "./world/network.ts";
@@ -168,11 +169,7 @@ export class Run {
   private copyWith(scenario: Scenario, simulation: Simulation): Run {
     const { tracer: _tracer, ...options } = this.options;
     const copy = new Run(scenario, options, simulation);
-    copy.requestsInFlightPeak = this.requestsInFlightPeak;
-    copy.sinceSample = this.sinceSample;
-    copy.progress = this.progress;
-    copy.exception = this.exception;
-    return copy;
+    return copyFields<Run>(this, copy, ["scenario", "options", "simulation"]);
   }
 
   /**

@@ -28,10 +28,8 @@ const ROLES = {
   "last hit": ({ hit }) => hit.slice(-1),
   "member": members,
   "spare": (scene) =>
-    scene.world.machines.map(({ id }) => id).filter((id) => !members(scene).includes(id)).slice(
-      0,
-      1,
-    ),
+    scene.world.machines.map(({ id }) => id).filter((id) => !members(scene).includes(id))
+      .slice(0, 1),
 } satisfies Record<string, (scene: Scene) => readonly string[]>;
 
 export type Role = keyof typeof ROLES;

@@ -49,9 +49,8 @@ function contradictions(verdict: Verdict, evidence: Evidence): Finding[] {
     .map(({ key }) => ({ message: `${said}, but the range of ${key} was lost`, key, rule }));
   const lacking = [...copies.gaps.keys()].flatMap((key): Finding[] => {
     const unfit = gapsDuring(key, at, at, evidence)
-      .filter(({ node, how }) => how !== "restored" && running.includes(node)).map(({ node }) =>
-        node
-      );
+      .filter(({ node, how }) => how !== "restored" && running.includes(node))
+      .map(({ node }) => node);
     const left = steadyOwners(key, at, at, evidence)
       .filter((id) => id !== safeToStop && running.includes(id) && !unfit.includes(id));
     if (unfit.length === 0 || (!isHealthy && left.length >= Math.max(r, w))) return [];

@@ -6,6 +6,7 @@
 import { type Distribution, type MessageLeg, parseDistribution } from "../../random/latency.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { CLIENTS, type CutMode, type LinkFault, type Links } from "./faults.ts";
+import { copyFields } from "../world/copy_fields.ts";
 
 export const US_PER_MS = 1_000;
 
@@ -190,9 +191,7 @@ class PriorityRule implements LinkRule {
 
   clone(): PriorityRule {
     const copy = new PriorityRule({ ...this.fault, changes: 0 }, this.random.clone(), 0);
-    copy.changesAt.push(...this.changesAt);
-    for (const [link, priority] of this.priorities) copy.priorities.set(link, priority);
-    return copy;
+    return copyFields<PriorityRule>(this, copy);
   }
 }
 
@@ -214,9 +213,7 @@ class BandwidthRule implements LinkRule {
   }
 
   clone(): BandwidthRule {
-    const copy = new BandwidthRule(this.links, this.bytesPerSecond);
-    for (const [link, at] of this.freeAt) copy.freeAt.set(link, at);
-    return copy;
+    return copyFields<BandwidthRule>(this, new BandwidthRule(this.links, this.bytesPerSecond));
   }
 }
 

@@ -253,11 +253,7 @@ export class RunRecord implements Witness {
     this.eraPeak = Math.max(this.eraPeak, era);
     for (const { id, disks } of doubts?.open ?? []) {
       if (!this.doubts.has(id)) {
-        this.doubts.set(id, {
-          node,
-          at,
-          missing: disks.map((disk) => disk.id),
-        });
+        this.doubts.set(id, { node, at, missing: disks.map((disk) => disk.id) });
       }
     }
   }
