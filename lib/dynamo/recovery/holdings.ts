@@ -24,7 +24,7 @@ interface Copy {
    * - `new-owner`: a register has made this node an owner without a transfer, as when it has won over an
    *   unheard one. Or the range has got another owner before it was complete here, so an earlier copy may
    *   have run under an outdated ring. It counts for no read either.
-   * - `removal`: an owner was removed and has no successor, so some writes have one copy less.
+   * - `removal`: an owner has gone without a successor, so some writes have one copy less.
    * - `loss`: the range was never complete here, and another owner has it.
    */
   readonly reason: (typeof REASONS)[number];
@@ -32,7 +32,7 @@ interface Copy {
   readonly others: readonly NodeId[];
   /** The owners that are left, the next one first. */
   readonly sources: readonly NodeId[];
-  /** The removed disks without a successor that it makes up for. */
+  /** The disks of owners without a successor that it makes up for. */
   readonly removed: readonly MissingDisk[];
   /** The disks that other owners were making up for when they were copied from. */
   readonly seen: readonly MissingDisk[];
@@ -205,15 +205,14 @@ export class Holdings {
   ): void {
     const { membership, self } = this;
     const isFilling = stage !== "done";
-    // The register may arrive before the removal. So an owner is made up for unless it is known to leave.
-    const diskOf = (id: NodeId): MissingDisk[] =>
-      membership.memberStatus(id) === "member"
-        ? [{ id, ...lifeOfDirectory(membership.entry(id)?.member.dataId) }]
-        : removedDisks(membership, [id]);
+    // An owner that leaves may fail to hand its copies over. So the others copy as after a removal.
+    const diskOf = (id: NodeId): MissingDisk =>
+      removedDisks(membership, [id])[0] ??
+        { id, ...lifeOfDirectory(membership.entry(id)?.member.dataId) };
     const removedFrom = ({ had, copy }: Part): MissingDisk[] => [
       ...copy?.removed ?? [],
       ...had.includes(self) && had.length > owners.length
-        ? had.filter((id) => !owners.includes(id)).flatMap(diskOf)
+        ? had.filter((id) => !owners.includes(id)).map(diskOf)
         : [],
     ];
     const needs: Record<Copy["reason"], (part: Part) => boolean> = {

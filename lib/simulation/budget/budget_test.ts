@@ -111,6 +111,17 @@ Deno.test("health: a removed owner without a successor must be made up for", () 
   assertCaught(scenario, "honest-health", idle, /healthy, but n3 lacked put/);
 });
 
+Deno.test("health: so must an owner that leaves, and dies before it has handed its copies over", () => {
+  const faults = [
+    { kind: "key-limit", atMs: 0, forMs: 2_400, node: "n3" },
+    { kind: "leave", atMs: 2_000, node: "n1" },
+    { kind: "remove", atMs: 2_300, node: "n1" },
+    wiped("n2", 6_000),
+  ];
+  const { violations, holes, excused } = runScenario(scenarioOf(faults, { readMs: 9_000 }));
+  assert.deepEqual([violations, holes, excused], [[], [], 0]);
+});
+
 const RESTLESS = {
   "is not sure of its trees": ({ node }) => node.trees["reread"] = () => node.trees.doubt(0, [0]),
   "still has a round of reaping": ({ parts }) => parts.reaping["underWay"].add("k0"),

@@ -247,7 +247,13 @@ function leftUnreplaced({ changes }: Point, { news, record: { copies } }: Eviden
       write.startedAt < (write.acks.includes(node) ? from : cameAt) &&
       copies.woundsOf(write).some((wound) => !wound.isUniform && wound.to > from) &&
       copies.missingFrom(write, write.options.w - vacant) < NEVER;
-    return [{ from, only, suspends: FRESH }, { from, node, suspends: ["doubt"] }];
+    const unsaid: Overrun = {
+      from,
+      node,
+      only: ({ startedAt }) => startedAt < from,
+      suspends: ["doubt"],
+    };
+    return [{ from, only, suspends: FRESH }, unsaid];
   });
 }
 

@@ -51,6 +51,7 @@ export function missedDoubts(
       key: shortage.key,
       at,
       rule: "doubt",
+      about: [shortage.write],
       nodes: [...shortage.nodes, ...running.filter((id) => wasRemoved(id, evidence))],
     }));
 }

@@ -5,7 +5,6 @@
  * lost or in doubt no era begins, or a disk that returns would be outdated.
  */
 import { positionOf } from "../../dynamo/ring/position.ts";
-import { covers } from "../budget/news.ts";
 import type { Verdict } from "../cluster_view.ts";
 import type { Shortage } from "../record/copy_log.ts";
 import type { Operation } from "../workload/history.ts";
@@ -62,17 +61,14 @@ function contradictions(verdict: Verdict, evidence: Evidence): Finding[] {
   return [...lost, ...lacking].map((finding) => ({ ...finding, at, nodes: running }));
 }
 
-/** Where a removed owner has no successor, its writes have a copy less until all other owners have them. */
+/** Where an owner goes without a successor, its writes have a copy less until all other owners have them. */
 function notMadeUpFor(put: Operation, evidence: Evidence): Finding[] {
-  const { news, record: { copies, registers, verdicts } } = evidence;
-  const { key, acks } = put;
-  const removed = news.removals.filter(({ node, at }) => acks.includes(node) && put.endedAt < at);
-  if (removed.length === 0 || put.kind !== "put") return [];
-  const [change, next] = registers.changesAfter(positionOf(key), put.startedAt);
-  if (change === undefined || change.receiver !== undefined) return [];
-  if (!removed.some((each) => change.senders.includes(each.node) && covers(each, change.at))) {
-    return [];
-  }
+  const { copies, registers, verdicts } = evidence.record;
+  const { key, kind, acks, startedAt, endedAt } = put;
+  if (kind !== "put" || verdicts.length === 0) return [];
+  const [change, next] = registers.changesAfter(positionOf(key), startedAt);
+  if (change === undefined || change.owners.length >= change.before.length) return [];
+  if (endedAt >= change.at || !change.senders.some((id) => acks.includes(id))) return [];
   const at = verdicts.find((each) => each.isHealthy && each.at > change.at)?.at ?? Infinity;
   const wounds = copies.woundsOf(put).filter(({ from }) => from < at);
   const hasSource = change.owners
@@ -80,7 +76,7 @@ function notMadeUpFor(put: Operation, evidence: Evidence): Finding[] {
   const lacking = change.owners.find((id) => !hasCommitted(put, id, at, evidence));
   if (!hasSource || lacking === undefined || at >= (next?.at ?? Infinity)) return [];
   const message = `at ${at} µs the cluster was healthy, but ${lacking} lacked ${labelOf(put)}, ` +
-    "which a removed owner had acknowledged";
+    "which a former owner had acknowledged";
   return [{ message, key, at, nodes: change.before, rule: "doubt" }];
 }
 

@@ -174,13 +174,10 @@ function readCapacity(scenario: Fields): Capacity {
 const KNOBS_MIN: Partial<Record<string, number>> = { watchedMax: 64, timeoutsWatched: 12 };
 
 function readKnobs(fields: Fields): Partial<Knobs> {
-  const knobs = Object.entries(KNOBS).filter(([name]) => fields.has(name))
-    .map((
-      [name, usual],
-    ) => [
-      name,
-      fields.integer(name, KNOBS_MIN[name] ?? 1, name.endsWith("Ms") ? 10 * usual : usual),
-    ]);
+  const knobs = Object.entries(KNOBS).filter(([name]) => fields.has(name)).map(([name, usual]) => {
+    const most = name.endsWith("Ms") ? 10 * usual : usual;
+    return [name, fields.integer(name, KNOBS_MIN[name] ?? 1, most)];
+  });
   fields.refuseOthers();
   return Object.fromEntries(knobs);
 }
