@@ -146,6 +146,7 @@ const MENDED = {
     "an owner that has gone raises no doubt until its removal is known",
   lost_write_on_an_outdated_backup: "an outdated backup with a lost write makes no doubt due",
   joined_beside_outdated_disks: "a node that was filled from outdated disks may set its own aside",
+  tombstone_replaced_after_a_removal: "a replaced tombstone does not keep a removed disk missing",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */

@@ -134,7 +134,12 @@ export class CopyLog {
       copiesOf(write) >= (owners.includes(wound.node) ? owners.length : Math.min(w, owners.length));
     this.mend(key, null, isRepaired, isUniform ? tombstones : [], at);
     const wound = { node, how, from: at, to: Infinity, writes, tombstones, isUniform };
-    this.wounds.set(key, [...this.wounds.get(key) ?? [], wound]);
+    // A tombstone that is replaced meanwhile never returns, and must not keep the writes missing.
+    const parts = [
+      { ...wound, tombstones: [] },
+      ...tombstones.length === 0 ? [] : [{ ...wound, writes: new Map() }],
+    ];
+    this.wounds.set(key, [...this.wounds.get(key) ?? [], ...parts]);
     if (how === "wiped") this.noteUncopied(node, key, at);
     this.endKeeping(node, key, at);
     for (const [write, w] of writes) {
