@@ -53,7 +53,7 @@ export async function transfers(
 ): Promise<number> {
   const cluster = await access.members();
   if (watch) return await follow(access, cluster);
-  const state = await readTransfers(access, cluster);
+  const state = await readWithCopies(access, cluster);
   const found = await survey(access, cluster);
   const header = ["RANGE", "FROM", "TO", "PHASE", "KEYS"];
   const rows = state.moving.map(({ range, from, to, phase, keys }) =>
@@ -73,12 +73,7 @@ async function follow(access: Access, cluster: Members): Promise<number> {
   let last = { left: 0, facts: "", atMs: 0 };
   let advised = "";
   for (;;) {
-    let state = await readTransfers(access, cluster);
-    if (state.done) {
-      cluster = await findAgain(access, cluster);
-      const left = copiesLeft(cluster);
-      state = { ...state, left, done: left === 0 };
-    }
+    const state = await readWithCopies(access, cluster);
     const { left, done } = state;
     const atMs = performance.now();
     // Another change of the membership starts the estimate anew.
@@ -90,6 +85,7 @@ async function follow(access: Access, cluster: Members): Promise<number> {
     if (!isStuck || atMs - last.atMs >= SILENCE_MS) {
       // Findings may say why nothing moves, and an estimate from earlier progress would mislead.
       const estimate = isStuck ? null : msLeft;
+      if (done) cluster = await findAgain(access, cluster);
       const found = done || isStuck ? await survey(access, cluster) : null;
       const advice = found === null ? [] : adviceLines(access, found);
       const losses = done && found !== null && lossFields(found.losses);
@@ -115,13 +111,16 @@ function adviceLines(access: Access, found: Survey): string[] {
 }
 
 /**
- * What survivors still copy from each other, where a removed owner has no successor. They would wait for
- * a member that is down, and a watch does not.
+ * Also counts what survivors still copy from each other, where an owner has no successor. They would wait
+ * for a member that is down, and this command does not.
  */
-function copiesLeft({ reached, unreached }: Members): number {
-  if (unreached.length > 0) return 0;
-  return reached.map(({ status }) => status.recovery)
+export async function readWithCopies(access: Access, cluster: Members): Promise<Transfers> {
+  const state = await readTransfers(access, cluster);
+  if (!state.done) return state;
+  const { reached, unreached } = await findAgain(access, cluster);
+  const left = reached.map(({ status }) => status.recovery)
     .reduce((sum, { status, ranges }) => status === "settled" ? sum + ranges : sum, 0);
+  return unreached.length > 0 ? state : { ...state, left, done: left === 0 };
 }
 
 function sentence({ done, left, leaving, unreachable }: Transfers, msLeft: number | null): string {
