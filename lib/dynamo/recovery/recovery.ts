@@ -156,7 +156,7 @@ export class Recovery {
     const { self: id, dataId } = this.boot;
     const serving = servingOf(this.current);
     const copy = this.holdings.copies.get(start);
-    // A disk with which its node is a member, or has left, is not missing.
+    // A node that merely leaves still has its disk, so that one counts for no doubt.
     const removed = (copy?.removed ?? []).filter((disk) =>
       this.membership.isGone(disk.id) ||
       this.membership.entry(disk.id)?.member.dataId !== disk.dataId

@@ -29,7 +29,7 @@ interface Deed {
   readonly nodes: number;
   /** Its moment: the `nth` of these signs since the step before. */
   readonly cue?: { readonly signs: readonly Sign[]; readonly nth: number };
-  /** What happens to its nodes as it ends. */
+  /** Further harms that its nodes meet as it ends, such as a partition after a wipe. */
   readonly welcome?: readonly Harm[];
 }
 

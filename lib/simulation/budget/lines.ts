@@ -20,7 +20,7 @@ export interface Overrun {
   readonly suspends: readonly string[];
   /** It concerns only what this node takes part in. */
   readonly node?: NodeId;
-  /** It concerns only these operations. `r` is the smallest R of those that have missed one, or 0. */
+  /** It concerns only these operations. `r` is the smallest R of the finding's reads; 0 without any. */
   readonly only?: (operation: Operation, r: number) => boolean;
 }
 
@@ -165,7 +165,7 @@ function reapingForgotten({ key }: Point, { news, record }: Evidence): Overrun[]
   const reapings = record.copies.reapings.get(key) ?? [];
   const restored = news.restores.flatMap((swap) => {
     const { node, at, diskAt = at } = swap;
-    // The disk may have been an earlier one already when it was copied.
+    // A copy of a restored disk is as old as the first backup.
     const earlier = news.restores.filter((each) => each.node === node && each.at <= diskAt);
     const since = Math.min(diskAt, ...earlier.map((each) => each.diskAt ?? at));
     const missed = reapings.filter((each) => each.at > since && each.at <= at);
@@ -242,18 +242,14 @@ function leftUnreplaced({ changes }: Point, { news, record: { copies } }: Eviden
   return changes.filter(isShrink).flatMap(({ senders: [node = ""], owners, at: from }) => {
     if (news.removals.some((each) => each.node === node && covers(each, from))) return [];
     const vacant = Math.max(...changes.map(({ before }) => before.length)) - owners.length;
+    // The owner also held the writes that it took over when it came.
     const cameAt = changes.findLast(({ receiver, at }) => receiver === node && at < from)?.at ?? 0;
     const only = (write: Operation): boolean =>
       write.startedAt < (write.acks.includes(node) ? from : cameAt) &&
       copies.woundsOf(write).some((wound) => !wound.isUniform && wound.to > from) &&
       copies.missingFrom(write, write.options.w - vacant) < NEVER;
-    const unsaid: Overrun = {
-      from,
-      node,
-      only: ({ startedAt }) => startedAt < from,
-      suspends: ["doubt"],
-    };
-    return [{ from, only, suspends: FRESH }, unsaid];
+    const isEarlier = ({ startedAt }: Operation): boolean => startedAt < from;
+    return [{ from, only, suspends: FRESH }, { from, node, only: isEarlier, suspends: ["doubt"] }];
   });
 }
 

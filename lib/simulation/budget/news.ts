@@ -206,14 +206,15 @@ export class News {
     // Peers save a new start at once, and further changes only now and then.
     const started = changed(restartedAt, 1);
     const written = changed(copiedAt, { ...KNOBS, ...knobs }.livesSavedEveryMs + 2 * timeoutMs);
-    // A backup that goes on unnoticed catches up: by its next start with the changes, then with a start.
+    // Peers compare counts, and a backup's own counts rise with each start. So missing writes are sure to
+    // show only in its first life, and a missing start only in its first two.
     const lives = this.lives(node, swappedAt);
     const facts = [written, started]
       .filter((fact, i) => fact(node, swappedAt) < (lives[i]?.to ?? Infinity));
     return (id, since) => Math.min(...facts.map((fact) => fact(id, since)));
   }
 
-  /** Peers remember no life until one that remembers an earlier life has answered, or all have. */
+  /** From each start until a peer that knows the node has answered, or all have. Peers note nothing then. */
   private unconfirmed(node: NodeId): NodePeriod[] {
     const starts = this.all("start", node);
     const known = this.spread(starts, ({ kind }) => kind === "answer" || kind === "notice");
