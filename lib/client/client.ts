@@ -165,7 +165,10 @@ export class DynamoClient {
     return await this.write("PUT", key, { ...body, contentType }, options, deadline);
   }
 
-  /** Deletes a key. Without a context, the node deletes the versions that it reads with R. */
+  /**
+   * Deletes a key. Without a context, the node deletes the versions that it reads with R. In a range that
+   * is lost or in doubt, that fails with the code `range-lost`.
+   */
   async delete(key: string, options: DeleteOptions = {}): Promise<PutResult> {
     return await this.write(
       "DELETE",

@@ -5,6 +5,7 @@
  */
 import type { Parts } from "./parts.ts";
 import type { Change } from "./records/record_changes.ts";
+import { whyNoBlindDelete } from "./requests/disk_limits.ts";
 import { refusal } from "./types/errors.ts";
 import type { NodeId } from "./types/ids.ts";
 import type { PeerMethod, PeerRequest, RequestOf } from "./types/peer_messages.ts";
@@ -131,7 +132,9 @@ export function answerPeer(parts: Parts, id: number, from: NodeId, request: Peer
 
 function onReplicaGet({ node }: Parts, id: number, request: RequestOf<"replica.get">): void {
   const { key, purpose, standIn, listedBy = node.boot.bootNumber } = request;
-  if (listedBy !== node.boot.bootNumber) {
+  const inDoubt = request.forDelete === true ? whyNoBlindDelete(node, key) : null;
+  if (inDoubt !== null) node.out.refuse(id, inDoubt);
+  else if (listedBy !== node.boot.bootNumber) {
     node.out.refuse(
       id,
       refusal("too-late", `${node.self} has started again since it listed '${key}'`),

@@ -207,3 +207,40 @@ Deno.test("doubt: a lost range that has all new owners is whole when the volumes
   assert.equal(story.isHealthy(19_000), true);
   assert.deepEqual(story.values(), [1]);
 });
+
+const TWO_WIPES = [wipe("n2", 1_000), wipe("n3", 1_000)];
+
+Deno.test("doubt: a delete needs a context until it ends, and gets answer", () => {
+  const story = play(scenarioOf(
+    3,
+    {},
+    [...TWO_WIPES, { kind: "accept-loss", atMs: 6_000 }],
+    each("put", 500),
+    each("delete-blind", 3_000),
+    each("get", 3_500),
+    each("delete", 4_000),
+    each("get", 4_500),
+    each("delete-blind", 9_000),
+  ));
+  assert.deepEqual(story.end().violations, []);
+  const answers = [3_000, 3_500, 4_000, 4_500, 9_000].map(story.answers);
+  assert.deepEqual(answers, [["range-lost"], [1], [0], [0], [0]]);
+});
+
+for (const unaware of [[], ["n1"], ["n2", "n3", "n4", "n5"]]) {
+  Deno.test(`doubt: only its ranges refuse deletes, if ${unaware.length} nodes have not heard of it`, () => {
+    const story = play(scenarioOf(5, {}, TWO_WIPES, each("delete-blind", 5_000)));
+    const world = story.until(4_999);
+    for (const id of unaware) {
+      const { doubts } = world.machine(world.indexOf(id)).replica!["node"].recovery;
+      doubts["open"].clear();
+      doubts.merge = () => false;
+    }
+    story.until(6_000);
+    assert.deepEqual(story.answers(5_000).toSorted(), [0, "range-lost"]);
+    for (const { key, outcome } of story.run.driver.history.operations) {
+      const isInDoubt = ["n2", "n3"].every((id) => world.ring.primariesOfKey(key).includes(id));
+      assert.equal(outcome, isInDoubt ? "failed" : "ok", key);
+    }
+  });
+}

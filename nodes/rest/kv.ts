@@ -38,7 +38,7 @@ const FAILURES: Readonly<Record<number, Answer>> = {
     "Too few replicas answered, or the node is overloaded or stopping; see `definite`. Recovering " +
     "replicas do not count for reads: `detail` names them and the nodes that they wait for. A get " +
     "that finds nothing in a lost range is the problem `range-lost`: the key may be on a missing " +
-    "disk. So is every delete without a context there",
+    "disk. So is every delete without a context there, or in a range that is in doubt",
 };
 
 export function kvRoutes(service: NodeService): RouteTable {

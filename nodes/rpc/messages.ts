@@ -227,7 +227,9 @@ export class RpcWriter {
             request.purpose === undefined ? "" : `,"purpose":"${request.purpose}"`
           }${request.standIn === undefined ? "" : ',"standIn":true'}${
             request.listedBy === undefined ? "" : `,"listedBy":${request.listedBy}`
-          }${brief === undefined ? "" : ',"brief":true'}`,
+          }${request.forDelete === undefined ? "" : ',"forDelete":true'}${
+            brief === undefined ? "" : ',"brief":true'
+          }`,
         );
       }
       case "replica.put": {

@@ -45,10 +45,11 @@ const LIFE_STATUSES: Record<LifeStatus, true> = {
 };
 
 const VALIDATORS: Record<PeerMethod, (params: Params) => Invalid> = {
-  "replica.get": ({ key, purpose, standIn, brief, listedBy }) => {
+  "replica.get": ({ key, purpose, standIn, brief, listedBy, forDelete }) => {
     if (listedBy !== undefined && !isCount(listedBy)) return WRONG_LIFE;
     if (!isKey(key)) return "key must be a string";
     if (brief !== undefined && brief !== true) return "brief can only be true";
+    if (forDelete !== undefined && forDelete !== true) return "forDelete can only be true";
     if (standIn !== undefined && standIn !== true) return "standIn can only be true";
     return purpose === undefined || purpose === "repair" ? null : "purpose can only be repair";
   },

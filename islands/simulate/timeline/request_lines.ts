@@ -49,7 +49,9 @@ function requestOf({ id, kind, key, node, values }: OperationView, client: strin
 
 function resultOf({ kind, outcome, values, merged, acks, reason }: OperationView): string {
   if (reason === "range-lost") {
-    return `failed (${kind === "get" ? "no value was found, but " : ""}the key’s range is lost)`;
+    return kind === "get"
+      ? "failed (no value was found, but the key’s range is lost)"
+      : "failed (the key’s range is lost or in doubt)";
   }
   if (outcome !== "ok") {
     return `${outcome === "failed" ? "failed" : "outcome unknown"} (${reason ?? "no answer"})`;

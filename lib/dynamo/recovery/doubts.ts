@@ -66,10 +66,9 @@ export class Doubts {
       .toSorted();
   }
 
-  /** Whether the disks of so many nodes are missing at the position. */
-  areMissingAt(position: Position, nodes: number): boolean {
+  /** Whether the position is in a range that is in doubt. */
+  covers(position: Position): boolean {
     return [...this.open.values()].some((doubt) =>
-      nodesOf(missingOf(doubt)) >= nodes &&
       doubt.ranges.some(({ start, end }) => isWithin(position, start, end))
     );
   }

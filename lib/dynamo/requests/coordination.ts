@@ -5,7 +5,6 @@
 import type { Origin } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
 import type { ClientRequest } from "../types/client_messages.ts";
-import { forDelete } from "./disk_limits.ts";
 import { FullDisk } from "./full_disk.ts";
 import { ReadFanout } from "./read_fanout.ts";
 import { resolveOptions } from "./request_options.ts";
@@ -27,7 +26,7 @@ export class Coordination {
     if (request.method === "get") {
       this.reads.coordinate(request, "get", options, origin);
     } else if (request.method === "delete" && request.context === null) {
-      this.reads.coordinate(request, "delete", forDelete(this.node, request.key, options), origin);
+      this.reads.coordinate(request, "delete", options, origin);
     } else {
       this.writes.start(request, request.context, options, this.node.out.now, origin);
     }

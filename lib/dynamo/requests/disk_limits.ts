@@ -1,11 +1,11 @@
-/** What a request has to know of disks that are full, or that no peer has confirmed as complete. */
+/** What a request has to know of disks that are full, failing, missing, or not confirmed by a peer. */
 import type { Origin } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
 import { positionOf } from "../ring/position.ts";
+import { type DynamoError, refusal } from "../types/errors.ts";
 import type { NodeId } from "../types/ids.ts";
 import type { Doubt } from "../types/records.ts";
 import type { GetCoordinator } from "./get_coordinator.ts";
-import type { ResolvedOptions } from "./request_options.ts";
 
 /** Whether this node has to coordinate the write even on a full disk, as no other would. */
 export function mustWriteIfFull(node: NodeContext, key: string, origin: Origin): boolean {
@@ -19,17 +19,17 @@ export function isLastResort(origin: Origin): boolean {
 }
 
 /**
- * The options of a delete's read. Stand-ins alone may find a value, and cannot say that the range is
- * lost. So where the disks of all owners are missing, an owner has to answer.
+ * Why a delete without a context is refused; null if the key's range is not in doubt. Such a delete
+ * removes only what it reads, so a missing disk would bring the other values back. News of a doubt takes
+ * time to spread, so every node on the way checks: the forwarder, the coordinator and each replica.
  */
-export function forDelete(
-  { recovery, ring }: NodeContext,
-  key: string,
-  options: ResolvedOptions,
-): ResolvedOptions {
-  const mayBeLost = recovery.doubts.areOpen &&
-    recovery.doubts.areMissingAt(positionOf(key), ring.primariesOfKey(key).length);
-  return mayBeLost ? { ...options, pr: Math.max(1, options.pr) } : options;
+export function whyNoBlindDelete({ recovery }: NodeContext, key: string): DynamoError | null {
+  if (!recovery.doubts.areOpen || !recovery.doubts.covers(positionOf(key))) return null;
+  return refusal(
+    "range-lost",
+    `Only a delete with a context can remove values of '${key}', because its range is lost or in ` +
+      "doubt: a missing disk may have further values. `admin status` says what to do",
+  );
 }
 
 /** Whether a read asks a stand-in too: one has taken the copies that a full owner refused. */

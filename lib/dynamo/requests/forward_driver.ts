@@ -10,6 +10,7 @@ import { type DynamoError, refusal } from "../types/errors.ts";
 import { type Micros, MICROS_PER_MS, type NodeId } from "../types/ids.ts";
 import type { PeerReply, RequestOf } from "../types/peer_messages.ts";
 import type { Coordination } from "./coordination.ts";
+import { whyNoBlindDelete } from "./disk_limits.ts";
 import { formatRequestId, ForwardCore, rankCoordinators } from "./forward_core.ts";
 import { resolveOptions, validateRequest } from "./request_options.ts";
 
@@ -47,6 +48,9 @@ export class ForwardDriver {
     const requestId = formatRequestId(`${this.node.self}.${dataId}`, start, this.sent);
     const forward = new ForwardCore(id, request, candidates, requestId, timeoutMs, startedAt);
     const conversation = this.node.conversations.add(forward, origin);
+    const isBlind = request.method === "delete" && request.context === null;
+    const error = isBlind ? whyNoBlindDelete(this.node, request.key) : null;
+    if (error !== null) return this.end(conversation, forward, { status: "error", error });
     this.tryNext(conversation, forward);
     this.node.calls.watch(id, startedAt, timeoutMs);
   }

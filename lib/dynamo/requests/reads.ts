@@ -7,11 +7,12 @@ import type { Conversation, Origin } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
 import type { Health, Place } from "../ring/placement.ts";
 import type { ClientRequest, DeleteRequest } from "../types/client_messages.ts";
+import type { DynamoError } from "../types/errors.ts";
 import type { NodeId } from "../types/ids.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
 import type { Doubt, StoredRecord } from "../types/records.ts";
 import { contextOf, type Siblings } from "../versions/versions.ts";
-import { isFullOwner, mayAnswerAlone } from "./disk_limits.ts";
+import { isFullOwner, mayAnswerAlone, whyNoBlindDelete } from "./disk_limits.ts";
 import { GetCoordinator, type ReadPurpose } from "./get_coordinator.ts";
 import { readFailure, reasonOf } from "./quorum_failures.ts";
 import { ReadRepairs } from "./read_repairs.ts";
@@ -38,7 +39,11 @@ export class Reads {
     const id = node.out.nextId();
     const get = new GetCoordinator(id, request, purpose, options, now, placement, node.versioning);
     node.calls.watch(id, now, options.timeoutMs);
-    this.askFirst(node.conversations.add(get, origin), get);
+    const conversation = node.conversations.add(get, origin);
+    const error = purpose === "delete" ? whyNoBlindDelete(node, request.key) : null;
+    if (error === null) return this.askFirst(conversation, get);
+    this.fail(conversation, get, error);
+    this.conclude(get);
   }
 
   /** Asks the first N healthy nodes of the preference list. */
@@ -58,7 +63,8 @@ export class Reads {
       const call = place.primary
         ? { method: "replica.get", key: get.key } as const
         : { method: "replica.get", key: get.key, standIn: true } as const;
-      node.calls.send(conversation, place.node, call, get.options.timeoutMs);
+      const request = get.purpose === "get" ? call : { ...call, forDelete: true } as const;
+      node.calls.send(conversation, place.node, request, get.options.timeoutMs);
     }
   }
 
@@ -106,8 +112,11 @@ export class Reads {
     if (reply.status === "record") {
       this.onRecord(conversation, get, from, reply.siblings, reply.doubt);
     } else {
-      const isRecovering = reply.status === "error" && reply.error.code === "recovering";
-      this.onFailed(conversation, get, from, reasonOf(reply), isRecovering);
+      const error = reply.status === "error" ? reply.error : null;
+      if (error?.code === "range-lost" && get.repliedAt === null) {
+        this.fail(conversation, get, error);
+      }
+      this.onFailed(conversation, get, from, reasonOf(reply), error?.code === "recovering");
     }
     this.onProgress(conversation, get);
   }
@@ -176,9 +185,13 @@ export class Reads {
     }
   }
 
-  private fail(conversation: Conversation, get: GetCoordinator): void {
+  private fail(
+    conversation: Conversation,
+    get: GetCoordinator,
+    error: DynamoError = readFailure(get),
+  ): void {
     get.repliedAt = this.node.out.now;
-    this.node.requests.finish(conversation, { status: "error", error: readFailure(get) });
+    this.node.requests.finish(conversation, { status: "error", error });
   }
 
   /** All replicas have answered or time is up: the stale ones are repaired. */

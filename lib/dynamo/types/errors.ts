@@ -33,7 +33,7 @@ export type ErrorCode =
   | "record-damaged"
   /** The node's disk may lack what it held of the key: it cannot answer reads of it yet. */
   | "recovering"
-  /** The key may have values on a disk that is missing: see `holdings.ts`. */
+  /** The key may have values on a disk that is missing: see `holdings.ts` and `doubts.ts`. */
   | "range-lost"
   /** Views of the ring differ, or it has changed: try again when they agree. */
   | "ring-moved"

@@ -28,6 +28,8 @@ export type PeerRequest =
      * answers.
      */
     readonly standIn?: true;
+    /** For a delete without a context: a node that knows of a doubt answers `range-lost`. */
+    readonly forDelete?: true;
     /** For repair: a recovering node answers too, with what it holds so far. */
     readonly purpose?: "repair";
     /** For a transfer: the `bootNumber` with which the key was listed. Another life refuses. */

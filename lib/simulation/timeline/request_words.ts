@@ -93,8 +93,9 @@ export class RequestWords {
     const isOfStandIns = kind === "get" && answers.length >= options.r &&
       answers.every(({ isOwner, writes }) => !isOwner && writes?.length === 0);
     const text = reason === "range-lost"
-      ? "No owner has the earlier data of this range, so none can say " +
-        (kind === "delete" ? "what there is to delete." : "that the key is absent.")
+      ? kind === "delete"
+        ? "Disks of this range are missing, so no owner can say what there is to delete."
+        : "No owner has the earlier data of this range, so none can say that the key is absent."
       : isOfStandIns
       ? "No owner answered, and stand-ins alone cannot say that a key is absent."
       : at - startedAt >= options.timeoutMs * 1_000
