@@ -140,7 +140,7 @@ export class StorageCompletions {
   }
 
   private onChangeFailed(
-    { change, key, error, full }: StorageCompletion & { kind: "change-failed" },
+    { change, key, error, context = null }: StorageCompletion & { kind: "change-failed" },
   ): void {
     if (error.code === "storage-failed" || error.code === "record-damaged") {
       this.noteFailure(key, error.message);
@@ -148,8 +148,9 @@ export class StorageCompletions {
     this.noteForeign(key);
     switch (change.kind) {
       case "write":
-        if (full === undefined) this.parts.writes.onChangeFailed(change.conversation, error);
-        else this.parts.coordination.fullDisk.stepAside(change.conversation, error, full.context);
+        if (error.code === "storage-failed") {
+          this.parts.coordination.failedDisk.stepAside(change.conversation, error, context);
+        } else this.parts.writes.onChangeFailed(change.conversation, error);
         break;
       case "merge":
         if (change.repair !== undefined) this.parts.antiEntropy.onMergeFailed(change.repair);

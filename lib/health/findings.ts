@@ -104,13 +104,6 @@ function losses({ losses: { lost, doubtful, missing } }: Situation): Seen[] {
   );
 }
 
-/** A member in such a condition still coordinates requests for its keys, which then fail with any quorum. */
-const OWN_FAILURES: Partial<Record<FindingCode, string>> = {
-  "store-gone": "puts",
-  "storage-failing": "puts",
-  "claimed": "requests",
-};
-
 function ownedBy(nodes: readonly NodeId[], { ranges }: ClusterView): RangeView[] {
   return ranges.filter(({ primaries }) => primaries.some((id) => nodes.includes(id)));
 }
@@ -124,7 +117,7 @@ function outages(it: Situation): Seen[] {
   const all = costOf(view, config);
   const told = new Set<RangeView>();
   const isAlone = others.length === 0 && it.losses.lost.starts.length === 0 &&
-    it.membersIn(...Object.keys(OWN_FAILURES) as Condition[]).length === 0 &&
+    it.membersIn("claimed").length === 0 &&
     it.membersIn(null, "recovering", "copies-refused").length > 0;
   const found = causes.map(({ code, nodes, cause, details }, i): Seen => {
     // A range can also fail for want of stand-ins, or of members at all.
@@ -134,9 +127,10 @@ function outages(it: Situation): Seen[] {
     const [gets, puts] = [all.unreadable.filter(isOwn), all.unwritable.filter(isOwn)];
     const failing = [...new Set([...gets, ...puts])];
     for (const range of failing) told.add(range);
-    const exposed = code in OWN_FAILURES ? ownedBy(nodes, view) : [];
+    // A claimed member still gets requests for its keys, which then fail with any quorum.
+    const exposed = code === "claimed" ? ownedBy(nodes, view) : [];
     const cost = failures(gets, puts, "cannot") || exposed.length > 0 &&
-        `${OWN_FAILURES[code]} can fail for ${formatShare(shareOf(exposed))} of the keys`;
+        `requests can fail for ${formatShare(shareOf(exposed))} of the keys`;
     const text = sentences(
       cost ? `${cost}, because ${cause}.` : `${cause}.`,
       i === 0 && whatWorks(all, isAlone, config.r),

@@ -1,5 +1,6 @@
-/** A node whose disk is full steps aside, and returns to its work when it has room. */
+/** A node whose disk is full or fails steps aside, and returns to its work when the disk does. */
 import assert from "node:assert/strict";
+import { each, play, scenarioOf } from "../../tests/scripted_run.ts";
 import type { Fault } from "./faults/faults.ts";
 import { fullAndFrozen, oneFullDisk } from "./mutants/availability_mutants.ts";
 import { runScenario } from "./run.ts";
@@ -45,5 +46,36 @@ Deno.test("writes that need the full disk fail honestly, until it has room again
       const scenario = oneFullDisk(1, nodes, { n, r: 1, w: n, sloppy }, [full("n1", 4_690)]);
       assert.equal(failuresIn(scenario), 60);
     }
+  }
+});
+
+const failing = (node: string, operations: "loads" | "stores" | "both", forMs = 60_000): Fault => (
+  { kind: "disk-failing", atMs: 500, forMs, node, operations, probability: 1 }
+);
+
+for (const operations of ["stores", "loads", "both"] as const) {
+  Deno.test(`one disk that fails ${operations} fails no write, not even the first`, () => {
+    for (let seed = 1; seed <= 4; seed++) {
+      for (const sloppy of [true, false]) {
+        const scenario = oneFullDisk(seed, 4, { sloppy }, [failing("n2", operations)]);
+        assert.equal(failuresIn(scenario), 0, `seed ${seed}`);
+      }
+    }
+  });
+}
+
+Deno.test("a disk that goes on failing does not make clocks grow", () => {
+  const updates = each("update", 1_000, {}, Array(40).fill("k"))
+    .map((update, i) => ({ ...update, atUs: 1_000_000 + 100_000 * i }));
+  const story = play(scenarioOf(3, {}, [failing("n1", "stores")], updates));
+  const { violations, operations } = story.end();
+  assert.deepEqual([violations, operations.failed + operations.indeterminate], [[], 0]);
+  assert.ok(story.run.driver.record.clockEntriesPeak <= 3);
+});
+
+Deno.test("after all disks have failed, the first write finds out that they work again", () => {
+  for (const sloppy of [true, false]) {
+    const faults = ["n1", "n2", "n3", "n4"].map((node) => failing(node, "stores", 4_690));
+    assert.equal(failuresIn(oneFullDisk(1, 4, { sloppy }, faults)), 60);
   }
 });

@@ -335,7 +335,7 @@ export class Host {
   private storageFailed(id: number, error: unknown): void {
     const reason = error instanceof Error ? error.message : String(error);
     const code = error instanceof StorageError ? error.code : null;
-    const full = code === "full" ? { full: true } as const : {};
+    const full = code === "full" || code === "read-only" ? { full: true } as const : {};
     this.deliver({
       kind: "storage-failed",
       id,

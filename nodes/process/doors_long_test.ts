@@ -101,7 +101,7 @@ Deno.test("a deleted store: the node refuses writes, is not healthy, and an expo
     deepEqual([status.code, stop.code], [1, 1]);
     match(
       status.stdout,
-      /^Not healthy: puts can fail .* n3 has lost its store's file.*^Next: .*admin export /ms,
+      /^Not healthy: n3 has lost its store's file.*^Next: .*admin export /ms,
     );
     match(stop.stdout, /n3 has lost its store's file/);
 

@@ -12,7 +12,7 @@ import type { Outbox } from "../outbox.ts";
 import type { TombstoneWatch } from "../repair/tombstone_watch.ts";
 import { isWithin } from "../ring/ownership.ts";
 import { type Position, positionOf } from "../ring/position.ts";
-import type { DynamoError } from "../types/errors.ts";
+import { type DynamoError, refusal } from "../types/errors.ts";
 import type { NodeId } from "../types/ids.ts";
 import type { Knobs } from "../types/knobs.ts";
 import type { StoredRecord } from "../types/records.ts";
@@ -37,7 +37,9 @@ import {
   deliveredBy,
   failures,
   idleWork,
+  needsProbe,
   outcomesAhead,
+  refusals,
   settle,
   type StoreFailure,
   type Work,
@@ -205,7 +207,10 @@ export class LocalRecords {
     if (work === undefined) return [];
     if (record !== null) work.record = record;
     work.stored = work.record;
-    return this.advance(work, out, []);
+    if (!needsProbe(work, this.storeFailure)) return this.advance(work, out, []);
+    this.save(work, work.record, out);
+    work.phase = "probing";
+    return [];
   }
 
   onStored(id: number, out: Outbox): StorageCompletion[] {
@@ -387,11 +392,7 @@ export class LocalRecords {
     const promised = hintsBeyond(stored, record);
     if (this.owner.hints.hasRoom(promised)) return null;
     const why = `this node holds ${this.bounds.hintsMax} hints, as many as it may`;
-    return {
-      code: "hints-full",
-      message: `Cannot keep '${key}' for ${target}: ${why}`,
-      definite: true,
-    };
+    return refusal("hints-full", `Cannot keep '${key}' for ${target}: ${why}`);
   }
 
   private onLoadFailed(
@@ -410,19 +411,10 @@ export class LocalRecords {
       work.before = null;
       return [];
     }
-    const { waiting } = work;
     this.end(work);
     if (unreadable) this.owner.tombstones.onDoubt(work.key);
-    const failed = waiting.map((change): StorageCompletion => ({
-      kind: "change-failed",
-      change,
-      key: work.key,
-      error: {
-        code: unreadable ? "record-damaged" : "storage-failed",
-        message: `Cannot read '${work.key}': ${reason}`,
-        definite: true,
-      },
-    }));
+    const code = unreadable ? "record-damaged" : "storage-failed";
+    const failed = refusals(work, refusal(code, `Cannot read '${work.key}': ${reason}`));
     return unreadable ? [...failed, { kind: "unreadable", key: work.key, reason }] : failed;
   }
 
@@ -439,6 +431,9 @@ export class LocalRecords {
     if (sent.length > 0) this.owner.actors.onSentLost();
     this.storeFailure = isFull ? "full" : "other";
     this.owner.tombstones.onDoubt(key);
+    if (work.phase === "probing" && needsProbe(work, "other")) {
+      return refusals(work, refusal("storage-failed", `Cannot store '${key}': ${reason}`));
+    }
     for (const change of waiting) this.change(key, change, out);
     return failures(work, reason, isFull);
   }

@@ -20,7 +20,7 @@ export type Change =
     readonly hintFor: NodeId | null;
     /** It is acknowledged once it is in memory. */
     readonly buffered: boolean;
-    /** No other node can coordinate it, so it is sent while it is stored even if the disk is full. */
+    /** No other node can coordinate it, so it is sent while it is stored even if the disk has failed. */
     readonly isLastResort?: boolean;
   }
   /** Siblings from elsewhere; `request` is the peer's request to answer, null for none. */
@@ -99,8 +99,8 @@ export type StorageCompletion =
     readonly change: Change;
     readonly key: string;
     readonly error: DynamoError;
-    /** The disk is full. Unless the error is definite, other nodes have a write, with this context. */
-    readonly full?: { readonly context: CausalContext | null };
+    /** For a write whose store has failed: the client's context, should other nodes acknowledge it. */
+    readonly context?: CausalContext | null;
   }
   | {
     readonly kind: "unreadable";

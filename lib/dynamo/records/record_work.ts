@@ -22,7 +22,7 @@ export interface Applied {
 export interface Work {
   readonly key: string;
   readonly position: Position;
-  phase: "idle" | "loading" | "storing";
+  phase: "idle" | "loading" | "probing" | "storing";
   record: StoredRecord;
   /** The record as the disk has it, or will have it when the store under way is done. */
   stored: StoredRecord | null;
@@ -87,10 +87,24 @@ export function failures(work: Work, reason: string, isFull: boolean): StorageCo
   const { key, applied, sent } = work;
   const message = `Cannot store '${key}': ${reason}`;
   const error = { code: "storage-failed", message, definite: isFull && sent.length === 0 } as const;
-  return applied.map(({ change, context, refusal }): StorageCompletion => {
-    const failed = { kind: "change-failed", change, key, error: refusal ?? error } as const;
-    return isFull && refusal === null ? { ...failed, full: { context } } : failed;
-  });
+  return applied.map(({ change, context, refusal }): StorageCompletion => (
+    { kind: "change-failed", change, key, error: refusal ?? error, context }
+  ));
+}
+
+/** Outcomes of all waiting changes when none of them can be applied. */
+export function refusals({ key, waiting }: Work, error: DynamoError): StorageCompletion[] {
+  return waiting.map((change) => ({ kind: "change-failed", change, key, error }));
+}
+
+/**
+ * Whether the disk must first store the record unchanged, to show that it works. Unlike a full disk, a
+ * failing one may keep what it reports as failed. A write that had touched it could not be passed on, as
+ * it might then exist twice.
+ */
+export function needsProbe({ waiting }: Work, failure: StoreFailure | null): boolean {
+  return failure === "other" && waiting.some(({ kind }) => kind === "write") &&
+    !waiting.some(isLastResort);
 }
 
 /**
@@ -109,7 +123,7 @@ export function outcomesAhead(work: Work, failure: StoreFailure | null): Storage
   }
   work.buffered = hasBuffered ? siblings : NO_SIBLINGS;
   // The writes of one store are sent together or not at all, because they are in one record.
-  if (failure === null || (failure === "full" && applied.some(isLastResort))) {
+  if (failure === null || applied.some(({ change }) => isLastResort(change))) {
     for (const { change, refusal } of work.applied) {
       if (change.kind !== "write" || refusal !== null) continue;
       completions.push({ kind: "storing", conversation: change.conversation, siblings });
@@ -119,7 +133,7 @@ export function outcomesAhead(work: Work, failure: StoreFailure | null): Storage
   return completions;
 }
 
-function isLastResort({ change }: Applied): boolean {
+function isLastResort(change: Change): boolean {
   return change.kind === "write" && change.isLastResort === true;
 }
 

@@ -5,7 +5,7 @@
 import type { Origin } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
 import type { ClientRequest } from "../types/client_messages.ts";
-import { FullDisk } from "./full_disk.ts";
+import { FailedDisk } from "./failed_disk.ts";
 import { ReadFanout } from "./read_fanout.ts";
 import { resolveOptions } from "./request_options.ts";
 import { Writes } from "./writes.ts";
@@ -13,12 +13,12 @@ import { Writes } from "./writes.ts";
 export class Coordination {
   readonly reads: ReadFanout;
   readonly writes: Writes;
-  readonly fullDisk: FullDisk;
+  readonly failedDisk: FailedDisk;
 
   constructor(private readonly node: NodeContext) {
     this.writes = new Writes(node);
     this.reads = new ReadFanout(node, this.writes);
-    this.fullDisk = new FullDisk(node, this.writes);
+    this.failedDisk = new FailedDisk(node, this.writes);
   }
 
   start(request: ClientRequest, origin: Origin): void {

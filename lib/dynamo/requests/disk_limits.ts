@@ -7,10 +7,10 @@ import type { NodeId } from "../types/ids.ts";
 import type { Doubt } from "../types/records.ts";
 import type { GetCoordinator } from "./get_coordinator.ts";
 
-/** Whether this node has to coordinate the write even on a full disk, as no other would. */
-export function mustWriteIfFull(node: NodeContext, key: string, origin: Origin): boolean {
+/** Whether this node has to coordinate the write even without its disk, as no other would. */
+export function mustCoordinate(node: NodeContext, key: string, origin: Origin): boolean {
   if (isLastResort(origin)) return true;
-  return node.records.storeFailure === "full" &&
+  return node.records.storeFailure !== null &&
     !node.ownership.primariesOf(key).some((id) => id !== node.self && node.liveness.isUp(id));
 }
 

@@ -12,7 +12,7 @@ import { type DynamoError, refusal } from "../types/errors.ts";
 import type { Micros, NodeId } from "../types/ids.ts";
 import type { PeerReply } from "../types/peer_messages.ts";
 import type { CausalContext, Siblings } from "../versions/versions.ts";
-import { mustWriteIfFull } from "./disk_limits.ts";
+import { mustCoordinate } from "./disk_limits.ts";
 import { PutCoordinator } from "./put_coordinator.ts";
 import { reasonOf, writeFailure } from "./quorum_failures.ts";
 import type { ResolvedOptions } from "./request_options.ts";
@@ -70,7 +70,7 @@ export class Writes {
       contentType: isPut ? request.contentType : TOMBSTONE_CONTENT_TYPE,
       hintFor: own.standsInFor,
       buffered: this.node.config.durability === "buffered" && this.node.config.n > 1,
-      isLastResort: mustWriteIfFull(this.node, request.key, origin),
+      isLastResort: mustCoordinate(this.node, request.key, origin),
     }, this.node.out);
     if (taken) this.node.calls.watch(id, startedAt, options.timeoutMs);
     else {

@@ -58,7 +58,7 @@ export type Event =
     readonly reason: string;
     /** Loads: there is a record, but it is damaged. It must not be taken for an absent one. */
     readonly unreadable?: boolean;
-    /** Changes: the disk is full, and has certainly stored nothing of this one. */
+    /** Changes: the disk is full or read-only, and has certainly stored nothing of this one. */
     readonly full?: true;
   }
   /** A page of the keys whose record is to be handed to a node. */

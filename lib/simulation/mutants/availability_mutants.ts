@@ -1,5 +1,5 @@
 /** Mutants that fail puts which other nodes could take, and the scenarios that show them. */
-import type { FullDisk } from "../../dynamo/requests/full_disk.ts";
+import type { FailedDisk } from "../../dynamo/requests/failed_disk.ts";
 import { Writes } from "../../dynamo/requests/writes.ts";
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import type { Fault } from "../faults/faults.ts";
@@ -9,8 +9,8 @@ import { at } from "./scenarios.ts";
 
 /** A put fails when the disk of its coordinator is full. */
 export const fullDiskCoordinates = () =>
-  alterReplica(({ parts: { coordination: { fullDisk } } }) => {
-    fullDisk.stepAside = function (this: FullDisk, id, error) {
+  alterReplica(({ parts: { coordination: { failedDisk } } }) => {
+    failedDisk.stepAside = function (this: FailedDisk, id, error) {
       this["writes"].onChangeFailed(id, error);
     };
   });
