@@ -5,14 +5,7 @@
 import type { NodeId } from "../dynamo/types/ids.ts";
 import { formatRanges, formatShare, listed, plural } from "../text/format.ts";
 import { type Cost, costOf } from "./cost.ts";
-import {
-  type ClusterView,
-  type Condition,
-  conditionOf,
-  CONDITIONS,
-  type RangeView,
-  shareOf,
-} from "./health.ts";
+import { type ClusterView, conditionOf, CONDITIONS, type RangeView, shareOf } from "./health.ts";
 import { namesOf } from "./losses.ts";
 import { type Asker, predicated, quotes, sentences, Situation } from "./situation.ts";
 import { type FindingCode, isThin, STEPS } from "./steps.ts";

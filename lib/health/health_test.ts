@@ -139,14 +139,19 @@ Deno.test("health: a finding begins with its cost, which is told once", () => {
 });
 
 Deno.test("health: no request is said to work that a member's fault can fail", () => {
-  for (
-    const n2 of [{ warningCodes: ["storage-failing"] }, { warningCodes: ["store-gone"] }, {
-      claimed: true,
-    }]
-  ) {
-    const findings = findingsOf(viewWith({ n2, n4: null }), ASKER);
-    doesNotMatch(findings.map(({ text }) => text).join(), /puts work/i);
-    equal(findings[0].share, 1);
+  const findings = findingsOf(viewWith({ n2: { claimed: true }, n4: null }), ASKER);
+  doesNotMatch(findings.map(({ text }) => text).join(), /puts work/i);
+  equal(findings[0].share, 1);
+});
+
+Deno.test("health: a store that fails or is gone costs puts only if too few others are left", () => {
+  for (const code of ["storage-failing", "store-gone"]) {
+    const failed = { warningCodes: [code] };
+    const [one] = findingsOf(viewWith({ n2: failed }), ASKER);
+    match(one.text, /Gets and puts work/);
+    deepEqual([one.share, one.grave], [0, true]);
+    const [three] = findingsOf(viewWith({ n1: failed, n2: failed, n3: failed }), ASKER);
+    match(three.text, /cannot be written/);
   }
 });
 

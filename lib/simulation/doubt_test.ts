@@ -164,7 +164,7 @@ Deno.test("doubt: stand-ins alone acknowledge no delete without a context in a l
   const acts = [each("put", 6_000, {}, keys), each("delete-blind", 7_000, {}, keys)];
   const story = play(scenarioOf(5, config, faults, each("put", 100), ...acts));
   story.end();
-  assert.deepEqual([6_000, 7_000].map(story.answers), [[0], ["quorum-not-met"]]);
+  assert.deepEqual([6_000, 7_000].map(story.answers), [[0], ["range-lost"]]);
 });
 
 Deno.test("doubt: with W = 3 it takes three disks, or a member whose W is not known", () => {

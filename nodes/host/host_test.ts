@@ -135,6 +135,20 @@ Deno.test("disk failures are delivered, and a damaged record is marked as unread
   }
 });
 
+Deno.test("a store that is read-only or gone has certainly stored nothing, like a full one", async () => {
+  const replica = new ScriptedReplica((event) =>
+    event.kind === "client" ? [{ kind: "store", id: 1, record: RECORD, position: "00" }] : []
+  );
+  const store = () => Promise.reject(new StorageError("read-only", "it is gone"));
+  new Host(replica, storeWith({ store }), NO_PEERS, fail).client(
+    { method: "get", key: "k" },
+    () => {},
+  );
+  await until(replica, "storage-failed");
+  const failed = { kind: "storage-failed", id: 1, reason: "it is gone", unreadable: false };
+  deepEqual(replica.events[1], { ...failed, full: true });
+});
+
 Deno.test("the results of calls are delivered as replies or failures", () => {
   const answers: ((answer: CallAnswer) => void)[] = [];
   const peers: PeerCaller = { call: (_to, _request, _ms, answer) => void answers.push(answer) };

@@ -195,6 +195,7 @@ for (
     ["boot.check", { life: { ...LIFE, incarnation: -1 }, status: "settled", membership: "" }],
     ["boot.check", { status: "settled", membership: "" }],
     ["replica.get", { key: "k", standIn: "yes" }],
+    ["replica.get", { key: "k", forDelete: false }],
     ["replica.get", { key: "k", listedBy: -1 }],
     ["range.keys", { start: START, end: END, epoch: 1, after: null, listedBy: "7" }],
     ["replica.get", { key: "k", brief: false }],

@@ -52,6 +52,7 @@ const request = fc.oneof(
   shape({ method: "replica.get", key }, {
     purpose: "repair",
     standIn: true,
+    forDelete: true,
     brief: true,
     listedBy: 7,
   }),

@@ -6,11 +6,13 @@ import type { StoredRecord } from "../types/records.ts";
 import type { Siblings } from "../versions/versions.ts";
 
 const [FIRST = "", SECOND = ""] = new ReplicaHarness("n1").replica.ring.primariesOfKey(KEY);
+/** Without gossip every peer counts as up, so another owner could coordinate. */
+const PEERS_UP = { gossipIntervalMs: 0 };
 const UNSEEN = { clock: [["x", 1]], stampUs: 0 } as const;
 const PUT = { method: "put", key: KEY, value: "eA==", contentType: "", context: null } as const;
 
 Deno.test("actors: a record that could not be removed leaves no actor behind that writes a dot again", () => {
-  const bench = new ReplicaHarness(FIRST);
+  const bench = new ReplicaHarness(FIRST, PEERS_UP);
   const load = (record: StoredRecord | null) =>
     bench.step({ kind: "loaded", id: bench.one("load").id, record });
   const fail = (id: number) => bench.step({ kind: "storage-failed", id, reason: "no disk" });
@@ -18,10 +20,12 @@ Deno.test("actors: a record that could not be removed leaves no actor behind tha
     const keys = [[KEY, hexOf(recordDigest(KEY, siblings))]] as const;
     bench.asked(SECOND, { method: "reap.drop", keys });
   };
-  // The disk fails. The second of these stores is done nevertheless.
+  const refuse = (id: number) =>
+    bench.step({ kind: "storage-failed", id, reason: "full", full: true });
+  // The disk is full, and then fails. The second of these stores is done nevertheless.
   bench.step({ kind: "client", id: 1, request: PUT });
   load(null);
-  fail(bench.one("store").id);
+  refuse(bench.one("store").id);
   bench.step({ kind: "client", id: 2, request: { method: "delete", key: KEY, context: UNSEEN } });
   load(null);
   const deleted = bench.one("store");
@@ -33,6 +37,8 @@ Deno.test("actors: a record that could not be removed leaves no actor behind tha
   // The disk works again: the actor writes its second dot.
   bench.step({ kind: "client", id: 3, request: PUT });
   load(deleted.record);
+  const probe = bench.one("store");
+  bench.step({ kind: "stored", id: probe.id });
   const written = bench.one("store");
   bench.step({ kind: "stored", id: written.id });
   const { actor = "" } = deleted.record;

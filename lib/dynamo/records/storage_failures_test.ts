@@ -7,6 +7,8 @@ import type { Siblings } from "../versions/versions.ts";
 const OWNERS = new ReplicaHarness("n1").replica.ring.primariesOfKey(KEY);
 const [FIRST = "", SECOND = ""] = OWNERS;
 const OUTSIDER = IDS.find((id) => !OWNERS.includes(id)) as string;
+/** Without gossip every peer counts as up, so another owner could coordinate. */
+const PEERS_UP = { gossipIntervalMs: 0 };
 const put = { method: "put", key: KEY, value: "eA==", contentType: "", context: null } as const;
 
 function answers(bench: ReplicaHarness) {
@@ -18,54 +20,66 @@ function answers(bench: ReplicaHarness) {
   });
 }
 
-Deno.test("disk: a write that could not begin has left nothing behind", () => {
-  for (const [unreadable, code] of [[false, "storage-failed"], [true, "record-damaged"]] as const) {
-    const bench = new ReplicaHarness(FIRST);
+Deno.test("disk: a write that could not begin is passed on, or refused if its record is damaged", () => {
+  for (const unreadable of [false, true]) {
+    const bench = new ReplicaHarness(FIRST, PEERS_UP);
     for (const id of [1, 2]) bench.step({ kind: "client", id, request: put });
     const load = bench.one("load");
     bench.step({ kind: "storage-failed", id: load.id, reason: "no disk", unreadable });
-    assert.deepEqual(answers(bench), [[1, code, true], [2, code, true]]);
+    const refused = unreadable ? [1, 2] : [];
+    assert.deepEqual(answers(bench), refused.map((id) => [id, "record-damaged", true]));
     const emitted = bench.take("emit").map(({ observation }) => observation);
     const outcomes = emitted.flatMap((each) =>
       each.type === "request" ? [each.replicas.map(({ outcome }) => outcome)] : []
     );
-    assert.deepEqual(outcomes, [["failed"], ["failed"]]);
+    assert.deepEqual(outcomes, refused.map(() => ["failed"]));
     const seen = emitted.filter(({ type }) => type === "storage-failed");
     assert.ok(seen.length >= 2);
     assert.equal(bench.replica.stats().counters.storageFailures, seen.length);
-    assert.equal(bench.replica.stats().counters.requestsFailed, 2);
+    assert.equal(bench.replica.stats().counters.requestsFailed, refused.length);
+    assert.equal(bench.replica.stats().counters.forwards, 2 - refused.length);
     assert.equal(bench.take("store").length, 0);
     assert.equal(bench.calls("replica.get").length > 0, unreadable, "only damage can be repaired");
   }
 });
 
-Deno.test("disk: a write whose store failed may exist, and those behind it begin anew", () => {
-  const bench = new ReplicaHarness(FIRST);
+Deno.test("disk: a write whose store failed goes on, and those behind it begin anew", () => {
+  const bench = new ReplicaHarness(FIRST, PEERS_UP);
   bench.step({ kind: "client", id: 1, request: put });
   bench.loaded(null);
   const store = bench.one("store");
   bench.step({ kind: "client", id: 2, request: put });
   assert.deepEqual(bench.take("load"), [], "it waits for the store");
   bench.step({ kind: "storage-failed", id: store.id, reason: "full" });
-  assert.deepEqual(answers(bench), [[1, "storage-failed", false]]);
+  for (const { id } of bench.take("call")) {
+    bench.step({ kind: "reply", id, reply: { status: "stored" } });
+  }
+  assert.deepEqual(answers(bench), [[1, "written", null]]);
   bench.loaded(null);
+  const probe = bench.one("remove");
+  bench.step({ kind: "stored", id: probe.id });
   const next = bench.one("store");
   assert.deepEqual(next.record.siblings.map(({ dot }) => dot[1]), [1]);
   assert.equal(next.record.actor, `${FIRST}/d1/4-0.2`, "no dot is issued twice");
 });
 
-Deno.test("disk: after a failure nothing is sent before it is stored, until a store succeeds", () => {
-  const bench = new ReplicaHarness(FIRST);
+Deno.test("disk: once it is full nothing is sent before it is stored, until a store succeeds", () => {
+  const bench = new ReplicaHarness(FIRST, PEERS_UP);
   const sent: (readonly [ahead: number, after: number])[] = [];
   for (const [index, isStored] of [true, false, false, true, true].entries()) {
     bench.step({ kind: "client", id: index + 1, request: put });
     bench.loaded(null);
     const { id } = bench.one("store");
     const ahead = bench.calls("replica.put").length;
-    bench.step(isStored ? { kind: "stored", id } : { kind: "storage-failed", id, reason: "full" });
+    bench.step(
+      isStored
+        ? { kind: "stored", id }
+        : { kind: "storage-failed", id, reason: "full", full: true },
+    );
     sent.push([ahead, bench.calls("replica.put").length]);
   }
-  assert.deepEqual(sent, [[2, 0], [2, 0], [0, 0], [0, 2], [2, 0]]);
+  // The second write was sent already, so a stand-in takes the copy of this node.
+  assert.deepEqual(sent, [[2, 0], [2, 1], [0, 0], [0, 2], [2, 0]]);
 });
 
 Deno.test("disk: 1,024 changes of one key may wait, and further ones are refused for certain", () => {
@@ -260,7 +274,8 @@ Deno.test("disk: a damaged record is tried again if too many changes of its key 
     return bench.take("call");
   };
   const asked = ask();
-  for (let id = 1; id <= 1_024; id++) bench.step({ kind: "client", id, request: put });
+  const request = { method: "replica.put", key: KEY, siblings: [], purpose: "repair" } as const;
+  for (let id = 1; id <= 1_024; id++) bench.step({ kind: "peer", id, from: SECOND, request });
   const { id: waiting } = bench.one("load");
   for (const { id } of asked) {
     bench.step({ kind: "reply", id, reply: { status: "record", siblings: [] } });
