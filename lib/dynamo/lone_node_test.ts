@@ -45,8 +45,8 @@ Deno.test("a node alone: a damaged record is given up, as nobody else can have i
   const damaged = { kind: "storage-failed", reason: "checksum", unreadable: true } as const;
   const load = step({ kind: "client", id: 1, request: get });
   const again = step({ ...damaged, id: idOf(load, "load") });
-  const removal = step({ ...damaged, id: idOf(again, "load") });
-  const seen = step({ kind: "stored", id: idOf(removal, "remove") });
+  const marking = step({ ...damaged, id: idOf(again, "load") });
+  const seen = step({ kind: "stored", id: idOf(marking, "store") });
   assert.deepEqual(
     seen.flatMap((effect) => effect.kind === "emit" ? [effect.observation] : []),
     [{ type: "recovered", key: KEY, isLost: true }],

@@ -297,7 +297,7 @@ Deno.test("a damaged record of which no other node has a copy is given up", () =
     reads: [{ atMs: 1_010, node: "n1" }, { atMs: 3_000, node: "n1" }],
   });
   assert.ok(tally(reads.slice(0, KEYS.length)).failed > 0, "at first its reads fail");
-  assert.deepEqual(tally(reads.slice(KEYS.length)), { value: 7, absent: 5, failed: 0 });
+  assert.deepEqual(tally(reads.slice(KEYS.length)), { value: 7, absent: 0, failed: 5 });
   assert.deepEqual(result.violations, []);
 });
 

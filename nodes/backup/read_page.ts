@@ -68,7 +68,7 @@ async function scan(store: RecordStore, from: Position, to: Position): Promise<C
     });
     pages.push(page);
   }
-  const records = pages.flatMap((each) => each.records)
+  const records = pages.flatMap((each) => each.records).filter(({ record }) => !record.isLost)
     .map(({ record: { key, siblings }, position }) => ({ key, siblings, position }));
   const damaged = pages.flatMap((each) => each.unreadable)
     .map(({ position, key }) => ({ position, key }));

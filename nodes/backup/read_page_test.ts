@@ -72,3 +72,10 @@ onNode.test("page: a disk that is withheld gives none, nor does a node that stop
   service.stopAccepting();
   await rejects(readPage(service, {}), /stopping/);
 });
+
+onNode.test("page: a lost record is left out, and the node warns of it", async ({ service }) => {
+  await service.store.store({ key: "k", siblings: [], isLost: true }, positionOf("k"));
+  const { mark } = await readPage(service, {});
+  deepEqual((await readPage(service, { since: mark })).records, []);
+  equal(service.warnings(true).filter(({ code }) => code === "record-lost").length, 1);
+});

@@ -132,7 +132,6 @@ export class ChangeLog {
   }
 
   private look(): void {
-    this.node.lostRecords.forgetStored(this.node.store);
     const { replica, uptimeMs } = this.node;
     this.lookAtStorage();
     this.lookAtTransfers();

@@ -21,9 +21,18 @@ export function copyWarnings({ n, r, w }: ClusterConfig, members: number): Warni
 }
 
 /** Some of the keys that a warning speaks of. Without `namesKeys`, it names none of them. */
-export function forExample(keys: Iterable<string>, namesKeys: boolean): string {
+function forExample(keys: Iterable<string>, namesKeys: boolean): string {
   const shown = Iterator.from(keys).take(3).map((key) => `'${key.slice(0, 60)}'`).toArray();
   return namesKeys ? `, for example ${shown.join(", ")}` : "";
+}
+
+/** Warns of keys whose damaged records were given up. */
+export function lostRecordWarnings(keys: ReadonlySet<string>, namesKeys: boolean): Warning[] {
+  if (keys.size === 0) return [];
+  const count = plural(keys.size, "damaged record was", "damaged records were");
+  const text = `${count} given up${forExample(keys, namesKeys)}. No owner had a readable copy, ` +
+    "so gets of such a key can fail";
+  return [{ code: "record-lost", text }];
 }
 
 /** Warns of keys with many siblings. */

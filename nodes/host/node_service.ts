@@ -25,12 +25,11 @@ import { RpcServer } from "../rpc/server.ts";
 import type { RecordStore } from "../storage/storage.ts";
 import { DurableMembership } from "./durable_membership.ts";
 import { EventStream } from "./event_stream.ts";
-import { copyWarnings, siblingWarnings } from "./fitness.ts";
+import { copyWarnings, lostRecordWarnings, siblingWarnings } from "./fitness.ts";
 import { Host } from "./host.ts";
 import { KeyLimit } from "./key_limit.ts";
 import { type GateOptions, KvGate } from "./kv_gate.ts";
 import { lossWarnings, ownLosses } from "./loss.ts";
-import { LostRecords } from "./lost_records.ts";
 import { clusterIdsOf, openMethodsOf } from "./node_identity.ts";
 import { type ContactListener, PeerContacts } from "./peer_contacts.ts";
 import { callBack, Reachability } from "./reachability.ts";
@@ -105,7 +104,6 @@ export class NodeService {
   readonly reachability: Reachability;
   readonly readiness = new Readiness(this);
   private readonly transfers = new TransferWatch(this);
-  readonly lostRecords = new LostRecords();
   private readonly membershipListeners = new Set<() => void>();
   private readonly closers: { close(): void }[] = [];
   private readonly startedAtMs = performance.now();
@@ -163,7 +161,6 @@ export class NodeService {
       this.meter.observe(observation);
       this.keyLimit.watch();
       this.contacts.observe(observation);
-      this.lostRecords.observe(observation);
       if (observation.type === "member") this.peers.onMembership();
     });
   }
@@ -325,7 +322,7 @@ export class NodeService {
     return [
       ...this.storageWarnings,
       ...lossWarnings(ownLosses(replica)),
-      ...this.lostRecords.warnings(this.store, namesKeys),
+      ...lostRecordWarnings(this.store.lostKeys, namesKeys),
       ...this.keyLimit.warnings,
       ...this.options.warnings?.(namesKeys) ?? [],
       ...copyWarnings(config, this.members.length),

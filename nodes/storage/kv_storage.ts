@@ -31,7 +31,7 @@ import { type Manifest, readFrame, UnreadableFrame } from "./format/record_frame
 import type { RecordLog } from "./log/record_log.ts";
 import { RecordMemory } from "./record_memory.ts";
 import { type ScannedRecords, scanRecords } from "./log/record_scan.ts";
-import { joinRecord, splitRecord } from "./format/record_values.ts";
+import { isLostMark, joinRecord, splitRecord } from "./format/record_values.ts";
 import {
   type HintScanOptions,
   META_BYTES_MAX,
@@ -76,6 +76,7 @@ export class KvStorage implements RecordStore {
   readonly #reads = new Map<Address, Promise<StoredRecord | null>>();
   readonly #damaged: DamagedRecords;
   readonly unreadable = () => this.#damaged.known.values();
+  readonly lostKeys = new Set<string>();
   readonly #scanned: ScannedRecords;
   #closed = false;
   #writes = 0;
@@ -334,6 +335,8 @@ export class KvStorage implements RecordStore {
         if (changed !== NO_CHANGE || isLate) this.#hints.committed(address, changed, isLate);
         if (this.#reads.size > 0) this.#reads.delete(address);
         if (this.#damaged.known.size > 0) this.#damaged.known.delete(address);
+        if (record?.isLost) this.lostKeys.add(key);
+        else if (this.lostKeys.size > 0) this.lostKeys.delete(key);
         this.#writes++;
       },
     };
@@ -350,7 +353,9 @@ export class KvStorage implements RecordStore {
   /** Notes a frame that was found when the store was opened. */
   #register(address: Address, frame: Uint8Array): void {
     try {
-      this.#documents.register(address, readFrame(address, frame));
+      const read = readFrame(address, frame);
+      this.#documents.register(address, read);
+      if (isLostMark(frame)) this.lostKeys.add(read.key);
     } catch (error) {
       this.#foundUnreadable(address, error, frame);
     }

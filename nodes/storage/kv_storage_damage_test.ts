@@ -131,3 +131,31 @@ onFile.test("storage: a record that was repaired during a scan does not stay unr
   await store.close();
   assert.equal(unreadable, 0);
 });
+
+onFile.test("storage: it knows the keys of lost records after a restart, until they change", async (location) => {
+  const open = () => openStorage({ location });
+  const mark = (key: string): StoredRecord => ({ key, siblings: [], isLost: true });
+  await withStore({ open }, async (store) => {
+    for (const key of ["a", "b", "c"]) await store.store(mark(key), positionOf(key));
+    // A start does not read the pages that are in a list of keys, and these records fill one.
+    const keys = Array.from({ length: 2_000 }, (_, i) => `k${i}`);
+    await Promise.all(keys.map((key) => store.store(recordFor(key, "v"), positionOf(key))));
+    await store.store(recordFor("b", "v"), positionOf("b"));
+    await store.delete("c", positionOf("c"));
+    assert.deepEqual([...store.lostKeys], ["a"]);
+  });
+  await withStore({ open }, async (store) => {
+    assert.deepEqual([...store.lostKeys], ["a"]);
+    assert.deepEqual(await store.load("a", positionOf("a")), mark("a"));
+  });
+});
+
+onFile.test("storage: the delete of an absent key reaches the disk, so it can serve as a probe", async (location) => {
+  const disk = new FailingDisk();
+  await withStore({ open: () => openStorage({ location, openKv: disk.openKv }) }, async (store) => {
+    disk.onCommit = () => Promise.reject(new Error("no disk"));
+    for (const key of ["a", "b"]) {
+      await assert.rejects(store.delete(key, positionOf(key)), withCode("io"));
+    }
+  });
+});

@@ -48,6 +48,8 @@ export interface RecordStore {
   readonly failure: string | null;
   /** True while its file is deleted or replaced. It can be read until it closes, and stores no record. */
   readonly isGone?: boolean;
+  /** The keys that have the mark of a lost record. */
+  readonly lostKeys: ReadonlySet<string>;
   /** True while it would refuse the record of a new key: it fails, or is at its limit of records. */
   readonly refusesNewKeys: boolean;
 

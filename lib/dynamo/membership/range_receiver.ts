@@ -358,8 +358,9 @@ export class RangeReceiver {
       this.finishPull(pull, false);
       return;
     }
-    const { siblings } = reply;
-    const merge = { kind: "merge", siblings, request: null, hintFor: null, pull: pull.id } as const;
+    const { siblings, doubt } = reply;
+    const pulled = { siblings, pull: pull.id, isLost: doubt === "damaged" };
+    const merge = { kind: "merge", request: null, hintFor: null, ...pulled } as const;
     if (!this.node.records.change(pull.key, merge, this.node.out)) this.finishPull(pull, false);
   }
 

@@ -29,7 +29,7 @@ const NEXT_PHASES: Readonly<Record<TransferPhase, readonly TransferPhase[]>> = {
   advancing: [],
 };
 
-/** A source lists a key with this while its record is damaged or changing. Two such may well differ. */
+/** A source lists a key with this while its record is damaged, lost or changing. Two such may well differ. */
 const UNKNOWN = hexOf(recordDigest("", []));
 
 export class RangeTransfer {

@@ -31,7 +31,7 @@ import {
 import type { DiskLatency } from "./disk_latency.ts";
 import { type HintBook, hintChange, hintOf, hintsBeyond, withHint, withoutHint } from "./hints.ts";
 import { FormerActors } from "./former_actors.ts";
-import type { Change, Read, StorageCompletion } from "./record_changes.ts";
+import type { Change, PendingRead, Read, StorageCompletion } from "./record_changes.ts";
 import {
   type Applied,
   deliveredBy,
@@ -45,7 +45,14 @@ import {
   type Work,
 } from "./record_work.ts";
 import { type SiblingBounds, siblingRefusal } from "./sibling_limits.ts";
-import { actorAfter, isDeleted, isSame, withSiblings } from "./stored_state.ts";
+import {
+  actorAfter,
+  doubtOf,
+  isDeleted,
+  isSame,
+  markedIfEmpty,
+  withSiblings,
+} from "./stored_state.ts";
 
 const NO_SIBLINGS: Siblings = [];
 
@@ -67,15 +74,6 @@ interface RecordOwner {
   readonly disk: DiskLatency;
   /** Hears of every change, and knows which tombstones must not come back. */
   readonly tombstones: TombstoneWatch;
-}
-
-interface PendingRead {
-  readonly key: string;
-  readonly read: Read;
-  /** What counts for this read although it was still being stored when the read began. */
-  readonly ahead: Siblings;
-  /** As it was when the read began: the disk may be filled before the answer is given. */
-  readonly isLost: boolean;
 }
 
 export class LocalRecords {
@@ -201,7 +199,8 @@ export class LocalRecords {
     if (waiting !== undefined) {
       const { read, key, ahead, isLost } = waiting;
       const done = { kind: "read", read, key, record: this.withAhead(key, record, ahead) } as const;
-      return [isLost || full ? { ...done, doubt: isLost ? "lost" : "full" } : done];
+      const doubt = doubtOf(record, isLost, full);
+      return [doubt === undefined ? done : { ...done, doubt }];
     }
     const work = this.workOf.take(id);
     if (work === undefined) return [];
@@ -286,7 +285,7 @@ export class LocalRecords {
     // A hint may be delivered twice. Counted off twice, it would leave another one undelivered.
     work.hints = hintChange(before, record, []);
     if (work.hints !== null) this.owner.hints.expect(work.hints);
-    const isOver = record.hintFor === undefined && record.siblings.length === 0;
+    const isOver = record.hintFor === undefined && record.siblings.length === 0 && !record.isLost;
     if (isOver) work.record = { key, siblings: [] };
     work.givenAway = isOver ? before.actor : undefined;
     work.before = before.siblings;
@@ -355,6 +354,7 @@ export class LocalRecords {
         ? work.record
         : withSiblings(work.record, siblings, actorAfter(work.record, siblings));
       work.record = hintFor === null ? record : withHint(record, hintFor, out.now);
+      if (change.kind === "merge" && change.isLost) work.record = markedIfEmpty(work.record);
     }
     return { change, context: null, refusal };
   }
@@ -406,6 +406,7 @@ export class LocalRecords {
       work.waiting = work.waiting.filter((each) => each !== change);
       // The actor is left out with the record that held it: the next write draws a new one.
       work.record = { key: work.key, siblings: change.siblings };
+      if (!this.owner.ownership.isForeign(work.key)) work.record = markedIfEmpty(work.record);
       work.applied = [{ change, context: null, refusal: null }];
       this.save(work, work.record, out);
       work.before = null;

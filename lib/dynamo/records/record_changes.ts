@@ -36,6 +36,8 @@ export type Change =
     readonly repair?: number;
     /** The transfer's key that waits for the outcome. */
     readonly pull?: number;
+    /** The transfer's source has the mark of a lost record, which moves with its range. */
+    readonly isLost?: boolean;
   }
   /** These siblings have reached the target (or, after expiry, another owner): the hint is done. */
   | { readonly kind: "hint-done"; readonly target: NodeId; readonly siblings: Siblings }
@@ -66,6 +68,16 @@ export type Read =
   | { readonly kind: "reap"; readonly look: number }
   /** A former owner asks what this node has of a key. */
   | { readonly kind: "orphan"; readonly request: number };
+
+/** A read that waits for the disk. */
+export interface PendingRead {
+  readonly key: string;
+  readonly read: Read;
+  /** What counts for this read although it was still being stored when the read began. */
+  readonly ahead: Siblings;
+  /** As it was when the read began: the disk may be filled before the answer is given. */
+  readonly isLost: boolean;
+}
 
 export type StorageCompletion =
   | {

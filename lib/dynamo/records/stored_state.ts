@@ -1,12 +1,12 @@
 /** What a stored record amounts to, and how one follows another. */
 import { hexOf, recordDigest, type TreeHash } from "../repair/merkle.ts";
-import type { StoredRecord } from "../types/records.ts";
+import type { Doubt, StoredRecord } from "../types/records.ts";
 import type { Actor } from "../versions/clock.ts";
 import { highestCounterIn, type Siblings, valuesOf } from "../versions/versions.ts";
 
 /** Whether the record has nothing but tombstones and no hints. */
 export function isDeleted({ siblings, hintFor }: StoredRecord): boolean {
-  return valuesOf(siblings).length === 0 && hintFor === undefined;
+  return siblings.length > 0 && valuesOf(siblings).length === 0 && hintFor === undefined;
 }
 
 /** Whether the record is still what was asked about and has no hints. */
@@ -33,4 +33,20 @@ export function withSiblings(
 ): StoredRecord {
   const record = actor === undefined ? { key, siblings } : { key, siblings, actor };
   return hintFor === undefined ? record : { ...record, hintFor };
+}
+
+/** The record, or the mark of a lost one if it has no version. */
+export function markedIfEmpty(record: StoredRecord): StoredRecord {
+  return record.siblings.length > 0 || record.isLost ? record : { ...record, isLost: true };
+}
+
+/** Why a read of this record cannot show that the key is absent; the gravest reason counts. */
+export function doubtOf(
+  record: StoredRecord | null,
+  isRangeLost: boolean,
+  isFull?: true,
+): Doubt | undefined {
+  if (isRangeLost) return "lost";
+  if (record?.isLost) return "damaged";
+  return isFull ? "full" : undefined;
 }

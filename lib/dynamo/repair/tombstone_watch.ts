@@ -143,6 +143,8 @@ export class TombstoneWatch {
 
   /** The records that a listing and the Merkle trees may see. */
   visible(records: readonly StoredRecord[]): readonly StoredRecord[] {
-    return records.filter(({ key }) => (this.keys.get(key)?.state ?? "watched") === "watched");
+    return records.filter(({ key, isLost }) =>
+      !isLost && (this.keys.get(key)?.state ?? "watched") === "watched"
+    );
   }
 }

@@ -1,7 +1,8 @@
 /**
  * Replaces a damaged record by the merge of what *every* other primary holds: one missing answer
  * could be the one that mattered. Until then its reads fail, and are never taken for absent. If
- * none of them holds anything, the record is given up.
+ * none of them holds anything, the record is given up, and a mark takes its place (`isLost` of
+ * `StoredRecord`), so that the key still does not look absent.
  */
 import type { NodeContext } from "../node_context.ts";
 import { type Micros, MICROS_PER_MS, type NodeId } from "../types/ids.ts";

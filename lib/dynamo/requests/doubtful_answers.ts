@@ -1,5 +1,6 @@
-/** Which answers a read cannot rely on, as their disks are full or their range is lost. */
+/** Which answers a read cannot rely on, as their disks are full, or their record or range is lost. */
 import type { NodeId } from "../types/ids.ts";
+import type { Doubt } from "../types/records.ts";
 import { type Siblings, valuesOf } from "../versions/versions.ts";
 import type { ReplicaResponses } from "./replica_responses.ts";
 
@@ -9,13 +10,16 @@ export interface DoubtfulAnswers {
   readonly primaries: number;
   /** An owner says that the key's range is lost. */
   readonly isLost: boolean;
+  /** An owner has given up its damaged record of the key. */
+  readonly isDamaged: boolean;
 }
 
-const NONE: DoubtfulAnswers = { nodes: [], primaries: 0, isLost: false };
+const NONE: DoubtfulAnswers = { nodes: [], primaries: 0, isLost: false, isDamaged: false };
 
 /**
  * A get may return the values that it finds. A delete must find all of them, and in a lost range some
- * may be on a missing disk.
+ * may be on a missing disk. A damaged record cannot come back, so a delete may end its doubt, and so
+ * does any version that is found, even a tombstone.
  */
 export function doubtfulAnswers(
   { doubts }: ReplicaResponses,
@@ -23,11 +27,18 @@ export function doubtfulAnswers(
   purpose: "get" | "delete",
 ): DoubtfulAnswers {
   if (doubts === null) return NONE;
-  const lost = doubts.filter(({ doubt }) => doubt === "lost");
-  const left = valuesOf(merged).length === 0 ? doubts : purpose === "delete" ? lost : [];
+  const hasNoValue = valuesOf(merged).length === 0;
+  const matters: Record<Doubt, boolean> = {
+    full: hasNoValue,
+    lost: hasNoValue || purpose === "delete",
+    damaged: merged.length === 0 && purpose === "get",
+  };
+  // A later release may give a reason that this one does not know.
+  const left = doubts.filter(({ doubt }) => matters[doubt] ?? hasNoValue);
   return {
     nodes: left.map(({ node }) => node),
     primaries: left.filter(({ primary }) => primary).length,
     isLost: left.some(({ doubt }) => doubt === "lost"),
+    isDamaged: left.some(({ doubt }) => doubt === "damaged"),
   };
 }

@@ -40,6 +40,11 @@ export function readFailure(get: GetCoordinator): DynamoError {
       "complete. `admin status` says what to do";
     return { code: "range-lost", message, definite: true };
   }
+  if (doubts.isDamaged) {
+    const message = `The record of '${key}' was damaged, and no owner had a readable copy. ` +
+      "Put the key, delete it, or import it from an export";
+    return { code: "record-damaged", message, definite: true };
+  }
   const answered = responses.answered - doubts.nodes.length;
   // Where primaries are lacking it is given up before R is in, though R could still be had.
   const lacksR = answered < r && !get.lacksPrimaries;

@@ -200,8 +200,8 @@ export class Reads {
       for (const node of get.stale()) this.repairs.repair(get, node);
     }
     if (get.purpose === "get") {
-      const failure = get.doubts.isLost ? "range-lost" : "quorum-not-met";
-      const outcome = !get.enough ? failure : get.merged.length === 0 ? "absent" : "ok";
+      const success = get.merged.length === 0 ? "absent" : "ok";
+      const outcome = get.enough ? success : readFailure(get).code;
       this.node.requests.report(get, "get", outcome, get.options.r);
     }
     this.node.conversations.end(get.id);

@@ -29,7 +29,7 @@ export type ErrorCode =
   | "too-late"
   /** The node could not read or write its disk. */
   | "storage-failed"
-  /** The node's record of the key is damaged: neither there nor absent, until it is repaired. */
+  /** The node's record of the key is damaged: neither there nor absent, until it is repaired or written. */
   | "record-damaged"
   /** The node's disk may lack what it held of the key: it cannot answer reads of it yet. */
   | "recovering"

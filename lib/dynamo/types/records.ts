@@ -17,13 +17,18 @@ export interface StoredRecord {
   readonly actor?: Actor;
   /** Nodes to which this record must be delivered. Local as well. */
   readonly hintFor?: readonly Hint[];
+  /**
+   * The record was damaged, and no other owner had a copy. This mark takes its place and has no siblings.
+   * Any version of the key replaces it.
+   */
+  readonly isLost?: true;
 }
 
 /**
- * Why a node's lack of a value does not show that the key is absent: its range is `lost`, or the node
- * has no record and is so `full` that it may have refused one.
+ * Why a node's lack of a value does not show that the key is absent: its range is `lost`, its record was
+ * `damaged` and given up, or the node has no record and is so `full` that it may have refused one.
  */
-export type Doubt = "lost" | "full";
+export type Doubt = "lost" | "damaged" | "full";
 
 /** A promise to deliver a record to a node that could not take it. */
 export interface Hint {

@@ -1,7 +1,8 @@
 /**
  * Checker: an owner's answer counts only while its disk counts for reads, and its "absent" only while
- * it takes replicas' copies. Nobody calls a key of a lost range absent. Stand-ins count, and so do
- * owners that merely lag. Nor does anybody acknowledge a delete without a context there.
+ * it takes replicas' copies and has not lost the key's record to damage. Stand-ins count, and so do
+ * owners that merely lag. Nobody calls a key of a lost range absent, or acknowledges a delete without a
+ * context there.
  */
 import { positionOf } from "../../dynamo/ring/position.ts";
 import { endOf } from "../faults/faults.ts";
@@ -55,6 +56,10 @@ function problemWith(read: Operation, evidence: Evidence): Finding | null {
     const word = `the word of ${full.join(", ")}, which had no room for it`;
     return { message: `was absent at R=${r} by ${word}` };
   }
+  const damaged = acks.filter((id) => hasLostRecord(id, read, evidence));
+  if (acks.length - damaged.length < r) {
+    return { message: `was absent at R=${r} by ${damaged.join(", ")}, whose record was damaged` };
+  }
   const isLost = copies.losses
     .some((loss) => loss.key === key && loss.from < startedAt && loss.to > endedAt);
   // Only an owner can say that a range is lost. Stand-ins that answer alone tell of a delete.
@@ -95,12 +100,31 @@ function wasRefusing(node: string, read: Operation, evidence: Evidence): boolean
       usOf(fault.atMs) < startedAt && usOf(endOf(fault)) > endedAt
     );
   if (!isFull || record.tombstones.has(key)) return false;
-  // An owner that is giving the range up may be asked as a stand-in.
-  const [move] = record.registers.changesAfter(positionOf(key), startedAt);
-  if (read.options.sloppy && move?.senders.includes(node)) return false;
+  if (mayStandIn(node, read, evidence)) return false;
   const owners = steadyOwners(key, startedAt, endedAt, evidence);
   const hasStored = ({ id }: Operation): boolean =>
     (record.committedAt(id, nodes.indexOf(node)) ?? Infinity) <= endedAt;
   // A sole owner may be the only member, and then there are no replicas to refuse.
   return owners.length > 1 && owners.includes(node) && !writes.get(key)?.puts.some(hasStored);
+}
+
+/** Whether a value that nobody has deleted was damaged on the disk that this owner still has. */
+function hasLostRecord(node: string, read: Operation, evidence: Evidence): boolean {
+  const { record: { copies }, news, writes } = evidence;
+  const { key, startedAt, endedAt } = read;
+  const { puts = [], deletes = [] } = writes.get(key) ?? {};
+  if (deletes.some((each) => each.outcome !== "failed" && each.startedAt < endedAt)) return false;
+  const isDamaged = puts.flatMap((put) => copies.woundsOf(put)).some((wound) =>
+    wound.node === node && wound.how === "damaged" && wound.from < startedAt &&
+    news.next("swap", node, wound.from) > endedAt
+  );
+  // A coordinator with an earlier ring asks a new owner as a stand-in.
+  return isDamaged && steadyOwners(key, 0, endedAt, evidence).includes(node) &&
+    !mayStandIn(node, read, evidence);
+}
+
+/** An owner that is giving the range up may be asked as a stand-in. */
+function mayStandIn(node: string, read: Operation, { record }: Evidence): boolean {
+  const [move] = record.registers.changesAfter(positionOf(read.key), read.startedAt);
+  return read.options.sloppy && move?.senders.includes(node) === true;
 }

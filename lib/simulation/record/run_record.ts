@@ -136,6 +136,8 @@ export class RunRecord implements Witness {
   }
 
   committed(node: number, key: string, { siblings }: StoredRecord, at: number): void {
+    // The mark of a lost record is no copy of anything.
+    if (siblings.length === 0) return this.removed(node, key, at);
     this.faults.committedAt.set(this.idOf(node), at);
     this.siblingsPeak = Math.max(this.siblingsPeak, siblings.length);
     const known = this.knownOf(key, siblings);

@@ -117,12 +117,12 @@ function copyOfDiskAnswer(answer: DiskAnswer): DiskAnswer {
 }
 
 function copyOfRecord(record: StoredRecord): StoredRecord {
-  if (record.hintFor !== undefined) return plainCopy(record);
+  if (record.hintFor !== undefined || record.isLost) return plainCopy(record);
   const { key, actor } = record;
   const siblings = copiesOf(record.siblings, copyOfVersion);
   return actor === undefined
     ? { key, siblings }
-    : { key, siblings, actor } satisfies Required<Omit<StoredRecord, "hintFor">>;
+    : { key, siblings, actor } satisfies Required<Omit<StoredRecord, "hintFor" | "isLost">>;
 }
 
 /** With `satisfies`, a new optional field is an error of the compiler until it is copied too. */

@@ -21,13 +21,13 @@ interface SplitRecord {
 }
 
 export function splitRecord(
-  { siblings: all, actor, hintFor }: StoredRecord,
+  { siblings: all, actor, hintFor, isLost }: StoredRecord,
   encoded: EncodedSiblings,
 ): SplitRecord {
   if (!encoded.hasLargeValue) {
     const json = `{"siblings":${encoded.json}${member("actor", actor)}${
       member("hintFor", hintFor)
-    }}`;
+    }${member("isLost", isLost)}}`;
     return { json, large: [], characters: json.length };
   }
   const found = all.filter(({ value }) => isLargeValue(value));
@@ -39,6 +39,14 @@ export function splitRecord(
   const json = JSON.stringify({ siblings, actor, hintFor });
   const characters = large.reduce((sum, { value }) => sum + (value as string).length, json.length);
   return { json, large, characters };
+}
+
+const LOST_MARK_END = new TextEncoder().encode(`${member("isLost", true)}}`);
+
+/** Whether the frame has the mark of a lost record. All frames are tested, so none is parsed. */
+export function isLostMark(frame: Uint8Array): boolean {
+  const start = frame.length - LOST_MARK_END.length;
+  return LOST_MARK_END.every((byte, i) => frame[start + i] === byte);
 }
 
 function member(name: string, value: unknown): string {

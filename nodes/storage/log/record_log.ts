@@ -16,6 +16,7 @@ import { PageCache } from "./page_cache.ts";
 import { type Address, OBJECTS_END } from "../format/record_address.ts";
 import { RecordIndex } from "./record_index.ts";
 import { isIntact, isSmallFrame, UnreadableFrame } from "../format/record_frame.ts";
+import { isLostMark } from "../format/record_values.ts";
 import {
   addressIn,
   changeBytesIn,
@@ -425,7 +426,7 @@ export class RecordLog {
   }
 }
 
-/** Notes which of a page's frames have chunks or may be damaged, and forgets those that it replaces. */
+/** Notes which of a page's frames a start has to read, and forgets those that it replaces. */
 function findNotable(
   changes: readonly RecordChange[],
   sound: boolean,
@@ -437,7 +438,7 @@ function findNotable(
   }
 }
 
-/** `sound` says whether the frame's page is sound. */
+/** Whether the frame may be damaged, as its page is not `sound`, has chunks, or marks a lost record. */
 function isNotableFrame(frame: Uint8Array, sound: boolean): boolean {
-  return !sound || !isSmallFrame(frame);
+  return !sound || !isSmallFrame(frame) || isLostMark(frame);
 }
