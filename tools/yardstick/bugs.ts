@@ -41,9 +41,9 @@ const REQUESTS: readonly Bug[] = [{
   text: "rescue.answered === rescue.asked",
   replacement: "rescue.answered === 1",
   checker: "quorum-reads",
-  steps: [[500, "put", "n1"], [1_500, "get", "n2"], [2_000, "get", "n2"]],
+  steps: [[300, "put", "n1"], [500, "put", "n1"], [1_500, "get", "n2"], [2_000, "get", "n2"]],
   faults: [
-    lags("n3", 0, 900),
+    lags("n3", 400, 500),
     down("n1", 1_000, 2_000),
     { kind: "disk-corrupt", atMs: 1_000, node: "n2", records: 24 },
   ],
