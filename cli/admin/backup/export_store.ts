@@ -9,8 +9,8 @@ import { exists } from "../../../nodes/storage/disk/kv_file.ts";
 import { openCopy } from "../../../nodes/storage/store_copy.ts";
 import { type RecordStore, StorageError } from "../../../nodes/storage/storage.ts";
 import { type ExportFlags, writeExport } from "./export.ts";
-import { type Gaps, SETTINGS } from "./file_format.ts";
-import { failing, makeTemporary, temporary } from "./files.ts";
+import { type Gaps, type Head, headAt, SETTINGS } from "./file_format.ts";
+import { failing, makeTemporary, streamsInto, temporary } from "./files.ts";
 import { PARTIAL_ADVICE } from "./ring_reader.ts";
 
 const PAGE_RECORDS = 2_000;
@@ -67,7 +67,8 @@ async function exportRecords(
       after = page.next;
     } while (after !== null);
   }
-  const finish = () => {
+  const source = { dataId: store.dataId, writes: store.opening.writes };
+  const finish = async () => {
     if (damagedRecords.length > 0 && !flags.partial) {
       const damage = plural(damagedRecords.length, "damaged record");
       throw new ClusterError("failed", `${path} has ${damage}. ${PARTIAL_ADVICE}`);
@@ -78,8 +79,29 @@ async function exportRecords(
     const warnings = exists(`${Deno.realPathSync(path)}-wal`) ? [] : [
       `there is no ${path}-wal: if the node was killed, its latest writes are in that file`,
     ];
+    warnings.push(...await keepEarlierExport(source, flags));
     return { gaps: { ...gaps, store: { node: origin.id, lastWriteAt } }, warnings };
   };
-  const head = { cluster: config.cluster, startedAt, ...SETTINGS.parse(config) };
+  const head = { cluster: config.cluster, startedAt, source, ...SETTINGS.parse(config) };
   return await writeExport({ head, windows: windows(), finish }, flags);
+}
+
+/**
+ * The export at `out` may be all that is left of another disk, so it gets a second name. Only a whole
+ * export of the same store, in the same or a later state, simply replaces it. Returns the warnings.
+ */
+async function keepEarlierExport(
+  { dataId, writes }: NonNullable<Head["source"]>,
+  { out, partial }: ExportFlags,
+): Promise<string[]> {
+  const { stdout, stderr } = streamsInto(out);
+  const earlier = stdout || stderr ? undefined : await headAt(out);
+  const isSuperseded = earlier?.source?.dataId === dataId && earlier.source.writes <= writes;
+  if (earlier === undefined || (isSuperseded && !partial)) return [];
+  const file = await Deno.realPath(out);
+  const kept = `${file}.replaced-${new Date().toISOString().replaceAll(":", "-")}`;
+  // Some file systems have no hard links.
+  await Deno.link(file, kept).catch(() => Deno.rename(file, kept))
+    .catch(failing(`cannot keep the earlier ${out}`, "failed"));
+  return [`the earlier ${out} may have keys that this export lacks, and is kept as ${kept}`];
 }

@@ -173,3 +173,33 @@ Deno.test("export --store: what is no store is refused with the cause", () =>
     }
     await rejects(exportStore(path("unused"), { out: path("unused") }), /would replace the store/);
   }));
+
+Deno.test("export --store: an earlier export is kept, unless this store has moved on from it", () =>
+  withDirectory(async (directory) => {
+    const path = (name: string) => join(directory, name);
+    using _signals = replacing(Deno, "addSignalListener", () => {});
+    using _stdout = replacing(Deno.stdout, "writeSync", ({ length }) => length);
+    const read = () => Deno.readTextFile(path("out")).catch(() => "");
+    const keeps = async (store: string, partial = false) => {
+      let stderr = "";
+      using _stderr = replacing(Deno.stderr, "writeSync", (bytes) => {
+        stderr += new TextDecoder().decode(bytes);
+        return bytes.length;
+      });
+      const earlier = await read();
+      await exportStore(path(store), { out: path("out"), partial });
+      ok(await read() !== earlier, "a script finds the new export under the name that it gave");
+      const [, kept] = /is kept as (.*)/.exec(stderr) ?? [];
+      return kept !== undefined && await Deno.readTextFile(kept) === earlier;
+    };
+    await makeStore(path("a"), 1);
+    await Deno.copyFile(path("a"), path("backup"));
+    await makeStore(path("a"), 2);
+    await makeStore(path("b"), 9);
+    deepEqual([await keeps("backup"), await keeps("a"), await keeps("a")], [false, false, false]);
+    ok(await keeps("backup"), "an older copy of the same store");
+    ok(await keeps("b"), "another store of the same node");
+    ok(await keeps("b", true), "a store that may be damaged");
+    await Deno.writeTextFile(path("out"), (await read()).replace(/"source":\{.*?\},/, ""));
+    ok(await keeps("b"), "an export of a cluster, or by an earlier release");
+  }));
