@@ -120,6 +120,7 @@ verb("import", "merge an export into the cluster", importCluster)
   .requiredOption("--in <file>", "the file; - is standard input")
   .option("--key <key>", "only this key; may be repeated", choices)
   .option("--prefix <text>", "only keys that begin with this; may be repeated", choices)
+  .option("--only-lost", "only keys of ranges that are lost, or in doubt and not reaped since")
   .option("--overwrite", "write the file's values as new versions, which replace the cluster's")
   .option("--dry-run", "check the file and count, but write nothing");
 

@@ -200,6 +200,11 @@ Deno.test("lost ranges: three of five nodes lose their disks", (t) =>
           const changed = others(lostKeys)[0] as string;
           const context = contextOf(await get(url, changed));
           equal((await put(url, changed, "newer", { context })).status, 200);
+          const only = ["import", "--in", backup, "--only-lost"];
+          const dry = await json(0, ...only, "--dry-run", "--key", lostKeys[0]);
+          deepEqual([dry.keys, dry.added, dry.skipped], [1, 1, 0]);
+          const { keys, added, skipped } = await json(0, ...only);
+          deepEqual([added, keys + skipped], [lostKeys.length, KEYS.length]);
           const plain = await run("import", "--in", backup);
           equal(plain.code, 0, plain.err);
           match(plain.out, /^Not restored: 1 key .*^Not healthy: .*\[ranges-lost\]/ms);
@@ -213,6 +218,7 @@ Deno.test("lost ranges: three of five nodes lose their disks", (t) =>
           deepEqual({ ...await read("") }, { "200": KEYS });
           equal((await json(0, "accept-loss", "--yes")).lostShare, lost.share);
           equal((await json(0, "status")).healthy, true);
+          match((await run(...only)).out, /^Imported 0 keys.*No range is lost or in doubt/s);
         },
       );
     });

@@ -94,6 +94,7 @@ export const Status = z.object({
   warningCodes: z.array(text()).describe("The code of each warning, in the same order").optional(),
   clusterId: text("Tells this cluster from others with the same name").optional(),
   version: text("The version of the node's program").optional(),
+  era: integer("The era of reaping that it has reached").optional(),
   lostRanges: integer("Its ranges of which no owner has a disk that was ever complete").optional(),
   refusesCopies: flag("Whether its store refuses new keys, even from other replicas").optional(),
   hotKey: text(

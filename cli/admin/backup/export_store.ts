@@ -4,7 +4,7 @@ import { clusterConfig } from "../../../lib/dynamo/types/config.ts";
 import type { KeyPlace } from "../../../lib/dynamo/types/records.ts";
 import { plural } from "../../../lib/text/format.ts";
 import type { KeyVersions } from "../../../nodes/backup/messages.ts";
-import { readOrigin } from "../../../nodes/process/disk_memory.ts";
+import { readMemory, readOrigin } from "../../../nodes/process/disk_memory.ts";
 import { exists } from "../../../nodes/storage/disk/kv_file.ts";
 import { openCopy } from "../../../nodes/storage/store_copy.ts";
 import { type RecordStore, StorageError } from "../../../nodes/storage/storage.ts";
@@ -82,7 +82,12 @@ async function exportRecords(
     warnings.push(...await keepEarlierExport(source, flags));
     return { gaps: { ...gaps, store: { node: origin.id, lastWriteAt } }, warnings };
   };
-  const head = { cluster: config.cluster, startedAt, source, ...SETTINGS.parse(config) };
+  // A damaged membership must not keep the records from being saved.
+  const era = await readMemory(store).then(
+    ({ membership }) => membership?.state.era ?? 0,
+    () => undefined,
+  );
+  const head = { cluster: config.cluster, startedAt, era, source, ...SETTINGS.parse(config) };
   return await writeExport({ head, windows: windows(), finish }, flags);
 }
 

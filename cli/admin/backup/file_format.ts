@@ -28,6 +28,8 @@ const HEAD = SETTINGS.extend({
   cluster: z.string(),
   clusterId: z.string().optional(),
   startedAt: z.string(),
+  /** The era of reaping when the export began. */
+  era: z.number().optional(),
   /** The store that was exported: its data id, and the number of its writes. */
   source: z.object({ dataId: z.string(), writes: z.number() }).optional(),
 });

@@ -8,7 +8,7 @@ import { startsOf } from "../../../lib/health/losses.ts";
 import { formatCount, formatDuration, formatShare, plural } from "../../../lib/text/format.ts";
 import type { KeyVersions } from "../../../nodes/backup/messages.ts";
 import { showProgress } from "../../progress.ts";
-import type { Access } from "../access.ts";
+import { type Access, EXIT_UNWELL } from "../access.ts";
 import { askerOf, findingLines, graveFindings } from "../findings.ts";
 import { log, report, wrapped } from "../output.ts";
 import { type End, ExportReader, type Head, SETTINGS } from "./file_format.ts";
@@ -17,6 +17,7 @@ import { gapWarnings } from "./gaps.ts";
 import { Importer, type ImportOptions } from "./importer.ts";
 import { KeyChoice } from "./key_choice.ts";
 import { OwnerClient } from "./owner_client.ts";
+import { mayHaveReapedSince, RangeChoice } from "./range_choice.ts";
 
 const BATCH_RECORDS = 500;
 const BATCH_CHARACTERS = 1_048_576;
@@ -29,6 +30,7 @@ interface ImportFlags extends ImportOptions {
   readonly in: string;
   readonly key?: readonly string[];
   readonly prefix?: readonly string[];
+  readonly onlyLost?: boolean;
 }
 
 interface CheckedFile {
@@ -43,22 +45,27 @@ export async function importCluster(access: Access, flags: ImportFlags): Promise
   using input = await openInput(flags.in);
   const choice = new KeyChoice(flags.key, flags.prefix);
   const file = await check(input, settings, choice).catch(adding("Nothing was written"));
-  const { keys, end: { unreachable } } = file;
+  const { unreachable } = file.end;
   // The members are asked again, as a large input takes long to arrive and to check.
   const found = await survey(access, await access.members());
   const { cluster } = found;
   const advice = findingLines(graveFindings(access, found));
+  const asker = askerOf(access, found);
+  const tooOld = ageWarnings(file, cluster);
+  const isOutdated = tooOld.length > 0 &&
+    mayHaveReapedSince(file.head, cluster.reached.map(({ status }) => status));
+  const ranges = flags.onlyLost ? new RangeChoice(found.view, asker, isOutdated) : null;
   warn(
     ...flags.overwrite && startsOf(found.losses).length > 0 ? [OVERWRITING_A_LOSS] : [],
     ...unreachable.length > 0 ? [`the export was made without ${unreachable.join(", ")}`] : [],
     ...gapWarnings(file.end),
     ...choice.unmatched.map((flag) => `no key in ${input.name} matches ${flag}`),
-    ...flags.overwrite ? [] : ageWarnings(file, cluster),
+    ...flags.overwrite ? [] : tooOld,
   );
   const owners = new OwnerClient(access, cluster, settings.mode);
   const importer = new Importer(owners, settings.mode, flags);
   const state = flags.dryRun ? "Nothing was written" : "The import is incomplete";
-  await send(batchesOf(input, choice), importer, keys).catch((error) => {
+  await send(batchesOf(input, choice), ranges, importer, file.keys).catch((error) => {
     if (advice.length > 0) log(...advice.slice(1), "");
     return adding(`${state}: remove the cause and run it again`)(error);
   });
@@ -71,16 +78,15 @@ export async function importCluster(access: Access, flags: ImportFlags): Promise
       `${id} lacks ${plural(keys, "key")} until it is repaired: ${reason}`
     ),
   );
-  const result = { keys, behind: [...owners.behind.keys()].sort(), ...importer.counts };
-  const overwrite = overwriteAdvice(
-    found.view,
-    askerOf(access, found),
-    file.end.store !== undefined,
-  );
-  const notes = [...notesOn(importer, overwrite).flatMap((note) => wrapped(note)), ...advice];
+  const keys = file.keys - (ranges?.counts.skipped ?? 0);
+  const behind = [...owners.behind.keys()].sort();
+  const result = { keys, behind, ...importer.counts, ...ranges?.counts };
+  const overwrite = overwriteAdvice(found.view, asker, file.end.store !== undefined);
+  const notes = [...ranges?.notes ?? [], ...notesOn(importer, overwrite)]
+    .flatMap((note) => wrapped(note)).concat(advice);
   if (access.isJson) log(...notes);
   report(access.isJson, result, [...summaryOf(importer, keys, flags), ...notes]);
-  return 0;
+  return ranges?.counts.undecidedRanges ? EXIT_UNWELL : 0;
 }
 
 function warn(...warnings: readonly string[]): void {
@@ -97,7 +103,7 @@ function ageWarnings({ head, end }: CheckedFile, { reached }: Members): string[]
   return [
     `the file's data is ${formatDuration(ageMs)} old, and the cluster may forget a delete after ` +
     `${formatDuration(graceMs)} (tombstoneGraceMs): keys that were deleted since can come back. ` +
-    "--dry-run counts them as added, and --key and --prefix limit the import",
+    "--dry-run counts them as added, and --only-lost, --key and --prefix limit the import",
   ];
 }
 
@@ -181,6 +187,7 @@ function siblingMismatch(
 
 async function send(
   batches: AsyncGenerator<KeyVersions[]>,
+  ranges: RangeChoice | null,
   importer: Importer,
   total: number,
 ): Promise<void> {
@@ -188,7 +195,8 @@ async function send(
   // The first failure ends the generator, and with it the other loops.
   const loop = async () => {
     for await (const batch of batches) {
-      await importer.take(batch);
+      const due = batch.filter(({ key }) => ranges?.takes(key) ?? true);
+      if (due.length > 0) await importer.take(due);
       written += batch.length;
       showProgress(`importing: ${formatShare(written / total)}, ${plural(written, "key")}`);
     }

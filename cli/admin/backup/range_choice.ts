@@ -1,0 +1,76 @@
+/**
+ * The keys that `--only-lost` chooses: those of the ranges that are lost or in doubt.
+ *
+ * A lost range has nothing better than the file. A range in doubt has an owner with data, which rightly
+ * lacks the keys whose deletes were reaped. So a file from before a reaping fills only the lost ranges.
+ * For example, when three of four disks are gone, every range that is not lost is in doubt.
+ */
+import { W_MIN } from "../../../lib/dynamo/recovery/doubts.ts";
+import { type Position, positionOf } from "../../../lib/dynamo/ring/position.ts";
+import { lastIndexWhere } from "../../../lib/dynamo/util/search.ts";
+import type { ClusterView, RangeView } from "../../../lib/health/health.ts";
+import { type Asker, Situation } from "../../../lib/health/situation.ts";
+import { plural } from "../../../lib/text/format.ts";
+import type { Head } from "./file_format.ts";
+
+/** A reaping takes three eras, and members are up to one era apart (`lib/dynamo/repair/reaping.ts`). */
+const ERAS_TO_REAP = 2;
+
+type Moment = Pick<Head, "clusterId" | "era">;
+
+/** False only if the members' eras prove that no delete since the export was reaped. */
+export function mayHaveReapedSince(file: Moment, members: readonly Moment[]): boolean {
+  return members.some(({ clusterId, era }) =>
+    era === undefined || file.era === undefined || (file.clusterId ?? clusterId) !== clusterId ||
+    era >= file.era + ERAS_TO_REAP
+  );
+}
+
+export class RangeChoice {
+  /** `skippedInDoubt` is a part of `skipped`. An undecided range is not chosen, but may be later. */
+  readonly counts = { skipped: 0, skippedInDoubt: 0, undecidedRanges: 0 };
+  private readonly chosen: ReadonlySet<Position>;
+  private readonly doubtful: ReadonlySet<Position>;
+
+  /** `isOutdated`: the cluster may have forgotten deletes that are newer than the file. */
+  constructor(private readonly view: ClusterView, asker: Asker, isOutdated: boolean) {
+    const it = new Situation(view, asker);
+    this.doubtful = new Set(it.losses.doubtful.starts);
+    this.chosen = new Set([...it.losses.lost.starts, ...isOutdated ? [] : this.doubtful]);
+    // A doubt needs at least two missing disks, and a loss needs those of all owners.
+    const mayBeChosen = (range: RangeView): boolean =>
+      it.unsureOf(range).length >= Math.min(isOutdated ? Infinity : W_MIN, range.primaries.length);
+    this.counts.undecidedRanges =
+      view.ranges.filter((range) => !this.chosen.has(range.start) && mayBeChosen(range)).length;
+  }
+
+  /** Whether the key is chosen. Counts it if it is not. */
+  takes(key: string): boolean {
+    const [{ ranges }, position] = [this.view, positionOf(key)];
+    // What lies before the first start belongs to the last range.
+    const index = lastIndexWhere(ranges.length, (i) => (ranges[i] as RangeView).start <= position);
+    const { start } = ranges.at(index) as RangeView;
+    if (this.chosen.has(start)) return true;
+    this.counts.skipped++;
+    if (this.doubtful.has(start)) this.counts.skippedInDoubt++;
+    return false;
+  }
+
+  /** What was left out, and the way to get it. */
+  get notes(): string[] {
+    const { skipped, skippedInDoubt, undecidedRanges } = this.counts;
+    const wayOn =
+      "If keys are missing, choose them with --key or --prefix in place of --only-lost.";
+    return [
+      `Skipped ${plural(skipped, "key")}.`,
+      skippedInDoubt > 0 &&
+      `That includes ${plural(skippedInDoubt, "key")} of ranges in doubt, whose owners may have ` +
+        `forgotten deletes that are newer than the file. ${wayOn}`,
+      this.chosen.size + this.doubtful.size + undecidedRanges === 0 &&
+      `No range is lost or in doubt; an accepted loss does not count. ${wayOn}`,
+      undecidedRanges > 0 &&
+      `The import is incomplete: ${plural(undecidedRanges, "range")} cannot be judged while ` +
+        "owners are down or copying. Run it again when that has ended, and before accept-loss.",
+    ].filter((note) => note !== false);
+  }
+}

@@ -1,0 +1,46 @@
+import { deepEqual, equal, match } from "node:assert/strict";
+import { positionOf } from "../../../lib/dynamo/ring/position.ts";
+import { mayHaveReapedSince, RangeChoice } from "./range_choice.ts";
+
+/** Each key is the start of a range. The range of the last one goes round the ring's end. */
+const [WRAPPED, A, B, C] = [..."abcd"].sort((a, b) => positionOf(a) < positionOf(b) ? -1 : 1);
+const OWNERS = { [A]: ["n1", "n2"], [B]: ["n2", "n3"], [C]: ["n3", "n4"] };
+const LACKS_C = { neverComplete: [positionOf(C)] };
+const LOSS = { n1: { doubtful: [positionOf(B)] }, n3: LACKS_C, n4: LACKS_C };
+
+function chosen(recoveries, isOutdated = false) {
+  const ranges = Object.entries(OWNERS)
+    .map(([key, primaries]) => ({ start: positionOf(key), share: 1 / 3, primaries }));
+  const members = new Map(["n1", "n2", "n3", "n4"].map((id) => {
+    const recovery = { status: "settled", ...recoveries[id] };
+    return [id, recoveries[id] === null ? null : { ready: true, peers: {}, recovery }];
+  }));
+  const choice = new RangeChoice({ ranges, members }, {}, isOutdated);
+  const keys = [WRAPPED, A, B, C].filter((key) => choice.takes(key));
+  return { keys, ...choice.counts, notes: choice.notes.join(" ") };
+}
+
+Deno.test("--only-lost: it takes the ranges that are lost or in doubt", () => {
+  const { keys, skipped, undecidedRanges } = chosen(LOSS);
+  deepEqual([keys, skipped, undecidedRanges], [[WRAPPED, B, C], 1, 0]);
+  deepEqual(chosen({}).keys, []);
+  match(chosen({}).notes, /No range is lost or in doubt/);
+});
+
+Deno.test("--only-lost: a file from before a reaping fills only the lost ranges", () => {
+  const { keys, skipped, skippedInDoubt, notes } = chosen(LOSS, true);
+  deepEqual([keys, skipped, skippedInDoubt], [[WRAPPED, C], 2, 1]);
+  match(notes, /1 key of ranges in doubt/);
+  const since = (head, ...eras) =>
+    mayHaveReapedSince(head, eras.map((era) => ({ clusterId: "c", era })));
+  deepEqual([since({ era: 5 }, 0, 6), since({ era: 5 }, 0, 7)], [false, true]);
+  deepEqual([since({}, 0), since({ era: 5 }, 5, undefined)], [true, true]);
+  equal(since({ era: 5, clusterId: "other" }, 5), true);
+});
+
+Deno.test("--only-lost: it tells of ranges that cannot be judged yet", () => {
+  equal(chosen({ n1: null }).undecidedRanges, 0);
+  const { undecidedRanges, notes } = chosen({ n1: null, n2: { status: "recovering" } });
+  equal(undecidedRanges, 1);
+  match(notes, /^Skipped 4 keys\. The import is incomplete/);
+});
