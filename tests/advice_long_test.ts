@@ -51,7 +51,6 @@ function stories(name, origin, found, ...all) {
 
 const keysAt = async (it, id) => (await (await it.call(id, "/status")).json()).keys;
 const removeDisk = (it, id) => rmSync(dirname(it.kv(id)), { recursive: true });
-const filesIn = (text) => text.match(/(?<=set aside as )[^:\s]*[^:\s.]/g);
 
 const rescue = (ids) => [
   `store-gone ${ids}`,
@@ -217,15 +216,15 @@ stories(
   }, [
     "store-set-aside n3",
     /^Once the cluster is healthy, delete that file/,
-    async (it, _, text) => {
+    async (it, next) => {
       await it.untilStatus("it is healthy", (all) => !all.some(({ grave }) => grave));
-      Deno.removeSync(filesIn(text)[0]);
+      await it.withPaths(next, (path) => `rm ${path}`);
     },
   ]],
   ["a store is renamed", (it) => Deno.renameSync(it.kv("n3"), `${it.kv("n3")}.old`), [
     "store-gone n3",
     /rename it back/,
-    (it) => Deno.renameSync(`${it.kv("n3")}.old`, it.kv("n3")),
+    (it, next) => it.withPaths(next, (path) => `mv ${path}.old ${path}`),
   ]],
   ["a store is deleted", (it) => removeDisk(it, "n3"), rescue(["n3"])],
   ["all stores are deleted", (it) => ALL.forEach((id) => removeDisk(it, id)), rescue(ALL), [
@@ -321,12 +320,12 @@ stories(
   },
   ["one ends soon", (it) => it.reload("n3", issue({ endsInMs: DAY_MS })), [
     "certificate-expiring n3",
-    /^Replace the certificate, and send SIGHUP/,
+    /^Replace the certificate \(`.*n3\.cert` on n3\), and send SIGHUP/,
     renew,
   ]],
   ["one has ended", (it) => it.start("n3", tlsFlags(it, "n3", { endsInMs: -DAY_MS })), [
     "certificate-expired n3",
-    /Replace the certificate, and send SIGHUP/,
+    /Replace the certificate.*, and send SIGHUP/,
     renew,
   ]],
   ["one has not begun", (it) => it.start("n3", tlsFlags(it, "n3", { startsInMs: DAY_MS })), [
@@ -382,8 +381,14 @@ async function outdatedBackups(it, ids) {
   return backups;
 }
 
-const moveAway = (ids) => [`outdated-store ${ids}`, /^Move the file elsewhere/, (_it, _, text) => {
-  for (const file of filesIn(text)) Deno.renameSync(file, `${dirname(file)}.kept`);
+const moveAway = (
+  ids,
+) => [`outdated-store ${ids}`, /Move the file .*elsewhere/, async (it, next) => {
+  const open = await it.call(ids.slice(0, 2), "/status", { headers: { authorization: "" } });
+  const { storeFile, warningFiles } = await open.json();
+  deepEqual([storeFile, warningFiles], [null, []], "paths are not for everybody");
+  await it.run(next, "export");
+  await it.withPaths(next, (path) => `mv ${path} "$(mktemp kept.XXXXXX)"`);
 }];
 
 stories(
@@ -417,18 +422,20 @@ stories(
     await it.untilStatus("the copying ends", ([{ next }]) => /accept-loss/.test(next));
   }, [
     "ranges-lost n2,n3",
-    /^Merge each missing disk.* bring back keys that were deleted/,
+    /^Merge each missing disk.* bring back keys that were deleted/s,
     async (it, next) => {
       doesNotMatch(next, /earlier disk/);
-      const findings = await it.untilStatus("it names the files", () => true);
-      const { text } = findings.find(({ code }) => code === "outdated-store");
-      for (const file of filesIn(text)) {
-        await it.run(next, "export", file);
-        await it.run(next, "import");
+      const absent = [];
+      for (const [key] of it.backedUp) {
+        if ((await it.call("n1", `/kv/${key}`)).status === 404) absent.push(key);
+      }
+      for (const id of ["n2", "n3"]) {
+        await it.run(next, `--out ${id}`);
+        await it.run(next, `--in ${id}`);
       }
       await it.run(next, "accept-loss", "", "--yes");
-      // The step has said that these may come back.
-      for (const [key, value] of it.backedUp) {
+      // The step has said that deleted keys may come back, but only those of the lost ranges.
+      for (const [key, value] of it.backedUp.filter(([key]) => !absent.includes(key))) {
         if ((await it.call("n1", `/kv/${key}`)).ok) it.written.set(key, value);
       }
     },

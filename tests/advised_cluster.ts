@@ -1,5 +1,5 @@
 /** Nodes that are started by hand, an operator's shell, and the list of the acknowledged writes. */
-import { deepEqual, equal } from "node:assert/strict";
+import { deepEqual, equal, ok } from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { positionOf } from "../lib/dynamo/ring/position.ts";
 import type { Finding } from "../lib/health/findings.ts";
@@ -45,10 +45,10 @@ export class AdvisedCluster {
     return `${this.directory}/${name}`;
   }
 
-  /** The flag for a store in a new directory. */
+  /** The flag for a store in a new directory, whose name a shell needs quoted. */
   empty(): Flags {
-    Deno.mkdirSync(`${this.directory}/disk${++this.disks}`);
-    return { kv: `${this.directory}/disk${this.disks}/node.sqlite3` };
+    Deno.mkdirSync(`${this.directory}/disk ${++this.disks}`);
+    return { kv: `${this.directory}/disk ${this.disks}/node.sqlite3` };
   }
 
   /** Starts or restarts the node with its last flags, and these changes. */
@@ -121,13 +121,20 @@ export class AdvisedCluster {
     await this.untilReady();
   }
 
-  /** Runs the command in backticks that has these words, on the store `file`. It must succeed. */
+  /** Runs the first command in backticks that has these words. `file` is the operator's own export. */
   async run(advice: string, words: string, file = "", more = ""): Promise<void> {
     const line = advice.split("`").find((part, i) => i % 2 === 1 && part.includes(words));
     const { code, stdout, stderr } = await this.shell(
-      `${line?.replace("FILE", quoted(file))} ${more}`,
+      `${line?.replace("--in FILE", `--in ${quoted(file)}`)} ${more}`,
     );
     equal(code, 0, `${line ?? words}\n${stdout}${stderr}`);
+  }
+
+  /** Runs a command for each path that the advice names, which it gets as it is printed. */
+  async withPaths(advice: string, command: (path: string) => string): Promise<void> {
+    const paths = advice.match(/(?<=`)'?\/[^`]*(?=` on )/g);
+    ok(paths, `no path is named: ${advice}`);
+    for (const path of paths) await this.run(`\`${command(path)}\``, path);
   }
 
   /** Asks `status --strict` until its answer is as wanted. Returns the findings. */

@@ -2,6 +2,7 @@
  * For tests of advice: simulated machines with an operator's hands on them, a shelf for the disks that are
  * not mounted, and a client that keeps its own list of acknowledged writes.
  */
+import { RangeChoice } from "../cli/admin/backup/range_choice.ts";
 import { valuesOf } from "../lib/dynamo/versions/versions.ts";
 import { findingsOf } from "../lib/health/findings.ts";
 import { acceptLoss, viewAt } from "../lib/simulation/cluster_view.ts";
@@ -101,10 +102,12 @@ export class SimulatedSite {
     }
   }
 
-  /** As `export --store` and `import`. */
-  merge(disk: SimulatedDisk): void {
+  /** As `export --store` and `import`. `onlyLost` is for a disk that is outdated. */
+  merge(disk: SimulatedDisk, onlyLost = false): void {
     const { world } = this;
+    const choice = onlyLost ? new RangeChoice(this.view, world.initialConfig, true) : null;
     for (const key of disk.keys()) {
+      if (choice?.takes(key) === false) continue;
       for (const id of world.ring.primariesOfKey(key).filter((id) => this.running.includes(id))) {
         const { index: node, boot, replica } = this.machine(id);
         const { siblings } = disk.peek(key);

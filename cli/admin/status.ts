@@ -65,10 +65,11 @@ export async function status(access: Access, flags: { readonly strict?: true }):
     const warned = warningFields([{ code: "down", text: member.failure.message }]);
     return { ...known, state: "down", ...unknown, ...warned };
   }));
-  const reports = nodes.map(({ id, warnings, warningCodes }) => {
-    const own = view.members.get(id);
-    return [id, own ? { ...own, warnings, warningCodes } : null] as const;
-  });
+  const reports = await Promise.all(nodes.map(async ({ id, url, warnings, warningCodes }) => {
+    const own = cluster.reached.find((member) => member.id === id)?.status;
+    const files = own && await access.files(url, own);
+    return [id, own ? { ...own, ...files, warnings, warningCodes } : null] as const;
+  }));
   const findings = findingsOf({ ...view, members: new Map(reports) }, askerOf(access, surveyed));
   const lefts = [...transfers.values()].flatMap((each) => "left" in each ? each.left : []);
   const transfersLeft = lefts.length === 0 ? null : Math.max(...lefts);

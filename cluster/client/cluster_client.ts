@@ -99,6 +99,21 @@ export class ClusterClient {
     return kvAccess ?? await tryKvAccess(url, { timeoutMs }, options.fetch ?? fetch);
   }
 
+  /**
+   * The paths of a member's files. With a token, it tells them only for the secret, so it is asked
+   * again. Its first status has shown that it is a node.
+   */
+  async files(
+    url: string,
+    first: NodeStatus,
+  ): Promise<Pick<NodeStatus, "storeFile" | "warningFiles">> {
+    const request = { timeoutMs: this.timeoutMs, secret: await this.#secret() };
+    const { storeFile, warningFiles } = first.storeFile === null && request.secret
+      ? await askRoute(url, "GET /status", request, this.options.fetch).catch(() => first)
+      : first;
+    return { storeFile, warningFiles };
+  }
+
   /** Plans a membership change; nothing moves. Only the same node can commit the plan. */
   plan(node: Target, act: ActName, fields: PlanFields): Promise<Shape<"Plan">> {
     // The node checks that the fields fit the act.

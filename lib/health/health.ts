@@ -33,6 +33,9 @@ export interface MemberReport {
   readonly warnings?: readonly string[] | undefined;
   /** The code of each warning, in the same order. */
   readonly warningCodes?: readonly string[] | undefined;
+  /** Paths are absolute, and a node tells them only to those who may read keys. */
+  readonly storeFile?: string | null | undefined;
+  readonly warningFiles?: readonly { readonly code: string; readonly path: string }[] | undefined;
   readonly peers: Readonly<Record<NodeId, { readonly up: boolean }>>;
 }
 

@@ -207,3 +207,42 @@ Deno.test("health: the largest of the quorums decides how many owners must stay"
     deepEqual(shortfall, { needed: 3, share: 0.75, causes: [] }, name);
   }
 });
+
+const stepOf = (code: string, changes: Changes) =>
+  findingsOf(viewWith(changes), ASKER).find((finding) => finding.code === code).next;
+const warnsOf = (code: string, ...paths: string[]) => ({
+  warningCodes: [code],
+  warningFiles: paths.map((path) => ({ code, path })),
+});
+
+Deno.test("health: a step names the files that it means, quoted for the shell", () => {
+  const n1 = { ...warnsOf("outdated-store", "/my disk/db.1", "/d/db.2"), storeFile: "/d/db" };
+  const next = stepOf("outdated-store", { n1, n2: { warningCodes: ["outdated-store"] } });
+  match(next, /--store '\/my disk\/db\.1' --out n1-db\.1\.jsonl` on n1/);
+  match(next, /--store \/d\/db\.2 --out n1-db\.2\.jsonl` on n1/);
+  match(next, /--store FILE --out n2\.jsonl` \(FILE is the file that the warning of n2 names/);
+  doesNotMatch(next, /--kv|--only-lost/);
+  for (const code of ["store-set-aside", "certificate-expiring"]) {
+    match(stepOf(code, { n1: warnsOf(code, "/a b") }), /`'\/a b'` on n1/);
+    doesNotMatch(stepOf(code, { n1: { warningCodes: [code] } }), /undefined|\(\)/);
+  }
+  for (const code of ["store-gone", "storage-failing"]) {
+    match(stepOf(code, { n1: { ...warnsOf(code), storeFile: "/d/db" } }), /`\/d\/db` on n1/);
+  }
+});
+
+Deno.test("health: older data fills only what is lost, and a missing disk is merged whole", () => {
+  const n2 = { ...lacking("ab"), storeFile: "/d/db" };
+  const n3 = { ...lacking("b"), ...warnsOf("outdated-store", "/d/old") };
+  const next = stepOf("ranges-lost", {
+    n1: lacking("a"),
+    n2,
+    n3: { ...n3, ...lacking("ab") },
+    n4: lacking("b"),
+  });
+  match(next, /`\/d\/db` on n2/);
+  match(next, /import --in disk\.jsonl`/);
+  match(next, /--store \/d\/old .*import --only-lost --in n3-old\.jsonl`/);
+  match(next, /last export.*import --only-lost --in FILE`/);
+  doesNotMatch(next, /its --kv/);
+});

@@ -47,6 +47,7 @@ function destroyed(it: Situation, goes: NodeId, { lost }: Change): string | fals
         "and can destroy the latest writes of its other ranges.",
     `If ${goes} can still start on its disk, do that instead, as it cannot once it is removed.`,
     `Otherwise first save what can be read of that disk, with ${storeExport(`${goes}.jsonl`)}`,
+    "(FILE is its --kv)",
   );
 }
 
@@ -61,7 +62,8 @@ function awaited({ losses }: Situation, goes: NodeId, { act }: Change): string |
   return `${goes} ${why}, and ${then}. If it has an earlier disk, start it on that first`;
 }
 
-export const OVERWRITING_A_LOSS = "ranges are lost or in doubt, and a plain import fills them. " +
+export const OVERWRITING_A_LOSS =
+  "ranges are lost or in doubt, and --only-lost alone fills them. " +
   "--overwrite also brings deleted keys back, and destroys the newer values that have survived";
 
 /**

@@ -6,7 +6,7 @@ import { listed } from "../text/format.ts";
 import type { Quorums } from "./cost.ts";
 import { type ClusterView, type Condition, conditionOf, type RangeView } from "./health.ts";
 import { type Losses, lossesOf } from "./losses.ts";
-import { WARNING_CODES } from "./warnings.ts";
+import { WARNING_CODES, type WarningCode } from "./warnings.ts";
 
 export interface Silence {
   readonly reason: string;
@@ -94,6 +94,21 @@ export class Situation {
       );
   }
 
+  /** The files that the member's warnings with this code are about, or without a code its store. */
+  filesOf(id: NodeId, code?: WarningCode): string[] {
+    const { storeFile, warningFiles = [] } = this.view.members.get(id) ?? {};
+    if (code === undefined) return storeFile ? [storeFile] : [];
+    return warningFiles.filter((file) => file.code === code).map(({ path }) => path);
+  }
+
+  /** Those files, to follow a noun: " (`/data/db` on n1)". Empty if no member has named one. */
+  paths(ids: readonly NodeId[], code?: WarningCode): string {
+    const all = ids.flatMap((id) =>
+      this.filesOf(id, code).map((path) => `\`${quoted(path)}\` on ${id}`)
+    );
+    return all.length === 0 ? "" : ` (${all.join(", ")})`;
+  }
+
   /** A command that runs as it is printed, at the member or at one that is well. */
   admin(words: string, at?: NodeId): string {
     const { urls, flags = [] } = this.asker;
@@ -111,8 +126,8 @@ function isKnown(code: string): boolean {
 }
 
 /** The command that saves a stopped node's store. It asks no cluster. */
-export function storeExport(file: string): string {
-  return `\`${commandLine(`admin export --store FILE --out ${file}`)}\` (FILE is its --kv)`;
+export function storeExport(out: string, store = "FILE"): string {
+  return `\`${commandLine(`admin export --store ${quoted(store)} --out ${quoted(out)}`)}\``;
 }
 
 const VERBS: Readonly<Record<string, string>> = { is: "are", has: "have", refuses: "refuse" };

@@ -7,15 +7,21 @@
  */
 import { W_MIN } from "../dynamo/recovery/doubts.ts";
 import type { NodeId } from "../dynamo/types/ids.ts";
+import { quoted } from "../text/command.ts";
 import { listed, wordFor } from "../text/format.ts";
 import { lackingIn } from "./health.ts";
 import { sentences, type Situation, storeExport } from "./situation.ts";
+import type { WarningCode } from "./warnings.ts";
 
 type Step = (nodes: readonly NodeId[], it: Situation) => string;
 
 const JOIN_FLAGS = "--peers (or --join)";
-const RENEW = "Replace the certificate, and send SIGHUP. If the new one is self-signed or has a " +
-  "new issuer, first add that to --ca on all nodes, and send them SIGHUP.";
+
+function renew(code: WarningCode): Step {
+  return (nodes, it) =>
+    `Replace the certificate${it.paths(nodes, code)}, and send SIGHUP. If the new one is ` +
+    "self-signed or has a new issuer, first add that to --ca on all nodes, and send them SIGHUP.";
+}
 
 function mendFirst(nodes: readonly NodeId[]): string {
   return `First mend ${listed(nodes)}: see ${
@@ -78,25 +84,51 @@ function awaitedIn(it: Situation): string[] {
   return [...new Set(named.map(({ id }) => id))].filter((id) => !refusing.includes(id));
 }
 
+/** The commands for each outdated file of these members. Each export has a name of its own. */
+function mergeOutdated(nodes: readonly NodeId[], it: Situation, choice: string): string {
+  return nodes.flatMap((id) => {
+    const paths = it.filesOf(id, "outdated-store");
+    return (paths.length > 0 ? paths : [undefined]).map((path) => {
+      const out = path ? `${id}-${path.split(/[/\\]/).at(-1)}.jsonl` : `${id}.jsonl`;
+      const where = path ? `on ${id}` : `(FILE is the file that the warning of ${id} names)`;
+      return `${storeExport(out, path)} ${where} and ${
+        it.admin(`import ${choice} --in ${quoted(out)}`)
+      }`;
+    });
+  }).join(", then ");
+}
+
+/** Nothing is reaped while disks are missing, so those are merged whole. Older data is not. */
 const bringDisksBack: Step = onceAllAreIn((_, it) => {
   const copying = it.membersIn("recovering");
   if (copying.length > 0 || it.view.ranges.some(({ primaries }) => isThin(primaries, it))) {
     return "Wait until the copying has ended, and run status again.";
   }
   const awaited = awaitedIn(it);
-  const merging = `${storeExport("disk.jsonl")} and ${it.admin("import --in disk.jsonl")}`;
-  // It is older than the disk that a doubt waits for. Only for a lost range is it better than nothing.
-  const isOutdated = it.losses.lost.starts.length === 0 &&
-    it.warnings(["outdated-store"]).length > 0;
-  const rest = `${isOutdated ? "An outdated file is no such disk: leave it out. " : ""}` +
-    "Import your last export too, if you have not. Older data can bring back keys that were deleted " +
-    `since.\nLast, ${it.admin("accept-loss")} gives up for good the writes that are still missing.`;
+  const merging = `${storeExport("disk.jsonl")} (FILE is the store in it) and ${
+    it.admin("import --in disk.jsonl")
+  }`;
+  const outdated = [...new Set(it.warnings(["outdated-store"]).map(([id]) => id))];
+  const rest = sentences(
+    // It is older than the disk that a doubt waits for. Only for a lost range is it better than nothing.
+    outdated.length > 0 &&
+      `An outdated file is no such disk: ${
+        it.losses.lost.starts.length === 0
+          ? "leave it out"
+          : `run ${mergeOutdated(outdated, it, "--only-lost")}`
+      }.`,
+    `Import your last export too, if you have not, with ${
+      it.admin("import --only-lost --in FILE")
+    }.`,
+    "In lost ranges, older data can bring back keys that were deleted since.",
+  ) + `\nLast, ${it.admin("accept-loss")} gives up for good the writes that are still missing.`;
   if (awaited.length === 0) {
     return `Merge each missing disk that you can read, with ${merging}. ${rest}`;
   }
   return `If you have the earlier disk of ${listed(awaited).replace(" and ", " or ")}, and its ` +
-    "node has not refused it: stop that one node, move its present directory aside, and start it " +
-    "on the earlier disk. Merge the directory that you moved, which has the writes since, with " +
+    "node has not refused it: stop that one node, move the directory of its present store" +
+    `${it.paths(awaited)} aside, and start it on the earlier disk. ` +
+    "Merge the directory that you moved, which has the writes since, with " +
     `${merging}. Then run status again.\nOtherwise merge each missing disk that you can read in ` +
     `the same way. ${rest}`;
 });
@@ -126,7 +158,8 @@ function mendRecords(nodes: readonly NodeId[], it: Situation): string {
 /** In the order of their gravity. */
 export const STEPS = {
   "store-gone": (nodes, it) =>
-    "If the file was only renamed, rename it back. Otherwise stop no node, as that ends the " +
+    `If the file${it.paths(nodes)} was only renamed, rename it back. ` +
+    "Otherwise stop no node, as that ends the " +
     `data, until ${it.admin("export --partial --out rescued.jsonl")} has saved the keys, and ` +
     `you have a copy of the secret. Then start ${oneByOne(nodes)} on an empty directory. Once ` +
     `all members are ready, run ${it.admin("import --in rescued.jsonl")}, and status again.`,
@@ -135,9 +168,9 @@ export const STEPS = {
   "displaced": merge,
   "ranges-lost": bringDisksBack,
   "down": startAgain,
-  "storage-failing": (nodes) =>
-    `Make room on the disk of ${listed(nodes)}, or repair it, and delete nothing in the node's ` +
-    "directory. It goes on by itself.",
+  "storage-failing": (nodes, it) =>
+    `Make room on the disk of ${listed(nodes)}, or repair it, and delete nothing in the ` +
+    `directory of its store${it.paths(nodes)}. It goes on by itself.`,
   "refused": (nodes) =>
     `Restart ${listed(nodes)} with the secret and the certificates of the other members.`,
   "withheld": (nodes) =>
@@ -166,19 +199,28 @@ export const STEPS = {
   "transfer-stalled": onceAllAreIn((nodes) =>
     `Read the logs of ${listed(nodes)} and of the other owners, which name what fails.`
   ),
-  "certificate-expired": () => `Check the machine's clock. ${RENEW}`,
-  "certificate-not-yet-valid": () =>
-    "Correct the machine's clock, or else send SIGHUP with a certificate that has begun.",
+  "certificate-expired": (nodes, it) =>
+    `Check the machine's clock. ${renew("certificate-expired")(nodes, it)}`,
+  "certificate-not-yet-valid": (nodes, it) =>
+    "Correct the machine's clock, or else send SIGHUP with a certificate that has begun" +
+    `${it.paths(nodes, "certificate-not-yet-valid")}.`,
   "record-lost": (nodes, it) =>
     `Write those keys again, or run ${it.admin("import --in FILE")} with your last export, which ` +
     "lacks their later changes. The log names each key. Then restart " +
     `${oneByOne(nodes)} if the warning stays.`,
   "record-unreadable": onceAllAreIn(mendRecords),
-  "outdated-store": () =>
-    "Move the file elsewhere, and keep it: it may hold the only copy of some writes. If keys " +
-    `are missing, ${storeExport("old.jsonl")} saves them for an import, which also brings ` +
-    "back the keys that were deleted since.",
-  "store-set-aside": () => "Once the cluster is healthy, delete that file, or move it elsewhere.",
+  "outdated-store": (nodes, it) =>
+    (it.losses.lost.starts.length > 0
+      ? "First fill the lost ranges: see their finding."
+      : `Only if keys are missing, run ${
+        mergeOutdated(nodes, it, "--key KEY")
+      }. Without --key or ` +
+        "--prefix, the import also brings back the keys that were deleted since.") +
+    `\nMove the file${it.paths(nodes, "outdated-store")} elsewhere, with its -wal file if it has ` +
+    "one, and keep it: it may hold the only copy of some writes.",
+  "store-set-aside": (nodes, it) =>
+    `Once the cluster is healthy, delete that file${it.paths(nodes, "store-set-aside")}, or move ` +
+    "it elsewhere.",
   "keys-near-limit": (nodes, it) =>
     `${raiseLimit(nodes, it)} More nodes help too, and so do deletes once they are reaped.`,
   "lagging": onceAllAreIn((_, it) =>
@@ -196,7 +238,7 @@ export const STEPS = {
   "settings-differ": () => "Restart the nodes that differ, one at a time, with equal flags.",
   "many-siblings": () =>
     "Let clients read such a key, merge its values, and put the result with the read's context.",
-  "certificate-expiring": () => RENEW,
+  "certificate-expiring": renew("certificate-expiring"),
   "certificate-version-1": () =>
     "Add a new CA to every --ca. Give all nodes certificates from it, with a subjectAltName. Take " +
     "the old CA out of every --ca, as a copy works for as long as that is trusted. Send SIGHUP " +

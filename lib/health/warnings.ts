@@ -39,4 +39,6 @@ export interface Warning {
   readonly code: WarningCode;
   /** One or more sentences, in lower case at the start and without the last full stop. */
   readonly text: string;
+  /** The file that the next step is about, as the node opens it. */
+  readonly file?: string | undefined;
 }

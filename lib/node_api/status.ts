@@ -92,6 +92,13 @@ export const Status = z.object({
   memory: z.object({ rssBytes: number(), heapUsedBytes: number() }),
   warnings: z.array(text()),
   warningCodes: z.array(text()).describe("The code of each warning, in the same order").optional(),
+  warningFiles: z.array(z.object({ code: text(), path: text() })).describe(
+    "The absolute paths of the files that warnings are about; empty if the caller may not read keys",
+  ).optional(),
+  storeFile: text(
+    "The store's absolute path; null if it is no file, or the caller may not read keys",
+  )
+    .nullable().optional(),
   clusterId: text("Tells this cluster from others with the same name").optional(),
   version: text("The version of the node's program").optional(),
   era: integer("The era of reaping that it has reached").optional(),

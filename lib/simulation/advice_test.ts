@@ -73,7 +73,7 @@ class Operator {
     else if (/^Restart .* higher --keys-max/.test(next)) site.end("key-limit", idsIn(next));
     else if (/^Start more nodes/.test(next)) site.fault({ kind: "join", node: "s1" });
     else if (/accept-loss/.test(next)) this.bringBack(next);
-    else if (/^Move the file elsewhere/.test(next)) {
+    else if (/^Move the file elsewhere/m.test(next)) {
       const isMissing = site.wrong([...site.ledger.keys()]).some((key) => site.ledger.get(key));
       for (const id of nodes) {
         if (isMissing) this.mergeOld(site.outdated.get(id), next);
@@ -121,17 +121,17 @@ class Operator {
       if (/Merge the directory that you moved/.test(next)) site.merge(moved);
       return;
     }
-    const outdated = /outdated file is no such disk/.test(next) ? [] : site.outdated.values();
-    for (const disk of [...site.shelf.values(), ...outdated]) {
-      this.mergeOld(disk, next);
+    for (const disk of site.shelf.values()) site.merge(disk);
+    for (const [id, disk] of site.outdated) {
+      if (next.includes(`--only-lost --in ${id}`)) this.mergeOld(disk, next, true);
     }
     assert.match(next, /accept-loss` gives up for good/);
     this.hasAccepted = site.acceptLoss() || this.hasAccepted;
   }
 
-  private mergeOld(disk, next: string): void {
+  private mergeOld(disk, next: string, onlyLost = false): void {
     this.mayRevive ||= /brings? back (the )?keys that were deleted/.test(next);
-    this.site.merge(disk);
+    this.site.merge(disk, onlyLost);
   }
 }
 

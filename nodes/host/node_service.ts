@@ -56,6 +56,8 @@ interface ServiceOptions {
   /** The attributes from the command line with which it would join. */
   readonly joinAttributes?: JoinAttributes | undefined;
   readonly store: RecordStore;
+  /** Where the store is: a path, a URL or `:memory:`. */
+  readonly kv?: string;
   /** From this number of keys on, puts of new ones are refused. Default: no limit. */
   readonly keysMax?: number;
   readonly secret: string | null;

@@ -1,10 +1,12 @@
 /** The answer to `GET /status`. */
+import { resolve } from "node:path";
 import { withDeprecatedFields } from "../../lib/deprecated_names.ts";
 import type { CurrentStatus } from "../../lib/node_api/status.ts";
+import { isFile } from "../storage/disk/kv_file.ts";
 import { VERSION } from "../system/version.ts";
 import type { NodeService } from "./node_service.ts";
 
-/** Without `namesKeys`, the status names no key. */
+/** Without `namesKeys`, the status names no key, and has no fields with paths. */
 export function nodeStatus(node: NodeService, namesKeys: boolean): CurrentStatus {
   const { initialConfig, self, boot, replica, options } = node;
   const { keys, bytesOnDisk } = node.store.stats();
@@ -57,5 +59,18 @@ export function nodeStatus(node: NodeService, namesKeys: boolean): CurrentStatus
     memory: { rssBytes: rss, heapUsedBytes: heapUsed },
     warnings: warnings.map(({ text }) => text),
     warningCodes: warnings.map(({ code }) => code),
+    warningFiles: warnings.flatMap(({ code, file }) =>
+      namesKeys && file ? [{ code, path: absolute(file) }] : []
+    ),
+    storeFile: namesKeys && options.kv && isFile(options.kv) ? absolute(options.kv) : null,
   });
+}
+
+/** The status must also be served when the working directory was deleted, perhaps with the store. */
+function absolute(path: string): string {
+  try {
+    return resolve(path);
+  } catch {
+    return path;
+  }
 }

@@ -45,11 +45,9 @@ export class CredentialsWatch {
   }
 
   get warnings(): Warning[] {
-    if (this.failure === null) return certificateWarnings(this.certificates);
-    return [...certificateWarnings(this.certificates), {
-      code: "reload-failed",
-      text: this.failure,
-    }];
+    const warnings = certificateWarnings(this.certificates, this.flags);
+    if (this.failure === null) return warnings;
+    return [...warnings, { code: "reload-failed", text: this.failure }];
   }
 
   /** One file that cannot work keeps all old values. */
@@ -84,13 +82,16 @@ export class CredentialsWatch {
   }
 }
 
-export function certificateWarnings(certificates: readonly CertificateInUse[]): Warning[] {
+export function certificateWarnings(
+  certificates: readonly CertificateInUse[],
+  paths?: Pick<NodeFlags, "cert" | "ca">,
+): Warning[] {
   // A self-signed certificate is in both files.
   const distinct = certificates.filter(({ fingerprint }, at) =>
     certificates.findIndex((other) => other.fingerprint === fingerprint) === at
   );
   return distinct.flatMap((certificate): Warning[] => [
-    ...dateWarnings(certificate),
+    ...dateWarnings(certificate).map((each) => ({ ...each, file: paths?.[certificate.file] })),
     ...certificate.isOwnVersion1
       ? [{ code: "certificate-version-1", text: `${certificate.name} ${VERSION_1}` } as const]
       : [],

@@ -78,10 +78,12 @@ export async function openNodeStore(options: StoreOptions): Promise<NodeStore> {
         ...earlier.filter(exists).map((path): Warning => ({
           code: "outdated-store",
           text: `an outdated store was set aside as ${path}${MAY_BE_LAST}`,
+          file: path,
         })),
         ...setAside.filter(({ movedTo }) => exists(movedTo)).map((report): Warning => ({
           code: report.label === "outdated" ? "outdated-store" : "store-set-aside",
           text: describeReport(report, namesKeys),
+          file: report.movedTo,
         })),
         ...Iterator.from(store.unreadable?.() ?? []).take(WARNINGS_MAX).map((record): Warning => ({
           code: "record-unreadable",
