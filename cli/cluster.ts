@@ -23,6 +23,7 @@ import { readLines } from "../cluster/launcher/text_lines.ts";
 import { commandLine } from "../lib/text/command.ts";
 import { formatSeconds } from "../lib/text/format.ts";
 import { tableLines } from "../lib/text/table.ts";
+import { FLAGS } from "../nodes/config/flag_table.ts";
 import { origin } from "../nodes/config/flag_values.ts";
 import { operatingSystem } from "../nodes/system/operating_system.ts";
 import { exitAfterOutput, printError as say, printLine as print } from "../nodes/system/output.ts";
@@ -74,6 +75,7 @@ function readOptions(): Options {
       "--data <dir>",
       "keeps data and settings in this directory; a later start goes on with them (default: deleted)",
     )
+    .addOption(FLAGS.restored)
     .addOption(new Option("--latency <spec>", LAUNCH_ABOUT.latency).argParser(latencySpec))
     .addOption(new Option("--loss <share>", LAUNCH_ABOUT.loss).argParser(decimal(0, LOSS_MAX)))
     .option("--allow-faults", "allows fault injection with /faults")
@@ -91,6 +93,7 @@ function readOptions(): Options {
     ...given({
       port: flags.port,
       dataDir: flags.data,
+      restored: flags.restored,
       latency: flags.latency,
       loss: flags.loss,
       allowFaults: flags.allowFaults,

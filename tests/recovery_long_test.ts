@@ -21,6 +21,9 @@ const SECTIONS = new Map(
 const DEAD = ["n3", "n4", "n5"];
 const KEYS_PER_WRITE = 60;
 
+const pidOf = (id: string) =>
+  `$(curl -s http://127.0.0.1:910${id[1]}/status | grep -o '"pid":[0-9]*' | cut -d: -f2)`;
+
 class Rehearsal {
   /** The acknowledged value of each key; null if it is deleted. */
   readonly ledger = new Map<string, string | null>();
@@ -49,12 +52,7 @@ class Rehearsal {
   /** Kills the nodes, and does `then` for each `$id`. */
   crash(ids: readonly string[], then: string): Promise<void> {
     return this.run(
-      ids.map((id) =>
-        `id=${id}; kill -9 $(curl -s http://127.0.0.1:910${
-          id[1]
-        }/status | grep -o '"pid":[0-9]*' ` +
-        `| cut -d: -f2); wait $(cat $id.pid); ${then}`
-      ).join("\n"),
+      ids.map((id) => `id=${id}; kill -9 ${pidOf(id)}; wait $(cat $id.pid); ${then}`).join("\n"),
     );
   }
 
@@ -149,10 +147,22 @@ Deno.test("recovery: each story of the runbook ends with every key that can be s
       await drill.untilSeen(all, true);
       await drill.withoutOwner(await drill.write("interim"), ["n1", "n2"]);
     });
+    await story("Restore all machines from snapshots", async () => {
+      for (const id of all) {
+        await drill.run(
+          `pid=${pidOf(id)}; kill -STOP $pid; mkdir -p snapshots; ` +
+            `cp -R data/${id} snapshots; kill -CONT $pid`,
+        );
+        if (id === "n2") (await drill.write("between")).forEach((key) => drill.ledger.delete(key));
+      }
+      lose(await drill.write("abandoned"));
+      await drill.remove("user/2");
+    });
     await story("Most machines are gone", () => loseMachines("late"));
     let context = "";
     await story("All machines are gone", async () => {
       await drill.follow("Before anything happens");
+      await drill.run("unset DYNAMO_RESTORED");
       context = contextOf(await get(drill.url, "user/1"));
       lose(await drill.withoutOwner(await drill.write("last"), ["n2"]));
       await drill.crash(all, "if [ $id = n2 ]; then mv data/n2 rescued; else rm -r data/$id; fi");

@@ -154,6 +154,7 @@ function optionsOf(flags: NodeFlags): NodeOptions {
     loss,
     allowFaults,
     seed,
+    restored: flags.restored,
     onDefect: (error) => {
       // The state may be wrong. Everything that was acknowledged is on disk.
       logDefect("Internal error, the node stops", error);

@@ -10,6 +10,8 @@ export interface LaunchOptions extends InitialConfigOptions {
   readonly port?: number;
   /** A directory that is kept, and from which the cluster can start again. Left out: a temporary one. */
   readonly dataDir?: string;
+  /** Says that the nodes' directories in it are snapshots, and names that backup. */
+  readonly restored?: string;
   /** The share of messages between nodes that are lost, 0 to `LOSS_MAX`; default: none. */
   readonly loss?: number;
   /** Whether the nodes accept faults at `/faults`. */

@@ -5,6 +5,7 @@
  * The launcher knows nothing of the protocol. It creates the initial configuration, the secret and the
  * directories, chooses the ports, and then only starts and signals processes.
  */
+import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import { parseLegs } from "../../lib/random/latency.ts";
 import { bypassProxyForLoopback } from "../../nodes/http/loopback_proxy.ts";
 import {
@@ -44,6 +45,9 @@ export async function launchCluster(options: LaunchOptions): Promise<RunningClus
   if (options.latency !== undefined) parseLegs(options.latency);
   const directory = await ClusterDirectory.open(options.dataDir);
   try {
+    if (options.restored !== undefined && directory.stored === null) {
+      throw new ConfigError("--restored needs --data with the directory of an earlier cluster");
+    }
     return await launchIn(directory, options);
   } catch (error) {
     await directory.close();

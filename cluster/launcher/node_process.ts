@@ -34,6 +34,7 @@ interface LaunchedStart extends NodePlace {
   readonly initialConfigFile: string;
   readonly secretFile: string;
   readonly latency?: string | undefined;
+  readonly restored?: string | undefined;
   readonly loss?: number | undefined;
   readonly allowFaults?: boolean | undefined;
   readonly allowOrigins?: readonly string[] | undefined;
@@ -257,6 +258,7 @@ function argumentsOf(start: LaunchedStart, permitted: (path: string) => string):
     ...memoryFlagsOfChild(),
     ...(start.latency === undefined ? [] : ["--latency", start.latency]),
     ...(start.loss === undefined ? [] : ["--loss", `${start.loss}`]),
+    ...(start.restored === undefined ? [] : ["--restored", start.restored]),
     ...(start.allowFaults ? ["--allow-faults"] : []),
     ...(start.allowOrigins ?? []).flatMap((origin) => ["--allow-origin", origin]),
   ];

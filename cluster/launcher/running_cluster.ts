@@ -349,6 +349,7 @@ export class RunningCluster {
       allowFaults,
       allowOrigins,
       profileDir,
+      restored: this.options.restored,
     }, {
       onState: (node, before) => this.notify({ node, before }),
       onOutput: (node, line) => onOutput?.(node, line),

@@ -13,6 +13,7 @@ import type { NodeContext } from "./node_context.ts";
 import type { Parts } from "./parts.ts";
 import type { KeyLookup } from "./repair/lost_keys.ts";
 import type { BootCheck } from "./recovery/boot_checks.ts";
+import type { RestoreCheck } from "./recovery/restore.ts";
 import type { Exchange, KeyRepair } from "./repair/exchange.ts";
 import type { HintDelivery } from "./repair/handoff.ts";
 import type { ReapCall } from "./repair/reaping.ts";
@@ -41,6 +42,7 @@ type AnyCoordinator =
   | ConfirmCall
   | OrphanCall
   | BootCheck
+  | RestoreCheck
   | KeyLookup
   | ReadRepair;
 
@@ -215,6 +217,11 @@ const HANDLERS: {
   "boot-check": background(
     ({ recoveryDriver }, { coordinator }, reply) => recoveryDriver.onReply(coordinator, reply),
     ({ recoveryDriver }, check) => recoveryDriver.onReply(check, null),
+  ),
+  "restore-check": background(
+    ({ recoveryDriver }, { coordinator }, reply) =>
+      recoveryDriver.restore.onReply(coordinator, reply),
+    ({ recoveryDriver }, check) => recoveryDriver.restore.onReply(check, null),
   ),
 };
 

@@ -41,7 +41,7 @@ export class NodeContext {
   readonly membership: Membership;
   readonly registry: Registry;
   readonly versioning: Versioning;
-  readonly out = new Outbox();
+  readonly out: Outbox;
   readonly conversations: Conversations;
   readonly deadlines = new Deadlines<Due>();
   readonly forwards: KnownForwards;
@@ -79,6 +79,7 @@ export class NodeContext {
     this.calls = new Calls(this);
     this.forwards = new KnownForwards(knobs.forwardsMax);
     this.membership = new Membership(initialConfig, boot.self, boot.membership);
+    this.out = new Outbox(this.membership);
     this.conversations = new Conversations(this.membership, knobs.backgroundBytesMax);
     this.lives = new PeerLives(boot.membership?.peers);
     this.recovery = new Recovery(boot, initialConfig, this.membership);
@@ -103,6 +104,16 @@ export class NodeContext {
 
   get isMember(): boolean {
     return this.membership.isActive(this.self);
+  }
+
+  /** Whether the disk has nothing from a cluster's past, so that it fits any timeline. */
+  get hasEmptyDisk(): boolean {
+    const { boot, lives, membership, peers, recovery: { trust: { age } } } = this;
+    const isUnused = age === "blank" || (age === "first" && this.writes === boot.writes);
+    // A node that waits to be admitted stores no key, but gossips with the members' disks.
+    const hasMet = (id: NodeId, life = lives.of(id)): boolean =>
+      life !== null && life.dataId === membership.entry(id)?.member.dataId;
+    return isUnused && membership.era === 0 && !peers.some((id) => hasMet(id));
   }
 
   /** The other members that may hold data. */

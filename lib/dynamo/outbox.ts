@@ -7,7 +7,7 @@ import type { DynamoError } from "./types/errors.ts";
 import type { EffectSink, Reply } from "./types/events.ts";
 import type { Micros, NodeId } from "./types/ids.ts";
 import type { Observation } from "./types/observations.ts";
-import type { PeerRequest } from "./types/peer_messages.ts";
+import { namesTimeline, type PeerRequest } from "./types/peer_messages.ts";
 import type { HintChange, KeyPlace, StoredRecord } from "./types/records.ts";
 import { assert } from "./util/assert.ts";
 import { IdTable } from "./util/id_table.ts";
@@ -43,6 +43,8 @@ export class Outbox {
   /** The user of each open scan or save. Accesses to single records, by far the most, are left out. */
   private readonly diskUsers = new IdTable<DiskUser>();
 
+  constructor(private readonly sender: { readonly timeline: number } = { timeline: 0 }) {}
+
   /** All ids to come are above this one. */
   startIdsAbove(id: number): void {
     this.lastId = id;
@@ -75,8 +77,13 @@ export class Outbox {
 
   call(to: NodeId, request: PeerRequest, timeoutMs: number): number {
     const id = this.nextId();
-    this.effects.push({ kind: "call", id, to, request, timeoutMs });
+    this.effects.push({ kind: "call", id, to, request: this.withTimeline(request), timeoutMs });
     return id;
+  }
+
+  private withTimeline<Message>(message: Message): Message {
+    const { timeline } = this.sender;
+    return timeline === 0 ? message : { ...message, timeline };
   }
 
   /** A request has come in, and is to be answered once. */
@@ -96,7 +103,8 @@ export class Outbox {
       id,
       reply.status,
     );
-    this.effects.push({ kind: "respond", id, reply });
+    const sent = namesTimeline(reply) ? this.withTimeline(reply) : reply;
+    this.effects.push({ kind: "respond", id, reply: sent });
   }
 
   refuse(id: number, error: DynamoError): void {

@@ -66,6 +66,12 @@ export const PEER_METHODS: { readonly [M in PeerMethod]: PeerMethodEntry<M> } = 
     removed: "answered",
     answer: ({ recoveryDriver }, id, request, from) => recoveryDriver.onAsked(id, from, request),
   },
+  "restore.check": {
+    legs: OTHER,
+    removed: "answered",
+    answer: ({ recoveryDriver }, id, request, from) =>
+      recoveryDriver.restore.onAsked(id, from, request),
+  },
   "membership": {
     legs: OTHER,
     removed: "answered",
@@ -116,7 +122,8 @@ export const PEER_METHODS: { readonly [M in PeerMethod]: PeerMethodEntry<M> } = 
 
 /** Answers a peer's call, or hands it to the part that will. */
 export function answerPeer(parts: Parts, id: number, from: NodeId, request: PeerRequest): void {
-  const { node } = parts;
+  const { node, recoveryDriver } = parts;
+  if (!recoveryDriver.timelines.admit(id, from, request)) return;
   const method: PeerMethodEntry<PeerMethod> = PEER_METHODS[request.method];
   const error = method.removed === undefined ? node.removal.whyRefused(from) : null;
   const showsDisk = request.method === "forward"

@@ -22,6 +22,7 @@ import type { Interval } from "./ring/ownership.ts";
 import type { Position } from "./ring/position.ts";
 import type { Ring } from "./ring/ring.ts";
 import { StorageCompletions } from "./storage_completions.ts";
+import type { AdminRequest } from "./types/admin.ts";
 import type { Boot, RecoveryState } from "./types/boot.ts";
 import type { ClientRequest, RequestProgress } from "./types/client_messages.ts";
 import type { ClusterConfig } from "./types/config.ts";
@@ -104,7 +105,7 @@ export class Replica {
         break;
       case "admin":
         out.accept(event.id);
-        if (this.diskSuspicion !== null) this.node.removal.refuse(event.id);
+        if (!this.takesOrder(event.request)) this.node.removal.refuse(event.id);
         else if (event.request.method === "anti-entropy") {
           if (event.request.exchange !== null) this.parts.damagedRecords.recoverAgain();
           this.parts.antiEntropy.orders.onRequest(event.id, event.request);
@@ -142,11 +143,21 @@ export class Replica {
   }
 
   /**
-   * Why this node serves nothing, if its disk seems older than the last reaping; otherwise null. The
-   * observation `disk-outdated` follows when the other owners have answered.
+   * Why this node serves nothing, if it waits for a restore or its disk seems outdated; otherwise null.
+   * For the latter, the observation `disk-outdated` follows when the other owners have answered.
    */
   get diskSuspicion(): string | null {
     return this.node.recovery.suspicion;
+  }
+
+  /** The name of the restore that this node waits for; null if there is none. */
+  get restoring(): string | null {
+    return this.node.recovery.restoring;
+  }
+
+  /** The name of a restore for which members have waited for this node in vain; null if there is none. */
+  get missedRestore(): string | null {
+    return this.parts.recoveryDriver.restore.missed;
   }
 
   /** Whether the peer gets nothing from this disk yet, as it has not told its era since the start. */
@@ -312,6 +323,13 @@ export class Replica {
     if (config.antiEntropyIntervalMs === 0) return;
     antiEntropy.onTick();
     if (config.scrubIntervalMs !== 0) antiEntropy.onScrubTick();
+  }
+
+  /** A restore waits for every member, so one that will not come can be removed meanwhile. */
+  private takesOrder(order: AdminRequest): boolean {
+    if (this.restoring === null) return this.diskSuspicion === null;
+    if (order.method === "membership.plan") return order.act.kind === "remove";
+    return order.method !== "anti-entropy" && order.method !== "loss.accept";
   }
 
   private onClientRequest(id: number, request: ClientRequest): void {

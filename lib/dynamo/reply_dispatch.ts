@@ -5,6 +5,7 @@
  */
 import { handlerOf, type Silence } from "./conversation_handlers.ts";
 import type { Parts } from "./parts.ts";
+import { whyApart } from "./recovery/timelines.ts";
 import type { DynamoError } from "./types/errors.ts";
 import type { Micros } from "./types/ids.ts";
 import type { PeerReply } from "./types/peer_messages.ts";
@@ -13,7 +14,7 @@ import { replyBytes } from "./versions/message_bytes.ts";
 export class ReplyDispatch {
   constructor(private readonly parts: Parts) {}
 
-  onReply(id: number, reply: PeerReply): void {
+  onReply(id: number, received: PeerReply): void {
     const { node } = this.parts;
     const taken = node.conversations.takeCall(id);
     if (taken === undefined) return;
@@ -22,6 +23,12 @@ export class ReplyDispatch {
     if (node.membership.isGone(call.to)) {
       // What a removed node has stored is lost, even if it is alive and has not heard of it.
       const reason = `${call.to} was removed from the cluster`;
+      handler.onFailed(this.parts, conversation, { to: call.to, reason, undelivered: false });
+      return;
+    }
+    const reply = this.parts.recoveryDriver.timelines.screen(call.to, received);
+    if (reply === null) {
+      const reason = whyApart(call.to, node.self);
       handler.onFailed(this.parts, conversation, { to: call.to, reason, undelivered: false });
       return;
     }

@@ -198,12 +198,19 @@ function conditions(it: Situation): Cause[] {
       ...silence(nodes.filter((id) => !members.get(id)), it),
       ...quotes([
         ...it.warnings(EVIDENCE[code] ?? [code], nodes),
+        ...code === "restoring" ? nodes.map((id) => [id, awaitedBy(id, it)] as const) : [],
         ...unaware.map((id) => [id, "it does not take itself for a member"] as const),
       ]),
       code === "recovering" && progress(nodes, it),
     ];
     return [{ code, nodes, cause: predicated(nodes, predicate), details }];
   });
+}
+
+function awaitedBy(id: NodeId, { view }: Situation): string {
+  const { restoring, waitingFor = [] } = view.members.get(id)?.recovery ?? {};
+  const who = waitingFor.length === 0 ? "every member has" : predicated(waitingFor, "has not");
+  return `${who} come with --restored ${restoring}`;
 }
 
 function silence(nodes: readonly NodeId[], { view, asker }: Situation): (string | false)[] {

@@ -21,6 +21,7 @@ export interface MemberReport {
     readonly status: string;
     readonly ranges?: number | undefined;
     readonly waitingFor?: readonly NodeId[] | undefined;
+    readonly restoring?: string | undefined;
     readonly neverComplete?: readonly Position[] | undefined;
     readonly doubtful?: readonly Position[] | undefined;
     readonly missing?: readonly DiskName[] | undefined;
@@ -157,6 +158,7 @@ export const CONDITIONS = {
   "claimed": "is claimed by another cluster",
   "storage-failing": "cannot write to its disk",
   "refused": "is refused by its peers",
+  "restoring": "is waiting for a restore",
   "withheld": "has no token",
   "not-ready": "is not ready",
   "unreachable": "is not reached by its peers",
@@ -174,6 +176,7 @@ export function conditionOf(report: MemberReport | null): Condition | null {
   if (report.claimed === true) return "claimed";
   if (warns("storage-failing")) return "storage-failing";
   if (!report.ready && warns("peer-unreachable")) return "refused";
+  if (report.recovery.restoring !== undefined) return "restoring";
   if (warns("unreachable")) return "unreachable";
   if (report.kvAccess === "withheld" || report.kvAccess === "undecided") return "withheld";
   if (!report.ready || !servesAsMember(report)) return "not-ready";

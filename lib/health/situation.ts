@@ -37,12 +37,14 @@ const UNLINKED: readonly (Condition | null)[] = [
   "claimed",
   "refused",
   "unreachable",
+  "restoring",
   "not-ready",
 ];
 const UNSURE: readonly (Condition | null)[] = [
   "down",
   "store-gone",
   "claimed",
+  "restoring",
   "not-ready",
   "recovering",
 ];

@@ -67,6 +67,37 @@ const startAgain: Step = (nodes, it) => {
   );
 };
 
+const gather: Step = (nodes, it) => {
+  const { view: { members }, asker: { config: { r, w } } } = it;
+  const states = nodes.flatMap((id) => members.get(id)?.recovery ?? []);
+  // A node with a misspelt name or the wrong disk waits for all others, so the shortest list counts.
+  const [{ restoring, waitingFor: awaited = [] } = {}] = states
+    .toSorted((a, b) => (a.waitingFor?.length ?? 0) - (b.waitingFor?.length ?? 0));
+  if (awaited.length === 0) return "Wait a moment. If it lasts, all disks are empty, or one fails.";
+  const down = awaited.filter((id) => !members.get(id));
+  return sentences(
+    `Start ${listed(awaited)} with --restored ${restoring}, on the snapshots of this backup.`,
+    "If a snapshot is gone for good, start its node on an empty disk.",
+    down.length === 1 && members.size > Math.max(r, w) &&
+      `To go on without ${down[0]}, run ${it.admin(`remove ${down[0]}`, nodes[0])}.`,
+  ) + `\nIf you did not mean to restore all nodes, restart ${listed(nodes)} without the flag.`;
+};
+
+const RESTORE_AGAIN = "If you have just restored all nodes from snapshots, stop them, put the " +
+  "snapshots back, and start each with --restored and a new name.\n";
+
+/** Backups or outdated disks on several nodes may come from a restore without the flag. */
+function unlessRestored(step: Step): Step {
+  return (nodes, it) => {
+    const { losses: { missing }, view: { members } } = it;
+    const older = new Set([
+      ...missing.filter(({ id, dataId }) => members.get(id)?.dataId === dataId).map(({ id }) => id),
+      ...it.warnings(["outdated-store"]).map(([id]) => id),
+    ]);
+    return (older.size > 1 ? RESTORE_AGAIN : "") + step(nodes, it);
+  };
+}
+
 /**
  * The members whose earlier disks would help. A survivor that has taken over a removed node's ranges has
  * none, and one that has set its disk aside cannot start on that.
@@ -151,7 +182,8 @@ function mendRecords(nodes: readonly NodeId[], it: Situation): string {
       "directories, and import that file. Keep the old directories";
   return `Run ${it.admin("repair")}: other owners that have a copy then replace the record.\n` +
     `If the warning stays, none has a copy. Run ${it.admin("import --in FILE")} with your last ` +
-    "export, which lacks the key's later changes.\n" +
+    "export, which lacks the key's later changes. If the warning names the key, add --key: an " +
+    "old export brings other keys back that were deleted since.\n" +
     `If it still stays, the key is lost. To be rid of its record, ${discard}.`;
 }
 
@@ -166,7 +198,8 @@ export const STEPS = {
   "claimed": merge,
   "other-cluster": merge,
   "displaced": merge,
-  "ranges-lost": bringDisksBack,
+  "restoring": gather,
+  "ranges-lost": unlessRestored(bringDisksBack),
   "down": startAgain,
   "storage-failing": (nodes, it) =>
     `Make room on the disk of ${listed(nodes)}, or repair it, and delete nothing in the ` +
@@ -193,7 +226,7 @@ export const STEPS = {
   "keys-at-limit": raiseLimit,
   "too-few-members": () =>
     `Start more nodes, each with a new --id, its own --url and the cluster's ${JOIN_FLAGS}.`,
-  "ranges-in-doubt": bringDisksBack,
+  "ranges-in-doubt": unlessRestored(bringDisksBack),
   "recovering": wait,
   "copying": onceAllAreIn((_, it) => `Wait for ${it.admin("transfers --watch")} to end.`),
   "transfer-stalled": onceAllAreIn((nodes) =>
@@ -204,10 +237,9 @@ export const STEPS = {
   "certificate-not-yet-valid": (nodes, it) =>
     "Correct the machine's clock, or else send SIGHUP with a certificate that has begun" +
     `${it.paths(nodes, "certificate-not-yet-valid")}.`,
-  "record-lost": (nodes, it) =>
-    `Write those keys again, or run ${it.admin("import --in FILE")} with your last export, which ` +
-    "lacks their later changes. The log names each key. Then restart " +
-    `${oneByOne(nodes)} if the warning stays.`,
+  "record-lost": (_, it) =>
+    `Put or delete those keys, or run ${it.admin("import --key KEY --in FILE")} with your last ` +
+    "export, which lacks their later changes. The warning and the log name the keys.",
   "record-unreadable": onceAllAreIn(mendRecords),
   "outdated-store": (nodes, it) =>
     (it.losses.lost.starts.length > 0

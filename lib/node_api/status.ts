@@ -32,6 +32,10 @@ const recovery = z.object(
     cause: oneOf(["replaced", "restored"]).nullable(),
     ranges: integer("The ranges that it still has to copy from their other owners"),
     waitingFor: nodeIds(),
+    restoring: text(
+      "The name given to `--restored`, while it waits for those nodes to come with it",
+    )
+      .exactOptional(),
     neverComplete: z.array(position)
       .describe("The starts of its ranges that this disk has never had whole").exactOptional(),
     doubtful: z.array(position).describe(
@@ -101,7 +105,7 @@ export const Status = z.object({
     .nullable().optional(),
   clusterId: text("Tells this cluster from others with the same name").optional(),
   version: text("The version of the node's program").optional(),
-  era: integer("The era of reaping that it has reached").optional(),
+  reapingEra: integer("The era of reaping that it has reached").optional(),
   lostRanges: integer("Its ranges of which no owner has a disk that was ever complete").optional(),
   refusesCopies: flag("Whether its store refuses new keys, even from other replicas").optional(),
   hotKey: text(

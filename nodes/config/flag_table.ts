@@ -78,6 +78,11 @@ export const FLAGS = {
     `its data: a file, or a KV Connect service ${usual("data/ID/node.sqlite3")}`,
     location,
   ),
+  restored: flag(
+    "--restored <name>",
+    "the disks of all nodes are snapshots, and one backup of this name; each name counts once",
+    name,
+  ),
   keysMax: flag(
     "--keys-max <count>",
     `refuse new keys from this number on ${usual("what the node's memory allows")}`,

@@ -45,7 +45,8 @@ const MEMBER_NEWS: Readonly<Record<MemberStatus, string>> = {
 };
 
 const ASKS = "The node serves nothing until the other owners of its ranges have said whether " +
-  "they can refill it. If they stay down, start it on a later disk, or move this one aside";
+  "they can refill it. If they stay down, start it on a later disk, or move this one aside. If all disks " +
+  "are snapshots, start every node with --restored and a new name";
 
 type Condition =
   | "storage"
@@ -54,6 +55,8 @@ type Condition =
   | "doubt"
   | "unconfirmed"
   | "outdated"
+  | "restore"
+  | "restore-missed"
   | "transfers"
   | "siblings";
 
@@ -136,6 +139,7 @@ export class ChangeLog {
     this.lookAtStorage();
     this.lookAtTransfers();
     this.lookAtLosses();
+    if (this.lookAtRestore()) return;
     const { status, waitingFor } = replica.recovery;
     if (replica.diskSuspicion !== null) {
       // Mostly the other owners answer at once, and the start says what became of the disk.
@@ -152,6 +156,20 @@ export class ChangeLog {
     } else if (uptimeMs - this.crowdedAt >= PAUSE_MS) {
       this.end("siblings", "no key has had many siblings for a minute");
     }
+  }
+
+  /** True while the node waits for a restore. */
+  private lookAtRestore(): boolean {
+    const { diskSuspicion, missedRestore, restoring } = this.node.replica;
+    if (missedRestore !== null) {
+      const message =
+        `members wait for this node to come with --restored ${missedRestore}. If its ` +
+        "disk is one of those snapshots, start it again with that flag";
+      this.begin("restore-missed", message, "error");
+    }
+    if (restoring === null) this.end("restore", "the wait for the restore is over");
+    else this.begin("restore", `${diskSuspicion}: admin status says who is missing`);
+    return restoring !== null;
   }
 
   /**
@@ -228,7 +246,7 @@ export class ChangeLog {
     this.log[level](message, { event: `${condition}-began` });
   }
 
-  private end(condition: Exclude<Condition, "outdated">, message: string): void {
+  private end(condition: Exclude<Condition, "outdated" | "restore-missed">, message: string): void {
     const since = this.since.get(condition);
     if (since === undefined) return;
     this.since.delete(condition);

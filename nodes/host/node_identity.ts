@@ -32,6 +32,8 @@ interface InitialConfigAnswer {
   readonly membership: MembershipState;
   /** Whether the store has a record. It decides between two clusters with the same members. */
   readonly hasKeys: boolean;
+  /** The name of the restore that the node waits for. Meanwhile it tells no era, as its own will not last. */
+  readonly restoring?: string;
 }
 
 /** The answer to `identify`. */
@@ -84,10 +86,12 @@ export function openMethodsOf(service: IdentifiedNode): OpenMethods {
   const initialConfigId = initialConfigIdOf(service.initialConfig);
   return {
     initialConfig: () => {
+      const { durableMembership: membership, recovery: { restoring } } = service.replica;
       const answer: InitialConfigAnswer = {
         initialConfig: service.initialConfig,
-        membership: service.replica.durableMembership,
+        membership,
         hasKeys: service.store.count() > 0,
+        ...restoring !== undefined && { restoring, membership: { ...membership, era: 0 } },
       };
       return answer;
     },

@@ -72,6 +72,8 @@ interface ServiceOptions {
   /** Whether `/faults` may inject faults. */
   readonly allowFaults?: boolean | undefined;
   readonly seed?: string | undefined;
+  /** The name of the backup that the disks of all members are. */
+  readonly restored?: string | undefined;
   /** Warnings for the operator, for example that a file was set aside. */
   readonly warnings?: (namesKeys: boolean) => readonly Warning[];
   readonly contacts?: ContactListener;
@@ -116,12 +118,12 @@ export class NodeService {
   polledAtMs = -Infinity;
 
   constructor(public options: ServiceOptions) {
-    const { initialConfig, store, secret, ca, membership } = options;
+    const { initialConfig, store, secret, ca, membership, restored } = options;
     this.initialConfig = initialConfig;
     this.store = store;
     this.started = startedAs(options);
     const hints = [...store.hintCounts()];
-    const known = membership === undefined ? {} : { membership };
+    const known = { ...membership && { membership }, ...restored !== undefined && { restored } };
     this.boot = { self: this.started.id, ...store.opening, hints, ...known };
     const random = SeededRandom.from(options.seed ?? crypto.randomUUID());
     this.gate = new KvGate(this, options.gate ?? { stored: null, isFounder: false });
@@ -338,27 +340,29 @@ export class NodeService {
   /**
    * Starts the replica; the server must be listening. Resolves when the node is ready for clients: when
    * it has asked its peers what they remember of it, at the latest after the configured patience, and
-   * on a new disk whether they need a token.
+   * on a new disk whether they need a token. After a restore it also has to have compared its keys.
    */
   async start(): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
-    const unsubscribe = this.host.observe(() => {
-      if (!this.replica.isReady) return;
+    const { replica } = this;
+    let isRestoring = replica.restoring !== null;
+    const check = (): void => {
+      isRestoring &&= replica.recovery.status !== "settled";
+      if (!replica.isReady || isRestoring) return;
       unsubscribe();
       resolve();
-    });
+    };
+    const unsubscribe = this.host.observe(check);
     this.host.start();
     const timer = setInterval(() => {
+      if (isRestoring) check();
       this.transfers.look();
       this.readiness.look().catch(this.options.onDefect);
       if (this.replica.isReady) this.gate.look().catch(this.options.onDefect);
     }, LOOK_MS);
     Deno.unrefTimer(Number(timer));
     this.closers.push({ close: () => clearInterval(timer) });
-    if (this.replica.isReady) {
-      unsubscribe();
-      resolve();
-    }
+    check();
     await promise;
     if (this.gate.access === "undecided") await this.gate.look();
   }

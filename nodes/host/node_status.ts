@@ -29,7 +29,7 @@ export function nodeStatus(node: NodeService, namesKeys: boolean): CurrentStatus
     ringVersion: node.membership.ring.version,
     memberStatus: node.memberStatus,
     recovery: replica.recovery,
-    era: replica.membership.era,
+    reapingEra: replica.membership.era,
     lostRanges: replica.lostRanges.length,
     refusesCopies: node.store.refusesNewKeys || node.faults?.settings.disk.full === true,
     kvAccess: node.gate.access,

@@ -55,6 +55,7 @@ export class Readiness {
     return because("The node is stopping", node.whyNotServing()) ??
       because("The node is starting", node.whyNoExport()) ??
       because("Another cluster claims the node", contacts.claim) ??
+      because("The node waits for a restore", replica.restoring && replica.diskSuspicion) ??
       because("The node's disk may be outdated", replica.diskSuspicion) ?? this.refusal ??
       because("The node may not serve keys without a token", node.gate.whyClosed) ??
       because("The node's storage fails", failure && `the storage fails: ${failure}`);

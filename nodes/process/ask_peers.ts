@@ -28,7 +28,7 @@ export const OPTIONAL_ANSWER_MS = 1_000;
 export async function askCluster(url: string, credentials: Credentials): Promise<PeerAnswer> {
   try {
     const answer = await askNode(url, "initial-config", credentials);
-    const { initialConfig, membership, hasKeys } = answer;
+    const { initialConfig, membership, hasKeys, restoring } = answer;
     const invalid = validateMembership(membership);
     if (invalid !== null) return { kind: "refused", url, reason: invalid };
     return {
@@ -37,6 +37,7 @@ export async function askCluster(url: string, credentials: Credentials): Promise
       initialConfig: parseInitialConfig(JSON.stringify(initialConfig ?? null), url),
       state: membership as MembershipState,
       ...typeof hasKeys === "boolean" && { hasKeys },
+      ...typeof restoring === "string" && { restoring },
     };
   } catch (error) {
     if (error instanceof ConfigError) return { kind: "refused", url, reason: error.message };

@@ -1,6 +1,10 @@
 /** The first half of `start_decision.ts`: to which cluster a starting node belongs. */
 import { Membership } from "../../lib/dynamo/membership/membership.ts";
-import type { MembershipState } from "../../lib/dynamo/membership/membership_state.ts";
+import {
+  awaitedRestore,
+  hasName,
+  type MembershipState,
+} from "../../lib/dynamo/membership/membership_state.ts";
 import { makeInitialRing } from "../../lib/dynamo/ring/initial_ring.ts";
 import { clusterConfig, ConfigError, fixedPart } from "../../lib/dynamo/types/config.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
@@ -31,6 +35,8 @@ export type ClusterAnswer = ClusterView & {
   readonly url: string;
   /** Whether that node's store has a record. Nodes of earlier releases do not say. */
   readonly hasKeys?: boolean | undefined;
+  /** The name of the restore that the node waits for. */
+  readonly restoring?: string;
 };
 
 export interface StartFacts {
@@ -75,9 +81,10 @@ export function chooseCluster(facts: StartFacts, id: NodeId): Choice | Wait {
   if (answer === undefined) return ownCluster(facts, id);
   const isNew = disk.fixed === null || isUnused(disk, id);
   if (answer.kind === "cluster") {
-    if (flags.join !== undefined) return chooseGiven(facts, id, answer, `--join ${answer.url}`);
+    const view = merged([answer], facts, id);
+    if (flags.join !== undefined) return chooseGiven(facts, id, view, `--join ${answer.url}`);
     const isClaimed = membershipIn(answer, id).isActive(id);
-    return isNew && isClaimed ? chooseGiven(facts, id, answer, answer.url) : ownCluster(facts, id);
+    return isNew && isClaimed ? chooseGiven(facts, id, view, answer.url) : ownCluster(facts, id);
   }
   if (flags.join === undefined) return ownCluster(facts, id);
   const reason = `Cannot get the initial configuration from --join ${answer.url}: ${answer.reason}`;
@@ -112,7 +119,7 @@ function chooseAmong(
         "configuration";
     const choice = ours.length === 0
       ? ownCluster(facts, id)
-      : chooseGiven(facts, id, merged(ours, id), "--peers");
+      : chooseGiven(facts, id, merged(ours, facts, id), "--peers");
     return { ...choice, ...warning !== undefined && { warning } };
   }
   const knowsNode = (answer: ClusterView) => membershipIn(answer, id).entry(id) !== undefined;
@@ -138,11 +145,41 @@ function chooseAmong(
       `--peers must list nodes of one cluster: ${chosen.url} and ${other.url} belong to two`,
     );
   }
-  return chooseGiven(facts, id, merged(clusters.filter(isSame), id), "--peers");
+  return chooseGiven(facts, id, merged(clusters.filter(isSame), facts, id), "--peers");
+}
+
+/**
+ * Whether the node may learn from the answer. A run that a restore abandons has members and owners that
+ * must not get into the restored cluster.
+ */
+export function mayLearnFrom(
+  { initialConfig, state, url, hasKeys, restoring }: ClusterAnswer,
+  { flags, disk }: Pick<StartFacts, "flags" | "disk">,
+  id: NodeId,
+): boolean {
+  const own = new Membership(initialConfig, id, disk.membership ?? undefined);
+  const name = awaitedRestore(flags.restored, disk.membership);
+  if (name === null) return timelineOf({ state }) >= own.timeline;
+  if (hasName(state ?? {}, name)) return true;
+  // A node that has joined after the snapshots may have the flag too.
+  const members = flags.peers?.filter((peer) => own.peers.includes(peer.id)) ?? [];
+  const isMember = members.length === 0 || members.some((peer) => peer.url === url);
+  const isSamePast = disk.fixed === null || timelineOf({ state }) === own.timeline;
+  return isMember && (hasKeys === false || (restoring === name && isSamePast));
+}
+
+function timelineOf({ state }: Pick<ClusterView, "state">): number {
+  return state?.restored?.era ?? 0;
 }
 
 /** What nodes of one cluster know together. One of them may have missed that this node has gone. */
-function merged(views: readonly ClusterView[], id: NodeId): ClusterView {
+function merged(answers: readonly ClusterAnswer[], facts: StartFacts, id: NodeId): ClusterView {
+  const latest = Math.max(...answers.map(timelineOf));
+  const views = answers.map((answer): ClusterView =>
+    timelineOf(answer) === latest && mayLearnFrom(answer, facts, id)
+      ? answer
+      : { initialConfig: answer.initialConfig }
+  );
   return views.reduce((view, { state }) => {
     const membership = membershipIn(view, id);
     if (state !== undefined) membership.merge(state);

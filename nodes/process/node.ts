@@ -27,6 +27,7 @@ export interface NodeOptions extends Credentials {
   /** Whether `/faults` may inject faults. */
   readonly allowFaults: boolean;
   readonly seed: string | undefined;
+  readonly restored?: string | undefined;
   /** Called when the node cannot continue; the process should end. */
   readonly onDefect: (error: unknown) => void;
 }

@@ -22,6 +22,7 @@ import { type ClaimFacts, reactToClaim } from "./claims.ts";
 import {
   belongsTo,
   hasCluster,
+  mayLearnFrom,
   membershipIn,
   type PeerAnswer,
   type StartFacts,
@@ -290,6 +291,7 @@ export class NodeRunner {
       const found = moved.find(({ id, url }, i) => {
         const answer = answers[i];
         if (answer?.kind !== "cluster" || !belongsTo(disk, answer)) return false;
+        if (!mayLearnFrom(answer, { flags: this.flags, disk }, service.boot.self)) return false;
         const entry = membershipIn(answer, id).entry(id);
         return entry?.member.url === url && entry.version > (entryOf(id)?.version ?? 0);
       });

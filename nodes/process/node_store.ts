@@ -37,7 +37,10 @@ export interface NodeStore {
 }
 
 /** A key that only an outdated file has was either deleted and reaped, or is the last copy. */
-const MAY_BE_LAST = ". That file may hold the only copy of some writes";
+const MAY_BE_LAST = ". The outdated file may hold the only copy of some writes";
+const IF_ALL_RESTORED =
+  "If all nodes were restored from snapshots, stop them all, and start each " +
+  "on its snapshot with --restored NAME, a name that the cluster has not had yet";
 const WARNINGS_MAX = 20;
 /** Other reports are warnings. `change_log.ts` tells when writes begin to fail and when they work again. */
 const LEVELS: Partial<Record<StorageReport["kind"], keyof NodeLog>> = {
@@ -126,7 +129,7 @@ export function outdatedError(kv: string, reason: string): StartError {
     .map((paths) => `mv ${paths.map(quoted).join(" ")}`);
   return new StartError(
     `${kv} is outdated (${reason}): it would bring deleted keys back, and no other node has all of ` +
-      "its keys. Restore a newer backup, or all nodes from backups of one time. Or else set it " +
+      `its keys. ${IF_ALL_RESTORED}. Or else restore a newer backup, or set this one ` +
       `aside${moves.length > 0 ? ` with \`${moves.join(" && ")}\`` : ""}, and start the node ` +
       `again: '${commandLine("admin status")}' then says how to get its keys back`,
   );
@@ -140,7 +143,8 @@ function describeReport(report: StorageReport, namesKeys: boolean): string {
   switch (report.kind) {
     case "file-set-aside":
       return `the store ${report.path} was set aside as ${report.movedTo}: ` +
-        oneLine(report.reason) + (report.label === "outdated" ? MAY_BE_LAST : "");
+        oneLine(report.reason) +
+        (report.label === "outdated" ? `. ${IF_ALL_RESTORED}${MAY_BE_LAST}` : "");
     case "record-unreadable": {
       const { key, reason } = report.record;
       return `a record cannot be read${namesKeys ? ` (key ${key ?? "unknown"}): ${reason}` : ""}`;

@@ -57,6 +57,10 @@ export interface NodeSetup {
 
 type StartDecision = NodeSetup | (Wait & { readonly kind: "wait" | "refuse" });
 
+const NOTHING_RESTORED =
+  "--restored is given, but the store is empty, and no peer has a cluster. " +
+  "Put the snapshots where --kv points, or leave the flag out to found a new cluster";
+
 export function decideStart(facts: StartFacts): StartDecision {
   try {
     const id = ownId(facts);
@@ -64,7 +68,12 @@ export function decideStart(facts: StartFacts): StartDecision {
     const others = facts.flags.peers?.filter((peer) => peer.id !== id);
     if (others !== undefined) requireSecret(facts, facts.flags.host ?? HOST_DEFAULT, others.length);
     const cluster = chooseCluster(facts, id);
-    return "reason" in cluster ? { kind: "wait", ...cluster } : setUp(facts, id, cluster);
+    if ("reason" in cluster) return { kind: "wait", ...cluster };
+    if (cluster.origin === "founded" && facts.flags.restored !== undefined) {
+      // Members that are not listed may still call.
+      return { kind: others?.length ? "wait" : "refuse", reason: NOTHING_RESTORED };
+    }
+    return setUp(facts, id, cluster);
   } catch (error) {
     if (error instanceof ConfigError) return { kind: "refuse", reason: error.message };
     throw error;

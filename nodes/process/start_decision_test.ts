@@ -423,3 +423,14 @@ Deno.test("a store that forgets its founding was never complete for a member tha
   equal(lacking(unused("new")), 128);
   deepEqual([lacking(empty("new")), lacking(unused("new"), unnamed)], [undefined, undefined]);
 });
+
+Deno.test("start: --restored founds no cluster, and learns nothing of an abandoned run", () => {
+  match(refused("--restored night", empty("new")), /the store is empty/);
+  const removal = telling({ memberStatus: "removed", version: 2 });
+  const flags = `${JOIN} --restored night`;
+  equal(started(flags, joined, { answer: removal }).role, "member");
+  match(refused(flags, joined, { answer: { ...removal, restoring: "night" } }), /was removed/);
+  const restored = { ...state, era: 99, restored: { era: 99, names: ["night"] } };
+  const disk = { ...joined, membership: { state: restored, marks: [] } };
+  equal(started(JOIN, disk, { answer: removal }).role, "member");
+});

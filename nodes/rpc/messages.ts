@@ -219,6 +219,7 @@ export class RpcWriter {
   }
 
   private params(request: PeerRequest): Message {
+    const timeline = request.timeline === undefined ? "" : `,"timeline":${request.timeline}`;
     switch (request.method) {
       case "replica.get": {
         const { brief }: GetRequest = request;
@@ -229,7 +230,7 @@ export class RpcWriter {
             request.listedBy === undefined ? "" : `,"listedBy":${request.listedBy}`
           }${request.forDelete === undefined ? "" : ',"forDelete":true'}${
             brief === undefined ? "" : ',"brief":true'
-          }`,
+          }${timeline}`,
         );
       }
       case "replica.put": {
@@ -242,7 +243,7 @@ export class RpcWriter {
             request.hintFor === undefined ? "" : `,"hintFor":${JSON.stringify(request.hintFor)}`
           }${request.buffered === undefined ? "" : ',"buffered":true'}${
             request.era === undefined ? "" : `,"era":${request.era}`
-          },"siblings":${text}`,
+          }${timeline},"siblings":${text}`,
           values,
         };
       }

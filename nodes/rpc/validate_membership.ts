@@ -25,15 +25,22 @@ const MEMBER_STATUSES: Record<MemberStatus, true> = {
   removed: true,
 };
 
+export const WRONG_TIMELINE = "timeline must be a whole number from 0";
 export const WRONG_W = "w must be a whole number from 0";
 
 export function validateMembership(given: unknown): Invalid {
   if (!isObject(given)) return "a membership must be an object";
-  const { members, tokens, registers, era } = given;
+  const { members, tokens, registers, era, restored } = given;
+  if (restored !== undefined && !isRestored(restored)) return "restored must have an era and names";
   if (era !== undefined && !isCount(era)) return "a membership's era must be a whole number from 0";
   return validateItems("members", members, MEMBERS_LIMIT, isMemberEntry) ??
     validateItems("tokens", tokens, PLACES_LIMIT, isTokenEntry) ??
     validateItems("registers", registers, PLACES_LIMIT, isRangeRegister);
+}
+
+function isRestored(given: unknown): boolean {
+  return isObject(given) && isCount(given["era"]) && Array.isArray(given["names"]) &&
+    given["names"].every(isVersionName);
 }
 
 /** The document that a node stores on its own disk. */

@@ -10,6 +10,7 @@ import {
   validateDoubts,
   validateMembership,
   validateStarts,
+  WRONG_TIMELINE,
   WRONG_W,
 } from "./validate_membership.ts";
 import {
@@ -57,6 +58,11 @@ const VALIDATORS: Record<Exclude<PeerReply["status"], "error">, (given: Given) =
       ? validateDifference(membership) ?? validateStarts(neverComplete) ?? validateDoubts(doubts)
       : "life and lifeStatus must be those of the answering node";
   },
+  "restore": ({ stage, dataId, digest, state }) =>
+    ["empty", "waits", "serves"].includes(stage as string) && isNodeId(dataId) &&
+      isVersionName(digest)
+      ? validateMembership(state)
+      : "stage, dataId and digest must be those of the answering node",
   "membership": ({ state }) => validateMembership(state),
   "missing": ({ keys }) => validateList("keys", keys, isKey),
   "found": ({ keys }) => validateList("keys", keys, isKey),
@@ -78,7 +84,8 @@ const VALIDATORS: Record<Exclude<PeerReply["status"], "error">, (given: Given) =
 /** The error in a peer's reply; null if it is valid. */
 export function validateReply(given: unknown): Invalid {
   if (!isObject(given)) return "a reply must be an object";
-  const { status } = given;
+  const { status, timeline = 0 } = given;
+  if (!isCount(timeline)) return WRONG_TIMELINE;
   return isKnownStatus(status) ? VALIDATORS[status](given) : "a reply's status must be known";
 }
 

@@ -16,6 +16,7 @@ import {
   validateDisks,
   validateDoubts,
   validateMembership,
+  WRONG_TIMELINE,
   WRONG_W,
 } from "./validate_membership.ts";
 import {
@@ -76,6 +77,10 @@ const VALIDATORS: Record<PeerMethod, (params: Params) => Invalid> = {
       ? validateDoubts(doubts)
       : "membership must be digests of its parts";
   },
+  "restore.check": ({ name, digest, state }) =>
+    isVersionName(name) && isVersionName(digest)
+      ? validateMembership(state)
+      : "name and digest must be short strings",
   "membership": ({ state, parts }) =>
     validateMembership(state) ??
       (parts === undefined ? null : validateList("parts", parts, isCount)),
@@ -147,7 +152,7 @@ export function isPeerMethod(method: unknown): method is PeerMethod {
 
 /** The error in the params of a peer's call; null if they are valid. */
 export function validateParams(method: PeerMethod, params: Params): Invalid {
-  return VALIDATORS[method](params);
+  return isCount(params["timeline"] ?? 0) ? VALIDATORS[method](params) : WRONG_TIMELINE;
 }
 
 function validatePlace({ start, end, epoch }: Params): Invalid {

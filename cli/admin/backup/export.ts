@@ -38,7 +38,7 @@ export async function exportCluster(access: Access, flags: ExportFlags): Promise
   const startedAt = new Date().toISOString();
   const { members, reached } = await access.members();
   const [{ url, status }] = reached;
-  const { cluster, clusterId, config, era } = status;
+  const { cluster, clusterId, config, reapingEra } = status;
   // A node that another cluster claims is exported alone, which must not pass for that cluster's backup.
   const doubts = members.length === 1 && !status.ready ? status.warnings : [];
   const claimed = reached.filter((member) => member.status.claimed);
@@ -81,7 +81,7 @@ export async function exportCluster(access: Access, flags: ExportFlags): Promise
       warnings: [replaced, doubts, lossy, missed, missed.length > 0 ? [certain] : []].flat(),
     };
   };
-  const head = { cluster, clusterId, startedAt, era, ...settings };
+  const head = { cluster, clusterId, startedAt, reapingEra, ...settings };
   return await writeExport({ head, windows: reader.windows(), finish }, flags);
 }
 

@@ -83,11 +83,17 @@ async function exportRecords(
     return { gaps: { ...gaps, store: { node: origin.id, lastWriteAt } }, warnings };
   };
   // A damaged membership must not keep the records from being saved.
-  const era = await readMemory(store).then(
+  const reapingEra = await readMemory(store).then(
     ({ membership }) => membership?.state.era ?? 0,
     () => undefined,
   );
-  const head = { cluster: config.cluster, startedAt, era, source, ...SETTINGS.parse(config) };
+  const head = {
+    cluster: config.cluster,
+    startedAt,
+    reapingEra,
+    source,
+    ...SETTINGS.parse(config),
+  };
   return await writeExport({ head, windows: windows(), finish }, flags);
 }
 

@@ -29,7 +29,7 @@ const HEAD = SETTINGS.extend({
   clusterId: z.string().optional(),
   startedAt: z.string(),
   /** The era of reaping when the export began. */
-  era: z.number().optional(),
+  reapingEra: z.number().optional(),
   /** The store that was exported: its data id, and the number of its writes. */
   source: z.object({ dataId: z.string(), writes: z.number() }).optional(),
 });

@@ -16,13 +16,14 @@ import type { Head } from "./file_format.ts";
 /** A reaping takes three eras, and members are up to one era apart (`lib/dynamo/repair/reaping.ts`). */
 const ERAS_TO_REAP = 2;
 
-type Moment = Pick<Head, "clusterId" | "era">;
+type Moment = Pick<Head, "clusterId" | "reapingEra">;
 
 /** False only if the members' eras prove that no delete since the export was reaped. */
 export function mayHaveReapedSince(file: Moment, members: readonly Moment[]): boolean {
-  return members.some(({ clusterId, era }) =>
-    era === undefined || file.era === undefined || (file.clusterId ?? clusterId) !== clusterId ||
-    era >= file.era + ERAS_TO_REAP
+  return members.some(({ clusterId, reapingEra }) =>
+    reapingEra === undefined || file.reapingEra === undefined ||
+    (file.clusterId ?? clusterId) !== clusterId ||
+    reapingEra >= file.reapingEra + ERAS_TO_REAP
   );
 }
 

@@ -32,10 +32,10 @@ Deno.test("--only-lost: a file from before a reaping fills only the lost ranges"
   deepEqual([keys, skipped, skippedInDoubt], [[WRAPPED, C], 2, 1]);
   match(notes, /1 key of ranges in doubt/);
   const since = (head, ...eras) =>
-    mayHaveReapedSince(head, eras.map((era) => ({ clusterId: "c", era })));
-  deepEqual([since({ era: 5 }, 0, 6), since({ era: 5 }, 0, 7)], [false, true]);
-  deepEqual([since({}, 0), since({ era: 5 }, 5, undefined)], [true, true]);
-  equal(since({ era: 5, clusterId: "other" }, 5), true);
+    mayHaveReapedSince(head, eras.map((reapingEra) => ({ clusterId: "c", reapingEra })));
+  deepEqual([since({ reapingEra: 5 }, 0, 6), since({ reapingEra: 5 }, 0, 7)], [false, true]);
+  deepEqual([since({}, 0), since({ reapingEra: 5 }, 5, undefined)], [true, true]);
+  equal(since({ reapingEra: 5, clusterId: "other" }, 5), true);
 });
 
 Deno.test("--only-lost: it tells of ranges that cannot be judged yet", () => {

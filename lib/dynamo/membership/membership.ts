@@ -18,7 +18,12 @@ import type { InitialClusterConfig } from "../types/initial_config.ts";
 import { compareText } from "../util/compare.ts";
 import { fingerprintOfAll } from "../util/fingerprint.ts";
 import { initialIndexOf } from "./initial_index.ts";
-import type { MemberEntry, MembershipDocument, MembershipState } from "./membership_state.ts";
+import type {
+  MemberEntry,
+  MembershipDocument,
+  MembershipState,
+  Restored,
+} from "./membership_state.ts";
 import { plannedTokens } from "./planned_tokens.ts";
 
 const MEMBER_STATUSES: readonly MemberStatus[] = ["member", "leaving", "left", "removed"];
@@ -40,6 +45,7 @@ export class Membership {
   digest = "";
   /** The highest era that this node has heard of: see `reaping.ts`. */
   era = 0;
+  restored: Restored | undefined;
   /** A digest of the members and their planned tokens, without how far the moves have come. */
   planVersion = "";
   /** Whether no two concurrent changes have left tokens to be reassigned: see `amendment`. */
@@ -71,6 +77,11 @@ export class Membership {
    */
   get version(): string {
     return this.era === 0 ? this.digest : `${this.digest}.${this.era}`;
+  }
+
+  /** See `timelines.ts`. */
+  get timeline(): number {
+    return this.restored?.era ?? 0;
   }
 
   /** Whether members, tokens and owners are those of the initial configuration. */
@@ -143,7 +154,8 @@ export class Membership {
   // State -----------------------------------------------------------------------------------------
 
   state(): MembershipState {
-    return this.era === 0 ? this.known : { ...this.known, era: this.era };
+    const { known, era, restored } = this;
+    return era === 0 ? known : { ...known, era, ...restored && { restored } };
   }
 
   document(): MembershipDocument {
@@ -209,9 +221,11 @@ export class Membership {
   }
 
   /** Merges what a peer or the disk knows; true when any of it was new. */
-  merge({ members, tokens, registers, era = 0 }: MembershipState): boolean {
-    const isNewEra = era > this.era;
-    if (isNewEra) this.era = era;
+  merge({ members, tokens, registers, era = 0, restored }: MembershipState): boolean {
+    const isNewTimeline = restored !== undefined && restored.era > this.timeline && era > 0;
+    const isNewEra = era > this.era || isNewTimeline;
+    if (isNewTimeline) this.restored = restored;
+    this.era = Math.max(this.era, era);
     if ([members, tokens, registers].flat().length === 0) return isNewEra;
     const changed = this.changed ??= this.begin();
     const { ownership } = changed;

@@ -69,10 +69,10 @@ export function entriesIn(
     [...sent.members, ...sent.tokens, ...sent.registers].map((entry) => fingerprintOfAll([entry])),
   );
   const isNews = (entry: object) => theirs.size === 0 || !theirs.has(fingerprintOfAll([entry]));
-  const { era = 0 } = state;
+  const { era = 0, restored } = state;
   const isNewEra = wanted.has(ERA_PART) && era > (sent.era ?? 0);
   return {
-    ...(isNewEra ? { era } : {}),
+    ...(isNewEra ? { era, ...restored && { restored } } : {}),
     members: state.members.filter((entry) =>
       wanted.has(partOfId(entry.member.id)) && isNews(entry)
     ),

@@ -40,6 +40,23 @@ export interface MembershipState {
    * `reaping.ts`. Absent while it is 0.
    */
   readonly era?: number;
+  /** It travels with the era. Absent if the cluster was never restored. */
+  readonly restored?: Restored;
+}
+
+/** The restores of all disks that a cluster has gone through: see `restore.ts`. */
+export interface Restored {
+  /** The era with which the last one began. */
+  readonly era: number;
+  readonly names: readonly string[];
+}
+
+/** Whether a restore with this name has given the disk an era. */
+export function hasName(
+  known: { readonly restored?: Restored | undefined },
+  name: string,
+): boolean {
+  return known.restored?.names.includes(name) === true;
 }
 
 /** What a node keeps on its disk. */
@@ -58,4 +75,15 @@ export interface MembershipDocument {
   /** See `doubts.ts`. */
   readonly doubts?: DoubtRecord;
   readonly returnedAt?: Micros;
+  /** The name of the restore whose era this disk has, while others may still lack it. */
+  readonly unfinishedRestore?: string;
+}
+
+/** The name of the restore that a node waits for if it is given that one; null if it does not wait. */
+export function awaitedRestore(
+  given: string | undefined,
+  stored: MembershipDocument | null | undefined,
+): string | null {
+  const isNew = given !== undefined && !hasName(stored?.state ?? {}, given);
+  return isNew ? given : stored?.unfinishedRestore ?? null;
 }

@@ -43,7 +43,7 @@ interface RegistryOwner {
   readonly config: { readonly timeoutMs: number };
   readonly knobs: { readonly toldMax: number };
   readonly lives: PeerLives;
-  readonly recovery: { document(): Partial<MembershipDocument> };
+  readonly recovery: { readonly isApart: boolean; document(): Partial<MembershipDocument> };
   readonly out: Outbox;
 }
 
@@ -202,6 +202,7 @@ export class Registry {
    */
   spread(news: MembershipState, to: readonly NodeId[]): void {
     const { node, durable: { state: { era } } } = this;
+    if (node.recovery.isApart) return;
     const state = era === undefined ? news : { ...news, era };
     for (const peer of new Set(to.slice(0, this.node.knobs.toldMax))) {
       if (peer === node.self) continue;

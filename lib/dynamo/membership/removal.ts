@@ -11,7 +11,8 @@
  * A node can also run on a directory with which it was removed, while its peers know it as a member
  * with another one: an old copy was put in place. It keeps itself out until it gets an empty one.
  *
- * A node whose disk may be older than the last reaping keeps itself out in the same way (`disk_age.ts`).
+ * A node whose disk may be older than the last reaping keeps itself out in the same way (`disk_age.ts`),
+ * and so does one that waits for a restore (`restore.ts`).
  */
 import type { Outbox } from "../outbox.ts";
 import type { ClientReply } from "../types/client_messages.ts";

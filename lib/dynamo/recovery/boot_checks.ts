@@ -33,6 +33,7 @@ export class BootChecks {
     const { node, disk } = this;
     const { calls, config, out, recovery: { rollCall, doubts, suspicion } } = node;
     const { state } = node.registry.durable;
+    if (node.recovery.restoring !== null) return;
     for (const peer of [...peers]) {
       if (rollCall.asked.has(peer)) continue;
       rollCall.asked.add(peer);
@@ -69,13 +70,13 @@ export class BootChecks {
     if (mustRepeat && peers.includes(peer)) rollCall.untold.add(peer);
   }
 
-  answer(request: number, from: NodeId, asked: RequestOf<"boot.check">): void {
+  private answerTo(from: NodeId, asked: RequestOf<"boot.check">): BootAnswer {
     const { node, disk } = this;
     const { registry, recovery: { trust, suspicion, holdings: { neverComplete }, doubts } } = node;
     const { state } = registry.durable;
     const { record } = doubts;
     const parts = differingParts(partDigestsOf(state), asked.membership);
-    const reply: BootAnswer = {
+    return {
       status: "boot",
       remembered: node.lives.toTell(from, asked.life),
       life: disk.life,
@@ -86,6 +87,17 @@ export class BootChecks {
       ...(record === undefined ? {} : { doubts: record }),
       ...doubts.toldW,
     };
+  }
+
+  /** A node of another timeline gets the whole view, and nothing that it says is noted. */
+  answerOutsider(request: number, from: NodeId, asked: RequestOf<"boot.check">): void {
+    this.node.out.respond(request, this.answerTo(from, { ...asked, membership: "" }));
+  }
+
+  answer(request: number, from: NodeId, asked: RequestOf<"boot.check">): void {
+    const { node } = this;
+    const { registry, recovery: { doubts } } = node;
+    const reply = this.answerTo(from, asked);
     doubts.onPeerW(from, asked.w);
     this.noteLife(from, asked.life, asked.status);
     // Without gossip the peer does not tell it again, so the answer must wait until it is durable here.

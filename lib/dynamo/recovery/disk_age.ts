@@ -10,10 +10,11 @@
  * The disk's era is the only evidence, so the node never adopts an era that is two ahead. It becomes a
  * *suspect* instead, and asks every peer for its view and the state of its disk until it can decide. Two
  * kinds of disks lag and go on: one without records, and one of a removed node, which stays out anyway.
- * Any other is outdated, and the host is told once.
+ * Any other is outdated, and the host is told once. A disk of an earlier timeline (`timelines.ts`) asks in
+ * the same way, but never goes on.
  *
- * A former member is not asked about tombstones, so it adopts no era at all. Otherwise its disk would
- * look recent, should it ever take a member's place again.
+ * A former member is not asked about tombstones, so it adopts no era but the first of a timeline. Otherwise
+ * its disk would look recent, should it ever take a member's place again.
  */
 import { isNewer, Membership } from "../membership/membership.ts";
 import type { MembershipState } from "../membership/membership_state.ts";
@@ -66,7 +67,9 @@ export class DiskAge {
     const status = this.statusAfter(news.members);
     if (!this.accepts(news.era, status)) return this.addressesIn(news);
     const isFormer = status === "left" || status === "removed";
-    return isFormer || this.node.recovery.isAgeUnchecked ? { ...news, era: 0 } : news;
+    return isFormer || this.node.recovery.isAgeUnchecked
+      ? { ...news, era: news.restored?.era ?? 0 }
+      : news;
   }
 
   /** The status of this node with this directory, once these entries are merged. */
@@ -83,8 +86,9 @@ export class DiskAge {
   // The inquiry of a suspect ----------------------------------------------------------------------
 
   inquire(): void {
-    const { initialConfig, self, membership } = this.node;
-    const view = new Membership(initialConfig, self, membership.document());
+    const { initialConfig, self, membership, recovery } = this.node;
+    const own = recovery.isApart ? undefined : membership.document();
+    const view = new Membership(initialConfig, self, own);
     this.inquiry = { view, answers: new Map(), hasRecords: null, scan: null };
     this.goOn();
   }
@@ -128,10 +132,11 @@ export class DiskAge {
     // Only an answer brings the whole view of a member that is ahead.
     const isShown = [...answers.values()].some((answer) => this.isBehind(eraOf(answer)));
     // The disks that were ahead may all be gone. Another start would find no evidence either.
-    const isRefuted = !isShown && view.peers.every((peer) => answers.has(peer));
+    const isRefuted = !isShown && !recovery.isApart &&
+      view.peers.every((peer) => answers.has(peer));
     if (!(isShown || isRefuted) || hasRecords === null) return;
     const isRemoved = view.isGone(self) || view.entry(self)?.removedData?.includes(dataId) === true;
-    if (isRefuted || !hasRecords || isRemoved) {
+    if (!recovery.isApart && (isRefuted || !hasRecords || isRemoved)) {
       this.inquiry = null;
       this.driver.on({ kind: "cleared", isEmpty: !hasRecords });
       registry.learn(isRefuted ? { ...view.state(), era: 0 } : view.state());

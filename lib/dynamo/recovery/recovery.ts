@@ -3,7 +3,7 @@
  * `recovery_driver.ts` brings the events.
  */
 import type { Membership } from "../membership/membership.ts";
-import type { MembershipDocument } from "../membership/membership_state.ts";
+import { awaitedRestore, type MembershipDocument } from "../membership/membership_state.ts";
 import type { Position } from "../ring/position.ts";
 import type { Ring } from "../ring/ring.ts";
 import type { Boot, RecoveryCause } from "../types/boot.ts";
@@ -35,7 +35,7 @@ import {
 
 /** What a start finds on the disk. */
 type Found =
-  & Pick<Boot, "self" | "dataId">
+  & Pick<Boot, "self" | "dataId" | "restored">
   & OlderFields
   & { readonly [Name in "previous" | "membership"]?: Boot[Name] | undefined };
 
@@ -45,6 +45,8 @@ export class Recovery {
   readonly rollCall = new RollCall();
   /** When a missing disk last came back. It may lag, so the others get a grace time to follow it. */
   returnedAt: Micros | undefined;
+  /** See `MembershipDocument`. */
+  unfinishedRestore: string | undefined;
   private current: Trust;
   private readonly config: ClusterConfig;
 
@@ -56,7 +58,14 @@ export class Recovery {
     const { self, membership: stored } = boot;
     const isFirst = isCalledFirst(boot, initialConfig, membership);
     this.config = initialConfig.config;
-    this.current = trustAtStart(boot, membership, isFirst);
+    const trust = trustAtStart(boot, membership, isFirst);
+    const name = awaitedRestore(boot.restored, stored);
+    const reason = `${self} waits until every member has come with --restored ${name}`;
+    const { age, olderThan } = trust;
+    this.current = name === null
+      ? trust
+      : { state: "restoring", reason, earlier: servingOf(trust), age, olderThan };
+    this.unfinishedRestore = stored?.unfinishedRestore;
     this.holdings = new Holdings(membership, self, stored ?? {}, isFirst || wasEverWhole(boot));
     this.doubts = new Doubts(stored?.doubts, this.config.w);
     this.returnedAt = stored?.returnedAt;
@@ -90,7 +99,18 @@ export class Recovery {
     return isFilling(serving) ? serving.cause : null;
   }
 
-  /** Why the node serves nothing, if its disk seems older than the last reaping; otherwise null. */
+  /** The name of the restore that the node waits for; null if there is none. */
+  get restoring(): string | null {
+    const { restored, membership } = this.boot;
+    return this.current.state === "restoring" ? awaitedRestore(restored, membership) : null;
+  }
+
+  /** Whether the disk may be of another timeline than its peers', so that they must learn nothing of it. */
+  get isApart(): boolean {
+    return this.current.state === "restoring" || this.current.state === "abandoned";
+  }
+
+  /** Why the node serves nothing, if it waits for a restore or its disk seems outdated; otherwise null. */
   get suspicion(): string | null {
     return "reason" in this.current ? this.current.reason : null;
   }
@@ -184,6 +204,7 @@ export class Recovery {
   /** This part of the membership document. It is durable together with the ring. */
   document(): Partial<MembershipDocument> {
     const { current: { age, olderThan }, doubts: { record }, holdings, returnedAt } = this;
+    const { unfinishedRestore } = this;
     const serving = servingOf(this.current);
     const replaced = isFilling(serving) && !this.isAdmittedAnew ? serving.replaced : null;
     return {
@@ -196,6 +217,7 @@ export class Recovery {
       ...(olderThan.length === 0 ? {} : { olderThan }),
       ...(record === undefined ? {} : { doubts: record }),
       ...(returnedAt === undefined ? {} : { returnedAt }),
+      ...(unfinishedRestore === undefined ? {} : { unfinishedRestore }),
     };
   }
 }

@@ -35,12 +35,16 @@ import {
   registerEpochs,
   unawareOf,
 } from "./registration.ts";
+import { Restore } from "./restore.ts";
+import { Timelines } from "./timelines.ts";
 import { counts, servingOf, type TrustEffect, type TrustEvent } from "./trust.ts";
 
 export class RecoveryDriver {
   readonly disk: DiskStateKeeper;
   readonly age: DiskAge;
   readonly copying: Copying;
+  readonly restore: Restore;
+  readonly timelines: Timelines;
   private readonly checks: BootChecks;
   private readonly lostFences: LostFences;
   private toldDigest: string;
@@ -56,6 +60,8 @@ export class RecoveryDriver {
     this.checks = new BootChecks(node, this.disk);
     this.age = node.registry.screen = new DiskAge(node, this);
     this.copying = new Copying(node, this.checks, rangeReceiver, acts);
+    this.restore = new Restore(node, this);
+    this.timelines = new Timelines(node, this.checks, this);
     this.lostFences = new LostFences(node);
     this.toldDigest = node.registry.durable.digest;
     rangeReceiver.recovery = this;
@@ -65,7 +71,11 @@ export class RecoveryDriver {
   /** For `/status`. A disk is settled when it serves, a restart would find it so, and nobody waits for it. */
   get state(): RecoveryState {
     const { membership, recovery, ring } = this.node;
-    const { doubts, holdings, waitingFor } = recovery;
+    const { doubts, holdings, restoring, waitingFor } = recovery;
+    if (restoring !== null) {
+      const { waitingFor } = this.restore;
+      return { status: "unconfirmed", cause: null, ranges: 0, waitingFor, restoring };
+    }
     const { neverComplete, copies } = holdings;
     const serving = servingOf(recovery.trust);
     const isDone = serving.state === "whole" || serving.state === "refilled";
@@ -125,6 +135,7 @@ export class RecoveryDriver {
 
   start(): void {
     const { config, out, peers, recovery } = this.node;
+    if (recovery.restoring !== null) return this.wake();
     this.announce();
     if (recovery.trust.state === "replaced") this.carryOut("refill");
     this.judgeDirectory();
@@ -320,6 +331,7 @@ export class RecoveryDriver {
     const { node, disk } = this;
     const { membership, recovery } = node;
     const { rollCall, holdings } = recovery;
+    if (recovery.restoring !== null) return this.wake();
     if (rollCall.progress === "none" && this.needsAnswers) this.callRoll();
     this.endRollCall();
     if (node.removal.isOut) return this.wake();
@@ -373,10 +385,11 @@ export class RecoveryDriver {
 
   onTick(): void {
     const { node, checks } = this;
-    const { peers, recovery: { rollCall, doubts, trust } } = node;
+    const { peers, recovery: { rollCall, doubts, restoring, trust } } = node;
     this.isTicking = false;
     this.disk.saveNext();
-    if (trust.state === "suspect") {
+    if (restoring !== null) this.restore.poll(restoring);
+    else if (trust.state === "suspect" || trust.state === "abandoned") {
       checks.ask(peers);
       this.age.goOn();
     } else if (!node.removal.isOut) {
@@ -396,7 +409,7 @@ export class RecoveryDriver {
   private get isWaiting(): boolean {
     const { node } = this;
     const { trust, rollCall, holdings, doubts } = node.recovery;
-    if (node.removal.isOut) return trust.state === "suspect";
+    if (node.removal.isOut) return trust.state === "suspect" || node.recovery.isApart;
     return this.needsAnswers || doubts.areOpen || holdings.copies.size > 0 ||
       holdings.neverComplete.length > 0 || rollCall.untold.size > 0 || unawareOf(node).length > 0;
   }

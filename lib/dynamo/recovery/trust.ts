@@ -38,9 +38,12 @@ type Serving =
   /** It has copied all, so what peers remember of earlier disks does not matter. */
   | Refill<"copied" | "refilled">;
 
-/** The disk may be older than the last reaping, and takes part in nothing. */
+/**
+ * The disk takes part in nothing. It waits for the others of its backup (`restore.ts`), may be older than
+ * the last reaping (`disk_age.ts`), or is of an earlier timeline (`timelines.ts`).
+ */
 interface Out {
-  readonly state: "suspect" | "outdated";
+  readonly state: "restoring" | "suspect" | "abandoned" | "outdated";
   readonly reason: string;
   readonly earlier: Serving;
 }
@@ -54,7 +57,8 @@ export type Trust = (Serving | Out) & {
 export type TrustEvent =
   | { readonly kind: keyof typeof STEPS | "dated" | "condemned" }
   | { readonly kind: "other-disk"; readonly cause: RecoveryCause; readonly life: Life | null }
-  | { readonly kind: "behind"; readonly reason: string }
+  | { readonly kind: "behind" | "abandoned"; readonly reason: string }
+  | { readonly kind: "restored"; readonly dataId: string }
   | { readonly kind: "cleared"; readonly isEmpty: boolean };
 
 /**
@@ -87,12 +91,7 @@ type Outcome = readonly [Trust, ...TrustEffect[]];
 /** The state after the event, and what the driver has to do. The same object if nothing changes. */
 export function next(trust: Trust, event: TrustEvent): Outcome {
   const { age, olderThan } = trust;
-  if ("earlier" in trust) {
-    if (trust.state === "outdated") return [trust];
-    if (event.kind === "condemned") return [{ ...trust, state: "outdated" }];
-    if (event.kind !== "cleared") return [trust];
-    return [{ ...trust.earlier, olderThan, age: event.isEmpty ? "new" : age }];
-  }
+  if ("earlier" in trust) return whileOut(trust, event);
   switch (event.kind) {
     case "other-disk":
       return withOtherDisk(trust, event);
@@ -104,6 +103,12 @@ export function next(trust: Trust, event: TrustEvent): Outcome {
         { state: "suspect", reason: event.reason, earlier: trust, age, olderThan },
         "inquire",
       ];
+    case "abandoned":
+      return [
+        { state: "abandoned", reason: event.reason, earlier: trust, age, olderThan },
+        "inquire",
+      ];
+    case "restored":
     case "cleared":
     case "condemned":
       return [trust];
@@ -113,6 +118,23 @@ export function next(trust: Trust, event: TrustEvent): Outcome {
       return state === undefined ? [trust] : [{ ...trust, state } as Trust, ...effects];
     }
   }
+}
+
+function whileOut(trust: Trust & Out, event: TrustEvent): Outcome {
+  const { state, earlier, age, olderThan } = trust;
+  if (event.kind === "cleared" && (state === "suspect" || state === "restoring")) {
+    return [{ ...earlier, olderThan, age: event.isEmpty ? "new" : age }];
+  }
+  if (event.kind === "condemned" && (state === "suspect" || state === "abandoned")) {
+    return [{ ...trust, state: "outdated" }];
+  }
+  if (event.kind === "abandoned" && state === "suspect") {
+    return [{ ...trust, state: "abandoned", reason: event.reason }, "inquire"];
+  }
+  if (event.kind !== "restored" || state !== "restoring") return [trust];
+  // A snapshot of a new disk that was being filled still has to make up for the one before.
+  if (isFilling(earlier) && earlier.replaced?.dataId !== event.dataId) return [trust];
+  return [{ ...trust, earlier: { state: "replaced", cause: "restored", replaced: null } }];
 }
 
 function withOtherDisk(

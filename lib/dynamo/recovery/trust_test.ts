@@ -19,6 +19,8 @@ const STATES: { [Name in Trust["state"]]: Trust } = {
   refilling: { ...REFILL, state: "refilling" },
   copied: { ...REFILL, state: "copied" },
   refilled: { ...REFILL, state: "refilled" },
+  restoring: { ...OUT, state: "restoring" },
+  abandoned: { ...OUT, state: "abandoned" },
   suspect: { ...OUT, state: "suspect" },
   outdated: { ...OUT, state: "outdated" },
 };
@@ -37,6 +39,8 @@ const DETAILS: { [Kind in TrustEvent["kind"]]: object } = {
   "behind": { reason: "why" },
   "cleared": { isEmpty: false },
   "condemned": {},
+  "abandoned": { reason: "why" },
+  "restored": { dataId: "d1" },
 };
 
 const eventOf = (kind: string, more = {}) =>

@@ -42,6 +42,8 @@ export interface Boot {
   readonly wasWhole?: true;
   /** The membership as the disk remembers it; absent until it differs from the initial one. */
   readonly membership?: MembershipDocument;
+  /** The name that an operator has given to the snapshots of all disks: see `restore.ts`. */
+  readonly restored?: string;
   /** How many hints the disk holds, by target. */
   readonly hints?: readonly (readonly [NodeId, number])[];
   /** Ids of calls and of disk accesses are above this (default 0): a host can tell them from other numbers. */
@@ -66,6 +68,8 @@ export interface RecoveryState {
   readonly ranges: number;
   /** Nodes whose answer or data is waited for. */
   readonly waitingFor: readonly NodeId[];
+  /** The name of the restore for which it waits for those nodes; absent if there is none. */
+  readonly restoring?: string;
   /** The starts of this node's ranges that were never complete on its disk; absent if there is none. */
   readonly neverComplete?: readonly Position[];
   /** The starts of the cluster's ranges that are in doubt or lost with W disks; absent if there is none. */

@@ -19,7 +19,14 @@ import type { Doubt, KeyDigest, KeyPlace } from "./records.ts";
  * What a peer asks of a replica. The names are the JSON-RPC methods; `peer_methods.ts` says what is
  * done for each.
  */
-export type PeerRequest =
+export type PeerRequest = Timed & Question;
+
+/** The sender's timeline; absent while it is 0. See `timelines.ts`. */
+interface Timed {
+  readonly timeline?: number;
+}
+
+type Question =
   | {
     readonly method: "replica.get";
     readonly key: string;
@@ -83,6 +90,13 @@ export type PeerRequest =
     readonly era?: number;
     readonly doubts?: DoubtRecord;
     readonly w?: number;
+  }
+  /** The sender waits for a restore. It sends the digest of its view, and its own entry. */
+  | {
+    readonly method: "restore.check";
+    readonly name: string;
+    readonly digest: string;
+    readonly state: MembershipState;
   }
   /**
    * News of the membership. With `parts`, the state is all that the sender knows in them, and is
@@ -233,6 +247,14 @@ export type PeerReply =
     readonly doubts?: DoubtRecord;
     readonly w?: number;
   }
+  | {
+    readonly status: "restore";
+    readonly stage: "empty" | "waits" | "serves";
+    readonly dataId: string;
+    readonly digest: string;
+    /** Without its entries if the digests are equal. */
+    readonly state: MembershipState;
+  }
   | { readonly status: "membership"; readonly state: MembershipState }
   | { readonly status: "missing"; readonly keys: readonly string[] }
   | {
@@ -263,3 +285,8 @@ export type PeerReply =
   }
   | { readonly status: "forwarded"; readonly reply: ClientReply }
   | ErrorReply;
+
+/** Whether an exchange of views can begin with the reply. Only those name their timeline. */
+export function namesTimeline<R extends { readonly status: string }>(reply: R): reply is R & Timed {
+  return reply.status === "boot" || reply.status === "counts" || reply.status === "gossip";
+}

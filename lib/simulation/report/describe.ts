@@ -125,6 +125,8 @@ export function describeRequest(request: ClientRequest | PeerRequest): string {
       return "store these registers, so that their ranges can be joined";
     case "orphan.check":
       return `orphaned replicas: ${request.keys.map(([key]) => key).join(", ")}; what do you lack?`;
+    case "restore.check":
+      return `have you come for the restore ${request.name}?`;
     case "key.lookup":
       return `which key is at ${request.position}?`;
     case "reap.ask":
@@ -217,6 +219,8 @@ function describeKnownReply(reply: ClientReply | PeerReply): string {
         (reply.doubt === undefined ? "" : ` (${reply.doubt})`);
     case "forwarded":
       return `forwarded: ${describeReply(reply.reply)}`;
+    case "restore":
+      return `restore: ${reply.stage}`;
     case "boot":
       return reply.remembered === null
         ? "boot: nothing remembered"
