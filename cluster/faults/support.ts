@@ -47,6 +47,9 @@ function whyNot(fault: Fault): string | null {
   if (fault.kind === "remove" && fault.alive === true) {
     return "a run on processes kills every node that it removes";
   }
+  if (fault.kind === "restore" && fault.name !== undefined) {
+    return "a run on processes cannot give its nodes --restored";
+  }
   return isUnsupported(fault.kind) ? UNSUPPORTED[fault.kind] : null;
 }
 

@@ -28,7 +28,7 @@ interface Aim {
 }
 
 /** The most is promised where quorums overlap, and a bug shows where they only just do. */
-const QUORUMS = [
+export const QUORUMS = [
   ...Array<Pick<ClusterConfig, "n" | "r" | "w">>(12).fill({ n: 3, r: 2, w: 2 }),
   { n: 1, r: 1, w: 1 },
   { n: 1, r: 1, w: 1 },
@@ -83,7 +83,7 @@ export function aimedRun(seed: number, random: SeededRandom, aim: Aim, options?:
 }
 
 /** In many runs a repair is slow or off, or it would mend a missing copy before that is read. */
-function drawSettings(random: SeededRandom, isCalm: boolean): Partial<ClusterConfig> {
+export function drawSettings(random: SeededRandom, isCalm: boolean): Partial<ClusterConfig> {
   return {
     partitioning: pick(random, PARTITIONINGS),
     partitions: 8,

@@ -7,6 +7,7 @@ import type { Position } from "../../dynamo/ring/position.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import { type Evidence, ownersCount } from "../checkers/checker.ts";
 import { isRefillOverdue, steadyOwners } from "../checkers/copies.ts";
+import { rollbacksIn } from "../checkers/snapshots_hold.ts";
 import type { Entry } from "../record/fault_log.ts";
 import type { OwnerChange } from "../record/register_log.ts";
 import type { Operation } from "../workload/history.ts";
@@ -47,6 +48,7 @@ const REST = ["convergence", "ownership", "tombstones-go", "bounds"];
 const NEVER = Infinity;
 
 export const LINES = {
+  "rolled-back": rolledBack,
   "copies-lost": copiesLost,
   "range-taken-twice": rangeTakenTwice,
   "owners-forgotten": ownersForgotten,
@@ -56,6 +58,24 @@ export const LINES = {
   "fence-lost": fenceLost,
   "left-unreplaced": leftUnreplaced,
 };
+
+/** All nodes were restored. For what came before, `snapshots-hold` takes the place of the usual rules. */
+function rolledBack(_: Point, evidence: Evidence): Overrun[] {
+  const { causality, history } = evidence;
+  return rollbacksIn(evidence).flatMap(({ first, at: from }) => {
+    const isUnsure = ({ startedAt, endedAt }: Operation): boolean =>
+      endedAt >= first && startedAt <= from;
+    // A context from the abandoned run need not cover the restored values that its client had replaced.
+    const only = ({ id, startedAt }: Operation): boolean =>
+      startedAt <= from ||
+      causality.pastOf([id]).values().some((each) => isUnsure(history.get(each)));
+    return [
+      { from, only, suspends: [...COUNTED, ...KEPT, "reaped"] },
+      // These rest on the logs of copies and registers, which also have those of the abandoned run.
+      { from, suspends: [...VERDICTS, "one-owner-list", "fences-hold"] },
+    ];
+  });
+}
 
 /** W copies of a write were destroyed before a repair. It may be lost only if a fault took the last one. */
 function copiesLost({ key, writes, changes }: Point, evidence: Evidence): Overrun[] {

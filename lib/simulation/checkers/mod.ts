@@ -25,6 +25,7 @@ import { overloadEnds } from "./overload_ends.ts";
 import { ownership } from "./ownership.ts";
 import { quorumReads } from "./quorum_reads.ts";
 import { removedStayOut } from "./removed_stay_out.ts";
+import { snapshotsHold } from "./snapshots_hold.ts";
 import { tombstonesGo } from "./tombstones_go.ts";
 import { trueTrees } from "./true_trees.ts";
 import { uniqueDots } from "./unique_dots.ts";
@@ -56,11 +57,12 @@ export const CHECKERS: readonly Checker[] = [
   honestAbsence,
   honestHealth,
   overloadEnds,
+  snapshotsHold,
 ];
 
 /** A broken rule that a known hole explains. */
 export interface HoleMet {
-  readonly hole: Exclude<Cause, "copies-lost">;
+  readonly hole: Exclude<Cause, "copies-lost" | "rolled-back">;
   readonly checker: string;
   readonly message: string;
 }
@@ -108,6 +110,7 @@ export function runCheckers(
       .flatMap((each) => each.about?.[0] ?? each.operations?.[0] ?? []);
     const lost = checker === noLostWrite ? onceEach(byCause.get("copies-lost") ?? []) : [];
     byCause.delete("copies-lost");
+    byCause.delete("rolled-back");
     const holes = [...byCause]
       .map(([hole, [first]]) => ({ hole, checker: name, message: first?.message } as HoleMet));
     const shown = (some: readonly Finding[]): Violation[] =>

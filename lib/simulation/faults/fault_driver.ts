@@ -281,6 +281,10 @@ export class FaultDriver {
     const backup = this.backups.get(fault);
     this.backups.delete(fault);
     if (backup === undefined || machine.isGone) return false;
+    for (const each of fault.name === undefined ? [machine] : world.machines) {
+      each.restored = fault.name;
+    }
+    if (fault.name !== undefined) world.driver.witness?.snapshots?.push({ fault, ...backup });
     const { lastBoot, writes } = backup.disk;
     const { disk } = machine;
     if (disk.writes === writes && disk.lastBoot?.bootNumber === lastBoot?.bootNumber) return false;

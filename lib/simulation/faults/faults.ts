@@ -5,6 +5,7 @@
  * simulator (clogging, pauses, faulty sectors). A fault has a start time, and many have a duration. Every
  * number has a bound.
  */
+import { NAME_PATTERN, NAME_RULE } from "../../dynamo/types/config.ts";
 import { MESSAGE_LEGS, type MessageLeg } from "../../random/latency.ts";
 import { Fields, ScenarioError } from "../scenario/fields.ts";
 
@@ -102,11 +103,16 @@ export type MachineFault =
   | Lasts & { readonly kind: "slow-node"; readonly node: string; readonly stepMs: number }
   /** The node is killed and comes back with an empty disk. */
   | Happens & { readonly kind: "wipe"; readonly node: string; readonly downMs: number }
-  /** The node is killed and comes back with its disk as it was `agoMs` earlier: a backup or a snapshot. */
+  /**
+   * The node is killed and comes back with its disk as it was `agoMs` earlier: a backup or a snapshot.
+   * With a `name`, all nodes start with `--restored` and that name from then on. Without one, this node
+   * starts without the flag.
+   */
   | Happens & {
     readonly kind: "restore";
     readonly node: string;
     readonly agoMs: number;
+    readonly name?: string;
     readonly downMs: number;
   }
   /** The node is restarted on an empty directory, and at the end on its own disk again. */
@@ -299,8 +305,10 @@ function readBody(kind: FaultKind, atMs: number, fields: Fields, nodes: readonly
     case "crash":
     case "wipe":
       return { kind, atMs, ...node(), ...down() };
-    case "restore":
-      return { kind, atMs, ...node(), agoMs: fields.number("agoMs", 0, atMs), ...down() };
+    case "restore": {
+      const name = fields.has("name") && { name: fields.text("name", NAME_PATTERN, NAME_RULE) };
+      return { kind, atMs, ...node(), agoMs: fields.number("agoMs", 0, atMs), ...down(), ...name };
+    }
     case "kill":
       return { kind, atMs, ...node(), ...down(), torn: fields.probability("torn", 0) };
     case "restart":

@@ -10,6 +10,7 @@ import { MEMBERSHIP_MUTANTS } from "./membership_gallery.ts";
 import type { Mutant } from "./mutant.ts";
 import { REPAIR_MUTANTS } from "./repair_gallery.ts";
 import { REQUEST_MUTANTS } from "./request_gallery.ts";
+import { RESTORE_MUTANTS } from "./restore_gallery.ts";
 import { VERSION_MUTANTS } from "./version_gallery.ts";
 
 export const MUTANTS: readonly Mutant[] = [
@@ -18,6 +19,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...REPAIR_MUTANTS,
   ...MEMBERSHIP_MUTANTS,
   ...LOSS_MUTANTS,
+  ...RESTORE_MUTANTS,
   ...INVARIANT_MUTANTS,
 ];
 

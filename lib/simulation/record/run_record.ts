@@ -21,7 +21,7 @@ import { type Fence, RegisterLog } from "./register_log.ts";
 import { FaultLog } from "./fault_log.ts";
 import type { History, Operation } from "../workload/history.ts";
 import type { Destroyed } from "../world/disk.ts";
-import type { Forwarding, Suspicion, Witness } from "../world/world.ts";
+import type { Forwarding, Snapshot, Suspicion, Witness } from "../world/world.ts";
 import { copyFields } from "../world/copy_fields.ts";
 
 /** One dot with two different values. */
@@ -92,6 +92,7 @@ export class RunRecord implements Witness {
   readonly removedData = new Set<string>();
   /** Each doubt by its id: the first node that saved it, and the nodes whose disks it names. */
   readonly doubts = new Map<string, { node: NodeId; at: number; missing: NodeId[] }>();
+  readonly snapshots: Snapshot[] = [];
   readonly acceptances: number[] = [];
   /** A node has got another disk, or was removed with its own. */
   readonly swaps: { node: NodeId; at: number }[] = [];

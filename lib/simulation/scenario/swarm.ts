@@ -29,13 +29,14 @@ import {
 } from "./swarm_faults.ts";
 import { drawKnobs } from "./swarm_knobs.ts";
 import { drawOverload } from "./swarm_overload.ts";
+import { drawSnapshots } from "./swarm_snapshots.ts";
 import { drawStory, STORY_NAMES, type StoryName } from "./swarm_stories.ts";
 
-/** `overload`: nodes with a capacity, and a spike of load above it. */
-type Style = "aimed" | "scattered" | "overload" | StoryName;
+/** `overload`: nodes with a capacity, and a spike of load above it. `snapshots`: all nodes are restored. */
+type Style = "aimed" | "scattered" | "overload" | "snapshots" | StoryName;
 
 /** Of the seeds; the rest are scattered. An overload costs eight aimed runs, and a story four. */
-const SHARES = { aimed: 0.8, overload: 0.008, story: 0.012 };
+const SHARES = { aimed: 0.8, overload: 0.008, snapshots: 0.02, story: 0.012 };
 
 /** Restrictions on the random scenarios. */
 export interface SwarmLimits {
@@ -76,6 +77,8 @@ export function swarmRun(seed: number, limits: SwarmLimits = {}, options?: RunOp
   }
   const scenario = style === "overload"
     ? drawOverload(seed, random.child("overload"), config)
+    : style === "snapshots"
+    ? drawSnapshots(seed, random.child("snapshots"), config)
     : drawScattered(seed, random, { ...limits, readFanout, calm }, story);
   return Run.start(scenario, options);
 }
@@ -89,6 +92,7 @@ function drawStyle(random: SeededRandom, { kinds, calm, churn }: SwarmLimits): S
   if (draw < SHARES.aimed) return "aimed";
   if (kinds !== undefined || calm === true || churn === true) return "scattered";
   if (draw < SHARES.aimed + SHARES.overload) return "overload";
+  if (draw < SHARES.aimed + SHARES.overload + SHARES.snapshots) return "snapshots";
   return draw >= 1 - SHARES.story ? pick(random, STORY_NAMES) : "scattered";
 }
 

@@ -123,7 +123,9 @@ function whatHappens(fault: Fault): string {
       return `${fault.node} loses its disk, and is down for at least ${formatSpan(fault.downMs)}`;
     case "restore":
       return `${fault.node} stops and comes back after ${formatSpan(fault.downMs)} with a backup ` +
-        `from ${formatSpan(fault.agoMs)} earlier`;
+        `from ${formatSpan(fault.agoMs)} earlier${
+          fault.name ? `, as part of "${fault.name}"` : ""
+        }`;
     case "disk-slow":
       return `the disk of ${fault.node} takes ${rounded(fault.factor)} times as long`;
     case "disk-failing": {

@@ -86,6 +86,7 @@ function contentOf(node: string, message: Message): Content {
     const { request } = message;
     switch (request.method) {
       case "membership":
+      case "restore.check":
       case "range.confirm":
         return { ...NOTHING, state: request.state };
       case "boot.check":
@@ -103,6 +104,7 @@ function contentOf(node: string, message: Message): Content {
     case "boot":
       return { state: reply.membership?.state ?? null, life: reply.life };
     case "membership":
+    case "restore":
       return { ...NOTHING, state: reply.state };
     case "error": {
       const { registers } = reply.error;

@@ -58,6 +58,8 @@ export class Machine {
   handoffsPeak = 0;
   /** Destroyed with its disk: it is not started again. */
   isGone = false;
+  /** The name that its process is given with `--restored`. */
+  restored: string | undefined = undefined;
   /** Active pauses. */
   pauses = 0;
   backlog: Arrival[] = [];
@@ -110,10 +112,11 @@ export class Machine {
     this.boot++;
     const drawn = this.replicaRandom.child(`boot ${this.boot}`);
     const bootNumber = below(drawn.child("number"), BOOT_NUMBERS);
-    const { dice } = this;
+    const { dice, restored } = this;
     const random = dice === undefined ? drawn : new CountedRandom(drawn, dice);
     const ids = dice === undefined ? {} : { idsFrom: CALL_IDS_FROM };
-    const boot = alter({ self: this.id, ...ids, ...this.disk.boot(bootNumber) });
+    const flags = restored === undefined ? {} : { restored };
+    const boot = alter({ self: this.id, ...ids, ...flags, ...this.disk.boot(bootNumber) });
     this.replica = new Replica(initialConfig, random, boot, rules);
     this.timerDue = Infinity;
     this.timerScheduled = Infinity;

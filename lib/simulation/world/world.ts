@@ -17,9 +17,9 @@ import type { FaultLog } from "../record/fault_log.ts";
 import type { Fence } from "../record/register_log.ts";
 import type { StoredRecord } from "../../dynamo/types/records.ts";
 import type { FaultTally } from "../faults/fault_tally.ts";
-import type { Fault, FaultKind } from "../faults/faults.ts";
+import type { Fault, FaultKind, RestoreFault } from "../faults/faults.ts";
 import type { Capacity } from "./capacity.ts";
-import type { Destroyed, DiskWatcher } from "./disk.ts";
+import type { Destroyed, DiskWatcher, SimulatedDisk } from "./disk.ts";
 import type { Machine, Route } from "./machine.ts";
 import type { Network } from "./network.ts";
 import type { ClientOutcome, Packet, Task } from "./tasks.ts";
@@ -118,9 +118,17 @@ export interface Forwarding {
   readonly isKnownFrozen: boolean;
 }
 
+/** A disk that a restore with a name has put in place, and when it was copied. */
+export interface Snapshot {
+  readonly fault: RestoreFault;
+  readonly disk: SimulatedDisk;
+  readonly at: number;
+}
+
 /** Gets what checkers need to know about nodes and their disks. `node`: its id or index. */
 export interface Witness {
   readonly faults?: FaultLog;
+  readonly snapshots?: Snapshot[];
   /** A node begins to store a record. It may send it at the same time. */
   storing?(node: number, record: StoredRecord): void;
   /** A record became durable on a node. */

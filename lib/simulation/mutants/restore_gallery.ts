@@ -1,0 +1,38 @@
+/** Mutants that spoil a restore of all nodes from snapshots. */
+import { Restore } from "../../dynamo/recovery/restore.ts";
+import type { Mutant } from "./mutant.ts";
+import { alterReplica, whileReplaced } from "./patches.ts";
+
+const FOUND = { caughtBy: "snapshots-hold", seeds: 40, limits: { style: "snapshots" } } as const;
+
+export const RESTORE_MUTANTS: readonly Mutant[] = [
+  {
+    ...FOUND,
+    name: "restore-waits-for-most",
+    about: "a restore goes on without the last member to come",
+    story:
+      "One machine boots slowly. Its snapshot is then outdated, and is set aside with writes " +
+      "that no other snapshot may have.",
+    createHook: () =>
+      alterReplica(({ parts: { recoveryDriver: { restore } } }) => {
+        restore["goOn"] = function (this: Restore, name) {
+          const node = this["node"];
+          const peers = node.peers.filter((id) => id !== this.waitingFor[0]);
+          whileReplaced(node, "peers", peers, () => Restore.prototype["goOn"].call(this, name));
+        };
+      }),
+  },
+  {
+    ...FOUND,
+    name: "restore-repeats-its-era",
+    about: "a restore raises the era by a fixed amount",
+    story: "The same snapshots are restored twice, and get the same era. A disk of the first " +
+      "attempt passes for a recent one, and brings back the writes that the second was to undo.",
+    createHook: () =>
+      alterReplica(({ parts: { recoveryDriver: { restore } } }) => {
+        restore["eraFor"] = function (this: Restore, name, states) {
+          return { ...Restore.prototype["eraFor"].call(this, name, states), era: 1_000_000 };
+        };
+      }),
+  },
+];

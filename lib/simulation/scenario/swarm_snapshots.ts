@@ -1,0 +1,106 @@
+/**
+ * Restores of all nodes from snapshots that lie some eras apart. Faults come around the snapshots, in the
+ * run that is abandoned, and while the nodes gather. Afterwards a node may get an old disk again.
+ */
+import type { ClusterConfig } from "../../dynamo/types/config.ts";
+import { pick } from "../../dynamo/types/random.ts";
+import type { SeededRandom } from "../../random/seeded.ts";
+import { drawSettings, QUORUMS } from "../aim/aimed_run.ts";
+import { type Fault, FAULT_KINDS, FAULTS } from "../faults/faults.ts";
+import { parseScenario, type Scenario } from "./scenario.ts";
+import { chance, drawDisk, drawFault, integer, plainDice } from "./swarm_faults.ts";
+import { drawKnobs } from "./swarm_knobs.ts";
+
+const SPARE = "s1";
+const OPERATIONS = 300;
+/** The time that a restore gets before the next old disk comes. */
+const RESTORE_MS = 5_000;
+/** The faults that destroy no data. Two restores need clocks that tell which one is the later. */
+const MILD = FAULT_KINDS.filter((kind) =>
+  !FAULTS[kind].destroys && !["membership", "clock"].includes(FAULTS[kind].group)
+);
+
+export function drawSnapshots(
+  seed: number,
+  random: SeededRandom,
+  config: Partial<ClusterConfig>,
+): Scenario {
+  const quorums = pick(random, QUORUMS);
+  const count = Math.max(2, quorums.n + integer(random, 0, 2));
+  const faults = drawRestores(random, Array.from({ length: count }, (_, i) => `n${i + 1}`));
+  const durationMs = Math.max(...faults.map(({ atMs }) => atMs)) + RESTORE_MS / 2;
+  const reaping = { reapIntervalMs: 200, tombstoneGraceMs: pick(random, [200, 1_000]) };
+  const settings = { ...drawSettings(random, true), ...chance(random, 0.8) && reaping };
+  return parseScenario({
+    name: `swarm ${seed}, snapshots`,
+    seed,
+    nodes: count,
+    spares: [{ id: SPARE }],
+    config: { ...quorums, sloppy: chance(random, 0.5), ...settings, ...config },
+    knobs: drawKnobs(random.child("knobs"), false),
+    network: { latency: pick(random, ["all=1", "all=uniform(0,20)"]) },
+    disk: drawDisk(random),
+    workload: {
+      clients: 1,
+      operations: 2 * OPERATIONS,
+      keys: pick(random, [12, 48]),
+      think: `exp(${(OPERATIONS / durationMs).toPrecision(4)})`,
+      acts: { get: 6, put: 1, update: 3, delete: 3, "delete-blind": pick(random, [0, 2]) },
+      options: [{}, { sloppy: false }],
+    },
+    durationMs,
+    convergeWithinMs: 150_000,
+    faults,
+  });
+}
+
+function drawRestores(random: SeededRandom, founders: readonly string[]): Fault[] {
+  const firstMs = integer(random, 1_000, 3_000);
+  const lastMs = firstMs + pick(random, [20, 500, 2_500]);
+  let atMs = lastMs + pick(random, [100, 2_000]);
+  const changes: Fault[] = [
+    { kind: "join", atMs: integer(random, firstMs - 500, atMs), node: SPARE } as const,
+    {
+      kind: "leave",
+      atMs: integer(random, firstMs - 500, atMs),
+      node: pick(random, founders),
+    } as const,
+  ].filter(() => chance(random, 0.3));
+  // A node that joins after the snapshots has none, and nobody thinks of stopping it.
+  const hasSpare = changes.some((each) => each.kind === "join" && each.atMs <= lastMs);
+  const nodes = hasSpare ? [...founders, SPARE] : founders;
+  const takenMs = nodes.map(() => integer(random, firstMs, lastMs));
+  // The simulated operator would order the removal at a node of the abandoned run, if one still ran.
+  const removes = chance(random, 0.15) && changes.every(({ kind }) => kind !== "join");
+  const restoreAll = (name: string): Fault[] =>
+    nodes.map((node, i) => {
+      const downMs = pick(random, [1, integer(random, 1, 800)]);
+      if (i === 1 && removes) return { kind: "remove", atMs, node };
+      if (i > 0 && chance(random, 0.08)) return { kind: "wipe", atMs, node, downMs };
+      return { kind: "restore", atMs, node, agoMs: atMs - (takenMs[i] as number), downMs, name };
+    });
+  const dice = plainDice(random, [...founders, SPARE], 1_000);
+  const mild = (fromMs: number, toMs: number): Fault[] =>
+    Array.from(
+      { length: integer(random, 0, 4) },
+      () => chance(random, 0.4) ? "crash" : pick(random, MILD),
+    )
+      .flatMap((kind) => drawFault(kind, dice, integer(random, fromMs, toMs)));
+  const faults = [...changes, ...mild(firstMs - 1_000, lastMs)];
+  const names = pick(random, [["night"], ["night"], ["night", "night"], ["night", "again"]]);
+  for (const name of names) {
+    faults.push(...restoreAll(name), ...mild(atMs, atMs + 1_500));
+    atMs += RESTORE_MS;
+  }
+  if (chance(random, 0.5)) return faults;
+  const agoMs = RESTORE_MS + pick(random, [1, integer(random, 1, atMs - RESTORE_MS - firstMs)]);
+  const flag = chance(random, 0.5) && { name: names.at(-1) as string };
+  return [...faults, {
+    kind: "restore",
+    atMs,
+    node: pick(random, founders),
+    agoMs,
+    downMs: 1,
+    ...flag,
+  }];
+}
