@@ -78,5 +78,21 @@ Deno.test("deploy: a kube-apiserver accepts the manifests, and no broken copy", 
           assert.deepEqual(selector.matchLabels ?? selector, metadata.labels, object);
         }
       });
+
+      await t.step("the runbook's lines for a restore from snapshots", async () => {
+        const page = await Deno.readTextFile(join(PROJECT, "docs", "recovery.md"));
+        const [lines] = page.match(/^kubectl scale [^`]*/m);
+        await accepts("delete", "pod", "pod");
+        const env = { KUBECONFIG: join(directory, "kubeconfig"), HOME: directory };
+        const { success, output } = await verdictOf("bash", ["-ec", lines], env);
+        assert.ok(success, output);
+        const [{ metadata, spec }] = statefulSet().spec.volumeClaimTemplates;
+        const claim = JSON.parse(
+          await accepts("get", "pvc", `${metadata.name}-dynamo-2`, "-o=json"),
+        );
+        assert.deepEqual(claim.spec.resources, spec.resources);
+        assert.equal(claim.spec.dataSource.name, "march-3-2");
+        assert.match(await accepts("get", "statefulset", "dynamo", "-o=json"), /DYNAMO_RESTORED/);
+      });
     })
   ));

@@ -155,6 +155,18 @@ Deno.test("snapshots: a disk of an earlier restore is not taken for one of them"
   match(site.findings[0].next, /^Start n4 with --restored again, on the snapshots/);
 });
 
+Deno.test("snapshots: a disk from the middle of an earlier restore does not wait for ever", () => {
+  const site = new Backup();
+  site.putBack();
+  site.startWith("night", ALL, 400);
+  const midway = site.putBack().get("n4");
+  equal(midway.document.unfinishedRestore, "night");
+  site.startWith("again");
+  site.swap("n4", midway);
+  site.startWith(undefined, ["n4"]);
+  site.assertRestored(["n4"]);
+});
+
 Deno.test("snapshots: the members of the abandoned run stay out", () => {
   for (const name of ["night", undefined]) {
     const site = new Backup();

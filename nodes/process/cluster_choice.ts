@@ -4,6 +4,7 @@ import {
   awaitedRestore,
   hasName,
   type MembershipState,
+  timelineOf,
 } from "../../lib/dynamo/membership/membership_state.ts";
 import { makeInitialRing } from "../../lib/dynamo/ring/initial_ring.ts";
 import { clusterConfig, ConfigError, fixedPart } from "../../lib/dynamo/types/config.ts";
@@ -159,24 +160,20 @@ export function mayLearnFrom(
 ): boolean {
   const own = new Membership(initialConfig, id, disk.membership ?? undefined);
   const name = awaitedRestore(flags.restored, disk.membership);
-  if (name === null) return timelineOf({ state }) >= own.timeline;
-  if (hasName(state ?? {}, name)) return true;
+  if (name === null) return timelineOf(state) >= own.timeline;
+  if (hasName(state, name)) return true;
   // A node that has joined after the snapshots may have the flag too.
   const members = flags.peers?.filter((peer) => own.peers.includes(peer.id)) ?? [];
   const isMember = members.length === 0 || members.some((peer) => peer.url === url);
-  const isSamePast = disk.fixed === null || timelineOf({ state }) === own.timeline;
+  const isSamePast = disk.fixed === null || timelineOf(state) === own.timeline;
   return isMember && (hasKeys === false || (restoring === name && isSamePast));
-}
-
-function timelineOf({ state }: Pick<ClusterView, "state">): number {
-  return state?.restored?.era ?? 0;
 }
 
 /** What nodes of one cluster know together. One of them may have missed that this node has gone. */
 function merged(answers: readonly ClusterAnswer[], facts: StartFacts, id: NodeId): ClusterView {
-  const latest = Math.max(...answers.map(timelineOf));
+  const latest = Math.max(...answers.map(({ state }) => timelineOf(state)));
   const views = answers.map((answer): ClusterView =>
-    timelineOf(answer) === latest && mayLearnFrom(answer, facts, id)
+    timelineOf(answer.state) === latest && mayLearnFrom(answer, facts, id)
       ? answer
       : { initialConfig: answer.initialConfig }
   );

@@ -51,14 +51,6 @@ export interface Restored {
   readonly names: readonly string[];
 }
 
-/** Whether a restore with this name has given the disk an era. */
-export function hasName(
-  known: { readonly restored?: Restored | undefined },
-  name: string,
-): boolean {
-  return known.restored?.names.includes(name) === true;
-}
-
 /** What a node keeps on its disk. */
 export interface MembershipDocument {
   readonly state: MembershipState;
@@ -79,11 +71,23 @@ export interface MembershipDocument {
   readonly unfinishedRestore?: string;
 }
 
+type Past = { readonly restored?: Restored | undefined } | undefined;
+
+/** See `timelines.ts`. */
+export function timelineOf(known: Past): number {
+  return known?.restored?.era ?? 0;
+}
+
+/** Whether a restore with this name has given the disk an era. */
+export function hasName(known: Past, name: string): boolean {
+  return known?.restored?.names.includes(name) === true;
+}
+
 /** The name of the restore that a node waits for if it is given that one; null if it does not wait. */
 export function awaitedRestore(
   given: string | undefined,
   stored: MembershipDocument | null | undefined,
 ): string | null {
-  const isNew = given !== undefined && !hasName(stored?.state ?? {}, given);
+  const isNew = given !== undefined && !hasName(stored?.state, given);
   return isNew ? given : stored?.unfinishedRestore ?? null;
 }

@@ -14,7 +14,12 @@
  * one that comes without it has been put back since. An empty disk takes no era. It waits until a member
  * serves, and is refilled as usual.
  */
-import { hasName, type MembershipState, type Restored } from "../membership/membership_state.ts";
+import {
+  hasName,
+  type MembershipState,
+  type Restored,
+  timelineOf,
+} from "../membership/membership_state.ts";
 import type { NodeContext } from "../node_context.ts";
 import { refusal } from "../types/errors.ts";
 import type { NodeId } from "../types/ids.ts";
@@ -62,8 +67,9 @@ export class Restore {
   /** Asks the members again. It sends its own entry, as they may know it at another address. */
   poll(name: string): void {
     const { calls, conversations, out, peers, registry, self } = this.node;
-    const { digest, version, state: { members } } = registry.durable;
-    const state = { ...NO_ENTRIES, members: members.filter(({ member }) => member.id === self) };
+    const { digest, version, state: { members, restored } } = registry.durable;
+    const own = members.filter(({ member }) => member.id === self);
+    const state = { ...NO_ENTRIES, members: own, ...restored && { restored } };
     for (const peer of peers.filter((each) => !this.asked.has(each))) {
       this.asked.add(peer);
       const check = new RestoreCheck(out.nextId(), peer, version);
@@ -77,7 +83,10 @@ export class Restore {
     const { boot: { self, dataId }, hasEmptyDisk, membership, out, recovery, registry } = this.node;
     const { digest, state: known } = registry.durable;
     const waits = recovery.restoring === asked.name;
-    const serves = recovery.suspicion === null && hasName(known, asked.name);
+    // The asker may be left from a restore that was given up midway, and followed by another.
+    const isOvertaken = hasName(asked.state, asked.name) &&
+      timelineOf(asked.state) < timelineOf(known);
+    const serves = recovery.suspicion === null && (hasName(known, asked.name) || isOvertaken);
     if (!waits && !serves && !hasEmptyDisk) {
       if (!hasName(membership, asked.name) && membership.isActive(from)) this.missed = asked.name;
       return out.refuse(request, refusal("recovering", `${self} is no part of this restore`));
@@ -109,7 +118,7 @@ export class Restore {
   /** Disks from before and after another restore cannot be one backup. */
   private fits({ stage, state }: Answer, name: string): boolean {
     const { hasEmptyDisk, membership } = this.node;
-    const timeline = state.restored?.era ?? 0;
+    const timeline = timelineOf(state);
     if (stage === "serves") return timeline >= membership.timeline;
     return timeline === membership.timeline || stage === "empty" || hasEmptyDisk ||
       hasName(state, name) || hasName(membership, name);
@@ -124,7 +133,7 @@ export class Restore {
     }
     const answers = peers.flatMap((peer) => this.answers.get(peer) ?? []);
     const serving = answers.find(({ stage }) => stage === "serves");
-    if (serving !== undefined) return this.end(serving.state.restored?.era);
+    if (serving !== undefined) return this.end(timelineOf(serving.state));
     // With equal views, all wait for the same members, and none still listens to a removed one.
     const agreeing = answers.filter(({ askedWith, stage, digest }) =>
       askedWith === membership.version && (stage === "empty" || digest === membership.digest)
@@ -133,7 +142,7 @@ export class Restore {
     const others = answers.filter(({ stage }) => stage === "waits").map(({ state }) => state);
     const restored = this.eraFor(name, [membership.state(), ...others]);
     if (restored.era > membership.timeline) this.take(restored, name);
-    else if (others.every((state) => state.restored?.era === restored.era)) this.end();
+    else if (others.every((state) => timelineOf(state) === restored.era)) this.end();
   }
 
   private eraFor(name: string, states: readonly MembershipState[]): Restored {

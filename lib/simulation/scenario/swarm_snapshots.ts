@@ -7,13 +7,14 @@ import { pick } from "../../dynamo/types/random.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { drawSettings, QUORUMS } from "../aim/aimed_run.ts";
 import { type Fault, FAULT_KINDS, FAULTS } from "../faults/faults.ts";
+import { OPERATION_US_MAX } from "../world/disk.ts";
 import { parseScenario, type Scenario } from "./scenario.ts";
 import { chance, drawDisk, drawFault, integer, plainDice } from "./swarm_faults.ts";
 import { drawKnobs } from "./swarm_knobs.ts";
 
 const SPARE = "s1";
 const OPERATIONS = 300;
-/** The time that a restore gets before the next old disk comes. */
+/** The time that a restore gets before the next old disk comes. An earlier one would be part of it. */
 const RESTORE_MS = 5_000;
 /** The faults that destroy no data. Two restores need clocks that tell which one is the later. */
 const MILD = FAULT_KINDS.filter((kind) =>
@@ -71,7 +72,8 @@ function drawRestores(random: SeededRandom, founders: readonly string[]): Fault[
   const nodes = hasSpare ? [...founders, SPARE] : founders;
   const takenMs = nodes.map(() => integer(random, firstMs, lastMs));
   // The simulated operator would order the removal at a node of the abandoned run, if one still ran.
-  const removes = chance(random, 0.15) && changes.every(({ kind }) => kind !== "join");
+  const removes = chance(random, 0.15) && founders.length > 1 + changes.length &&
+    changes.every(({ kind }) => kind !== "join");
   const restoreAll = (name: string): Fault[] =>
     nodes.map((node, i) => {
       const downMs = pick(random, [1, integer(random, 1, 800)]);
@@ -88,12 +90,16 @@ function drawRestores(random: SeededRandom, founders: readonly string[]): Fault[
       .flatMap((kind) => drawFault(kind, dice, integer(random, fromMs, toMs)));
   const faults = [...changes, ...mild(firstMs - 1_000, lastMs)];
   const names = pick(random, [["night"], ["night"], ["night", "night"], ["night", "again"]]);
+  let restoredMs = atMs;
   for (const name of names) {
-    faults.push(...restoreAll(name), ...mild(atMs, atMs + 1_500));
-    atMs += RESTORE_MS;
+    const meanwhile = mild(atMs, atMs + 1_500);
+    faults.push(...restoreAll(name), ...meanwhile);
+    restoredMs = atMs;
+    const isSlow = meanwhile.some(({ kind }) => kind === "disk-slow");
+    atMs += RESTORE_MS + (isSlow ? OPERATION_US_MAX / 1_000 : 0);
   }
   if (chance(random, 0.5)) return faults;
-  const agoMs = RESTORE_MS + pick(random, [1, integer(random, 1, atMs - RESTORE_MS - firstMs)]);
+  const agoMs = atMs - restoredMs + pick(random, [1, integer(random, 1, restoredMs - firstMs)]);
   const flag = chance(random, 0.5) && { name: names.at(-1) as string };
   return [...faults, {
     kind: "restore",
