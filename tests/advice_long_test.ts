@@ -1,6 +1,6 @@
 /**
  * An operator who does what `admin status` says ends each finding, and keeps the data. These are the
- * findings that need processes; `lib/simulation/advice_test.ts` follows the others.
+ * findings that need processes; `lib/simulation/advice_test.ts` and `snapshots_test.ts` follow the others.
  */
 import { deepEqual, doesNotMatch, match } from "node:assert/strict";
 import { cpSync, rmSync } from "node:fs";
@@ -13,7 +13,7 @@ import { until } from "./until.ts";
 
 const IN_SIMULATOR = [
   ...["down", "ranges-lost", "ranges-in-doubt", "recovering", "copying", "cut-off"],
-  ...["copies-refused", "too-few-members", "not-ready"],
+  ...["copies-refused", "too-few-members", "not-ready", "restoring"],
 ];
 const PLAIN = "http://127.0.0.1";
 /** Anti-entropy would end some findings before the operator does. */
@@ -192,7 +192,8 @@ stories(
   }, ["record-lost n1,n2,n3", /or run `.*import/, async (it, next, text) => {
     match(text, /1 damaged record was given up/);
     match((await it.backUp()).stderr, /^error: damaged records were given up, and last.jsonl/);
-    await it.run(next, "import", "last.jsonl");
+    match((await it.admin("key k4")).stdout, /the record of 'k4' was damaged/);
+    await it.run(next.replace("KEY", "k4"), "import", "last.jsonl");
   }]],
   ["such a record is in no export", async (it) => {
     await it.set("n1", "latest?w=3", "value");
@@ -415,7 +416,7 @@ stories(
       const isIt = ({ code, nodes }) => code === "down" && nodes.includes(id);
       const { next } = (await it.untilStatus(`${id} is down`, (all) => all.some(isIt))).find(isIt);
       match(next, /do what its log says before you touch its disk/);
-      match(log, /set it aside with `mv .*`, and start the node again/);
+      match(log, /--restored NAME.* set it aside with `mv .*`, and start the node again/);
       await it.run(log, "mv ");
       await it.start(id);
     }));

@@ -42,7 +42,7 @@ export async function acceptLoss(
   if (missing.length === 0) {
     return finish(
       true,
-      "Committed. No range is lost or in doubt. `import` restores keys from an export.",
+      "Committed. No range is lost or in doubt. `import --key` restores single keys from an export.",
     );
   }
   const rest = `ranges are in doubt for the disks of ${namesOf(missing)}. ${UNPLANNED}`;

@@ -58,7 +58,10 @@ export const KINDS: Record<ProblemCode, Kind> = {
     status: 503,
     title: "The node's data may be incomplete: it is recovering from its peers",
   },
-  "range-lost": { status: 503, title: "The key's range is lost: it may be on a missing disk" },
+  "range-lost": {
+    status: 503,
+    title: "The key's range is lost or in doubt: it may be on a missing disk",
+  },
   "too-late": { status: 503, title: "The request arrived after its deadline" },
   "removed": { status: 503, title: "The node was removed from the cluster" },
   "not-ready": { status: 503, title: "The node is not ready" },

@@ -100,6 +100,10 @@ async function showKey(key: string, service: NodeService): Promise<Shape<"HeldRe
   if (record === null) {
     return problem("absent", `this node has no record of '${key}'`, { key, hash: position });
   }
+  if (record.isLost) {
+    const why = `the record of '${key}' was damaged, and no other owner had a readable copy`;
+    return problem("record-damaged", why);
+  }
   return {
     key,
     hash: position,

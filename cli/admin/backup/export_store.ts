@@ -4,6 +4,7 @@ import { clusterConfig } from "../../../lib/dynamo/types/config.ts";
 import type { KeyPlace } from "../../../lib/dynamo/types/records.ts";
 import { plural } from "../../../lib/text/format.ts";
 import type { KeyVersions } from "../../../nodes/backup/messages.ts";
+import { lostRecordWarnings } from "../../../nodes/host/fitness.ts";
 import { readMemory, readOrigin } from "../../../nodes/process/disk_memory.ts";
 import { exists } from "../../../nodes/storage/disk/kv_file.ts";
 import { openCopy } from "../../../nodes/storage/store_copy.ts";
@@ -79,7 +80,9 @@ async function exportRecords(
     const warnings = exists(`${Deno.realPathSync(path)}-wal`) ? [] : [
       `there is no ${path}-wal: if the node was killed, its latest writes are in that file`,
     ];
-    warnings.push(...await keepEarlierExport(source, flags));
+    const lost = lostRecordWarnings(store.lostKeys, true).map(({ text }) => text);
+    const isWhole = !flags.partial && lost.length === 0;
+    warnings.push(...lost, ...await keepEarlierFile(flags.out, isWhole ? source : undefined));
     return { gaps: { ...gaps, store: { node: origin.id, lastWriteAt } }, warnings };
   };
   // A damaged membership must not keep the records from being saved.
@@ -98,17 +101,15 @@ async function exportRecords(
 }
 
 /**
- * The export at `out` may be all that is left of another disk, so it gets a second name. Only a whole
- * export of the same store, in the same or a later state, simply replaces it. Returns the warnings.
+ * The file at `out` may be all that is left of another disk, so it gets a second name. Only an export of
+ * the `whole` store, in the same or an earlier state, is simply replaced. Returns the warnings.
  */
-async function keepEarlierExport(
-  { dataId, writes }: NonNullable<Head["source"]>,
-  { out, partial }: ExportFlags,
-): Promise<string[]> {
+async function keepEarlierFile(out: string, whole: Head["source"]): Promise<string[]> {
   const { stdout, stderr } = streamsInto(out);
-  const earlier = stdout || stderr ? undefined : await headAt(out);
-  const isSuperseded = earlier?.source?.dataId === dataId && earlier.source.writes <= writes;
-  if (earlier === undefined || (isSuperseded && !partial)) return [];
+  const found = stdout || stderr ? null : await Deno.stat(out).catch(() => null);
+  if (!found?.isFile || found.size === 0) return [];
+  const { source } = await headAt(out) ?? {};
+  if (whole && source?.dataId === whole.dataId && source.writes <= whole.writes) return [];
   const file = await Deno.realPath(out);
   const kept = `${file}.replaced-${new Date().toISOString().replaceAll(":", "-")}`;
   // Some file systems have no hard links.

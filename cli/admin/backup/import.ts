@@ -51,7 +51,7 @@ export async function importCluster(access: Access, flags: ImportFlags): Promise
   const { cluster } = found;
   const advice = findingLines(graveFindings(access, found));
   const asker = askerOf(access, found);
-  const tooOld = ageWarnings(file, cluster);
+  const tooOld = ageWarnings(file, cluster, flags);
   const isOutdated = tooOld.length > 0 &&
     mayHaveReapedSince(file.head, cluster.reached.map(({ status }) => status));
   const ranges = flags.onlyLost ? new RangeChoice(found.view, asker, isOutdated) : null;
@@ -94,7 +94,11 @@ function warn(...warnings: readonly string[]): void {
 }
 
 /** A delete after the export leaves a tombstone that stays for at least the grace time. */
-function ageWarnings({ head, end }: CheckedFile, { reached }: Members): string[] {
+function ageWarnings(
+  { head, end }: CheckedFile,
+  { reached }: Members,
+  { onlyLost }: ImportFlags,
+): string[] {
   const reaping = reached.map(({ status }) => status.config)
     .filter(({ reapIntervalMs }) => reapIntervalMs !== 0);
   const graceMs = Math.min(...reaping.map(({ tombstoneGraceMs }) => tombstoneGraceMs));
@@ -102,8 +106,10 @@ function ageWarnings({ head, end }: CheckedFile, { reached }: Members): string[]
   if (!(ageMs >= graceMs)) return [];
   return [
     `the file's data is ${formatDuration(ageMs)} old, and the cluster may forget a delete after ` +
-    `${formatDuration(graceMs)} (tombstoneGraceMs): keys that were deleted since can come back. ` +
-    "--dry-run counts them as added, and --only-lost, --key and --prefix limit the import",
+    `${formatDuration(graceMs)} (tombstoneGraceMs): keys that were deleted since can come back` +
+    (onlyLost
+      ? " in lost ranges"
+      : ". --dry-run counts them as added, and --only-lost, --key and --prefix limit the import"),
   ];
 }
 

@@ -9,6 +9,13 @@ import { plural } from "../../text/format.ts";
 import { describeContent, describeEvent } from "../report/describe.ts";
 import type { RecordedMessage, RecordedStep } from "./recorder.ts";
 import type { Things } from "./things.ts";
+import type { Doubt } from "../../dynamo/types/records.ts";
+
+const DOUBTS: Readonly<Record<Doubt, string>> = {
+  lost: "its range is lost",
+  damaged: "it was damaged",
+  full: "I have no room for new keys",
+};
 
 type Request = ClientRequest | PeerRequest;
 type Reply = ClientReply | PeerReply;
@@ -141,9 +148,7 @@ function replyWords(reply: Reply, asked: Request | null, things: Things): Words 
     case "record": {
       const value = things.inWords(reply.siblings);
       const ofKey = asked?.method === "replica.get" ? ` of ${asked.key}` : "";
-      const doubt = reply.doubt === undefined
-        ? ""
-        : `, but ${reply.doubt === "lost" ? "its range is lost" : "I have no room for new keys"}`;
+      const doubt = reply.doubt === undefined ? "" : `, but ${DOUBTS[reply.doubt]}`;
       return [value, `my record${ofKey} holds ${value}${doubt}`];
     }
     case "written":
