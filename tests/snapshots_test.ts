@@ -74,7 +74,7 @@ Deno.test("snapshots: nodes wait for every member, say for whom, and end healthy
     const [{ code, text, next }] = site.findings;
     equal(code, "restoring");
     match(text, /n1, n2 and n3: n4 has not come with --restored night\./);
-    match(next, /^Start n4 with --restored night,/);
+    match(next, /start n4 with --restored night,/);
     equal(site.machine("n4").replica.missedRestore, "night");
     for (const at of ["n1", "n4"]) equal(site.ask("put", ["k"], at)[0].status, "error");
   }
@@ -103,6 +103,7 @@ Deno.test("snapshots: one empty or removed disk is made up for, and two raise a 
     site.putBack(["n1", "n2"]);
     site.startWith(name, ["n1", "n2"], 0);
     site.startWith("night", ["n3", "n4"]);
+    match(site.findings[0].next, /was missing at the restore night is outdated/);
     deepEqual(site.findings.map(({ code, nodes }) => [code, nodes]), [["ranges-in-doubt", [
       "n1",
       "n2",
@@ -111,6 +112,8 @@ Deno.test("snapshots: one empty or removed disk is made up for, and two raise a 
   site.putBack();
   site.startWith("night", ["n1", "n2", "n3"], 1_000);
   match(site.findings[0].next, /admin remove n4/);
+  deepEqual(site.findings.map(({ share }) => share), [1, 0]);
+  equal(site.findings[1].next, "As for restoring.");
   site.world.inject({ kind: "remove", atMs: 0, node: "n4" });
   site.pass(5_000);
   site.assertRestored();
@@ -152,7 +155,8 @@ Deno.test("snapshots: a disk of an earlier restore is not taken for one of them"
   site.startWith("night");
   site.swap("n4", site.putBack().get("n4"));
   site.startWith("again");
-  match(site.findings[0].next, /^Start n4 with --restored again, on the snapshots/);
+  match(site.findings[0].next, /start n4 with --restored again, on the snapshots/);
+  match(site.findings[0].text, /n4 has the name, but/);
 });
 
 Deno.test("snapshots: a disk from the middle of an earlier restore does not wait for ever", () => {

@@ -210,7 +210,14 @@ function conditions(it: Situation): Cause[] {
 function awaitedBy(id: NodeId, { view }: Situation): string {
   const { restoring, waitingFor = [] } = view.members.get(id)?.recovery ?? {};
   const who = waitingFor.length === 0 ? "every member has" : predicated(waitingFor, "has not");
-  return `${who} come with --restored ${restoring}`;
+  const misfits = waitingFor.filter((each) =>
+    view.members.get(each)?.recovery.restoring === restoring
+  );
+  const why = misfits.length === 0
+    ? ""
+    : `. ${predicated(misfits, "has")} the name, but cannot be called, or the disks are from ` +
+      "before and after another restore";
+  return `${who} come with --restored ${restoring}${why}`;
 }
 
 function silence(nodes: readonly NodeId[], { view, asker }: Situation): (string | false)[] {

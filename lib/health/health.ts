@@ -21,6 +21,8 @@ export interface MemberReport {
     readonly status: string;
     readonly ranges?: number | undefined;
     readonly waitingFor?: readonly NodeId[] | undefined;
+    readonly cause?: string | null | undefined;
+    readonly restored?: string | undefined;
     readonly restoring?: string | undefined;
     readonly neverComplete?: readonly Position[] | undefined;
     readonly doubtful?: readonly Position[] | undefined;
@@ -153,12 +155,12 @@ export function shortfallWithout(
 
 /** Why a member's disk does not count for all requests, as the rest of a sentence. */
 export const CONDITIONS = {
+  "restoring": "is waiting for a restore",
   "down": "is down",
   "store-gone": "has lost its store's file",
   "claimed": "is claimed by another cluster",
   "storage-failing": "cannot write to its disk",
   "refused": "is refused by its peers",
-  "restoring": "is waiting for a restore",
   "withheld": "has no token",
   "not-ready": "is not ready",
   "unreachable": "is not reached by its peers",

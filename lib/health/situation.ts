@@ -44,7 +44,6 @@ const UNSURE: readonly (Condition | null)[] = [
   "down",
   "store-gone",
   "claimed",
-  "restoring",
   "not-ready",
   "recovering",
 ];
@@ -79,9 +78,13 @@ export class Situation {
 
   /** The owners on whose disks nobody can count for the range's acknowledged writes. */
   unsureOf({ primaries }: RangeView): NodeId[] {
-    return primaries.filter((id) =>
-      UNSURE.includes(conditionOf(this.view.members.get(id) ?? null))
-    );
+    return primaries.filter((id) => {
+      const report = this.view.members.get(id) ?? null;
+      const condition = conditionOf(report);
+      // A snapshot that waits has its data, and an empty disk that waits has none.
+      if (condition === "restoring") return report?.recovery.cause === "replaced";
+      return UNSURE.includes(condition);
+    });
   }
 
   /** The warnings with these codes, of some members or of all. */

@@ -67,7 +67,8 @@ const startAgain: Step = (nodes, it) => {
   );
 };
 
-const gather: Step = (nodes, it) => {
+const gather: Step = (_, it) => {
+  const nodes = it.membersIn("restoring");
   const { view: { members }, asker: { config: { r, w } } } = it;
   const states = nodes.flatMap((id) => members.get(id)?.recovery ?? []);
   // A node with a misspelt name or the wrong disk waits for all others, so the shortest list counts.
@@ -76,17 +77,24 @@ const gather: Step = (nodes, it) => {
   if (awaited.length === 0) return "Wait a moment. If it lasts, all disks are empty, or one fails.";
   const down = awaited.filter((id) => !members.get(id));
   return sentences(
-    `Start ${listed(awaited)} with --restored ${restoring}, on the snapshots of this backup.`,
+    `To restore all nodes, start ${
+      listed(awaited)
+    } with --restored ${restoring}, on the snapshots of this backup.`,
     "If a snapshot is gone for good, start its node on an empty disk.",
     down.length === 1 && members.size > Math.max(r, w) &&
       `To go on without ${down[0]}, run ${it.admin(`remove ${down[0]}`, nodes[0])}.`,
   ) + `\nIf you did not mean to restore all nodes, restart ${listed(nodes)} without the flag.`;
 };
 
-const RESTORE_AGAIN = "If you have just restored all nodes from snapshots, stop them, put the " +
-  "snapshots back, and start each with --restored and a new name.\n";
+/** While nodes wait for a restore, the others have to come with its name. */
+function unlessAwaited(step: Step): Step {
+  return (nodes, it) => (it.membersIn("restoring").length > 0 ? gather : step)(nodes, it);
+}
 
-/** Backups or outdated disks on several nodes may come from a restore without the flag. */
+const RESTORE_AGAIN = "If you have just restored all nodes from snapshots, stop them, put the " +
+  "snapshots back, and start each with --restored and a new name. That gives up the writes since.\n";
+
+/** Disks may be missing because a restore lacked its flag, or some of its volumes. */
 function unlessRestored(step: Step): Step {
   return (nodes, it) => {
     const { losses: { missing }, view: { members } } = it;
@@ -94,7 +102,12 @@ function unlessRestored(step: Step): Step {
       ...missing.filter(({ id, dataId }) => members.get(id)?.dataId === dataId).map(({ id }) => id),
       ...it.warnings(["outdated-store"]).map(([id]) => id),
     ]);
-    return (older.size > 1 ? RESTORE_AGAIN : "") + step(nodes, it);
+    const [name] = [...members.values()].flatMap((report) => report?.recovery.restored ?? []);
+    const late =
+      `A snapshot that was missing at the restore ${name} is outdated, so start no node ` +
+      "on it. Merge it as a missing disk, also if its node has set it aside.\n";
+    const isLikely = older.size > 1 || name !== undefined;
+    return (isLikely ? RESTORE_AGAIN : "") + (name === undefined ? "" : late) + step(nodes, it);
   };
 }
 
@@ -200,7 +213,7 @@ export const STEPS = {
   "displaced": merge,
   "restoring": gather,
   "ranges-lost": unlessRestored(bringDisksBack),
-  "down": startAgain,
+  "down": unlessAwaited(startAgain),
   "storage-failing": (nodes, it) =>
     `Make room on the disk of ${listed(nodes)}, or repair it, and delete nothing in the ` +
     `directory of its store${it.paths(nodes)}. It goes on by itself.`,
@@ -227,7 +240,7 @@ export const STEPS = {
   "too-few-members": () =>
     `Start more nodes, each with a new --id, its own --url and the cluster's ${JOIN_FLAGS}.`,
   "ranges-in-doubt": unlessRestored(bringDisksBack),
-  "recovering": wait,
+  "recovering": unlessAwaited(wait),
   "copying": onceAllAreIn((_, it) => `Wait for ${it.admin("transfers --watch")} to end.`),
   "transfer-stalled": onceAllAreIn((nodes) =>
     `Read the logs of ${listed(nodes)} and of the other owners, which name what fails.`

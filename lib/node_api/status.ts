@@ -36,6 +36,7 @@ const recovery = z.object(
       "The name given to `--restored`, while it waits for those nodes to come with it",
     )
       .exactOptional(),
+    restored: text("The name of the cluster's last restore").exactOptional(),
     neverComplete: z.array(position)
       .describe("The starts of its ranges that this disk has never had whole").exactOptional(),
     doubtful: z.array(position).describe(

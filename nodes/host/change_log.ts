@@ -48,6 +48,8 @@ const ASKS = "The node serves nothing until the other owners of its ranges have 
   "they can refill it. If they stay down, start it on a later disk, or move this one aside. If all disks " +
   "are snapshots, start every node with --restored and a new name";
 
+const NOT_MEANT = "If the members are not being restored, start it without the flag";
+
 type Condition =
   | "storage"
   | "recovery"
@@ -168,7 +170,7 @@ export class ChangeLog {
       this.begin("restore-missed", message, "error");
     }
     if (restoring === null) this.end("restore", "the wait for the restore is over");
-    else this.begin("restore", `${diskSuspicion}: admin status says who is missing`);
+    else this.begin("restore", `${diskSuspicion}. ${NOT_MEANT}`);
     return restoring !== null;
   }
 

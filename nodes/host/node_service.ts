@@ -259,6 +259,11 @@ export class NodeService {
     for (const listener of [...this.membershipListeners]) listener();
   }
 
+  /** Whether the cluster was restored from snapshots, or the node waits for that. */
+  get isRestored(): boolean {
+    return this.replica.membership.timeline > 0 || this.replica.restoring !== null;
+  }
+
   get clusterIds(): string[] {
     return clusterIdsOf(this.initialConfig, this.replica.durableMembership);
   }

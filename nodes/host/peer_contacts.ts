@@ -25,6 +25,7 @@ interface OwnNode {
   readonly requiresToken: boolean;
   readonly gate: Pick<KvGate, "told" | "hear">;
   readonly tokens: { readonly keys: readonly string[]; learn(keys: unknown): void };
+  readonly isRestored: boolean;
   readonly uptimeMs: number;
   readonly clusterIds: readonly string[];
   readonly self: { readonly id: NodeId; readonly url: string };
@@ -91,7 +92,15 @@ export class PeerContacts implements Handshake {
   introduction(): Introduction {
     const { clusterIds, self: { url }, initialConfig: { ring: { zoneRule } }, tokens } = this.node;
     const { settings, node: { gate: { told: kvAccess } } } = this;
-    return { clusterIds, url, settings, sealKeys: tokens.keys, zoneRule, kvAccess };
+    return {
+      clusterIds,
+      url,
+      settings,
+      sealKeys: tokens.keys,
+      zoneRule,
+      kvAccess,
+      hasTimelines: true,
+    };
   }
 
   private get settings(): Record<string, unknown> {
@@ -113,7 +122,11 @@ export class PeerContacts implements Handshake {
     return null;
   }
 
-  private whyTooOld({ sender, zoneRule }: Envelope & Introduction): string | null {
+  private whyTooOld({ sender, zoneRule, hasTimelines }: Envelope & Introduction): string | null {
+    if (this.node.isRestored && hasTimelines !== true) {
+      return `'${sender}' knows no --restored, which this cluster was started with: upgrade it to ` +
+        "release 0.5 or later, or stop all nodes and go back together";
+    }
     return whyLacksZoneRule(this.node.initialConfig, sender, zoneRule);
   }
 

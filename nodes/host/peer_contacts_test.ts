@@ -159,3 +159,12 @@ Deno.test("contacts: a cluster with a zone rule refuses a node that lacks it, in
 function textsOf(contacts) {
   return contacts.warnings.map(({ text }) => text);
 }
+
+Deno.test("contacts: a restored cluster refuses a release that names no timeline", () => {
+  const old = { protocol: 8, cluster: clusterConfig().cluster, sender: "n2", incarnation: 1 };
+  const { node, contacts } = contactsOfN1();
+  node.isRestored = true;
+  match(contacts.onCaller(old), /'n2' knows no --restored/);
+  match(contacts.onCallee(old), /'n2' knows no --restored/);
+  equal(contacts.onCaller({ ...old, ...contacts.introduction() }), null);
+});

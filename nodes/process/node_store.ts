@@ -129,7 +129,7 @@ export function outdatedError(kv: string, reason: string): StartError {
     .map((paths) => `mv ${paths.map(quoted).join(" ")}`);
   return new StartError(
     `${kv} is outdated (${reason}): it would bring deleted keys back, and no other node has all of ` +
-      `its keys. ${IF_ALL_RESTORED}. Or else restore a newer backup, or set this one ` +
+      `its keys. ${IF_ALL_RESTORED}. Otherwise restore a newer backup. Or else set it ` +
       `aside${moves.length > 0 ? ` with \`${moves.join(" && ")}\`` : ""}, and start the node ` +
       `again: '${commandLine("admin status")}' then says how to get its keys back`,
   );

@@ -73,6 +73,8 @@ export interface Introduction {
   readonly zoneRule?: string | undefined;
   /** Whom it serves at `/kv`: see `host/kv_gate.ts`. */
   readonly kvAccess?: string;
+  /** It names its timeline in its calls: see `recovery/timelines.ts`. */
+  readonly hasTimelines?: true;
 }
 
 /** Introduces this node when a stream opens, and judges the node at the other end. */

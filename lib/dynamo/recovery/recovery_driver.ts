@@ -74,7 +74,8 @@ export class RecoveryDriver {
     const { doubts, holdings, restoring, waitingFor } = recovery;
     if (restoring !== null) {
       const { waitingFor } = this.restore;
-      return { status: "unconfirmed", cause: null, ranges: 0, waitingFor, restoring };
+      const cause = this.node.hasEmptyDisk ? "replaced" : recovery.cause;
+      return { status: "unconfirmed", cause, ranges: 0, waitingFor, restoring };
     }
     const { neverComplete, copies } = holdings;
     const serving = servingOf(recovery.trust);
@@ -83,12 +84,14 @@ export class RecoveryDriver {
       ring.steps.length === 0;
     const isSettled = isDone && !awaitsEpochs && !holdings.hasCopyFor("new-owner") &&
       !this.copying.isAwaited;
+    const restored = membership.restored?.names.at(-1);
     const missing = new Map(doubts.missing.map(({ id, dataId }) => [id + dataId, { id, dataId }]));
     return {
       status: isSettled ? "settled" : isDone || "cause" in serving ? "recovering" : "unconfirmed",
       cause: !isDone && "cause" in serving ? serving.cause : null,
       ranges: copies.size,
       waitingFor: isSettled || waitingFor.length > 0 ? waitingFor : membership.peers,
+      ...(restored === undefined ? {} : { restored }),
       ...(neverComplete.length === 0 ? {} : { neverComplete }),
       ...(doubts.areOpen
         ? { doubtful: doubts.startsIn(ring), missing: [...missing.values()] }
