@@ -91,10 +91,7 @@ const MET = {
   restored_after_a_wipe: ["backup-unnoticed in quorum-reads"],
   removal_lost_with_a_restore: ["backup-unnoticed in one-owner-list"],
   forgotten_removal_makes_a_stop_safe: ["removed-unaware in honest-health"],
-  reaping_known_to_a_stranger: [
-    "reaping-forgotten in deleted-stays-deleted",
-    "reaping-forgotten in blind-deletes",
-  ],
+  reaping_known_to_a_stranger: ["reaping-forgotten in deleted-stays-deleted"],
   readmitted_unheard_and_not_asked: ["reaping-forgotten in exact-siblings"],
   delete_left_unreplaced: ["left-unreplaced in blind-deletes"],
   move_known_to_one_lost_disk: ["owners-forgotten in honest-absence"],

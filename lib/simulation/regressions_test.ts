@@ -147,6 +147,7 @@ const MENDED = {
   lost_write_on_an_outdated_backup: "an outdated backup with a lost write makes no doubt due",
   joined_beside_outdated_disks: "a node that was filled from outdated disks may set its own aside",
   tombstone_replaced_after_a_removal: "a replaced tombstone does not keep a removed disk missing",
+  empty_outdated_backup: "an outdated backup without records answers no read before it is refilled",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */

@@ -21,6 +21,7 @@ import type { MembershipState } from "../membership/membership_state.ts";
 import type { NodeContext } from "../node_context.ts";
 import type { Event } from "../types/events.ts";
 import type { MemberStatus, NodeId } from "../types/ids.ts";
+import type { Life } from "../types/life.ts";
 import type { BootAnswer } from "./boot_checks.ts";
 import type { TrustEvent } from "./trust.ts";
 
@@ -42,7 +43,7 @@ export class DiskAge {
 
   constructor(
     private readonly node: NodeContext,
-    private readonly driver: { on(event: TrustEvent): void },
+    private readonly driver: { on(event: TrustEvent): void; judge(remembered: Life): void },
   ) {}
 
   /** Whether a member of that era shows that the disk has lost one. */
@@ -140,6 +141,8 @@ export class DiskAge {
       this.inquiry = null;
       this.driver.on({ kind: "cleared", isEmpty: !hasRecords });
       registry.learn(isRefuted ? { ...view.state(), era: 0 } : view.state());
+      // Until its peers answer again, an empty backup would pass for a disk that nobody has objected to.
+      for (const { remembered } of answers.values()) if (remembered) this.driver.judge(remembered);
       return;
     }
     const refillable = isRefillable(self, this.inquiry);

@@ -193,7 +193,7 @@ export class RecoveryDriver {
     }
   }
 
-  /** Gossip has brought what a peer remembers of this node. */
+  /** Gossip or an inquiry has brought what a peer remembers of this node. */
   judge(remembered: Life): void {
     this.assess(remembered);
     this.goOn();
