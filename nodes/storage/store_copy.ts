@@ -82,6 +82,18 @@ async function copyStopped(path: string, copy: string): Promise<void> {
   }
 }
 
+/** Whether the path is of a SQLite file. A pipe is not read. */
+export async function isDatabase(path: string): Promise<boolean> {
+  try {
+    if (!(await Deno.stat(path)).isFile) return false;
+    using file = await Deno.open(path);
+    await requireDatabase(path, file);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 async function requireDatabase(path: string, file: Deno.FsFile): Promise<void> {
   const { isDirectory, size } = await file.stat();
   if (isDirectory) throw noStore(path, "it is a directory. Name the file, such as node.sqlite3");

@@ -7,7 +7,7 @@ import type { KeyVersions } from "../../../nodes/backup/messages.ts";
 import { lostRecordWarnings } from "../../../nodes/host/fitness.ts";
 import { readMemory, readOrigin } from "../../../nodes/process/disk_memory.ts";
 import { exists } from "../../../nodes/storage/disk/kv_file.ts";
-import { openCopy } from "../../../nodes/storage/store_copy.ts";
+import { isDatabase, openCopy } from "../../../nodes/storage/store_copy.ts";
 import { type RecordStore, StorageError } from "../../../nodes/storage/storage.ts";
 import { type ExportFlags, writeExport } from "./export.ts";
 import { type Gaps, type Head, headAt, SETTINGS } from "./file_format.ts";
@@ -17,7 +17,7 @@ import { PARTIAL_ADVICE } from "./ring_reader.ts";
 const PAGE_RECORDS = 2_000;
 
 export async function exportStore(path: string, flags: ExportFlags): Promise<number> {
-  await refuseOwnFile(path, flags.out);
+  await refuseStore(flags.out);
   const directory = await makeTemporary(Deno.makeTempDir)
     .catch(failing(`cannot make a directory for a copy of ${path} (see TMPDIR)`, "failed"));
   using _copy = temporary(directory);
@@ -31,12 +31,11 @@ export async function exportStore(path: string, flags: ExportFlags): Promise<num
   }
 }
 
-async function refuseOwnFile(path: string, out: string): Promise<void> {
-  const [source, target] = await Promise.all(
-    [path, out].map((each) => Deno.realPath(each).catch(() => each)),
-  );
-  if (target !== source && target !== `${source}-wal`) return;
-  throw new ClusterError("refused", `--out would replace the store ${path}: name another file`);
+/** A store cannot be kept under a second name, as its log would stay behind. */
+async function refuseStore(out: string): Promise<void> {
+  const store = (await Deno.realPath(out).catch(() => out)).replace(/-wal$/, "");
+  if (!await isDatabase(store)) return;
+  throw new ClusterError("refused", `--out would replace the store ${store}: name another file`);
 }
 
 async function exportRecords(

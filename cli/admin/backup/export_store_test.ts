@@ -202,7 +202,8 @@ Deno.test("export --store: an earlier export is kept, unless this store has move
     ok(await keeps("b", true), "a store that may be damaged");
     await Deno.writeTextFile(path("out"), (await read()).replace(/"source":\{.*?\},/, ""));
     ok(await keeps("b"), "an export of a cluster, or by an earlier release");
-    await Deno.writeTextFile(path("out"), "SQLite format 3");
+    await rejects(exportStore(path("a"), { out: path("b") }), /would replace the store/);
+    await Deno.writeTextFile(path("out"), "packed");
     ok(await keeps("b"), "a file that is no export");
     const store = await openStorage({ location: path("b") });
     await store.store({ key: "key-0", siblings: [], isLost: true }, positionOf("key-0"));
