@@ -100,10 +100,17 @@ Deno.test("snapshots: one empty or removed disk is made up for, and two raise a 
     site.startWith(name, ["n1"], 0);
     site.startWith("night", ["n2", "n3", "n4"]);
     site.assertRestored();
+    for (const id of ["n1", "n2"]) site.swap(id);
+    site.startWith(name, ["n1", "n2"]);
+    match(
+      site.findings[0].next,
+      /^If you have the earlier disk/,
+      "a later loss is an ordinary one",
+    );
     site.putBack(["n1", "n2"]);
     site.startWith(name, ["n1", "n2"], 0);
     site.startWith("night", ["n3", "n4"]);
-    match(site.findings[0].next, /was missing at the restore night is outdated/);
+    match(site.findings[0].next, /Start no node on a snapshot that the restore lacked/);
     deepEqual(site.findings.map(({ code, nodes }) => [code, nodes]), [["ranges-in-doubt", [
       "n1",
       "n2",

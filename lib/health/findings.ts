@@ -217,7 +217,7 @@ function awaitedBy(id: NodeId, { view }: Situation): string {
     ? ""
     : `. ${predicated(misfits, "has")} the name, but cannot be called, or the disks are from ` +
       "before and after another restore";
-  return `${who} come with --restored ${restoring}${why}`;
+  return `${who} come ${why ? "for the restore" : "with --restored"} ${restoring}${why}`;
 }
 
 function silence(nodes: readonly NodeId[], { view, asker }: Situation): (string | false)[] {

@@ -22,7 +22,7 @@ export interface MemberReport {
     readonly ranges?: number | undefined;
     readonly waitingFor?: readonly NodeId[] | undefined;
     readonly cause?: string | null | undefined;
-    readonly restored?: string | undefined;
+    readonly lacksSnapshots?: boolean | undefined;
     readonly restoring?: string | undefined;
     readonly neverComplete?: readonly Position[] | undefined;
     readonly doubtful?: readonly Position[] | undefined;

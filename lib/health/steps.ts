@@ -94,6 +94,10 @@ function unlessAwaited(step: Step): Step {
 const RESTORE_AGAIN = "If you have just restored all nodes from snapshots, stop them, put the " +
   "snapshots back, and start each with --restored and a new name. That gives up the writes since.\n";
 
+function lacksSnapshots({ view }: Situation): boolean {
+  return [...view.members.values()].some((report) => report?.recovery.lacksSnapshots);
+}
+
 /** Disks may be missing because a restore lacked its flag, or some of its volumes. */
 function unlessRestored(step: Step): Step {
   return (nodes, it) => {
@@ -102,12 +106,7 @@ function unlessRestored(step: Step): Step {
       ...missing.filter(({ id, dataId }) => members.get(id)?.dataId === dataId).map(({ id }) => id),
       ...it.warnings(["outdated-store"]).map(([id]) => id),
     ]);
-    const [name] = [...members.values()].flatMap((report) => report?.recovery.restored ?? []);
-    const late =
-      `A snapshot that was missing at the restore ${name} is outdated, so start no node ` +
-      "on it. Merge it as a missing disk, also if its node has set it aside.\n";
-    const isLikely = older.size > 1 || name !== undefined;
-    return (isLikely ? RESTORE_AGAIN : "") + (name === undefined ? "" : late) + step(nodes, it);
+    return (older.size > 1 || lacksSnapshots(it) ? RESTORE_AGAIN : "") + step(nodes, it);
   };
 }
 
@@ -148,14 +147,17 @@ const bringDisksBack: Step = onceAllAreIn((_, it) => {
   if (copying.length > 0 || it.view.ranges.some(({ primaries }) => isThin(primaries, it))) {
     return "Wait until the copying has ended, and run status again.";
   }
-  const awaited = awaitedIn(it);
+  const isLate = lacksSnapshots(it);
+  const awaited = isLate ? [] : awaitedIn(it);
   const merging = `${storeExport("disk.jsonl")} (FILE is the store in it) and ${
     it.admin("import --in disk.jsonl")
   }`;
   const outdated = [...new Set(it.warnings(["outdated-store"]).map(([id]) => id))];
   const rest = sentences(
+    isLate && "Start no node on a snapshot that the restore lacked. If one has set it aside as " +
+        `outdated${it.paths(outdated, "outdated-store")}, merge that file.`,
     // It is older than the disk that a doubt waits for. Only for a lost range is it better than nothing.
-    outdated.length > 0 &&
+    outdated.length > 0 && !isLate &&
       `An outdated file is no such disk: ${
         it.losses.lost.starts.length === 0
           ? "leave it out"

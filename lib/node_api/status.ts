@@ -36,7 +36,6 @@ const recovery = z.object(
       "The name given to `--restored`, while it waits for those nodes to come with it",
     )
       .exactOptional(),
-    restored: text("The name of the cluster's last restore").exactOptional(),
     neverComplete: z.array(position)
       .describe("The starts of its ranges that this disk has never had whole").exactOptional(),
     doubtful: z.array(position).describe(
@@ -45,6 +44,7 @@ const recovery = z.object(
     missing: z.array(z.object({ id: nodeId, dataId: text() }))
       .describe("The missing disks of those ranges: the node, and its data directory")
       .exactOptional(),
+    lacksSnapshots: flag("Some of them were missing at the last restore already").exactOptional(),
   } satisfies FieldsOf<RecoveryState>,
 ).describe("Whether the node's answers count for reads, and the peers that it waits for");
 

@@ -148,6 +148,8 @@ const MENDED = {
   joined_beside_outdated_disks: "a node that was filled from outdated disks may set its own aside",
   tombstone_replaced_after_a_removal: "a replaced tombstone does not keep a removed disk missing",
   empty_outdated_backup: "an outdated backup without records answers no read before it is refilled",
+  crash_within_a_restore:
+    "a node that crashes after taking a restore's era still compares its snapshot",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */

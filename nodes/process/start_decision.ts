@@ -58,8 +58,9 @@ export interface NodeSetup {
 type StartDecision = NodeSetup | (Wait & { readonly kind: "wait" | "refuse" });
 
 const NOTHING_RESTORED =
-  "--restored is given, but the store is empty, and no peer has a cluster. " +
-  "Put the snapshots where --kv points, or leave the flag out to found a new cluster";
+  "--restored is given, but the store is empty, and no known peer has a cluster. " +
+  `Put the snapshot where --kv points. If only this node's is gone, give ${JOIN_FLAGS}. To found ` +
+  "a new cluster, leave the flag out";
 
 export function decideStart(facts: StartFacts): StartDecision {
   try {

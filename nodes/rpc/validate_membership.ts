@@ -31,7 +31,9 @@ export const WRONG_W = "w must be a whole number from 0";
 export function validateMembership(given: unknown): Invalid {
   if (!isObject(given)) return "a membership must be an object";
   const { members, tokens, registers, era, restored } = given;
-  if (restored !== undefined && !isRestored(restored)) return "restored must have an era and names";
+  if (restored !== undefined && !isRestored(restored)) {
+    return "restored must have an era, names and absent disks";
+  }
   if (era !== undefined && !isCount(era)) return "a membership's era must be a whole number from 0";
   return validateItems("members", members, MEMBERS_LIMIT, isMemberEntry) ??
     validateItems("tokens", tokens, PLACES_LIMIT, isTokenEntry) ??
@@ -39,8 +41,10 @@ export function validateMembership(given: unknown): Invalid {
 }
 
 function isRestored(given: unknown): boolean {
-  return isObject(given) && isCount(given["era"]) && Array.isArray(given["names"]) &&
-    given["names"].every(isVersionName);
+  return isObject(given) && isCount(given["era"]) &&
+    [given["names"], given["absent"]].every((list) =>
+      Array.isArray(list) && list.every((each) => typeof each === "string")
+    );
 }
 
 /** The document that a node stores on its own disk. */

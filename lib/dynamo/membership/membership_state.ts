@@ -49,6 +49,8 @@ export interface Restored {
   /** The era with which the last one began. */
   readonly era: number;
   readonly names: readonly string[];
+  /** The disks in whose places the last one had empty ones, as `node/dataId`. */
+  readonly absent: readonly string[];
 }
 
 /** What a node keeps on its disk. */

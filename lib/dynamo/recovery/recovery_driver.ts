@@ -84,14 +84,15 @@ export class RecoveryDriver {
       ring.steps.length === 0;
     const isSettled = isDone && !awaitsEpochs && !holdings.hasCopyFor("new-owner") &&
       !this.copying.isAwaited;
-    const restored = membership.restored?.names.at(-1);
+    const lacksSnapshots = doubts.missing
+      .some(({ id, dataId }) => membership.restored?.absent.includes(`${id}/${dataId}`));
     const missing = new Map(doubts.missing.map(({ id, dataId }) => [id + dataId, { id, dataId }]));
     return {
       status: isSettled ? "settled" : isDone || "cause" in serving ? "recovering" : "unconfirmed",
       cause: !isDone && "cause" in serving ? serving.cause : null,
       ranges: copies.size,
       waitingFor: isSettled || waitingFor.length > 0 ? waitingFor : membership.peers,
-      ...(restored === undefined ? {} : { restored }),
+      ...(lacksSnapshots ? { lacksSnapshots } : {}),
       ...(neverComplete.length === 0 ? {} : { neverComplete }),
       ...(doubts.areOpen
         ? { doubtful: doubts.startsIn(ring), missing: [...missing.values()] }

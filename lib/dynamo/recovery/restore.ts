@@ -125,11 +125,12 @@ export class Restore {
   }
 
   private goOn(name: string): void {
-    const { hasEmptyDisk, isMember, membership, peers, registry } = this.node;
+    const { boot: { dataId }, hasEmptyDisk, isMember, membership, peers, registry } = this.node;
     const { disk } = this.driver;
-    // A crash must not let the disk count for reads before it has been compared with the others.
-    if (hasName(membership, name) && disk.saved.condition !== "recovering") {
-      return disk.save({ condition: "recovering" });
+    // The disk counts for no read until it has been compared with the others, also after a crash.
+    if (hasName(membership, name)) {
+      this.driver.on({ kind: "restored", dataId });
+      if (disk.saved.condition !== "recovering") return disk.save({ condition: "recovering" });
     }
     const answers = peers.flatMap((peer) => this.answers.get(peer) ?? []);
     const serving = answers.find(({ stage }) => stage === "serves");
@@ -146,12 +147,17 @@ export class Restore {
   }
 
   private eraFor(name: string, states: readonly MembershipState[]): Restored {
-    const { membership, out } = this.node;
+    const { membership, out, peers } = this.node;
     const [taken] = states.filter((state) => hasName(state, name))
       .flatMap(({ restored }) => restored ?? []).toSorted((a, b) => b.era - a.era);
     const least = Math.max(...states.map(({ era = 0 }) => era)) + ERAS_SKIPPED_MIN;
     const names = [...membership.restored?.names ?? [], name];
-    return taken ?? { era: Math.max(Math.floor(out.now), least), names };
+    const absent = peers.flatMap((id) => {
+      const dataId = membership.entry(id)?.member.dataId;
+      const answer = this.answers.get(id);
+      return answer?.stage === "empty" && answer.dataId !== dataId ? `${id}/${dataId}` : [];
+    });
+    return taken ?? { era: Math.max(Math.floor(out.now), least), names, absent };
   }
 
   /** What is remembered of later states of these disks would make them look like missing ones. */
@@ -163,7 +169,6 @@ export class Restore {
     recovery.doubts.onBack(({ id, dataId }) =>
       dataId === (id === boot.self ? boot : this.answers.get(id))?.dataId
     );
-    this.driver.on({ kind: "restored", dataId: boot.dataId });
     registry.save();
   }
 

@@ -70,12 +70,12 @@ export interface RecoveryState {
   readonly waitingFor: readonly NodeId[];
   /** The name of the restore for which it waits for those nodes; absent if there is none. */
   readonly restoring?: string;
-  /** The name of the cluster's last restore, if there was one and the node waits for none. */
-  readonly restored?: string;
   /** The starts of this node's ranges that were never complete on its disk; absent if there is none. */
   readonly neverComplete?: readonly Position[];
   /** The starts of the cluster's ranges that are in doubt or lost with W disks; absent if there is none. */
   readonly doubtful?: readonly Position[];
   /** The disks that those wait for. */
   readonly missing?: readonly DiskName[];
+  /** Some of them were missing at the last restore already, which has made them outdated. */
+  readonly lacksSnapshots?: boolean;
 }

@@ -1,7 +1,7 @@
 /**
  * Checker: what a restore of all nodes promises (docs/guarantees.md). Nobody serves until all have come.
- * Then the writes and deletes from before the first snapshot hold, and nothing of the abandoned run is
- * left. No snapshot is set aside, or taken for a missing disk.
+ * Then the writes and deletes from before the first snapshot hold, as does what any owner's snapshot has, and
+ * nothing of the abandoned run is left. No snapshot is set aside, or taken for a missing disk.
  */
 import { W_MIN } from "../../dynamo/recovery/doubts.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
@@ -117,12 +117,15 @@ function wrongValues(
   const { causality, history, record, writes } = evidence;
   const { puts = [], deletes = [] } = writes.get(key) ?? {};
   const keepers = steadyOwners(key, first, last, evidence).filter((id) => sound.includes(id));
-  const promised = [...puts, ...deletes].filter(({ outcome, startedAt, endedAt, acks }) =>
+  const writesOf = ({ fault: { node }, disk }: Snapshot): number[] =>
+    writesIn({ node, siblings: disk.peek(key)?.siblings }, history);
+  const saved = snapshots.flatMap(writesOf);
+  const kept = snapshots.filter(({ fault }) => keepers.includes(fault.node)).flatMap(writesOf);
+  const isEarlier = ({ outcome, startedAt, endedAt, acks }: Operation): boolean =>
     outcome === "ok" && startedAt >= since && endedAt < first &&
-    acks.some((id) => keepers.includes(id))
-  );
-  const saved = snapshots.flatMap(({ fault: { node }, disk }) =>
-    writesIn({ node, siblings: disk.peek(key)?.siblings }, history)
+    acks.some((id) => keepers.includes(id));
+  const promised = [...puts, ...deletes].filter((each) =>
+    isEarlier(each) || kept.includes(each.id)
   );
   // A context from the abandoned run also covers what that run had deleted.
   const hasOldContext = [...puts, ...deletes].some((each) =>
@@ -142,10 +145,10 @@ function wrongValues(
   return [
     ...promised.filter(({ kind, id }) => kind === "put" && !seen.includes(id) && !replaced.has(id))
       .filter((put) => !deleted.has(put))
-      .map((put) => finding(put, "came before the snapshots, and is missing")),
+      .map((put) => finding(put, "came before an owner's snapshot, and is missing")),
     ...seen.map((id) => history.get(id)).flatMap((put) =>
       ended.has(put.id)
-        ? finding(put, "was deleted or replaced before the snapshots, and is back")
+        ? finding(put, "was deleted or replaced before an owner's snapshot, and is back")
         : endOfEffects(put) < at && !saved.includes(put.id)
         ? finding(put, "is in no snapshot, and still is")
         : []

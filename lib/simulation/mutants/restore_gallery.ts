@@ -1,4 +1,5 @@
 /** Mutants that spoil a restore of all nodes from snapshots. */
+import { Recovery } from "../../dynamo/recovery/recovery.ts";
 import { Restore } from "../../dynamo/recovery/restore.ts";
 import type { Mutant } from "./mutant.ts";
 import { alterReplica, whileReplaced } from "./patches.ts";
@@ -32,6 +33,19 @@ export const RESTORE_MUTANTS: readonly Mutant[] = [
       alterReplica(({ parts: { recoveryDriver: { restore } } }) => {
         restore["eraFor"] = function (this: Restore, name, states) {
           return { ...Restore.prototype["eraFor"].call(this, name, states), era: 1_000_000 };
+        };
+      }),
+  },
+  {
+    ...FOUND,
+    name: "snapshots-uncompared",
+    about: "a snapshot counts for reads before it was compared with the others",
+    story: "The earliest snapshot lacks what the later ones have. Reads return a value, and then " +
+      "the one that it had replaced, while the cluster calls itself healthy.",
+    createHook: () =>
+      alterReplica(({ node: { recovery } }) => {
+        recovery.apply = function (this: Recovery, event) {
+          return event.kind === "restored" ? [] : Recovery.prototype.apply.call(this, event);
         };
       }),
   },

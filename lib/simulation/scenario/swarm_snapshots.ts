@@ -47,7 +47,7 @@ export function drawSnapshots(
       keys: pick(random, [12, 48]),
       think: `exp(${(OPERATIONS / durationMs).toPrecision(4)})`,
       acts: { get: 6, put: 1, update: 3, delete: 3, "delete-blind": pick(random, [0, 2]) },
-      options: [{}, { sloppy: false }],
+      options: [{}, { sloppy: false }, { sloppy: false, r: 1 }],
     },
     durationMs,
     convergeWithinMs: 150_000,

@@ -70,7 +70,10 @@ export class MembershipOrders {
     }
     const target = act.kind === "join" ? act.member.id : act.node;
     const members = world.machines.filter(({ id, replica }) =>
-      id !== target && replica?.membership.isActive(id) === true && !isFormerMember(world, id)
+      id !== target && replica?.membership.isActive(id) === true && !isFormerMember(world, id) &&
+      // A snapshot may be of a node that has left since. It knows once all that can come have come.
+      (replica.restoring === null ||
+        replica.recovery.waitingFor.every((peer) => world.machine(world.indexOf(peer)).isGone))
     );
     const attempt = ++this.attempts;
     const asked = members.length === 0 ? null : pick(this.random, members);
