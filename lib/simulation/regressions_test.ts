@@ -150,6 +150,8 @@ const MENDED = {
   empty_outdated_backup: "an outdated backup without records answers no read before it is refilled",
   crash_within_a_restore:
     "a node that crashes after taking a restore's era still compares its snapshot",
+  removed_after_a_new_disk:
+    "a node that is removed with a new disk is not taken for removed with its first one",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */

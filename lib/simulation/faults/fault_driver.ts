@@ -340,6 +340,9 @@ export class FaultDriver {
     for (const [act, fault] of this.faults) {
       if (fault.kind === "leave" && fault.node === machine.id) this.faults.delete(act);
     }
+    if (machine.isGone && !isKnownAsRemoved(world, machine.id)) {
+      world.orders.onRebuilt(world, machine.id);
+    }
     machine.isGone = false;
     if (!machine.isUp && !this.isDown(machine)) world.processes.start(machine);
     return { member: world.memberOf(machine.id), ...machine.disk.directory };

@@ -4,7 +4,7 @@ import { Restore } from "../../dynamo/recovery/restore.ts";
 import type { Mutant } from "./mutant.ts";
 import { alterReplica, whileReplaced } from "./patches.ts";
 
-const FOUND = { caughtBy: "snapshots-hold", seeds: 40, limits: { style: "snapshots" } } as const;
+const FOUND = { caughtBy: "snapshots-hold", seeds: 150, limits: { style: "snapshots" } } as const;
 
 export const RESTORE_MUTANTS: readonly Mutant[] = [
   {

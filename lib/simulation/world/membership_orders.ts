@@ -128,6 +128,17 @@ export class MembershipOrders {
     );
   }
 
+  /** A destroyed machine runs again before its node is removed, so the removal may name its new disk. */
+  onRebuilt(world: World, node: NodeId): void {
+    for (const [id, { removedDataId, ...order }] of this.open) {
+      if (removedDataId === undefined || !("node" in order.act) || order.act.node !== node) {
+        continue;
+      }
+      world.driver.witness?.removalFailed?.(node, removedDataId);
+      this.open.set(id, order);
+    }
+  }
+
   /** Whether an open change lets this node join. */
   isJoining(node: NodeId): boolean {
     return [...this.open.values()].some(({ act }) =>

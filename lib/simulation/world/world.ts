@@ -206,6 +206,7 @@ interface MembershipOrdering {
   readonly isIdle: boolean;
   request(world: World, order: Requested): void;
   isBeingRemoved(node: string): boolean;
+  onRebuilt(world: World, node: NodeId): void;
   isJoining(node: string): boolean;
   onSwitchedOff(node: NodeId, fault: number): void;
   repeatLost(world: World): void;
