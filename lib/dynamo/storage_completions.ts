@@ -124,7 +124,7 @@ export class StorageCompletions {
         break;
       case "let-go":
         this.parts.orphanedReplicas.onLetGo(key);
-        if (siblings.length > 0) this.noteLeftBehind(key);
+        if (siblings.length > 0 || completion.isLost) this.noteLeftBehind(key);
         break;
       case "hint-done":
         this.parts.orphanedReplicas.onHintDone(key, siblings);
@@ -172,6 +172,8 @@ export class StorageCompletions {
         this.noteLeftBehind(key);
         break;
       case "rewrite":
+        // The tree has left the record out. Reading its leaf again leads to another try.
+        this.node.tombstones.onDoubt(key);
         break;
       case "recover":
         this.parts.damagedRecords.onNotRecovered(key);

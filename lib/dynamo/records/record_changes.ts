@@ -99,6 +99,8 @@ export type StorageCompletion =
   | { readonly kind: "storing"; readonly conversation: number; readonly siblings: Siblings }
   | {
     readonly kind: "changed";
+    /** The disk has the mark of a lost record. */
+    readonly isLost?: true | undefined;
     readonly change: Change;
     readonly key: string;
     /** The siblings as they are stored now. */

@@ -77,7 +77,7 @@ export function settle(work: Work): StorageCompletion[] {
   const { key, record, applied } = work;
   return applied.map(({ change, context, refusal }): StorageCompletion =>
     refusal === null
-      ? { kind: "changed", change, key, siblings: record.siblings, context }
+      ? { kind: "changed", change, key, siblings: record.siblings, context, isLost: record.isLost }
       : { kind: "change-failed", change, key, error: refusal }
   );
 }

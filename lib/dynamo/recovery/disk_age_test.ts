@@ -75,7 +75,10 @@ Deno.test("a disk that is two eras behind is reported once, keeps its era and se
   assert.deepEqual(node.verdicts(), [true]);
   assert.equal(node.refusalOf("n2", PULL), "recovering");
   node.refusalOf("n2", { method: "membership", state: ofEra(6) });
-  assert.deepEqual([node.take("save"), node.replica.membership.era], [[], OWN_ERA]);
+  const { id, document } = node.one("save");
+  assert.deepEqual([document.state.era, node.replica.membership.era], [OWN_ERA, OWN_ERA]);
+  node.step({ kind: "stored", id });
+  assert.equal(node.one("save-disk-state").state.condition, "recovering", "a restart must know");
   node.step({ kind: "client", id: 1, request: { method: "get", key: KEY, r: 1 } });
   assert.match(JSON.stringify(node.one("respond")), /older than the last reaping/);
 });

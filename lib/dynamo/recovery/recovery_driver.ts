@@ -131,6 +131,8 @@ export class RecoveryDriver {
       case "report":
         return out.emit({ type: "caught-up" });
       case "inquire":
+        // After a restart out of its peers' reach, the disk must not answer reads alone.
+        if (node.isMember) this.disk.save({ condition: "recovering" });
         this.age.inquire();
         this.checks.ask(node.peers);
         return this.goOn();

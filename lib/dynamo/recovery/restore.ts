@@ -111,7 +111,9 @@ export class Restore {
     if (!this.fits(answer, restoring)) return;
     this.answers.set(peer, answer);
     const { members, tokens, registers } = answer.state;
-    if (answer.stage !== "serves") registry.learn({ members, tokens, registers });
+    if (answer.stage !== "serves" || this.node.hasEmptyDisk) {
+      registry.learn({ members, tokens, registers });
+    }
     this.goOn(restoring);
   }
 
