@@ -152,10 +152,18 @@ const MENDED = {
     "a node that crashes after taking a restore's era still compares its snapshot",
   removed_after_a_new_disk:
     "a node that is removed with a new disk is not taken for removed with its first one",
+  successor_damaged: "no doubt is due for a disk whose successor had the write",
+  rewrite_fails: "a tree gets a cached record back although its first rewrite has failed",
+  mark_left_behind: "a former owner drops the mark of a lost record after a slow read",
+  full_sole_survivor: "a full node whose peers were all removed may call a key absent",
+  leave_between_snapshots: "a node that left between the snapshots may count as a missing disk",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */
 const UNPROVEN = [
+  "mark_left_behind",
+  "full_sole_survivor",
+  "leave_between_snapshots",
   "leave_heard_late_beside_a_refill",
   "get_begins_at_a_sweep",
   "killed_in_the_last_microsecond",

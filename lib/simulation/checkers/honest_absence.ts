@@ -105,7 +105,10 @@ function wasRefusing(node: string, read: Operation, evidence: Evidence): boolean
   const hasStored = ({ id }: Operation): boolean =>
     (record.committedAt(id, nodes.indexOf(node)) ?? Infinity) <= endedAt;
   // A sole owner may be the only member, and then there are no replicas to refuse.
-  return owners.length > 1 && owners.includes(node) && !writes.get(key)?.puts.some(hasStored);
+  const isSole = owners.every((id) =>
+    id === node || evidence.news.next("removal", id, 0) < endedAt
+  );
+  return !isSole && owners.includes(node) && !writes.get(key)?.puts.some(hasStored);
 }
 
 /** Whether a value that nobody has deleted was damaged on the disk that this owner still has. */

@@ -23,6 +23,13 @@ export function dueDoubts(evidence: Evidence): Shortage[] {
     if (nodes.length < w || (isLast && (mayBeDeleted(put, from, evidence) || !wasOnOwners))) {
       return [];
     }
+    // A disk was made up for once its successor had the write, also if that record was damaged later.
+    const succeeded = registers.changesAfter(positionOf(key), put.startedAt)
+      .filter(({ at, receiver }) =>
+        at < from && receiver !== undefined && !nodes.includes(receiver) &&
+        copies.woundsOf(put).some(({ node, how }) => node === receiver && how === "damaged")
+      ).flatMap(({ senders }) => senders);
+    if (isLast && nodes.filter((id) => !succeeded.includes(id)).length < w) return [];
     // A write that was lost without a doubt may be back only on a disk that is outdated by then.
     const first = copies.shortages.find((each) => each.write === write && each.isLast);
     if (isLast && first !== undefined && first.nodes.length < w) return [];

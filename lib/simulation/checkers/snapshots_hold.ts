@@ -161,6 +161,9 @@ function wrongCourse(rollback: Rollback, harmed: Set<NodeId>, evidence: Evidence
   const isAfter = ({ at }: { at: number }): boolean => at > rollback.at && at < rollback.until;
   const staying = nodes.map(({ id }) => id)
     .filter((id) => !harmed.has(id) && !news.absences.some(({ node }) => node === id));
+  // A node that has left between the snapshots has taken its copies with it.
+  const left = news.absences.filter(({ from }) => from < rollback.last).map(({ node }) => node);
+  const missing = new Set([...harmed, ...left]);
   const allCameAt = Math.max(...staying.map((id) => news.next("start", id, rollback.at)));
   return [
     ...operationsAfter(rollback, evidence)
@@ -168,7 +171,7 @@ function wrongCourse(rollback: Rollback, harmed: Set<NodeId>, evidence: Evidence
       .map((each) => `${labelOf(each)} succeeded before every member had come`),
     ...swaps.filter((each) => isAfter(each) && staying.includes(each.node))
       .map(({ node }) => `${node} has set its snapshot aside`),
-    ...[...doubts.values()].filter((each) => isAfter(each) && harmed.size < W_MIN)
-      .map(({ missing }) => `a range was in doubt for the snapshots of ${missing.join(", ")}`),
+    ...[...doubts.values()].filter((each) => isAfter(each) && missing.size < W_MIN)
+      .map((doubt) => `a range was in doubt for the snapshots of ${doubt.missing.join(", ")}`),
   ].map((message) => ({ message }));
 }
