@@ -157,6 +157,8 @@ const MENDED = {
   mark_left_behind: "a former owner drops the mark of a lost record after a slow read",
   full_sole_survivor: "a full node whose peers were all removed may call a key absent",
   leave_between_snapshots: "a node that left between the snapshots may count as a missing disk",
+  restore_told_by_former_member:
+    "an empty disk ends its wait for a restore when a former member says that it is over",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */
