@@ -171,7 +171,8 @@ Deno.test("lost ranges: three of five nodes lose their disks", (t) =>
         deepEqual((await read())["range-lost"], lostKeys);
         equal((await json(0, "accept-loss", "--yes")).committed, true);
         equal((await json(0, "status")).lostRanges, 0);
-        await untilLogged("an operator has accepted the loss");
+        // An owner may hear of it from a peer before the operator's own request arrives.
+        await until("a member logs it", () => log.includes("an operator has accepted the loss"));
         await restartVictims(() => Promise.resolve());
         deepEqual({ ...await read() }, { "200": others(lostKeys), "absent": lostKeys });
       });

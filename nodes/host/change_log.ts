@@ -25,7 +25,8 @@ const LOSSES = [{
   condition: "loss",
   code: "ranges-lost",
   over: "no range of the node is lost",
-  why: "it has copied them from a complete disk, or has handed them over",
+  why: "it has copied them from a complete disk, or has handed them over, or the loss was " +
+    "accepted at another member",
 }, {
   condition: "doubt",
   code: "ranges-in-doubt",
