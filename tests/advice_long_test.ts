@@ -423,7 +423,7 @@ stories(
     await it.untilStatus("the copying ends", ([{ next }]) => /accept-loss/.test(next));
   }, [
     "ranges-lost n2,n3",
-    /^Merge each missing disk.* bring back keys that were deleted/s,
+    /--restored.*\nMerge each missing disk.* bring back keys that were deleted/s,
     async (it, next) => {
       doesNotMatch(next, /earlier disk/);
       const absent = [];

@@ -27,7 +27,7 @@ function restarted(dataId = "d1") {
 }
 
 const get: ClientRequest = { method: "get", key: KEY };
-const idOf = (effects: readonly Effect[], kind: "load" | "remove") =>
+const idOf = (effects: readonly Effect[], kind: "load" | "store") =>
   effects.flatMap((effect) => effect.kind === kind ? [effect.id] : [])[0] ?? -1;
 
 Deno.test("a node alone: it serves at once after a restart", () => {

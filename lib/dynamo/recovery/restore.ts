@@ -134,7 +134,7 @@ export class Restore {
       this.driver.on({ kind: "restored", dataId });
       if (disk.saved.condition !== "recovering") return disk.save({ condition: "recovering" });
     }
-    const serving = this.answers.values().find(({ stage }) => stage === "serves");
+    const serving = [...this.answers.values()].find(({ stage }) => stage === "serves");
     if (serving !== undefined) return this.end(timelineOf(serving.state));
     const answers = peers.flatMap((peer) => this.answers.get(peer) ?? []);
     // With equal views, all wait for the same members, and none still listens to a removed one.

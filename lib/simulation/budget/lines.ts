@@ -68,7 +68,7 @@ function rolledBack(_: Point, evidence: Evidence): Overrun[] {
     // A context from the abandoned run need not cover the restored values that its client had replaced.
     const only = ({ id, startedAt }: Operation): boolean =>
       startedAt <= from ||
-      causality.pastOf([id]).values().some((each) => isUnsure(history.get(each)));
+      [...causality.pastOf([id])].some((each) => isUnsure(history.get(each)));
     return [
       { from, only, suspends: [...COUNTED, ...KEPT, "reaped"] },
       // These rest on the logs of copies and registers, which also have those of the abandoned run.
