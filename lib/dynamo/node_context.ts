@@ -110,7 +110,8 @@ export class NodeContext {
   get hasEmptyDisk(): boolean {
     const { boot, lives, membership, peers, recovery: { trust: { age } } } = this;
     const isUnused = age === "blank" || (age === "first" && this.writes === boot.writes);
-    // A node that waits to be admitted stores no key, but gossips with the members' disks.
+    // A node that waits to be admitted stores no key, but remembers the members' lives from gossip.
+    // After a restore, those lives would make the snapshots look like older copies.
     const hasMet = (id: NodeId, life = lives.of(id)): boolean =>
       life !== null && life.dataId === membership.entry(id)?.member.dataId;
     return isUnused && membership.era === 0 && !peers.some((id) => hasMet(id));

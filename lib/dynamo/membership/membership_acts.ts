@@ -180,7 +180,7 @@ export class MembershipActs {
     const { membership, recovery, registry, ring, self, boot, peers } = this.node;
     const earlier = this.ownEntry;
     const entry = this.ownEntry = membership.entry(self);
-    // A restore does not wait for a node that has left, so it would not hear of the change.
+    // During a restore, members ask no node that has left. They would not hear that it is leaving again.
     if (entry?.memberStatus !== "left" || recovery.restoring !== null) return;
     const wasOwn = earlier?.memberStatus !== "left" && earlier?.member.dataId === boot.dataId;
     const hasServed = (earlier?.memberStatus === "member" || earlier?.memberStatus === "leaving") &&

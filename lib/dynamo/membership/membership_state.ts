@@ -49,7 +49,7 @@ export interface Restored {
   /** The era with which the last one began. */
   readonly era: number;
   readonly names: readonly string[];
-  /** The disks in whose places the last one had empty ones, as `node/dataId`. */
+  /** The snapshots that the last restore lacked, as their nodes came empty. Each is `node/dataId`. */
   readonly absent: readonly string[];
 }
 
