@@ -12,11 +12,14 @@ import type { LookupFunction, Socket } from "node:net";
 import { Readable } from "node:stream";
 import type { TLSSocket } from "node:tls";
 import { type Fetch, NotConnected } from "../../lib/client/http.ts";
+import { TOKEN_CHARACTERS_MAX } from "../../lib/node_api/limits.ts";
 import { explainTlsError } from "../system/certificate_dates.ts";
 import { requireTrusted } from "../system/trust.ts";
 
 /** Servers and firewalls drop idle connections, and a write on a dropped one is indeterminate. */
 const IDLE_MS = 4_000;
+/** The default of `node:http`, and room for the longest context. */
+const HEADER_BYTES_MAX = 16_384 + TOKEN_CHARACTERS_MAX;
 /** The connections that may carry a request. One that an aborted request has left in the pool is not yet. */
 const usable = new WeakSet<Socket>();
 
@@ -46,6 +49,7 @@ export function directFetch(ca: string | undefined, lookup?: LookupFunction): Fe
         method,
         headers: Object.fromEntries(new Headers(headers)),
         agent: isSecure ? secure : plain,
+        maxHeaderSize: HEADER_BYTES_MAX,
         signal: signal ?? undefined,
       });
     } catch (error) {

@@ -1,5 +1,6 @@
 import { doesNotMatch, match, ok, throws } from "node:assert/strict";
 import type { ClientOptions } from "../../lib/client/mod.ts";
+import { TOKEN_CHARACTERS_MAX } from "../../lib/node_api/limits.ts";
 import { openTlsFront } from "../process/tls_front.ts";
 import { CERT, KEY } from "../rpc/testing/certificates.ts";
 import { DAY_MS, makeCertificate } from "../rpc/testing/make_certificate.ts";
@@ -47,4 +48,20 @@ Deno.test("client: a certificate out of date is called so, and no other is", asy
       await front.close();
     }
   }
+});
+
+Deno.test("client: the longest context is read and sent back", async () => {
+  const context = "A".repeat(TOKEN_CHARACTERS_MAX);
+  let sent: string | null = null;
+  await using server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, (request) => {
+    sent ??= request.headers.get("x-dynamo-context");
+    const headers = { "x-dynamo-context": context, connection: "close" };
+    return Response.json({ context, acks: [], hints: [] }, { headers });
+  });
+  const client = new DynamoClient({ nodes: [`http://127.0.0.1:${server.addr.port}`] });
+  const read = await client.get("k");
+  ok(read.outcome === "ok", read.error?.message);
+  const written = await client.put("k", "v", { context: read.context });
+  ok(written.outcome === "ok", written.error?.message);
+  ok(sent === context);
 });
