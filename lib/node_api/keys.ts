@@ -60,6 +60,8 @@ export const Read = z.object({
   siblings: z.array(Version),
   coordinator: nodeId,
   replicas: z.array(ReplicaTrace),
+  note: text("Points to ?raw, if there is one value and the request also accepts any type")
+    .exactOptional(),
 });
 
 export const Written = z.object({

@@ -6,7 +6,12 @@ import type { ClientReply } from "../dynamo/types/client_messages.ts";
 import { VALUE_BYTES_MAX } from "../dynamo/types/config.ts";
 import type { CausalContext, Version } from "../dynamo/versions/versions.ts";
 import { allowOf, wrongMethod } from "../node_api/http/allow.ts";
-import { type HttpAnswer, jsonAnswer, problemAnswer } from "../node_api/http/answers.ts";
+import {
+  CACHE_CONTROL,
+  type HttpAnswer,
+  jsonAnswer,
+  problemAnswer,
+} from "../node_api/http/answers.ts";
 import { keyAnswer, type SealedContext } from "../node_api/http/key_answers.ts";
 import {
   CONTEXT_REFUSALS,
@@ -264,7 +269,11 @@ function isUrl(address: string): boolean {
 function replyOf({ status, content, headers }: HttpAnswer): Answer {
   const { type, body = "" } = content ?? {};
   const bytes = typeof body === "string" ? new TextEncoder().encode(body) : body;
-  const all: ReadHeaders["all"] = { ...headers, ...type !== undefined && { "content-type": type } };
+  const all: ReadHeaders["all"] = {
+    ...headers,
+    "cache-control": CACHE_CONTROL,
+    ...type !== undefined && { "content-type": type },
+  };
   return { reply: { status, bytes, headers: { all, get: (name) => all[name] ?? null } } };
 }
 

@@ -59,8 +59,8 @@ export function kvRoutes(service: NodeService): RouteTable {
       description:
         "HEAD answers the same without the body. `If-None-Match` takes an earlier ETag; " +
         `${namesOf(REFUSED_HEADERS.get)} is refused, and Range is ignored. With ` +
-        "`Accept: application/json` the answer is always JSON, and says what each replica answered " +
-        "and when.",
+        "`Accept: application/json` the answer is a JSON envelope that says what each replica answered " +
+        "and when. `?raw` gives a single value itself, whatever is accepted.",
       query: options.get,
       headers: { "if-none-match": "The ETag of an earlier read" },
       answers: {

@@ -7,6 +7,7 @@ import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import type { NodeService } from "../host/node_service.ts";
 import { Cors, HostCheck } from "../http/access.ts";
 import { allowOf, wrongMethod } from "../../lib/node_api/http/allow.ts";
+import { CACHE_CONTROL } from "../../lib/node_api/http/answers.ts";
 import { headOf, measureHead, serveApp } from "../http/head.ts";
 import { indented, isPretty } from "../../lib/node_api/http/pretty.ts";
 import { problem, ProblemError, problemResponse } from "../http/problems.ts";
@@ -81,7 +82,8 @@ export function createRest(service: NodeService, options: RestOptions): Rest {
       if (isPretty(request.url)) response = await indented(response);
       if (!cors.isOff) cors.mark(request, response);
     }
-    response.headers.set(REQUEST_ID_HEADER, id);
+    response.headers.append("cache-control", CACHE_CONTROL);
+    response.headers.append(REQUEST_ID_HEADER, id);
     if (logAnswer) await logAnswer(response);
     return response;
   };

@@ -36,6 +36,10 @@ async function answersOf({ urls: [url] }) {
   await ask("GET", "/kv/k", { "if-none-match": read.etag });
   await ask("GET", "/kv/k", json);
   await ask("HEAD", "/kv/k");
+  for (const query of ["", "?raw", "?raw=True&pretty", "?raw=0", "?raw=maybe"]) {
+    await ask("GET", `/kv/k${query}`, { accept: "application/json, text/plain, */*" });
+  }
+  await ask("PUT", "/kv/new?raw", json, "v");
   await ask("PUT", "/kv/k", json, Uint8Array.of(0, 255));
   await ask("DELETE", "/kv/k?pretty", withContext(await ask("GET", "/kv/k")));
   await ask("GET", "/kv/k");

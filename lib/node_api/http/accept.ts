@@ -13,3 +13,9 @@ export function prefers(accept: string | null, type: string): boolean {
   const weight = Math.max(0, ...named.map(({ q }) => q));
   return weight > 0 && ranges.every(({ q }) => q <= weight);
 }
+
+/** Whether the header has the wildcard for all media types, with a weight above zero. */
+export function acceptsAnything(accept: string | null): boolean {
+  if (accept === null || !accept.includes("*/*")) return false;
+  return parseAccept(accept).some(({ type, q }) => type === "*/*" && q > 0);
+}

@@ -6,6 +6,12 @@
 import type { DynamoError } from "../../dynamo/types/errors.ts";
 import { KINDS, PROBLEM_TYPE_PREFIX, type ProblemCode, RETRY_AFTER_S } from "../problem_kinds.ts";
 
+/**
+ * Real and simulated nodes add this to every answer as it leaves. Without it a cache may keep a 404 or
+ * the ring for as long as it sees fit (RFC 9111, section 4.2.2).
+ */
+export const CACHE_CONTROL = "no-cache";
+
 export interface HttpAnswer {
   readonly status: number;
   readonly content:

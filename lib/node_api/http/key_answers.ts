@@ -11,10 +11,11 @@ import type { ClusterConfig } from "../../dynamo/types/config.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
 import type { CausalContext } from "../../dynamo/versions/versions.ts";
 import type { Shape } from "../routes.ts";
-import { prefers } from "./accept.ts";
+import { acceptsAnything, prefers } from "./accept.ts";
 import { errorAnswer, type HttpAnswer, jsonAnswer, problemAnswer } from "./answers.ts";
 import { CONTEXT_HEADER, type RequestHead } from "./key_requests.ts";
 import { isPretty } from "./pretty.ts";
+import { isRaw } from "./raw.ts";
 import { shownVersion } from "./shown_version.ts";
 
 export interface SealedContext {
@@ -37,9 +38,10 @@ export interface Wording {
 const VALUE_HEADERS = {
   "x-content-type-options": "nosniff",
   "content-security-policy": "sandbox",
-  "cache-control": "no-cache",
   "vary": "accept",
 };
+
+const RAW_NOTE = "This is an envelope. Add ?raw to the URL to get the stored value itself.";
 
 export function keyAnswer(
   request: RequestHead,
@@ -116,7 +118,9 @@ function answerRead(request: RequestHead, reply: ReadReply, wording: Wording): H
     coordinator,
     replicas,
   };
-  return jsonAnswer(body, headers, many ? 300 : 200);
+  if (many) return jsonAnswer(body, headers, 300);
+  const mayExpectValue = acceptsAnything(request.headers.get("accept"));
+  return jsonAnswer(mayExpectValue ? { note: RAW_NOTE, ...body } : body, headers);
 }
 
 /** What a context covers, for people: its token cannot be read. */
@@ -125,12 +129,11 @@ function seenIn({ clock, dots }: CausalContext) {
 }
 
 /**
- * Only a client that names JSON, or asks for indented JSON, gets it. One that accepts anything gets the
- * value itself.
+ * Only a client that names JSON, or asks for indented JSON, gets it. One that accepts anything, or
+ * says `?raw`, gets the value itself.
  */
-function wantsJson(request: RequestHead): boolean {
-  return prefers(request.headers.get("accept"), "application/json") ||
-    isPretty(request.url);
+function wantsJson({ headers, url }: RequestHead): boolean {
+  return prefers(headers.get("accept"), "application/json") ? !isRaw(url) : isPretty(url);
 }
 
 /** RFC 9110, section 13.1.2: the comparison is weak. */

@@ -10,6 +10,7 @@ import { isContentType } from "../limits.ts";
 import { type HttpAnswer, problemAnswer } from "./answers.ts";
 import {
   keyIn,
+  onOrOff,
   readQuery,
   type Target,
   TargetError,
@@ -70,7 +71,9 @@ export function readKeyRequest(
 ): KeyRequest | HttpAnswer {
   const { headers } = request;
   const key = keyOf(target);
-  const options: RequestOptions = readQuery(target.query, queries[method] as typeof queries.delete);
+  const options = readQuery(target.query, queries[method] as typeof queries.delete);
+  // The options go to the core and to peers, and this one concerns only the answer's wording.
+  if (options.raw !== undefined) delete options.raw;
   refuseHeaders(request, REFUSED_HEADERS[method]);
   const token = method === "get" ? null : headers.get(CONTEXT_HEADER);
   if (method !== "put") return { key, options, token, contentType: "" };
@@ -120,6 +123,7 @@ export function keyQueries({ n }: ClusterConfig) {
       TIMEOUT_MS_MAX,
       `Give up after this many milliseconds, at most ${TIMEOUT_MS_MAX}`,
     ),
+    raw: onOrOff("Answer as if any type were accepted: a get returns a single value as it was put"),
   };
   const read = {
     r: replies("R", 1, "replies to wait for, 1 to N"),

@@ -7,6 +7,7 @@ import { utf8Length } from "../../dynamo/requests/request_options.ts";
 import { KEY_BYTES_MAX } from "../../dynamo/types/config.ts";
 import { wholeNumberIn } from "../../whole_numbers.ts";
 import { PRETTY } from "./pretty.ts";
+import { switchIn } from "./raw.ts";
 
 /** The request is malformed. The message is for the client. */
 export class TargetError extends Error {
@@ -102,6 +103,12 @@ export function trueOrFalse(description?: string): QueryParameter<boolean> {
     throw new TargetError(`${name} must be true or false: current value is '${cut(value)}'`);
   };
   return { description, schema: { type: "string", enum: ["true", "false"] }, read };
+}
+
+/** A parameter whose name alone turns it on. */
+export function onOrOff(description: string): QueryParameter<boolean> {
+  const read = (name: string, value: string) => switchIn(value) ?? trueOrFalse().read(name, value);
+  return { description, schema: { type: "boolean" }, read };
 }
 
 export function text(charactersMax: number, description?: string): QueryParameter<string> {

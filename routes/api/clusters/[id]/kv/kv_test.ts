@@ -184,3 +184,19 @@ Deno.test("only running nodes are asked, unless the request chooses one", async 
   const unknown = await ask("/api/clusters/a/kv/k?node=n9");
   assert.equal(unknown.status, 404);
 });
+
+Deno.test("?raw reaches the node, and ?pretty leaves the value as it is", async () => {
+  const { ask, nodes } = await started();
+  nodes.answer = () => Response.json({ a: 1 });
+  assert.equal(await (await ask("/api/clusters/a/kv/k?node=n1&raw&pretty")).text(), '{"a":1}');
+  assert.equal(nodes.asked.at(-1), "GET http://127.0.0.1:20001/kv/k?raw=&pretty=");
+});
+
+Deno.test("no cache may keep an answer about a key or a cluster", async () => {
+  const { ask, nodes } = await started();
+  nodes.answer = () => Response.json({}, { status: 404 });
+  for (const path of ["a", "a/kv/k", "a/ring/k", "a/kv/%ff", "a/none", "none"]) {
+    const { headers } = await ask(`/api/clusters/${path}`);
+    assert.equal(headers.get("Cache-Control"), "no-store", path);
+  }
+});
