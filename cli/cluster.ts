@@ -78,6 +78,7 @@ function readOptions(): Options {
     .addOption(FLAGS.restored)
     .addOption(new Option("--latency <spec>", LAUNCH_ABOUT.latency).argParser(latencySpec))
     .addOption(new Option("--loss <share>", LAUNCH_ABOUT.loss).argParser(decimal(0, LOSS_MAX)))
+    .option("--list-keys", "lets clients list keys; otherwise that needs the secret")
     .option("--allow-faults", "allows fault injection with /faults")
     .option(
       "--allow-origin <url>",
@@ -96,6 +97,7 @@ function readOptions(): Options {
       restored: flags.restored,
       latency: flags.latency,
       loss: flags.loss,
+      listKeys: flags.listKeys,
       allowFaults: flags.allowFaults,
       allowOrigins: flags.allowOrigin,
     }),

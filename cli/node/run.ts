@@ -153,6 +153,7 @@ function optionsOf(flags: NodeFlags): NodeOptions {
     legs: flags.latency === undefined ? undefined : parseLegs(flags.latency),
     loss,
     allowFaults,
+    listKeys: flags.listKeys === true,
     seed,
     restored: flags.restored,
     onDefect: (error) => {

@@ -19,7 +19,7 @@ async function launch(options: TestClusterOptions, signal: AbortSignal): Promise
   requireNodes(nodes);
   // Other clusters may start with fewer nodes than replicas, because they can grow.
   if (n > nodes) throw new Error(`n must be at most nodes (${nodes}): current value is ${n}`);
-  return await launchCluster({ nodes, config: { n, ...quorums }, port: 0, signal });
+  return await launchCluster({ nodes, config: { n, ...quorums }, port: 0, listKeys: true, signal });
 }
 
 /** Why a request could still fail although its quorum is running; null if it cannot. */

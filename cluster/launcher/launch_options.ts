@@ -16,6 +16,8 @@ export interface LaunchOptions extends InitialConfigOptions {
   readonly loss?: number;
   /** Whether the nodes accept faults at `/faults`. */
   readonly allowFaults?: boolean;
+  /** Lets clients list keys without the cluster's secret. */
+  readonly listKeys?: boolean;
   /** Web origins whose pages may read the nodes' answers. */
   readonly allowOrigins?: readonly string[];
   /** A directory in which each process leaves a profile of its CPU time when it ends (V8's format). */

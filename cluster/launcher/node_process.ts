@@ -37,6 +37,7 @@ interface LaunchedStart extends NodePlace {
   readonly restored?: string | undefined;
   readonly loss?: number | undefined;
   readonly allowFaults?: boolean | undefined;
+  readonly listKeys?: boolean | undefined;
   readonly allowOrigins?: readonly string[] | undefined;
   readonly profileDir?: string | undefined;
 }
@@ -260,6 +261,7 @@ function argumentsOf(start: LaunchedStart, permitted: (path: string) => string):
     ...(start.loss === undefined ? [] : ["--loss", `${start.loss}`]),
     ...(start.restored === undefined ? [] : ["--restored", start.restored]),
     ...(start.allowFaults ? ["--allow-faults"] : []),
+    ...(start.listKeys ? ["--list-keys"] : []),
     ...(start.allowOrigins ?? []).flatMap((origin) => ["--allow-origin", origin]),
   ];
 }

@@ -336,7 +336,8 @@ export class RunningCluster {
   }
 
   private supervise(id: NodeId, url: string): SupervisedNode {
-    const { latency, loss, allowFaults, allowOrigins, profileDir, onOutput } = this.options;
+    const { latency, loss, allowFaults, listKeys, allowOrigins, profileDir, onOutput } =
+      this.options;
     return new SupervisedNode({
       id,
       program: this.program,
@@ -347,6 +348,7 @@ export class RunningCluster {
       latency,
       loss,
       allowFaults,
+      listKeys,
       allowOrigins,
       profileDir,
       restored: this.options.restored,

@@ -42,6 +42,7 @@ export interface RequestSender {
 /** The options that REST accepts for each method. A scenario's options apply to all methods. */
 const OPTIONS: Readonly<Record<Operation["kind"], readonly (keyof RequestOptions)[]>> = {
   get: ["r", "pr", "sloppy", "timeoutMs"],
+  list: ["r", "pr", "sloppy", "timeoutMs"],
   put: ["w", "pw", "sloppy", "timeoutMs"],
   delete: ["r", "pr", "w", "pw", "sloppy", "timeoutMs"],
 };

@@ -1,7 +1,7 @@
 /**
- * A client of the store: get, put, delete and update over the nodes' REST API.
+ * A client of the store: get, put, delete, update and keys over the nodes' REST API.
  *
- * It never throws because of the store or the network: each operation returns its outcome.
+ * Only `keys` throws because of the store or the network. Every other operation returns its outcome.
  */
 import type { CoordinatorChoice } from "../dynamo/types/config.ts";
 import type { FloatSource } from "../random/seeded.ts";
@@ -11,7 +11,9 @@ import { type Asked, Dispatcher } from "./dispatcher.ts";
 import { type ClientHost, realHost } from "./host.ts";
 import { readToken, wrongHeader } from "./http.ts";
 import { type KeyMethod, pathOf } from "./key_path.ts";
+import { type KeysOptions, listKeys } from "./listing.ts";
 import {
+  badAnswer,
   baseOfChange,
   type ContextToken,
   failure,
@@ -21,12 +23,19 @@ import {
   type RangeLost,
   readGetAnswer,
   readPutAnswer,
-  type Refusal,
   refused,
 } from "./results.ts";
 import { encoded, type NewValue, readable, type Sibling, type StoredValue } from "./values.ts";
 
-export type { ContextToken, GetResult, PutResult, RangeLost, RequestError } from "./results.ts";
+export type {
+  ContextToken,
+  GetResult,
+  PutResult,
+  RangeLost,
+  RequestError,
+  RingSpan,
+} from "./results.ts";
+export type { KeysError, KeysOptions } from "./listing.ts";
 export type { NewValue, Sibling, StoredValue, Value } from "./values.ts";
 
 export interface ClientOptions {
@@ -208,6 +217,24 @@ export class DynamoClient {
     return markedLike(read, await this.write("PUT", key, body, { ...options, context }, deadline));
   }
 
+  /**
+   * The keys, each once, in the ring's order. Every record of the cluster is read, whatever the prefix.
+   * Throws a `KeysError` where it cannot go on, so a loop that ends has had all keys.
+   */
+  keys(options: KeysOptions = {}): AsyncIterableIterator<string> {
+    return listKeys(options, (path) => {
+      const { dispatcher, timing } = this.session;
+      const request = {
+        method: "GET",
+        key: null,
+        path,
+        secret: this.token,
+        mayRepeat: true,
+      } as const;
+      return dispatcher.ask(request, new Deadline(timing, options));
+    });
+  }
+
   private async read(
     key: string,
     options: GetOptions,
@@ -322,11 +349,6 @@ async function neverSent(wrong: string, deadline: Deadline): Promise<Asked> {
   // A loop that tries until it succeeds must not block the rest of the program.
   await deadline.pause(0);
   return { tried: [], refusal: refused("invalid", wrong, true) };
-}
-
-function badAnswer(error: unknown): Refusal {
-  const reason = error instanceof Error ? error.message : String(error);
-  return refused("bad-answer", `the node's answer cannot be read: ${reason}`, false);
 }
 
 function withoutSlash(url: string): string {

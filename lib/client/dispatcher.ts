@@ -23,7 +23,8 @@ interface DispatcherOptions extends Timing {
 }
 
 interface KeyRequest extends Pick<NodeRequest, "method" | "headers" | "body" | "secret"> {
-  readonly key: string;
+  /** Null for a listing, which any node serves equally well. */
+  readonly key: string | null;
   readonly path: string;
   readonly mayRepeat: boolean;
 }
@@ -45,6 +46,8 @@ const PROBE_TIMEOUT_MS = 1_000;
 const MOVED = ["wrong-owner", "removed"];
 /** Refusals of the request itself, which an earlier copy of it has met too. */
 const ALWAYS_REFUSED = [400, 401, 403, 413, 415];
+/** A node lacks `--list-keys`, or is of an earlier release. During a rolling restart, others do list. */
+const NOT_LISTING = [403, 404];
 const NOT_ASKED = refused("timed-out", "the time was over before a node was asked", true);
 
 export class Dispatcher {
@@ -62,7 +65,8 @@ export class Dispatcher {
     const { host, coordinator, retries, random } = this.options;
     const { signal } = deadline;
     if (!signal?.aborted) await this.prepare(deadline);
-    const queue = [...this.selection.order(key, this.ring, coordinator, host.nowMs())];
+    const ring = key === null ? null : this.ring;
+    const queue = [...this.selection.order(key ?? "", ring, coordinator, host.nowMs())];
     const tried: string[] = [];
     /** When each node that was busy may be asked again. */
     const dueMs = new Map<string, number>();
@@ -91,6 +95,11 @@ export class Dispatcher {
       }
       const { reply } = answer;
       if (isServed(request.method, reply)) return { reply, node, tried };
+      if (key === null && NOT_LISTING.includes(reply.status)) {
+        // The error of a node that does list says more.
+        if (refusal.error.status === null) refusal = refusalOf(reply);
+        continue;
+      }
       refusal = refusalOf(reply);
       const { code } = refusal.error;
       mayHaveArrived ||= !refusal.definite ||

@@ -83,8 +83,17 @@ export interface RequestError {
   readonly unreachable?: readonly string[];
   /** For `too-many-siblings`: the context for a write that reconciles them. */
   readonly context?: ContextToken;
+  /** For a listing: what it cannot read, and the `after` behind that, which is null at the end. */
+  readonly range?: RingSpan;
+  readonly skip?: string | null;
   /** The nodes that were asked, in order. */
   readonly tried: readonly string[];
+}
+
+/** A part of the ring between two positions. `end` is not included, and is null at the ring's end. */
+export interface RingSpan {
+  readonly start: string;
+  readonly end: string | null;
 }
 
 /** Why one attempt failed. `definite`: a write certainly had no effect. */
@@ -97,6 +106,11 @@ const CONTEXT_HEADER = "x-dynamo-context";
 
 export function refused(code: string, message: string, definite: boolean): Refusal {
   return { definite, error: { code, message, status: null } };
+}
+
+export function badAnswer(error: unknown): Refusal {
+  const reason = error instanceof Error ? error.message : String(error);
+  return refused("bad-answer", `the node's answer cannot be read: ${reason}`, false);
 }
 
 /** The result of a call that the client ends itself, before it has written anything. */
@@ -184,6 +198,9 @@ export function refusalOf(reply: Reply): Refusal {
       ...(typeof body["got"] === "number" ? { got: body["got"] } : {}),
       ...(Array.isArray(unreachable) ? { unreachable: unreachable.map(String) } : {}),
       ...(context === null ? {} : { context }),
+      ...("skip" in body
+        ? { range: body["range"] as RingSpan, skip: textOr(body["skip"], null) }
+        : {}),
     },
   };
 }

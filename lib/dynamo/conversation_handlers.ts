@@ -5,6 +5,7 @@
  */
 import type { Conversation, Coordinator } from "./conversations.ts";
 import type { GossipRound } from "./gossip/gossip_driver.ts";
+import type { SliceCoordinator } from "./listing/slice_coordinator.ts";
 import type { OrphanCall } from "./membership/orphaned_replicas.ts";
 import type { AdvanceCall } from "./membership/range_sender.ts";
 import type { KeyPull, RangeTransfer } from "./membership/range_transfer.ts";
@@ -29,6 +30,7 @@ import type { Doubt, StoredRecord } from "./types/records.ts";
 type AnyCoordinator =
   | GetCoordinator
   | PutCoordinator
+  | SliceCoordinator
   | ForwardCore
   | RecordRescue
   | HintDelivery
@@ -114,6 +116,16 @@ const HANDLERS: {
       const { coordinator } = conversation;
       const nodes = writes.onPatienceOver(conversation, coordinator);
       return silenceIn(node, coordinator, nodes);
+    },
+  },
+  "slice": {
+    onReply: ({ listings }, slice, reply, from) => listings.onReply(slice, from, reply),
+    onFailed: ({ listings }, slice, { to, reason }) => listings.onCallFailed(slice, to, reason),
+    onTimeout: ({ listings }, slice) => listings.finish(slice),
+    onPatienceOver: ({ node, listings }, slice) => {
+      listings.onPatienceOver(slice);
+      // A slow scan does not speak against a node.
+      return { nodes: [], key: null, nextAt: node.out.now + node.calls.patienceUs(node.config) };
     },
   },
   "forward": {

@@ -92,6 +92,10 @@ const HANDLERS: Readonly<Record<DiskUser, DiskHandler>> = {
     "scanned": ({ lostKeys }, page) => lostKeys.onScanned(page),
     "storage-failed": ({ lostKeys }, { id }) => lostKeys.onScanFailed(id),
   },
+  "listing": {
+    "scanned": afterDamageCheck(({ listings }, page) => listings.scans.onScanned(page)),
+    "storage-failed": ({ listings }, { id, reason }) => listings.scans.onScanFailed(id, reason),
+  },
   "disk-age": {
     "scanned": ({ recoveryDriver }, page) => recoveryDriver.age.onScanned(page),
     "storage-failed": ({ recoveryDriver }, { id }) => recoveryDriver.age.onScanFailed(id),

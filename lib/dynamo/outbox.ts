@@ -31,6 +31,7 @@ export type DiskUser =
   | "range-receiver"
   | "orphaned-replicas"
   | "lost-keys"
+  | "listing"
   | "disk-age";
 
 export class Outbox {

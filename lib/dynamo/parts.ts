@@ -1,5 +1,6 @@
 /** The parts of a replica, each with one concern of the paper, over one shared context. */
 import { GossipDriver } from "./gossip/gossip_driver.ts";
+import { Listings } from "./listing/listings.ts";
 import { MembershipActs } from "./membership/membership_acts.ts";
 import { OrphanedReplicas } from "./membership/orphaned_replicas.ts";
 import { RangeReceiver } from "./membership/range_receiver.ts";
@@ -22,6 +23,7 @@ export class Parts {
   readonly reads: ReadFanout;
   readonly writes: Writes;
   readonly damagedRecords: DamagedRecords;
+  readonly listings: Listings;
   readonly forwardDriver: ForwardDriver;
   readonly gossipDriver: GossipDriver;
   readonly handoff: Handoff;
@@ -40,6 +42,7 @@ export class Parts {
     this.reads = this.coordination.reads;
     this.writes = this.coordination.writes;
     this.damagedRecords = new DamagedRecords(node);
+    this.listings = new Listings(node, this.damagedRecords);
     this.forwardDriver = new ForwardDriver(node, this.coordination);
     this.gossipDriver = new GossipDriver(node);
     this.handoff = new Handoff(node);
@@ -72,6 +75,7 @@ export class Parts {
       reaping,
       orphanedReplicas,
       acts,
+      this.listings,
     ];
     for (const each of [...listeners, recoveryDriver]) node.registry.listen(each);
   }

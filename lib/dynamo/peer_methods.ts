@@ -37,6 +37,11 @@ interface PeerMethodEntry<M extends PeerMethod> {
 export const PEER_METHODS: { readonly [M in PeerMethod]: PeerMethodEntry<M> } = {
   "replica.get": { legs: READ, showsDisk: true, answer: onReplicaGet },
   "replica.put": { legs: WRITE, answer: onReplicaPut },
+  "replica.list": {
+    legs: READ,
+    showsDisk: true,
+    answer: ({ listings }, id, request) => listings.onAsked(id, request),
+  },
   "forward": {
     legs: OTHER,
     // A write has to be refused together with its copies, which may come after its sender's return.

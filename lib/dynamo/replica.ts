@@ -31,6 +31,7 @@ import type { EffectSink, Event } from "./types/events.ts";
 import { type Micros, MICROS_PER_MS, type NodeId } from "./types/ids.ts";
 import type { InitialClusterConfig } from "./types/initial_config.ts";
 import type { Life } from "./types/life.ts";
+import type { ListRequest } from "./types/listing.ts";
 import type { Random } from "./types/random.ts";
 import type { StoredRecord } from "./types/records.ts";
 import { assert } from "./util/assert.ts";
@@ -332,7 +333,7 @@ export class Replica {
     return order.method !== "anti-entropy" && order.method !== "loss.accept";
   }
 
-  private onClientRequest(id: number, request: ClientRequest): void {
+  private onClientRequest(id: number, request: ClientRequest | ListRequest): void {
     const invalid = validateRequest(request, this.config);
     if (invalid !== null) {
       this.node.out.refuse(id, refusal("invalid", invalid));
@@ -343,6 +344,7 @@ export class Replica {
       return;
     }
     if (!this.node.requests.admit(id)) return;
+    if (request.method === "list") return this.parts.listings.start(id, request);
     const origin: Origin = { kind: "client", request: id };
     if (this.node.ownership.isPrimaryOf(request.key)) {
       this.parts.coordination.start(request, origin);

@@ -78,6 +78,21 @@ export const Written = z.object({
   ).exactOptional(),
 });
 
+export const Span = z.object({
+  start: position,
+  end: position.nullable().describe("Not included; null at the end of the ring"),
+});
+
+export const Listing = z.object({
+  keys: z.array(text()).describe(
+    "In the ring's order. There may be few or none before the last page",
+  ),
+  after: text().nullable().describe("Opaque: send it for the next page. Null after the last one"),
+  inDoubt: z.array(Span).describe(
+    "Parts of the ring that may have further keys; left out if there are none",
+  ).exactOptional(),
+});
+
 const hintTargets = z.array(z.object({ node: nodeId, sinceMs: number() }))
   .describe("The nodes that the record is a hint for, and since when (ms since 1970)");
 

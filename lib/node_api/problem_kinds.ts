@@ -7,6 +7,7 @@ export type ProblemCode =
   | "forbidden"
   | "forbidden-host"
   | "faults-not-allowed"
+  | "listing-not-allowed"
   | "not-found"
   | "absent"
   | "method-not-allowed"
@@ -31,6 +32,7 @@ export const KINDS: Record<ProblemCode, Kind> = {
   "forbidden": { status: 403, title: "The request comes from another site" },
   "forbidden-host": { status: 403, title: "The Host header does not name this machine" },
   "faults-not-allowed": { status: 403, title: "The node does not allow fault injection" },
+  "listing-not-allowed": { status: 403, title: "The node does not list keys" },
   "not-found": { status: 404, title: "Not found" },
   "absent": { status: 404, title: "The key has no value" },
   "method-not-allowed": { status: 405, title: "The resource does not support the method" },

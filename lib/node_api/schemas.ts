@@ -7,7 +7,17 @@ import { AntiEntropy, AntiEntropyRequest, Exchange, Trees } from "./anti_entropy
 import * as backup from "./backup.ts";
 import { FaultRequest, Faults, LinkFault } from "./faults.ts";
 import { flag, type Frozen, integer, Member, nodeIds, oneOf, text } from "./fields.ts";
-import { contextToken, HeldRecord, KeyPage, Read, ReplicaTrace, Version, Written } from "./keys.ts";
+import {
+  contextToken,
+  HeldRecord,
+  KeyPage,
+  Listing,
+  Read,
+  ReplicaTrace,
+  Span,
+  Version,
+  Written,
+} from "./keys.ts";
 import * as membership from "./membership.ts";
 import { Place, Ring } from "./ring.ts";
 import { Alive, Latencies, Ready, Status } from "./status.ts";
@@ -23,6 +33,8 @@ export const SCHEMAS = {
   ...membership,
   Read,
   Written,
+  Listing,
+  Span,
   Version,
   ReplicaTrace,
   KeyPage,
@@ -49,6 +61,9 @@ export const SCHEMAS = {
     got: integer().optional(),
     unreachable: nodeIds("Those that had failed, or not yet answered").optional(),
     context: contextToken().nullable().optional(),
+    range: Span.optional(),
+    skip: text().nullable().optional()
+      .describe("Listings: the `after` that goes on behind `range`; null if nothing is behind it"),
   }),
   // OpenAPI Generator fails on a property whose only type is null.
   RpcRefusal: z.object({

@@ -164,7 +164,8 @@ export class DrawnFaults {
       this.timed.set(shorter, hung);
     }
     this.asked = [node, ...this.asked.filter((id) => id !== node)];
-    const [isWrite, owners] = [act !== "get", live.world.ring.primariesOfKey(key)];
+    const isWrite = act !== "get" && act !== "list";
+    const owners = live.world.ring.primariesOfKey(key);
     const members = () => membersOf(live);
     for (const hung of this.draw({ request, isWrite, asked: this.asked, owners, members })) {
       const fault = live.schedule({

@@ -19,6 +19,7 @@ import { firstDifference, requestLines } from "./request_lines.ts";
 import { fieldsOf, readSetting, type Setting } from "./setting.ts";
 import { entryOf, type HistoryEntry, type SimulateOptions } from "./simulate.ts";
 import { type Program, runTrial, type Trial } from "./trial.ts";
+import { isWrite } from "../simulation/workload/history.ts";
 
 export interface FuzzOptions<Fixture = undefined> extends Omit<SimulateOptions<Fixture>, "seed"> {
   /** How many seeds to run. Default: 100. */
@@ -130,7 +131,7 @@ export async function fuzzOn(
 
 /** A fixture counts only for a function that writes nothing itself. */
 function hasWritten({ operations, setupRequests }: Trial<unknown>): boolean {
-  const writes = operations.filter(({ kind }) => kind !== "get");
+  const writes = operations.filter(isWrite);
   const own = writes.filter(({ id }) => id > setupRequests);
   return (own.length > 0 ? own : writes).some(({ outcome }) => outcome === "ok");
 }

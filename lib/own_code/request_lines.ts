@@ -1,6 +1,6 @@
 /** The requests of a run in words, with their values and outcomes. */
 import { US_PER_MS } from "../simulation/faults/link_rules.ts";
-import type { Operation } from "../simulation/workload/history.ts";
+import { isWrite, type Operation } from "../simulation/workload/history.ts";
 import { operationsOf } from "../simulation/scenario/script.ts";
 import { formatBytes, formatCount, formatSpan, plural, shorten } from "../text/format.ts";
 import type { Trial } from "./trial.ts";
@@ -18,7 +18,7 @@ export function requestLines(trial: Requests, message: string): string[] {
   const oddKeys = new Set(operations.filter(isOdd).map(({ key }) => key));
   const rankOf = (each: Operation): number =>
     (message.includes(each.key) ? 8 : 0) + (oddKeys.has(each.key) ? 4 : 0) +
-    (each.outcome === "failed" ? 0 : isOdd(each) ? 2 : each.kind === "get" ? 0 : 1);
+    (each.outcome === "failed" ? 0 : isOdd(each) ? 2 : isWrite(each) ? 1 : 0);
   // The last one is what the function has seen when it threw.
   const shown = operations.slice(0, -1).sort((a, b) => rankOf(b) - rankOf(a) || b.id - a.id)
     .slice(0, LINES_MAX - 1).concat(operations.slice(-1)).sort((a, b) => a.id - b.id);
@@ -60,9 +60,11 @@ function lineOf(operation: Operation, { scenario, aborted }: Requests, lengthMax
   };
   const asked = kind === "put"
     ? `put ${shown(key)} = ${valueOf(id)}${contextFrom === 0 ? " without context" : ""}`
-    : `${kind} ${shown(key)}`;
-  const found = returned.length === 0 ? "absent" : returned.map(valueOf).join(" and ");
-  const answer = `${kind === "get" ? found : "ok"}${
+    : `${kind} ${shown(key)}${kind === "list" ? "*" : ""}`;
+  const found = kind === "list"
+    ? shown(operation.listed?.keys.join(", ") || "no key")
+    : returned.map(valueOf).join(" and ") || "absent";
+  const answer = `${isWrite(operation) ? "ok" : found}${
     aborted.has(id) ? ", but the caller had aborted" : ""
   }`;
   const end = outcome === "ok" ? answer : `${outcome} (${reason ?? "no answer"})`;

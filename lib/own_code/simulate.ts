@@ -27,7 +27,8 @@ export interface SimulateResult<T> extends ScenarioResult {
 export interface HistoryEntry {
   /** Counted from 0, in the order in which the clients were created. */
   readonly client: number;
-  readonly kind: "get" | "put" | "delete";
+  readonly kind: "get" | "put" | "delete" | "list";
+  /** Of a `list`, which is one page: the prefix. */
   readonly key: string;
   /** The node that was asked, and the one that coordinated the request, if it succeeded. */
   readonly node: string;

@@ -2,8 +2,9 @@
 import type { ClientHost, Reply } from "../client/host.ts";
 import type { NodeRequest } from "../client/http.ts";
 import { type Refusal, refused } from "../client/results.ts";
-import type { ClientReply } from "../dynamo/types/client_messages.ts";
+import type { ClientReply, ErrorReply } from "../dynamo/types/client_messages.ts";
 import { VALUE_BYTES_MAX } from "../dynamo/types/config.ts";
+import type { ListReply } from "../dynamo/types/listing.ts";
 import type { CausalContext, Version } from "../dynamo/versions/versions.ts";
 import { allowOf, wrongMethod } from "../node_api/http/allow.ts";
 import {
@@ -22,12 +23,13 @@ import {
   type RequestHead,
   tooLarge,
 } from "../node_api/http/key_requests.ts";
+import { LIST_PATH, listAnswer, readListRequest } from "../node_api/http/listing.ts";
 import { type Target, TargetError, targetOf } from "../node_api/http/request_target.ts";
 import type { SeededRandom } from "../random/seeded.ts";
 import { DURATION_MS_MAX } from "../simulation/faults/faults.ts";
 import { ScenarioError } from "../simulation/scenario/fields.ts";
 import type { Operation } from "../simulation/workload/history.ts";
-import type { ClientOutcome } from "../simulation/world/tasks.ts";
+import type { ScriptedOperation } from "../simulation/workload/workload_plan.ts";
 import { bytesOfCharacters, charactersOf, textIn } from "../text/bytes.ts";
 import type { LiveRun, Wait } from "./live_run.ts";
 
@@ -146,6 +148,8 @@ export class SimulatedHost implements ClientHost {
     try {
       const sent = target.path.startsWith(KV_PREFIX)
         ? this.sendForKey(request, node, target, end)
+        : target.path === LIST_PATH
+        ? this.sendForListing(request, node, target, end)
         : this.describe(request, node, target.path);
       if (!("status" in sent)) return sent;
       early = sent;
@@ -169,12 +173,11 @@ export class SimulatedHost implements ClientHost {
     target: Target,
     end: (answer: Answer) => void,
   ): HttpAnswer | Wait {
-    const { client, live, exchanged } = this;
+    const { live, exchanged } = this;
     const method = METHODS[request.method];
     if (method === undefined) {
       keyOf(target);
-      const allow = allowOf(["GET", "PUT", "DELETE"]);
-      return problemAnswer("method-not-allowed", wrongMethod(request.method, allow), {}, { allow });
+      return notAllowed(request, ["GET", "PUT", "DELETE"]);
     }
     // HTTP drops the white space around a header's value.
     const head = {
@@ -190,18 +193,57 @@ export class SimulatedHost implements ClientHost {
     const [text, base64] = [textIn(bytes), btoa(charactersOf(bytes))];
     const value = method !== "put" ? {} : text === null ? { valueBase64: base64 } : { value: text };
     const act = ACTS[method][token === null ? 0 : 1];
-    const waitMs = Math.min(request.timeoutMs, DURATION_MS_MAX);
-    const given = { client, act, key, node, options, waitMs, ...value, ...context };
+    const given = { act, key, node, options, ...value, ...context };
+    const wait = this.ask(
+      request,
+      given,
+      end,
+      (reply, operation) => this.answerTo(head, operation, reply as ClientReply),
+    );
+    if (!live.isOver) {
+      exchanged.values.set(live.run.driver.history.size, { value: base64, contentType });
+    }
+    return wait;
+  }
 
+  private sendForListing(
+    request: NodeRequest,
+    node: string,
+    { query }: Target,
+    end: (answer: Answer) => void,
+  ): HttpAnswer | Wait {
+    if (METHODS[request.method] !== "get") return notAllowed(request, ["GET"]);
+    const { method, prefix, start, limit, ...options } = readListRequest(
+      query,
+      this.live.scenario.config,
+    );
+    const given = { act: method, key: prefix, page: { start, limit }, node, options };
+    return this.ask(
+      request,
+      given,
+      end,
+      (reply) => listAnswer(prefix, reply as ListReply | ErrorReply),
+    );
+  }
+
+  /** Makes the request an operation of the run. `word` turns the core's reply into an answer. */
+  private ask(
+    { signal, timeoutMs }: NodeRequest,
+    given: Omit<ScriptedOperation, "atUs" | "client">,
+    end: (answer: Answer) => void,
+    word: (reply: ClientReply | ListReply, operation: Operation) => HttpAnswer,
+  ): Wait {
+    const { client, live, exchanged } = this;
+    const waitMs = Math.min(timeoutMs, DURATION_MS_MAX);
     const onAbort = () => exchanged.aborted.add(id);
-    const wait = live.request(given, (operation, outcome) => {
-      request.signal?.removeEventListener("abort", onAbort);
-      end(outcome === null ? silence(node, waitMs) : this.answerTo(head, operation, outcome));
+    const wait = live.request({ ...given, client, waitMs }, (operation, outcome) => {
+      signal?.removeEventListener("abort", onAbort);
+      if (outcome === null) end(silence(given.node, waitMs));
+      else if (outcome.kind !== "reply") end(broken(given.node, outcome.kind));
+      else end(replyOf(word(outcome.reply, operation)));
     });
-    if (live.isOver) return wait;
     const id = live.run.driver.history.size;
-    request.signal?.addEventListener("abort", onAbort);
-    exchanged.values.set(id, { value: base64, contentType });
+    if (!live.isOver) signal?.addEventListener("abort", onAbort);
     return wait;
   }
 
@@ -223,10 +265,8 @@ export class SimulatedHost implements ClientHost {
     return { token, tag: token };
   }
 
-  private answerTo(head: RequestHead, operation: Operation, outcome: ClientOutcome): Answer {
-    const { key, node, returned } = operation;
-    if (outcome.kind !== "reply") return broken(node, outcome.kind);
-    const stored = outcome.reply;
+  private answerTo(head: RequestHead, operation: Operation, stored: ClientReply): HttpAnswer {
+    const { key, returned } = operation;
     const reply: ClientReply = stored.status !== "read" ? stored : {
       ...stored,
       siblings: stored.siblings.map((version, i) => ({
@@ -234,11 +274,11 @@ export class SimulatedHost implements ClientHost {
         ...this.exchanged.values.get(returned[i] ?? 0),
       })),
     };
-    return replyOf(keyAnswer(head, key, reply, {
+    return keyAnswer(head, key, reply, {
       config: this.live.scenario.config,
       tokens: { seal: (_key, context) => this.seal(operation, context) },
       decoded: (base64) => bytesOfCharacters(atob(base64)),
-    }));
+    });
   }
 
   /** A sign of life, or the ring as the node knows it. */
@@ -264,6 +304,11 @@ export class SimulatedHost implements ClientHost {
 /** Keys are encoded, so the path after an id has no colon. */
 function isUrl(address: string): boolean {
   return address.includes("://");
+}
+
+function notAllowed({ method }: NodeRequest, methods: readonly string[]): HttpAnswer {
+  const allow = allowOf(methods);
+  return problemAnswer("method-not-allowed", wrongMethod(method, allow), {}, { allow });
 }
 
 function replyOf({ status, content, headers }: HttpAnswer): Answer {

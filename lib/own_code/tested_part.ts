@@ -2,7 +2,7 @@
  * Whether a fault has met the part under test. That is what the function does until it first ends all
  * faults. But a function may also write a fixture, settle, and only then begin, when no fault is left.
  */
-import type { Act } from "../simulation/workload/workload_plan.ts";
+import type { ScriptedOperation } from "../simulation/workload/workload_plan.ts";
 import type { LiveRun } from "./live_run.ts";
 
 /** The requests between two ends of all faults. */
@@ -38,7 +38,7 @@ export class TestedPart {
     return tested?.isMet ?? false;
   }
 
-  onRequest(act: Act, hasReturned: boolean): void {
+  onRequest(act: ScriptedOperation["act"], hasReturned: boolean): void {
     const { phases, last } = this;
     // What is requested while `settle()` waits, or after the function, is background work.
     if (last === "settle" || (hasReturned && phases.length > 0)) return;
@@ -56,7 +56,7 @@ export class TestedPart {
     }
     this.last = "request";
     const phase = phases.at(-1) as Phase;
-    phase.hasWrites ||= act !== "get";
+    phase.hasWrites ||= act !== "get" && act !== "list";
     if (act.startsWith("put")) phase.puts++;
   }
 

@@ -200,6 +200,7 @@ export class RunDriver implements Driver {
   }
 
   private startOperation(world: World, client: number, planned: PlannedOperation): void {
+    if (planned.act === "list") return this.send(world, client, planned, "list", undefined, null);
     this.keys.add(planned.key);
     const reads = planned.act === "get" || planned.act === "update";
     const known = planned.act === "put-with-context" || planned.act === "delete"
@@ -217,12 +218,13 @@ export class RunDriver implements Driver {
     known: Knowledge | undefined,
     then: PlannedOperation | null,
   ): void {
-    const { act, key, node, options, item, removes, merge, waitMs, repeats } = planned;
+    const { act, key, page, node, options, item, removes, merge, waitMs, repeats } = planned;
     const start: OperationStart = {
       client,
       act,
       kind,
       key,
+      page,
       node,
       options: resolveOptions(options, this.scenario.config),
       startedAt: world.now,

@@ -132,6 +132,7 @@ export const FLAGS = {
   allowOrigin: flag("--allow-origin <url>", LAUNCH_ABOUT.allowOrigin, origin),
   latency: flag("--latency <spec>", LAUNCH_ABOUT.latency, latencySpec),
   loss: flag("--loss <share>", LAUNCH_ABOUT.loss, decimal(0, LOSS_MAX)),
+  listKeys: flag("--list-keys", "let clients list keys; otherwise that needs the secret", isTrue),
   allowFaults: flag("--allow-faults", "allow /faults to inject faults", isTrue),
   seed: flag(
     "--seed <text>",

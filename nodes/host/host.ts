@@ -9,9 +9,14 @@
  */
 import type { Replica } from "../../lib/dynamo/replica.ts";
 import type { AdminReply, AdminRequest } from "../../lib/dynamo/types/admin.ts";
-import type { ClientReply, ClientRequest } from "../../lib/dynamo/types/client_messages.ts";
+import type {
+  ClientReply,
+  ClientRequest,
+  ErrorReply,
+} from "../../lib/dynamo/types/client_messages.ts";
 import type { Effect, Event, Reply } from "../../lib/dynamo/types/events.ts";
 import type { Micros, NodeId } from "../../lib/dynamo/types/ids.ts";
+import type { ListReply, ListRequest } from "../../lib/dynamo/types/listing.ts";
 import type { Observation } from "../../lib/dynamo/types/observations.ts";
 import type { PeerReply, PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
 import type { StoredRecord } from "../../lib/dynamo/types/records.ts";
@@ -102,6 +107,11 @@ export class Host {
   client(request: ClientRequest, answer: (reply: ClientReply) => void): void {
     const id = this.await(answer as Answer);
     this.deliver({ kind: "client", id, request });
+  }
+
+  /** Likewise for a page of keys. */
+  list(request: ListRequest, answer: (reply: ListReply | ErrorReply) => void): void {
+    this.deliver({ kind: "client", id: this.await(answer as Answer), request });
   }
 
   /** Delivers a call of another node; `answer` is called once. */
@@ -318,6 +328,7 @@ export class Host {
           ...(cached.length === 0 ? {} : { cached }),
           ...(damaged.length === 0 ? {} : { damaged }),
           ...(keyless.length === 0 ? {} : { keyless }),
+          ...(this.store.refusesNewKeys ? { full: true } : {}),
           next,
         });
       },

@@ -26,6 +26,8 @@ export interface NodeOptions extends Credentials {
   readonly loss: number | undefined;
   /** Whether `/faults` may inject faults. */
   readonly allowFaults: boolean;
+  /** Whether clients may list keys without the cluster's secret. */
+  readonly listKeys: boolean;
   readonly seed: string | undefined;
   readonly restored?: string | undefined;
   /** Called when the node cannot continue; the process should end. */

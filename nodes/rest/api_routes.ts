@@ -15,6 +15,7 @@ import { faultRoutes, ifFaultsAllowed } from "./faults.ts";
 import { healthRoutes } from "./health.ts";
 import { type JsonRoutes, jsonServer } from "./json_route.ts";
 import { kvRoutes } from "./kv.ts";
+import { listingRoutes } from "./listing.ts";
 import { membershipRoutes } from "./membership.ts";
 import { ringRoutes } from "./ring.ts";
 
@@ -31,6 +32,7 @@ export function apiRoutes(service: NodeService, options: RouteOptions): readonly
   const json = jsonServer(service, options.host);
   const routes: readonly ApiRoute[] = routesIn({
     ...kvRoutes(service),
+    ...listingRoutes(service),
     ...json(ringRoutes(service)),
     ...json(stateRoutes(service, options)),
     ...eventRoutes(service),

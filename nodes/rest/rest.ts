@@ -19,6 +19,7 @@ import type { ApiRoute, Handler } from "./api_route.ts";
 import { apiRoutes, type RouteOptions } from "./api_routes.ts";
 import { TokenError } from "../codec/context_token.ts";
 import { keyOf, KV_PREFIX } from "../../lib/node_api/http/key_requests.ts";
+import { LIST_PATH } from "../../lib/node_api/http/listing.ts";
 import { answerLogger, REQUEST_ID_HEADER, requestIdOf } from "./request_id.ts";
 import { type Target, TargetError, targetOf } from "../../lib/node_api/http/request_target.ts";
 
@@ -34,6 +35,8 @@ export interface RestOptions extends Accepted, Pick<RouteOptions, "certificates"
   /** The address that the server listens on. */
   readonly host: string;
   readonly allowOrigins?: readonly string[];
+  /** Whether clients may list keys. With the cluster's secret they always may. */
+  readonly listKeys?: boolean;
   /** Called with internal errors. */
   readonly onError?: (error: unknown, requestId: string) => void;
   /** Gets a line for each request, if the level is `debug`. */
@@ -54,7 +57,7 @@ export function createRest(service: NodeService, options: RestOptions): Rest {
   const routes = apiRoutes(service, { ...options, maySeeKeys: credentials.maySeeKeys });
   const hosts = new HostCheck(options.host, () => service.self.url);
   const cors = new Cors(options.allowOrigins ?? []);
-  const handle = dispatcher(routes, service, credentials);
+  const handle = dispatcher(routes, service, credentials, options.listKeys === true);
   const failureOf = (error: unknown, { method }: Request, requestId: string) => {
     const refused = refusalOf(error);
     if (refused !== null) return refused;
@@ -131,18 +134,33 @@ function dispatcher(
   routes: readonly ApiRoute[],
   service: NodeService,
   { peers, clients, maySeeKeys }: Credentials,
+  listsKeys: boolean,
 ): Handler {
   const ofKeys = routes.filter(({ path }) => path.startsWith(KV_PREFIX));
   const ofPeers = routes.filter(({ path }) => path === RPC_PATH);
-  const others = routes.filter((route) => !ofKeys.includes(route) && !ofPeers.includes(route));
+  const ofListing = routes.filter(({ path }) => path === LIST_PATH);
+  const others = routes.filter((route) => ![...ofKeys, ...ofPeers, ...ofListing].includes(route));
+  const list = byMethod(ofListing);
+  const listForClients = forClients(listsKeys ? list : refuseListing, service, clients);
   const kv = forClients(byMethod(ofKeys, keyOf), service, clients);
   const rpc = byMethod(ofPeers.map((route) => forPeers(route, peers)));
   const app = createApp(others.map((route) => forReadersOfKeys(route, maySeeKeys)), peers);
   return (request, target) => {
     if (target.path.startsWith(KV_PREFIX)) return kv(request, target);
     if (target.path === RPC_PATH) return rpc(request, target);
-    return serveApp(app, request);
+    if (target.path !== LIST_PATH) return serveApp(app, request);
+    const hasSecret = peers.passes(request.headers.get("authorization"));
+    return (hasSecret ? list : listForClients)(request, target);
   };
+}
+
+/** An application may rely on nobody guessing its keys, as with session ids. So listing is off by default. */
+function refuseListing(): Response {
+  return problem(
+    "listing-not-allowed",
+    "this node lists keys only if it is started with --list-keys, or for 'Authorization: Bearer' " +
+      "with the cluster's secret",
+  );
 }
 
 /**

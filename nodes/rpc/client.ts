@@ -20,6 +20,7 @@ import { OutgoingCall, PeerLink } from "./peer_link.ts";
 import { RpcTraffic } from "./traffic.ts";
 import { validateRegisters, validateReply } from "./validate_replies.ts";
 import { isObject } from "../codec/validation.ts";
+import { refusal } from "../../lib/dynamo/types/errors.ts";
 
 interface RpcClientOptions {
   readonly initialConfig: InitialClusterConfig;
@@ -166,6 +167,11 @@ function readError({ code, message, data }: Record<string, unknown>): CallAnswer
     const invalid = validateRegisters(error.registers);
     if (invalid !== null) return failed(`the reply is malformed: ${invalid}`);
     return { kind: "reply", reply: { status: "error", error } };
+  }
+  // A failed call would make the peer look down, though it serves all that its release knows.
+  if (code === RpcCode.unknownMethod) {
+    const why = "it runs an earlier release, which lacks this call: finish the upgrade";
+    return { kind: "reply", reply: { status: "error", error: refusal("unknown-method", why) } };
   }
   const undelivered = typeof code === "number" && code !== RpcCode.internal;
   return { kind: "failed", reason: `${message} (JSON-RPC ${code})`, undelivered };

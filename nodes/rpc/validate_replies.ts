@@ -4,6 +4,7 @@ import type { PeerReply } from "../../lib/dynamo/types/peer_messages.ts";
 import {
   arePartDigests,
   isLife,
+  isPosition,
   isRangeRegister,
   isVersionName,
   validateDisks,
@@ -41,6 +42,11 @@ const VALIDATORS: Record<Exclude<PeerReply["status"], "error">, (given: Given) =
   "record": ({ siblings, omitted, doubt = "" }) =>
     validateSiblings(siblings) ?? (typeof doubt === "string" ? null : "doubt must be a string") ??
       (omitted === undefined ? null : validateList("omitted", omitted, isOmission)),
+  "slice": ({ entries, end, examined, removed }) =>
+    (end === null || isPosition(end)) && isCount(examined)
+      ? validateList("entries", entries, isKeyVersions) ??
+        validateList("removed", removed, isNodeId)
+      : "end must be null or a ring position, and examined a whole number from 0",
   "forwarded": ({ reply }) => validateClientReply(reply),
   "counts": ({ ahead, membership }) =>
     ahead === null || areCounts(ahead)
@@ -96,6 +102,10 @@ function isKnownStatus(status: unknown): status is keyof typeof VALIDATORS {
 /** See `known_values.ts`. */
 function isOmission(given: unknown): boolean {
   return Array.isArray(given) && given.length === 2 && given.every(isCount);
+}
+
+function isKeyVersions(given: unknown): boolean {
+  return Array.isArray(given) && isKey(given[0]) && validateSiblings(given[1]) === null;
 }
 
 function isRoundAnswer(given: unknown): boolean {

@@ -55,6 +55,15 @@ const VALIDATORS: Record<PeerMethod, (params: Params) => Invalid> = {
     return purpose === undefined || purpose === "repair" ? null : "purpose can only be repair";
   },
   "replica.put": validatePut,
+  "replica.list": ({ start, end, prefix, limit, owners }) => {
+    if (!isPosition(start) || !(end === null || (isPosition(end) && end > start))) {
+      return "start must be a ring position, and end a later one or null";
+    }
+    if (!isKey(prefix)) return "prefix must be a string";
+    return isCount(limit)
+      ? validateList("owners", owners, isNodeId)
+      : "limit must be a whole number from 0";
+  },
   "gossip.counts": ({ fingerprint, counts, membership, w = 0 }) => {
     if (!isCount(w)) return WRONG_W;
     if (typeof fingerprint !== "string" || !HASH.test(fingerprint)) {

@@ -79,8 +79,8 @@ export interface Cargo {
 /** A client's request. */
 export interface OperationView {
   readonly id: number;
-  readonly act: Act;
-  readonly kind: "get" | "put" | "delete";
+  readonly act: Act | "list";
+  readonly kind: "get" | "put" | "delete" | "list";
   readonly key: string;
   /** For writes: the writes that its client had seen. */
   readonly parents: readonly number[];

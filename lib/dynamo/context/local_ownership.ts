@@ -56,6 +56,11 @@ export class LocalOwnership {
     return [ring.register(index)];
   }
 
+  /** A text that changes whenever the range at the position gets other owners or other ends. */
+  registerNameAt(position: Position): string {
+    return JSON.stringify(this.node.ring.register(this.node.ring.rangeAt(position)));
+  }
+
   refuseAsNoOwner(request: number, key: string): void {
     this.node.out.refuse(request, this.noOwnerError(key));
   }

@@ -13,6 +13,7 @@ import type { ClusterConfig } from "../types/config.ts";
 import { type DynamoError, refusal } from "../types/errors.ts";
 import type { Micros } from "../types/ids.ts";
 import { assert } from "../util/assert.ts";
+import type { ListReply } from "../types/listing.ts";
 
 interface Context {
   readonly config: ClusterConfig;
@@ -57,11 +58,7 @@ export class Requests {
     const reply = this.node.removal.outcomeOf(outcome);
     switch (origin.kind) {
       case "client":
-        this.node.out.respond(origin.request, reply);
-        this.inFlight--;
-        assert(this.inFlight >= 0, "requests in flight are never negative", origin.request);
-        if (reply.status === "error") this.node.counters.requestsFailed++;
-        else this.node.counters.requestsServed++;
+        this.answerClient(origin.request, reply);
         break;
       case "peer":
         this.node.out.respond(origin.request, { status: "forwarded", reply });
@@ -74,6 +71,15 @@ export class Requests {
       case "self":
         break;
     }
+  }
+
+  /** Ends a request that was admitted. */
+  answerClient(request: number, reply: ClientReply | ListReply): void {
+    this.node.out.respond(request, reply);
+    this.inFlight--;
+    assert(this.inFlight >= 0, "requests in flight are never negative", request);
+    if (reply.status === "error") this.node.counters.requestsFailed++;
+    else this.node.counters.requestsServed++;
   }
 
   /** The reads and writes of clients that this node is coordinating at `now`. */

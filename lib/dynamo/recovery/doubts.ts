@@ -8,6 +8,7 @@
 import { type Interval, isWithin } from "../ring/ownership.ts";
 import type { Position } from "../ring/position.ts";
 import type { Ring } from "../ring/ring.ts";
+import { isBelow, type Span } from "../ring/span.ts";
 import type { DoubtRecord, MissingDisk, RangeDoubt } from "../types/doubt.ts";
 import type { NodeId } from "../types/ids.ts";
 import { compareText } from "../util/compare.ts";
@@ -71,6 +72,13 @@ export class Doubts {
     return [...this.open.values()].some((doubt) =>
       doubt.ranges.some(({ start, end }) => isWithin(position, start, end))
     );
+  }
+
+  /** Whether any part of the span is. */
+  overlaps({ start, end }: Span): boolean {
+    const isInside = (range: Interval): boolean => range.start > start && isBelow(range.start, end);
+    return this.covers(start) ||
+      [...this.open.values()].some(({ ranges }) => ranges.some(isInside));
   }
 
   /**

@@ -11,6 +11,7 @@ import {
   timeoutMsMax,
   VALUE_BYTES_MAX,
 } from "../types/config.ts";
+import { type ListRequest, PAGE_KEYS_MAX } from "../types/listing.ts";
 import { base64Bytes } from "../versions/value_bytes.ts";
 
 export type ResolvedOptions = Required<RequestOptions>;
@@ -41,9 +42,14 @@ export function whyFull(
 }
 
 /** Why the request is not valid, for the person who sent it; null when it is. */
-export function validateRequest(request: ClientRequest, config: ClusterConfig): string | null {
+export function validateRequest(
+  request: ClientRequest | ListRequest,
+  config: ClusterConfig,
+): string | null {
   const options = resolveOptions(request, config);
-  return validateKey(request.key) ??
+  return (request.method === "list"
+    ? outside("limit", request.limit, 1, PAGE_KEYS_MAX)
+    : validateKey(request.key)) ??
     outsideN("r", options.r, 1, config.n) ??
     outsideN("w", options.w, 1, config.n) ??
     outsideN("pr", options.pr, 0, config.n) ??

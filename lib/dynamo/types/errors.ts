@@ -3,6 +3,7 @@
  * forwarding peer through JSON-RPC, and a checker in the simulator.
  */
 import type { RangeRegister } from "../ring/ring_state.ts";
+import type { Span } from "../ring/span.ts";
 import type { CausalContext } from "../versions/versions.ts";
 import type { NodeId } from "./ids.ts";
 
@@ -62,6 +63,8 @@ export interface DynamoError {
   readonly unreachable?: readonly NodeId[];
   /** What to reconcile over, for `too-many-siblings`. */
   readonly context?: CausalContext;
+  /** The part of the ring that a listing cannot read. */
+  readonly range?: Span;
   readonly ringVersion?: string;
   /** The range registers that the sender of the request should know. */
   readonly registers?: readonly RangeRegister[];

@@ -14,19 +14,20 @@ import type { AdminReply, AdminRequest } from "./admin.ts";
 import type { DiskState } from "./boot.ts";
 import type { ClientReply, ClientRequest, RequestProgress } from "./client_messages.ts";
 import type { Micros, NodeId } from "./ids.ts";
+import type { ListReply, ListRequest } from "./listing.ts";
 import type { Observation } from "./observations.ts";
 import type { PeerReply, PeerRequest } from "./peer_messages.ts";
 import type { HintChange, KeyPlace, StoredRecord } from "./records.ts";
 
 /** Any answer of a replica. */
-export type Reply = ClientReply | PeerReply | AdminReply;
+export type Reply = ClientReply | ListReply | PeerReply | AdminReply;
 
 // Events and effects ------------------------------------------------------------------------------
 
 export type Event =
   /** The node runs: the first event of a boot. */
   | { readonly kind: "start" }
-  | { readonly kind: "client"; readonly id: number; readonly request: ClientRequest }
+  | { readonly kind: "client"; readonly id: number; readonly request: ClientRequest | ListRequest }
   | {
     readonly kind: "peer";
     readonly id: number;
@@ -74,6 +75,8 @@ export type Event =
     readonly damaged?: readonly string[];
     /** Where records are damaged so that their keys cannot be read either. */
     readonly keyless?: readonly Position[];
+    /** The disk would refuse the record of a new key. */
+    readonly full?: true;
     readonly next: KeyPlace | null;
   }
   | { readonly kind: "timer"; readonly id: number };

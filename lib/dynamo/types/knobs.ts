@@ -6,7 +6,7 @@
 export const KNOBS = {
   /** Records in a page of a scan: for the trees, for tombstones and for orphaned replicas. */
   pageRecords: 256,
-  /** Keys in a page of a listing: for a transfer, a refill and anti-entropy. */
+  /** Keys in one answer: for a transfer, a refill, anti-entropy, and a slice of a client's listing. */
   pageKeys: 512,
   pageHints: 64,
   /** With more bytes of values under way, background work begins nothing new. */

@@ -13,6 +13,7 @@ import type { ClientReply, ClientRequest, ErrorReply } from "./client_messages.t
 import type { DoubtRecord, MissingDisk } from "./doubt.ts";
 import type { NodeId } from "./ids.ts";
 import type { Life, LifeStatus } from "./life.ts";
+import type { SliceReply, SliceRequest } from "./listing.ts";
 import type { Doubt, KeyDigest, KeyPlace } from "./records.ts";
 
 /**
@@ -58,6 +59,7 @@ type Question =
      */
     readonly era?: number;
   }
+  | SliceRequest
   /**
    * A round of gossip begins: the heartbeats and writes that the sender knows, in the order of the
    * nodes' ids. The fingerprint is of all else that it knows of them.
@@ -217,6 +219,7 @@ export type RoundAnswer = readonly [round: string, refused: readonly string[]];
 export type PeerReply =
   | { readonly status: "record"; readonly siblings: Siblings; readonly doubt?: Doubt }
   | { readonly status: "stored" }
+  | SliceReply
   /** The keys that a node holds at one position. */
   | { readonly status: "found"; readonly keys: readonly string[] }
   | {

@@ -47,7 +47,7 @@ export class Figures {
     const repeated = new Set(history.operations.map(({ repeats }) => repeats));
     for (const operation of history.operations) {
       const { id, kind, outcome, healing, endedAt } = operation;
-      if (healing || repeated.has(id)) continue;
+      if (healing || kind === "list" || repeated.has(id)) continue;
       const { startedAt } = history.attemptsOf(operation).at(-1) ?? operation;
       const ended = outcome === "pending" ? "indeterminate" : outcome;
       this.tallies.get(kind)?.count(ended, (endedAt - startedAt) / US_PER_MS);

@@ -1,4 +1,6 @@
 /** The operations and faults that a step of a plot stands for, once its nodes and time are known. */
+import { positionOf } from "../../dynamo/ring/position.ts";
+import { ZERO } from "../../dynamo/ring/span.ts";
 import type { RequestOptions } from "../../dynamo/types/client_messages.ts";
 import { pick } from "../../dynamo/types/random.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
@@ -58,6 +60,28 @@ export function requestsAt(
       options,
     }));
   }).toSorted((a, b) => a.atUs - b.atUs);
+}
+
+/** Pages of a listing. Each has the options of some key, and starts at zero or just at that key. */
+export function listsAt(
+  nodes: readonly string[],
+  { atUs, forUs }: Span,
+  { keys }: Habits,
+  random: SeededRandom,
+): ScriptedOperation[] {
+  // A listing repairs nothing, so the first one comes before the gets, which do.
+  return [0, integer(random, 0, forUs), integer(random, 0, forUs)].map((laterUs) => {
+    const [key, { options }] = pick(random, [...keys]);
+    return {
+      atUs: atUs + laterUs,
+      client: 0,
+      act: "list",
+      key: pick(random, ["", "", "k", "k1"]),
+      page: { start: pick(random, [ZERO, positionOf(key)]), limit: pick(random, [1, 3, 100, 100]) },
+      node: pick(random, nodes),
+      options,
+    };
+  });
 }
 
 /** The harm at this node, and at full strength more often than not. */

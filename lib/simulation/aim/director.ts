@@ -10,18 +10,24 @@ import { Run, type RunOptions } from "../run.ts";
 import { Fields } from "../scenario/fields.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import type { ScriptedOperation } from "../workload/workload_plan.ts";
-import { faultsAt, type Habits, requestsAt, type Span } from "./acts.ts";
+import { faultsAt, type Habits, listsAt, requestsAt, type Span } from "./acts.ts";
 import { signOf } from "./moments.ts";
 import type { Harm, Step } from "./plot.ts";
 import { nodesIn, type Scene } from "./roles.ts";
-import { integer } from "../scenario/swarm_faults.ts";
+import { chance, integer } from "../scenario/swarm_faults.ts";
+import { isWrite } from "../workload/history.ts";
 
 type Moment = Pick<Scene, "sender" | "receiver">;
+
+/** The share of the runs whose clients also list keys. */
+const LISTING_SHARE = 0.25;
 
 export class Director {
   readonly run: Run;
   private readonly faults: Fault[] = [];
   private readonly operations: ScriptedOperation[] = [];
+  /** Draws the listings; null in a run without any. */
+  private readonly listing: SeededRandom | null;
 
   /** The scenario gives the cluster and the duration. Its faults and operations are replaced. */
   constructor(
@@ -30,6 +36,8 @@ export class Director {
     private readonly random: SeededRandom,
     options?: RunOptions,
   ) {
+    const listing = random.child("listing");
+    this.listing = chance(listing, LISTING_SHARE) ? listing : null;
     const { faults, operations } = this;
     const { valueBytes, graceMs } = given.workload;
     const { clients } = habits;
@@ -46,7 +54,7 @@ export class Director {
       const moment = this.waitFor(step);
       if (run.isDone) return;
       const write = history.operations
-        .findLast((each) => each.key === key && each.kind !== "get" && each.outcome === "ok");
+        .findLast((each) => each.key === key && isWrite(each) && each.outcome === "ok");
       const cast = shuffled(random, nodesIn(step.role, { world, key, write, hit, ...moment }));
       const atUs = Math.max(world.now + 1, moment === null ? step.dueMs * US_PER_MS : 0);
       const forUs = Math.max(0, Math.min(step.forMs * US_PER_MS, step.endMs * US_PER_MS - atUs));
@@ -90,7 +98,9 @@ export class Director {
   }
 
   private request(does: "reads" | "writes", nodes: readonly string[], span: Span): void {
-    for (const operation of requestsAt(nodes, does, span, this.habits, this.random)) {
+    const { habits, random, listing } = this;
+    const lists = listing === null ? [] : listsAt(nodes, span, habits, listing);
+    for (const operation of [...lists, ...requestsAt(nodes, does, span, habits, random)]) {
       this.run.simulation.scheduleRequest(operation.atUs, this.operations.push(operation) - 1);
     }
   }

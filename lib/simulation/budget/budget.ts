@@ -5,13 +5,14 @@
 import { type Position, positionOf } from "../../dynamo/ring/position.ts";
 import type { Evidence, Finding } from "../checkers/checker.ts";
 import { LINES, type Overrun } from "./lines.ts";
+import { asGetOf, isWrite } from "../workload/history.ts";
 
 export type Cause = keyof typeof LINES;
 
 const END = Number.MAX_VALUE;
 
 export interface BudgetCounts {
-  /** The clients' successful operations for which nothing would have been excused, and the others. */
+  /** The clients' successful operations on one key for which nothing would have been excused, and the others. */
   readonly within: number;
   readonly beyond: number;
   /** The operations for which a rule did break, and was excused. */
@@ -30,7 +31,8 @@ export class Budget {
   excusesOf(checker: string, finding: Omit<Finding, "message">): Caused[] {
     const { history, record } = this.evidence;
     const { key, rule = checker, about = finding.operations ?? [], at = END, since = at } = finding;
-    const operations = about.map((id) => history.get(id));
+    const operations = about.map((id) => history.get(id))
+      .map((each) => each.kind === "list" ? asGetOf(each, key ?? "") : each);
     // What a read has returned depends on nothing later.
     const moments = operations.some(({ kind }) => kind === "get")
       ? operations
@@ -53,7 +55,9 @@ export class Budget {
   counts(excusedIds: readonly number[]): BudgetCounts {
     const { history, news, nodes, record } = this.evidence;
     const excused = new Set(excusedIds.map((id) => history.get(id)));
-    const done = history.operations.filter(({ outcome, healing }) => outcome === "ok" && !healing);
+    const done = history.operations.filter(({ kind, outcome, healing }) =>
+      kind !== "list" && outcome === "ok" && !healing
+    );
     const isHarmed = record.copiesDestroyed + news.all("swap").length + news.removals.length > 0;
     /** The first write that each overrun has hit. It stands for the later ones. */
     const firsts = new Map<Overrun, number>();
@@ -70,7 +74,7 @@ export class Budget {
       }
       return own.length + later.length > 0 || excused.has(operation);
     });
-    const excusedReads = [...excused].filter(({ kind }) => kind === "get").length;
+    const excusedReads = [...excused].filter((each) => !isWrite(each)).length;
     const excusedWrites = excused.size - excusedReads;
     return { within: done.length - beyond, beyond, excusedReads, excusedWrites };
   }

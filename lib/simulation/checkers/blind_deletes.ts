@@ -49,6 +49,6 @@ export const blindDeletes: Checker = {
 };
 
 /** Whether the write had ended when the read began, and their quorums overlap. A delete reads too. */
-function meets(write: Operation, read: Operation, evidence: Evidence): boolean {
+export function meets(write: Operation, read: Operation, evidence: Evidence): boolean {
   return write.endedAt < read.startedAt && write.options.w + read.options.r > ownersCount(evidence);
 }

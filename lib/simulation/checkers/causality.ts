@@ -139,6 +139,7 @@ export interface KeyWrites {
 export function writesByKey(history: History): Map<string, KeyWrites> {
   const byKey = new Map<string, KeyWrites>();
   for (const operation of history.operations) {
+    if (operation.kind === "list") continue;
     let writes = byKey.get(operation.key);
     if (writes === undefined) byKey.set(operation.key, writes = { puts: [], deletes: [] });
     if (operation.kind === "put") writes.puts.push(operation);

@@ -93,7 +93,15 @@ export interface Violation {
 /** A broken rule, and where and when it broke. Only the fault budget decides whether that is a violation. */
 export interface Finding extends Omit<Violation, "checker"> {
   /** For a checker with several rules, which the budget tells apart. By default the checker's name. */
-  readonly rule?: "reaped" | "restored" | "lost-range" | "doubt" | "false-doubt" | "vacancy";
+  readonly rule?:
+    | "quorum-reads"
+    | "honest-absence"
+    | "reaped"
+    | "restored"
+    | "lost-range"
+    | "doubt"
+    | "false-doubt"
+    | "vacancy";
   /** The operations to which the rule has promised something. By default all `operations`. */
   readonly about?: readonly number[];
   /** Where no key says it: the point of the ring. */
@@ -158,6 +166,7 @@ export function ownersCount({ scenario }: Evidence): number {
 }
 
 /** How messages name an operation: `put #12 of k3`. */
-export function labelOf({ kind, id, key }: Operation): string {
+export function labelOf({ act, kind, id, key }: Operation): string {
+  if (act === "list") return `list #${id}`;
   return `${kind} #${id} of ${key}`;
 }

@@ -6,7 +6,7 @@
 import { positionOf } from "../../dynamo/ring/position.ts";
 import type { RangeRegister } from "../../dynamo/ring/ring_state.ts";
 import type { NodeId } from "../../dynamo/types/ids.ts";
-import type { Operation } from "../workload/history.ts";
+import { isWrite, type Operation } from "../workload/history.ts";
 import { always, type Checker, type Finding, labelOf } from "./checker.ts";
 
 export const distinctCopies: Checker = {
@@ -21,7 +21,7 @@ export const distinctCopies: Checker = {
     let examined = 0;
     if (registers.starts.length === 0) return { examined, findings };
     for (const operation of history.operations) {
-      if (operation.kind === "get" || operation.outcome !== "ok") continue;
+      if (!isWrite(operation) || operation.outcome !== "ok") continue;
       const { key, startedAt, endedAt } = operation;
       const during = registers.during(positionOf(key), startedAt, endedAt);
       if (during.length === 0) continue;

@@ -19,7 +19,7 @@ export const honestAbsence: Checker = {
     const reads = evidence.history.operations
       .filter(({ kind, outcome }) => kind === "get" && outcome === "ok");
     const findings = reads.flatMap((read) => {
-      const problem = problemWith(read, evidence);
+      const problem = unearnedAnswer(read, evidence);
       if (problem === null) return [];
       const message = `${labelOf(read)} ${problem.message}`;
       return [{ ...problem, message, key: read.key, operations: [read.id] }];
@@ -28,7 +28,10 @@ export const honestAbsence: Checker = {
   },
 };
 
-function problemWith(read: Operation, evidence: Evidence): Finding | null {
+export function unearnedAnswer(
+  read: Operation,
+  evidence: Evidence,
+): (Finding & { readonly isForRoom?: true }) | null {
   const { key, acks, startedAt, endedAt, returned, options: { r } } = read;
   const { copies, registers, tombstones } = evidence.record;
   // An owner that has lost the ring with its disk takes itself for a stand-in.
@@ -54,7 +57,7 @@ function problemWith(read: Operation, evidence: Evidence): Finding | null {
   const full = acks.filter((id) => wasRefusing(id, read, evidence));
   if (acks.length - full.length < r) {
     const word = `the word of ${full.join(", ")}, which had no room for it`;
-    return { message: `was absent at R=${r} by ${word}` };
+    return { message: `was absent at R=${r} by ${word}`, isForRoom: true };
   }
   const damaged = acks.filter((id) => hasLostRecord(id, read, evidence));
   if (acks.length - damaged.length < r) {

@@ -4,7 +4,7 @@
  * on no disk. Every operation ends.
  */
 import { positionOf } from "../../dynamo/ring/position.ts";
-import type { Operation } from "../workload/history.ts";
+import { isWrite, type Operation } from "../workload/history.ts";
 import {
   type Checker,
   type Evidence,
@@ -41,9 +41,7 @@ function problemWith(operation: Operation, evidence: Evidence): string | null {
     case "failed":
       return validateFailure(operation, evidence);
     case "ok":
-      return operation.kind === "get"
-        ? validateRead(operation)
-        : validateWrite(operation, evidence);
+      return isWrite(operation) ? validateWrite(operation, evidence) : validateRead(operation);
   }
 }
 
@@ -57,8 +55,9 @@ function distinctOf(nodes: readonly string[]): string[] {
   return nodes.filter((node, i) => nodes.indexOf(node) === i);
 }
 
-function validateRead({ acks, options: { r } }: Operation): string | null {
-  const distinct = distinctOf(acks).length;
+function validateRead({ acks, listed, options: { r } }: Operation): string | null {
+  const quorums = listed?.slices.map(({ answerers }) => answerers) ?? [acks];
+  const distinct = Math.min(...quorums.map((nodes) => distinctOf(nodes).length));
   return distinct < r ? `succeeded with answers of ${distinct} nodes, but R is ${r}` : null;
 }
 

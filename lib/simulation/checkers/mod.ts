@@ -19,6 +19,7 @@ import { honestAbsence } from "./honest_absence.ts";
 import { honestHealth } from "./honest_health.ts";
 import { honestReplies } from "./honest_replies.ts";
 import { keptCopies } from "./kept_copies.ts";
+import { listedKeys } from "./listed_keys.ts";
 import { noLostWrite } from "./no_lost_write.ts";
 import { oneOwnerList } from "./one_owner_list.ts";
 import { overloadEnds } from "./overload_ends.ts";
@@ -58,6 +59,7 @@ export const CHECKERS: readonly Checker[] = [
   honestHealth,
   overloadEnds,
   snapshotsHold,
+  listedKeys,
 ];
 
 /** A broken rule that a known hole explains. */

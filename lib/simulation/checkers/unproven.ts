@@ -10,11 +10,11 @@ interface Counts {
 
 /** `byKind`: the operations of the workload's clients. Null if the run shows something. */
 export function whyUnproven(byKind: Readonly<Record<string, Counts>>): string | null {
-  const { get, ...writes } = byKind;
+  const { get, list, ...writes } = byKind;
   const examined = Object.values(writes);
   const [what, ended, counts] = examined.length > 0
     ? ["writes", "acknowledged", examined]
-    : ["reads", "answered", get === undefined ? [] : [get]];
+    : ["reads", "answered", [get, list].filter((each) => each !== undefined)];
   // A scenario without operations examines the membership alone.
   if (counts.length === 0 || counts.some(({ ok }) => ok > 0)) return null;
   const total = counts.reduce((sum, each) => sum + each.failed + each.indeterminate, 0);

@@ -111,8 +111,12 @@ export const deleteReadsOne = () =>
     event: (_world, _machine, event) => {
       const withOne = (request: ClientRequest): ClientRequest =>
         request.method === "delete" && request.context === null ? { ...request, r: 1 } : request;
-      if (event.kind === "client") return { ...event, request: withOne(event.request) };
-      if (event.kind !== "peer" || event.request.method !== "forward") return event;
+      if (event.kind === "client" && event.request.method !== "list") {
+        return { ...event, request: withOne(event.request) };
+      }
+      if (event.kind !== "peer" || event.request.method !== "forward") {
+        return event;
+      }
       const { request } = event.request;
       return { ...event, request: { ...event.request, request: withOne(request) } };
     },

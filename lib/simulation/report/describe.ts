@@ -14,6 +14,7 @@ import type { Clock, Dot } from "../../dynamo/versions/clock.ts";
 import { decodeNumbers } from "../../dynamo/util/vlq.ts";
 import type { CausalContext, Siblings, Version } from "../../dynamo/versions/versions.ts";
 import { plural, wordFor } from "../../text/format.ts";
+import type { ListReply, ListRequest } from "../../dynamo/types/listing.ts";
 
 const TEXT_SHOWN_MAX = 24;
 
@@ -75,8 +76,11 @@ function describeRound(name: string): string {
   return name.replace(/^.*\./, "");
 }
 
-export function describeRequest(request: ClientRequest | PeerRequest): string {
+export function describeRequest(request: ClientRequest | ListRequest | PeerRequest): string {
   switch (request.method) {
+    case "list":
+    case "replica.list":
+      return `${request.method} ${request.prefix}* from ${request.start.slice(0, 6)}…`;
     case "get":
       return `get ${request.key}${describeOptions(request)}`;
     case "put":
@@ -205,8 +209,12 @@ export function describeReply(
   return describeKnownReply(reply as ClientReply | PeerReply);
 }
 
-function describeKnownReply(reply: ClientReply | PeerReply): string {
+function describeKnownReply(reply: ClientReply | ListReply | PeerReply): string {
   switch (reply.status) {
+    case "listed":
+      return `listed: ${reply.keys.join(", ") || "nothing"}`;
+    case "slice":
+      return `records of ${reply.entries.map(([key]) => key).join(", ") || "no key"}`;
     case "read":
       return `read: ${describeSiblings(reply.siblings)}`;
     case "written": {

@@ -7,6 +7,7 @@ import { overloadEnds } from "../checkers/overload_ends.ts";
 import type { RunDriver } from "../run_driver.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import type { Simulation } from "../world/simulation.ts";
+import { isWrite } from "../workload/history.ts";
 
 const SOMETIMES = {
   "read with siblings": "a read returned two or more values",
@@ -96,7 +97,7 @@ export function sometimesOf(
     "indeterminate write vanished": count((each) =>
       each.kind === "put" && each.outcome === "indeterminate" && !record.surfaced(each.id)
     ),
-    "certain failure": count((each) => each.kind !== "get" && each.outcome === "failed"),
+    "certain failure": count((each) => isWrite(each) && each.outcome === "failed"),
     "storage failure": seen("storage-failed"),
     "damaged record replaced": seen("recovered"),
     "copy destroyed": record.copiesDestroyed,

@@ -88,14 +88,16 @@ function operationParts({ id, client }: Operation, text: string) {
 }
 
 function describeStart({ id, kind, key, node, parents }: Operation): string {
+  if (kind === "list") return `list #${id} of ${key}* at ${node}`;
   const over = parents.length === 0
     ? ""
     : ` over ${parents.map((parent) => `#${parent}`).join(" ")}`;
   return `${kind} #${id} of ${key} at ${node}${kind === "get" ? "" : over}`;
 }
 
-function describeEnd({ id, kind, outcome, returned, acks, reason }: Operation): string {
+function describeEnd({ id, kind, outcome, returned, listed, acks, reason }: Operation): string {
   if (outcome !== "ok") return `${kind} #${id} ${outcome}${reason === null ? "" : ` (${reason})`}`;
+  if (listed !== undefined) return `list #${id} returns ${listed.keys.join(" ") || "nothing"}`;
   if (kind !== "get") return `${kind} #${id} ok on ${acks.join(" ")}`;
   const found = returned.map((write) => `#${write}`).join(" ");
   return `get #${id} returns ${found === "" ? "nothing" : found}`;

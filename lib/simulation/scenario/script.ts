@@ -26,7 +26,7 @@ export function operationsOf({ workload }: Scenario): readonly ScriptedOperation
 }
 
 function scriptedOperation(
-  { startedAt, client, act, key, node, options, item, removes, merge }: Operation,
+  { startedAt, client, act, key, page, node, options, item, removes, merge }: Operation,
 ): ScriptedOperation {
   const { r, w, pr, pw, sloppy, timeoutMs } = options;
   return {
@@ -34,6 +34,7 @@ function scriptedOperation(
     client,
     act,
     key,
+    ...(page === undefined ? {} : { page }),
     node,
     options: { r, w, pr, pw, sloppy, timeoutMs },
     ...(item === undefined ? {} : { item }),

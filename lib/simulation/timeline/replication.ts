@@ -3,6 +3,7 @@ import type { PeerRequest } from "../../dynamo/types/peer_messages.ts";
 import { sameDot, type Version } from "../../dynamo/versions/versions.ts";
 import { CLOCK_START_US } from "../world/machine.ts";
 import type { Timeline } from "./timeline.ts";
+import { isWrite } from "../workload/history.ts";
 
 /** A write's version, as its coordinator first sent it. Times are in virtual µs. */
 interface SentVersion {
@@ -37,7 +38,7 @@ const OPERATIONS_MAX = 100;
 export function replicationOf({ recorder, operations }: Timeline): Replication {
   const versions: SentVersion[] = [];
   const descents: Descent[] = [];
-  const unsent = new Set(operations.slice(0, OPERATIONS_MAX).filter(({ kind }) => kind !== "get"));
+  const unsent = new Set(operations.slice(0, OPERATIONS_MAX).filter(isWrite));
   for (const { content, from, to, sentAt: at } of recorder.messages.slice(0, MESSAGES_MAX)) {
     const request = content as PeerRequest | null;
     const pair = [from, to] as const;

@@ -13,10 +13,17 @@ import { US_PER_MS, usOf } from "../faults/link_rules.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import type { ClientOutcome } from "../world/tasks.ts";
 import type { World } from "../world/world.ts";
-import type { History, Operation, OperationEnd, OperationStart } from "./history.ts";
+import {
+  type History,
+  isWrite,
+  type Operation,
+  type OperationEnd,
+  type OperationStart,
+} from "./history.ts";
 import { type Act, ACTS, type MixedWorkload, type ScriptedOperation } from "./workload_plan.ts";
 import { mayServeElsewhere } from "../../dynamo/types/errors.ts";
 import { isStopped } from "../faults/faults.ts";
+import type { ListRequest } from "../../dynamo/types/listing.ts";
 
 /** What a client knows about a key from its last operation. */
 export interface Knowledge {
@@ -205,10 +212,11 @@ export function sendOperation(
 }
 
 function requestOf(
-  { kind, key, value }: Operation,
+  { kind, key, page, value }: Operation,
   options: RequestOptions,
   knowledge: Knowledge | undefined,
-): ClientRequest {
+): ClientRequest | ListRequest {
+  if (page !== undefined) return { method: "list", prefix: key, ...page, ...options };
   const traced = false;
   if (kind === "get") return { method: kind, key, traced, ...options };
   const context = knowledge?.context ?? null;
@@ -217,7 +225,7 @@ function requestOf(
     : { fastest: knowledge.fastest, ...options };
   if (kind === "delete") return { method: kind, key, context, traced, ...given };
   const contentType = "text/plain";
-  return { method: kind, key, value: value as string, contentType, context, traced, ...given };
+  return { method: "put", key, value: value as string, contentType, context, traced, ...given };
 }
 
 /** The end of the operation for this outcome; an outcome of null means that the client gave up. */
@@ -228,7 +236,7 @@ export function endOf(
   now: number,
   { workload }: Scenario,
 ): OperationEnd {
-  const unsure = operation.kind === "get" ? "failed" : "indeterminate";
+  const unsure = isWrite(operation) ? "indeterminate" : "failed";
   if (outcome === null) {
     const dueMs = operation.options.timeoutMs + workload.graceMs;
     const isEarly = now - operation.startedAt < usOf(dueMs);
@@ -245,6 +253,10 @@ export function endOf(
     case "written": {
       const { coordinator, acks, hints } = reply;
       return { endedAt: now, outcome: "ok", coordinator, acks, hints };
+    }
+    case "listed": {
+      const acks = [...new Set(reply.slices.flatMap(({ answerers }) => answerers))];
+      return { endedAt: now, outcome: "ok", listed: reply, coordinator: operation.node, acks };
     }
     case "read": {
       const { coordinator, answerers: acks, siblings } = reply;

@@ -10,8 +10,10 @@
  */
 import type { RequestOptions } from "../../dynamo/types/client_messages.ts";
 import { VALUE_BYTES_MAX } from "../../dynamo/types/config.ts";
-import type { Act, CartRule } from "./workload_plan.ts";
+import type { CartRule, ScriptedOperation } from "./workload_plan.ts";
 import { copyFields } from "../world/copy_fields.ts";
+import type { ListReply } from "../../dynamo/types/listing.ts";
+import { positionOf } from "../../dynamo/ring/position.ts";
 
 export type OperationOutcome = "pending" | "ok" | "failed" | "indeterminate";
 
@@ -19,9 +21,13 @@ export interface Operation {
   /** Counted from 1 in the order of starts, so a cause has a smaller id than its effect. */
   readonly id: number;
   readonly client: number;
-  readonly act: Act;
-  readonly kind: "get" | "put" | "delete";
+  readonly act: ScriptedOperation["act"];
+  readonly kind: "get" | "put" | "delete" | "list";
+  /** Of a list: the prefix. */
   readonly key: string;
+  /** Of a list: what it asks for, and its answer if it ended ok. */
+  readonly page?: ScriptedOperation["page"];
+  readonly listed?: ListReply | undefined;
   /** The node that was asked. */
   readonly node: string;
   readonly options: Required<
@@ -68,6 +74,7 @@ export type OperationStart =
     | "act"
     | "kind"
     | "key"
+    | "page"
     | "node"
     | "options"
     | "startedAt"
@@ -87,7 +94,19 @@ export type OperationStart =
 
 export type OperationEnd =
   & Pick<Operation, "endedAt" | "outcome">
-  & Partial<Pick<Operation, "returned" | "foreign" | "coordinator" | "acks" | "hints" | "reason">>;
+  & Partial<
+    Pick<Operation, "returned" | "listed" | "foreign" | "coordinator" | "acks" | "hints" | "reason">
+  >;
+
+export function isWrite({ kind }: Pick<Operation, "kind">): boolean {
+  return kind === "put" || kind === "delete";
+}
+
+/** A page of keys, seen as a get of one key in its span: the nodes of that key's slice have answered it. */
+export function asGetOf(list: Operation, key: string): Operation {
+  const slice = list.listed?.slices.findLast(({ start }) => start <= positionOf(key));
+  return { ...list, kind: "get", key, acks: slice?.answerers ?? NONE };
+}
 
 /** Is told of every operation as it begins and ends. */
 export interface HistoryListener {
@@ -167,6 +186,7 @@ function operationOf(
     act: start.act,
     kind: start.kind,
     key: start.key,
+    page: start.page,
     node: start.node,
     options: start.options,
     startedAt: start.startedAt,
@@ -182,6 +202,7 @@ function operationOf(
     endedAt: end.endedAt,
     outcome: end.outcome,
     returned: end.returned ?? NONE,
+    listed: end.listed,
     foreign: end.foreign ?? NONE,
     coordinator: end.coordinator ?? null,
     acks: end.acks ?? NONE,

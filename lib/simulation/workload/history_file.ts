@@ -103,6 +103,8 @@ export class HistoryExport implements HistoryListener {
 
   began(operation: Operation): void {
     const { id, kind, key, value, client, healing, node, contextFrom, options } = operation;
+    // The tools that read this format check single keys.
+    if (kind === "list") return;
     const open = this.writer.invoke(operation.startedAt, {
       f: NAMES[kind],
       key,

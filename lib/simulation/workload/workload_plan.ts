@@ -4,6 +4,8 @@
  */
 import type { RequestOptions } from "../../dynamo/types/client_messages.ts";
 import { type ClusterConfig, KEY_BYTES_MAX } from "../../dynamo/types/config.ts";
+import { type ListRequest, PAGE_KEYS_DEFAULT, PAGE_KEYS_MAX } from "../../dynamo/types/listing.ts";
+import { ZERO } from "../../dynamo/ring/span.ts";
 import { parseDistribution } from "../../random/latency.ts";
 import { parseCurve } from "../../random/load_curve.ts";
 import { charactersOf } from "../../text/bytes.ts";
@@ -77,8 +79,11 @@ export interface ScriptedOperation {
   /** Virtual µs since the start, so that a script repeats another run exactly. */
   readonly atUs: number;
   readonly client: number;
-  readonly act: Act;
+  /** `list` asks for one page of the keys that begin with `key`, which may be empty. */
+  readonly act: Act | "list";
   readonly key: string;
+  /** Only a `list` has it. */
+  readonly page?: Pick<ListRequest, "start" | "limit">;
   readonly node: string;
   readonly options: RequestOptions;
   /** What a write puts into the value, such as "milk". It is only shown: the run is the same. */
@@ -125,7 +130,11 @@ export const OPERATIONS_MAX = 10_000_000;
 const KEYS_MAX = 1_000_000;
 const OPTIONS_MAX = 64;
 
-export const ACTS_WITH_VALUE: readonly Act[] = ["put", "put-with-context", "update"];
+export const ACTS_WITH_VALUE: readonly ScriptedOperation["act"][] = [
+  "put",
+  "put-with-context",
+  "update",
+];
 export const ITEM = /^(?=.*\S)\P{Cc}{1,40}$/u;
 const KEY = new RegExp(`^.{1,${KEY_BYTES_MAX}}$`, "s");
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
@@ -232,8 +241,7 @@ export function readScripted(
   const operation = {
     atUs: fields.integer("atUs", 0, DURATION_MS_MAX * 1_000),
     client: fields.integer("client", 0, clients - 1),
-    act: fields.oneOf("act", ACTS),
-    key: fields.text("key", KEY, `a text of 1 to ${KEY_BYTES_MAX} characters`),
+    ...readSubject(fields),
     node: fields.oneOf("node", nodes),
     options: readOptions(fields.object("options"), config),
     ...(fields.has("item") ? { item: fields.text("item", ITEM, ITEM_DESCRIPTION) } : {}),
@@ -258,6 +266,20 @@ export function readScripted(
   }
   fields.refuseOthers();
   return operation;
+}
+
+function readSubject(fields: Fields): Pick<ScriptedOperation, "act" | "key" | "page"> {
+  const act = fields.oneOf("act", [...ACTS, "list"] as const);
+  const readKey = (): string =>
+    fields.text("key", KEY, `a text of 1 to ${KEY_BYTES_MAX} characters`);
+  if (act !== "list") return { act, key: readKey() };
+  const given = fields.object("page");
+  const page = {
+    start: given.text("start", /^[0-9a-f]{32}$/, "a position of 32 lower-case hex digits", ZERO),
+    limit: given.integer("limit", 1, PAGE_KEYS_MAX, PAGE_KEYS_DEFAULT),
+  };
+  given.refuseOthers();
+  return { act, key: (fields.raw("key") ?? "") === "" ? "" : readKey(), page };
 }
 
 function readRecorded(

@@ -247,6 +247,7 @@ export class SimulatedDisk {
           records,
           ...(cached.length > 0 ? { cached } : {}),
           ...damageInScan(damaged),
+          ...(this.refusesNewKeys ? { full: true } : {}),
           next,
         };
       }

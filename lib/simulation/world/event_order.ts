@@ -177,7 +177,9 @@ function kindOf(world: World, task: Task, nameWake: (token: number) => string): 
       const { id } = world.machine(task.node);
       switch (event.kind) {
         case "client":
-          return `client>${id} ${event.request.method} ${event.request.key}`;
+          return `client>${id} ${event.request.method} ${
+            "key" in event.request ? event.request.key : "*"
+          }`;
         case "peer":
           return `${event.from}>${id} ${event.request.method}`;
         case "reply":

@@ -16,6 +16,7 @@ import type { Network } from "./network.ts";
 import { ANY_BOOT, type ClientOutcome, type Delivery, type Packet } from "./tasks.ts";
 import type { TracedMessage } from "./tracer.ts";
 import type { World } from "./world.ts";
+import type { ListRequest } from "../../dynamo/types/listing.ts";
 
 export class MessageRouter {
   constructor(
@@ -40,9 +41,12 @@ export class MessageRouter {
   }
 
   /** Sends a client's request to a node. */
-  ask(machine: Machine, token: number, request: ClientRequest): void {
+  ask(machine: Machine, token: number, request: ClientRequest | ListRequest): void {
     const id = ++this.exchanges;
-    const event: Event = { kind: "client", id, request: this.world.wire.clientRequest(request) };
+    const sent = request.method === "list"
+      ? { ...request }
+      : this.world.wire.clientRequest(request);
+    const event: Event = { kind: "client", id, request: sent };
     const delayUs = this.network.clientDelayUs(this.clientRandom);
     const boot = machine.isUp ? machine.boot : ANY_BOOT;
     const delivery = deliveryTo(machine, boot, event, { kind: "client", token }, id);

@@ -35,6 +35,7 @@ import { TraceHash } from "./trace_hash.ts";
 import type { Tracer } from "./tracer.ts";
 import { DIRECT_WIRE, JSON_WIRE, type Wire } from "./wire_copy.ts";
 import type { Acts, Driver, World } from "./world.ts";
+import type { ListRequest } from "../../dynamo/types/listing.ts";
 
 export interface SimulationOptions {
   readonly initialConfig: InitialClusterConfig;
@@ -301,7 +302,7 @@ export class Simulation implements World {
   }
 
   /** Sends a client's request to a node. The driver's `answered` gets the outcome with the token. */
-  ask(node: number, token: number, request: ClientRequest): void {
+  ask(node: number, token: number, request: ClientRequest | ListRequest): void {
     this.router.ask(this.machine(node), token, request);
   }
 

@@ -7,6 +7,7 @@ import type { Event } from "../../dynamo/types/events.ts";
 import type { Fault, RestoreFault } from "../faults/faults.ts";
 import type { DiskOperation } from "./disk.ts";
 import type { Arrival, Route } from "./machine.ts";
+import type { ListReply } from "../../dynamo/types/listing.ts";
 
 /** The boot number of a message that was sent while its receiver was down. */
 export const ANY_BOOT = -1;
@@ -82,7 +83,7 @@ export function isMoving(task: Task): boolean {
 
 /** How a client's request to a node ended. */
 export type ClientOutcome =
-  | { readonly kind: "reply"; readonly reply: ClientReply }
+  | { readonly kind: "reply"; readonly reply: ClientReply | ListReply }
   /** The node was down: the request certainly did not arrive. */
   | { readonly kind: "refused" }
   /** The connection broke: the request may have arrived. */

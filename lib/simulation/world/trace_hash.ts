@@ -19,6 +19,7 @@ import type { PeerReply, PeerRequest } from "../../dynamo/types/peer_messages.ts
 import type { Clock, Dot } from "../../dynamo/versions/clock.ts";
 import type { CausalContext, Siblings, Version } from "../../dynamo/versions/versions.ts";
 import type { ClientOutcome } from "./tasks.ts";
+import type { ListReply, ListRequest } from "../../dynamo/types/listing.ts";
 
 const TWO_32 = 2 ** 32;
 const TEXT_HASHED = 4;
@@ -133,12 +134,14 @@ function eventHash(hash: number, event: Event): number {
   }
 }
 
-function clientReplyHash(hash: number, reply: ClientReply): number {
+function clientReplyHash(hash: number, reply: ClientReply | ListReply): number {
   switch (reply.status) {
     case "read": {
       const { coordinator, context, siblings } = reply;
       return siblingsHash(contextHash(mixText(mix(hash, 1), coordinator), context), siblings);
     }
+    case "listed":
+      return reply.keys.reduce(mixText, mix(hash, 5));
     case "written": {
       const written = contextHash(mixText(mix(hash, 2), reply.coordinator), reply.context);
       return reply.acks.reduce(mixText, written);
@@ -148,7 +151,8 @@ function clientReplyHash(hash: number, reply: ClientReply): number {
   }
 }
 
-function clientRequestHash(hash: number, request: ClientRequest): number {
+function clientRequestHash(hash: number, request: ClientRequest | ListRequest): number {
+  if (request.method === "list") return mixText(mix(hash, request.limit), request.prefix);
   const asked = mixText(hash, request.key);
   switch (request.method) {
     case "get":

@@ -26,6 +26,7 @@ import type { ClientOutcome, Packet, Task } from "./tasks.ts";
 import type { TraceHash } from "./trace_hash.ts";
 import type { Tracer } from "./tracer.ts";
 import type { Wire } from "./wire_copy.ts";
+import type { ListRequest } from "../../dynamo/types/listing.ts";
 
 export interface World {
   /** Virtual time since the start, µs. */
@@ -66,7 +67,7 @@ export interface World {
   /** The member entry of a member or spare. */
   memberOf(node: string): Member;
   /** Sends a client's request to a node. The driver's `answered` gets the outcome with the token. */
-  ask(node: number, token: number, request: ClientRequest): void;
+  ask(node: number, token: number, request: ClientRequest | ListRequest): void;
   /** Calls the driver's `woken` with the token at that time. */
   wakeAt(at: number, token: number): void;
   /**

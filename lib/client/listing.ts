@@ -1,0 +1,116 @@
+/** `client.keys()`: follows the pages of `GET /kv`. */
+import type { Asked } from "./dispatcher.ts";
+import {
+  badAnswer,
+  jsonOf,
+  type Refusal,
+  refused,
+  type RequestError,
+  type RingSpan,
+} from "./results.ts";
+
+export interface KeysOptions {
+  /** Only keys that begin with this text. */
+  readonly prefix?: string;
+  /** The most keys in one request. Default: 1,000. */
+  readonly pageSize?: number;
+  /** Where to begin: `after` or `skip` of a {@link KeysError} with the same prefix. */
+  readonly after?: string;
+  readonly r?: number;
+  readonly pr?: number;
+  readonly sloppy?: boolean;
+  /** For each page, ms. */
+  readonly timeoutMs?: number;
+  readonly signal?: AbortSignal;
+  /**
+   * Is told of each part of the ring that may have further keys. Without it, a listing that has met such a
+   * part throws `in-doubt` after its last key.
+   */
+  readonly onDoubt?: (range: RingSpan) => void;
+}
+
+/** What a listing throws. */
+export interface KeysError extends Error, Omit<RequestError, "message"> {
+  /** Goes on with the page that has failed, so that no key comes twice. Absent if no page has failed. */
+  readonly after?: string;
+}
+
+interface Page {
+  readonly keys: readonly string[];
+  readonly after: string | null;
+  readonly inDoubt?: readonly RingSpan[];
+}
+
+export async function* listKeys(
+  options: KeysOptions,
+  ask: (path: string) => Promise<Asked>,
+): AsyncGenerator<string> {
+  const query = queryOf(options);
+  let doubted: RingSpan | undefined;
+  const { onDoubt = (range) => doubted ??= range, signal } = options;
+  let { after = "" }: { after?: string | null } = options;
+  while (after !== null) {
+    query.set("after", after);
+    const page = pageOf(await ask(`/kv?${query}`), after);
+    for (const range of page.inDoubt ?? []) onDoubt(range);
+    for (const key of page.keys) {
+      if (signal?.aborted) {
+        throw errorOf(refused("aborted", "the caller aborted the listing", true));
+      }
+      yield key;
+    }
+    after = page.after;
+  }
+  if (doubted === undefined) return;
+  const message =
+    `The listing has ended, but may lack keys: the range from ${doubted.start} is in doubt, ` +
+    "or its owners are full. `admin status` says which. To accept such a listing, pass onDoubt";
+  throw errorOf(refused("in-doubt", message, true), { range: doubted });
+}
+
+/** A slip that went unnoticed would list all keys, and the caller may be about to delete them. */
+function queryOf(options: KeysOptions): URLSearchParams {
+  if (typeof options !== "object") {
+    throw new TypeError(
+      `keys takes options, such as { prefix: "user:" }: it got a ${typeof options}`,
+    );
+  }
+  const { prefix = "", pageSize: limit, r, pr, sloppy, timeoutMs, ...others } = options;
+  const unknown = Object.keys(others).find((name) =>
+    !["after", "signal", "onDoubt"].includes(name)
+  );
+  if (unknown !== undefined) {
+    const known = "prefix, pageSize, after, r, pr, sloppy, timeoutMs, signal and onDoubt";
+    throw new TypeError(`keys has no option '${unknown}': it has ${known}`);
+  }
+  if (typeof prefix !== "string" || !prefix.isWellFormed()) {
+    throw new TypeError("prefix must be a string of valid Unicode");
+  }
+  const given = Object.entries({ prefix, limit, r, pr, sloppy, timeoutMs });
+  return new URLSearchParams(
+    given.flatMap(([name, value]) => value === undefined ? [] : [[name, `${value}`]]),
+  );
+}
+
+function pageOf(asked: Asked, after: string): Page {
+  const { tried } = asked;
+  if ("refusal" in asked) {
+    const { code, message } = asked.refusal.error;
+    const advice = code === "not-found" ? ". Nodes list keys from version 0.5.0 on" : "";
+    throw errorOf(asked.refusal, { tried, after, message: message + advice });
+  }
+  try {
+    const body = jsonOf(asked.reply);
+    const hasCursor = body["after"] === null || typeof body["after"] === "string";
+    if (!hasCursor || !Array.isArray(body["keys"])) throw new TypeError("no page of keys");
+    if (body["after"] === after) throw new TypeError("a page that does not advance");
+    return body as unknown as Page;
+  } catch (error) {
+    throw errorOf(badAnswer(error), { tried, after });
+  }
+}
+
+function errorOf({ error }: Refusal, more: Partial<KeysError> = {}): KeysError {
+  const { message, ...fields } = { ...error, tried: [], ...more };
+  return Object.assign(new Error(message), fields);
+}

@@ -1,0 +1,198 @@
+/**
+ * A replica's part in a listing: it reads a slice of a range from its disk. Its answer says of every key
+ * that it does not name that the key is absent here. So it answers only where it would answer a get.
+ */
+import type { NodeContext } from "../node_context.ts";
+import type { DamagedRecords } from "../requests/damaged_records.ts";
+import { md5Of, type Position } from "../ring/position.ts";
+import { earlierEnd, positionBetween, restOfRange, type Span } from "../ring/span.ts";
+import type { ErrorReply } from "../types/client_messages.ts";
+import { type DynamoError, refusal } from "../types/errors.ts";
+import type { Event } from "../types/events.ts";
+import type { Micros } from "../types/ids.ts";
+import type { KeyVersions, SliceReply, SliceRequest } from "../types/listing.ts";
+import type { KeyPlace } from "../types/records.ts";
+import type { Version } from "../versions/versions.ts";
+
+/** A slice is read in steps of so many records. Other requests are served between the steps. */
+const STEP_RECORDS = 64;
+const SCANS_MAX = 64;
+
+type Scanned = Event & { kind: "scanned" };
+/** A peer's request, or a conversation of this node. */
+export type Asker = { readonly request: number } | { readonly conversation: number };
+
+interface Scan {
+  readonly asker: Asker;
+  readonly request: SliceRequest;
+  /** The range's register when the scan began. */
+  readonly register: string;
+  readonly end: Span["end"];
+  readonly startedAt: Micros;
+  readonly entries: KeyVersions[];
+  examined: number;
+  after: KeyPlace | null;
+}
+
+interface Answers {
+  answer(asker: Asker, reply: SliceReply | ErrorReply): void;
+}
+
+export class SliceScans {
+  /** By the disk access that each waits for. */
+  private readonly scans = new Map<number, Scan>();
+
+  constructor(
+    private readonly node: NodeContext,
+    private readonly damagedRecords: DamagedRecords,
+    private readonly answers: Answers,
+  ) {}
+
+  /** Begins to read, and answers in a later step. Returns the refusal if it does not. */
+  start(asker: Asker, request: SliceRequest): DynamoError | null {
+    const error = this.scans.size < SCANS_MAX
+      ? this.whyRefused(request)
+      : refusal("overloaded", `it reads for ${SCANS_MAX} listings already`);
+    if (error === null) this.begin(asker, request);
+    return error;
+  }
+
+  private whyRefused({ start, owners }: SliceRequest): DynamoError | null {
+    const { ring, self, membership, ownership, recovery, removal } = this.node;
+    const range = ring.rangeAt(start);
+    const isOwner = ring.primaries(range).includes(self);
+    if (!recovery.knowsItsRanges || !ownership.isRangeComplete(range)) {
+      return refusal("recovering", "its disk is not known to be complete yet");
+    }
+    if (owners.includes(self) && (!isOwner || membership.isFenced(range))) {
+      const registers = ownership.registersAt(start);
+      return { ...refusal("wrong-owner", "it does not serve the range at present"), registers };
+    }
+    if (isOwner && recovery.holdings.wasNeverComplete(ring.range(range).start)) {
+      return refusal("range-lost", "no owner has a disk that was ever complete");
+    }
+    return removal.whyRefused(null);
+  }
+
+  private begin(asker: Asker, request: SliceRequest): void {
+    const { ring, ownership, out } = this.node;
+    this.step({
+      asker,
+      request,
+      register: ownership.registerNameAt(request.start),
+      // The asker may not know yet that the range was split.
+      end: earlierEnd(request.end, restOfRange(ring, request.start).end),
+      startedAt: out.now,
+      entries: [],
+      examined: 0,
+      after: null,
+    });
+  }
+
+  private get stepRecords(): number {
+    return Math.min(STEP_RECORDS, this.node.knobs.pageRecords);
+  }
+
+  private step(scan: Scan): void {
+    const span = { from: scan.request.start, ...scan.end !== null && { to: scan.end } };
+    this.scans.set(this.node.out.scan("listing", span, scan.after, this.stepRecords), scan);
+  }
+
+  onScanned(page: Scanned): void {
+    const scan = this.take(page.id);
+    const { asker, request } = scan;
+    const error = this.whyRefused(request);
+    if (error !== null) return this.refuse(scan, error);
+    // This node may have given up the range or a part of it meanwhile, and dropped those records.
+    if (scan.register !== this.node.ownership.registerNameAt(request.start)) {
+      return this.begin(asker, request);
+    }
+    scan.examined += page.records.length;
+    for (const { key, siblings } of page.records) {
+      if (key.startsWith(request.prefix)) scan.entries.push([key, siblings.map(withoutValue)]);
+    }
+    const damage = this.firstDamageIn(page, request.prefix);
+    if (damage?.position === request.start) {
+      return this.refuse(scan, refusal("record-damaged", damage.why));
+    }
+    // The slice ends before a damaged record. So this replica counts for all keys but that one.
+    if (damage !== undefined) return this.finish(scan, page, damage.position);
+    if (page.next === null) return this.finish(scan, page, scan.end);
+    const end = this.hasReadEnough(scan, page) ? endBefore(page.next, page, scan.after) : null;
+    if (end !== null) return this.finish(scan, page, end);
+    scan.after = page.next;
+    this.step(scan);
+  }
+
+  onScanFailed(id: number, reason: string): void {
+    this.refuse(this.take(id), refusal("storage-failed", `its disk failed (${reason})`));
+  }
+
+  private take(id: number): Scan {
+    const scan = this.scans.get(id) as Scan;
+    this.scans.delete(id);
+    return scan;
+  }
+
+  /** Bounds the records, the bytes and the time of a slice. The disk ends a step early if its values are large. */
+  private hasReadEnough(scan: Scan, { records }: Scanned): boolean {
+    const { knobs, calls, config, out } = this.node;
+    return scan.entries.length > scan.request.limit || scan.examined >= knobs.pageKeys ||
+      records.length < this.stepRecords || out.now - scan.startedAt > calls.patienceUs(config) / 4;
+  }
+
+  /** The first record that cannot be read and may have the prefix. Starts repairs, as gets would. */
+  private firstDamageIn(
+    { records, damaged = [], keyless = [] }: Scanned,
+    prefix: string,
+  ): { readonly position: Position; readonly why: string } | undefined {
+    for (const key of damaged) this.damagedRecords.recoverAfterPause(key);
+    const givenUp = records.filter(({ isLost }) => isLost).map(({ key }) => key);
+    const named = [...damaged, ...givenUp].filter((key) => key.startsWith(prefix)).map((key) => ({
+      position: md5Of(key),
+      why: `its record of '${key}' is damaged, and a get of that key repairs it or says what to do`,
+    }));
+    const why = "a record is damaged so that its key is unknown";
+    return [...named, ...keyless.map((position) => ({ position, why }))]
+      .sort((a, b) => a.position < b.position ? -1 : 1)[0];
+  }
+
+  private finish(
+    { asker, request, entries, examined }: Scan,
+    { full }: Scanned,
+    end: Span["end"],
+  ): void {
+    const { membership, peers, recovery } = this.node;
+    this.answers.answer(asker, {
+      status: "slice",
+      entries,
+      end,
+      examined,
+      removed: request.owners.filter((owner) => membership.isGone(owner)),
+      // A node without peers has refused no copy of an acknowledged write.
+      isFull: full === true && peers.length > 0,
+      isInDoubt: recovery.doubts.overlaps({ start: request.start, end }),
+    });
+  }
+
+  private refuse({ asker }: Scan, error: DynamoError): void {
+    this.answers.answer(asker, { status: "error", error });
+  }
+}
+
+/**
+ * Where a slice can end whose last record is `last`: just before it, since a key with the same MD5 may
+ * follow. Null if the record before it has that position too, or if there is none.
+ */
+function endBefore(last: KeyPlace, { records }: Scanned, after: KeyPlace | null): Position | null {
+  const previous = records.at(-2);
+  const lower = previous === undefined ? after?.position : md5Of(previous.key);
+  return lower === undefined || lower === last.position
+    ? null
+    : positionBetween(lower, last.position);
+}
+
+/** A merge needs only the clocks, and a listing only has to tell a value from a tombstone. */
+function withoutValue(version: Version): Version {
+  return { ...version, value: version.value === null ? null : "", contentType: "-" };
+}
