@@ -26,13 +26,13 @@ function row(what: string): { limit: number; beyond: string } {
 async function checkSizes(cwd: string, url: string, version: "1.1" | "2"): Promise<void> {
   const put = async (key: string, bytes: number, ...more: string[]) => {
     await Deno.writeFile(`${cwd}/value`, new Uint8Array(bytes));
-    const { out } = await runProgram("curl", [
+    const { out, err } = await runProgram("curl", [
       version === "2" ? "--http2-prior-knowledge" : "--http1.1",
       ...["--noproxy", "*", "--cacert", "cert", "-T", "value", "-H", "Expect:", ...more],
-      ...["-w", "\t%{http_code}\t%{http_version}", `${url}/kv/${key}?timeoutMs=60000`],
+      ...["-sS", "-w", "\t%{http_code}\t%{http_version}", `${url}/kv/${key}?timeoutMs=60000`],
     ], { cwd });
     const [body, status, spoken] = out.split("\t");
-    assert.equal(spoken, version);
+    assert.equal(spoken, version, err);
     return { body, status };
   };
   const withHeader = (name: string, length: number) =>
@@ -44,10 +44,10 @@ async function checkSizes(cwd: string, url: string, version: "1.1" | "2"): Promi
     `URL and headers, HTTP/${version}`,
   ].map(row);
   assert.equal((await put("%20".repeat(key.limit), value.limit)).status, "200");
-  assert.equal((await put("%20".repeat(key.limit + 1), 1)).status, key.beyond);
+  // A refused key or header goes without a body: curl may drop an answer that overtakes the body.
+  assert.equal((await put("%20".repeat(key.limit + 1), 0)).status, key.beyond);
   assert.equal((await put("k", value.limit + 1)).status, value.beyond);
   assert.equal((await withHeader("X-Filler", headers.limit - OTHER_BYTES)).status, "200");
-  // Without a body, the refusal cannot overtake what curl is still sending.
   const refused = await put("k", 0, "-H", `X-Dynamo-Context: ${"A".repeat(headers.limit)}`);
   assert.deepEqual(refused, { body: "", status: headers.beyond });
   if (version === "2") return;
