@@ -8,6 +8,7 @@ import { Ledger } from "../cluster/soak/ledger.ts";
 import { clientOf, errorOf } from "../cluster/soak/probes.ts";
 import { SetClient, SetKeys } from "../cluster/soak/set_client.ts";
 import { verify } from "../cluster/soak/verify.ts";
+import { DynamoClient } from "../lib/client/client.ts";
 import { SeededRandom } from "../lib/random/seeded.ts";
 import { untilConverged } from "../cluster/client/convergence.ts";
 import { nodeProgram } from "../cluster/launcher/node_program.ts";
@@ -219,6 +220,7 @@ async function upgrade(released: string, order: string[], back: string[]): Promi
       for (const [upgraded, id] of order.entries()) {
         await restartAs(current, id, cluster, ledger);
         await assertAllServe(cluster, `after ${id}`);
+        await assertListsOrSaysWhy(cluster, id, order.length - 1 - upgraded);
         assert.equal((await operatorOf(cluster).json(0, "status")).lostRanges, 0);
         if (upgraded > 0) continue;
         // The founder admits the new node: it is new in one order, and old in the other.
@@ -305,6 +307,19 @@ async function assertAllServe(cluster: HandStartedCluster, when: string): Promis
       assert.equal(new TextDecoder().decode(read.value), key);
     }
   }
+}
+
+/** An upgrade exposes no key. The secret lists them once R owners of each range are new. */
+async function assertListsOrSaysWhy(cluster: HandStartedCluster, id: string, oldNodes: number) {
+  const { url } = cluster.member(id);
+  assert.equal(await statusOf(`${url}/kv`), 403);
+  const client = new DynamoClient({
+    nodes: [url],
+    token: await Deno.readTextFile(cluster.secretFile),
+  });
+  const listing = Array.fromAsync(client.keys({ prefix: `after ${id},` }));
+  if (oldNodes > 1) await assert.rejects(listing, /earlier release.*finish the upgrade/);
+  else assert.equal((await listing).length, cluster.nodes.length);
 }
 
 async function assertNothingLost(cluster: HandStartedCluster, ledger: Ledger): Promise<void> {

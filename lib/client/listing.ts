@@ -86,6 +86,11 @@ function queryOf(options: KeysOptions): URLSearchParams {
   if (typeof prefix !== "string" || !prefix.isWellFormed()) {
     throw new TypeError("prefix must be a string of valid Unicode");
   }
+  if (!["string", "undefined"].includes(typeof others.after)) {
+    throw new TypeError(
+      "after must be a string or be left out: a `skip` of null means that no key is left",
+    );
+  }
   const given = Object.entries({ prefix, limit, r, pr, sloppy, timeoutMs });
   return new URLSearchParams(
     given.flatMap(([name, value]) => value === undefined ? [] : [[name, `${value}`]]),

@@ -96,6 +96,12 @@ export class SliceCoordinator {
     return { end, found };
   }
 
+  private whyUncounted(owner: NodeId): string {
+    if (this.replies.has(owner)) return "it was removed";
+    if (!this.asked.includes(owner)) return "it was not asked, as it seemed down or slow";
+    return this.failures.get(owner)?.message ?? "no answer in time";
+  }
+
   /** Why the slice cannot be read. `range` is the number of its range in the ring. */
   failure(range: number): DynamoError {
     const { answerers, request: { start, end, owners }, page: { options: { r, pr } } } = this;
@@ -106,9 +112,7 @@ export class SliceCoordinator {
       return { ...refusal("range-lost", message), range: { start, end } };
     }
     const unreachable = owners.filter((owner) => !answerers.includes(owner));
-    const reasons = unreachable.map((id) =>
-      `${id}: ${this.failures.get(id)?.message ?? "no answer"}`
-    );
+    const reasons = unreachable.map((owner) => `${owner}: ${this.whyUncounted(owner)}`);
     if (this.hasFailed("record-damaged")) {
       const message = [`Cannot list the record at ${start} in range ${range}`, ...reasons].join(
         ". ",

@@ -5,6 +5,7 @@
  * invariant must stop it, within a given number of seeds.
  */
 import { INVARIANT_MUTANTS } from "./invariant_gallery.ts";
+import { LISTING_MUTANTS } from "./listing_gallery.ts";
 import { LOSS_MUTANTS } from "./loss_gallery.ts";
 import { MEMBERSHIP_MUTANTS } from "./membership_gallery.ts";
 import type { Mutant } from "./mutant.ts";
@@ -20,6 +21,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MEMBERSHIP_MUTANTS,
   ...LOSS_MUTANTS,
   ...RESTORE_MUTANTS,
+  ...LISTING_MUTANTS,
   ...INVARIANT_MUTANTS,
 ];
 

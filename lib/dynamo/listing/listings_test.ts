@@ -1,0 +1,216 @@
+import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { ReplicaCluster } from "../../../tests/replica_cluster.ts";
+import { afterLeave, IDS, ReplicaHarness } from "../../../tests/replica_harness.ts";
+import { positionAfter, positionOf } from "../ring/position.ts";
+import { PARTITIONINGS } from "../ring/ring_state.ts";
+import { restOfRange, ZERO } from "../ring/span.ts";
+import type { ErrorReply } from "../types/client_messages.ts";
+import { refusal } from "../types/errors.ts";
+import type { ListReply, ListRequest, SliceReply } from "../types/listing.ts";
+import type { Siblings } from "../versions/versions.ts";
+
+const VALUE: Siblings = [{
+  value: "dg==",
+  contentType: "a/b",
+  dot: ["a", 1],
+  clock: [],
+  stampUs: 1,
+}];
+const DELETED: Siblings = [{
+  value: null,
+  contentType: "a/b",
+  dot: ["a", 2],
+  clock: [["a", 1]],
+  stampUs: 2,
+}];
+const EMPTY: SliceReply = {
+  status: "slice",
+  entries: [],
+  end: null,
+  examined: 0,
+  removed: [],
+  isFull: false,
+  isInDoubt: false,
+};
+/** Two texts with one MD5, found by Marc Stevens in 2024. */
+const TWINS = ["A", "E"].map((letter) =>
+  `TEXTCOLLBYfGiJUETHQ4h${letter}cKSMd5zYpgqf1YRDhkmxHkhPWptrkoyz28wnI9V0aHeAuaKnak`
+);
+
+const named = (count: number) => Array.from({ length: count }, (_, i) => `k${i}`);
+const inRingOrder = (keys: string[]) =>
+  keys.toSorted((a, b) => positionOf(a) + a < positionOf(b) + b ? -1 : 1);
+
+class Listed extends ReplicaCluster {
+  constructor(keys: string[], config = {}) {
+    super({ partitions: 8, gossipIntervalMs: 0, ...config });
+    for (const key of keys) this.store(key, VALUE, this.ownersOf(key));
+  }
+
+  ownersOf(key: string) {
+    return this.at("n1").replica.ring.primariesOfKey(key) as [string, string, string];
+  }
+
+  strangerTo(key: string) {
+    return IDS.find((id) => !this.ownersOf(key).includes(id)) as string;
+  }
+
+  store(key: string, siblings: Siblings, ids: readonly string[], more = {}) {
+    for (const id of ids) this.at(id).disk.set(key, { key, siblings, ...more });
+  }
+
+  /** The answer, after as much time as it takes. */
+  page(given: Partial<ListRequest> = {}, id = "n1") {
+    const node = this.at(id);
+    const request = { method: "list", prefix: "", start: ZERO, limit: 1_000, ...given } as const;
+    node.step({ kind: "client", id: 1, request });
+    for (let ms = 0; ms <= 2_000; ms += 500) {
+      node.settle();
+      this.carry();
+      const reply: unknown = node.answerTo(1);
+      if (reply !== undefined) return reply as ListReply & Pick<ErrorReply, "error">;
+      node.pass(500);
+    }
+    throw new Error("no answer within the timeout");
+  }
+
+  /** Each page at another node. */
+  pages(given: Partial<ListRequest> = {}) {
+    const up = IDS.filter((id) => !this.down.has(id));
+    const pages = [];
+    for (let start: string | null = ZERO; start !== null;) {
+      const page = this.page({ ...given, start }, up[pages.length % up.length]);
+      equal(page.error, undefined);
+      ok(pages.push(page) < 1_000, "the listing ends");
+      start = page.next;
+    }
+    return pages;
+  }
+
+  keys(given: Partial<ListRequest> = {}) {
+    return this.pages(given).flatMap(({ keys }) => keys);
+  }
+
+  /** The page that starts at k0, from a node that does not own it. */
+  pageAtKey(given: Partial<ListRequest> = {}) {
+    return this.page({ start: positionOf("k0"), ...given }, this.strangerTo("k0"));
+  }
+}
+
+for (const partitioning of PARTITIONINGS) {
+  Deno.test(`listing: each key comes once, in the ring's order, under ${partitioning}`, () => {
+    const keys = [...named(60), ...TWINS];
+    const cluster = new Listed(keys, { partitioning, tokensPerNode: 2 });
+    for (const pageMax of [1, 2, Infinity]) {
+      for (const id of IDS) cluster.at(id).pageMax = pageMax;
+      for (const limit of [1, 7, 1_000]) deepEqual(cluster.keys({ limit }), inRingOrder(keys));
+    }
+    deepEqual(cluster.keys({ prefix: "k5" }), inRingOrder(keys.filter((key) => /^k5/.test(key))));
+    const pages = cluster.pages({ limit: 1 });
+    deepEqual(pages.map((page) => page.keys).filter(({ length }) => length > 1), [TWINS]);
+    const prints = keys.map((key) => positionOf(key).slice(0, 8));
+    ok(
+      pages.every(({ next }) => !prints.includes(next?.slice(0, 8) ?? "")),
+      "no cursor tells a key",
+    );
+  });
+}
+
+Deno.test("listing: whichever node is down, a replica that lags hides no put and no delete", () => {
+  const cluster = new Listed(named(40));
+  for (const [i, key] of named(40).entries()) {
+    const [lagging, ...others] = cluster.ownersOf(key);
+    if (i < 20) cluster.at(lagging).disk.delete(key);
+    else cluster.store(key, DELETED, others);
+  }
+  for (const id of IDS) {
+    cluster.down.clear();
+    cluster.down.add(id);
+    deepEqual(cluster.keys({ limit: 3, sloppy: false }), inRingOrder(named(20)));
+  }
+});
+
+Deno.test("listing: a page does bounded work if nothing matches, and asks R replicas", () => {
+  for (const cluster of [new Listed(named(12_000)), new Listed([], { partitions: 1_024 })]) {
+    const { keys, next, slices } = cluster.page({ prefix: "none" });
+    deepEqual([keys, next === null], [[], false]);
+    ok(cluster.carried.length < 2.2 * slices.length, "asking all takes 2.4 calls for each slice");
+  }
+});
+
+Deno.test("listing: a range without a quorum ends the page, and the next one names it", () => {
+  const cluster = new Listed(named(40));
+  const [, ...down] = cluster.ownersOf("k0");
+  for (const id of down) cluster.down.add(id);
+  const { error } = cluster.pageAtKey({ sloppy: false });
+  deepEqual([error.code, error.got, error.unreachable], ["quorum-not-met", 1, down]);
+  deepEqual(error.range, restOfRange(cluster.at("n1").replica.ring, positionOf("k0")));
+  match(error.message, /^Cannot list range \d, from [0-9a-f]{32} to /);
+  ok(cluster.pageAtKey().keys.includes("k0"), "a sloppy one counts stand-ins");
+  cluster.down.add(cluster.ownersOf("k0")[0]);
+  equal(cluster.pageAtKey().error.code, "quorum-not-met", "but not stand-ins alone");
+
+  const half = "8".padEnd(32, "0");
+  const failing = new Listed(named(40));
+  failing.answer = ({ request }) => "start" in request && request.start === half ? null : undefined;
+  equal(failing.page({ sloppy: false }).next, half);
+  equal(failing.page({ sloppy: false, start: half }).error.range?.start, half);
+});
+
+Deno.test("listing: an owner that falls silent is passed over, and costs its patience once", () => {
+  const cluster = new Listed(named(40));
+  const silent = cluster.page().slices[0]?.answerers.find((id) => id !== "n1");
+  const before = cluster.at("n1").now;
+  cluster.answer = ({ to }) => to === silent ? null : undefined;
+  deepEqual(cluster.page().keys, inRingOrder(named(40)));
+  equal(cluster.at("n1").now - before, 500_000);
+});
+
+Deno.test("listing: no stand-in counts for an owner of an earlier release", () => {
+  const cluster = new Listed(["k0"]);
+  const [, ...old] = cluster.ownersOf("k0");
+  const error = refusal("unknown-method", "finish the upgrade");
+  cluster.answer = ({ to }) => old.includes(to) ? { status: "error", error } : undefined;
+  match(cluster.pageAtKey().error.message, /finish the upgrade/);
+});
+
+Deno.test("listing: an owner does not count if another one knows of its removal", () => {
+  const cluster = new Listed(["k0"]);
+  const [removed, lagging] = cluster.ownersOf("k0");
+  cluster.at(removed).disk.clear();
+  cluster.answer = ({ to }) => to === lagging ? { ...EMPTY, removed: [removed] } : undefined;
+  deepEqual(cluster.pageAtKey({ sloppy: false, limit: 1 }).keys, ["k0"]);
+});
+
+Deno.test("listing: a record that was given up fails only its own position and prefix", () => {
+  const cluster = new Listed(named(40));
+  const owners = cluster.ownersOf("k0");
+  cluster.store("k0", [], [owners[0]], { isLost: true });
+  deepEqual(cluster.keys(), inRingOrder(named(40)));
+  cluster.store("k0", [], owners, { isLost: true });
+  const start = positionOf("k0");
+  equal(cluster.page().next, start);
+  const { code, message, range } = cluster.pageAtKey().error;
+  deepEqual([code, range], ["record-damaged", { start, end: positionAfter(start) }]);
+  match(message, /'k0'/);
+  equal(cluster.keys({ prefix: "k1" }).length, 11);
+});
+
+Deno.test("listing: a replica that gives the range up during its scan does not answer from it", () => {
+  const { ring } = new ReplicaHarness("n1").replica;
+  const owners = ring.primaries(0) as [string, string];
+  const node = new ReplicaHarness(owners[0]);
+  node.asked(owners[1], {
+    method: "replica.list",
+    ...restOfRange(ring, ZERO),
+    prefix: "",
+    limit: 9,
+    owners,
+  });
+  const [request, { id }] = [node.lastRequest, node.one("scan")];
+  const state = afterLeave(node.replica, owners[0], owners[0], true).state();
+  node.asked(owners[1], { method: "membership", state });
+  node.saved();
+  node.step({ kind: "scanned", id, records: [], next: null });
+  equal((node.answerTo(request) as ErrorReply).error?.code, "wrong-owner");
+});

@@ -1,0 +1,87 @@
+/**
+ * How long a listing of all keys takes on three local nodes, and what it does to their memory and to the
+ * gets beside it. Gets run alone and beside a listing in turns. Memory is read from /proc, on Linux only.
+ *
+ *     deno run -A tools/bench/listing.ts [--keys 1000000] [--clients 1,64] [--rounds 7]
+ */
+import assert from "node:assert/strict";
+import { parseArgs } from "node:util";
+import { runBenchLoad } from "../../cli/bench/load.ts";
+import { usageOf } from "../../cli/bench/process_usage.ts";
+import { formatQuartiles, quartilesOf } from "../../cli/bench/quartiles.ts";
+import { launchCluster } from "../../cluster/launcher/launcher.ts";
+import { DynamoClient } from "../../lib/client/client.ts";
+import { LatencyRecorder } from "../../lib/experiments/stats/histogram.ts";
+import { formatBytes, formatSeconds } from "../../lib/text/format.ts";
+
+const TURN_MS = 2_000;
+const { values } = parseArgs({
+  options: {
+    keys: { type: "string", default: "1000000" },
+    clients: { type: "string", default: "1,64" },
+    rounds: { type: "string", default: "7" },
+  },
+});
+const keys = Number(values.keys);
+assert.ok(Number.isInteger(keys) && keys > 0, "--keys must be a whole number above 0");
+await using running = new AsyncDisposableStack();
+const cluster = await launchCluster({ port: 0, nodes: 3, listKeys: true });
+running.defer(() => cluster.close());
+const client = new DynamoClient({ nodes: cluster.nodes.map(({ url }) => url) });
+
+/** Returns the p99. Puts write each key once, and gets last one turn. */
+async function load(operation: "put" | "get", clients: number): Promise<number> {
+  const { failure, latencies } = await runBenchLoad({
+    dialect: "dynamo",
+    hosts: cluster.nodes.map(({ url }) => new URL(url).host),
+    operation,
+    clients,
+    prefix: "key-",
+    keys,
+    firstKey: 0,
+    stride: 1,
+    valueBytes: 100,
+    seed: crypto.randomUUID(),
+    ...operation === "put" ? { countMost: keys, durationMs: 3_600_000 } : { durationMs: TURN_MS },
+  });
+  assert.equal(failure, null);
+  const recorder = new LatencyRecorder();
+  recorder.add(latencies);
+  return recorder.summary().p99Ms ?? NaN;
+}
+
+/** Of the largest node. */
+async function memoryBytes(): Promise<number> {
+  const usages = await Promise.all(cluster.nodes.map(({ pid }) => usageOf(pid ?? 0)));
+  return Math.max(...usages.map((usage) => usage?.residentBytes ?? 0));
+}
+
+async function listAll(): Promise<string> {
+  const [startedMs, before] = [performance.now(), await memoryBytes()];
+  let [count, peak] = [0, before];
+  for await (const _ of client.keys()) {
+    if (++count % 10_000 === 0) peak = Math.max(peak, await memoryBytes());
+  }
+  assert.equal(count, keys);
+  return `${keys} keys in ${formatSeconds(performance.now() - startedMs)}; ` +
+    `memory of a node: ${formatBytes(before)} before, ${formatBytes(peak)} at the peak`;
+}
+
+/** The p99 of gets beside a listing, over that of gets alone. */
+async function slowdown(clients: number): Promise<number> {
+  const alone = await load("get", clients);
+  const turn = { isOver: false };
+  const beside = load("get", clients).finally(() => turn.isOver = true);
+  while (!turn.isOver) {
+    for await (const _ of client.keys()) if (turn.isOver) break;
+  }
+  return await beside / alone;
+}
+
+await load("put", 64);
+console.log(await listAll());
+for (const clients of values.clients.split(",").map(Number)) {
+  const ratios: number[] = [];
+  while (ratios.length < Number(values.rounds)) ratios.push(await slowdown(clients));
+  console.log(`p99 of gets, ${clients} at a time: ${formatQuartiles(quartilesOf(ratios))} times`);
+}
