@@ -90,7 +90,7 @@ export class SliceScans {
   }
 
   private get stepRecords(): number {
-    return Math.min(STEP_RECORDS, this.node.knobs.pageRecords);
+    return Math.min(STEP_RECORDS, this.node.knobs.pageKeys);
   }
 
   private step(scan: Scan): void {
