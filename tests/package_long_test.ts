@@ -139,6 +139,8 @@ function runsNode({ start }: Installed): Promise<void> {
     if (Deno.build.os !== "linux") return;
     const commandLine = await Deno.readTextFile(`/proc/${pid}/cmdline`);
     assert.ok(commandLine.split("\0").includes(NODE_V8_FLAGS));
+    // Earlier versions trust a copied certificate of version 1, and stall on padded frames.
+    assert.match(await textAt(`${url}/metrics`), /deno_version="2\.9\.10"/);
   });
 }
 
@@ -151,6 +153,9 @@ Deno.test("package: it installs in both ways, and works with the clone gone", as
     assert.match(await outputOf(clone, "npx", "--yes", "deno@2.9", "task", "pbs", "-h"), /Usage/);
     const project = await install(join(root, "from file"), join(root, file), "project");
     const global = await install(join(root, "from-git"), url, "global");
+    const built = async (folder: string) =>
+      (await Array.fromAsync(filesBelow(join(folder, "dist")))).length;
+    assert.equal(await built(project.files), await built(clone), "all that is built is packed");
     await Deno.remove(clone, { recursive: true });
     const fingerprints = () => [project, global].map(({ files }) => fingerprintOf(files));
     const before = fingerprints();
