@@ -25,7 +25,7 @@ import { addCurveFlags, curveText } from "./curve_file.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { EXIT_INTERRUPTED, onInterrupt } from "./interrupts.ts";
 import { readCredential, TOKEN_VARIABLE } from "../cluster/client/credentials.ts";
-import { CA_HELP, readTrust, trustingFetch } from "../cluster/client/trust.ts";
+import { CA_HELP, readTrust, systemFetch, trustingFetch } from "../cluster/client/trust.ts";
 import { writeLoadReport } from "./load/report_files.ts";
 import { progressLine, summaryOf } from "./load/summary.ts";
 import { decimal, EXIT_REFUSED, fail, integer, log, print, readArguments } from "./options.ts";
@@ -267,7 +267,7 @@ async function main(): Promise<void> {
     token,
     isTokenForAnyServer: flags.kvTokenFile !== undefined,
     // Deno's own `fetch` refuses a self-signed certificate, and would hand the token to a proxy.
-    fetch: token === undefined && !needsCa ? fetch : trustingFetch(trust),
+    fetch: token !== undefined || needsCa ? trustingFetch(trust) : hasTls ? systemFetch() : fetch,
   });
   if (target.isTokenWithheld) {
     log(`warning: ${TOKEN_VARIABLE} is sent only to nodes. For this server, give --kv-token-file`);

@@ -1,4 +1,5 @@
 /** Runs the node of `cli/node.ts`: from the command line to the line that says that it is ready. */
+import process from "node:process";
 import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import { parseLegs } from "../../lib/random/latency.ts";
 import { commandLine } from "../../lib/text/command.ts";
@@ -28,6 +29,7 @@ import { memoryBudget } from "../../nodes/system/memory_budget.ts";
 import type { NodeLog, NodeOptions, RunningNode } from "../../nodes/process/node.ts";
 import { NodeRunner } from "../../nodes/process/node_runner.ts";
 import { obeyParent } from "../../nodes/system/parent_pipe.ts";
+import { addSystemRootsToDefaults } from "../../nodes/system/trust.ts";
 import { StartError } from "../../nodes/process/start_error.ts";
 import { examplesOf } from "../dynamo/commands.ts";
 import { isSystemError } from "../system_errors.ts";
@@ -74,6 +76,7 @@ function start(): NodeControls | null {
   addEventListener("error", (event) => failInstead(event, event.error));
   addEventListener("unhandledrejection", (event) => failInstead(event, event.reason));
   bypassProxyForLoopback();
+  if (flags.kv.startsWith("https:")) addSystemRootsToDefaults(process.getBuiltinModule("node:tls"));
   const options = optionsOf(flags);
   const path = flags.initialConfig;
   const file = path === undefined

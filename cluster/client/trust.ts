@@ -1,12 +1,14 @@
 /** Which certificates a command trusts: `--ca`, or else `DYNAMO_CA`. */
 import type { LookupFunction } from "node:net";
+import tls from "node:tls";
 import { type Fetch, NotConnected } from "../../lib/client/http.ts";
 import { directFetch } from "../../nodes/client/direct_fetch.ts";
+import { isOfUnknownIssuer, systemRoots } from "../../nodes/system/trust.ts";
 import { asFailure, ClusterError } from "./cluster_error.ts";
 import { readFile } from "./credentials.ts";
 
 export const CA_HELP =
-  "certificates (PEM) to trust in place of the system's; DYNAMO_CA adds to them";
+  "trust only these certificates (PEM), in place of the system's; DYNAMO_CA adds to the system's";
 
 export interface Trust {
   /** PEM; undefined if none was given. */
@@ -37,24 +39,46 @@ function readCa(source: string, file: string): string {
   throw new ClusterError("refused", reason);
 }
 
-/** A {@link directFetch}. The system's roots come second, as each connection would parse all of them. */
+/**
+ * A {@link directFetch}. Unless `ca` replaces them, Deno's default roots and then the system's are tried
+ * after it, as each connection would parse all of them. The roots that accept a server are remembered.
+ */
 export function trustingFetch({ ca, isCaAdded }: Trust, lookup?: LookupFunction): Fetch {
   const first = directFetch(ca, lookup);
-  if (!isCaAdded) return first;
-  const second = directFetch(undefined, lookup);
-  const originsOfSecond = new Set<string>();
+  if (ca !== undefined && !isCaAdded) return first;
+  let choices: Fetch[] | undefined;
+  const acceptedBy = new Map<string, Fetch>();
   return async (url, given) => {
+    if (!/^https:/i.test(url)) return await first(url, given);
+    choices ??= [first, ...furtherRoots(ca).map((roots) => directFetch(roots, lookup))];
     // A stream could be sent only once.
-    const init = { ...given, body: given.body ? await new Response(given.body).bytes() : null };
+    const init = given.body instanceof ReadableStream
+      ? { ...given, body: await new Response(given.body).bytes() }
+      : given;
     const { origin } = new URL(url);
-    if (originsOfSecond.has(origin)) return await second(url, init);
-    return await first(url, init).catch(async (error) => {
-      if (!(error instanceof NotConnected && /certificate/.test(error.message))) throw error;
-      const response = await second(url, init).catch((next) => {
-        throw next instanceof NotConnected ? error : next;
-      });
-      originsOfSecond.add(origin);
-      return response;
-    });
+    const refusals: Error[] = [];
+    for (const send of new Set([acceptedBy.get(origin) ?? first, ...choices])) {
+      try {
+        const response = await send(url, init);
+        acceptedBy.set(origin, send);
+        return response;
+      } catch (error) {
+        if (!(error instanceof NotConnected && /certificate/.test(error.message))) throw error;
+        refusals.push(error);
+      }
+    }
+    throw refusals.find(({ message }) => !isOfUnknownIssuer(message)) ?? refusals[0];
   };
+}
+
+/** PEM, or undefined for Deno's default roots. */
+function furtherRoots(ca: string | undefined): (string | undefined)[] {
+  const system = systemRoots(tls).join("\n");
+  return [...ca === undefined ? [] : [undefined], ...system === "" ? [] : [system]];
+}
+
+/** Deno's own `fetch`, with the system's roots beside its default ones. */
+export function systemFetch(): Fetch {
+  const client = Deno.createHttpClient({ caCerts: systemRoots(tls) });
+  return (url, init) => fetch(url, { ...init, client });
 }

@@ -24,7 +24,7 @@ const HEADER_BYTES_MAX = 16_384 + TOKEN_CHARACTERS_MAX;
 const usable = new WeakSet<Socket>();
 
 /**
- * `ca`: the certificates to trust in place of the system's. `lookup` takes the place of the resolver.
+ * `ca`: the certificates to trust in place of the runtime's. `lookup` takes the place of the resolver.
  * Idle connections keep no program alive.
  */
 export function directFetch(ca: string | undefined, lookup?: LookupFunction): Fetch {

@@ -5,21 +5,79 @@
  * If a chain has a certificate of X.509 version 1, or one that is malformed, Deno 2.9.6 only compares
  * the names of the issuers, and checks no signature and no date. A false server can add such a
  * certificate to any chain, so every chain is checked.
+ *
+ * Deno's default roots are a built-in list, so this file also supplies the system's. Connections get
+ * them as a list. DENO_TLS_CA_STORE=system would not do: Deno may read it before our code can set it,
+ * and then refuses every connection if SSL_CERT_FILE names a missing file.
  */
 import { Buffer } from "node:buffer";
 import { X509Certificate } from "node:crypto";
+import { delimiter, join } from "node:path";
 import type { TLSSocket } from "node:tls";
 import { outOfDateText } from "./certificate_dates.ts";
 import { hasSigned, isUnaltered } from "./signatures.ts";
 
+type Tls = Pick<typeof import("node:tls"), "getCACertificates">;
+
+const STORE_VARIABLE = "DENO_TLS_CA_STORE";
+/** The names that `openssl rehash` gives. OpenSSL trusts no other file of SSL_CERT_DIR. */
+const HASHED_NAME = /^[\da-f]{8}\.\d+$/;
 const UNSIGNED = "no trusted CA has signed the certificate";
 /** By their PEM, as the default roots are many. */
 const knownRoots = new Map<string, readonly X509Certificate[]>();
+let knownSystemRoots: string[] | undefined;
 
 /** The default roots. A process without the permission cannot list them. */
-export function usualRoots(tls: Pick<typeof import("node:tls"), "getCACertificates">): string[] {
+export function usualRoots(tls: Tls): string[] {
   const { state } = Deno.permissions.querySync({ name: "sys", kind: "ca" });
   return state === "granted" ? tls.getCACertificates() : [];
+}
+
+/**
+ * The roots of the system's store, SSL_CERT_FILE and SSL_CERT_DIR, as PEM. They are read once. There
+ * are none if the user has chosen Deno's stores, or if the process lacks a permission to read them.
+ */
+export function systemRoots(tls: Tls): string[] {
+  const isAllowed = (["env", "sys", "read"] as const)
+    .map((name) => Deno.permissions.querySync({ name }))
+    .every(({ state, partial }) => state === "granted" && !partial);
+  return knownSystemRoots ??= isAllowed && !Deno.env.has(STORE_VARIABLE)
+    ? [...new Set([...rootsOfStore(tls), ...rootsOfFolders()].flatMap(rootsIn).map(String))]
+    : [];
+}
+
+/** Adds the system's store to Deno's default roots. Its KV Connect client takes no others. */
+export function addSystemRootsToDefaults(tls: Tls): void {
+  if (systemRoots(tls).length === 0 || rootsOfStore(tls).length === 0) return;
+  Deno.env.set(STORE_VARIABLE, "mozilla,system");
+}
+
+function rootsOfStore(tls: Tls): string[] {
+  return unlessUnreadable(() => tls.getCACertificates("system"));
+}
+
+/** Deno 2.9.6 ignores SSL_CERT_DIR, and 2.9.10 does not take a list of folders. */
+function rootsOfFolders(): string[] {
+  const folders = Deno.env.get("SSL_CERT_DIR")?.split(delimiter).filter(Boolean) ?? [];
+  return folders.flatMap((folder) =>
+    unlessUnreadable(() => [...Deno.readDirSync(folder)])
+      .filter(({ name }) => HASHED_NAME.test(name))
+      .flatMap(({ name }) => unlessUnreadable(() => [Deno.readTextFileSync(join(folder, name))]))
+  );
+}
+
+/** One missing file must not take the other roots away. */
+function unlessUnreadable<T>(read: () => T[]): T[] {
+  try {
+    return read();
+  } catch {
+    return [];
+  }
+}
+
+/** Whether other roots might accept the server that a handshake has refused with this message. */
+export function isOfUnknownIssuer(message: string): boolean {
+  return /unable to (verify|get)|self.signed|signature failure|no trusted CA/.test(message);
 }
 
 /**

@@ -1,7 +1,7 @@
 /** A TCP connection without Nagle's algorithm, with or without TLS. */
 import { explainTlsError } from "../../system/certificate_dates.ts";
 import { addressesOf, needsLookup, notFound } from "../../system/host_lookup.ts";
-import { requireTrusted, usualRoots } from "../../system/trust.ts";
+import { isOfUnknownIssuer, requireTrusted, systemRoots, usualRoots } from "../../system/trust.ts";
 import { TLS_FAILED } from "../peer_caller.ts";
 import type { Steps } from "./steps.ts";
 
@@ -17,7 +17,7 @@ export class TlsError extends Error {
   override name = "TlsError";
 }
 
-/** The certificates to trust; undefined for the system's. */
+/** The certificates to trust; undefined for Deno's default roots. */
 type Trusted = (tls: typeof import("node:tls")) => string[] | undefined;
 
 /** A read takes at most so many bytes. A node has such a buffer for each peer. */
@@ -103,15 +103,18 @@ async function openTrusted(target: Target, ca: string | undefined): Promise<Sock
   // `node:tls` takes `ca` in place of the system's roots.
   // Those are parsed for each connection, which then takes 32 ms of CPU time and not 3.
   const choices: Trusted[] = ca
-    ? [() => [ca], (tls) => [...usualRoots(tls), ca]]
+    ? [() => [ca], (tls) => [...usualRoots(tls), ...systemRoots(tls), ca]]
     : [() => undefined];
+  // The default roots get an attempt of their own, as those of DENO_CERT cannot be listed.
+  const system = ca ? [] : systemRoots(await import("node:tls"));
+  if (system.length > 0) choices.push(() => system);
   let refusal = new Error();
   for (const trusted of choices) {
     try {
       return await openTls(target, trusted);
     } catch (error) {
       if (!(error instanceof TlsError)) throw error;
-      refusal = error.cause as Error;
+      if (!refusal.message || isOfUnknownIssuer(refusal.message)) refusal = error.cause as Error;
     }
   }
   const { hostname, port, signal } = target;
