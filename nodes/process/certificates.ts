@@ -1,12 +1,15 @@
-/** When a node's certificates end, and whether new ones would work where the old ones do. */
+/** When a node's certificates end, and whether they work, at its start and after a change. */
 import type { X509Certificate } from "node:crypto";
 import { dateText } from "../system/certificate_dates.ts";
 import { isVersion1 } from "../system/signatures.ts";
-import { requireTrusted } from "../system/trust.ts";
-import { certificatesIn, type Credentials } from "./credentials.ts";
+import { requireTrusted, systemRoots } from "../system/trust.ts";
+import { certificatesIn, type Credentials, USABLE_KEYS } from "./credentials.ts";
 import type { TlsOptions } from "./tls_front.ts";
 
 type TlsFiles = Pick<Credentials, "tls" | "ca">;
+
+/** Object identifiers of RFC 5280, 4.2.1.12, as DER in hex. Deno does not parse this extension. */
+const [EXTENDED_KEY_USAGE, SERVER_AUTH] = ["0603551d25", "06082b06010505070301"];
 
 export interface CertificateInUse {
   /** The flag whose file has it. */
@@ -65,12 +68,10 @@ export async function whyUnusable(
   const outOfDate = added.map(whyOutOfDate).find((why) => why !== null);
   if (outOfDate !== undefined) return outOfDate;
   if (old.tls === undefined || next.tls === undefined) return null;
-  const [oldOwn, own] = [ownIn(old.tls), ownIn(next.tls)];
-  const host = url === undefined ? null : new URL(url).hostname.replace(/^\[(.*)\]$/, "$1");
-  if (host !== null && await isFor(oldOwn, host) && !await isFor(own, host)) {
-    return `the certificate of --cert is for ${own.subjectAltName ?? own.subject}, and not for ` +
-      `${host}, the host of the node's URL`;
-  }
+  const noHandshake = await whyNoHandshake(next.tls);
+  if (noHandshake !== null) return noHandshake;
+  const wrongHost = await whyWrongHost(next.tls, url);
+  if (wrongHost !== null && await whyWrongHost(old.tls, url) === null) return wrongHost;
   const refusal = await whyRefusedByPeers(next.tls, next.ca);
   if (refusal === null) return null;
   if (leadsToCa(old.tls, old.ca) && !leadsToCa(next.tls, next.ca)) {
@@ -79,8 +80,43 @@ export async function whyUnusable(
   }
   // An old certificate that has expired must not hold up a new secret or CA.
   if (await whyRefusedByPeers(old.tls, old.ca) !== null) return null;
-  return `peers would refuse the certificate of --cert (${refusal}). It needs a trusted issuer ` +
-    "and its whole chain, and must be one for servers";
+  return refusalText(next.tls, refusal);
+}
+
+/** Why the node could not complete a handshake even with a client that checks nothing; null if it can. */
+export async function whyNoHandshake(tls: TlsOptions): Promise<string | null> {
+  const failure = await shakeHands(tls, { ca: tls.cert, rejectUnauthorized: false });
+  if (failure?.side !== "server") return null;
+  // The runtime says "unsupported protocol", whatever it cannot use.
+  const { asymmetricKeyType: type, asymmetricKeyDetails: details } = ownIn(tls).publicKey;
+  const kind = details?.namedCurve ?? (type === "rsa" ? `RSA-${details?.modulusLength}` : type);
+  const cause = /^(prime256v1|secp(384|521)r1|ed25519|RSA-(2048|3072|4096))$/.test(kind ?? "")
+    ? "the certificate is malformed, or has a critical extension that Deno does not know"
+    : `the key is ${kind}, and must be ${USABLE_KEYS}`;
+  return `--cert and --key allow no TLS handshake: ${cause} (${failure.message})`;
+}
+
+/**
+ * Why peers with the same `--ca` would refuse the node at `url`; null if they would not. A proxy or
+ * another client may still accept it.
+ */
+export async function whyDoubtful(files: TlsFiles, url: string): Promise<string | null> {
+  const { tls, ca } = files;
+  // Dates have warnings of their own.
+  if (tls === undefined || certificatesInUse(files).some(whyOutOfDate)) return null;
+  // A node without peers needs no `--ca` for a self-signed certificate.
+  const refusal = await whyRefusedByPeers(tls, ca || tls.cert);
+  return refusal === null ? await whyWrongHost(tls, url) : refusalText(tls, refusal);
+}
+
+function refusalText(tls: TlsOptions, refusal: string): string {
+  const { ca: isCa, subject, issuer, raw } = ownIn(tls);
+  const cause = raw.includes(EXTENDED_KEY_USAGE, "hex") && !raw.includes(SERVER_AUTH, "hex")
+    ? "Its extended key usage lacks serverAuth"
+    : isCa && subject !== issuer
+    ? "It is marked as a CA (CA:TRUE), and is not self-signed"
+    : "It needs a trusted issuer and its whole chain, signed with SHA-256 or better";
+  return `peers would refuse the certificate of --cert (${refusal}). ${cause}`;
 }
 
 function ownIn({ cert }: TlsOptions): X509Certificate {
@@ -130,30 +166,51 @@ function latestFirst(certificates: X509Certificate[]): X509Certificate[] {
   return certificates.toSorted((a, b) => Date.parse(b.validTo) - Date.parse(a.validTo));
 }
 
-async function isFor(certificate: X509Certificate, host: string): Promise<boolean> {
+async function whyWrongHost(tls: TlsOptions, url: string | undefined): Promise<string | null> {
+  if (url === undefined) return null;
   const { checkServerIdentity } = await import("node:tls");
-  return checkServerIdentity(host, certificate.toLegacyObject()) === undefined;
+  const [own, host] = [ownIn(tls), new URL(url).hostname.replace(/^\[(.*)\]$/, "$1")];
+  if (checkServerIdentity(host, own.toLegacyObject()) === undefined) return null;
+  return `the certificate of --cert is for ${own.subjectAltName ?? own.subject}, and not for ` +
+    `${host}, the host of the node's URL`;
 }
 
-/** Peers trust `ca` and the system's roots. */
+/** Peers trust `ca`, Deno's default roots and the system's. */
 async function whyRefusedByPeers(tls: TlsOptions, ca: string | undefined): Promise<string | null> {
-  return await whyRefused(tls, undefined) && await whyRefused(tls, ca || undefined);
+  const failure = await shakeHands(tls, { ca: ca || undefined });
+  if (failure === null || await shakeHands(tls, {}) === null) return null;
+  const system = systemRoots(await import("node:tls"));
+  return await shakeHands(tls, { ca: system }) === null ? null : failure.message;
 }
 
-/** The error of a handshake in memory, whatever the host; null if there is none. */
-async function whyRefused(tls: TlsOptions, ca: string | undefined): Promise<string | null> {
+interface HandshakeFailure {
+  /** The side that has failed first. */
+  readonly side: "server" | "client";
+  readonly message: string;
+}
+
+/** A handshake in memory, whatever the host. Null if it succeeds. */
+async function shakeHands(
+  tls: TlsOptions,
+  trust: { readonly ca?: string | string[] | undefined; readonly rejectUnauthorized?: false },
+): Promise<HandshakeFailure | null> {
   const [{ duplexPair }, { connect, createServer }] = await Promise.all([
     import("node:stream"),
     import("node:tls"),
   ]);
   const [near, far] = duplexPair();
-  const { promise, resolve } = Promise.withResolvers<string | null>();
-  const fail = ({ message }: Error) => resolve(message);
-  const server = createServer(tls, (accepted) => accepted.on("error", fail));
-  server.on("tlsClientError", fail).emit("connection", far);
-  const client = connect({ socket: near, ca, checkServerIdentity: () => undefined });
-  client.on("error", fail).once("secureConnect", () => {
-    requireTrusted(client, ca).then(() => resolve(null), fail);
+  const { promise, resolve } = Promise.withResolvers<HandshakeFailure | null>();
+  const failAs = (side: HandshakeFailure["side"]) => ({ message }: Error) =>
+    resolve({ side, message });
+  try {
+    const server = createServer(tls, (accepted) => accepted.on("error", failAs("server")));
+    server.on("tlsClientError", failAs("server")).emit("connection", far);
+  } catch (error) {
+    return { side: "server", message: (error as Error).message };
+  }
+  const client = connect({ ...trust, socket: near, checkServerIdentity: () => undefined });
+  client.on("error", failAs("client")).once("secureConnect", () => {
+    requireTrusted(client, trust.ca).then(() => resolve(null), failAs("client"));
   });
   return await promise.finally(() => [client, near, far].forEach((each) => each.destroy()));
 }

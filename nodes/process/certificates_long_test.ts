@@ -194,3 +194,37 @@ inDirectory.test("a node with an expired certificate, and its peers, say so", as
     await Promise.all(nodes.map((node) => node.end("SIGKILL")));
   }
 });
+
+const UNKNOWN_CRITICAL = "300c06032a03040101ff04020500";
+const ONLY_FOR_CLIENTS = "30130603551d25040c300a06082b06010505070302";
+
+inDirectory.test("a certificate that allows no handshake stops a start and a reload", async (home) => {
+  const cases = [
+    [{ curve: "secp256k1" }, /allow no TLS handshake: .*secp256k1/],
+    [{ extension: UNKNOWN_CRITICAL }, /allow no TLS handshake: .*critical extension/],
+  ] as const;
+  for (const [options, cause] of cases) {
+    const bad = makeCertificate({ issuer: ca, ...options });
+    match(await whyUnusable(files([own]), files([bad]), URL) ?? "", cause);
+    const { code, stderr } = await refusal(home, ["--port", "0", ...filesIn(home, textsOf(bad))]);
+    match(stderr, cause);
+    equal(code, 2);
+  }
+});
+
+inDirectory.test("a node starts with a certificate that only some refuse, and warns", async (parent) => {
+  const cases = [
+    [{ extension: ONLY_FOR_CLIENTS }, /WRN.* lacks serverAuth/],
+    [{ isCa: true }, /WRN.* marked as a CA/],
+    [{ issuer: newCa }, /WRN.* trusted issuer/],
+    [{ ip: "127.0.0.2" }, /WRN.* not for 127.0.0.1/],
+    [{}, /^(?![^]*--cert)/],
+  ] as const;
+  for (const [at, [options, logged]] of cases.entries()) {
+    const home = `${parent}/${String(at).repeat(100)}`;
+    const texts = textsOf(makeCertificate({ issuer: ca, ...options }));
+    const node = await start(home, ["--port", "0", ...filesIn(home, texts)]);
+    await node.end("SIGINT");
+    match(node.logged(), logged);
+  }
+});

@@ -23,6 +23,8 @@ export interface Credentials {
   readonly ca: string | undefined;
 }
 
+export const USABLE_KEYS = "RSA of 2048 to 4096 bits, P-256, P-384, P-521 or Ed25519";
+
 type Files = Pick<NodeFlags, "secretFile" | "kvTokenFile" | "cert" | "key" | "ca">;
 
 /** `old` has the values in use, if the node runs already. Throws {@link ConfigError}. */
@@ -124,7 +126,9 @@ function readTls(files: Files): TlsOptions | undefined {
     const publicKey = createPublicKey(createPrivateKey(key)).export(format);
     if (publicKey === own?.publicKey.export(format)) return { cert, key };
   } catch {
-    throw new ConfigError(`--key ${files.key} must be a private key in PEM, without a password`);
+    throw new ConfigError(
+      `--key ${files.key} must be a private key in PEM, without a password: ${USABLE_KEYS}`,
+    );
   }
   throw new ConfigError(`--key ${files.key} is not the key of --cert ${files.cert}`);
 }

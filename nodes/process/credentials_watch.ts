@@ -1,4 +1,5 @@
 /** Reads a running node's credentials again, and warns of those that end or that it could not take. */
+import { ConfigError } from "../../lib/dynamo/types/config.ts";
 import type { Warning } from "../../lib/health/warnings.ts";
 import type { NodeFlags } from "../config/flags.ts";
 import { dateText } from "../system/certificate_dates.ts";
@@ -6,6 +7,8 @@ import type { NodeLog } from "../system/log.ts";
 import {
   type CertificateInUse,
   certificatesInUse,
+  whyDoubtful,
+  whyNoHandshake,
   whyOutOfDate,
   whyUnusable,
 } from "./certificates.ts";
@@ -48,6 +51,20 @@ export class CredentialsWatch {
     const warnings = certificateWarnings(this.certificates, this.flags);
     if (this.failure === null) return warnings;
     return [...warnings, { code: "reload-failed", text: this.failure }];
+  }
+
+  /** Throws {@link ConfigError} if no client at all could connect. */
+  async requireHandshake(): Promise<void> {
+    const { tls } = this.credentials;
+    const reason = tls === undefined ? null : await whyNoHandshake(tls);
+    if (reason !== null) throw new ConfigError(reason);
+  }
+
+  /** Warns if peers could not connect to the node at `url`. */
+  async logDoubt(url: string): Promise<void> {
+    const doubt = await whyDoubtful(this.credentials, url);
+    if (doubt === null) return;
+    this.node.log().warn(`${doubt}. Ignore this if a proxy or all who connect accept it`);
   }
 
   /** One file that cannot work keeps all old values. */

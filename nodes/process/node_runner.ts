@@ -109,7 +109,10 @@ export class NodeRunner {
     for (const { text } of variables.warnings) log.warn(text, { event: "unknown-variable" });
     logReading(this.options, log);
     onSlowConnections((message) => this.log.info(message, { event: "slow-connection" }));
-    this.starting = untilHostResolves(this.flags, log).then(() => this.live({})).catch(onFailed);
+    this.starting = this.credentials.requireHandshake()
+      .then(() => untilHostResolves(this.flags, log))
+      .then(() => this.live({}))
+      .catch(onFailed);
   }
 
   /** Stops the node. One that is still starting has told nobody anything, and need not be waited for. */
@@ -156,6 +159,7 @@ export class NodeRunner {
         waiting?.close()
       );
       if (setup.self.id !== this.likelyId) this.log = this.options.openLog(setup.self.id);
+      await this.credentials.logDoubt(setup.self.url);
       const { log } = this;
       const strangers = new ListedStrangers();
       this.node = await startNode(this.options, {

@@ -22,6 +22,9 @@ interface CertificateOptions {
   readonly host?: string;
   /** As `openssl x509 -req` makes it without extensions. Its only host is its `name`. */
   readonly isVersion1?: boolean;
+  readonly curve?: string;
+  /** One more extension, as DER in hex. */
+  readonly extension?: string;
   /** From now. */
   readonly startsInMs?: number;
   readonly endsInMs?: number;
@@ -53,13 +56,15 @@ const extension = (id: string, ...content: Buffer[]) =>
 export function makeCertificate(options: CertificateOptions = {}): TestCertificate {
   const { name = "node", issuer, isCa = issuer === undefined, ip = "127.0.0.1" } = options;
   const { startsInMs = -100 * DAY_MS, endsInMs = 365 * DAY_MS } = options;
-  const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+  const namedCurve = options.curve ?? "P-256";
+  const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve });
   const key = privateKey.export({ type: "pkcs8", format: "pem" }) as string;
   const endsAtMs = Math.floor((Date.now() + endsInMs) / 1_000) * 1_000;
   const names = options.host === undefined ? [] : [der(DNS_NAME, Buffer.from(options.host))];
   const extensions = [
     extension("551d11", ...names, der(IP_ADDRESS, ip.split(".").map(Number))),
     extension("551d13", ...isCa ? [der(BOOLEAN, [255])] : []),
+    Buffer.from(options.extension ?? "", "hex"),
   ];
   const signed = der(
     SEQUENCE,
