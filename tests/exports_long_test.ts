@@ -45,12 +45,13 @@ function withNode(
 const at = (url: string, { code }: Example) => code.replace(/https?:\/\/127\.0\.0\.1:9101/, url);
 
 Deno.test("exports", async (t) => {
-  const [plain, secure, merging, ...others] = await examplesOf("client.md");
-  assert.ok(plain && secure && merging && others.length === 0);
+  const [plain, secure, listing, merging, ...others] = await examplesOf("client.md");
+  assert.ok(plain && secure && listing && merging && others.length === 0);
   const simulated = await examplesOf("scenarios.md");
   await withDirectory(async (project) => {
     const built = await installExports(project);
     await t.step("the client's example runs, and uses no proxy", () => runsPlain(project, plain));
+    await t.step("the example of a listing runs", () => runsPlain(project, listing));
     await t.step("the example of sets and counters runs", () => runsPlain(project, merging));
     await t.step("the client takes a token and a CA", () => runsSecure(project, secure));
     for (const release of ["e82594cd", "650abf37", "56d213ac"] as const) {

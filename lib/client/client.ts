@@ -59,7 +59,7 @@ export interface ClientOptions {
   /** The token of the nodes' `--kv-token-file`. White space around it is ignored. */
   readonly token?: string | undefined;
   /**
-   * The certificates to trust in place of the system's, as PEM text: a CA's, or a node's self-signed
+   * The certificates to trust in place of the runtime's, as PEM text: a CA's, or a node's self-signed
    * one. Only `dynamo-simulator/client` takes it, in Node.js and Deno, and not together with `fetch`.
    */
   readonly ca?: string | undefined;

@@ -26,6 +26,8 @@ const LIKELY_SEEDS: Readonly<Record<string, number>> = {
   "doubt-forgotten": 40,
   "ranges-inherited": 177,
   "copy-goes-with-hint": 27,
+  "listing-without-tombstones": 51,
+  "listing-past-short-answer": 61,
 };
 
 /** A seed for which the checker catches the mutant; undefined if no seed does. */
