@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { describeLiveRun } from "../cli/soak/scenario.ts";
 import { ScenarioFaults } from "../cluster/faults/live_faults.ts";
 import { launchCluster } from "../cluster/launcher/launcher.ts";
 import { SeededRandom } from "../lib/random/seeded.ts";
@@ -134,7 +135,7 @@ Deno.test("a script of operations runs in order, with the context of each client
     node: "n1",
     options: { r: 3, w: 3 },
   });
-  const live = await runScenarioLive(parseScenario({
+  const scenario = parseScenario({
     nodes: 3,
     workload: {
       kind: "script",
@@ -143,6 +144,7 @@ Deno.test("a script of operations runs in order, with the context of each client
       operations: [
         operation(0, "put"),
         operation(400, "update", 1),
+        operation(800, "list"),
         operation(1_700, "put"),
         operation(2_600, "get", 1),
       ],
@@ -150,7 +152,9 @@ Deno.test("a script of operations runs in order, with the context of each client
     // Without background work, the healing reads make the replicas equal.
     config: { timeoutMs: 500 },
     faults: [{ kind: "partition", atMs: 1_400, forMs: 800, groups: [["n1"], ["clients"]] }],
-  }));
+  });
+  const live = await runScenarioLive(scenario);
+  assert.match(describeLiveRun(scenario, live), /^skipped: 1 listing: /m);
   const { operations: { total, ok, indeterminate, byKind }, violations } = live;
   assert.deepEqual(violations, []);
   // The update is a get and a put. The third write was lost between client and node.

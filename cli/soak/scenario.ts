@@ -12,7 +12,7 @@ import {
   runScenarioLive,
   UnsupportedFaultsError,
 } from "../../cluster/scenario/run.ts";
-import { formatSeconds } from "../../lib/text/format.ts";
+import { formatSeconds, plural } from "../../lib/text/format.ts";
 import { EXIT_REFUSED, fail } from "../options.ts";
 import { describeChecks, describeUnproven } from "../simulation_report.ts";
 import { acceptedOf } from "./report.ts";
@@ -54,6 +54,9 @@ export function describeLiveRun(scenario: Scenario, result: LiveRunResult): stri
     ...(acts.length === 0 ? [] : [`accepted: ${acts.join(", ")}`]),
     ...acceptedOf(result).map((text) => `given up: ${text}`),
     ...result.skipped.map(({ index, kind, why }) => `skipped: faults[${index}] (${kind}): ${why}`),
+    ...(result.listingsSkipped === 0
+      ? []
+      : [`skipped: ${plural(result.listingsSkipped, "listing")}: only the simulator checks them`]),
     converged
       ? `converged ${formatSeconds(tookMs)} after healing`
       : `NOT converged: ${hintsLeft} hints left, ${keysDiffering.length} keys differ`,

@@ -8,7 +8,7 @@ import type { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 import { Clients, type PlannedOperation } from "../../lib/simulation/workload/clients.ts";
 import { History, type Operation } from "../../lib/simulation/workload/history.ts";
-import { outcomeOf, type RequestSender, type SeenContext } from "./requests.ts";
+import { outcomeOf, type RequestKind, type RequestSender, type SeenContext } from "./requests.ts";
 import { bytesOf } from "../../lib/simulation/workload/workload_plan.ts";
 
 /** The last context that a client has seen of a key. */
@@ -32,6 +32,8 @@ interface ScenarioClientsOptions {
 export class ScenarioClients {
   readonly history: History;
   readonly keys = new Set<string>();
+  /** Listings are not sent: their checker needs the replicas that answered, and REST omits them. */
+  listingsSkipped = 0;
   private readonly drawing: Clients;
   private readonly seen: Map<string, Seen>[];
   /** Puts that will follow the reads of updates in progress. */
@@ -87,6 +89,10 @@ export class ScenarioClients {
 
   private async carryOut(client: number, planned: PlannedOperation): Promise<void> {
     const { act, key, contextOf } = planned;
+    if (act === "list") {
+      this.listingsSkipped++;
+      return;
+    }
     this.keys.add(key);
     const isUpdate = act === "update";
     if (!isUpdate && act !== "get") {
@@ -110,7 +116,7 @@ export class ScenarioClients {
   private async send(
     client: number,
     planned: PlannedOperation & { readonly atUs?: number },
-    kind: Operation["kind"],
+    kind: RequestKind,
     context: Seen | undefined,
   ): Promise<Pick<Operation, "outcome" | "node"> & { readonly seen: SeenContext | null }> {
     const { scenario, sender, nowUs } = this.options;

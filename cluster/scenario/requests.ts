@@ -14,8 +14,10 @@ import type { LinkFaults } from "../../nodes/faults/link_faults.ts";
 import { PROBLEM_TYPE_PREFIX } from "../../lib/node_api/problem_kinds.ts";
 import { isObject } from "../../nodes/codec/validation.ts";
 
+export type RequestKind = Exclude<Operation["kind"], "list">;
+
 interface ScenarioRequest {
-  readonly kind: Operation["kind"];
+  readonly kind: RequestKind;
   readonly key: string;
   readonly node: NodeId;
   readonly options: RequestOptions;
@@ -40,9 +42,8 @@ export interface RequestSender {
 }
 
 /** The options that REST accepts for each method. A scenario's options apply to all methods. */
-const OPTIONS: Readonly<Record<Operation["kind"], readonly (keyof RequestOptions)[]>> = {
+const OPTIONS: Readonly<Record<RequestKind, readonly (keyof RequestOptions)[]>> = {
   get: ["r", "pr", "sloppy", "timeoutMs"],
-  list: ["r", "pr", "sloppy", "timeoutMs"],
   put: ["w", "pw", "sloppy", "timeoutMs"],
   delete: ["r", "pr", "w", "pw", "sloppy", "timeoutMs"],
 };

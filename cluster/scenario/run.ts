@@ -73,6 +73,8 @@ export interface LiveRunResult {
   readonly lostRangesAccepted: number;
   readonly doubtfulRangesAccepted: number;
   readonly skipped: readonly SkippedFault[];
+  /** The `list` operations of the script, which are neither sent nor checked. */
+  readonly listingsSkipped: number;
   readonly loadMs: number;
   readonly convergence: Convergence;
 }
@@ -206,6 +208,7 @@ async function carryOut(
       committed,
       lostRangesAccepted: accepted.lost.size,
       doubtfulRangesAccepted: accepted.doubtful.size,
+      listingsSkipped: clients.listingsSkipped,
       loadMs,
       convergence,
     };
