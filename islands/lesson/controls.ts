@@ -45,7 +45,7 @@ export function controlOf(fields: Fields, scenario: Scenario): Control {
 
 /** A student's requests go to the key that the picture shows. */
 export function keyOf(scenario: Scenario): string {
-  return operationsOf(scenario)[0]?.key ?? "cart";
+  return operationsOf(scenario).find(({ act }) => act !== "list")?.key ?? "cart";
 }
 
 /** The first change that no control could have made, in words; undefined if there is none. */

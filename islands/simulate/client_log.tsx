@@ -40,7 +40,7 @@ export function ClientLog(
             <QuietButton
               class="mark-time"
               onClick={() => {
-                machine.key.value = key;
+                if (key !== undefined) machine.key.value = key;
                 machine.goTo(at);
               }}
             >

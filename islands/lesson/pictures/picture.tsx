@@ -45,7 +45,8 @@ function lackOf(
     const hasRoom = name === "tokens" || nodes * config.tokensPerNode <= DISCS_MAX;
     return hasRoom ? null : `at most ${DISCS_MAX} tokens in all (config.tokensPerNode)`;
   }
-  return name !== "gossip" && operations.length === 0 ? "a request for a key" : null;
+  const hasKey = operations.some(({ key }) => key !== undefined);
+  return name !== "gossip" && !hasKey ? "a request for a key" : null;
 }
 
 interface PictureProps extends RunProps {

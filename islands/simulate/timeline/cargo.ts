@@ -17,6 +17,7 @@ export function cargoOf(message: RecordedMessage, timeline: Timeline): Cargo | n
   const outer = message.content as Content;
   const content = outer.request ?? outer.reply ?? outer;
   const operation = requests.operationOf(message);
+  if (operations[operation - 1]?.kind === "list") return { key: null, operation, writes: [] };
   const key = operations[operation - 1]?.key ?? content.key ?? (message.about as Content)?.key;
   if (key === undefined) return null;
   const values = content.siblings?.map(({ value }) => value) ??

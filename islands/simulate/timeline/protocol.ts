@@ -53,7 +53,7 @@ export interface RunView {
   readonly messages: MessageColumns;
   /** A few words for each message, by its index. A long run has them only for its beginning. */
   readonly labels: readonly string[];
-  /** Likewise what each message is about; null if that is no key. */
+  /** Likewise what each message is about; null if that is neither a key nor a listing. */
   readonly cargo: readonly (Cargo | null)[];
   /** The median time of a message between two nodes, virtual µs. */
   readonly typicalUs: number;
@@ -69,7 +69,8 @@ export interface RunView {
 }
 
 export interface Cargo {
-  readonly key: string;
+  /** Null for the messages of a listing. */
+  readonly key: string | null;
   /** The client's request that it serves; 0 for repairs and handoffs. */
   readonly operation: number;
   /** The puts whose versions it carries; 0 for a tombstone. */
@@ -81,7 +82,10 @@ export interface OperationView {
   readonly id: number;
   readonly act: Act | "list";
   readonly kind: "get" | "put" | "delete" | "list";
-  readonly key: string;
+  /** A listing has none, so the views of one key leave it out. */
+  readonly key?: string;
+  /** For a listing, in words: the keys that it asks for, and its page if it got one. */
+  readonly listing?: { readonly asked: string; readonly page: string | undefined };
   /** For writes: the writes that its client had seen. */
   readonly parents: readonly number[];
   /** For reads: the writes that were returned. */

@@ -7,7 +7,7 @@ const RULES = { latest: "last writer wins", union: "the union", set: "the set" }
 
 interface RequestLine {
   readonly id: number;
-  readonly key: string;
+  readonly key: string | undefined;
   /** When it was sent, virtual µs. */
   readonly at: number;
   readonly request: string;
@@ -38,7 +38,11 @@ export function requestLines(
   return { lines, earlier: begun.length - lines.length };
 }
 
-function requestOf({ id, kind, key, node, values }: OperationView, client: string): string {
+function requestOf(
+  { id, kind, key, node, values, listing }: OperationView,
+  client: string,
+): string {
+  if (listing !== undefined) return `#${id} ${client} lists ${listing.asked} via ${node}:`;
   const what = kind === "put"
     ? `writes ${quotedValues(values)} to`
     : kind === "get"
@@ -47,8 +51,10 @@ function requestOf({ id, kind, key, node, values }: OperationView, client: strin
   return `#${id} ${client} ${what} ${key} via ${node}:`;
 }
 
-function resultOf({ kind, outcome, values, merged, acks, reason }: OperationView): string {
+function resultOf({ kind, outcome, values, merged, acks, reason, listing }: OperationView): string {
+  if (listing?.page !== undefined) return listing.page;
   if (reason === "range-lost") {
+    if (kind === "list") return "failed (a range is lost)";
     return kind === "get"
       ? "failed (no value was found, but the key’s range is lost)"
       : "failed (the key’s range is lost or in doubt)";

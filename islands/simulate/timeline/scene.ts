@@ -25,7 +25,7 @@ const TOMBSTONE: Chip = { mark: 0, text: "(deleted)", parents: [], writer: "" };
 export function keysToShow({ marks, operations }: Pick<RunView, "marks" | "operations">): string[] {
   const first = marks.find(({ kind }) => kind === "hint") ??
     marks.find(({ key }) => key !== undefined);
-  const keys = [first?.key ?? [], operations.map(({ key }) => key)].flat();
+  const keys = [first?.key ?? [], operations.flatMap(({ key }) => key ?? [])].flat();
   return [...new Set(keys)].slice(0, KEYS_MAX);
 }
 
@@ -34,7 +34,7 @@ interface SceneOptions {
   readonly requests?: readonly number[] | undefined;
   /** Leaves out the messages of all else. */
   readonly areAlone?: boolean;
-  /** Leaves out the messages that are about no key, such as gossip. */
+  /** Leaves out the messages that are about no key and no request, such as gossip. */
   readonly isQuiet?: boolean;
   /** Nodes to mark, because they differ from those of another run. */
   readonly differing?: ReadonlySet<string>;
@@ -191,7 +191,9 @@ export class Scenes {
         const client = this.clientOf(operations[operation - 1] ?? { client: 0 });
         const endOf = (process: number) => process === 0 ? client : processes[process] as string;
         const [sender, receiver] = [endOf(from), endOf(to)];
-        const isShown = areAlone ? requests?.includes(operation) : key !== null || !isQuiet;
+        const isShown = areAlone
+          ? requests?.includes(operation)
+          : key !== null || operation > 0 || !isQuiet;
         if (!isShown || sender === null || receiver === null) return [];
         return [{
           id: index,

@@ -13,8 +13,10 @@ import {
 } from "../../../lib/simulation/scenario/scenario.ts";
 import { operationsOf } from "../../../lib/simulation/scenario/script.ts";
 import {
+  keysWith,
   messageLabel,
   messageSentence,
+  pageInWords,
   stepSentence,
 } from "../../../lib/simulation/timeline/message_words.ts";
 import type { RecordedMessage, RecordedStep } from "../../../lib/simulation/timeline/recorder.ts";
@@ -24,7 +26,7 @@ import type { Things } from "../../../lib/simulation/timeline/things.ts";
 import { editable, Timeline, TimelineError } from "../../../lib/simulation/timeline/timeline.ts";
 import { Why } from "../../../lib/simulation/timeline/why.ts";
 import type { FaultHook } from "../../../lib/simulation/world/fault_hook.ts";
-import type { Operation } from "../../../lib/simulation/workload/history.ts";
+import { isWrite, type Operation } from "../../../lib/simulation/workload/history.ts";
 import { cargoOf } from "./cargo.ts";
 import { shoppersOf } from "./client_names.ts";
 import { buffersOf, columnsOf, typicalUsOf } from "./messages.ts";
@@ -211,13 +213,15 @@ function viewOf(timeline: Timeline): RunView {
 
 function operationView(operation: Operation, { things, requests }: Timeline): OperationView {
   const { id, kind, key, parents, returned, node, startedAt, endedAt, outcome } = operation;
-  const { act, client, acks, reason, options, merge: rule } = operation;
+  const { act, client, acks, reason, options, listed, merge: rule } = operation;
   const writes = kind === "get" ? operation.returned : [id];
   return {
     id,
     act,
     kind,
-    key,
+    ...(kind === "list"
+      ? { listing: { asked: keysWith(key), page: listed && pageInWords(listed) } }
+      : { key }),
     parents,
     returned,
     startedAt,
@@ -229,7 +233,7 @@ function operationView(operation: Operation, { things, requests }: Timeline): Op
     ...(rule === undefined ? {} : { merged: { rule, value: things.merged(returned, rule) } }),
     acks,
     reason,
-    needed: kind === "get" ? options.r : options.w,
+    needed: isWrite(operation) ? options.w : options.r,
     record: requests.of(id),
   };
 }

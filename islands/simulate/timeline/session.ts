@@ -417,7 +417,7 @@ export class TimeMachine {
   /** Goes to the end of a request that was served, and asks what took the time. */
   askWhyServed({ id, key, kind, endedAt }: OperationView): void {
     const request = this.ask(
-      `Why did this ${kind === "get" ? "read" : "write"} succeed?`,
+      `Why did this ${kind === "get" ? "read" : kind === "list" ? "listing" : "write"} succeed?`,
       endedAt,
       key,
     );

@@ -22,7 +22,7 @@ export function storyOf(
   key: string | null,
   acts?: readonly Happening[],
 ): Happening[] {
-  const isAlone = run.operations.every((each) => each.key === key);
+  const isAlone = run.operations.every((each) => each.key === key || each.kind === "list");
   const marks = run.marks.filter((mark) =>
     FAULTS.includes(mark.kind) ? acts === undefined : [...ROUTINE, ...LOSSES].includes(mark.kind) &&
       (mark.key === key || (mark.key === undefined && isAlone))

@@ -60,7 +60,10 @@ function hasForwards(scenario: Scenario): boolean {
   if (nodes.length <= config.n || order !== undefined) return false;
   if (workload.kind === "mix") return workload.routing !== "primaries";
   const ring = Ring.over(initialConfigOf(scenario).ring, config.n);
-  return workload.operations.some(({ key, node }) => !ring.primariesOfKey(key).includes(node));
+  // Any node coordinates a listing itself.
+  return workload.operations.some(({ act, key, node }) =>
+    act !== "list" && !ring.primariesOfKey(key).includes(node)
+  );
 }
 
 function rulesFor({ config, workload }: Scenario): Rule[] {

@@ -55,3 +55,14 @@ Deno.test("a latency that forwards do not have is named, with all=, where reques
   assert.deepEqual(["n1", "n2", "n3", "n4"].map(asking).sort(), [0, 0, 0, 1]);
   assert.deepEqual(warnings({ network, workload: { routing: "primaries" } }), []);
 });
+
+Deno.test("a listing is never forwarded, so it gets no warning about forwards", () => {
+  const atEachNode = (act: string) => {
+    const operations = ["n1", "n2", "n3", "n4"]
+      .map((node) => ({ atUs: 0, client: 0, act, key: "k", node }));
+    const network = { latency: "W=1;A=1;R=1;S=1" };
+    return warnings({ nodes: 4, network, workload: { kind: "script", operations } });
+  };
+  assert.match(atEachNode("get").join(), /forwarded requests/);
+  assert.deepEqual(atEachNode("list"), []);
+});

@@ -66,7 +66,14 @@ export function marksOf(
   const add = (kind: MarkKind, operation: Operation, text: string, ids: readonly number[]) => {
     const { endedAt: at, coordinator: node, key } = operation;
     const named = withValues(text, ids.map((id) => history.get(id)), things);
-    marks.push({ at, kind, text: named, node, operations: ids, key });
+    marks.push({
+      at,
+      kind,
+      text: named,
+      node,
+      operations: ids,
+      ...operation.kind !== "list" && { key },
+    });
   };
   for (const { message, operations: ids = [] } of staleReads(evidence)) {
     add("stale", history.get(ids[0] as number), message, ids);

@@ -4,6 +4,7 @@
  */
 import type { ClientReply, ClientRequest } from "../../dynamo/types/client_messages.ts";
 import type { Event } from "../../dynamo/types/events.ts";
+import type { ListReply, ListRequest } from "../../dynamo/types/listing.ts";
 import type { PeerReply, PeerRequest } from "../../dynamo/types/peer_messages.ts";
 import { plural } from "../../text/format.ts";
 import { describeContent, describeEvent } from "../report/describe.ts";
@@ -17,8 +18,8 @@ const DOUBTS: Readonly<Record<Doubt, string>> = {
   full: "I have no room for new keys",
 };
 
-type Request = ClientRequest | PeerRequest;
-type Reply = ClientReply | PeerReply;
+type Request = ClientRequest | ListRequest | PeerRequest;
+type Reply = ClientReply | ListReply | PeerReply;
 /** The label is short enough to stand beside an arrow. */
 type Words = readonly [label: string, sentence: string];
 
@@ -91,6 +92,10 @@ function requestWords(request: Request, things: Things): Words | null {
         ? [`delete ${request.key}`, `delete ${request.key}, ${context}`]
         : [`put ${value}`, `put ${value} into ${request.key}, ${context}`];
     }
+    case "list":
+      return [`list ${request.prefix}*`, `list a page of ${keysWith(request.prefix)}`];
+    case "replica.list":
+      return [`list ${request.prefix}*`, `send your ${keysWith(request.prefix)}, from one range`];
     case "forward": {
       const [label = "forward", sentence = ""] = requestWords(request.request, things) ?? [];
       return [label, `coordinate this request: ${sentence}`];
@@ -151,6 +156,15 @@ function replyWords(reply: Reply, asked: Request | null, things: Things): Words 
       const doubt = reply.doubt === undefined ? "" : `, but ${DOUBTS[reply.doubt]}`;
       return [value, `my record${ofKey} holds ${value}${doubt}`];
     }
+    case "listed":
+      return [plural(reply.keys.length, "key"), pageInWords(reply)];
+    case "slice": {
+      const keys = listed(reply.entries.map(([key]) => key)) || "none";
+      return [
+        plural(reply.entries.length, "record"),
+        `my matching keys there, including deleted ones: ${keys}`,
+      ];
+    }
     case "written":
       return ["written", describeContent(reply)];
     case "stored":
@@ -178,6 +192,15 @@ function replyWords(reply: Reply, asked: Request | null, things: Things): Words 
     default:
       return null;
   }
+}
+
+export function keysWith(prefix: string): string {
+  return prefix === "" ? "keys" : `keys that begin with “${prefix}”`;
+}
+
+export function pageInWords({ keys, next, slices }: ListReply): string {
+  const doubt = slices.some(({ isInDoubt }) => isInDoubt) ? "; a range is in doubt" : "";
+  return `${next === null ? "the last page," : "a page"} with ${listed(keys) || "no keys"}${doubt}`;
 }
 
 function rootsWords(differing: readonly number[], asked: Request | null): Words {

@@ -49,6 +49,7 @@ export class RequestRecords {
       if (kind === "put") this.writers.set(versionName(key, dot), write);
     }
     const operations = this.followForwards(messages);
+    this.followListings(messages, history.operations.filter(({ kind }) => kind === "list"));
     const calls = Map.groupBy(
       messages.filter(({ content }) => isForClient(content as PeerRequest)),
       ({ from, to, sentAt, content }) => `${from} ${to} ${sentAt} ${(content as Keyed).key}`,
@@ -104,6 +105,21 @@ export class RequestRecords {
       this.tried.set(id, [...this.forwardsOf(id), message.to]);
     }
     return operations;
+  }
+
+  /** A call that follows from a timer has no client behind it, and goes to the latest page that fits. */
+  private followListings(messages: readonly RecordedMessage[], pages: readonly Operation[]): void {
+    for (const message of messages) {
+      const request = message.content as PeerRequest;
+      if (request.method !== "replica.list" || this.served.has(request)) continue;
+      const fitting = pages.filter(({ node, key, startedAt, endedAt }) =>
+        node === message.from && key === request.prefix && startedAt <= message.sentAt &&
+        message.sentAt <= endedAt
+      );
+      const behind = clientBehind(message);
+      const page = fitting.find(({ id }) => id === behind) ?? fitting.at(-1);
+      if (page !== undefined) this.served.set(request, page.id);
+    }
   }
 
   private recordOf(request: RecordedRequest, operation: Operation): RequestRecord {

@@ -20,7 +20,9 @@ export class RequestWords {
   label(operation: Operation): string {
     const { things } = this.timeline;
     const name = this.clients[operation.client];
-    if (name === undefined || operation.kind === "delete") return things.labelOf(operation);
+    if (name === undefined || operation.kind === "delete" || operation.kind === "list") {
+      return things.labelOf(operation);
+    }
     return `${name}’s ${
       operation.kind === "get" ? "read" : `write of ${this.values([operation.id])}`
     }`;
@@ -87,6 +89,7 @@ export class RequestWords {
   failure(operation: Operation): Sentence[] {
     const { kind, options, reason, startedAt, endedAt: at } = operation;
     if (reason === null || silenceOf(operation) !== null) return [];
+    if (kind === "list") return [{ text: listingFailure(operation), at }];
     const record = this.timeline.requests.of(operation.id);
     const answers = (record?.isHeard ? record.replicas : [])
       .filter(({ outcome }) => outcome === "answered");
@@ -119,4 +122,12 @@ export class RequestWords {
       `${span(last.askedAt, last.endedAt)}.`;
     return [{ text, at: last.endedAt }];
   }
+}
+
+function listingFailure({ reason, options: { r, pr } }: Operation): string {
+  if (reason === "range-lost") return "It reached a range that is lost.";
+  if (reason !== "quorum-not-met") return `The error was ${reason}.`;
+  return `It could not read a range from enough replicas (R = ${r}${
+    pr > 0 ? `, PR = ${pr}` : ""
+  }).`;
 }

@@ -238,9 +238,12 @@ export class Why {
   /** The time and the nodes of these requests: the key's owners, and all that were asked. */
   private around(...operations: readonly Operation[]): Omit<Anomaly, "isGone"> {
     const { timeline } = this;
-    const nodes = operations.flatMap(({ id, key, node, startedAt }) => [
+    const nodes = operations.flatMap(({ id, kind, key, node, startedAt }) => [
       node,
-      ...timeline.ringAt(startedAt).primariesOfKey(key),
+      // A listing walks the ring, so it may need any node.
+      ...kind === "list"
+        ? timeline.finished.simulation.machines.map((machine) => machine.id)
+        : timeline.ringAt(startedAt).primariesOfKey(key),
       ...timeline.requests.of(id)?.replicas.map((replica) => replica.node) ?? [],
     ]);
     return {
