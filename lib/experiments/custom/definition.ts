@@ -7,6 +7,7 @@
 import { ConfigError } from "../../dynamo/types/config.ts";
 import { Fields, ScenarioError } from "../../simulation/scenario/fields.ts";
 import { parseScenario, type Scenario } from "../../simulation/scenario/scenario.ts";
+import { operationsOf } from "../../simulation/scenario/script.ts";
 import {
   describeUnused,
   ignoredSettings,
@@ -90,6 +91,9 @@ export function definitionWarnings(input: unknown): string[] {
     // Forwards that take no time mislead even if only some points have them.
     .filter(({ field, on }) => on !== undefined || ignored.every((fields) => fields.has(field)))
     .map((unused) => pathInFile(unused.field, outer) + describeUnused({ ...unused, field: "" }));
+  if (scenarios.flatMap(operationsOf).some(({ act }) => act === "list")) {
+    warnings.push("the figures leave out the workload's listings, and real processes skip them");
+  }
   return [...new Set(warnings)];
 }
 

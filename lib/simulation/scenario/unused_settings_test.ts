@@ -66,3 +66,9 @@ Deno.test("a listing is never forwarded, so it gets no warning about forwards", 
   assert.match(atEachNode("get").join(), /forwarded requests/);
   assert.deepEqual(atEachNode("list"), []);
 });
+
+Deno.test("an experiment is warned that its figures leave listings out", () => {
+  const operations = [{ atUs: 0, client: 0, act: "list", node: "n1" }];
+  const definition = { question: "Why?", workload: { kind: "script", operations } };
+  assert.match(definitionWarnings(definition).join(), /figures leave out .* listings/);
+});
