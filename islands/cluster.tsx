@@ -15,6 +15,7 @@ import { Drawer } from "./cluster/drawer.tsx";
 import { FaultsTab } from "./cluster/faults/faults_tab.tsx";
 import { FeedPanel } from "./cluster/requests/feed_panel.tsx";
 import { GossipTab } from "./cluster/nodes/gossip_tab.tsx";
+import { KeyList } from "./cluster/keys/key_list.tsx";
 import { KeysPanel } from "./cluster/keys/keys_panel.tsx";
 import { LivePlots } from "./cluster/live_plots.tsx";
 import { LoadPanel } from "./cluster/load/load_panel.tsx";
@@ -117,6 +118,7 @@ function ClusterTabs({ model }: ModelProps) {
       content: (
         <Acting model={model}>
           <KeysPanel model={model} />
+          <KeyList model={model} />
         </Acting>
       ),
     },

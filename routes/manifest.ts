@@ -13,6 +13,7 @@ import * as apiEvents from "./api/clusters/[id]/events.ts";
 import * as apiFault from "./api/clusters/[id]/faults/[fault].ts";
 import * as apiFaults from "./api/clusters/[id]/faults/index.ts";
 import * as apiCluster from "./api/clusters/[id]/index.ts";
+import * as apiKeys from "./api/clusters/[id]/kv/index.ts";
 import * as apiKey from "./api/clusters/[id]/kv/[key].ts";
 import * as apiLoad from "./api/clusters/[id]/load/[run]/index.ts";
 import * as apiLoadFile from "./api/clusters/[id]/load/[run]/files/[file].ts";
@@ -82,6 +83,7 @@ export const manifest: RouteFiles = {
   "./api/clusters/[id]/faults/index.ts": apiFaults,
   "./api/clusters/[id]/index.ts": apiCluster,
   "./api/clusters/[id]/kv/[key].ts": apiKey,
+  "./api/clusters/[id]/kv/index.ts": apiKeys,
   "./api/clusters/[id]/load/[run]/index.ts": apiLoad,
   "./api/clusters/[id]/load/[run]/files/[file].ts": apiLoadFile,
   "./api/clusters/[id]/load/[run]/stop.ts": apiLoadStop,

@@ -53,6 +53,7 @@ Deno.test("the files are served at these URLs", () => {
     "GET /api/clusters/:id/autoscale",
     "GET /api/clusters/:id/events",
     "GET /api/clusters/:id/faults",
+    "GET /api/clusters/:id/kv",
     "GET /api/clusters/:id/kv/:key",
     "GET /api/clusters/:id/load",
     "GET /api/clusters/:id/load/:run",

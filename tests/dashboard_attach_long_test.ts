@@ -108,6 +108,12 @@ browserTest(
           await checkPage(page, "attached");
         });
 
+        await t.step("it does not lend its secret to a listing", async () => {
+          assert.equal((await ask("GET", "/shop/kv")).status, 403);
+          await page.click(".key-list [type=submit]");
+          assert.match(await page.innerText(".key-list .problem"), /--list-keys/);
+        });
+
         await t.step("it refuses what would hurt the cluster", async () => {
           const acts = [
             ["POST", "stop"],

@@ -63,6 +63,28 @@ testInBrowser("the demo cluster", [], {
     await until("nothing is left on the ring", async () => !await isDrawn());
   },
 
+  "keys are listed by prefix as plain text, and choosing one reads it": async (
+    { open, dashboard },
+  ) => {
+    await dashboard.ready("demo");
+    const key = "a +<b>  c</b>".padEnd(1_024, "x");
+    const kv = `${dashboard.url}/api/clusters/demo/kv`;
+    await (await fetch(`${kv}/${encodeURIComponent(key)}?w=3`, { method: "PUT", body: "odd" }))
+      .text();
+    assert.deepEqual((await (await fetch(`${kv}?prefix=none`)).json()).keys, []);
+    const page = await open("/clusters/demo", { viewport: { width: 390, height: 800 } });
+    await hydrated(page);
+    await page.fill(".key-list [name=prefix]", "a +<");
+    await page.click(".key-list [type=submit]");
+    await page.waitForSelector(".key-list :text('1 key in all')");
+    assert.equal(await page.innerText(".key-list li"), `“${key}”`);
+    await page.click(".key-list li button");
+    assert.equal(await page.innerText(".outcome pre.value"), "odd");
+    assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= 390));
+    await page.click(".key-form [value=delete]");
+    await page.waitForSelector(".key-list :text('out of date')");
+  },
+
   "times are typed with units, and a load's results stand beside the ring": async (
     { open, dashboard },
   ) => {

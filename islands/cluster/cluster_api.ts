@@ -1,5 +1,6 @@
 /** A client of the API of one cluster. */
 import type { AutoscaleSettings } from "../../lib/autoscale/live_settings.ts";
+import type { Shape } from "../../lib/node_api/routes.ts";
 import type {
   ActiveFault,
   ChangeKind,
@@ -15,10 +16,17 @@ import type {
 } from "../../contract/api.ts";
 import { type Answer, askApi, type Fetch, jsonInit } from "../../contract/ask_api.ts";
 
-interface ReadOptions {
+export interface ReadOptions {
   /** A node's id; undefined: any running node. */
   readonly node?: string | undefined;
   readonly r?: number | undefined;
+}
+
+export interface PageQuery {
+  readonly prefix: string;
+  /** Empty for the first page. */
+  readonly after: string;
+  readonly limit: number;
 }
 
 interface WriteOptions {
@@ -108,6 +116,10 @@ export class ClusterApi {
     return this.#call(kvPath(key, { node, r }), { headers: ACCEPT_JSON });
   }
 
+  list(page: PageQuery, options: ReadOptions): Promise<Answer<Shape<"Listing">>> {
+    return this.#call(`/kv${searchOf({ ...options, ...page })}`, {});
+  }
+
   put(key: string, value: string, options: WriteOptions): Promise<Answer<WriteEnvelope>> {
     return this.#call(kvPath(key, { node: options.node, w: options.w }), {
       method: "PUT",
@@ -193,12 +205,18 @@ export class ClusterApi {
   }
 }
 
-function kvPath(key: string, query: Record<string, string | number | undefined>): string {
+type Query = Record<string, string | number | undefined>;
+
+function kvPath(key: string, query: Query): string {
+  return `/kv/${encodeURIComponent(key)}${searchOf(query)}`;
+}
+
+function searchOf(query: Query): string {
   const search = new URLSearchParams();
   for (const [name, value] of Object.entries(query)) {
     if (value !== undefined) search.set(name, String(value));
   }
-  return `/kv/${encodeURIComponent(key)}${search.size === 0 ? "" : `?${search}`}`;
+  return search.size === 0 ? "" : `?${search}`;
 }
 
 function contextHeader(context: string | undefined): Record<string, string> {

@@ -12,6 +12,7 @@ Deno.test("/api/openapi.json describes all routes and responses", async () => {
     "/api/clusters/{id}/events",
     "/api/clusters/{id}/faults",
     "/api/clusters/{id}/faults/{fault}",
+    "/api/clusters/{id}/kv",
     "/api/clusters/{id}/kv/{key}",
     "/api/clusters/{id}/load",
     "/api/clusters/{id}/load/{run}",

@@ -1,4 +1,4 @@
-/** Parameters and errors of the API for one key. See `schemas.ts`. */
+/** Parameters and errors of the API for keys. See `schemas.ts`. */
 import { z } from "@hono/zod-openapi";
 import { problemResponses } from "./operation.ts";
 import { ClusterParams } from "./schemas.ts";
@@ -15,6 +15,15 @@ const viaNode = z.string().optional().openapi({
 });
 
 export const KEY_REQUEST = { params: KeyParams, query: z.object({ node: viaNode }) };
+
+export const LIST_REQUEST = {
+  params: ClusterParams,
+  query: KEY_REQUEST.query.extend({
+    prefix: z.string().optional().openapi({ description: "Only keys that begin with this text" }),
+    limit: z.number().int().optional().openapi({ description: "The most keys in the page" }),
+    after: z.string().optional().openapi({ description: "`after` of the previous page" }),
+  }),
+};
 
 /** Errors of the node, and of the dashboard if it cannot ask a node. */
 export const KEY_REFUSALS = problemResponses({

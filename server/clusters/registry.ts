@@ -80,7 +80,7 @@ export class ClusterRegistry {
     const { launch, keepsHistory = false } = this.#options;
     const live = new LiveCluster(
       id,
-      { ...options, config, allowFaults: true },
+      { ...options, config, allowFaults: true, listKeys: true },
       launch,
       this.#options.fetch ?? fetch,
       keepsHistory,

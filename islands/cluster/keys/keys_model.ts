@@ -13,8 +13,9 @@ import type {
   WriteEnvelope,
 } from "../../../contract/api.ts";
 import type { Answer } from "../../../contract/ask_api.ts";
-import type { ClusterApi } from "../cluster_api.ts";
+import type { ClusterApi, ReadOptions } from "../cluster_api.ts";
 import { KeyHistory, seenWith } from "./key_history.ts";
+import { KeyListModel } from "./key_list_model.ts";
 import { type SiblingCard, siblingCards } from "./siblings.ts";
 import {
   type Waterfall,
@@ -64,6 +65,9 @@ export class KeysModel {
   readonly node = signal("");
   readonly held = signal<HeldContext | null>(null);
   readonly history = new KeyHistory();
+  readonly list: KeyListModel = new KeyListModel((page) =>
+    this.#api.list(page, this.#readOptions())
+  );
   readonly busy = signal<Method | null>(null);
   readonly outcome = signal<KeyRequestResult | null>(null);
   readonly waterfall = signal<Waterfall | null>(null);
@@ -104,6 +108,7 @@ export class KeysModel {
     this.held.value = null;
     this.#awaited = null;
     this.history.forget();
+    this.list.forget();
   }
 
   #noteRead({ key, siblings, seen }: ReadResult): void {
@@ -120,14 +125,15 @@ export class KeysModel {
   async get(): Promise<void> {
     const key = this.key.value;
     if (!this.#begin("get", key)) return;
-    const answer = await this.#api.get(key, {
-      node: this.node.value || undefined,
-      r: optionalNumber(this.r.value),
-    });
+    const answer = await this.#api.get(key, this.#readOptions());
     batch(() => {
       this.busy.value = null;
       this.#take(getResult(key, answer));
     });
+  }
+
+  #readOptions(): ReadOptions {
+    return { node: this.node.value || undefined, r: optionalNumber(this.r.value) };
   }
 
   put(): Promise<void> {
@@ -172,6 +178,7 @@ export class KeysModel {
       : await this.#api.remove(key, options);
     batch(() => {
       this.busy.value = null;
+      this.list.noteWrite(key);
       if (answer.ok) this.#noteWritten(method, value, held, answer.value);
       this.#take(writeResult(method, answer));
     });

@@ -200,3 +200,11 @@ Deno.test("no cache may keep an answer about a key or a cluster", async () => {
     assert.equal(headers.get("Cache-Control"), "no-store", path);
   }
 });
+
+Deno.test("a listing is forwarded with its query", async () => {
+  const { ask, nodes } = await started();
+  nodes.answer = () => Response.json({ keys: ["a/b"], after: null });
+  const response = await ask("/api/clusters/a/kv?node=n3&prefix=a%2F&limit=5");
+  assert.deepEqual(await response.json(), { keys: ["a/b"], after: null });
+  assert.equal(nodes.asked.at(-1), "GET http://127.0.0.1:20003/kv?prefix=a%2F&limit=5");
+});

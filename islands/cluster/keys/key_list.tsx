@@ -1,0 +1,57 @@
+/** Lists keys by prefix. Choosing one reads it. */
+import { QuietButton, SecondaryButton } from "../../../components/buttons.tsx";
+import { ProblemNote } from "../../../components/problem_note.tsx";
+import { plural } from "../../../lib/text/format.ts";
+import type { ModelProps } from "../cluster_model.ts";
+
+export function KeyList({ model }: ModelProps) {
+  const { keys, keys: { list } } = model;
+  const { keys: rows = [], inDoubt = [], problem = null, isBusy, isOutdated } = list.shown.value ??
+    {};
+  const read = (key: string): void => {
+    if (keys.busy.value !== null) return;
+    keys.key.value = key;
+    model.selection.value = { kind: "key", key };
+    void keys.get();
+  };
+  return (
+    <form
+      class="key-list js-only"
+      onSubmit={(event) => {
+        event.preventDefault();
+        void list.start(String(new FormData(event.currentTarget).get("prefix")));
+      }}
+    >
+      <div class="row">
+        <label>
+          Keys that begin with
+          <input name="prefix" type="text" maxLength={1024} autoComplete="off" spellcheck={false} />
+        </label>
+        <button type="submit" class="secondary" aria-busy={isBusy}>List</button>
+      </div>
+      <p class="small" role="status">
+        {list.summary}
+        <span class="suspected">
+          {inDoubt.length > 0 &&
+            ` Keys may be missing in ${
+              plural(inDoubt.length, "part")
+            } of the ring whose data is in doubt.`}
+          {isOutdated && " After your put or delete, this list may be out of date. List again."}
+        </span>
+      </p>
+      <ProblemNote problem={problem} />
+      <ul class="plain">
+        {rows.map((key) => (
+          <li key={key}>
+            <QuietButton onClick={() => read(key)}>“{key}”</QuietButton>
+          </li>
+        ))}
+      </ul>
+      {list.hasMore && (
+        <SecondaryButton onClick={() => void list.more()}>
+          {problem === null ? "More" : "Try again"}
+        </SecondaryButton>
+      )}
+    </form>
+  );
+}
