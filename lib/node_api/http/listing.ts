@@ -55,7 +55,7 @@ export function readListRequest(query: string, config: ClusterConfig): ListReque
  * A position and a checksum. The checksum keeps no secret. It finds two slips: a key in place of the cursor,
  * and a prefix that is sent for the first page only, after which a clean-up would delete other keys.
  */
-export function cursorOf(start: Position, prefix: string): string {
+function cursorOf(start: Position, prefix: string): string {
   return start + md5Of(start + prefix).slice(0, CHECK_DIGITS);
 }
 
