@@ -31,6 +31,7 @@ import { type Manifest, readFrame, UnreadableFrame } from "./format/record_frame
 import type { RecordLog } from "./log/record_log.ts";
 import { RecordMemory } from "./record_memory.ts";
 import { type ScannedRecords, scanRecords } from "./log/record_scan.ts";
+import { ScanPace } from "./log/scan_pace.ts";
 import { isLostMark, joinRecord, splitRecord } from "./format/record_values.ts";
 import {
   type HintScanOptions,
@@ -78,6 +79,7 @@ export class KvStorage implements RecordStore {
   readonly unreadable = () => this.#damaged.known.values();
   readonly lostKeys = new Set<string>();
   readonly #scanned: ScannedRecords;
+  readonly #pace = new ScanPace();
   #closed = false;
   #writes = 0;
   #loadsFromMemory = 0;
@@ -232,12 +234,11 @@ export class KvStorage implements RecordStore {
     await this.#documents.delete(address, this.#coupledChange(address, key, null, hints));
   }
 
-  async scan(options: ScanOptions): Promise<ScanPage> {
-    // A page from memory is there at once, and the core then asks for the next one. Without this pause a
-    // node would answer nobody until the last page.
-    await new Promise((resolve) => setImmediate(resolve));
-    this.#requireOpen();
-    return await scanRecords(this.#scanned, options);
+  scan(options: ScanOptions): Promise<ScanPage> {
+    return this.#pace.run(this.#loadsFromMemory + this.#loadsFromDisk, () => {
+      this.#requireOpen();
+      return scanRecords(this.#scanned, options);
+    });
   }
 
   async scanHints(target: NodeId, options: HintScanOptions): Promise<readonly KeyPlace[]> {

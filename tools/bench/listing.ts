@@ -67,21 +67,29 @@ async function listAll(): Promise<string> {
     `memory of a node: ${formatBytes(before)} before, ${formatBytes(peak)} at the peak`;
 }
 
-/** The p99 of gets beside a listing, over that of gets alone. */
-async function slowdown(clients: number): Promise<number> {
+/** The p99 of gets beside a listing over that of gets alone, and the keys listed in a second. */
+async function round(clients: number): Promise<{ ratio: number; rate: number }> {
   const alone = await load("get", clients);
-  const turn = { isOver: false };
+  const turn = { isOver: false, keys: 0 };
   const beside = load("get", clients).finally(() => turn.isOver = true);
   while (!turn.isOver) {
-    for await (const _ of client.keys()) if (turn.isOver) break;
+    for await (const _ of client.keys()) {
+      if (turn.isOver) break;
+      turn.keys++;
+    }
   }
-  return await beside / alone;
+  return { ratio: await beside / alone, rate: 1_000 * turn.keys / TURN_MS };
 }
 
 await load("put", 64);
 console.log(await listAll());
 for (const clients of values.clients.split(",").map(Number)) {
-  const ratios: number[] = [];
-  while (ratios.length < Number(values.rounds)) ratios.push(await slowdown(clients));
-  console.log(`p99 of gets, ${clients} at a time: ${formatQuartiles(quartilesOf(ratios))} times`);
+  const rounds = [];
+  while (rounds.length < Number(values.rounds)) rounds.push(await round(clients));
+  console.log(
+    `gets, ${clients} at a time: p99 times ${
+      formatQuartiles(quartilesOf(rounds.map(({ ratio }) => ratio)))
+    }, ` +
+      `beside ${quartilesOf(rounds.map(({ rate }) => rate))?.middle} keys listed a second`,
+  );
 }

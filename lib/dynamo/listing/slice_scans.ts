@@ -90,7 +90,7 @@ export class SliceScans {
   }
 
   private get stepRecords(): number {
-    return Math.min(STEP_RECORDS, this.node.knobs.pageKeys);
+    return Math.min(STEP_RECORDS, this.node.knobs.pageRecords);
   }
 
   private step(scan: Scan): void {
@@ -137,7 +137,7 @@ export class SliceScans {
   /** Bounds the records, the bytes and the time of a slice. The disk ends a step early if its values are large. */
   private hasReadEnough(scan: Scan, { records }: Scanned): boolean {
     const { knobs, calls, config, out } = this.node;
-    return scan.entries.length > scan.request.limit || scan.examined >= knobs.pageKeys ||
+    return scan.entries.length > scan.request.limit || scan.examined >= knobs.pageRecords ||
       records.length < this.stepRecords || out.now - scan.startedAt > calls.patienceUs(config) / 4;
   }
 
