@@ -15,7 +15,9 @@ import type { KeyPlace } from "../types/records.ts";
 import type { Version } from "../versions/versions.ts";
 
 /** A slice is read in steps of so many records. Other requests are served between the steps. */
-const STEP_RECORDS = 64;
+const STEP_RECORDS = 32;
+/** A slice ends with so many keys, because gets have to wait while the coordinator merges them. */
+const SLICE_KEYS = 96;
 const SCANS_MAX = 64;
 
 type Scanned = Event & { kind: "scanned" };
@@ -90,7 +92,7 @@ export class SliceScans {
   }
 
   private get stepRecords(): number {
-    return Math.min(STEP_RECORDS, this.node.knobs.pageRecords);
+    return Math.min(STEP_RECORDS, this.node.knobs.pageKeys);
   }
 
   private step(scan: Scan): void {
@@ -137,7 +139,8 @@ export class SliceScans {
   /** Bounds the records, the bytes and the time of a slice. The disk ends a step early if its values are large. */
   private hasReadEnough(scan: Scan, { records }: Scanned): boolean {
     const { knobs, calls, config, out } = this.node;
-    return scan.entries.length > scan.request.limit || scan.examined >= knobs.pageRecords ||
+    return scan.entries.length >= Math.min(SLICE_KEYS, scan.request.limit + 1) ||
+      scan.examined >= knobs.pageKeys ||
       records.length < this.stepRecords || out.now - scan.startedAt > calls.patienceUs(config) / 4;
   }
 

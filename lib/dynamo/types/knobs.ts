@@ -4,9 +4,9 @@
  * fuzzer turns them down, as FoundationDB does with its knobs. No value may put data at risk.
  */
 export const KNOBS = {
-  /** Records in a page of a scan: for the trees, tombstones, orphaned replicas and clients' listings. */
+  /** Records in a page of a scan: for the trees, for tombstones and for orphaned replicas. */
   pageRecords: 256,
-  /** Keys in a page of a listing: for a transfer, a refill and anti-entropy. */
+  /** Keys in one answer: for a transfer, a refill, anti-entropy, and a slice of a client's listing. */
   pageKeys: 512,
   pageHints: 64,
   /** With more bytes of values under way, background work begins nothing new. */

@@ -7,7 +7,7 @@
  */
 
 /** How long scans may work between two timers, in ms: while single records are read too, and otherwise. */
-const WORK_MS = { busy: 0.25, idle: 4 };
+const WORK_MS = { busy: 0.25, idle: 16 };
 /** The store counts as busy for so long after a load, in ms. */
 const BUSY_MS = 100;
 
