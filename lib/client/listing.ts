@@ -35,6 +35,9 @@ export interface KeysError extends Error, Omit<RequestError, "message"> {
   readonly after?: string;
 }
 
+/** The cursors of an error carry a doubt that is yet to be thrown, so that a resumed listing throws it. */
+const DOUBT_MARK = "~";
+
 interface Page {
   readonly keys: readonly string[];
   readonly after: string | null;
@@ -48,10 +51,12 @@ export async function* listKeys(
   const query = queryOf(options);
   let doubted: RingSpan | undefined;
   const { onDoubt = (range) => doubted ??= range, signal } = options;
-  let { after = "" }: { after?: string | null } = options;
+  const [first = "", start, end] = (options.after ?? "").split(DOUBT_MARK);
+  if (start !== undefined) onDoubt({ start, end: end || null });
+  let after: string | null = first;
   while (after !== null) {
     query.set("after", after);
-    const page = pageOf(await ask(`/kv?${query}`), after);
+    const page = pageOf(await ask(`/kv?${query}`), after, doubted);
     for (const range of page.inDoubt ?? []) onDoubt(range);
     for (const key of page.keys) {
       if (signal?.aborted) {
@@ -97,12 +102,17 @@ function queryOf(options: KeysOptions): URLSearchParams {
   );
 }
 
-function pageOf(asked: Asked, after: string): Page {
-  const { tried } = asked;
+function pageOf(asked: Asked, after: string, doubted: RingSpan | undefined): Page {
+  const doubt = doubted === undefined ? "" : ["", doubted.start, doubted.end].join(DOUBT_MARK);
+  const place = { tried: asked.tried, after: after + doubt };
   if ("refusal" in asked) {
-    const { code, message } = asked.refusal.error;
+    const { code, message, skip } = asked.refusal.error;
     const advice = code === "not-found" ? ". Nodes list keys from version 0.5.0 on" : "";
-    throw errorOf(asked.refusal, { tried, after, message: message + advice });
+    throw errorOf(asked.refusal, {
+      ...place,
+      ...skip && { skip: skip + doubt },
+      message: message + advice,
+    });
   }
   try {
     const body = jsonOf(asked.reply);
@@ -111,7 +121,7 @@ function pageOf(asked: Asked, after: string): Page {
     if (body["after"] === after) throw new TypeError("a page that does not advance");
     return body as unknown as Page;
   } catch (error) {
-    throw errorOf(badAnswer(error), { tried, after });
+    throw errorOf(badAnswer(error), place);
   }
 }
 

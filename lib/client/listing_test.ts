@@ -37,10 +37,10 @@ Deno.test("keys: a loop deletes what it lists while nodes join, leave and crash"
 Deno.test("keys: a failure of fuzz shows the pages, and its scenario repeats them", async () => {
   const error = await fuzz({ config, seeds: 1, kinds: [] }, async (cluster) => {
     await cluster.client().put("a", "v");
-    deepEqual(await all(cluster.client().keys()), []);
+    deepEqual(await all(cluster.client().keys({ pageSize: 1 })), []);
   }).catch((error) => error);
-  match(error.message, /list \* → a\n/);
-  equal(runScenario(parseScenarioText(error.scenario)).operations.byKind.list.ok, 1);
+  match(error.message, /list \* → a \(more pages follow\)\n.*list \* → no key\n/);
+  equal(runScenario(parseScenarioText(error.scenario)).operations.byKind.list.ok, 2);
 });
 
 Deno.test("keys: an error names the range, and the listing goes on from it", async () => {
@@ -133,4 +133,25 @@ Deno.test("keys: a slip in the prefix lists nothing, and a signal ends a page", 
   await keys.next();
   stop.abort();
   await rejects(keys.next(), { code: "aborted" });
+});
+
+Deno.test("keys: a listing that goes on after an error still tells of its earlier doubt", async () => {
+  const range = { start: "00", end: null };
+  const answers = [
+    Response.json({ keys: [], after: "c", inDoubt: [range] }),
+    Response.json({ type: "urn:x:range-lost", range: {}, skip: "d" }, { status: 503 }),
+  ];
+  const asked = [];
+  const client = new DynamoClient({
+    nodes: ["http://node"],
+    fetch: (url) => {
+      asked.push(new URL(url).searchParams.get("after"));
+      return Promise.resolve(answers.shift() ?? ANSWERS.open());
+    },
+  });
+  const error = await all(client.keys()).catch((error) => error);
+  for (const after of [error.after, error.skip]) {
+    await rejects(all(client.keys({ after })), { code: "in-doubt", range });
+  }
+  deepEqual(asked, ["", "c", "c", "d"]);
 });
