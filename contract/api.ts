@@ -365,6 +365,9 @@ export interface Problem {
   readonly definite?: boolean | undefined;
   readonly unreachable?: readonly string[] | undefined;
   readonly errors?: readonly { readonly field: string; readonly message: string }[] | undefined;
+  /** Of a listing: what it cannot read, and the cursor behind that. */
+  readonly range?: Shape<"Span"> | undefined;
+  readonly skip?: string | null | undefined;
 }
 
 export type SiblingView = Omit<Shape<"Version">, "stampUs">;

@@ -1,7 +1,6 @@
 /** Lists keys by prefix. Choosing one reads it. */
 import { QuietButton, SecondaryButton } from "../../../components/buttons.tsx";
 import { ProblemNote } from "../../../components/problem_note.tsx";
-import { plural } from "../../../lib/text/format.ts";
 import type { ModelProps } from "../cluster_model.ts";
 
 export function KeyList({ model }: ModelProps) {
@@ -33,9 +32,7 @@ export function KeyList({ model }: ModelProps) {
         {list.summary}
         <span class="suspected">
           {inDoubt.length > 0 &&
-            ` Keys may be missing in ${
-              plural(inDoubt.length, "part")
-            } of the ring whose data is in doubt.`}
+            " Keys may be missing: part of the ring is in doubt, or was skipped."}
           {isOutdated && " After your put or delete, this list may be out of date. List again."}
         </span>
       </p>
@@ -47,11 +44,16 @@ export function KeyList({ model }: ModelProps) {
           </li>
         ))}
       </ul>
-      {list.hasMore && (
-        <SecondaryButton onClick={() => void list.more()}>
-          {problem === null ? "More" : "Try again"}
-        </SecondaryButton>
-      )}
+      <div class="row">
+        {list.hasMore && (
+          <SecondaryButton onClick={() => void list.more()}>
+            {problem === null ? "More" : "Try again"}
+          </SecondaryButton>
+        )}
+        {problem?.range !== undefined && (
+          <SecondaryButton onClick={() => void list.skip()}>Skip that part</SecondaryButton>
+        )}
+      </div>
     </form>
   );
 }

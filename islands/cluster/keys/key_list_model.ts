@@ -69,6 +69,14 @@ export class KeyListModel {
     this.#change({ isBusy: false });
   }
 
+  /** Goes on behind the part that could not be read. */
+  async skip(): Promise<void> {
+    const { problem, inDoubt = [] } = this.shown.value ?? {};
+    if (problem?.range === undefined) return;
+    this.#change({ after: problem.skip ?? null, inDoubt: [...inDoubt, problem.range] });
+    await this.more();
+  }
+
   /** The rows cannot be corrected here: a failed write may take effect, and a sibling survives a delete. */
   noteWrite(key: string): void {
     if (key.startsWith(this.shown.value?.prefix ?? "")) this.#change({ isOutdated: true });

@@ -84,3 +84,11 @@ Deno.test("key list: a write with its prefix outdates it, even one that may have
   await list.start("a");
   assert.equal(list.shown.value?.isOutdated, false);
 });
+
+Deno.test("key list: a part that cannot be read can be skipped, and the list is then not all", async () => {
+  const pages = [{ range: { start: "00", end: "40" }, skip: "d" }, { keys: ["b"], after: null }];
+  const { list, asked } = listOf(() => pages.shift() ?? {});
+  await list.start("");
+  await list.skip();
+  assert.deepEqual([asked[1], list.summary], ["prefix=&after=d&limit=50", "1 key found."]);
+});
