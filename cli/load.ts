@@ -267,7 +267,11 @@ async function main(): Promise<void> {
     token,
     isTokenForAnyServer: flags.kvTokenFile !== undefined,
     // Deno's own `fetch` refuses a self-signed certificate, and would hand the token to a proxy.
-    fetch: token !== undefined || needsCa ? trustingFetch(trust) : hasTls ? systemFetch() : fetch,
+    fetch: token !== undefined || needsCa
+      ? trustingFetch(trust)
+      : hasTls
+      ? systemFetch(trust)
+      : fetch,
   });
   if (target.isTokenWithheld) {
     log(`warning: ${TOKEN_VARIABLE} is sent only to nodes. For this server, give --kv-token-file`);

@@ -24,7 +24,8 @@ async function reaches(cwd: string, line: string, variables: Record<string, stri
   Deno.mkdirSync(join(cwd, "folder"));
   for (const [name, text] of Object.entries(FILES)) Deno.writeTextFileSync(join(cwd, name), text);
   const { promise: asked, resolve } = Promise.withResolvers<boolean>();
-  const options = { ...makeCertificate({ issuer: company }), hostname: "127.0.0.1", port: 0 };
+  const certificate = "SELF_SIGNED" in variables ? company : makeCertificate({ issuer: company });
+  const options = { ...certificate, hostname: "127.0.0.1", port: 0 };
   await using server = Deno.serve({ ...options, onListen() {} }, () => {
     resolve(true);
     return new Response("hello");
@@ -42,6 +43,7 @@ for (
     [ADMIN, IN_FILE, true],
     [ADMIN, { ...IN_FOLDER, DYNAMO_CA: "other" }, true],
     [LOAD, IN_FILE, true],
+    [LOAD, { ...IN_FILE, SELF_SIGNED: "yes" }, true],
     [JOIN, IN_FILE, true],
     [JOIN, { ...IN_FOLDER, DYNAMO_CA: "other" }, true],
     [STORE, IN_FILE, true],

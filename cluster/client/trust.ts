@@ -77,8 +77,21 @@ function furtherRoots(ca: string | undefined): (string | undefined)[] {
   return [...ca === undefined ? [] : [undefined], ...system === "" ? [] : [system]];
 }
 
-/** Deno's own `fetch`, with the system's roots beside its default ones. */
-export function systemFetch(): Fetch {
+/**
+ * Deno's own `fetch`, with the system's roots beside its default ones. It refuses a self-signed
+ * certificate even if that is among them, so such a server is asked with {@link trustingFetch}.
+ */
+export function systemFetch(trust: Trust): Fetch {
   const client = Deno.createHttpClient({ caCerts: systemRoots(tls) });
-  return (url, init) => fetch(url, { ...init, client });
+  const direct = trustingFetch(trust);
+  const selfSigned = new Set<string>();
+  return (url, init) => {
+    const { origin } = new URL(url);
+    if (selfSigned.has(origin)) return direct(url, init);
+    return fetch(url, { ...init, client }).catch((error) => {
+      if (!`${error} ${error?.cause}`.includes("CaUsedAsEndEntity")) throw error;
+      selfSigned.add(origin);
+      return direct(url, init);
+    });
+  };
 }

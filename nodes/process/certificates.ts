@@ -10,6 +10,7 @@ type TlsFiles = Pick<Credentials, "tls" | "ca">;
 
 /** Object identifiers of RFC 5280, 4.2.1.12, as DER in hex. Deno does not parse this extension. */
 const [EXTENDED_KEY_USAGE, SERVER_AUTH] = ["0603551d25", "06082b06010505070301"];
+const FOR_CLIENTS = "Its extended key usage lacks serverAuth";
 
 export interface CertificateInUse {
   /** The flag whose file has it. */
@@ -91,7 +92,8 @@ export async function whyNoHandshake(tls: TlsOptions): Promise<string | null> {
   const { asymmetricKeyType: type, asymmetricKeyDetails: details } = ownIn(tls).publicKey;
   const kind = details?.namedCurve ?? (type === "rsa" ? `RSA-${details?.modulusLength}` : type);
   const cause = /^(prime256v1|secp(384|521)r1|ed25519|RSA-(2048|3072|4096))$/.test(kind ?? "")
-    ? "the certificate is malformed, or has a critical extension that Deno does not know"
+    ? "Deno cannot use them. Known causes are an unknown critical extension, a key with a compressed point, " +
+      "and thousands of names"
     : `the key is ${kind}, and must be ${USABLE_KEYS}`;
   return `--cert and --key allow no TLS handshake: ${cause} (${failure.message})`;
 }
@@ -104,19 +106,27 @@ export async function whyDoubtful(files: TlsFiles, url: string): Promise<string 
   const { tls, ca } = files;
   // Dates have warnings of their own.
   if (tls === undefined || certificatesInUse(files).some(whyOutOfDate)) return null;
+  if (isOnlyForClients(tls)) {
+    return `many clients would refuse the certificate of --cert. ${FOR_CLIENTS}`;
+  }
   // A node without peers needs no `--ca` for a self-signed certificate.
   const refusal = await whyRefusedByPeers(tls, ca || tls.cert);
   return refusal === null ? await whyWrongHost(tls, url) : refusalText(tls, refusal);
 }
 
 function refusalText(tls: TlsOptions, refusal: string): string {
-  const { ca: isCa, subject, issuer, raw } = ownIn(tls);
-  const cause = raw.includes(EXTENDED_KEY_USAGE, "hex") && !raw.includes(SERVER_AUTH, "hex")
-    ? "Its extended key usage lacks serverAuth"
+  const { ca: isCa, subject, issuer } = ownIn(tls);
+  const cause = isOnlyForClients(tls)
+    ? FOR_CLIENTS
     : isCa && subject !== issuer
     ? "It is marked as a CA (CA:TRUE), and is not self-signed"
     : "It needs a trusted issuer and its whole chain, signed with SHA-256 or better";
   return `peers would refuse the certificate of --cert (${refusal}). ${cause}`;
+}
+
+function isOnlyForClients(tls: TlsOptions): boolean {
+  const { raw } = ownIn(tls);
+  return raw.includes(EXTENDED_KEY_USAGE, "hex") && !raw.includes(SERVER_AUTH, "hex");
 }
 
 function ownIn({ cert }: TlsOptions): X509Certificate {
