@@ -93,7 +93,11 @@ const HANDLERS: Readonly<Record<DiskUser, DiskHandler>> = {
     "storage-failed": ({ lostKeys }, { id }) => lostKeys.onScanFailed(id),
   },
   "listing": {
-    "scanned": afterDamageCheck(({ listings }, page) => listings.scans.onScanned(page)),
+    "scanned": afterDamageCheck(({ damagedRecords, listings }, page, damage) => {
+      // A client waits for these records, so their repair does not wait for the scrub.
+      for (const key of damage.keys) damagedRecords.recoverAfterPause(key);
+      listings.scans.onScanned(page);
+    }),
     "storage-failed": ({ listings }, { id, reason }) => listings.scans.onScanFailed(id, reason),
   },
   "disk-age": {

@@ -42,7 +42,7 @@ export class Parts {
     this.reads = this.coordination.reads;
     this.writes = this.coordination.writes;
     this.damagedRecords = new DamagedRecords(node);
-    this.listings = new Listings(node, this.damagedRecords);
+    this.listings = new Listings(node);
     this.forwardDriver = new ForwardDriver(node, this.coordination);
     this.gossipDriver = new GossipDriver(node);
     this.handoff = new Handoff(node);

@@ -62,7 +62,8 @@ function lineOf(operation: Operation, { scenario, aborted }: Requests, lengthMax
     ? `put ${shown(key)} = ${valueOf(id)}${contextFrom === 0 ? " without context" : ""}`
     : `${kind} ${shown(key)}${kind === "list" ? "*" : ""}`;
   const found = kind === "list"
-    ? shown(operation.listed?.keys.join(", ") || "no key")
+    ? shown(operation.listed?.keys.join(", ") || "no key") +
+      (operation.listed?.next ? " (more pages follow)" : "")
     : returned.map(valueOf).join(" and ") || "absent";
   const answer = `${isWrite(operation) ? "ok" : found}${
     aborted.has(id) ? ", but the caller had aborted" : ""

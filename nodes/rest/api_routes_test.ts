@@ -125,6 +125,8 @@ type Ask = (
 ) => Promise<Response>;
 
 async function askForKeys(ask: Ask): Promise<void> {
+  await ask("GET /kv");
+  await ask("GET /kv?limit=0");
   await ask("GET /kv/k");
   const before = contextOf(await ask("PUT /kv/k", "a"));
   await ask("GET /kv/k");

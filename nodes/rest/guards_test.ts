@@ -66,7 +66,7 @@ Deno.test("with a token for /kv, only that token or the secret shows the names o
     deepEqual(await namingKeys({ authorization: "Bearer for-clients" }), ["/status", "/events"]);
     deepEqual(
       await namingKeys({ authorization: `Bearer ${SECRET}` }),
-      ["/status", "/events", "/debug/keys"],
+      ["/kv", "/status", "/events", "/debug/keys"],
     );
   }, { rest: { kvToken: "for-clients" }, config: { siblingsWarn: 2 } });
 });

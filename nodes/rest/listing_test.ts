@@ -49,6 +49,7 @@ Deno.test("listing: pages of large values, empty parameters, and cursors that do
     for (const after of [first.after, "k1", "null", "a".repeat(40)]) {
       match((await page(`after=${after}`)).detail, /^after must be .* same prefix/);
     }
+    match((await page("prefix=%FF")).detail ?? "", /must encode UTF-8/);
     match((await page("limit=0")).detail, /^limit must be a whole number from 1 to 10000/);
     equal((await send("/kv?prefix=k", { method: "DELETE" })).status, 405);
   }, { ...LISTING, config: { partitions: 1 } }));

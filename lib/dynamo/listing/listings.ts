@@ -9,7 +9,6 @@
  */
 import type { Conversation } from "../conversations.ts";
 import type { NodeContext } from "../node_context.ts";
-import type { DamagedRecords } from "../requests/damaged_records.ts";
 import { reasonOf } from "../requests/quorum_failures.ts";
 import { resolveOptions } from "../requests/request_options.ts";
 import { Placement } from "../ring/placement.ts";
@@ -36,8 +35,8 @@ export class Listings {
   private readonly quick = new Set<NodeId>();
   private quickSince: Micros = 0;
 
-  constructor(private readonly node: NodeContext, damagedRecords: DamagedRecords) {
-    this.scans = new SliceScans(node, damagedRecords, this);
+  constructor(private readonly node: NodeContext) {
+    this.scans = new SliceScans(node, this);
   }
 
   onRing(): void {
@@ -71,7 +70,8 @@ export class Listings {
     const quick = owners.filter((owner) => this.quick.has(owner) && liveness.isUp(owner))
       .sort((a, b) => Number(b === self) - Number(a === self));
     const needed = Math.max(r, pr);
-    if (quick.length < needed) this.askAll(slice);
+    const hasStandIn = sloppy && !owners.every(liveness.health);
+    if (hasStandIn || quick.length < needed) this.askAll(slice);
     else for (const owner of quick.slice(0, needed)) this.ask(slice, owner);
     this.onProgress(slice);
   }

@@ -214,3 +214,14 @@ Deno.test("listing: a replica that gives the range up during its scan does not a
   node.step({ kind: "scanned", id, records: [], next: null });
   equal((node.answerTo(request) as ErrorReply).error?.code, "wrong-owner");
 });
+
+Deno.test("listing: the stand-in of an owner that is down is heard, even if R owners are quicker", () => {
+  const cluster = new Listed([], { gossipIntervalMs: 1_000 });
+  cluster.start();
+  const [asker, , down] = cluster.ownersOf("k0");
+  cluster.down.add(down);
+  cluster.store("k0", VALUE, IDS.filter((id) => !cluster.ownersOf("k0").includes(id)));
+  cluster.page({}, asker);
+  ok(cluster.at(asker).replica.suspects(down));
+  deepEqual(cluster.page({}, asker).keys, ["k0"]);
+});

@@ -58,7 +58,10 @@ export class SliceCoordinator {
     const { answerers, request, page: { options: { r, pr } } } = this;
     const owners = answerers.filter((node) => request.owners.includes(node));
     const sure = owners.filter((node) => !this.replies.get(node)?.isFull);
-    if (sure.length >= Math.max(r, pr)) return "sure";
+    // A stand-in may keep writes that these owners lack, and a get might find them.
+    const awaitsStandIn = this.late.size === 0 &&
+      this.silent.some((node) => !request.owners.includes(node));
+    if (sure.length >= Math.max(r, pr)) return awaitsStandIn ? null : "sure";
     // A stand-in has few of the range's keys, so it counts only when nothing better is to be expected. It
     // never counts for an owner that would answer a get, and merely does not list.
     if (this.silent.some((node) => !this.late.has(node))) return null;
@@ -112,7 +115,10 @@ export class SliceCoordinator {
       return { ...refusal("range-lost", message), range: { start, end } };
     }
     const unreachable = owners.filter((owner) => !answerers.includes(owner));
-    const reasons = unreachable.map((owner) => `${owner}: ${this.whyUncounted(owner)}`);
+    const whys = unreachable.map((owner) => this.whyUncounted(owner));
+    const reasons = [...new Set(whys)].map((why) =>
+      `${unreachable.filter((_, i) => whys[i] === why).join(", ")}: ${why}`
+    );
     if (this.hasFailed("record-damaged")) {
       const message = [`Cannot list the record at ${start} in range ${range}`, ...reasons].join(
         ". ",

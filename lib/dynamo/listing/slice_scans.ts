@@ -3,7 +3,6 @@
  * that it does not name that the key is absent here. So it answers only where it would answer a get.
  */
 import type { NodeContext } from "../node_context.ts";
-import type { DamagedRecords } from "../requests/damaged_records.ts";
 import { md5Of, type Position } from "../ring/position.ts";
 import { earlierEnd, positionBetween, restOfRange, type Span } from "../ring/span.ts";
 import type { ErrorReply } from "../types/client_messages.ts";
@@ -46,7 +45,6 @@ export class SliceScans {
 
   constructor(
     private readonly node: NodeContext,
-    private readonly damagedRecords: DamagedRecords,
     private readonly answers: Answers,
   ) {}
 
@@ -68,7 +66,7 @@ export class SliceScans {
     }
     if (owners.includes(self) && (!isOwner || membership.isFenced(range))) {
       const registers = ownership.registersAt(start);
-      return { ...refusal("wrong-owner", "it does not serve the range at present"), registers };
+      return { ...refusal("wrong-owner", "it hands the range over to another owner"), registers };
     }
     if (isOwner && recovery.holdings.wasNeverComplete(ring.range(range).start)) {
       return refusal("range-lost", "no owner has a disk that was ever complete");
@@ -144,18 +142,17 @@ export class SliceScans {
       records.length < this.stepRecords || out.now - scan.startedAt > calls.patienceUs(config) / 4;
   }
 
-  /** The first record that cannot be read and may have the prefix. Starts repairs, as gets would. */
+  /** The first record that cannot be read and may have the prefix. */
   private firstDamageIn(
     { records, damaged = [], keyless = [] }: Scanned,
     prefix: string,
   ): { readonly position: Position; readonly why: string } | undefined {
-    for (const key of damaged) this.damagedRecords.recoverAfterPause(key);
     const givenUp = records.filter(({ isLost }) => isLost).map(({ key }) => key);
     const named = [...damaged, ...givenUp].filter((key) => key.startsWith(prefix)).map((key) => ({
       position: md5Of(key),
       why: `its record of '${key}' is damaged, and a get of that key repairs it or says what to do`,
     }));
-    const why = "a record is damaged so that its key is unknown";
+    const why = "a record is damaged so that its key is unknown (see `admin status`)";
     return [...named, ...keyless.map((position) => ({ position, why }))]
       .sort((a, b) => a.position < b.position ? -1 : 1)[0];
   }

@@ -13,7 +13,7 @@ import { POSITION } from "../limits.ts";
 import type { Shape } from "../routes.ts";
 import { errorAnswer, type HttpAnswer, jsonAnswer, problemAnswer } from "./answers.ts";
 import { keyQueries } from "./key_requests.ts";
-import { readQuery, TargetError, text, wholeNumber } from "./request_target.ts";
+import { decoded, readQuery, TargetError, text, wholeNumber } from "./request_target.ts";
 
 export const LIST_PATH = "/kv";
 const CHECK_DIGITS = 8;
@@ -38,6 +38,8 @@ export function listQuery(config: ClusterConfig) {
 
 /** Throws {@link TargetError}. */
 export function readListRequest(query: string, config: ClusterConfig): ListRequest {
+  // A malformed prefix would be read as another text, and its keys would seem to be gone.
+  decoded(query);
   const { prefix = "", limit = PAGE_KEYS_DEFAULT, after = "", raw: _, ...options } = readQuery(
     query,
     listQuery(config),
@@ -65,7 +67,8 @@ export function listAnswer(prefix: string, reply: ListReply | ErrorReply): HttpA
   if (reply.status === "error") {
     const { code, message, ...members } = reply.error;
     if (members.range === undefined) return errorAnswer(reply.error, null);
-    return problemAnswer(code, message, { ...members, skip: cursorAt(members.range.end) });
+    const detail = `${message}. With \`skip\`, a listing goes on without that part`;
+    return problemAnswer(code, detail, { ...members, skip: cursorAt(members.range.end) });
   }
   const inDoubt = reply.slices.filter((slice) => slice.isInDoubt).map(({ start, end }) => ({
     start,

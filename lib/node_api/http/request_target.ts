@@ -61,7 +61,8 @@ export function keyIn(path: string, prefix: string): string {
   return key;
 }
 
-function decoded(segment: string): string {
+/** Throws {@link TargetError}. */
+export function decoded(segment: string): string {
   try {
     return decodeURIComponent(segment);
   } catch {
