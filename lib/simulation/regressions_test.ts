@@ -159,6 +159,8 @@ const MENDED = {
   leave_between_snapshots: "a node that left between the snapshots may count as a missing disk",
   restore_told_by_former_member:
     "an empty disk ends its wait for a restore when a former member says that it is over",
+  removal_by_earlier_disks:
+    "a removal cannot name a directory that only its member's lost disk knew",
 };
 
 /** Shrinking has left these without a successful request, so their runs are not called ok. */

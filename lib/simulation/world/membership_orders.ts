@@ -130,13 +130,17 @@ export class MembershipOrders {
 
   /** A destroyed machine runs again before its node is removed, so the removal may name its new disk. */
   onRebuilt(world: World, node: NodeId): void {
-    for (const [id, { removedDataId, ...order }] of this.open) {
-      if (removedDataId === undefined || !("node" in order.act) || order.act.node !== node) {
-        continue;
-      }
-      world.driver.witness?.removalFailed?.(node, removedDataId);
-      this.open.set(id, order);
+    for (const [id, { act }] of this.open) {
+      if ("node" in act && act.node === node) this.forgetDirectory(world, id, node);
     }
+  }
+
+  /** The order will not name the directory that was destroyed with the node's machine. */
+  private forgetDirectory(world: World, id: number, node: NodeId): void {
+    const { removedDataId, ...order } = this.open.get(id) as Order;
+    if (removedDataId === undefined) return;
+    world.driver.witness?.removalFailed?.(node, removedDataId);
+    this.open.set(id, order);
   }
 
   /** Whether an open change lets this node join. */
@@ -202,6 +206,9 @@ export class MembershipOrders {
       if (order.act.kind === "remove" || order.act.kind === "replace") {
         const removal = { node: order.act.node, peer: machine.id, at: world.now };
         world.driver.witness?.faults?.entries.push({ kind: "removal", ...removal });
+        if (!order.isAlive && hasLostDirectory(world, machine, removal.node, order)) {
+          this.forgetDirectory(world, id, removal.node);
+        }
       }
       this.send(world, machine, id, { method: "membership.commit", planId });
     } else if (reply?.status === "committed") {
@@ -264,12 +271,24 @@ export function isKnownDirectory(
   id: NodeId,
   disk: SimulatedDisk,
 ): boolean {
-  const views = machines.flatMap(({ id: other, replica }) => {
-    const entry = other === id ? undefined : replica?.membership.entry(id);
-    if (entry === undefined) return [];
-    return [[entry.member.dataId, replica?.remembers(id)?.dataId, ...entry.removedData ?? []]];
-  });
+  const views = machines.filter((machine) => machine.id !== id).map((machine) =>
+    directoriesKnown(machine, id)
+  ).filter((ids) => ids !== null);
   return disk.state !== null && views.length > 0 && views.every((ids) => ids.includes(disk.dataId));
+}
+
+/** The directories of the node that the machine knows of; null if it does not know the node. */
+function directoriesKnown({ replica }: Machine, id: NodeId): (string | undefined)[] | null {
+  const entry = replica?.membership.entry(id);
+  if (entry === undefined) return null;
+  return [entry.member.dataId, replica?.remembers(id)?.dataId, ...entry.removedData ?? []];
+}
+
+/** Whether the member that commits a removal has got another disk, which does not know the node's directory. */
+function hasLostDirectory(world: World, member: Machine, id: NodeId, order: Order): boolean {
+  const entries = world.driver.witness?.faults?.entries ?? [];
+  return entries.some(({ kind, node }) => kind === "swap" && node === member.id) &&
+    directoriesKnown(member, id)?.includes(order.removedDataId) === false;
 }
 
 /** The operator remembers which nodes were removed or have left, also if they do not know it. */
