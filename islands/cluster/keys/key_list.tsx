@@ -37,13 +37,6 @@ export function KeyList({ model }: ModelProps) {
         </span>
       </p>
       <ProblemNote problem={problem} />
-      <ul class="plain">
-        {rows.map((key) => (
-          <li key={key}>
-            <QuietButton onClick={() => read(key)}>“{key}”</QuietButton>
-          </li>
-        ))}
-      </ul>
       <div class="row">
         {list.hasMore && (
           <SecondaryButton onClick={() => void list.more()}>
@@ -54,6 +47,13 @@ export function KeyList({ model }: ModelProps) {
           <SecondaryButton onClick={() => void list.skip()}>Skip that part</SecondaryButton>
         )}
       </div>
+      <ul class="plain">
+        {rows.map((key) => (
+          <li key={key}>
+            <QuietButton onClick={() => read(key)}>“{key}”</QuietButton>
+          </li>
+        ))}
+      </ul>
     </form>
   );
 }
