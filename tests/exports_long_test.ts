@@ -93,7 +93,7 @@ async function runsPlain(project: string, example: Example): Promise<void> {
   const proxyUrl = `http://127.0.0.1:${proxy.addr.port}`;
   const proxies = { HTTP_PROXY: proxyUrl, http_proxy: proxyUrl, NO_PROXY: "", no_proxy: "" };
   const env = { ...proxies, NODE_USE_ENV_PROXY: "1" };
-  await withNode({}, [], async (url) => {
+  await withNode({}, ["--list-keys"], async (url) => {
     for (const runtime of RUNTIMES) {
       const code = at(url, example).replaceAll(/"(cart|basket|visits)"/g, `"$1-${runtime}"`);
       assert.deepEqual(await runIn(project, runtime, code, env), example.prints);

@@ -17,7 +17,7 @@ import {
 import { BROWSER, type Platform } from "./platform.ts";
 import { firstDifference, requestLines } from "./request_lines.ts";
 import { fieldsOf, readSetting, type Setting } from "./setting.ts";
-import { entryOf, type HistoryEntry, type SimulateOptions } from "./simulate.ts";
+import { entriesOf, type HistoryEntry, type SimulateOptions } from "./simulate.ts";
 import { type Program, runTrial, type Trial } from "./trial.ts";
 import { isWrite } from "../simulation/workload/history.ts";
 
@@ -48,7 +48,7 @@ export interface FuzzError extends Error {
   readonly seed: number;
   /** The fewest drawn faults that were found to cause it. `simulate` takes them, with the seed. */
   readonly faults: readonly Fault[];
-  /** All requests of the run with these faults. */
+  /** All gets, puts and deletes of the run with these faults. */
   readonly history: readonly HistoryEntry[];
   /** The run as the text of a scenario file, for the time machine. */
   readonly scenario: string;
@@ -181,7 +181,7 @@ async function errorOf(
     `To run it again: fuzz({ from: ${seed}, seeds: 1 }, …)`,
     `To watch it, open this file in the time machine: ${file ?? "(save error.scenario as one)"}`,
   ];
-  const history = operations.map(entryOf);
+  const history = operations.flatMap(entriesOf);
   return annotated(error, lines.join("\n"), { seed, faults, history, scenario: text, file });
 }
 

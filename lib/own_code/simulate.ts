@@ -18,7 +18,7 @@ export interface SimulateOptions<Fixture = undefined>
 export interface SimulateResult<T> extends ScenarioResult {
   /** What the function returned. */
   readonly value: T;
-  /** Each request of a client to a node, in the order of their starts. */
+  /** Each get, put and delete that a client has sent to a node, in the order of their starts. */
   readonly history: readonly HistoryEntry[];
   /** What was also printed with `console.warn`. */
   readonly warnings: readonly string[];
@@ -27,8 +27,7 @@ export interface SimulateResult<T> extends ScenarioResult {
 export interface HistoryEntry {
   /** Counted from 0, in the order in which the clients were created. */
   readonly client: number;
-  readonly kind: "get" | "put" | "delete" | "list";
-  /** Of a `list`, which is one page: the prefix. */
+  readonly kind: "get" | "put" | "delete";
   readonly key: string;
   /** The node that was asked, and the one that coordinated the request, if it succeeded. */
   readonly node: string;
@@ -60,19 +59,21 @@ export async function simulateOn<T>(
   const trial = await runTrial(setting, run);
   const { ending, result, operations } = trial;
   if ("value" in ending) {
-    const [history, warnings] = [operations.map(entryOf), setting.warnings.texts];
+    const [history, warnings] = [operations.flatMap(entriesOf), setting.warnings.texts];
     return { ...publicResultOf(result), value: ending.value, history, warnings };
   }
   const again = await runTrial(setting, run);
   if (isRepeatOf(again, trial)) throw ending.error;
   const requests = requestLines(trial, messageOf(ending.error));
   const lines = [...requests, NOT_REPEATED, ...whyNotRepeated(trial, again)];
-  throw annotated(ending.error, lines.join("\n"), { history: operations.map(entryOf) });
+  throw annotated(ending.error, lines.join("\n"), { history: operations.flatMap(entriesOf) });
 }
 
-export function entryOf(operation: Operation): HistoryEntry {
+/** None for a page of a listing: released programs count on the three kinds. */
+export function entriesOf(operation: Operation): HistoryEntry[] {
   const { client, kind, key, node, coordinator, startedAt, endedAt, reason } = operation;
+  if (kind === "list") return [];
   const outcome = operation.outcome === "pending" ? "indeterminate" : operation.outcome;
   const [startMs, endMs] = [startedAt / 1_000, endedAt / 1_000];
-  return { client, kind, key, node, coordinator, startMs, endMs, outcome, reason };
+  return [{ client, kind, key, node, coordinator, startMs, endMs, outcome, reason }];
 }

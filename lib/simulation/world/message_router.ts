@@ -43,10 +43,7 @@ export class MessageRouter {
   /** Sends a client's request to a node. */
   ask(machine: Machine, token: number, request: ClientRequest | ListRequest): void {
     const id = ++this.exchanges;
-    const sent = request.method === "list"
-      ? { ...request }
-      : this.world.wire.clientRequest(request);
-    const event: Event = { kind: "client", id, request: sent };
+    const event: Event = { kind: "client", id, request: this.world.wire.clientRequest(request) };
     const delayUs = this.network.clientDelayUs(this.clientRandom);
     const boot = machine.isUp ? machine.boot : ANY_BOOT;
     const delivery = deliveryTo(machine, boot, event, { kind: "client", token }, id);

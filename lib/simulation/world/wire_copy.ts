@@ -7,6 +7,7 @@
  */
 import type { ClientRequest } from "../../dynamo/types/client_messages.ts";
 import type { Reply } from "../../dynamo/types/events.ts";
+import type { ListRequest } from "../../dynamo/types/listing.ts";
 import type { PeerRequest } from "../../dynamo/types/peer_messages.ts";
 import type { StoredRecord } from "../../dynamo/types/records.ts";
 import type { ClockEntry, Dot } from "../../dynamo/versions/clock.ts";
@@ -16,7 +17,7 @@ import { plainCopy } from "./plain_copy.ts";
 
 /** What the receiver gets of each kind of data. */
 export interface Wire {
-  clientRequest(request: ClientRequest): ClientRequest;
+  clientRequest(request: ClientRequest | ListRequest): ClientRequest | ListRequest;
   peerRequest(request: PeerRequest): PeerRequest;
   reply(reply: Reply): Reply;
   diskRequest(request: DiskRequest): DiskRequest;
@@ -35,7 +36,8 @@ export const DIRECT_WIRE: Wire = {
 };
 
 export const JSON_WIRE: Wire = {
-  clientRequest: copyOfClientRequest,
+  clientRequest: (request) =>
+    request.method === "list" ? plainCopy(request) : copyOfClientRequest(request),
   peerRequest: copyOfPeerRequest,
   reply: copyOfReply,
   diskRequest: copyOfDiskRequest,
