@@ -15,11 +15,18 @@ const COMPUTING = [
   "tools/mutate/",
   "tools/yardstick/",
   "cli/bench/",
+  "cli/exercise_long_test.ts",
   "cli/pbs_test.ts",
   "cli/simulate_long_test.ts",
   "tests/house_rules_test.ts",
+  "tests/overload_",
+  "tests/packed_files_long_test.ts",
+  "tests/plain_deno_test_long_test.ts",
+  "tests/porcupine_long_test.ts",
   "tests/structure_test.ts",
 ];
+/** It takes minutes, and by its name would come last and run alone. */
+const STARTED_FIRST = "cli/choose_long_test.ts";
 /** Each of these files takes seconds, so only a few share a batch. */
 const WHOLE_SYSTEM = /^(tests|cli|nodes\/process)\/[^/]+$|_(long|outside)_test\.ts$/;
 const WHOLE_SYSTEM_FILES_MAX = 4;
@@ -60,7 +67,8 @@ export function planOf(files: readonly string[]): Plan {
 }
 
 function batchesOf(files: readonly string[]): Batch[] {
-  const slow = files.filter((file) => WHOLE_SYSTEM.test(file)).toReversed();
+  const slow = files.filter((file) => WHOLE_SYSTEM.test(file)).toReversed()
+    .sort((a, b) => Number(b === STARTED_FIRST) - Number(a === STARTED_FIRST));
   const inTurn = Map.groupBy(slow, (_, i) => Math.floor(i / WHOLE_SYSTEM_FILES_MAX));
   const byRoom = Map.groupBy(
     files.filter((file) => !WHOLE_SYSTEM.test(file)),
