@@ -17,7 +17,7 @@ import {
   type Threshold,
   THRESHOLD_FORMAT,
 } from "../lib/experiments/load/thresholds.ts";
-import { KEY_PATTERNS, type KeyPattern } from "../lib/experiments/workload/keys.ts";
+import { KEY_PATTERNS, type KeyPattern } from "../lib/random/keys.ts";
 import type { CurveOptions } from "../lib/experiments/workload/curve_csv.ts";
 import { CURVE_FILE, CURVE_FORMAT, parseCurve } from "../lib/random/load_curve.ts";
 import { commandLine, quoted } from "../lib/text/command.ts";

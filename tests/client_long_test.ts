@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { FaultApplier } from "../cluster/faults/fault_applier.ts";
 import { CounterWriter, DynamoClient, SetWriter } from "../lib/client/mod.ts";
-import { uniform } from "../lib/experiments/workload/keys.ts";
+import { uniform } from "../lib/random/keys.ts";
 import { runLoad } from "../lib/experiments/workload/wall_clock_load.ts";
 import { SeededRandom } from "../lib/random/seeded.ts";
 import type { RunningCluster } from "../cluster/launcher/launcher.ts";

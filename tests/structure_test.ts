@@ -27,7 +27,7 @@ const CLUSTER = "client launcher faults autoscale scenario soak experiments";
 /** The rooms that each room may import. npm packages are listed in `deno.json`. */
 const ROOMS: Readonly<Record<string, readonly string[]>> = {
   "lib/dynamo": ["lib/dynamo"],
-  "lib/random": ["lib/random", "lib/dynamo"],
+  "lib/random": ["lib/random", "lib/dynamo", "lib/whole_numbers.ts"],
   "lib/text": ["lib/text"],
   "lib/config": ["lib/config", "lib/text", "lib/random", "lib/dynamo"],
   "lib/autoscale": ["lib/autoscale", "lib/text", "lib/dynamo/types"],

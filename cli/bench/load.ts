@@ -7,7 +7,7 @@
  */
 import { Buffer } from "node:buffer";
 import type { RecorderSnapshot } from "../../lib/experiments/stats/histogram.ts";
-import { inOrder, uniform } from "../../lib/experiments/workload/keys.ts";
+import { inOrder, uniform } from "../../lib/random/keys.ts";
 import { COUNT_MAX } from "../../lib/experiments/workload/load.ts";
 import type { Tally } from "../../lib/experiments/workload/tally.ts";
 import { runLoad } from "../../lib/experiments/workload/wall_clock_load.ts";

@@ -24,7 +24,7 @@ import {
   requireNodes,
 } from "../parameters.ts";
 import { choose } from "../wars/order_statistics.ts";
-import { uniform } from "../workload/keys.ts";
+import { uniform } from "../../random/keys.ts";
 import { getsAndPuts } from "../workload/mixes.ts";
 import { percentRange, rankedBy } from "./sentences.ts";
 

@@ -12,7 +12,7 @@ import {
   type Row,
 } from "../experiment.ts";
 import { integer, latency } from "../parameters.ts";
-import { uniform } from "../workload/keys.ts";
+import { uniform } from "../../random/keys.ts";
 import { getsAndPuts } from "../workload/mixes.ts";
 
 const KINDS = ["server-driven", "client-driven"] as const;

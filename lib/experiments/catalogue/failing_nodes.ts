@@ -5,7 +5,7 @@ import { ONE_LEG } from "../engines/workload_engines.ts";
 import { checkAtLeast, defineExperiment, numberIn, rounded, type Row } from "../experiment.ts";
 import { bucketMs, integer, integers, latency, requireAtMost } from "../parameters.ts";
 import { BUCKETS_MAX } from "../stats/histogram.ts";
-import { uniform } from "../workload/keys.ts";
+import { uniform } from "../../random/keys.ts";
 import { getsAndPuts } from "../workload/mixes.ts";
 
 export const FAILING_NODES = defineExperiment({

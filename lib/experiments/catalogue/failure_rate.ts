@@ -12,7 +12,7 @@ import {
   type Row,
 } from "../experiment.ts";
 import { decimal, decimals, integer, latency, requireAtMost } from "../parameters.ts";
-import { uniform } from "../workload/keys.ts";
+import { uniform } from "../../random/keys.ts";
 import { getsAndPuts } from "../workload/mixes.ts";
 
 /** Percentiles that differ by less count as equal: the histogram rounds them. */

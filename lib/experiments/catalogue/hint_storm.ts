@@ -17,7 +17,7 @@ import {
   type Row,
 } from "../experiment.ts";
 import { decimal, integer, integers } from "../parameters.ts";
-import { among, inOrder } from "../workload/keys.ts";
+import { among, inOrder } from "../../random/keys.ts";
 import { getsAndPuts } from "../workload/mixes.ts";
 
 const GIVE_UP_MS = 600_000;

@@ -20,7 +20,7 @@ import {
   requireNodes,
 } from "../parameters.ts";
 import { BUCKETS_MAX } from "../stats/histogram.ts";
-import { keyChooser, type KeyPattern } from "../workload/keys.ts";
+import { keyChooser, type KeyPattern } from "../../random/keys.ts";
 import { getsAndPuts } from "../workload/mixes.ts";
 
 const PATTERNS: readonly KeyPattern[] = ["uniform", "zipfian", "hot-set"];

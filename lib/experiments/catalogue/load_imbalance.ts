@@ -13,7 +13,7 @@ import {
   type Row,
 } from "../experiment.ts";
 import { choice, choices, curve, decimal, integer, requireAtMost } from "../parameters.ts";
-import { type KeySource, uniform, zipfian } from "../workload/keys.ts";
+import { type KeySource, uniform, zipfian } from "../../random/keys.ts";
 import { COUNT_MAX } from "../workload/load.ts";
 import { getsAndPuts } from "../workload/mixes.ts";
 import { loadsOf } from "./load_balance.ts";

@@ -12,7 +12,7 @@ import { SimulatedCluster, type Steps } from "../engines/simulated_cluster.ts";
 import { type PointContext, rounded, type Row } from "../experiment.ts";
 import type { Quorums } from "../parameters.ts";
 import { LatencyRecorder } from "../stats/histogram.ts";
-import { hotSet, uniform } from "../workload/keys.ts";
+import { hotSet, uniform } from "../../random/keys.ts";
 import { poissonArrivals } from "../workload/load.ts";
 
 export const SITUATIONS = ["even", "hot-key", "slow-node"] as const;

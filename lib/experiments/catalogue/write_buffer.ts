@@ -5,7 +5,7 @@ import { SimulatedCluster } from "../engines/simulated_cluster.ts";
 import { runSimulatedLoad } from "../engines/simulated_load.ts";
 import { checkAtLeast, defineExperiment, numberIn, rounded, type Row } from "../experiment.ts";
 import { integer, latency, requireAtMost } from "../parameters.ts";
-import { uniform } from "../workload/keys.ts";
+import { uniform } from "../../random/keys.ts";
 import { getsAndPuts } from "../workload/mixes.ts";
 
 export const WRITE_BUFFER = defineExperiment({

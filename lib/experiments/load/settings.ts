@@ -6,7 +6,7 @@ import { parseCurve } from "../../random/load_curve.ts";
 import { SeededRandom } from "../../random/seeded.ts";
 import { commandLine, quoted } from "../../text/command.ts";
 import { plural } from "../../text/format.ts";
-import { inOrder, keyChooser, type KeyPattern } from "../workload/keys.ts";
+import { inOrder, keyChooser, type KeyPattern } from "../../random/keys.ts";
 import { COUNT_MAX, type LoadOptions } from "../workload/load.ts";
 import { YCSB } from "../workload/mixes.ts";
 import { only, workloadNamed } from "./workloads.ts";

@@ -12,7 +12,7 @@
 import type { LoadCurve } from "../../random/load_curve.ts";
 import type { FloatSource } from "../../random/seeded.ts";
 import { requireWhole } from "../../whole_numbers.ts";
-import type { KeySource } from "./keys.ts";
+import type { KeySource } from "../../random/keys.ts";
 import { drawOperation, type Mix, type Operation } from "./mixes.ts";
 import { type Progress, type RequestOutcome, Tally } from "./tally.ts";
 import { NOTHING, valueOf } from "./values.ts";

@@ -4,7 +4,7 @@
  * no scans.
  */
 import type { FloatSource } from "../../random/seeded.ts";
-import type { KeyPattern } from "./keys.ts";
+import type { KeyPattern } from "../../random/keys.ts";
 
 export type Operation = "get" | "put" | "insert" | "read-modify-write";
 

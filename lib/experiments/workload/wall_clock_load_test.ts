@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { parseCurve } from "../../random/load_curve.ts";
 import { SeededRandom } from "../../random/seeded.ts";
-import { among, latest, uniform } from "./keys.ts";
+import { among, latest, uniform } from "../../random/keys.ts";
 import { poissonArrivals, Schedule } from "./load.ts";
 import { type Operation, ycsb } from "./mixes.ts";
 import type { Progress, RequestOutcome } from "./tally.ts";

@@ -4,7 +4,7 @@
  * `simulated_workload.ts` and `live_workload.ts`.
  */
 import { choice, decimal, integer, type Quorums, type Values } from "../parameters.ts";
-import { inOrder, KEY_PATTERNS, keyChooser, type KeyPattern } from "./keys.ts";
+import { inOrder, KEY_PATTERNS, keyChooser, type KeyPattern } from "../../random/keys.ts";
 import type { Arrivals, LoadOptions } from "./load.ts";
 import { type Mix, type Operation, YCSB, ycsb } from "./mixes.ts";
 import type { Tally } from "./tally.ts";

@@ -2,8 +2,8 @@
  * Chooses keys: the request distributions of YCSB (Cooper et al., "Benchmarking Cloud Serving
  * Systems with YCSB", SoCC 2010, section 5), and the original Dynamo Simulator's few hot keys.
  */
-import type { FloatSource } from "../../random/seeded.ts";
-import { requireWhole } from "../../whole_numbers.ts";
+import type { FloatSource } from "./seeded.ts";
+import { requireWhole } from "../whole_numbers.ts";
 
 /** Where a load takes its keys from. */
 export interface KeySource {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { SeededRandom } from "../../random/seeded.ts";
+import { SeededRandom } from "./seeded.ts";
 import {
   among,
   hotSet,
