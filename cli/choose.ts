@@ -95,7 +95,7 @@ function givenBy(flags: Flags): Record<string, string> {
     const isFile = /\/|\.[a-z]{3,5}$/.test(text) || (/^[a-z]/i.test(text) && existsSync(text));
     if (!/atency/.test(name) || !isFile) continue;
     const { legs, summary } = readSamplesFile(flagOf(name), text, flags);
-    log(describeSamples(summary));
+    log(`${describeSamples(summary)} Used for ${flagOf(name)}.`);
     given[name] = measuredSpec(legs);
     hasFile = true;
   }

@@ -73,6 +73,8 @@ Deno.test("pbs --samples: says what it has read, and which flag resolves an ambi
       out,
       /^Read 2 latencies from column far in µs: median 8\.5 ms, largest 9 ms, 0 rows/,
     );
+    const flags = ["--column", "far", "--times", "round-trip", "--trials", "1000", "--json"];
+    assert.match((await pbs("--samples", file, ...flags)).err, /taken as a round trip/);
   } finally {
     await Deno.remove(file);
   }

@@ -1,6 +1,6 @@
 /** Files of measured latencies, and the flags that say how to read them. */
-import { type Command, InvalidArgumentError } from "commander";
-import type { SampleOptions } from "../lib/experiments/wars/samples/measurements.ts";
+import { type Command, InvalidArgumentError, Option } from "commander";
+import { type SampleOptions, TIME_SPANS } from "../lib/experiments/wars/samples/measurements.ts";
 import { readSamples, SamplesError } from "../lib/experiments/wars/samples/samples.ts";
 import { TIME_UNITS, type TimeUnit, timeUnitNamed } from "../lib/random/duration.ts";
 import { readUserFile } from "../nodes/system/user_file.ts";
@@ -8,13 +8,15 @@ import { EXIT_REFUSED, fail } from "./options.ts";
 import { addTableFlags, refuseTable } from "./table_flags.ts";
 
 export function addSampleFlags(command: Command): Command {
+  const times = new Option("--times <span>", "of the samples (default: one-way; ping: round-trip)");
   return addTableFlags(command, "the samples")
+    .addOption(times.choices(TIME_SPANS))
     .option("--unit <unit>", "of the samples: ns, us, ms, s (default: the file's, else ms)", unit);
 }
 
 /** For a command line without a file: exits with 2 if it describes one. */
 export function refuseSampleFlags(flags: SampleOptions, needed: string): void {
-  for (const option of ["unit", "column", "decimal"] as const) {
+  for (const option of ["unit", "column", "decimal", "times"] as const) {
     if (flags[option] === undefined) continue;
     fail(`--${option} describes a file of samples, so it needs ${needed}`, EXIT_REFUSED);
   }

@@ -3,7 +3,7 @@
  * spec, so that the page's address holds them.
  */
 import { useSignal } from "@preact/signals";
-import { DECIMAL_MARKS } from "../../lib/experiments/wars/samples/measurements.ts";
+import { DECIMAL_MARKS, TIME_SPANS } from "../../lib/experiments/wars/samples/measurements.ts";
 import { readChosenFile } from "../../lib/file_text.ts";
 import type { FieldValues } from "../../contract/forms/fields.ts";
 import { latencyFromSamples } from "./measured_samples.ts";
@@ -52,11 +52,16 @@ export function MeasuredLatencies(
     },
     onChange: () => text.value !== "" && read(),
   });
-  const choice = (name: string, label: string, options: readonly string[]) => (
+  const choice = (
+    name: string,
+    label: string,
+    options: readonly string[],
+    unset = "as in the file",
+  ) => (
     <label>
       {label}
       <select {...control(name)}>
-        <option value="">as in the file</option>
+        <option value="">{unset}</option>
         {options.map((each) => <option key={each} value={each}>{each}</option>)}
       </select>
     </label>
@@ -104,6 +109,7 @@ export function MeasuredLatencies(
             <input type="text" size={12} placeholder="head or number" {...control("column")} />
           </label>
           {choice("decimal", "Decimal mark", DECIMAL_MARKS)}
+          {choice("times", "Times", TIME_SPANS, "by format")}
           <label class="js-only">
             File
             <input

@@ -1,6 +1,6 @@
 /** Measured latencies, as text, as the latency spec that all forms take. */
 import { measuredSpec } from "../../lib/experiments/wars/measured_spec.ts";
-import { DECIMAL_MARKS } from "../../lib/experiments/wars/samples/measurements.ts";
+import { DECIMAL_MARKS, TIME_SPANS } from "../../lib/experiments/wars/samples/measurements.ts";
 import {
   describeSamples,
   readSamples,
@@ -18,7 +18,7 @@ const WAYS_OUT = {
   decimal: "Choose under “Decimal mark”",
 };
 
-/** `fields` are the form's `unit`, `column` and `decimal`; the file decides those that are empty. */
+/** `fields` are the form's `unit`, `column`, `decimal` and `times`; each may be empty. */
 export function latencyFromSamples(
   text: string,
   fields: FieldValues,
@@ -28,8 +28,9 @@ export function latencyFromSamples(
       unit: timeUnitNamed(fields["unit"] ?? "") ?? undefined,
       column: fields["column"]?.trim() || undefined,
       decimal: DECIMAL_MARKS.find((mark) => mark === fields["decimal"]),
+      times: TIME_SPANS.find((span) => span === fields["times"]),
     });
-    return { latency: measuredSpec(legs), summary: describeSamples(summary) };
+    return { latency: measuredSpec(legs), summary: describeSamples(summary, "“Times”") };
   } catch (error) {
     if (!(error instanceof SamplesError)) throw error;
     const { message, option } = error;

@@ -78,9 +78,12 @@ Deno.test("pbs page: measurements are read in their unit; a mistake is named wit
   assert.deepEqual(latencyFromSamples("\uFEFF2\n2\n", { unit: "s" }), {
     latency: "2000",
     summary:
-      "Read 2 latencies in s: median 2000 ms, largest 2000 ms, 0 rows left out. Format: a table.",
+      "Read 2 latencies in s: median 2000 ms, largest 2000 ms, 0 rows left out. Format: a table. " +
+      "Each time is taken as one way, so a message takes all of it (assumed). " +
+      "If that is wrong, set “Times” to round-trip.",
   });
   assert.partialDeepStrictEqual(latencyFromSamples("500\n", { unit: "µs" }), { latency: "0.5" });
+  assert.partialDeepStrictEqual(latencyFromSamples("8", { times: "round-trip" }), { latency: "4" });
   for (
     const [text, message] of [["", /empty/], ["1\nfast\n", /line 2: 'fast'/], [
       "x,y\n7,2",

@@ -28,7 +28,7 @@ import { curveColumns, timeText } from "./curve_columns.ts";
 import { type TimeCell, timesOf } from "./curve_times.ts";
 
 /** What the user says where a file is ambiguous. */
-export interface CurveOptions extends Omit<SampleOptions, "unit"> {
+export interface CurveOptions extends Omit<SampleOptions, "unit" | "times"> {
   readonly dates?: DateOrder | undefined;
 }
 

@@ -10,12 +10,14 @@ import * as readers from "./tool_readers.ts";
 /** Columns are named as `--column` names them. */
 export interface Format {
   readonly name: string;
-  /** Matches near the start or the end of the text, or the line `file: NAME`. */
+  /** Matches near the start or the end of the text. */
   readonly signature: RegExp;
   /** Null if the text lacks what is needed; false if it is not the tool's. Without one: refused. */
   readonly read?: (text: string) => Table | null | false;
   /** The way to a file that can be read. */
   readonly advice?: string;
+  /** What the content leaves open, for the user to check. */
+  readonly note?: string;
   readonly kind?: "round trips";
   readonly unit?: TimeUnit;
   /** The first of these columns that exists is read. */
@@ -57,6 +59,17 @@ const YCSB = {
   latencies: ["read", "scan"],
   writes: ["update", "insert"],
 } as const;
+
+/** Servers log `time=20ms` too, so ping is known by what surrounds the time. */
+const PING_SIGNS: readonly RegExp[] = [
+  /^PING \S+ ?\(|^Pinging |seq=\d+ ttl=\d/,
+  // Windows, in any language.
+  /: \S+ ?=\d+ \S+ ?[=<] ?\d+ ?ms ttl=/,
+  // Replies without a TTL: IPv6, and pings over TCP or HTTP.
+  /(icmp_[rs]eq=|(bytes from|reply from|connected to|probing) \S*[.:]).*\btime ?[=<] ?[\d.,]+ ?ms\b/,
+  // Replies that grep or cut has reduced to their last fields.
+  /^[^a-z\n]*((ttl|bytes)=\d+ )?(time ?[=<] ?[\d.,]+ ?ms|\S+[=<]\d+ ?ms ttl=\d+) *$/,
+];
 
 /** The first format that fits decides. */
 const FORMATS: readonly Format[] = [
@@ -126,23 +139,30 @@ const FORMATS: readonly Format[] = [
   },
   {
     name: "fio",
-    signature: /\bc?lat \([num]sec\) *:|"fio version"|^file: .*_(bw|iops)(\.\d+)?\.log$/m,
-    advice: "It has statistics or rates, not latencies: run fio with --write_lat_log",
+    signature: /\bc?lat \([num]sec\) *:|"fio version"/m,
+    advice: "It has statistics, not latencies: run fio with --write_lat_log",
   },
   {
     name: "fio",
     // Time in ms, value, direction, block size, and in later versions offset and priority.
     signature: /^\d+, \d+, [012], (0|512|\d{3,}[02468])(, (0x)?[\da-f]+){0,3} *$/m,
     read: headless(),
+    note: "Check that the log is of latencies: fio's logs of bandwidth and IOPS look the same.",
     unit: "ns",
     latencies: ["2"],
   },
   {
     name: "ping",
-    signature: /^PING \S+ ?\(|^Pinging |\btime ?[=<] ?[\d.,]+ ?ms\b|\d ?ms ttl=|seq=\d+ ttl=\d/im,
+    signature: new RegExp(PING_SIGNS.map(({ source }) => source).join("|"), "im"),
     read: readers.ping,
     advice: "It has no reply with a time: run ping without -q, to a host that answers",
     kind: "round trips",
+    unit: "ms",
+  },
+  {
+    name: "a log",
+    signature: /\btime ?[=<] ?[\d.,]+ ?ms\b|\d ?ms ttl=/i,
+    read: (text) => readers.ping(text) ?? false,
     unit: "ms",
   },
   { name: "HdrHistogram", signature: readers.SPECTRUM_HEAD, read: readers.spectrum },
@@ -215,11 +235,11 @@ const FORMATS: readonly Format[] = [
 const SEARCHED = 100_000;
 
 /** Null if no known tool wrote the text. Throws {@link LineError} for a format that is refused. */
-export function formatOf(text: string, file = ""): Format & { readonly table: Table } | null {
+export function formatOf(text: string): Format & { readonly table: Table } | null {
   const ends = `${text.slice(0, SEARCHED)}\n${text.slice(SEARCHED).slice(-SEARCHED)}`;
   // The patterns would take quadratic time on a long line: its start and its JSON numbers remain.
   const cut = (line: string) => [line.slice(0, 500), ...line.match(/"\w+": ?[\d.]+/g) ?? []];
-  const searched = `${ends.replace(/^.{501,}/gm, (line) => cut(line).join("\n"))}\nfile: ${file}`;
+  const searched = ends.replace(/^.{501,}/gm, (line) => cut(line).join("\n"));
   for (const format of FORMATS) {
     const table = format.signature.test(searched) && format.read?.(text);
     if (table === false) continue;

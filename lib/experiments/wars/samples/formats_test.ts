@@ -48,7 +48,8 @@ Deno.test("formats: failed requests are left out and counted", () => {
       ],
     ] as const
   ) {
-    const echo = `^Read 1 latency .* median 20 ms.* Format: ${format}. Failed .* \\(1 of them\\)`;
+    const echo =
+      `^Read 1 latency .* median 20 ms.* Format: ${format}\\..* Failed .* \\(1 of them\\)`;
     assert.match(told(text), new RegExp(echo), text);
   }
   assert.throws(() => told("timeStamp,elapsed,label,success\n7,0,a,false"), /1 requests failed/);

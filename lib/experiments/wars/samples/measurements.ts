@@ -6,6 +6,8 @@ export const DECIMAL_MARKS = ["point", "comma"] as const;
 export type DecimalMark = typeof DECIMAL_MARKS[number];
 export const DATE_ORDERS = ["day-first", "month-first"] as const;
 export type DateOrder = typeof DATE_ORDERS[number];
+export const TIME_SPANS = ["one-way", "round-trip"] as const;
+type TimeSpan = typeof TIME_SPANS[number];
 
 /** What the user says where a file is ambiguous. */
 export interface SampleOptions {
@@ -14,6 +16,8 @@ export interface SampleOptions {
   /** The head of the column to read, or its number from 1. */
   readonly column?: string | undefined;
   readonly decimal?: DecimalMark | undefined;
+  /** What each time covers. A message takes half of a round trip. */
+  readonly times?: TimeSpan | undefined;
 }
 
 export interface Measurements {
@@ -42,7 +46,7 @@ export class LineError extends Error {
   constructor(
     readonly line: number,
     reason: string,
-    readonly option?: keyof SampleOptions | "dates",
+    readonly option?: Exclude<keyof SampleOptions, "times"> | "dates",
   ) {
     // The reason may quote a cell of any length.
     super(reason.replace(/^(.{600}).+(.{200})$/s, "$1…$2"));

@@ -18,7 +18,7 @@ const MIXED_FAILURES = /^ *(Non-2xx.*|Failed requests): +[1-9]|^ *\[5\d\d\]\s+\d
 export class SamplesError extends Error {
   override name = "SamplesError";
   /** The option that resolves the ambiguity. The page and the command each have a name for it. */
-  readonly option: keyof SampleOptions | undefined;
+  readonly option: Exclude<LineError["option"], "dates">;
 
   constructor(name: string, { line, message, option }: LineError) {
     super(`Cannot read samples '${name}' at line ${line}: ${message}`);
@@ -30,6 +30,9 @@ export class SamplesError extends Error {
 export interface SamplesSummary extends Omit<Measurements, "ms"> {
   readonly medianMs: number;
   readonly largestMs: number;
+  readonly isHalved: boolean;
+  /** True if the user did not say whether the times are one way or round trips. */
+  readonly isAssumed: boolean;
 }
 
 /** Reads the text; specs and messages call it `name`. Throws {@link SamplesError}. */
@@ -39,18 +42,22 @@ export function readSamples(
   options: SampleOptions = {},
 ): { readonly legs: Legs; readonly summary: SamplesSummary } {
   const { ms, ...about } = measurementsOf(text, name, options);
+  const isAssumed = options.times === undefined;
+  const isHalved = isAssumed ? about.kind === "round trips" : options.times === "round-trip";
   const distribution = (leg: Leg) => {
     const values = ms.get(leg) ?? ms.get("all") ?? [];
     return empiricalDistribution(
       ms.has(leg) ? `${name}:${leg}` : name,
-      about.kind === "round trips" ? values.map((value) => value / 2) : values,
+      isHalved ? values.map((value) => value / 2) : values,
     );
   };
   const sorted = Float64Array.from([...ms.values()].flat()).sort();
   const at = (index: number) => sorted[index] as number;
   const medianMs = (at((sorted.length - 1) >> 1) + at(sorted.length >> 1)) / 2;
   const notes = [...about.notes, ...about.units.length === 0 ? unitWarnings(text, medianMs) : []];
-  if (about.kind === "round trips" && /<\d+ ?ms/.test(text)) notes.push("<1ms counts as 1 ms.");
+  if (["ping", "a log"].includes(about.format) && /<\d+ ?ms/.test(text)) {
+    notes.push("<1ms counts as 1 ms.");
+  }
   if (MIXED_FAILURES.test(text)) notes.push("Warning: the times include failed requests.");
   return {
     legs: legsFrom({
@@ -59,7 +66,7 @@ export function readSamples(
       R: distribution("R"),
       S: distribution("S"),
     }),
-    summary: { ...about, notes, medianMs, largestMs: at(sorted.length - 1) },
+    summary: { ...about, notes, medianMs, largestMs: at(sorted.length - 1), isHalved, isAssumed },
   };
 }
 
@@ -69,7 +76,7 @@ function measurementsOf(given: string, name: string, options: SampleOptions): Me
     if (/^[\s,;]*$/.test(text)) {
       throw new LineError(1, "the file is empty; at least one latency is needed");
     }
-    const format = formatOf(text, name);
+    const format = formatOf(text);
     return tableSamples(format?.table ?? percentileList(text) ?? readTable(text), format, options);
   } catch (error) {
     throw error instanceof LineError ? new SamplesError(name, error) : error;
@@ -85,14 +92,20 @@ function unitWarnings(text: string, medianMs: number): string[] {
   return [`Warning: in ms, these times are unusually ${doubt}, give the unit.`];
 }
 
-/** The summary in sentences: count, columns, unit, median, largest, rows left out, format, notes. */
-export function describeSamples(summary: SamplesSummary): string {
+/** The summary in sentences: what was read and assumed. `control` sets the option `times`. */
+export function describeSamples(summary: SamplesSummary, control: string = "--times"): string {
   const { format, kind, count, units, columns, medianMs, largestMs, rowsLeftOut, notes } = summary;
   const ms = (value: number) => `${Number(value.toPrecision(4))} ms`;
   const noun = count === 1 ? kind.replace(/ies$/, "y").replace(/s$/, "") : kind;
   const from = columns.length === 0
     ? ""
     : ` from ${wordFor(columns.length, "column")} ${columns.join(", ")}`;
+  const [taken, other] = summary.isHalved
+    ? ["a round trip, so a message takes half of it", "one-way"]
+    : ["one way, so a message takes all of it", "round-trip"];
+  const correction = summary.isAssumed
+    ? ` (assumed). If that is wrong, set ${control} to ${other}`
+    : "";
   return [
     `Read ${count} ${noun}${from} in ${
       units.join(" and ") || "ms (assumed, as the file names no unit)"
@@ -100,6 +113,7 @@ export function describeSamples(summary: SamplesSummary): string {
     `median ${ms(medianMs)}, largest ${ms(largestMs)},`,
     `${rowsLeftOut} ${wordFor(rowsLeftOut, "row")} left out.`,
     `Format: ${format}.`,
+    `Each time is taken as ${taken}${correction}.`,
     ...notes,
   ].join(" ");
 }

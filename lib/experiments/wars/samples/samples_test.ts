@@ -83,7 +83,9 @@ Deno.test("samples: the summary says what was read and what was assumed", () => 
   assert.equal(
     told("Monday\nhost,latency_us\na,1000\nb,\nc,2000\nd,9000"),
     "Read 3 latencies from column latency_us in µs: median 2 ms, largest 9 ms, 2 rows left out. " +
-      "Format: a table.",
+      "Format: a table. " +
+      "Each time is taken as one way, so a message takes all of it (assumed). " +
+      "If that is wrong, set --times to round-trip.",
   );
   assert.match(told("7"), /^Read 1 latency in ms \(assumed/);
 });
@@ -189,7 +191,6 @@ Deno.test("samples: the tool that wrote a file gives its unit and its column", (
       "metric,latency\nget,20\nput,3.5",
     ]
   ) assert.deepEqual(values(text), [20, 3.5], text);
-  assert.throws(() => readSamples("0, 900, 0, 4096, 0", "job_bw.1.log"), /rates, not latencies/);
 });
 
 Deno.test("samples: of several metrics, one must be chosen", () => {

@@ -67,8 +67,7 @@ export function tableSamples(
   if (failed > 0) said.add(`Failed requests are left out (${failed} of them).`);
   if (hasMore) said.add("The file has several tables of percentiles: only the first is read.");
   if (label) said.add("Latencies between and below the percentiles are interpolated.");
-  if (format?.kind) said.add("Ping measures round trips, so each message takes half of one.");
-  else if (format ?? label) said.add("Each counts as one message, also if it is a whole request.");
+  if (format?.note) said.add(format.note);
   return {
     format: format?.name ?? (label === undefined ? "a table" : "a table of percentiles"),
     kind: format?.kind ?? (label === undefined ? "latencies" : "percentiles"),
