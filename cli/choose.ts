@@ -32,6 +32,7 @@ import {
 import { checkLines, verdictOf } from "../lib/experiments/report/verdict.ts";
 import { PointFailure } from "../lib/experiments/runner.ts";
 import { measuredSpec } from "../lib/experiments/wars/measured_spec.ts";
+import { isQuantity } from "../lib/experiments/wars/samples/cells.ts";
 import type { SampleOptions } from "../lib/experiments/wars/samples/measurements.ts";
 import { describeSamples } from "../lib/experiments/wars/samples/samples.ts";
 import { formatScenario } from "../lib/simulation/scenario/scenario.ts";
@@ -92,7 +93,7 @@ function givenBy(flags: Flags): Record<string, string> {
     if (text === undefined) continue;
     given[name] = text;
     // A number is a spec even if a file has that name. No spec has a slash or such an ending.
-    const isFile = /\/|\.[a-z]{3,5}$/.test(text) || (/^[a-z]/i.test(text) && existsSync(text));
+    const isFile = /\/|\.[a-z]{3,5}$/.test(text) || (!isQuantity(text) && existsSync(text));
     if (!/atency/.test(name) || !isFile) continue;
     const { legs, summary } = readSamplesFile(flagOf(name), text, flags);
     log(`${describeSamples(summary)} Used for ${flagOf(name)}.`);

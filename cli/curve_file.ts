@@ -1,9 +1,10 @@
 /** Load curves in CSV files. A command reads the file once, and passes on its points. */
 import { type Command, Option } from "commander";
-import { dirname, isAbsolute, join } from "node:path";
+import { existsSync } from "node:fs";
+import { dirname, isAbsolute, join, resolve } from "node:path";
 import { DATE_ORDERS, type LineError } from "../lib/experiments/wars/samples/measurements.ts";
 import type { CurveOptions } from "../lib/experiments/workload/curve_csv.ts";
-import { CURVE_FILE } from "../lib/random/load_curve.ts";
+import { CURVE_FILE, parseCurve } from "../lib/random/load_curve.ts";
 import { readUserFile } from "../nodes/system/user_file.ts";
 import { writeAll } from "./options.ts";
 import { addTableFlags, refuseTable } from "./table_flags.ts";
@@ -13,9 +14,19 @@ export function addCurveFlags(command: Command): Command {
   return addTableFlags(command, "a curve's file").addOption(dates.choices(DATE_ORDERS));
 }
 
+/** A file may have any name, but `day` is a curve even if a file has that name. */
+export function namesCurveFile(text: string, dir: string = "."): boolean {
+  try {
+    parseCurve(text);
+    return false;
+  } catch {
+    return CURVE_FILE.test(text) || text !== "" && existsSync(resolve(dir, text));
+  }
+}
+
 /** The points of the file that the text names, or else the text. Exits with 2 for a bad file. */
 export async function curveText(text: string, options: CurveOptions, dir = "."): Promise<string> {
-  if (!CURVE_FILE.test(text)) return text;
+  if (!namesCurveFile(text, dir)) return text;
   const path = isAbsolute(text) ? text : join(dir, text);
   // Its library of dates is slow to load, and most runs have no such file.
   const { readCurveCsv } = await import("../lib/experiments/workload/curve_csv.ts");

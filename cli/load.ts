@@ -19,9 +19,9 @@ import {
 } from "../lib/experiments/load/thresholds.ts";
 import { KEY_PATTERNS, type KeyPattern } from "../lib/random/keys.ts";
 import type { CurveOptions } from "../lib/experiments/workload/curve_csv.ts";
-import { CURVE_FILE, CURVE_FORMAT, parseCurve } from "../lib/random/load_curve.ts";
+import { CURVE_FORMAT, parseCurve } from "../lib/random/load_curve.ts";
 import { commandLine, quoted } from "../lib/text/command.ts";
-import { addCurveFlags, curveText } from "./curve_file.ts";
+import { addCurveFlags, curveText, namesCurveFile } from "./curve_file.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { EXIT_INTERRUPTED, onInterrupt } from "./interrupts.ts";
 import { readCredential, TOKEN_VARIABLE } from "../cluster/client/credentials.ts";
@@ -158,7 +158,7 @@ async function readCommandLine(): Promise<{ urls: readonly string[]; flags: Flag
 }
 
 function checkedCurve(text: string): string {
-  if (!CURVE_FILE.test(text)) allowed(() => parseCurve(text));
+  if (!namesCurveFile(text)) allowed(() => parseCurve(text));
   return text;
 }
 

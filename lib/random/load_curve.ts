@@ -12,8 +12,8 @@
 
 export const CURVE_FORMAT =
   "flat, day(ratio, days), step(ratio, at), spike(ratio, at, width), or points time:load such as 0:10,30:80,60:10";
-/** The name of a file with a curve. */
-export const CURVE_FILE = /\.(csv|tsv|txt)$/i;
+/** The ending of a file's name, which no curve has. */
+export const CURVE_FILE = /\.[a-z]{2,}$/i;
 export const CURVE_POINTS_MAX = 5_000;
 
 /** Two points with the same time make a jump. */
