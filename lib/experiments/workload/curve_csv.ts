@@ -24,6 +24,7 @@ import {
 import { type Format, formatOf } from "../wars/samples/formats.ts";
 import { type DateOrder, LineError, type SampleOptions } from "../wars/samples/measurements.ts";
 import { plainText, readTable, type Table } from "../wars/samples/table.ts";
+import { refusalOf } from "../wars/samples/unknown_format.ts";
 import { curveColumns, timeText } from "./curve_columns.ts";
 import { type TimeCell, timesOf } from "./curve_times.ts";
 
@@ -53,10 +54,12 @@ export function readCurveCsv(
   name: string,
   options: CurveOptions = {},
 ): { readonly curve: string; readonly about: string } {
+  let unknownText = "";
   try {
     const plain = plainText(text);
     const format = formatOf(plain);
-    const table = format?.table ?? tableOf(withoutSuffixes(plain));
+    if (format === null) unknownText = withoutSuffixes(plain);
+    const table = format?.table ?? tableOf(unknownText);
     if (table.firstRows.length < 2) refuseRows(lineOf(table), table.firstRows.length);
     const { times, column, notes } = columnsIn(table, format, options.column);
     const shown = markShownIn(table.firstRows.flatMap(({ cells }) => cells));
@@ -87,7 +90,8 @@ export function readCurveCsv(
       ...notes,
     ].join(" ");
     return { curve, about };
-  } catch (error) {
+  } catch (caught) {
+    const error = caught instanceof LineError ? refusalOf(caught, unknownText, "loads") : caught;
     if (!(error instanceof LineError || error instanceof RangeError)) throw error;
     const place = error instanceof LineError ? ` at line ${error.line}` : "";
     throw new RangeError(`Cannot read curve '${name}'${place}: ${error.message}`, { cause: error });

@@ -166,6 +166,6 @@ for (
   })
 ) {
   Deno.test(`formats: refused, and not misread: ${name}`, () => {
-    assert.throws(() => told(text), /columns/);
+    assert.throws(() => told(text), /columns|format is unknown/);
   });
 }

@@ -10,6 +10,7 @@ import { LineError, type Measurements, type SampleOptions } from "./measurements
 import { plainText, readTable } from "./table.ts";
 import { tableSamples } from "./table_samples.ts";
 import { percentileList } from "./tool_readers.ts";
+import { refusalOf } from "./unknown_format.ts";
 
 /** The summaries of wrk, ab and hey count failed requests, but do not keep their times apart. */
 const MIXED_FAILURES = /^ *(Non-2xx.*|Failed requests): +[1-9]|^ *\[5\d\d\]\s+\d+ responses/m;
@@ -71,15 +72,19 @@ export function readSamples(
 }
 
 function measurementsOf(given: string, name: string, options: SampleOptions): Measurements {
+  let unknownText = "";
   try {
     const text = plainText(given);
     if (/^[\s,;]*$/.test(text)) {
       throw new LineError(1, "the file is empty; at least one latency is needed");
     }
     const format = formatOf(text);
-    return tableSamples(format?.table ?? percentileList(text) ?? readTable(text), format, options);
+    const known = format?.table ?? percentileList(text);
+    if (known === null) unknownText = text;
+    return tableSamples(known ?? readTable(text), format, options);
   } catch (error) {
-    throw error instanceof LineError ? new SamplesError(name, error) : error;
+    if (!(error instanceof LineError)) throw error;
+    throw new SamplesError(name, refusalOf(error, unknownText, "latencies"));
   }
 }
 
