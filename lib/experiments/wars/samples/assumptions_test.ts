@@ -42,7 +42,9 @@ Deno.test("assumptions: ping and its relatives are known by a single reply", () 
       "connected to a:80 (200 bytes), seq=0 time= 20.00 ms",
       "Connected to 10.0.0.1: time=20.00ms protocol=TCP port=80",
       "45 bytes from 10.0.0.1: seq=1   time=20.000 ms",
+      "Trả lời từ 10.0.0.1: byte=32 thời gian=20ms TTL=63",
       "time=20.0 ms",
+      "2026-03-01T10:00:00Z time=20.0 ms",
       "12:00:01 ttl=64 time=20.0 ms",
     ]
   ) assert.equal(messageMs(text), 10, text);

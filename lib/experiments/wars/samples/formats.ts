@@ -64,11 +64,11 @@ const YCSB = {
 const PING_SIGNS: readonly RegExp[] = [
   /^PING \S+ ?\(|^Pinging |seq=\d+ ttl=\d/,
   // Windows, in any language.
-  /: \S+ ?=\d+ \S+ ?[=<] ?\d+ ?ms ttl=/,
+  /: [^=\n]{1,20}=\d+ [^=\n]{1,20}[=<] ?\d+ ?ms ttl=/,
   // Replies without a TTL: IPv6, and pings over TCP or HTTP.
   /(icmp_[rs]eq=|(bytes from|reply from|connected to|probing) \S*[.:]).*\btime ?[=<] ?[\d.,]+ ?ms\b/,
   // Replies that grep or cut has reduced to their last fields.
-  /^[^a-z\n]*((ttl|bytes)=\d+ )?(time ?[=<] ?[\d.,]+ ?ms|\S+[=<]\d+ ?ms ttl=\d+) *$/,
+  /^(?:[^a-z\n]|(?<=\d)[TZ])*((ttl|bytes)=\d+ )?(time ?[=<] ?[\d.,]+ ?ms|\S+[=<]\d+ ?ms ttl=\d+) *$/,
 ];
 
 /** The first format that fits decides. */
