@@ -34,15 +34,14 @@ import {
   unrest,
   unsettled,
 } from "./unfinished.ts";
+import { Clients, type PlannedOperation } from "./workload/clients.ts";
 import {
-  Clients,
   endOf,
   type Knowledge,
   knowledgeFrom,
   knowledgeFromRefusal,
-  type PlannedOperation,
   sendOperation,
-} from "./workload/clients.ts";
+} from "./workload/requests.ts";
 import { History, type Operation, type OperationStart } from "./workload/history.ts";
 import { type Act, bytesOf } from "./workload/workload_plan.ts";
 import { switchOffStranded } from "./world/membership_orders.ts";

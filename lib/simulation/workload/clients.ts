@@ -2,38 +2,18 @@
  * The clients of a run. Each one draws its operations in sequence, keeps the last context of each
  * key, and records its operations with their outcomes in the history.
  */
-import type { ClientRequest, RequestOptions } from "../../dynamo/types/client_messages.ts";
+import { mayServeElsewhere } from "../../dynamo/types/errors.ts";
 import { pick } from "../../dynamo/types/random.ts";
-import type { Dot } from "../../dynamo/versions/clock.ts";
-import { type CausalContext, hasSeen } from "../../dynamo/versions/versions.ts";
 import { type Distribution, parseDistribution } from "../../random/latency.ts";
 import { type LoadCurve, parseCurve } from "../../random/load_curve.ts";
 import { SeededRandom } from "../../random/seeded.ts";
-import { US_PER_MS, usOf } from "../faults/link_rules.ts";
-import type { Scenario } from "../scenario/scenario.ts";
-import type { ClientOutcome } from "../world/tasks.ts";
-import type { World } from "../world/world.ts";
-import {
-  type History,
-  isWrite,
-  type Operation,
-  type OperationEnd,
-  type OperationStart,
-} from "./history.ts";
-import { type Act, ACTS, type MixedWorkload, type ScriptedOperation } from "./workload_plan.ts";
-import { mayServeElsewhere } from "../../dynamo/types/errors.ts";
 import { isStopped } from "../faults/faults.ts";
-import type { ListRequest } from "../../dynamo/types/listing.ts";
-
-/** What a client knows about a key from its last operation. */
-export interface Knowledge {
-  readonly context: CausalContext;
-  /** The writes that the context covers. */
-  readonly sources: readonly number[];
-  /** The operation that returned the context. */
-  readonly from: number;
-  readonly fastest: string | undefined;
-}
+import { US_PER_MS } from "../faults/link_rules.ts";
+import type { Scenario } from "../scenario/scenario.ts";
+import type { World } from "../world/world.ts";
+import type { History, Operation } from "./history.ts";
+import type { Knowledge } from "./requests.ts";
+import { type Act, ACTS, type MixedWorkload, type ScriptedOperation } from "./workload_plan.ts";
 
 /** The next operation of a client. */
 export type PlannedOperation = Omit<ScriptedOperation, "atUs" | "client"> & {
@@ -195,113 +175,4 @@ function drawAct(random: SeededRandom, weights: Readonly<Record<Act, number>>): 
     if (left < 0) return act;
   }
   return "get";
-}
-
-/** Sends an operation of a client. The operation's id is the token of the answer. */
-export function sendOperation(
-  world: World,
-  history: History,
-  start: OperationStart,
-  given: RequestOptions,
-  knowledge: Knowledge | undefined,
-): Operation {
-  const operation = history.begin(start);
-  const request = requestOf(operation, given, knowledge);
-  world.ask(world.indexOf(operation.node), operation.id, request);
-  return operation;
-}
-
-function requestOf(
-  { kind, key, page, value }: Operation,
-  options: RequestOptions,
-  knowledge: Knowledge | undefined,
-): ClientRequest | ListRequest {
-  if (page !== undefined) return { method: "list", prefix: key, ...page, ...options };
-  const traced = false;
-  if (kind === "get") return { method: kind, key, traced, ...options };
-  const context = knowledge?.context ?? null;
-  const given = knowledge?.fastest === undefined
-    ? options
-    : { fastest: knowledge.fastest, ...options };
-  if (kind === "delete") return { method: kind, key, context, traced, ...given };
-  const contentType = "text/plain";
-  return { method: "put", key, value: value as string, contentType, context, traced, ...given };
-}
-
-/** The end of the operation for this outcome; an outcome of null means that the client gave up. */
-export function endOf(
-  operation: Operation,
-  outcome: ClientOutcome | null,
-  history: History,
-  now: number,
-  { workload }: Scenario,
-): OperationEnd {
-  const unsure = isWrite(operation) ? "indeterminate" : "failed";
-  if (outcome === null) {
-    const dueMs = operation.options.timeoutMs + workload.graceMs;
-    const isEarly = now - operation.startedAt < usOf(dueMs);
-    return { endedAt: now, outcome: unsure, reason: isEarly ? "gave up" : "no answer" };
-  }
-  if (outcome.kind === "refused") return { endedAt: now, outcome: "failed", reason: "refused" };
-  if (outcome.kind === "reset") return { endedAt: now, outcome: unsure, reason: "reset" };
-  const { reply } = outcome;
-  switch (reply.status) {
-    case "error": {
-      const { code, definite } = reply.error;
-      return { endedAt: now, outcome: definite ? "failed" : unsure, reason: code };
-    }
-    case "written": {
-      const { coordinator, acks, hints } = reply;
-      return { endedAt: now, outcome: "ok", coordinator, acks, hints };
-    }
-    case "listed": {
-      const acks = [...new Set(reply.slices.flatMap(({ answerers }) => answerers))];
-      return { endedAt: now, outcome: "ok", listed: reply, coordinator: operation.node, acks };
-    }
-    case "read": {
-      const { coordinator, answerers: acks, siblings } = reply;
-      const writers = siblings.map(({ value }) => history.writerOf(value ?? ""));
-      if (writers.every((writer) => writer !== undefined)) {
-        return { endedAt: now, outcome: "ok", returned: writers, coordinator, acks };
-      }
-      const returned = writers.filter((writer) => writer !== undefined);
-      const foreign = siblings.filter((_, i) => writers[i] === undefined)
-        .map(({ value }) => value ?? "a tombstone");
-      return { endedAt: now, outcome: "ok", returned, foreign, coordinator, acks };
-    }
-  }
-}
-
-/** The client's knowledge after an answer; undefined if the answer has no context. */
-export function knowledgeFrom(
-  operation: Operation,
-  outcome: ClientOutcome | null,
-): Knowledge | undefined {
-  if (outcome?.kind !== "reply") return undefined;
-  const { reply } = outcome;
-  if (reply.status === "written") {
-    const { context } = reply;
-    // A blind delete also covers what its coordinator read. The client does not know that, so the
-    // history has only the delete itself.
-    return { context, sources: [operation.id], from: operation.id, fastest: undefined };
-  }
-  if (reply.status !== "read" || reply.context === null) return undefined;
-  const { context, answerers: [fastest] } = reply;
-  return { context, sources: operation.returned, from: operation.id, fastest };
-}
-
-/** The context that comes with `too-many-siblings`. Only the dots tell which writes it covers. */
-export function knowledgeFromRefusal(
-  { id, key }: Operation,
-  outcome: ClientOutcome | null,
-  history: History,
-  { dotOf }: { readonly dotOf: ReadonlyMap<number, Dot> },
-): Knowledge | undefined {
-  if (outcome?.kind !== "reply" || outcome.reply.status !== "error") return undefined;
-  const { context } = outcome.reply.error;
-  if (context === undefined) return undefined;
-  const sources = [...dotOf]
-    .filter(([write, dot]) => history.get(write).key === key && hasSeen(context, dot))
-    .map(([write]) => write);
-  return { context, sources, from: id, fastest: undefined };
 }
