@@ -33,6 +33,7 @@ import { addSystemRootsToDefaults } from "../../nodes/system/trust.ts";
 import { StartError } from "../../nodes/process/start_error.ts";
 import { examplesOf } from "../dynamo/commands.ts";
 import { isSystemError } from "../system_errors.ts";
+import { ZoneLatency } from "../../lib/random/zone_latency.ts";
 
 const EXIT_USAGE = 2;
 const EXIT_DEFECT = 70;
@@ -154,6 +155,7 @@ function optionsOf(flags: NodeFlags): NodeOptions {
     ...readCredentials(flags),
     allowOrigins,
     legs: flags.latency === undefined ? undefined : parseLegs(flags.latency),
+    zones: flags.zoneMatrix && new ZoneLatency(flags.zoneMatrix),
     loss,
     allowFaults,
     listKeys: flags.listKeys === true,

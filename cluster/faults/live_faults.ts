@@ -15,6 +15,11 @@ import type { NodeChange, RunningCluster } from "../launcher/launcher.ts";
 import { FaultApplier } from "./fault_applier.ts";
 import { linksIn, type ProcessFault } from "./fault_request.ts";
 import { type ActKind, ScenarioOrders } from "./membership_orders.ts";
+import {
+  type Recurrence,
+  recurrencesOf,
+  singleFaults,
+} from "../../lib/simulation/faults/recurrence.ts";
 
 export interface Wipe {
   readonly node: NodeId;
@@ -92,16 +97,27 @@ export class ScenarioFaults {
   /** Schedules all faults of the scenario. */
   begin(): void {
     this.apply();
-    const nowMs = this.options.nowUs() / 1_000;
-    const at = (ms: number, act: () => void) =>
-      this.timers.push(setTimeout(act, Math.max(0, ms - nowMs)));
-    for (const fault of this.options.scenario.faults) {
-      if (fault.kind === "restore") {
-        at(fault.atMs - fault.agoMs, () => this.applier.backUp(fault).catch(this.failed.reject));
-      }
-      at(fault.atMs, () => this.start(fault));
-      if (endOf(fault) > fault.atMs) at(endOf(fault), () => this.end(fault));
+    const { scenario } = this.options;
+    for (const fault of singleFaults(scenario)) this.schedule(fault);
+    for (const recurrence of recurrencesOf(scenario)) this.recur(recurrence, 0);
+  }
+
+  private recur(recurrence: Recurrence, index: number): void {
+    const fault = recurrence.occurrence(index);
+    this.schedule(fault);
+    this.at(fault.atMs, () => this.recur(recurrence, index + 1));
+  }
+
+  private schedule(fault: Fault): void {
+    if (fault.kind === "restore") {
+      this.at(fault.atMs - fault.agoMs, () => this.applier.backUp(fault).catch(this.failed.reject));
     }
+    this.at(fault.atMs, () => this.start(fault));
+    if (endOf(fault) > fault.atMs) this.at(endOf(fault), () => this.end(fault));
+  }
+
+  private at(ms: number, act: () => void): void {
+    this.timers.push(setTimeout(act, Math.max(0, ms - this.options.nowUs() / 1_000)));
   }
 
   /** Ends all faults and cancels those to come. Resolves when all nodes run without faults. */

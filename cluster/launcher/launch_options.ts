@@ -1,6 +1,7 @@
 /** How a cluster of local node processes is launched. */
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { InitialConfigOptions } from "../../nodes/config/cluster_config_file.ts";
+import type { ZoneSpecs } from "../../lib/random/zone_latency.ts";
 
 export interface LaunchOptions extends InitialConfigOptions {
   /**
@@ -14,6 +15,8 @@ export interface LaunchOptions extends InitialConfigOptions {
   readonly restored?: string;
   /** The share of messages between nodes that are lost, 0 to `LOSS_MAX`; default: none. */
   readonly loss?: number;
+  /** In place of `latency`, between the zones that it names. */
+  readonly zoneMatrix?: ZoneSpecs | undefined;
   /** Whether the nodes accept faults at `/faults`. */
   readonly allowFaults?: boolean;
   /** Lets clients list keys without the cluster's secret. */

@@ -16,6 +16,7 @@ import { RUN_NODE } from "./node_runtime.ts";
 import { explain, quoted, withoutColours } from "./start_failures.ts";
 import { startTimeoutMs } from "./start_timeout.ts";
 import { readLines } from "./text_lines.ts";
+import type { ZoneSpecs } from "../../lib/random/zone_latency.ts";
 
 /** How to start a node: with the launcher's command line, or with other arguments of Deno. */
 export type NodeStart = LaunchedStart | NodePlace & { readonly args: string[] };
@@ -35,6 +36,7 @@ interface LaunchedStart extends NodePlace {
   readonly secretFile: string;
   readonly latency?: string | undefined;
   readonly restored?: string | undefined;
+  readonly zoneMatrix?: ZoneSpecs | undefined;
   readonly loss?: number | undefined;
   readonly allowFaults?: boolean | undefined;
   readonly listKeys?: boolean | undefined;
@@ -258,6 +260,7 @@ function argumentsOf(start: LaunchedStart, permitted: (path: string) => string):
     start.secretFile,
     ...memoryFlagsOfChild(),
     ...(start.latency === undefined ? [] : ["--latency", start.latency]),
+    ...(start.zoneMatrix ? ["--zone-matrix", JSON.stringify(start.zoneMatrix)] : []),
     ...(start.loss === undefined ? [] : ["--loss", `${start.loss}`]),
     ...(start.restored === undefined ? [] : ["--restored", start.restored]),
     ...(start.allowFaults ? ["--allow-faults"] : []),

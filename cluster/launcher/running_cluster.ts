@@ -346,6 +346,7 @@ export class RunningCluster {
       initialConfigFile: this.directory.initialConfigFile,
       secretFile: this.directory.secretFile,
       latency,
+      zoneMatrix: this.options.zoneMatrix,
       loss,
       allowFaults,
       listKeys,

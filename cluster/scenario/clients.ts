@@ -6,10 +6,15 @@ import { setTimeout as delay } from "node:timers/promises";
 import { resolveOptions } from "../../lib/dynamo/requests/request_options.ts";
 import type { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
-import { Clients, type PlannedOperation } from "../../lib/simulation/workload/clients.ts";
+import {
+  Clients,
+  type PlannedOperation,
+  PRELOADS_AT_ONCE,
+} from "../../lib/simulation/workload/clients.ts";
 import { History, type Operation } from "../../lib/simulation/workload/history.ts";
 import { outcomeOf, type RequestKind, type RequestSender, type SeenContext } from "./requests.ts";
 import { bytesOf } from "../../lib/simulation/workload/workload_plan.ts";
+import { DURATION_MS_MAX } from "../../lib/simulation/faults/faults.ts";
 
 /** The last context that a client has seen of a key. */
 interface Seen {
@@ -39,6 +44,8 @@ export class ScenarioClients {
   /** Puts that will follow the reads of updates in progress. */
   private putsToCome = 0;
   private over = false;
+  /** Wakes the clients that wait in vain for their next operation. */
+  private readonly allBegun = new AbortController();
   /** What recorded operations have returned, by their `atUs`. */
   private readonly returned = new Map<number, Seen>();
 
@@ -61,30 +68,43 @@ export class ScenarioClients {
       }));
       return;
     }
-    const clients = Array.from({ length: workload.clients }, (_, index) => index);
-    await Promise.all(clients.map((client) => this.loop(client, signal)));
+    this.history.measuredFrom = Infinity;
+    await Promise.all(Array.from({ length: PRELOADS_AT_ONCE }, () => this.preload()));
+    const fromUs = this.drawing.beginLoad(this.history, this.options.nowUs());
+    const ended = AbortSignal.any([signal, this.allBegun.signal]);
+    await Promise.all(
+      Array.from({ length: workload.clients }, (_, client) => this.loop(client, fromUs, ended)),
+    );
   }
 
-  private async loop(client: number, signal: AbortSignal): Promise<void> {
+  private async preload(): Promise<void> {
+    const { world, nowUs } = this.options;
+    while (!this.over) {
+      const put = this.drawing.preload(world, nowUs());
+      if (put === null) return;
+      await this.carryOut(0, put);
+    }
+  }
+
+  private async loop(client: number, fromUs: number, signal: AbortSignal): Promise<void> {
     const { options: { world, nowUs }, drawing } = this;
     const begun: Promise<void>[] = [];
-    for (;;) {
-      await this.until(nowUs() + drawing.thinkUs(client, nowUs()), signal);
+    // An open loop counts from the time that was due, or each late timer would lower its rate.
+    for (let dueUs = fromUs;; dueUs = drawing.isOpenLoop ? dueUs : nowUs()) {
+      dueUs += drawing.thinkUs(client, dueUs);
+      if (dueUs === Infinity) break;
+      await this.until(dueUs, signal);
       if (this.over || !this.hasRoomFor(1)) break;
-      const planned = drawing.draw(world, client, nowUs());
-      const isCut = planned.act === "update" && !this.hasRoomFor(2);
-      const done = this.carryOut(client, isCut ? { ...planned, act: "get" } : planned);
+      const done = this.carryOut(client, drawing.draw(world, client, nowUs(), this.hasRoomFor(2)));
+      if (!this.drawing.hasRoomFor(1, this.history)) this.allBegun.abort();
       if (drawing.isOpenLoop) begun.push(done);
       else await done;
     }
     await Promise.all(begun);
   }
 
-  /** Whether the workload has at least this many operations left. */
   private hasRoomFor(operations: number): boolean {
-    const { workload } = this.options.scenario;
-    return workload.kind === "mix" &&
-      this.history.firstAttempts + this.putsToCome + operations <= workload.operations;
+    return this.drawing.hasRoomFor(this.putsToCome + operations, this.history);
   }
 
   private async carryOut(client: number, planned: PlannedOperation): Promise<void> {
@@ -97,7 +117,9 @@ export class ScenarioClients {
     const isUpdate = act === "update";
     if (!isUpdate && act !== "get") {
       const seen = act === "put-with-context" || act === "delete"
-        ? contextOf === undefined ? this.seen[client]?.get(key) : this.returned.get(contextOf)
+        ? contextOf === undefined
+          ? this.seen[this.drawing.keeperOf(client)]?.get(key)
+          : this.returned.get(contextOf)
         : undefined;
       await this.send(client, planned, act.startsWith("delete") ? "delete" : "put", seen);
       return;
@@ -108,7 +130,7 @@ export class ScenarioClients {
     this.putsToCome--;
     if ((read.outcome === "ok" || planned.putsAnyway) && !this.over) {
       const hasSeen = read.seen !== null || read.outcome !== "ok";
-      const context = hasSeen ? this.seen[client]?.get(key) : undefined;
+      const context = hasSeen ? this.seen[this.drawing.keeperOf(client)]?.get(key) : undefined;
       await this.send(client, { ...planned, node: read.node }, "put", context);
     }
   }
@@ -144,11 +166,15 @@ export class ScenarioClients {
     const ended = this.history.end(operation.id, { endedAt: nowUs(), ...end });
     const again = this.drawing.failOver(ended, planned, this.history);
     if (again !== null && !this.over) return await this.send(client, again, kind, context);
-    if (seen !== null) this.seen[client]?.set(key, { ...seen, from: operation.id });
+    if (seen !== null) {
+      this.seen[this.drawing.keeperOf(client)]?.set(key, { ...seen, from: operation.id });
+    }
     if (seen !== null && atUs !== undefined && waitMs !== undefined) {
       this.returned.set(atUs, { ...seen, from: operation.id });
     }
-    const readBack = this.over ? null : this.drawing.readBack(this.options.world, ended);
+    const readBack = this.over || this.history.isPreloading
+      ? null
+      : this.drawing.readBack(this.options.world, ended);
     if (readBack !== null && this.hasRoomFor(1)) await this.carryOut(client, readBack);
     return { outcome: end.outcome, node, seen };
   }
@@ -158,6 +184,6 @@ export class ScenarioClients {
     const ms = (atUs - this.options.nowUs()) / 1_000;
     // Even without a pause, the promise lets the other clients run.
     if (ms <= 0 || signal.aborted) return Promise.resolve();
-    return delay(ms, undefined, { signal }).catch(() => {});
+    return delay(Math.min(ms, DURATION_MS_MAX), undefined, { signal }).catch(() => {});
   }
 }

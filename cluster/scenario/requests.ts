@@ -5,7 +5,7 @@
 import { attemptHttp } from "../../lib/client/http.ts";
 import type { RequestOptions } from "../../lib/dynamo/types/client_messages.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
-import type { Distribution } from "../../lib/random/latency.ts";
+import { parseDistribution } from "../../lib/random/latency.ts";
 import type { SeededRandom } from "../../lib/random/seeded.ts";
 import { CLIENTS } from "../../lib/simulation/faults/faults.ts";
 import type { History, Operation, OperationEnd } from "../../lib/simulation/workload/history.ts";
@@ -13,6 +13,8 @@ import type { NodeProcess } from "../launcher/supervised_node.ts";
 import type { LinkFaults } from "../../nodes/faults/link_faults.ts";
 import { PROBLEM_TYPE_PREFIX } from "../../lib/node_api/problem_kinds.ts";
 import { isObject } from "../../nodes/codec/validation.ts";
+import { ZoneLatency } from "../../lib/random/zone_latency.ts";
+import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
 
 export type RequestKind = Exclude<Operation["kind"], "list">;
 
@@ -51,6 +53,21 @@ const OPTIONS: Readonly<Record<RequestKind, readonly (keyof RequestOptions)[]>> 
 /** The part of a `NodeProcess` that is needed. */
 export type TargetProcess = Pick<NodeProcess, "url" | "pid" | "exit">;
 
+/** Draws the delay of a message, ms. One of its ends is `clients`. */
+type ClientDelays = (from: string, to: string) => number;
+
+export function clientDelays(
+  { network, nodes, spares, workload }: Scenario,
+  random: SeededRandom,
+): ClientDelays {
+  const [usual, zones] = [parseDistribution(network.clients), new ZoneLatency(network.zones)];
+  const zoneOf = new Map([...nodes, ...spares].map(({ id, zone }) => [id, zone])).set(
+    CLIENTS,
+    workload.zone,
+  );
+  return (from, to) => (zones.between(zoneOf.get(from), zoneOf.get(to)) ?? usual).sample(random);
+}
+
 /**
  * Sends requests over HTTP. A refused connection counts as proof that nothing arrived only if the node
  * had no process during the whole request. An error message alone is not enough for the history to say
@@ -60,8 +77,7 @@ export class RestSender implements RequestSender {
   constructor(
     private readonly processOf: (node: NodeId) => TargetProcess,
     private readonly links: LinkFaults,
-    private readonly latency: Distribution,
-    private readonly random: SeededRandom,
+    private readonly delayMs: ClientDelays,
   ) {}
 
   async send(request: ScenarioRequest, patienceMs: number): Promise<RestAnswer> {
@@ -102,7 +118,7 @@ export class RestSender implements RequestSender {
     limit.addEventListener("abort", () => reject(limit.reason), { once: true });
     this.links.judge({ from, to, leg: "other", content }, {
       deliver: (laterMs) => {
-        const ms = laterMs + this.latency.sample(this.random);
+        const ms = laterMs + this.delayMs(from, to);
         if (ms > 0) setTimeout(() => resolve("arrived"), ms);
         else resolve("arrived");
       },

@@ -1,6 +1,5 @@
 /** How the client of a scenario reports a connection that breaks or is refused. */
 import { deepEqual } from "node:assert/strict";
-import { parseDistribution } from "../../lib/random/latency.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import { BreakingNode } from "../../tests/breaking_node.ts";
 import { LinkFaults } from "../../nodes/faults/link_faults.ts";
@@ -35,7 +34,7 @@ class DyingNode {
 
 function senderOf(processOf: () => TargetProcess): RestSender {
   const random = SeededRandom.from(1);
-  return new RestSender(processOf, new LinkFaults(random), parseDistribution("0"), random);
+  return new RestSender(processOf, new LinkFaults(random), () => 0);
 }
 
 const PUT = { kind: "put", key: "k", node: "n1", options: {}, value: new Uint8Array([1]) } as const;

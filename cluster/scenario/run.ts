@@ -10,7 +10,6 @@ import { attemptHttp } from "../../lib/client/http.ts";
 import { NodeError } from "../../lib/client/node_requests.ts";
 import { Ring } from "../../lib/dynamo/ring/ring.ts";
 import type { NodeId } from "../../lib/dynamo/types/ids.ts";
-import { parseDistribution } from "../../lib/random/latency.ts";
 import { SeededRandom } from "../../lib/random/seeded.ts";
 import type { CheckResult, Violation } from "../../lib/simulation/checkers/mod.ts";
 import { whyUnproven } from "../../lib/simulation/checkers/unproven.ts";
@@ -32,13 +31,15 @@ import { judgeLiveRun } from "./evidence.ts";
 import { ScenarioFaults } from "../faults/live_faults.ts";
 import { FollowedRing, untilSettled } from "../client/membership_watch.ts";
 import type { ActKind } from "../faults/membership_orders.ts";
-import { RestSender } from "./requests.ts";
+import { clientDelays, RestSender } from "./requests.ts";
 import {
   requireRunnable,
   type SkippedFault,
   unsupportedFaults,
   withoutFaults,
 } from "../faults/support.ts";
+import { healsItself } from "../../lib/simulation/unfinished.ts";
+import { withOccurrences } from "../../lib/simulation/faults/recurrence.ts";
 
 export interface LiveRunOptions {
   /** Skip faults that are not possible on real processes, and list them in the result. */
@@ -115,6 +116,7 @@ export async function runScenarioLive(
     drawn: { members, ring },
     config: scenario.config,
     latency: scenario.network.latency,
+    zoneMatrix: scenario.network.zones,
     port: 0,
     allowFaults: true,
     spares: scenario.spares.map(({ id }) => id),
@@ -156,12 +158,10 @@ async function carryOut(
     onFault: (fault, begins) => onFault?.(fault, begins, nowUs() / 1_000),
   });
   const urlOf = (node: NodeId) => cluster.node(node).url;
-  const latency = parseDistribution(scenario.network.clients);
   const sender = new RestSender(
     (node) => cluster.node(node),
     clientLinks,
-    latency,
-    random.child("clients"),
+    clientDelays(scenario, random.child("clients")),
   );
   const clients = new ScenarioClients({ scenario, world: followed, sender, nowUs });
   clients.history.listener = historyListener ?? null;
@@ -198,8 +198,11 @@ async function carryOut(
     const { wipes, crashes, injected, committed } = faults;
     const rings = settling?.views.map((each) => each.ring) ?? [ring];
     const hasMoved = Object.keys(committed).length > 0;
-    const run = { scenario, history, keys, rings, hasMoved, settling, wipes, crashes, convergence };
-    const checks = await judgeLiveRun(view, run);
+    const run = { history, keys, rings, hasMoved, settling, wipes, crashes, convergence };
+    const checks = await judgeLiveRun(view, {
+      ...run,
+      scenario: withOccurrences(scenario, loadMs),
+    });
     const figures = figuresOf(scenario, history);
     return {
       ...verdictOf(checks, figures),
@@ -244,11 +247,6 @@ async function settled({ config }: Scenario, { operations }: History): Promise<v
     config.timeoutMs,
   );
   await new Promise((resolve) => setTimeout(resolve, SETTLE_TIMEOUTS * longestMs));
-}
-
-/** Whether anti-entropy makes the owners equal without reads. */
-function healsItself({ config }: Scenario): boolean {
-  return config.antiEntropyIntervalMs > 0 && config.gossipIntervalMs > 0;
 }
 
 /** Reads from all owners of each key, so that read repair makes them equal. */

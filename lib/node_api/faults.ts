@@ -26,7 +26,7 @@ import { DISK_SLOW_MS_MAX } from "./limits.ts";
 /** As many nodes as a launcher starts. */
 const STRANGERS_MAX = 100;
 
-type Untimed<F> = F extends unknown ? Omit<F, "atMs" | "forMs"> : never;
+type Untimed<F> = F extends unknown ? Omit<F, "atMs" | "forMs" | "everyMs"> : never;
 
 /** A scenario's link fault without its times: it lasts until the next `PUT` or `DELETE` of `/faults`. */
 export type LastingLinkFault = Untimed<TimedLinkFault>;

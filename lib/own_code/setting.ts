@@ -7,6 +7,7 @@ import { OPERATIONS_MAX } from "../simulation/workload/workload_plan.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Platform } from "./platform.ts";
 import { Warnings } from "./warnings.ts";
+import { refuseRecurring } from "../simulation/faults/recurrence.ts";
 
 export interface Setting {
   readonly scenario: Scenario;
@@ -54,6 +55,7 @@ export function readSetting(
     config: withDefaults(fields.object("config"), { ...background, n }),
     network: withDefaults(fields.object("network"), NETWORK),
   }, ["setup", ...ownFields]);
+  refuseRecurring(given, "your function or fuzz makes the faults that recur");
   const spares = fields.has("spares") ? given.spares : sparesFor(given);
   const limit = fields.has("durationMs")
     ? { ms: Math.min(given.durationMs, LIMIT_MS), waits: OPERATIONS_MAX }

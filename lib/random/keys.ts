@@ -15,7 +15,7 @@ export interface KeySource {
   acknowledge?(key: string): void;
 }
 
-interface KeyChooser extends KeySource {
+export interface KeyChooser extends KeySource {
   /** How many keys there are to choose from. */
   readonly count: number;
   insert(): string;
@@ -34,6 +34,8 @@ export const KEY_PREFIX = "key-";
 interface KeyOptions {
   /** The name of a key is `prefix` and a number. */
   readonly prefix?: string;
+  /** Zipf's exponent, for ranks that follow the law exactly. Without it, they are drawn as YCSB does. */
+  readonly skew?: number;
   /** `hot-set`: the number of hot keys. */
   readonly hotKeys?: number;
   /** `hot-set`: the share of requests for hot keys, 0 … 1. */
@@ -44,6 +46,8 @@ interface KeyOptions {
 
 /** The exponent of YCSB. */
 const ZIPFIAN_THETA = 0.99;
+const HOT_SHARE = 0.9;
+const usualHotKeys = (count: number): number => Math.max(1, Math.round(count / 100));
 const COUNT_MAX = 1e9;
 /** YCSB draws from so many ranks, however many keys there are. */
 const YCSB_RANKS = 1e10;
@@ -74,6 +78,12 @@ export function keyChooser(
         `keys must be one of ${KEY_PATTERNS.join(", ")}: it is '${String(pattern)}'`,
       );
   }
+}
+
+/** The options that the pattern uses, with their usual values. */
+export function defaultsOf(pattern: KeyPattern, count: number): KeyOptions {
+  if (pattern === "hot-set") return { hotKeys: usualHotKeys(count), hotShare: HOT_SHARE };
+  return pattern === "uniform" ? {} : { skew: ZIPFIAN_THETA };
 }
 
 interface SequenceOptions {
@@ -117,7 +127,7 @@ export function uniform(count: number, options: KeyOptions = {}): KeyChooser {
  */
 export function zipfian(count: number, options: KeyOptions = {}): KeyChooser {
   requireCount(count);
-  const ranks = new ZipfRanks();
+  const ranks = new ZipfRanks(options.skew);
   return new Chooser(count, options, (random, now) => {
     const rank = ranks.draw(random, now);
     // Keys inserted later keep their rank, so that the popular keys stay the same.
@@ -131,7 +141,7 @@ export function zipfian(count: number, options: KeyOptions = {}): KeyChooser {
  * Keys inserted later are not chosen.
  */
 function scrambledZipfian(count: number, options: KeyOptions): KeyChooser {
-  const ranks = new ZipfRanks();
+  const ranks = new ZipfRanks(options.skew);
   ranks.setSum(YCSB_RANKS, YCSB_ZETA);
   return new Chooser(
     count,
@@ -144,15 +154,14 @@ function scrambledZipfian(count: number, options: KeyOptions): KeyChooser {
  * The newest keys are the most popular (YCSB D): zipfian ranks, counted back from the last insert.
  */
 export function latest(count: number, options: KeyOptions = {}): KeyChooser {
-  const ranks = new ZipfRanks();
+  const ranks = new ZipfRanks(options.skew);
   return new Chooser(count, options, (random, now) => now - 1 - ranks.draw(random, now));
 }
 
 /** A few keys get most requests; the others share the rest. */
 export function hotSet(count: number, options: KeyOptions = {}): KeyChooser {
   requireCount(count);
-  const hotKeys = options.hotKeys ?? Math.max(1, Math.round(count / 100));
-  const hotShare = options.hotShare ?? 0.9;
+  const { hotKeys = usualHotKeys(count), hotShare = HOT_SHARE } = options;
   requireWhole("hotKeys", hotKeys, 1, count);
   if (!(hotShare >= 0 && hotShare <= 1)) {
     throw new RangeError(`hotShare must be from 0 to 1: it is ${hotShare}`);
@@ -218,8 +227,11 @@ class ZipfRanks {
   private zeta = 0;
   private eta = 0;
 
+  constructor(private readonly skew: number | undefined) {}
+
   /** A rank in 0 … count - 1; 0 is the most popular. */
   draw(random: FloatSource, count: number): number {
+    if (this.skew !== undefined) return exactRank(random, count, this.skew);
     if (count !== this.count) this.grow(count);
     const drawn = random.float();
     const scaled = drawn * this.zeta;
@@ -244,6 +256,24 @@ class ZipfRanks {
     this.zeta = zeta;
     const zetaOfTwo = 1 + 0.5 ** ZIPFIAN_THETA;
     this.eta = (1 - (2 / count) ** (1 - ZIPFIAN_THETA)) / (1 - zetaOfTwo / this.zeta);
+  }
+}
+
+/**
+ * Gray's formula is an approximation, and has no value at an exponent of 1. This is rejection-inversion
+ * (Hörmann and Derflinger, 1996): draw x from the continuous density x^-skew, and round it to k. The
+ * density is convex, so the area around k is at least k^-skew. A draw in the excess is rejected.
+ */
+function exactRank(random: FloatSource, count: number, skew: number): number {
+  const power = 1 - skew;
+  const areaTo = (x: number): number =>
+    power === 0 ? Math.log(x) : Math.expm1(power * Math.log(x)) / power;
+  const [first, last] = [areaTo(1.5) - 1, areaTo(count + 0.5)];
+  for (;;) {
+    const area = first + random.float() * (last - first);
+    const x = Math.exp(power === 0 ? area : Math.log1p(power * area) / power);
+    const k = Math.min(count, Math.max(1, Math.round(x)));
+    if (area >= areaTo(k + 0.5) - k ** -skew) return k - 1;
   }
 }
 

@@ -12,6 +12,8 @@ import { isLostWithRecord } from "./world/disk_damage.ts";
 import type { Machine } from "./world/machine.ts";
 import { runningOf } from "./world/running.ts";
 import type { World } from "./world/world.ts";
+import type { Scenario } from "./scenario/scenario.ts";
+import { healsItself } from "./unfinished.ts";
 
 /** One owner's replica of a key: `undefined` if there is none, `null` if it is unreadable. */
 export interface Holding {
@@ -40,15 +42,18 @@ export function divergentKeys(world: World, keys: Iterable<string>): string[] {
   return [...keys].filter((key) => !areEqual(holdingsOf(world, key)));
 }
 
-/** The keys with an unreadable record on one of their owners. */
-export function unreadableKeys(world: World, keys: Iterable<string>): string[] {
+/** The keys that only reads can repair. */
+export function keysToRead(world: World, keys: Iterable<string>, scenario: Scenario): string[] {
+  if (!healsItself(scenario)) return [...keys];
+  const isScrubbed = scenario.config.scrubIntervalMs > 0;
   return [...keys].filter((key) =>
-    holdingsOf(world, key).some(({ siblings }) => siblings === null)
+    holdingsOf(world, key).some(({ siblings }) => siblings === null) &&
+    (!isScrubbed || isKeyLost(world, key))
   );
 }
 
 /** Whether the key itself was lost with its damaged record, and no member has another copy. */
-export function isKeyLost({ machines }: World, key: string): boolean {
+function isKeyLost({ machines }: World, key: string): boolean {
   return isLostWithRecord(key) &&
     machines.every((machine) => isRemoved(machine) || (machine.disk.peek(key) ?? null) === null);
 }

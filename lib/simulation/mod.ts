@@ -9,9 +9,19 @@ type WithDefaults<F> = F extends Fault
   ? Omit<F, Defaulted> & Partial<Pick<F, Extract<keyof F, Defaulted>>>
   : never;
 
+/** A fault that recurs needs neither a time nor a node. */
+type Recurring<F> = F extends unknown
+  ? Omit<F, "atMs" | "node"> & Partial<F> & { readonly everyMs: number }
+  : never;
+
 /** The content of a scenario file (docs/scenarios.md). Every field is optional. */
 export interface Scenario extends Omit<ScenarioInput, "faults"> {
   readonly faults?: readonly WithDefaults<Fault>[];
+}
+
+/** A scenario whose faults may recur. Readers of a {@link Scenario} can rely on each fault's time. */
+interface RecurringScenario extends Omit<Scenario, "faults"> {
+  readonly faults?: readonly (WithDefaults<Fault> | Recurring<WithDefaults<Fault>>)[];
 }
 
 export interface ScenarioResult {
@@ -53,7 +63,7 @@ export interface ScenarioResult {
  * Runs a scenario to its end in virtual time, and checks it. A violation is part of the result. An
  * invalid scenario throws an error that names the field, its value and what is allowed.
  */
-export function runScenario(scenario: Scenario): ScenarioResult {
+export function runScenario(scenario: RecurringScenario): ScenarioResult {
   return publicResultOf(run(parseScenario(scenario)));
 }
 

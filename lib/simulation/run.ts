@@ -34,7 +34,7 @@ import { type SometimesCounts, sometimesOf } from "./report/sometimes.ts";
 import { RunDriver } from "./run_driver.ts";
 import type { Scenario } from "./scenario/scenario.ts";
 import { operationsOf } from "./scenario/script.ts";
-import { hasLostMember, hasTimeFor } from "./unfinished.ts";
+import { hasLostMember, hasTimeFor, mustReap } from "./unfinished.ts";
 import type { OperationOutcome } from "./workload/history.ts";
 import { worldOf } from "./world/cluster.ts";
 import { copyFields } from "./world/copy_fields.ts";
@@ -43,6 +43,7 @@ import { activeReplicasOf, runningOf } from "./world/running.ts";
 import type { NetworkCounters } from "./world/network.ts";
 import { Simulation } from "./world/simulation.ts";
 import type { Tracer } from "./world/tracer.ts";
+import { withOccurrences } from "./faults/recurrence.ts";
 
 export interface RunOptions {
   /** Whether messages and records go through JSON (default). The trace hash is the same without it. */
@@ -121,6 +122,15 @@ export class Run {
 
   get driver(): RunDriver {
     return this.simulation.driver as RunDriver;
+  }
+
+  /** The scenario, with each occurrence of its recurring faults until now as a fault of its own. */
+  get scenarioSoFar(): Scenario {
+    const { phase, healedAt } = this.driver;
+    return withOccurrences(
+      this.scenario,
+      (phase === "safety" ? this.simulation.now : healedAt) / 1_000,
+    );
   }
 
   get isDone(): boolean {
@@ -238,13 +248,14 @@ export class Run {
 
   /** What is known, for checkers and explanations. `isOver`: with the end state. */
   evidence(isOver = this.exception === null): Evidence {
-    const { scenario, simulation, driver, requestsInFlightPeak } = this;
+    const { simulation, driver, requestsInFlightPeak } = this;
+    const scenario = this.scenarioSoFar;
     const { history, record } = driver;
     const causality = new Causality(history);
     const up = runningOf(simulation.machines);
     // Concurrent membership changes can leave a dead member that is neither restarted nor removed.
     const canSettle = isOver && !hasLostMember(simulation);
-    const mustReap = isOver && driver.mustReap(simulation);
+    const isReaped = isOver && mustReap(simulation, scenario);
     const { antiEntropyIntervalMs: treesMs } = scenario.config;
     const hasTrees = isOver && treesMs > 0;
     const members = activeReplicasOf(up);
@@ -272,8 +283,8 @@ export class Run {
       requestsInFlightPeak,
       handoffsPeak: Math.max(...simulation.machines.map((machine) => machine.handoffsPeak)),
       boots: simulation.machines.reduce((sum, machine) => sum + machine.boot, 0),
-      tombstonesLeft: mustReap ? tombstonesLeft(simulation, driver.keys) : null,
-      longPasts: mustReap ? longPasts(simulation, driver.keys) : null,
+      tombstonesLeft: isReaped ? tombstonesLeft(simulation, driver.keys) : null,
+      longPasts: isReaped ? longPasts(simulation, driver.keys) : null,
       hintsLeft: isOver ? hintsHeld(simulation) : [],
       unsettled: canSettle ? driver.workLeft(simulation) : [],
       rangesCut: canSettle ? rangesCut(simulation) : 0,

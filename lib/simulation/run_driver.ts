@@ -16,25 +16,16 @@ import {
   hintsHeld,
   type Holding,
   holdingsOf,
-  isKeyLost,
   KEYS_AT_ONCE,
+  keysToRead,
   longPasts,
   tombstonesLeft,
-  unreadableKeys,
 } from "./healing.ts";
 import { RunRecord } from "./record/run_record.ts";
 import type { Scenario } from "./scenario/scenario.ts";
 import { operationsOf } from "./scenario/script.ts";
-import {
-  hasBacklog,
-  hasLostMember,
-  hasRequests,
-  hasTimeFor,
-  isBusy,
-  unrest,
-  unsettled,
-} from "./unfinished.ts";
-import { Clients, type PlannedOperation } from "./workload/clients.ts";
+import { hasBacklog, hasRequests, isBusy, mustReap, unrest, unsettled } from "./unfinished.ts";
+import { Clients, type PlannedOperation, PRELOADS_AT_ONCE } from "./workload/clients.ts";
 import {
   endOf,
   type Knowledge,
@@ -49,6 +40,8 @@ import type { ClientOutcome } from "./world/tasks.ts";
 import type { World } from "./world/world.ts";
 import type { Driver } from "./world/world.ts";
 import { copyFields } from "./world/copy_fields.ts";
+import type { Fault } from "./faults/faults.ts";
+import { type Recurrence, recurrencesOf, singleFaults } from "./faults/recurrence.ts";
 
 type Phase = "safety" | "healing" | "liveness" | "done";
 
@@ -59,12 +52,13 @@ const HEALER = -1;
 const SETTLE_TIMEOUTS = 3;
 
 /** The kinds of wake-ups; a token is `number * WAKES + kind`. */
-const WAKES = 3;
+const WAKES = 4;
 const THINK = 0;
 const GIVE_UP = 1;
 const PHASE = 2;
+const RECUR = 3;
 
-const WAKE_NAMES = ["client", "patience", "phase"];
+const WAKE_NAMES = ["client", "patience", "phase", "recurrence"];
 
 const NO_PARENTS: readonly number[] = [];
 
@@ -94,10 +88,13 @@ export class RunDriver implements Driver {
   readonly keys = new Set<string>();
   /** Is told how each request of a client ends; null: without an answer. A clone has none. */
   onEnd: ((operation: Operation, outcome: ClientOutcome | null) => void) | null = null;
+  /** While it returns true, the healing reads wait, so that the cluster's own repair can be timed. */
+  holdsReads: (() => boolean) | null = null;
   private readonly pending = new IdTable<Pending>();
   /** Puts of updates whose reads are in progress. They count towards the workload's operations. */
   private putsToCome = 0;
   private scriptLeft: number;
+  private readonly recurrences: readonly Recurrence[];
   private toRead: string[] = [];
   /** The round whose end is scheduled. */
   private roundEnding = 0;
@@ -111,12 +108,13 @@ export class RunDriver implements Driver {
       [...scenario.nodes, ...scenario.spares].map(({ id }) => id),
     );
     this.clients = new Clients(scenario);
+    this.recurrences = recurrencesOf(scenario);
     this.scriptLeft = operationsOf(scenario).length;
   }
 
   clone(): RunDriver {
     const copy = new RunDriver(this.scenario);
-    copyFields<RunDriver>(this, copy, ["record", "pending", "onEnd"]);
+    copyFields<RunDriver>(this, copy, ["record", "pending", "onEnd", "holdsReads"]);
     copy.record = this.record.clone(copy.history);
     for (const [id, pending] of this.pending.entries()) copy.pending.set(id, pending);
     return copy;
@@ -136,12 +134,17 @@ export class RunDriver implements Driver {
   }
 
   begin(world: World): void {
-    const { workload, faults, durationMs, config } = this.scenario;
+    const { workload, durationMs, config } = this.scenario;
     this.record.registers.initialRing = Ring.over(world.initialConfig.ring, config.n);
-    world.scheduleActs({ faults, operations: operationsOf(this.scenario) });
+    world.scheduleActs({
+      faults: singleFaults(this.scenario),
+      operations: operationsOf(this.scenario),
+    });
+    this.recurrences.forEach((_, number) => this.awaitOccurrence(world, number));
     this.endSafetyAt(world, usOf(durationMs));
     if (workload.kind === "mix") {
-      for (let client = 0; client < workload.clients; client++) this.think(world, client);
+      this.history.measuredFrom = Infinity;
+      this.preload(world);
     }
     this.endSafetyWhenIdle(world);
   }
@@ -154,18 +157,18 @@ export class RunDriver implements Driver {
     const number = Math.floor(token / WAKES);
     switch (token % WAKES) {
       case THINK:
-        if (this.phase === "safety" && this.hasRoomFor(1)) {
-          const planned = this.clients.draw(world, number, world.now);
-          const isCut = planned.act === "update" && !this.hasRoomFor(2);
-          this.startOperation(world, number, isCut ? { ...planned, act: "get" } : planned);
-          if (this.clients.isOpenLoop) this.think(world, number);
-        }
+        if (this.phase === "safety") this.arrive(world, number);
         break;
       case GIVE_UP:
         this.giveUp(world, number);
         break;
       case PHASE:
         this.advance(world, number);
+        break;
+      case RECUR:
+        if (this.phase !== "safety") break;
+        world.inject(this.occurrence(number));
+        this.awaitOccurrence(world, number + this.recurrences.length);
         break;
     }
   }
@@ -178,17 +181,54 @@ export class RunDriver implements Driver {
     return `${WAKE_NAMES[token % WAKES]} ${Math.floor(token / WAKES)}`;
   }
 
-  // Operations ------------------------------------------------------------------------------------
-
-  private think(world: World, client: number): void {
-    world.wakeAt(world.now + this.clients.thinkUs(client, world.now), client * WAKES + THINK);
+  /** The occurrences of all recurring faults are numbered in turn, so a token can name one. */
+  private occurrence(number: number): Fault {
+    const { length } = this.recurrences;
+    return (this.recurrences[number % length] as Recurrence).occurrence(
+      Math.floor(number / length),
+    );
   }
 
-  /** Whether the workload has this many operations left. */
+  private awaitOccurrence(world: World, number: number): void {
+    world.wakeAt(usOf(this.occurrence(number).atMs), number * WAKES + RECUR);
+  }
+
+  // Operations ------------------------------------------------------------------------------------
+
+  /** Goes on with the preload. When nothing is left of it, the clients begin. */
+  private preload(world: World): void {
+    while (this.phase === "safety" && this.pending.size < PRELOADS_AT_ONCE) {
+      const put = this.clients.preload(world, world.now);
+      if (put === null) break;
+      this.startOperation(world, 0, put);
+    }
+    if (this.pending.size > 0) return;
+    // A put of the preload that took no time must not count as measured.
+    const atUs = this.clients.beginLoad(this.history, world.now + Math.sign(this.history.size));
+    for (let i = 0; i < this.scenario.workload.clients; i++) this.think(world, i, atUs);
+    this.endSafetyWhenIdle(world);
+  }
+
+  private think(world: World, client: number, fromUs: number): void {
+    const atUs = fromUs + this.clients.thinkUs(client, fromUs);
+    if (atUs < Infinity) world.wakeAt(atUs, client * WAKES + THINK);
+  }
+
+  private arrive(world: World, client: number): void {
+    const { clients, history } = this;
+    if (this.hasRoomFor(1)) {
+      this.startOperation(
+        world,
+        client,
+        clients.draw(world, client, world.now, this.hasRoomFor(2)),
+      );
+    }
+    // The room that updates have reserved becomes free again if their gets fail.
+    if (clients.isOpenLoop && clients.hasRoomFor(1, history)) this.think(world, client, world.now);
+  }
+
   private hasRoomFor(operations: number): boolean {
-    const { workload } = this.scenario;
-    return workload.kind === "script" ||
-      this.history.firstAttempts + this.putsToCome + operations <= workload.operations;
+    return this.clients.hasRoomFor(this.putsToCome + operations, this.history);
   }
 
   requested(world: World, index: number): void {
@@ -276,6 +316,7 @@ export class RunDriver implements Driver {
       this.send(world, client, again, operation.kind, known, then);
       return;
     }
+    if (this.history.isPreloading) return this.preload(world);
     const isRead = operation.outcome === "ok";
     if (then !== null && (isRead || then.putsAnyway) && this.phase === "safety") {
       const seen = isRead ? knowledge : this.clients.knowledge(client, then);
@@ -287,7 +328,11 @@ export class RunDriver implements Driver {
       return this.startOperation(world, client, readBack);
     }
     const hasWaited = this.scenario.workload.kind === "mix" && !this.clients.isOpenLoop;
-    if (hasWaited && this.phase === "safety" && this.hasRoomFor(1)) this.think(world, client);
+    if (hasWaited && this.phase === "safety" && this.hasRoomFor(1)) {
+      // Only time ends a warm-up, so it must pass even if a dead node refuses at once.
+      const isStuck = operation.startedAt === world.now && world.now < this.history.measuredFrom;
+      this.think(world, client, world.now + (isStuck ? US_PER_MS : 0));
+    }
     this.endSafetyWhenIdle(world);
   }
 
@@ -315,7 +360,7 @@ export class RunDriver implements Driver {
   private advance(world: World, step: number): void {
     if (step === 0 && this.phase === "safety") this.heal(world);
     else if (this.phase === "healing" && world.now >= this.healedAt + this.settleUs) {
-      const isIdle = this.pending.size === 0 &&
+      const isIdle = this.pending.size === 0 && !this.holdsReads?.() &&
         (isRestless(this.scenario)
           ? !hasRequests(world) && !hasBacklog(world)
           : world.isQuiet && !isBusy(world));
@@ -325,23 +370,6 @@ export class RunDriver implements Driver {
         this.startRound(world);
       }
     } else if (this.phase === "liveness" && step === this.rounds) this.endRound(world);
-  }
-
-  /** Whether anti-entropy makes the owners equal without reads. */
-  private get healsItself(): boolean {
-    const { antiEntropyIntervalMs, gossipIntervalMs } = this.scenario.config;
-    return antiEntropyIntervalMs > 0 && gossipIntervalMs > 0;
-  }
-
-  /**
-   * Whether all tombstones must go before the run ends. Only after that can a resurrected key be
-   * detected. A run does not wait for a grace time that takes most of its limit, nor for a member that
-   * is dead and was not removed.
-   */
-  mustReap(world: World): boolean {
-    const { reapIntervalMs, tombstoneGraceMs } = this.scenario.config;
-    return reapIntervalMs > 0 && this.healsItself && !hasLostMember(world) &&
-      hasTimeFor(tombstoneGraceMs, this.scenario);
   }
 
   /** What the members have yet to finish, at the end of a round. */
@@ -361,10 +389,7 @@ export class RunDriver implements Driver {
     // Every disk that will ever return is back.
     acceptLoss(world);
     world.orders.repeatLost(world);
-    const isScrubbed = this.scenario.config.scrubIntervalMs > 0;
-    const keys = this.healsItself
-      ? unreadableKeys(world, this.keys).filter((key) => !isScrubbed || isKeyLost(world, key))
-      : [...this.keys];
+    const keys = keysToRead(world, this.keys, this.scenario);
     this.toRead = keys.reverse();
     if (keys.length === 0) this.endRoundLater(world);
     const atOnce = Math.min(KEYS_AT_ONCE, Math.ceil(this.scenario.config.requestsMax / 2));
@@ -402,7 +427,7 @@ export class RunDriver implements Driver {
     this.divergent = divergentKeys(world, this.keys);
     const isEqual = this.divergent.length === 0 && hintsHeld(world).length === 0 &&
       this.workLeft(world).length === 0;
-    const isReaped = !this.mustReap(world) ||
+    const isReaped = !mustReap(world, this.scenario) ||
       (tombstonesLeft(world, this.keys).length === 0 && longPasts(world, this.keys).length === 0);
     const isDone = isEqual && isReaped;
     // Owners that were equal before reaping must be equal after it.

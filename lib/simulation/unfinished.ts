@@ -50,6 +50,22 @@ export function hasTimeFor(periodMs: number, scenario: Scenario, node?: string):
   return periodMs + clocksMs(faults) <= scenario.convergeWithinMs / 2;
 }
 
+/** Whether anti-entropy makes the owners equal without reads. */
+export function healsItself({ config }: Scenario): boolean {
+  return config.antiEntropyIntervalMs > 0 && config.gossipIntervalMs > 0;
+}
+
+/**
+ * Whether all tombstones must go before the run ends. Only after that can a resurrected key be
+ * detected. A run does not wait for a grace time that takes most of its limit, nor for a member that
+ * is dead and was not removed.
+ */
+export function mustReap(world: World, scenario: Scenario): boolean {
+  const { reapIntervalMs, tombstoneGraceMs } = scenario.config;
+  return reapIntervalMs > 0 && healsItself(scenario) && !hasLostMember(world) &&
+    hasTimeFor(tombstoneGraceMs, scenario);
+}
+
 /**
  * What keeps members from rest. Gossip, comparisons and scrubs never end, so some work is always under
  * way. It counts only if it is the same as `earlier`, several timeouts ago.

@@ -21,6 +21,7 @@ import {
   settingOption,
   timed,
   usual,
+  zoneSpecs,
 } from "./flag_values.ts";
 import { HOST_DEFAULT, isWildcardUrl, PORT_DEFAULT } from "./own_address.ts";
 import { parsePeers } from "./peer_list.ts";
@@ -131,6 +132,11 @@ export const FLAGS = {
   ),
   allowOrigin: flag("--allow-origin <url>", LAUNCH_ABOUT.allowOrigin, origin),
   latency: flag("--latency <spec>", LAUNCH_ABOUT.latency, latencySpec),
+  zoneMatrix: flag(
+    "--zone-matrix <json>",
+    `in place of --latency between zones, as in '{"eu":{"us":"40"}}'`,
+    zoneSpecs,
+  ),
   loss: flag("--loss <share>", LAUNCH_ABOUT.loss, decimal(0, LOSS_MAX)),
   listKeys: flag("--list-keys", "let clients list keys; otherwise that needs the secret", isTrue),
   allowFaults: flag("--allow-faults", "allow /faults to inject faults", isTrue),

@@ -7,6 +7,9 @@ import { type ClusterSetting, flagOf } from "../../lib/config/cluster_settings.t
 import { withoutUnit } from "../../lib/random/duration.ts";
 import { parseLegs, SpecError } from "../../lib/random/latency.ts";
 import { wholeNumberIn } from "../../lib/whole_numbers.ts";
+import type { ZoneSpecs } from "../../lib/random/zone_latency.ts";
+import { Fields } from "../../lib/simulation/scenario/fields.ts";
+import { readZones } from "../../lib/simulation/scenario/zones.ts";
 
 /** Parses a flag's value as a whole number within bounds. */
 export function integer(min: number, max: number): (text: string) => number {
@@ -46,6 +49,14 @@ export function latencySpec(text: string): string {
   } catch (error) {
     if (error instanceof SpecError) throw new InvalidArgumentError(error.message);
     throw error;
+  }
+}
+
+export function zoneSpecs(text: string): ZoneSpecs {
+  try {
+    return readZones(new Fields("", { zones: JSON.parse(text) })) as ZoneSpecs;
+  } catch (error) {
+    throw new InvalidArgumentError((error as Error).message);
   }
 }
 

@@ -10,12 +10,13 @@ import { PEER_METHODS } from "../../lib/dynamo/peer_methods.ts";
 import { refusal } from "../../lib/dynamo/types/errors.ts";
 import type { Member, NodeId } from "../../lib/dynamo/types/ids.ts";
 import type { PeerReply, PeerRequest } from "../../lib/dynamo/types/peer_messages.ts";
-import { legDelayMs, type Legs, type MessageLeg } from "../../lib/random/latency.ts";
+import { legDelayMs, type Legs } from "../../lib/random/latency.ts";
 import type { FloatSource } from "../../lib/random/seeded.ts";
 import type { InTransit } from "../../lib/simulation/faults/link_rules.ts";
 import type { CallAnswer, PeerCaller } from "../rpc/peer_caller.ts";
 import { DelayLine } from "./delay_line.ts";
 import type { Faults } from "./faults.ts";
+import type { ZoneLatency } from "../../lib/random/zone_latency.ts";
 
 type PeerHandler = (
   from: NodeId,
@@ -30,6 +31,8 @@ interface FaultyCallerOptions {
   readonly memberOf: (id: NodeId) => Member | null;
   /** Injected latency; none when left out. */
   readonly legs?: Legs | undefined;
+  /** In place of `legs`, between the zones that it names. */
+  readonly zones?: ZoneLatency | undefined;
   /** The share of messages that are lost, whatever `faults` says; none when left out. */
   readonly loss?: number | undefined;
   /** Null: the node was started without `--allow-faults`. */
@@ -42,7 +45,7 @@ export class FaultyCaller implements PeerCaller {
   private readonly delays = new DelayLine();
 
   constructor(private readonly options: FaultyCallerOptions) {
-    if (options.legs !== undefined) this.delays.start();
+    if ((options.legs ?? options.zones) !== undefined) this.delays.start();
   }
 
   call(
@@ -95,8 +98,8 @@ export class FaultyCaller implements PeerCaller {
 
   /** No message is lost or delayed at the moment. */
   private get isPlain(): boolean {
-    const { legs, loss = 0, faults } = this.options;
-    return legs === undefined && loss === 0 && (faults?.isNone ?? true);
+    const { legs, zones, loss = 0, faults } = this.options;
+    return (legs ?? zones) === undefined && loss === 0 && (faults?.isNone ?? true);
   }
 
   /** `arrive` is not called for a message that is lost. */
@@ -121,18 +124,12 @@ export class FaultyCaller implements PeerCaller {
   }
 
   private latencyMs({ from, to, leg }: InTransit): number {
-    const { legs, faults } = this.options;
-    const extra = faults?.legs ?? null;
-    return (legs === undefined ? 0 : this.drawnMs(legs, leg, from, to)) +
-      (extra === null ? 0 : this.drawnMs(extra, leg, from, to));
-  }
-
-  private drawnMs(legs: Legs, leg: MessageLeg, from: NodeId, to: NodeId): number {
-    const { memberOf, random } = this.options;
+    const { legs, zones, faults, memberOf, random } = this.options;
     // Looked up for every message: a joining node has no zone at its first call.
-    const zone = memberOf(from)?.zone;
-    const isNear = zone !== undefined && memberOf(to)?.zone === zone;
-    return legDelayMs(legs, leg, random, isNear);
+    const [here, there] = [memberOf(from)?.zone, memberOf(to)?.zone];
+    const drawnMs = (of: Legs | null | undefined): number =>
+      of ? legDelayMs(of, leg, random, here !== undefined && here === there) : 0;
+    return (zones?.between(here, there)?.sample(random) ?? drawnMs(legs)) + drawnMs(faults?.legs);
   }
 }
 

@@ -36,6 +36,7 @@ import { callBack, Reachability } from "./reachability.ts";
 import { Readiness } from "./readiness.ts";
 import { RequestMeter } from "./request_meter.ts";
 import { TransferWatch } from "./transfer_watch.ts";
+import type { ZoneLatency } from "../../lib/random/zone_latency.ts";
 
 /** A client can set a longer timeout than the default. A peer then waits at most this many times longer. */
 const TIMEOUT_FACTOR_MAX = 2;
@@ -67,6 +68,7 @@ interface ServiceOptions {
   readonly tokens: ContextTokens;
   readonly ca?: string | undefined;
   readonly legs?: Legs | undefined;
+  readonly zones?: ZoneLatency | undefined;
   /** The share of messages between nodes that are lost, 0 to 1. */
   readonly loss?: number | undefined;
   /** Whether `/faults` may inject faults. */
@@ -172,7 +174,7 @@ export class NodeService {
   /** The network and the disk for the replica, with wrappers for injected latency and faults. */
   private environment(faults: Faults | null, random: SeededRandom) {
     const { store, initialConfig, caller: inner, memberOf, boot: { self } } = this;
-    const { legs, loss = 0 } = this.options;
+    const { legs, zones, loss = 0 } = this.options;
     const listener: FaultyListener["handle"] = (from, request, answer) => {
       this.meter.load.onPeer(request);
       this.reachability.onCall();
@@ -181,9 +183,9 @@ export class NodeService {
       if (error) answer({ status: "error", error });
       else this.host.peer(from, request, answer);
     };
-    const calls = faults === null && legs === undefined && loss === 0
+    const calls = faults === null && (legs ?? zones) === undefined && loss === 0
       ? null
-      : new FaultyCaller({ inner, self, memberOf, legs, loss, faults, random });
+      : new FaultyCaller({ inner, self, memberOf, legs, zones, loss, faults, random });
     if (calls !== null) this.closers.push(calls);
     if (faults === null) return { store, calls, listener };
     const disk = new FaultyStore(store, faults);

@@ -12,6 +12,7 @@ import type { NodeLog } from "../system/log.ts";
 import { urlHost } from "../config/own_address.ts";
 import { keepKeys, loadTokens } from "./seal_keys.ts";
 import type { NodeSetup } from "./start_decision.ts";
+import type { ZoneLatency } from "../../lib/random/zone_latency.ts";
 
 export interface NodeOptions extends Credentials {
   /** A file, or the URL of a KV Connect service. */
@@ -22,6 +23,7 @@ export interface NodeOptions extends Credentials {
   readonly joinAttributes: JoinAttributes;
   readonly allowOrigins: readonly string[];
   readonly legs: Legs | undefined;
+  readonly zones?: ZoneLatency | undefined;
   /** The share of messages between nodes that are lost, 0 to 1. */
   readonly loss: number | undefined;
   /** Whether `/faults` may inject faults. */

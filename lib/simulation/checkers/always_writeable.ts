@@ -23,6 +23,7 @@ import type { Scenario } from "../scenario/scenario.ts";
 import type { Operation } from "../workload/history.ts";
 import { OPERATION_US_MAX } from "../world/disk.ts";
 import { always, type Checker, type Finding, labelOf } from "./checker.ts";
+import { ZoneLatency } from "../../random/zone_latency.ts";
 
 /** Faults that leave the network and the running processes undisturbed. */
 export const CALM_FAULTS: readonly FaultKind[] = ["crash", "kill", "restart", "wipe", "disk-slow"];
@@ -80,6 +81,7 @@ function isFast({ config, network, disk, capacity, knobs }: Scenario): boolean {
   const slowestMs = Math.max(
     ...[legs, far].flatMap(({ W, A, other }) => [W, A, other]).map(({ shape }) => longest(shape)),
     longest(parseDistribution(network.clients).shape),
+    ...new ZoneLatency(network.zones).all.map(({ shape }) => longest(shape)),
   ) + legs.remoteMs + (legs.far?.remoteMs ?? 0);
   const diskMs = longest(parseDistribution(disk.load).shape) +
     longest(parseDistribution(disk.store).shape);

@@ -8,6 +8,7 @@ import type { Gap } from "../record/copy_log.ts";
 import type { Operation } from "../workload/history.ts";
 import { Deleted } from "./causality.ts";
 import type { Evidence } from "./checker.ts";
+import { ZoneLatency } from "../../random/zone_latency.ts";
 
 /** Whether the write, or one that supersedes it, had been on the node's disk by that time. */
 export function hasCommitted(
@@ -85,7 +86,10 @@ export function isRefillOverdue(key: string, at: number, evidence: Evidence): bo
   const obstacles = faults.filter((fault) => !trifles.includes(fault));
   const callMs = [R, S, other, far?.other ?? other].map((leg) => leg.mean())
     .concat(trifles.map((fault) => delayMsOf(fault, diskMs)))
-    .reduce((sum, ms) => sum + ms, diskMs + 2 * remoteMs + queueMs);
+    .reduce(
+      (sum, ms) => sum + ms,
+      diskMs + 2 * (remoteMs + new ZoneLatency(network.zones).farthestMs) + queueMs,
+    );
   const calls = writes.size + (rings[0]?.rangeCount ?? 0);
   const calmMs = 10 * (config.timeoutMs + config.gossipIntervalMs + calls * callMs) +
     clocksMs(faults.filter((each) => "node" in each && news.next("swap", each.node, 0) < at));

@@ -21,6 +21,8 @@ export const CUT_MODES: readonly CutMode[] = ["drop", "refuse", "hold"];
 
 /** The clients as one end of a link. */
 export const CLIENTS = "clients";
+/** The node of a recurring fault that draws one each time. */
+export const ANY_NODE = "*";
 
 /** Directed links from any node of `from` to any of `to`. Default: all nodes, but not the clients. */
 export interface Links {
@@ -33,6 +35,8 @@ export interface Links {
 interface Happens {
   /** Virtual time since the start, ms. */
   readonly atMs: number;
+  /** From `atMs` on, the fault recurs at random, with this mean time between its beginnings. */
+  readonly everyMs?: number;
 }
 
 interface Lasts extends Happens {
@@ -245,17 +249,27 @@ export const DURATION_MS_MAX = 86_400_000;
 export const CLOCK_OFFSET_MS_MAX = 900_000;
 
 /** Reads one fault. Throws `ScenarioError` that names the field, its value and what is allowed. */
-export function readFault(fields: Fields, nodes: readonly string[]): Fault {
+export function readFault(fields: Fields, nodes: readonly string[], recurs = false): Fault {
   const kind = fields.oneOf("kind", FAULT_KINDS);
-  const atMs = fields.number("atMs", 0, DURATION_MS_MAX);
-  const fault = readBody(kind, atMs, fields, nodes);
+  const atMs = fields.number("atMs", 0, DURATION_MS_MAX, recurs ? 0 : undefined);
+  const fault = readBody(kind, atMs, fields, nodes, recurs);
   fields.refuseOthers();
   return fault;
 }
 
-function readBody(kind: FaultKind, atMs: number, fields: Fields, nodes: readonly string[]): Fault {
+function readBody(
+  kind: FaultKind,
+  atMs: number,
+  fields: Fields,
+  nodes: readonly string[],
+  recurs: boolean,
+): Fault {
   const lasts = () => ({ atMs, forMs: fields.number("forMs", 0, DURATION_MS_MAX) });
-  const node = () => ({ node: fields.oneOf("node", nodes) });
+  const node = () => ({
+    node: recurs
+      ? fields.oneOf("node", [...nodes, ANY_NODE], ANY_NODE)
+      : fields.oneOf("node", nodes),
+  });
   const down = () => ({ downMs: fields.number("downMs", 0, DURATION_MS_MAX) });
   const ends = [...nodes, CLIENTS];
   const flag = <Name extends string>(name: Name): Partial<Record<Name, true>> =>

@@ -4,6 +4,10 @@
  */
 import { parseDistribution, parseLegs, SpecError } from "../../random/latency.ts";
 
+/** The name of a node or a zone. */
+export const ID = /^[A-Za-z0-9][A-Za-z0-9_-]{0,31}$/;
+export const ID_RULE = "1 to 32 of A-Z a-z 0-9 _ -";
+
 /** Thrown for an invalid scenario. The message is for the person who wrote it. */
 export class ScenarioError extends Error {
   override name = "ScenarioError";
@@ -132,6 +136,12 @@ export class Fields {
   /** The specification of the latencies of all legs. */
   legs(name: string, fallback?: string): string {
     return this.spec(name, fallback, parseLegs);
+  }
+
+  /** Commands put what a file says in place of its path, so a path that is left cannot be read. */
+  refuseFile(name: string): void {
+    if (typeof this.raw(name) !== "string") return;
+    this.fail(name, "left out here, as only a command such as simulate --replay can read a file");
   }
 
   /** Throws {@link ScenarioError} for a field that has not been read. */

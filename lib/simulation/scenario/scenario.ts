@@ -15,15 +15,17 @@ import {
   DURATION_MS_MAX,
   type Fault,
   FAULTS_MAX,
-  readFault,
 } from "../faults/faults.ts";
 import { readWorkload, type WorkloadPlan } from "../workload/workload_plan.ts";
 import type { Capacity } from "../world/capacity.ts";
 import type { Deviation } from "../world/event_order.ts";
 import { DEVIATIONS_MAX, readDeviation } from "./deviations.ts";
-import { Fields, ScenarioError } from "./fields.ts";
+import { Fields, ID, ID_RULE, ScenarioError } from "./fields.ts";
 import { parseJsonText } from "./json_text.ts";
 import { RELEASE } from "./release.ts";
+import { readZones, zoneNames, zonesInUse } from "./zones.ts";
+import type { ZoneSpecs } from "../../random/zone_latency.ts";
+import { readScenarioFault, refuseRecurring } from "../faults/recurrence.ts";
 
 const SCENARIO_FORMAT = "dynamo-scenario";
 const SCENARIO_VERSION = 1;
@@ -46,6 +48,8 @@ export interface Scenario {
     readonly latency: string;
     /** The latency between a client and a node, in each direction, in ms. */
     readonly clients: string;
+    /** In place of both, between the zones that it names. */
+    readonly zones?: ZoneSpecs;
   };
   /** The latencies of a load and a store, in ms. */
   readonly disk: { readonly load: string; readonly store: string };
@@ -81,7 +85,11 @@ export interface ScenarioInput {
   /** Nodes that are not members at the start; they can join. */
   readonly spares?: readonly Partial<RingMember>[];
   readonly config?: Partial<ClusterConfig>;
-  readonly network?: { readonly latency?: string; readonly clients?: string };
+  readonly network?: {
+    readonly latency?: string;
+    readonly clients?: string;
+    readonly zones?: ZoneSpecs;
+  };
   readonly disk?: { readonly load?: string; readonly store?: string };
   readonly capacity?: Capacity;
   readonly knobs?: Partial<Knobs>;
@@ -103,12 +111,17 @@ export function parseScenario(input: unknown, ownFields: readonly string[] = [])
   fields.oneOf("format", [SCENARIO_FORMAT], SCENARIO_FORMAT);
   readVersion(fields);
   fields.text("release", /^[\w.+-]{1,64}$/, 'a version such as "1.2.3"', RELEASE);
-  const nodes = readNodes(fields);
+  const network = fields.object("network");
+  const zones = readZones(network);
+  const nodes = readNodes(fields, zoneNames(zones ?? {}));
   const spares = readSpares(fields, nodes);
   const ids = [...nodes, ...spares].map((node) => node.id);
-  const network = fields.object("network");
   const disk = fields.object("disk");
   const config = readConfig(fields.object("config"), nodes.length);
+  const workload = readWorkload(fields.object("workload"), ids, config);
+  if (zones === undefined && workload.zone !== undefined) {
+    network.fail("zones", "given, as the clients have a zone");
+  }
   const scenario: Scenario = {
     format: SCENARIO_FORMAT,
     version: SCENARIO_VERSION,
@@ -117,18 +130,22 @@ export function parseScenario(input: unknown, ownFields: readonly string[] = [])
     nodes,
     spares,
     config,
-    network: { latency: network.legs("latency", "1"), clients: network.latency("clients", "0") },
+    network: {
+      latency: network.legs("latency", "1"),
+      clients: network.latency("clients", "0"),
+      ...zones && { zones: zonesInUse(zones, { nodes, spares }, workload.zone) },
+    },
     disk: {
       load: disk.latency("load", DISK_DEFAULT.load),
       store: disk.latency("store", DISK_DEFAULT.store),
     },
     ...(fields.has("capacity") ? { capacity: readCapacity(fields) } : {}),
     ...(fields.has("knobs") ? { knobs: readKnobs(fields.object("knobs")) } : {}),
-    workload: readWorkload(fields.object("workload"), ids, config),
-    durationMs: fields.number("durationMs", 0, DURATION_MS_MAX, 3_600_000),
+    workload,
+    durationMs: fields.number("durationMs", 0, DURATION_MS_MAX, usualDurationMs(workload)),
     endWhenIdle: fields.boolean("endWhenIdle", true),
     convergeWithinMs: fields.number("convergeWithinMs", 1, DURATION_MS_MAX, 600_000),
-    faults: fields.objects("faults", FAULTS_MAX, (fault) => readFault(fault, ids)),
+    faults: fields.objects("faults", FAULTS_MAX, (fault) => readScenarioFault(fault, ids)),
     ...(fields.has("order")
       ? { order: fields.objects("order", DEVIATIONS_MAX, (each) => readDeviation(each, ids)) }
       : {}),
@@ -137,6 +154,7 @@ export function parseScenario(input: unknown, ownFields: readonly string[] = [])
   disk.refuseOthers();
   fields.refuseOthers();
   requireClocksInBounds(scenario);
+  if (scenario.order !== undefined) refuseRecurring(scenario, "an ordered run names its events");
   return scenario;
 }
 
@@ -148,6 +166,10 @@ export function parseScenarioText(text: string): Scenario {
 /** The scenario as the text of a file, which names this release. */
 export function formatScenario({ format, version, ...run }: Scenario): string {
   return JSON.stringify({ format, version, release: RELEASE, ...run }, null, 2) + "\n";
+}
+
+export function usualDurationMs(workload: WorkloadPlan): number {
+  return "trace" in workload ? DURATION_MS_MAX : 3_600_000;
 }
 
 function readVersion(fields: Fields): void {
@@ -184,13 +206,20 @@ function readKnobs(fields: Fields): Partial<Knobs> {
 
 /** The format of text fields of a configuration, such as the cluster's name. */
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
-const ID = /^[A-Za-z0-9][A-Za-z0-9_-]{0,31}$/;
 
-function readNodes(fields: Fields): RingMember[] {
+/** A number of nodes fills the `zones` in turn. */
+function readNodes(fields: Fields, zones: readonly string[]): RingMember[] {
   const given = fields.raw("nodes") ?? 5;
   if (typeof given !== "object") {
     const count = fields.integer("nodes", 1, NODES_MAX, 5);
-    return Array.from({ length: count }, (_, i) => ({ id: `n${i + 1}`, weight: 1 }));
+    if (count < zones.length) {
+      const list = `a list such as [{"id": "n1", "zone": "${zones[0]}"}]`;
+      fields.fail("nodes", `at least ${zones.length}, one for each of network.zones, or ${list}`);
+    }
+    return Array.from({ length: count }, (_, i) => {
+      const zone = zones[i % zones.length];
+      return { id: `n${i + 1}`, weight: 1, ...zone !== undefined && { zone } };
+    });
   }
   const nodes = fields.objects("nodes", NODES_MAX, readNode);
   if (nodes.length === 0) fields.fail("nodes", "a number from 1, or a list of at least one node");
@@ -199,11 +228,9 @@ function readNodes(fields: Fields): RingMember[] {
 }
 
 function readNode(node: Fields): RingMember {
-  const id = node.text("id", ID, "1 to 32 of A-Z a-z 0-9 _ -");
+  const id = node.text("id", ID, ID_RULE);
   const weight = node.number("weight", 0.01, 100, 1);
-  const zone = node.has("zone")
-    ? { zone: node.text("zone", ID, "1 to 32 of A-Z a-z 0-9 _ -") }
-    : {};
+  const zone = node.has("zone") ? { zone: node.text("zone", ID, ID_RULE) } : {};
   node.refuseOthers();
   return { id, weight, ...zone };
 }

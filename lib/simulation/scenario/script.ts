@@ -9,14 +9,15 @@ export function withScript(scenario: Scenario, operations: readonly Operation[])
   const saysMore = (each: ScriptedOperation) =>
     (each.waitMs ?? each.value ?? each.valueBase64 ?? each.putsAnyway) !== undefined;
   if (operationsOf(scenario).some(saysMore)) return scenario;
-  const { clients, valueBytes, graceMs } = scenario.workload;
+  const { clients, valueBytes, graceMs, zone, sharedContexts } = scenario.workload;
+  const optional = { ...zone !== undefined && { zone }, ...sharedContexts && { sharedContexts } };
   const script = operations
     // The get of an update makes its put follow.
     .filter((each) => !each.healing && !(each.act === "update" && each.kind === "put"))
     .map(scriptedOperation);
   return {
     ...scenario,
-    workload: { kind: "script", clients, valueBytes, graceMs, operations: script },
+    workload: { kind: "script", clients, valueBytes, graceMs, ...optional, operations: script },
   };
 }
 

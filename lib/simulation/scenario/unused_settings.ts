@@ -8,6 +8,7 @@ import { parseScenario, type Scenario } from "./scenario.ts";
 import { forgetsForwards, FORWARDS_FORGOTTEN } from "../../random/latency.ts";
 import { Ring } from "../../dynamo/ring/ring.ts";
 import { initialConfigOf } from "../world/cluster.ts";
+import { defaultsOf } from "../../random/keys.ts";
 
 interface UnusedSetting {
   /** Its path in the scenario, such as `config.phiThreshold`. */
@@ -23,10 +24,14 @@ const LATENCY = "network.latency";
 
 /** The ignored settings that differ from their defaults. A saved scenario has all the others too. */
 export function unusedSettings(scenario: Scenario): UnusedSetting[] {
-  const { config: usual, network } = parseScenario({ nodes: scenario.nodes.length });
+  const { config: usual, network, workload } = parseScenario({ nodes: scenario.nodes.length });
   const unchanged = (Object.keys(usual) as (keyof ClusterConfig)[])
     .filter((name) => scenario.config[name] === usual[name]).map((name) => `config.${name}`);
   if (scenario.network.latency === network.latency) unchanged.push(LATENCY);
+  for (const [name, value] of Object.entries(workload)) {
+    const isSame = JSON.stringify(value) === JSON.stringify(Reflect.get(scenario.workload, name));
+    if (isSame) unchanged.push(`workload.${name}`);
+  }
   return ignoredSettings(scenario).filter(({ field }) => !unchanged.includes(field));
 }
 
@@ -47,7 +52,21 @@ export function ignoredSettings(scenario: Scenario): UnusedSetting[] {
   const forwards = forgetsForwards(scenario.network.latency) && hasForwards(scenario)
     ? [{ field: LATENCY, on: "forwarded requests", reason: FORWARDS_FORGOTTEN }]
     : [];
-  return [...settings, ...idleFaults, ...forwards];
+  return [...settings, ...idleFaults, ...forwards, ...ignoredOfWorkload(scenario)];
+}
+
+function ignoredOfWorkload({ workload }: Scenario): UnusedSetting[] {
+  if (workload.kind !== "mix") return [];
+  const { trace, pattern = "uniform", keys } = workload;
+  const options = ["skew", "hotKeys", "hotShare"];
+  const names = trace === undefined
+    ? options.filter((name) => !(name in defaultsOf(pattern, keys)))
+    : ["acts", "keys", "pattern", "inserts", ...options];
+  const reason = trace === undefined ? `pattern is ${pattern}` : "the trace gives acts and keys";
+  return names.filter((name) => name in workload).map((name) => ({
+    field: `workload.${name}`,
+    reason,
+  }));
 }
 
 export function describeUnused({ field, on, reason }: UnusedSetting): string {

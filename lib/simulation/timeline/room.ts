@@ -4,6 +4,7 @@ import { SeededRandom } from "../../random/seeded.ts";
 import { DURATION_MS_MAX, endOf, type Fault } from "../faults/faults.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import type { ScriptedOperation } from "../workload/workload_plan.ts";
+import { ZoneLatency } from "../../random/zone_latency.ts";
 
 const ROOM_MS_MIN = 50;
 const DRAWS = 100;
@@ -35,6 +36,7 @@ function roomMs({ network, disk, config }: Scenario): number {
     .map((leg) => slowest(() => legDelayMs(legs.far ?? legs, leg, random, true)));
   const others = [network.clients, disk.load, disk.store].map(parseDistribution)
     .reduce((sum, latency) => sum + slowest(() => latency.sample(random)), 0);
-  const updateMs = ROUND_TRIPS * (2 * Math.max(...hops) + others);
+  const updateMs = ROUND_TRIPS *
+    (2 * Math.max(...hops, new ZoneLatency(network.zones).farthestMs) + others);
   return Math.max(ROOM_MS_MIN, Math.min(updateMs, 2 * config.timeoutMs));
 }

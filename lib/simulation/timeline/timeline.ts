@@ -19,6 +19,7 @@ import { type RecordedUntil, Recorder } from "./recorder.ts";
 import { RequestRecords } from "./request_records.ts";
 import { Things } from "./things.ts";
 import type { Ring } from "../../dynamo/ring/ring.ts";
+import { withOccurrences } from "../faults/recurrence.ts";
 
 interface Snapshot extends RecordedUntil {
   /** It is cloned, never continued. */
@@ -268,10 +269,12 @@ function firstDifference<T>(
  * fixed times, so that one more request or fault does not move them.
  */
 export function editable(scenario: Scenario): Scenario {
-  if (scenario.workload.kind === "script" && !scenario.endWhenIdle) return scenario;
+  if (scenario.workload.kind === "script" && !scenario.endWhenIdle) {
+    return withOccurrences(scenario, scenario.durationMs);
+  }
   const run = Run.start(scenario, { json: false });
   while (run.driver.phase === "safety" && !run.isDone) run.advance(1);
-  const scripted = withScript(scenario, run.driver.history.operations);
+  const scripted = withScript(run.scenarioSoFar, run.driver.history.operations);
   const { workload } = scripted;
   return {
     ...scripted,

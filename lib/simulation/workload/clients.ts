@@ -4,16 +4,17 @@
  */
 import { mayServeElsewhere } from "../../dynamo/types/errors.ts";
 import { pick } from "../../dynamo/types/random.ts";
-import { type Distribution, parseDistribution } from "../../random/latency.ts";
-import { type LoadCurve, parseCurve } from "../../random/load_curve.ts";
 import { SeededRandom } from "../../random/seeded.ts";
 import { isStopped } from "../faults/faults.ts";
-import { US_PER_MS } from "../faults/link_rules.ts";
+import { US_PER_MS, usOf } from "../faults/link_rules.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import type { World } from "../world/world.ts";
 import type { History, Operation } from "./history.ts";
 import type { Knowledge } from "./requests.ts";
-import { type Act, ACTS, type MixedWorkload, type ScriptedOperation } from "./workload_plan.ts";
+import type { Act, ScriptedOperation } from "./workload_plan.ts";
+import { ZoneLatency } from "../../random/zone_latency.ts";
+import { type Recurrence, recurrencesOf, singleFaults } from "../faults/recurrence.ts";
+import { Demand } from "./demand.ts";
 
 /** The next operation of a client. */
 export type PlannedOperation = Omit<ScriptedOperation, "atUs" | "client"> & {
@@ -22,6 +23,9 @@ export type PlannedOperation = Omit<ScriptedOperation, "atUs" | "client"> & {
 
 /** The reasons of operations that got no answer from their node. */
 const UNANSWERED = ["refused", "reset", "no answer"];
+
+/** So many puts of a preload are in progress at once. */
+export const PRELOADS_AT_ONCE = 16;
 
 interface Client {
   readonly random: SeededRandom;
@@ -33,17 +37,19 @@ export class Clients {
   private clients: Client[] = [];
   /** What recorded operations have returned, by their start. Any client may send it on. */
   private returned = new Map<number, Knowledge & { readonly key: string }>();
-  /** Maps find a key faster if it is always the same string, not an equal one. */
-  private readonly keyNames: string[] = [];
-  private readonly think: Distribution;
-  private readonly varying: { readonly curve: LoadCurve; readonly spanUs: number } | undefined;
+  /** Null for a script. */
+  private demand: Demand | null;
+  private toPreload: string[];
+  private readonly recurrences: readonly Recurrence[];
+  /** The nodes that `any` or `nearest` chooses from. */
+  private readonly entries: Scenario["nodes"];
 
   constructor(private readonly scenario: Scenario) {
     const { workload, seed, nodes } = scenario;
-    this.think = parseDistribution(workload.kind === "mix" ? workload.think : "0");
-    if (workload.kind === "mix" && workload.curve !== undefined && workload.curveMs !== undefined) {
-      this.varying = { curve: parseCurve(workload.curve), spanUs: workload.curveMs * US_PER_MS };
-    }
+    this.demand = workload.kind === "mix" ? new Demand(workload) : null;
+    this.toPreload = this.demand?.keysToPreload().reverse() ?? [];
+    this.recurrences = recurrencesOf(scenario);
+    this.entries = this.demand?.workload.routing === "nearest" ? nearestNodes(scenario) : nodes;
     const root = SeededRandom.from(seed);
     for (let index = 0; index < workload.clients; index++) {
       const random = root.child(`client ${index}`);
@@ -60,22 +66,43 @@ export class Clients {
       knows: new Map(client.knows),
     }));
     copy.returned = new Map(this.returned);
+    copy.demand = this.demand?.clone() ?? null;
+    copy.toPreload = [...this.toPreload];
     return copy;
   }
 
   get isOpenLoop(): boolean {
-    const { workload } = this.scenario;
-    return workload.kind === "mix" && workload.openLoop === true;
+    return this.demand?.workload.openLoop === true;
   }
 
-  /** The next random operation of a client of a mixed workload; `world` is simulated or real. */
-  draw(world: Pick<World, "ring">, index: number, nowUs: number): PlannedOperation {
-    const { workload } = this.scenario;
-    if (workload.kind !== "mix") throw new Error("Only a mixed workload has random operations");
-    const { random } = this.client(index);
-    const act = drawAct(random, workload.acts);
-    const number = random.uint32() % workload.keys;
-    return this.routed(world, index, nowUs, act, this.keyNames[number] ??= `k${number}`);
+  /** The next put of the preload; null when all have begun. */
+  preload(world: Pick<World, "ring">, nowUs: number): PlannedOperation | null {
+    const key = this.toPreload.pop();
+    return key === undefined ? null : this.routed(world, 0, nowUs, "put", key);
+  }
+
+  /** Call it when the preload is over. Tells the history what to measure, and returns when the load begins. */
+  beginLoad(history: History, nowUs: number): number {
+    const atUs = this.mix.begin(nowUs);
+    history.measuredFrom = atUs + usOf(this.mix.workload.warmUpMs ?? 0);
+    return atUs;
+  }
+
+  /** Whether a mixed workload has this many operations left. */
+  hasRoomFor(operations: number, history: History): boolean {
+    const { isExhausted, workload } = this.mix;
+    return !isExhausted && history.measured + operations <= workload.operations;
+  }
+
+  /** The next operation of a client of a mixed workload; `world` is simulated or real. */
+  draw(
+    world: Pick<World, "ring">,
+    index: number,
+    nowUs: number,
+    mayUpdate = true,
+  ): PlannedOperation {
+    const { act, key } = this.mix.next(this.client(index).random);
+    return this.routed(world, index, nowUs, act === "update" && !mayUpdate ? "get" : act, key);
   }
 
   /** The get that follows this operation at once; null if none does. */
@@ -96,13 +123,13 @@ export class Clients {
     act: Act,
     key: string,
   ): PlannedOperation {
-    const { routing, options: choices } = this.scenario.workload as MixedWorkload;
+    const { routing, options: choices } = this.mix.workload;
     const { random, home } = this.client(index);
     const options = pick(random, choices);
     const node = routing === "sticky"
       ? home
-      : routing === "any"
-      ? pick(random, this.scenario.nodes).id
+      : routing === "any" || routing === "nearest"
+      ? pick(random, this.entries).id
       : routing === "balancer"
       ? pick(random, this.running(world, nowUs))
       : pick(random, world.ring.primariesOfKey(key));
@@ -112,7 +139,11 @@ export class Clients {
   /** The members of the ring that run; all of them if none does. */
   private running({ ring }: Pick<World, "ring">, nowUs: number): readonly string[] {
     const members = ring.state.members.map(({ id }) => id);
-    const running = members.filter((id) => !isStopped(this.scenario.faults, id, nowUs / US_PER_MS));
+    const nowMs = nowUs / US_PER_MS;
+    const faults = singleFaults(this.scenario).concat(
+      ...this.recurrences.map((each) => each.activeAt(nowMs)),
+    );
+    const running = members.filter((id) => !isStopped(faults, id, nowMs));
     return running.length > 0 ? running : members;
   }
 
@@ -135,20 +166,20 @@ export class Clients {
     };
   }
 
-  /** A pause passes as fast as the curve is high, so a rise also reaches clients that wait. */
   thinkUs(index: number, nowUs: number): number {
-    const us = this.think.sample(this.client(index).random) * US_PER_MS;
-    if (this.varying === undefined) return Math.round(us);
-    const { curve, spanUs } = this.varying;
-    const endUs = spanUs * curve.positionOf(curve.areaTo(nowUs / spanUs) + us / spanUs);
-    return Math.max(0, Math.round(endUs - nowUs));
+    return this.mix.pauseUs(this.client(index).random, nowUs);
+  }
+
+  /** The client that keeps this one's contexts. */
+  keeperOf(index: number): number {
+    return this.scenario.workload.sharedContexts ? 0 : index;
   }
 
   knowledge(
     index: number,
     { key, contextOf }: Pick<PlannedOperation, "key" | "contextOf">,
   ): Knowledge | undefined {
-    if (contextOf === undefined) return this.client(index).knows.get(key);
+    if (contextOf === undefined) return this.client(this.keeperOf(index)).knows.get(key);
     const known = this.returned.get(contextOf);
     return known?.key === key ? known : undefined;
   }
@@ -159,7 +190,12 @@ export class Clients {
 
   learn({ client, key, startedAt }: Operation, knowledge: Knowledge, isRecorded: boolean): void {
     if (isRecorded) this.returned.set(startedAt, { ...knowledge, key });
-    else this.client(client).knows.set(key, knowledge);
+    else this.client(this.keeperOf(client)).knows.set(key, knowledge);
+  }
+
+  private get mix(): Demand {
+    if (this.demand === null) throw new Error("Only a mixed workload has random operations");
+    return this.demand;
   }
 
   private client(index: number): Client {
@@ -167,12 +203,9 @@ export class Clients {
   }
 }
 
-function drawAct(random: SeededRandom, weights: Readonly<Record<Act, number>>): Act {
-  const total = ACTS.reduce((sum, act) => sum + weights[act], 0);
-  let left = random.float() * total;
-  for (const act of ACTS) {
-    left -= weights[act];
-    if (left < 0) return act;
-  }
-  return "get";
+function nearestNodes({ nodes, network, workload }: Scenario): Scenario["nodes"] {
+  const zones = new ZoneLatency(network.zones);
+  const distances = nodes.map(({ zone }) => zones.between(workload.zone, zone)?.mean() ?? 0);
+  const least = Math.min(...distances);
+  return nodes.filter((_, i) => distances[i] === least);
 }

@@ -119,8 +119,10 @@ export class History {
   listener: HistoryListener | null = null;
   /** Indexed by id - 1. Operations are replaced, never modified, so clones can share them. */
   readonly operations: Operation[] = [];
-  /** The number of operations that repeat no other. */
-  firstAttempts = 0;
+  /** When the warm-up ends, µs. Infinite during a preload, when that is not known yet. */
+  measuredFrom = 0;
+  /** The number of operations that began since then and repeat no other. */
+  measured = 0;
   private readonly writers = new Map<string, number>();
 
   constructor(private readonly valueBytes: number) {}
@@ -131,6 +133,10 @@ export class History {
 
   get size(): number {
     return this.operations.length;
+  }
+
+  get isPreloading(): boolean {
+    return this.measuredFrom === Infinity;
   }
 
   get(id: number): Operation {
@@ -145,7 +151,9 @@ export class History {
     if (value !== null) this.writers.set(value, id);
     const operation = operationOf(id, start, value, PENDING);
     this.operations.push(operation);
-    if (operation.repeats === 0) this.firstAttempts++;
+    if (operation.repeats === 0 && !start.healing && start.startedAt >= this.measuredFrom) {
+      this.measured++;
+    }
     this.listener?.began(operation);
     return operation;
   }

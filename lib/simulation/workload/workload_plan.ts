@@ -10,7 +10,9 @@ import { parseDistribution } from "../../random/latency.ts";
 import { parseCurve } from "../../random/load_curve.ts";
 import { charactersOf } from "../../text/bytes.ts";
 import { DURATION_MS_MAX } from "../faults/faults.ts";
-import type { Fields } from "../scenario/fields.ts";
+import { type Fields, ID, ID_RULE } from "../scenario/fields.ts";
+import { defaultsOf, KEY_PATTERNS, type KeyPattern } from "../../random/keys.ts";
+import { operationsIn, readTraceField, type Trace } from "./trace.ts";
 
 export type Act =
   | "get"
@@ -43,17 +45,45 @@ type Routing =
   /** A random primary of the key, as a partition-aware client does. */
   | "primaries"
   /** A random member that no fault has stopped, as behind a load balancer with health checks. */
-  | "balancer";
-export const ROUTINGS: readonly Routing[] = ["any", "sticky", "primaries", "balancer"];
+  | "balancer"
+  /** A random node of the zone that is nearest to the clients. */
+  | "nearest";
+export const ROUTINGS: readonly Routing[] = ["any", "sticky", "primaries", "balancer", "nearest"];
 
-export interface MixedWorkload {
-  readonly kind: "mix";
-  /** The number of clients. Each one has one operation in progress at a time, unless `openLoop`. */
+interface ClientSettings {
+  /** The number of clients. In a closed loop, each one has one operation in progress at a time. */
   readonly clients: number;
-  /** The total number of operations of all clients. */
+  readonly valueBytes: number;
+  /** A client gives up this long after its request's timeout. */
+  readonly graceMs: number;
+  /** Where the clients are, for `network.zones`. */
+  readonly zone?: string;
+  /** A client's last context of a key is the last one that any client has got. */
+  readonly sharedContexts?: boolean;
+}
+
+export interface MixedWorkload extends ClientSettings {
+  readonly kind: "mix";
+  /** The total number of operations of all clients, without those of the preload and the warm-up. */
   readonly operations: number;
   readonly keys: number;
-  readonly valueBytes: number;
+  /** How keys are drawn, with the options of `lib/random/keys.ts`. Without it, evenly. */
+  readonly pattern?: KeyPattern;
+  readonly skew?: number;
+  readonly hotKeys?: number;
+  readonly hotShare?: number;
+  /** The share of the puts that write a new key. */
+  readonly inserts?: number;
+  /** Gives the acts and the keys, and without a `rate` their times. */
+  readonly trace?: Trace;
+  /** Each key is written once at the start of the run. */
+  readonly preload?: true;
+  /** When the load begins, unless the preload takes longer. */
+  readonly startMs?: number;
+  /** For so long from its beginning, the load is not measured. */
+  readonly warmUpMs?: number;
+  /** Operations a second of all clients, at random times, however slow the answers are. */
+  readonly rate?: number;
   /** The time between two operations of a client, in ms. */
   readonly think: string;
   /** `think` counts from the start of an operation, so slow answers do not lower the load. */
@@ -71,8 +101,6 @@ export interface MixedWorkload {
   readonly readBack?: number;
   /** Each operation takes a random one of these. */
   readonly options: readonly RequestOptions[];
-  /** A client gives up this long after its request's timeout. */
-  readonly graceMs: number;
 }
 
 export interface ScriptedOperation {
@@ -115,12 +143,9 @@ export function bytesOf(
 const CART_RULES = ["latest", "union", "set"] as const;
 export type CartRule = typeof CART_RULES[number];
 
-interface ScriptedWorkload {
+interface ScriptedWorkload extends ClientSettings {
   readonly kind: "script";
-  readonly clients: number;
-  readonly valueBytes: number;
   readonly operations: readonly ScriptedOperation[];
-  readonly graceMs: number;
 }
 
 export type WorkloadPlan = MixedWorkload | ScriptedWorkload;
@@ -129,6 +154,9 @@ export const CLIENTS_MAX = 10_000;
 export const OPERATIONS_MAX = 10_000_000;
 const KEYS_MAX = 1_000_000;
 const OPTIONS_MAX = 64;
+const SKEW_MAX = 10;
+/** Virtual time counts µs. */
+const RATE_MAX = 1_000_000;
 
 export const ACTS_WITH_VALUE: readonly ScriptedOperation["act"][] = [
   "put",
@@ -159,49 +187,103 @@ export function readWorkload(
   const graceMs = fields.number("graceMs", 1, DURATION_MS_MAX, config.timeoutMs + 1_000);
   const clients = fields.integer("clients", 1, CLIENTS_MAX, 16);
   const valueBytes = fields.integer("valueBytes", 8, 1_048_576, 16);
+  const settings: ClientSettings = {
+    clients,
+    valueBytes,
+    graceMs,
+    ...fields.has("zone") && { zone: fields.text("zone", ID, ID_RULE) },
+    ...fields.has("sharedContexts") && { sharedContexts: fields.boolean("sharedContexts", false) },
+  };
   const plan: WorkloadPlan = kind === "script"
     ? {
       kind,
-      clients,
-      valueBytes,
-      graceMs,
+      ...settings,
       operations: fields.objects(
         "operations",
         OPERATIONS_MAX,
         (operation) => readScripted(operation, nodes, config, clients),
       ),
     }
-    : { kind, clients, valueBytes, graceMs, ...readMix(fields, config) };
+    : { kind, ...settings, ...readMix(fields, config) };
   fields.refuseOthers();
   return plan;
 }
 
 function readMix(fields: Fields, config: ClusterConfig) {
   const options = fields.objects("options", OPTIONS_MAX, (each) => readOptions(each, config));
+  fields.refuseFile("ycsb");
+  if (fields.has("ycsb")) fields.fail("ycsb", "the path of a file");
+  const trace = readTraceField(fields);
+  const routing = fields.oneOf("routing", ROUTINGS, fields.has("zone") ? "nearest" : "any");
+  if (routing === "nearest" && !fields.has("zone")) {
+    fields.fail("zone", "given for routing nearest");
+  }
   return {
-    operations: fields.integer("operations", 0, OPERATIONS_MAX, 1_000),
-    keys: fields.integer("keys", 1, KEYS_MAX, 64),
+    operations: fields.integer(
+      "operations",
+      0,
+      OPERATIONS_MAX,
+      trace ? operationsIn(trace) : 1_000,
+    ),
+    ...readKeys(fields),
+    ...fields.boolean("preload", false) && { preload: true as const },
+    ...fields.has("startMs") && { startMs: fields.number("startMs", 0, DURATION_MS_MAX) },
+    ...fields.has("warmUpMs") && { warmUpMs: fields.number("warmUpMs", 0, DURATION_MS_MAX) },
     think: fields.latency("think", "0"),
     ...readOpenLoop(fields),
     ...readCurve(fields),
     acts: readActs(fields),
-    routing: fields.oneOf("routing", ROUTINGS, "any"),
+    routing,
     ...fields.boolean("failover", false) && { failover: true as const },
     ...fields.has("readBack") && { readBack: fields.number("readBack", 0, 1) },
     options: options.length === 0 ? [{}] : options,
+    ...trace && { trace },
   };
 }
 
-function readOpenLoop(fields: Fields): Pick<MixedWorkload, "openLoop"> {
-  if (!fields.boolean("openLoop", false)) return {};
-  requireThink(fields, "an open loop waits for nothing else");
-  return { openLoop: true };
+type KeyField = "keys" | "pattern" | "skew" | "hotKeys" | "hotShare" | "inserts";
+
+function readKeys(fields: Fields): Pick<MixedWorkload, KeyField> {
+  const keys = fields.integer("keys", 1, KEYS_MAX, 64);
+  const given = {
+    ...fields.has("skew") && { skew: fields.number("skew", 0, SKEW_MAX) },
+    ...fields.has("hotKeys") && { hotKeys: fields.integer("hotKeys", 1, keys) },
+    ...fields.has("hotShare") && { hotShare: fields.probability("hotShare") },
+    ...fields.has("inserts") && { inserts: fields.probability("inserts") },
+  };
+  if (!fields.has("pattern") && Object.keys(given).length === 0) return { keys };
+  const isHot = "hotKeys" in given || "hotShare" in given;
+  const implied = "skew" in given ? "zipfian" : isHot ? "hot-set" : "uniform";
+  const pattern = fields.oneOf("pattern", KEY_PATTERNS, implied);
+  return { keys, pattern, ...defaultsOf(pattern, keys), ...given };
+}
+
+function readOpenLoop(fields: Fields): Pick<MixedWorkload, "openLoop" | "rate"> {
+  const pacer = ["rate", "trace"].find((name) => fields.has(name));
+  const isOpen = fields.boolean("openLoop", pacer !== undefined);
+  if (pacer === undefined) {
+    if (isOpen) requireThink(fields, "an open loop waits for nothing else");
+    return isOpen ? { openLoop: true } : {};
+  }
+  if (thinks(fields) || !isOpen) {
+    fields.fail(
+      isOpen ? "think" : "openLoop",
+      `left out, as the ${pacer} says when operations begin`,
+    );
+  }
+  return {
+    openLoop: true,
+    ...pacer === "rate" && { rate: fields.number("rate", 0.001, RATE_MAX) },
+  };
+}
+
+function thinks(fields: Fields): boolean {
+  return parseDistribution(fields.latency("think", "0")).mean() > 0;
 }
 
 function requireThink(fields: Fields, why: string): void {
-  if (parseDistribution(fields.latency("think", "0")).mean() === 0) {
-    fields.fail("think", `above 0, as ${why}`);
-  }
+  if (fields.has("trace")) fields.fail("rate", `given beside the trace, as ${why}`);
+  if (!thinks(fields)) fields.fail("think", `above 0, as ${why}`);
 }
 
 function readCurve(fields: Fields): Pick<MixedWorkload, "curve" | "curveMs"> {
@@ -215,7 +297,7 @@ function readCurve(fields: Fields): Pick<MixedWorkload, "curve" | "curveMs"> {
     if (error instanceof RangeError) fields.fail("curve", `a load curve; ${error.message}`);
     throw error;
   }
-  requireThink(fields, "a curve varies the time between operations");
+  if (!fields.has("rate")) requireThink(fields, "a curve varies the time between operations");
   return { curve, curveMs: fields.number("curveMs", 1, DURATION_MS_MAX) };
 }
 

@@ -6,6 +6,7 @@ import { SeededRandom } from "../../random/seeded.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import { FIRST_DATA_ID } from "./disk.ts";
 import type { SimulationOptions } from "./simulation.ts";
+import { ZoneLatency } from "../../random/zone_latency.ts";
 
 /** The initial configuration. The ring is drawn from the scenario's seed. */
 export function initialConfigOf({ nodes, config, seed }: Scenario): InitialClusterConfig {
@@ -26,6 +27,8 @@ export function worldOf(scenario: Scenario): Omit<SimulationOptions, "driver" | 
     seed: scenario.seed,
     latency: parseLegs(scenario.network.latency),
     clientLatency: parseDistribution(scenario.network.clients),
+    regions: scenario.network.zones &&
+      { latency: new ZoneLatency(scenario.network.zones), clientZone: scenario.workload.zone },
     disk: {
       load: parseDistribution(scenario.disk.load),
       store: parseDistribution(scenario.disk.store),

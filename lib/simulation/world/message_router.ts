@@ -44,7 +44,7 @@ export class MessageRouter {
   ask(machine: Machine, token: number, request: ClientRequest | ListRequest): void {
     const id = ++this.exchanges;
     const event: Event = { kind: "client", id, request: this.world.wire.clientRequest(request) };
-    const delayUs = this.network.clientDelayUs(this.clientRandom);
+    const delayUs = this.network.clientDelayUs("request", machine.zone, this.clientRandom);
     const boot = machine.isUp ? machine.boot : ANY_BOOT;
     const delivery = deliveryTo(machine, boot, event, { kind: "client", token }, id);
     this.send(CLIENTS, machine.id, "other", request, delayUs, delivery, token);
@@ -54,7 +54,12 @@ export class MessageRouter {
   call(caller: Machine, effect: Effect & { kind: "call" }): void {
     const callee = this.world.machine(this.world.indexOf(effect.to));
     const [requestLeg, replyLeg] = PEER_METHODS[effect.request.method].legs;
-    const delayUs = this.network.delayUs(requestLeg, areNear(caller, callee), caller.networkRandom);
+    const delayUs = this.network.delayUs(
+      requestLeg,
+      caller.zone,
+      callee.zone,
+      caller.networkRandom,
+    );
     const id = ++this.exchanges;
     const request = this.world.wire.peerRequest(effect.request);
     const event: Event = { kind: "peer", id, from: caller.id, request };
@@ -135,7 +140,7 @@ export class MessageRouter {
   }
 
   private sendToClient(machine: Machine, token: number, outcome: ClientOutcome): void {
-    const delayUs = this.network.clientDelayUs(this.clientRandom);
+    const delayUs = this.network.clientDelayUs("answer", machine.zone, this.clientRandom);
     const content = outcome.kind === "reply" ? outcome.reply : outcome;
     const answer: Packet = { kind: "answer", token, outcome, message: ++this.exchanges };
     this.send(machine.id, CLIENTS, "other", content, delayUs, answer, token);
@@ -149,7 +154,7 @@ export class MessageRouter {
     content: unknown,
   ): void {
     const caller = this.world.machine(node);
-    const delayUs = this.network.delayUs(leg, areNear(caller, callee), caller.networkRandom);
+    const delayUs = this.network.delayUs(leg, callee.zone, caller.zone, caller.networkRandom);
     const delivery = deliveryTo(caller, boot, event, null, ++this.exchanges);
     this.send(callee.id, caller.id, leg, content, delayUs, delivery, request);
   }
@@ -242,8 +247,4 @@ function deliveryTo(
   message: number,
 ): Delivery {
   return { kind: "delivery", node, boot, event, route, message, copyAfterUs: -1 };
-}
-
-function areNear(a: Machine, b: Machine): boolean {
-  return a.zone !== undefined && a.zone === b.zone;
 }

@@ -7,6 +7,7 @@
 import { type Distribution, legDelayMs, type Legs, type MessageLeg } from "../../random/latency.ts";
 import type { SeededRandom } from "../../random/seeded.ts";
 import { type InTransit, type LinkRule, PASS, usOf, type Verdict } from "../faults/link_rules.ts";
+import type { ZoneLatency } from "../../random/zone_latency.ts";
 
 /** Most messages held back at once. Further ones are dropped. */
 const HELD_MAX = 100_000;
@@ -27,6 +28,13 @@ export interface NetworkCounters {
   duplicated: number;
 }
 
+type Zone = string | undefined;
+
+export interface Regions {
+  readonly latency: ZoneLatency;
+  readonly clientZone: Zone;
+}
+
 export class Network<T> {
   readonly counters: NetworkCounters = {
     messages: 0,
@@ -41,10 +49,14 @@ export class Network<T> {
   private readonly rules = new Map<number, LinkRule>();
   private held: Held<T>[] = [];
 
-  constructor(private readonly legs: Legs, private readonly clients: Distribution) {}
+  constructor(
+    private readonly legs: Legs,
+    private readonly clients: Distribution,
+    private readonly regions?: Regions,
+  ) {}
 
   clone(): Network<T> {
-    const copy = new Network<T>(this.legs, this.clients);
+    const copy = new Network<T>(this.legs, this.clients, this.regions);
     Object.assign(copy.counters, this.counters);
     for (const [id, rule] of this.rules) copy.rules.set(id, rule.clone());
     for (const id of this.felt) copy.felt.add(id);
@@ -57,13 +69,19 @@ export class Network<T> {
   }
 
   /** The delay of a message between two nodes, µs. */
-  delayUs(leg: MessageLeg, near: boolean, random: SeededRandom): number {
-    return usOf(legDelayMs(this.legs, leg, random, near));
+  delayUs(leg: MessageLeg, from: Zone, to: Zone, random: SeededRandom): number {
+    const regional = this.regions?.latency.between(from, to);
+    const isNear = from !== undefined && from === to;
+    return usOf(regional?.sample(random) ?? legDelayMs(this.legs, leg, random, isNear));
   }
 
-  /** The delay between a client and a node, µs. */
-  clientDelayUs(random: SeededRandom): number {
-    return usOf(this.clients.sample(random));
+  /** The delay of a client's request to a node in this zone, or of the node's answer, µs. */
+  clientDelayUs(message: "request" | "answer", zone: Zone, random: SeededRandom): number {
+    const { latency, clientZone } = this.regions ?? {};
+    const regional = message === "request"
+      ? latency?.between(clientZone, zone)
+      : latency?.between(zone, clientZone);
+    return usOf((regional ?? this.clients).sample(random));
   }
 
   /** Without rules every message passes, so callers need not describe it. */

@@ -27,7 +27,7 @@ import type { FaultHook } from "./fault_hook.ts";
 import { Machine } from "./machine.ts";
 import { MembershipOrders } from "./membership_orders.ts";
 import { MessageRouter } from "./message_router.ts";
-import { Network, type NetworkCounters } from "./network.ts";
+import { Network, type NetworkCounters, type Regions } from "./network.ts";
 import { OrderedQueue } from "./ordered_queue.ts";
 import { Processes } from "./processes.ts";
 import { type Answer, isAct, isMoving, type Packet, type Task } from "./tasks.ts";
@@ -44,6 +44,7 @@ export interface SimulationOptions {
   readonly seed: number;
   readonly latency: Legs;
   readonly clientLatency: Distribution;
+  readonly regions?: Regions | undefined;
   readonly disk: { readonly load: Distribution; readonly store: Distribution };
   /** The capacity of each node. Without it, steps take no time. */
   readonly capacity?: Capacity | undefined;
@@ -127,7 +128,7 @@ export class Simulation implements World {
     this.orders = new MembershipOrders(root.child("membership"));
     this.machines = machinesOf(options, root, this.ordered?.order.dice);
     this.faults = new FaultDriver(root.child("faults"));
-    const network = new Network<Packet>(options.latency, options.clientLatency);
+    const network = new Network<Packet>(options.latency, options.clientLatency, options.regions);
     const messageIds = this.ordered === null ? 0 : MESSAGE_IDS_FROM;
     this.router = new MessageRouter(this, network, root.child("client links"), messageIds);
     this.processes = new Processes(this, hook ?? null);

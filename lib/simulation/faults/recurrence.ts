@@ -1,0 +1,120 @@
+/**
+ * Faults that recur: a Poisson process of occurrences, each an ordinary fault.
+ *
+ * Nobody knows beforehand how long a run takes, so occurrences are drawn as they are asked for. They
+ * depend on the scenario alone. So a driver, its clients and the checkers all find the same ones.
+ */
+import { pick } from "../../dynamo/types/random.ts";
+import { SeededRandom } from "../../random/seeded.ts";
+import { type Fields, ScenarioError } from "../scenario/fields.ts";
+import {
+  ANY_NODE,
+  DURATION_MS_MAX,
+  endOf,
+  type Fault,
+  FAULT_KINDS,
+  FAULTS,
+  readFault,
+} from "./faults.ts";
+import { US_PER_MS, usOf } from "./link_rules.ts";
+
+/** The part of a scenario that determines its faults. */
+interface Faulty {
+  readonly seed: number;
+  readonly nodes: readonly { readonly id: string }[];
+  readonly faults: readonly Fault[];
+}
+
+/** Like `readFault`, but the fault may have `everyMs`. */
+export function readScenarioFault(fields: Fields, nodes: readonly string[]): Fault {
+  if (!fields.has("everyMs")) return readFault(fields, nodes);
+  const kind = fields.oneOf("kind", FAULT_KINDS);
+  if (kind === "restore" || ["membership", "clock"].includes(FAULTS[kind].group)) {
+    fields.fail("everyMs", "left out, as restores, and changes of members or clocks, cannot recur");
+  }
+  return {
+    ...readFault(fields, nodes, true),
+    everyMs: fields.number("everyMs", 1, DURATION_MS_MAX),
+  };
+}
+
+export function recurs({ everyMs }: Fault): boolean {
+  return everyMs !== undefined;
+}
+
+export function refuseRecurring({ faults }: Faulty, why: string): void {
+  const i = faults.findIndex(recurs);
+  if (i === -1) return;
+  throw new ScenarioError(`faults[${i}].everyMs`, `left out, as ${why}`, faults[i]?.everyMs);
+}
+
+export class Recurrence {
+  private readonly drawn: Fault[] = [];
+
+  constructor(
+    private readonly fault: Fault,
+    private readonly nodes: readonly string[],
+    private readonly random: SeededRandom,
+  ) {}
+
+  /** Counted from 0, in the order of time. */
+  occurrence(index: number): Fault {
+    while (this.drawn.length <= index) this.draw();
+    return this.drawn[index] as Fault;
+  }
+
+  begunBy(ms: number): Fault[] {
+    this.drawBeyond(ms);
+    return this.drawn.filter(({ atMs }) => atMs <= ms);
+  }
+
+  activeAt(ms: number): Fault[] {
+    this.drawBeyond(ms);
+    return this.endingAfter(ms).filter(({ atMs }) => atMs <= ms);
+  }
+
+  private drawBeyond(ms: number): void {
+    while ((this.drawn.at(-1)?.atMs ?? 0) <= ms) this.draw();
+  }
+
+  /** All occurrences last equally long, so these are the last ones. */
+  private endingAfter(ms: number): Fault[] {
+    return this.drawn.slice(this.drawn.findLastIndex((each) => endOf(each) <= ms) + 1);
+  }
+
+  private draw(): void {
+    const { everyMs = 0, ...fault } = this.fault;
+    const gapMs = -everyMs * Math.log(1 - this.random.float());
+    const atMs = usOf((this.drawn.at(-1) ?? fault).atMs + gapMs) / US_PER_MS;
+    const isDrawn = "node" in fault && fault.node === ANY_NODE;
+    this.drawn.push({ ...fault, atMs, ...isDrawn && { node: this.drawNode(atMs) } });
+  }
+
+  /** To crash a node that is down would do nothing, and the rate would be lower than was asked for. */
+  private drawNode(atMs: number): string {
+    const struck = new Set(this.endingAfter(atMs).map((each) => "node" in each && each.node));
+    const spared = this.nodes.filter((node) => !struck.has(node));
+    return pick(this.random, spared.length > 0 ? spared : this.nodes);
+  }
+}
+
+export function recurrencesOf({ seed, nodes, faults }: Faulty): Recurrence[] {
+  return faults.filter(recurs).map((fault, i) =>
+    new Recurrence(
+      fault,
+      nodes.map(({ id }) => id),
+      SeededRandom.from(seed).child(`recurring ${i}`),
+    )
+  );
+}
+
+export function singleFaults({ faults }: Faulty): Fault[] {
+  return faults.filter((fault) => !recurs(fault));
+}
+
+/** The scenario with the occurrences until that time in place of its recurring faults. */
+export function withOccurrences<S extends Faulty>(scenario: S, untilMs: number): S {
+  if (!scenario.faults.some(recurs)) return scenario;
+  const occurrences = recurrencesOf(scenario).flatMap((each) => each.begunBy(untilMs));
+  return { ...scenario, faults: [...singleFaults(scenario), ...occurrences] };
+}

@@ -1,0 +1,105 @@
+/** What the clients of a mixed workload ask for, and when: drawn, or taken from a trace. */
+import { distributionOf } from "../../random/distribution.ts";
+import { type KeyChooser, keyChooser } from "../../random/keys.ts";
+import { type Distribution, parseDistribution } from "../../random/latency.ts";
+import { type LoadCurve, parseCurve } from "../../random/load_curve.ts";
+import type { SeededRandom } from "../../random/seeded.ts";
+import { US_PER_MS, usOf } from "../faults/link_rules.ts";
+import { copyFields } from "../world/copy_fields.ts";
+import { operationsIn, rowsOf, type TraceRow } from "./trace.ts";
+import { type Act, ACTS, ACTS_WITH_VALUE, type MixedWorkload } from "./workload_plan.ts";
+
+export class Demand {
+  private readonly think: Distribution;
+  private readonly curve: LoadCurve | undefined;
+  private readonly chooser: KeyChooser | undefined;
+  /** Maps find a key faster if it is always the same string, not an equal one. */
+  private readonly keyNames: string[] = [];
+  private readonly rows: readonly TraceRow[] | undefined;
+  /** The rows whose time a client waits or has waited for, and those that were sent. */
+  private rowsAwaited = 0;
+  private rowsSent = 0;
+  private beganUs = 0;
+
+  constructor(readonly workload: MixedWorkload) {
+    const { think, rate, clients, curve, pattern, keys, trace } = workload;
+    const perMs = rate && rate / 1_000 / clients / operationsPerAct(workload);
+    this.think = perMs ? distributionOf({ kind: "exp", rate: perMs }) : parseDistribution(think);
+    this.curve = curve === undefined ? undefined : parseCurve(curve);
+    this.chooser = pattern && keyChooser(pattern, keys, { ...workload, prefix: "k" });
+    this.rows = trace && rowsOf(trace);
+  }
+
+  clone(): Demand {
+    const copy = copyFields<Demand>(this, new Demand(this.workload), [
+      "chooser",
+      "rows",
+      "keyNames",
+    ]);
+    while ((copy.chooser?.count ?? 0) < (this.chooser?.count ?? 0)) copy.chooser?.insert();
+    return copy;
+  }
+
+  get isExhausted(): boolean {
+    return this.rowsSent === this.rows?.length;
+  }
+
+  keysToPreload(): string[] {
+    const { preload, keys } = this.workload;
+    if (!preload) return [];
+    if (this.rows !== undefined) return [...new Set(this.rows.map(({ key }) => key))];
+    return Array.from({ length: keys }, (_, number) => `k${number}`);
+  }
+
+  /** Fixes when the load begins, now or later. Returns that time. */
+  begin(nowUs: number): number {
+    return this.beganUs = Math.max(nowUs, usOf(this.workload.startMs ?? 0));
+  }
+
+  next(random: SeededRandom): { readonly act: Act; readonly key: string } {
+    if (this.rows !== undefined) return this.rows[this.rowsSent++] as TraceRow;
+    const { chooser, workload: { acts, keys, inserts = 0 } } = this;
+    const act = drawAct(random, acts);
+    if (chooser === undefined) {
+      const number = random.uint32() % keys;
+      return { act, key: this.keyNames[number] ??= `k${number}` };
+    }
+    const isInsert = inserts > 0 && act.startsWith("put") && random.float() < inserts;
+    return { act, key: isInsert ? chooser.insert() : chooser.next(random) };
+  }
+
+  /** The time until a client's next operation; infinite if the trace has none left for it. */
+  pauseUs(random: SeededRandom, nowUs: number): number {
+    const { curve, rows, workload: { rate, curveMs = 0 } } = this;
+    const sinceUs = nowUs - this.beganUs;
+    if (rows !== undefined && rate === undefined) {
+      return (rows[this.rowsAwaited++]?.atUs ?? Infinity) - sinceUs;
+    }
+    const us = this.think.sample(random) * US_PER_MS;
+    if (curve === undefined) return Math.round(us);
+    // A pause passes as fast as the curve is high, so a rise also reaches clients that wait.
+    const spanUs = curveMs * US_PER_MS;
+    const endUs = spanUs * curve.positionOf(curve.areaTo(sinceUs / spanUs) + us / spanUs);
+    return Math.max(0, Math.round(endUs - sinceUs));
+  }
+}
+
+/** A rate also counts the put of an update, and the get that reads a put back. */
+function operationsPerAct({ acts, trace, readBack = 0 }: MixedWorkload): number {
+  if (trace !== undefined) return operationsIn(trace) / rowsOf(trace).length;
+  const puts = weightOf(ACTS.filter((act) => ACTS_WITH_VALUE.includes(act)), acts);
+  return 1 + (acts.update + readBack * puts) / weightOf(ACTS, acts);
+}
+
+function weightOf(acts: readonly Act[], weights: MixedWorkload["acts"]): number {
+  return acts.reduce((sum, act) => sum + weights[act], 0);
+}
+
+function drawAct(random: SeededRandom, weights: MixedWorkload["acts"]): Act {
+  let left = random.float() * weightOf(ACTS, weights);
+  for (const act of ACTS) {
+    left -= weights[act];
+    if (left < 0) return act;
+  }
+  return "get";
+}
