@@ -1,0 +1,159 @@
+/** A YCSB core workload as a scenario's workload. The defaults are those of YCSB's CoreWorkload. */
+import { VALUE_BYTES_MAX } from "../../dynamo/types/config.ts";
+import { formatShare, listed, plural } from "../../text/format.ts";
+import { LineError } from "../wars/samples/measurements.ts";
+import { plainText } from "../wars/samples/table.ts";
+import { type FileFields, leftOut, VALUE_BYTES_MIN } from "./file_fields.ts";
+
+const CORE_PROPERTY = /^((record|operation)count|(read|update|insert|scan)proportion)$/;
+const PATTERNS: ReadonlyMap<string, string> = new Map([
+  ["uniform", "uniform"],
+  ["zipfian", "scrambled-zipfian"],
+  ["latest", "latest"],
+  ["hotspot", "hot-set"],
+]);
+
+/** Java properties. Records which were read, so that `about` can name the rest and the defaults. */
+class Properties {
+  readonly #given = new Map<string, { line: number; value: string }>();
+  readonly unread = new Set<string>();
+  readonly defaults: string[] = [];
+
+  constructor(text: string) {
+    const lines = text.split("\n").map((line) => line.trim());
+    for (let at = 0; at < lines.length; at++) {
+      const line = at + 1;
+      let entry = lines[at] as string;
+      if (/^([#!]|$)/.test(entry)) continue;
+      while (/(?<!\\)(\\\\)*\\$/.test(entry)) entry = entry.slice(0, -1) + (lines[++at] ?? "");
+      const [, name = "", value = ""] = /^([^\s=:]*)\s*[=:]?\s*(.*)/.exec(entry) ?? [];
+      this.#given.set(name, { line, value });
+      this.unread.add(name);
+    }
+  }
+
+  text(name: string, usual: string): string {
+    this.unread.delete(name);
+    const value = this.#given.get(name)?.value;
+    if (value === undefined && usual !== "" && usual !== "0") {
+      this.defaults.push(`${name}=${usual}`);
+    }
+    return value ?? usual;
+  }
+
+  count(name: string, usual = 0): number {
+    const text = this.text(name, `${usual}`);
+    return /^\+?\d{1,19}$/.test(text) ? Number(text) : this.refuse(name, "digits only, as in 1000");
+  }
+
+  number(name: string, usual = 0, max = Infinity): number {
+    const text = this.text(name, `${usual}`);
+    if (!/^\+?(\d+\.?\d*|\.\d+)(e[+-]?\d\d?)?$/i.test(text)) {
+      this.refuse(name, "a number of 0 or more with nothing after it, as in 0.5");
+    }
+    return Number(text) <= max ? Number(text) : this.refuse(name, `at most ${max}`);
+  }
+
+  refuse(name: string, rule: string): never {
+    const { line = 1, value = "" } = this.#given.get(name) ?? {};
+    throw new LineError(line, `${name} must be ${rule}: it is '${value}'`);
+  }
+}
+
+/** Throws {@link LineError} or {@link RangeError}. */
+export function readYcsb(text: string): FileFields {
+  const file = new Properties(plainText(text));
+  if (![...file.unread].some((name) => CORE_PROPERTY.test(name))) {
+    throw new RangeError(
+      "the format is unknown: a YCSB workload has lines such as " +
+        "recordcount=1000 and readproportion=0.5",
+    );
+  }
+  if (!/^(|core|(.*\.)?CoreWorkload)$/.test(file.text("workload", ""))) {
+    file.refuse("workload", "site.ycsb.workloads.CoreWorkload, as in YCSB's workloads A to F");
+  }
+  const keys = file.count("recordcount");
+  const count = file.count("operationcount");
+  const { acts, inserts, scans, scale, shares } = mixOf(file);
+  const operations = count && Math.max(1, Math.round(count * scale));
+  const bytes = file.count("fieldcount", 10) * file.count("fieldlength", 100);
+  const valueBytes = Math.min(Math.max(bytes, VALUE_BYTES_MIN), VALUE_BYTES_MAX);
+  const pattern = patternOf(file, keys);
+  const [clients, rate] = [file.count("threadcount"), file.number("target")];
+  const fields = {
+    ...aboveZero({ keys, operations, valueBytes, inserts, clients, rate }),
+    acts,
+    ...pattern,
+    preload: true,
+    sharedContexts: true,
+  };
+  const assumed = [
+    `Each write stores a whole record of ${plural(valueBytes, "byte")}`,
+    bytes !== valueBytes && `that is the nearest possible size to the file's ${bytes}`,
+    "update" in acts && "a read-modify-write counts as two operations",
+    file.defaults.length > 0 && `YCSB's defaults give ${listed(file.defaults)}`,
+  ];
+  const about = [
+    `Read a YCSB workload of ${count ? plural(operations, "operation") : "no set length"}`,
+    `on ${keys ? plural(keys, "key") : "the scenario's keys"} (${pattern.pattern}): ${shares}.`,
+    `${assumed.filter(Boolean).join("; ")}.`,
+    leftOut([
+      scans > 0 && `scans, which are ${formatShare(scans)} of the file's operations`,
+      file.unread.size > 0 &&
+      `${plural(file.unread.size, "property", "properties")} (${listed([...file.unread])})`,
+    ]),
+  ];
+  return { about: about.join(" "), fields };
+}
+
+/** In YCSB a count of 0 means no limit, so the scenario's own field must decide. */
+function aboveZero(numbers: Record<string, number>): Record<string, number> {
+  return Object.fromEntries(Object.entries(numbers).filter(([, value]) => value > 0));
+}
+
+interface Mix {
+  readonly acts: Record<string, number>;
+  readonly inserts: number;
+  readonly scans: number;
+  /** The scenario's operations for each of YCSB's. */
+  readonly scale: number;
+  readonly shares: string;
+}
+
+/** YCSB treats the proportions as weights: they need not add up to 1. */
+function mixOf(file: Properties): Mix {
+  const reads = file.number("readproportion", 0.95);
+  const updates = file.number("updateproportion", 0.05);
+  const inserts = file.number("insertproportion");
+  const modifies = file.number("readmodifywriteproportion");
+  const scans = file.number("scanproportion");
+  const puts = Number((updates + inserts).toPrecision(12));
+  const kept = reads + puts + modifies;
+  if (kept === 0) {
+    throw new RangeError(
+      "no operation remains, and scans cannot be run: " +
+        "set readproportion or updateproportion above 0",
+    );
+  }
+  const named = aboveZero({ reads, updates, inserts, "read-modify-writes": modifies });
+  return {
+    acts: aboveZero({ get: reads, "put-with-context": puts, update: modifies }),
+    inserts: inserts && inserts / (updates + inserts),
+    scans: scans / (kept + scans),
+    scale: (kept + modifies) / (kept + scans),
+    shares: listed(Object.entries(named).map(([name, n]) => `${formatShare(n / kept)} ${name}`)),
+  };
+}
+
+function patternOf(file: Properties, keys: number): Record<string, string | number> {
+  const pattern = PATTERNS.get(file.text("requestdistribution", "uniform")) ??
+    file.refuse("requestdistribution", "uniform, zipfian, latest or hotspot");
+  if (pattern === "hot-set") {
+    if (keys === 0) file.refuse("recordcount", "above 0, because a hotspot is a share of it");
+    const hotKeys = Math.max(1, Math.floor(keys * file.number("hotspotdatafraction", 0.2, 1)));
+    return { pattern, hotKeys, hotShare: file.number("hotspotopnfraction", 0.8, 1) };
+  }
+  // YCSB itself has no property for the constant, so there is no single spelling.
+  const name = [...file.unread].find((name) => /^zipf(ian)?[._]?(const(ant)?|theta)$/i.test(name));
+  return name && pattern !== "uniform" ? { pattern, skew: file.number(name) } : { pattern };
+}

@@ -1,0 +1,45 @@
+import assert from "node:assert/strict";
+import { readYcsb } from "./ycsb.ts";
+
+const read = (...lines: string[]) =>
+  readYcsb(["recordcount=200", "operationcount=400", ...lines].join("\r\n"));
+
+Deno.test("YCSB: defaults apply and are named, as are unread properties", () => {
+  const { fields, about } = read("table=carts", "target=0");
+  assert.deepEqual(fields, {
+    keys: 200,
+    operations: 400,
+    valueBytes: 1000,
+    acts: { get: 0.95, "put-with-context": 0.05 },
+    pattern: "uniform",
+    preload: true,
+    sharedContexts: true,
+  });
+  assert.match(about, /defaults give readproportion=0.95.*1 property \(table\)/);
+});
+
+Deno.test("YCSB: Java's syntax, and each optional field", () => {
+  const cases: [string, string, unknown][] = [
+    ["! note \\\nthreadcount : 1\\\n  6", "clients", 16],
+    ["target 50", "rate", 50],
+    ["recordcount=9000000000", "keys", 9e9],
+    ["operationcount=0", "operations", undefined],
+    ["fieldcount=1\nfieldlength=2", "valueBytes", 8],
+    ["insertproportion=0.05", "inserts", 0.5],
+    ["readmodifywriteproportion=1", "operations", 600],
+    ["scanproportion=3", "operations", 100],
+    ["requestdistribution=hotspot", "hotKeys", 40],
+    ["requestdistribution=zipfian", "pattern", "scrambled-zipfian"],
+    ["requestdistribution=zipfian\nzipfianconstant=1.2", "skew", 1.2],
+  ];
+  for (const [text, name, value] of cases) assert.equal(read(text).fields[name], value, text);
+  assert.match(read("scanproportion=3").about, /scans, which are 75/);
+});
+
+Deno.test("YCSB: refusals name the cause", () => {
+  assert.throws(() => readYcsb("[READ], Operations, 5"), /format is unknown/);
+  assert.throws(() => read("readproportion=0,5"), { line: 3 });
+  assert.throws(() => read("workload=TimeSeriesWorkload"), /CoreWorkload/);
+  assert.throws(() => read("requestdistribution=sequential"), /latest or hotspot/);
+  assert.throws(() => read("readproportion=0", "updateproportion=0"), /no operation remains/);
+});
