@@ -93,7 +93,8 @@ export function readTable(text: string, known?: string): Table {
   return turned(table);
 }
 
-function* rowsIn(text: string, separator: string): Generator<CsvLine> {
+/** Every row that holds anything, split a chunk at a time. Throws {@link LineError}. */
+export function* rowsIn(text: string, separator: string): Generator<CsvLine> {
   for (let from = 0, above = 0, wide = 0; from < text.length;) {
     const lines = text.slice(from, text.indexOf("\n", from + CHUNK) >>> 0).split("\n");
     let rows: CsvLine[];

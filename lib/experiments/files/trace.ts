@@ -1,0 +1,316 @@
+/** A recorded workload: a table of time, key and operation, or one of Twitter's cache traces. */
+import { validateKey } from "../../dynamo/requests/request_options.ts";
+import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from "../../dynamo/types/config.ts";
+import { formatCount, formatDuration, formatSpan, listed, plural } from "../../text/format.ts";
+import {
+  headOf,
+  isMissing,
+  isQuantity,
+  numberOf,
+  quantityOf,
+  wordsOf,
+} from "../wars/samples/cells.ts";
+import { LineError } from "../wars/samples/measurements.ts";
+import type { CurveOptions } from "../workload/curve_csv.ts";
+import type { TimeCell } from "../workload/curve_times.ts";
+import { type FileFields, leftOut, someOf, VALUE_BYTES_MIN } from "./file_fields.ts";
+import { rowsOf, SEPARATORS, trialCells, unixText } from "./rows.ts";
+import { traceTimes } from "./trace_times.ts";
+
+const ROWS_MAX = 1_000_000;
+/** The header must be among this many lines. */
+const PROBED = 100;
+const WORDS: Readonly<Record<string, string>> = {
+  get: "get gets gat read r select lookup fetch head getitem hget hgetall",
+  put: "put set add replace cas write w update insert upsert create post putitem setex setnx hset",
+  delete: "delete del d remove unlink deleteitem",
+  update: "incr decr incrby decrby increment decrement append prepend rmw readmodifywrite",
+};
+const ACTS: ReadonlyMap<string, string> = new Map(
+  Object.entries(WORDS).flatMap(([act, words]) => words.split(" ").map((word) => [word, act])),
+);
+/** The heads of each column, the most certain first: beside "key", an "id" is a row's number. */
+const HEADS = {
+  time: [
+    /^(timestamp|ts|datetime)$/,
+    /^(time|t|)$/,
+    /^(start|event|arrival|req|request|op)(time(stamp)?|ts)$/,
+    /^(date|when|(created)?at|start|offset|elapsed)$/,
+  ],
+  key: [
+    /^key$/,
+    /^(anonymi[sz]ed|cache|row|object|partition)?key(name|id)?$/,
+    /^(obj|object|item|record)(id)?$/,
+    /^(k|id|path|url)$/,
+  ],
+  operation: [
+    /^(op|operation|cmd|command)(type|name|code)?$/,
+    /^(method|verb|act|action)$/,
+    /^((req|request|event)?type|request|event|kind|rw)$/,
+  ],
+  size: [
+    /^(value|val|obj|object|payload)(size|len|length|bytes)(bytes|b)?$/,
+    /^(size|bytes|length)(bytes|b)?$/,
+  ],
+  date: [/^(date|day)$/],
+} as const;
+const TWITTER_HEADS = [
+  "time (s)",
+  "key",
+  "key size",
+  "value size",
+  "client id",
+  "operation",
+  "TTL",
+];
+
+/** The index of each column, or -1. */
+type Columns = Readonly<Record<keyof typeof HEADS, number>>;
+
+interface Layout {
+  readonly separator: string;
+  readonly heads: readonly string[];
+  readonly at: Columns;
+  /** The lines above the first row, with the header. */
+  readonly above: readonly string[];
+}
+
+interface Request extends TimeCell {
+  readonly act: string;
+  readonly key: string;
+  /** Null unless the row writes a value of known size. */
+  readonly bytes: number | null;
+}
+
+/** `fields.trace.rows` has lines "µs act key". Throws {@link LineError} or {@link RangeError}. */
+export function readTrace(given: string, options: CurveOptions): FileFields {
+  const text = unixText(given);
+  const layout = layoutOf(text);
+  const { separator, heads, at } = layout;
+  const { requests, skipped } = requestsIn(bodyOf(text, layout), layout);
+  if (requests.length === 0) {
+    const found = skipped.length === 0 ? "" : `, only ${someOf(skipped)}`;
+    throw new RangeError(`the trace has no row with a key and get, put, delete or incr${found}`);
+  }
+  const { seconds, are } = traceTimes(
+    requests,
+    headOf(heads[at.time] ?? "").unit,
+    separator,
+    options,
+  );
+  const { timed, notes } = scheduleOf(requests, seconds);
+  const rows = timed.map(({ us, request }) => `${us} ${request.act} ${request.key}`).join("\n");
+  const sizes = requests.map(({ bytes }) => bytes).filter((bytes) => bytes !== null);
+  const mean = Math.round(sizes.reduce((sum, bytes) => sum + bytes, 0) / sizes.length);
+  const valueBytes = Math.min(Math.max(mean, VALUE_BYTES_MIN), VALUE_BYTES_MAX);
+  const size = `${mean === valueBytes ? "" : "the nearest possible to "}the mean size written`;
+  const unread = heads.filter((head, i) => head !== "" && !Object.values(at).includes(i));
+  const source = heads === TWITTER_HEADS
+    ? "the columns of Twitter's cache traces"
+    : `the columns ${listed(heads.filter((_, i) => Object.values(at).includes(i)))}`;
+  const titles = layout.above.filter((line) => /\p{L}/u.test(line)).length -
+    (heads === TWITTER_HEADS ? 0 : 1);
+  const about = [
+    `Read a trace of ${summaryOf(requests, timed.at(-1)?.us ?? 0)}, from ${source}.`,
+    `Times are ${[are, ...notes].join("; ")}.`,
+    ...sizes.length > 0 ? [`Values have ${plural(valueBytes, "byte")}, ${size}.`] : [],
+    leftOut([
+      skipped.length > 0 && someOf(skipped),
+      titles > 0 && `${plural(titles, "line")} above the table`,
+      unread.length > 0 && `${plural(unread.length, "column")} (${someOf(unread)})`,
+    ]),
+  ];
+  return {
+    about: about.join(" "),
+    fields: { trace: { rows }, ...sizes.length > 0 && { valueBytes } },
+  };
+}
+
+function actOf(word: string): string | undefined {
+  return ACTS.get(word) ?? ACTS.get(word.normalize("NFKC").toLowerCase().replace(/[-_. ]/g, ""));
+}
+
+function columnsOf(heads: readonly string[]): Columns {
+  // A head such as "epoch_ms" leaves an empty name, which must not match a head without letters.
+  const names = heads.map((head) =>
+    /\p{L}/u.test(head) ? wordsOf(head).replace(/\b(in|utc|unix|epoch)\b| /g, "") : "?"
+  );
+  const find = (role: keyof Columns): number =>
+    HEADS[role].map((head) => names.findIndex((name) => head.test(name))).find((i) => i >= 0) ?? -1;
+  return {
+    time: find("time"),
+    key: find("key"),
+    operation: find("operation"),
+    size: find("size"),
+    date: find("date"),
+  };
+}
+
+/** Counts from the end, because the key may contain the separator. */
+function isTwitterRow(row: readonly string[]): boolean {
+  const cells = row.slice(0, row.findLastIndex(Boolean) + 1);
+  const hasNumbers = [0, -5, -4, -1].every((at) =>
+    isQuantity(cells.at(at)?.normalize("NFKC") ?? "")
+  );
+  return cells.length >= 7 && hasNumbers && actOf(cells.at(-2) ?? "") !== undefined;
+}
+
+function layoutOf(text: string): Layout {
+  const lines = text.slice(0, 1_000 * PROBED).split("\n", PROBED);
+  let why = "the format is unknown";
+  for (const [i, line] of lines.entries()) {
+    // JSON names the same words as a header, in every line.
+    if (/^[\s[]*\{/.test(line)) break;
+    for (const separator of SEPARATORS.filter((separator) => separator !== "  ")) {
+      const heads = trialCells(line.replace(/^# +/, ""), separator);
+      if (isTwitterRow(heads)) {
+        return {
+          separator,
+          heads: TWITTER_HEADS,
+          at: columnsOf(TWITTER_HEADS),
+          above: lines.slice(0, i),
+        };
+      }
+      const at = columnsOf(heads);
+      const missing = (["time", "key", "operation"] as const).filter((role) => at[role] === -1);
+      if (missing.length === 1) {
+        why = `the format is unknown, as line ${i + 1} names no ${missing[0]}`;
+      }
+      // A title may name all three too, but is not split like the rows.
+      const fits = (row: string): boolean => trialCells(row, separator).length === heads.length;
+      if (missing.length > 0 || separator === " " && !lines.slice(i + 1).some(fits)) continue;
+      return { separator, heads, at, above: lines.slice(0, i + 1) };
+    }
+  }
+  throw new RangeError(
+    `${why}: a trace is a table with the header time,key,operation and rows such as ` +
+      "0.25,cart:7,get, or has the seven columns of Twitter's cache traces",
+  );
+}
+
+/** The text with the lines above the rows emptied. Counts before any split, to refuse quickly. */
+function bodyOf(text: string, { above }: Layout): string {
+  const body = "\n".repeat(above.length) + text.slice([...above, ""].join("\n").length);
+  const filledLine = /\w.*/g;
+  for (let rows = 1; filledLine.test(body); rows++) {
+    if (rows <= ROWS_MAX) continue;
+    throw new RangeError(
+      `a trace may have at most ${formatCount(ROWS_MAX)} rows: ` +
+        `cut the file with head -n ${ROWS_MAX + above.length} FILE > part.csv`,
+    );
+  }
+  return body;
+}
+
+/** `skipped` counts the other rows by their reason, the most frequent first. */
+function requestsIn(body: string, layout: Layout): { requests: Request[]; skipped: string[] } {
+  const { separator, heads, at } = layout;
+  const isTwitter = heads.length === 7 && at.key === 1 && at.size === 3 && at.operation === 5;
+  const requests: Request[] = [];
+  const counts = new Map<string, number>();
+  for (let { line, cells } of rowsOf(body, separator)) {
+    const isWide = cells.findLastIndex((cell) => cell !== "") >= heads.length;
+    // Twitter's format has no quotes, so further cells are parts of the key.
+    if (isWide && isTwitter) {
+      cells = cells.toSpliced(1, cells.length - 6, cells.slice(1, -5).join(separator));
+    }
+    const isComment = at.key !== 0 && cells[0]?.startsWith("#") && !isMissing(cells[0]) &&
+      (at.time === 0 || !actOf(cells[at.operation] ?? ""));
+    if (isWide && !isTwitter && !isComment) {
+      const why = `the row has ${cells.length} cells, the header ${heads.length}`;
+      throw new LineError(line, `${why}: put double quotes around a cell that has '${separator}'`);
+    }
+    const [time = "", key = "", word = ""] = [cells[at.time], cells[at.key], cells[at.operation]];
+    const flaw = isComment ? "a comment" : flawOf(word, key);
+    if (flaw !== null) {
+      counts.set(flaw, (counts.get(flaw) ?? 0) + 1);
+      continue;
+    }
+    const act = actOf(word) as string;
+    const text = at.date >= 0 && /^\d+:/.test(time) && at.date !== at.time
+      ? `${cells[at.date]} ${time}`
+      : time;
+    const writes = at.size >= 0 && (act === "put" || act === "update");
+    requests.push({
+      line,
+      text,
+      act,
+      key,
+      bytes: writes ? bytesIn(cells[at.size] ?? "", line) : null,
+    });
+  }
+  const ranked = [...counts].sort((a, b) => b[1] - a[1]);
+  return { requests, skipped: ranked.map(([flaw, rows]) => `${plural(rows, "row")} with ${flaw}`) };
+}
+
+/** Why a row cannot be run; null if it can. */
+function flawOf(word: string, key: string): string | null {
+  if (word === "") return "no operation";
+  if (actOf(word) === undefined) return `the unknown operation '${word}'`;
+  if (key === "") return "no key";
+  if (key === "." || key === "..") return `the key '${key}' (not allowed in a URL)`;
+  if (key.includes("\n")) return "a line break in the key";
+  return validateKey(key) === null ? null : `a key of over ${KEY_BYTES_MAX} bytes`;
+}
+
+function bytesIn(cell: string, line: number): number | null {
+  if (/^\d+$/.test(cell)) return Number(cell);
+  if (isMissing(cell)) return null;
+  // Sizes are whole, so a mark before three digits separates thousands.
+  const digits = quantityOf(cell)?.digits ?? "NaN";
+  const bytes = numberOf(digits, digits.includes(".") ? "comma" : "point");
+  if (bytes >= 0) return bytes;
+  throw new LineError(line, `'${cell}' is not a size: write a number of bytes, such as 512`);
+}
+
+interface Timed {
+  us: number;
+  readonly request: Request;
+}
+
+function scheduleOf(
+  requests: readonly Request[],
+  seconds: readonly number[],
+): { timed: Timed[]; notes: string[] } {
+  const start = seconds.reduce((a, b) => Math.min(a, b));
+  const timed = requests.map((request, i) => ({
+    us: Math.round((seconds[i] as number - start) * 1e6),
+    request,
+  }));
+  const early = timed.filter(({ us }, i) => us < (timed[i - 1]?.us ?? 0)).length;
+  timed.sort((a, b) => a.us - b.us);
+  const spread = seconds.every(Number.isInteger) ? spreadOut(timed) : 0;
+  const notes: string[] = [];
+  if (early > 0) notes.push(`the rows were sorted by time (${formatCount(early)} out of order)`);
+  if (spread > 0) {
+    notes.push(`${plural(spread, "row")} that share a second are spread evenly over it`);
+  }
+  return { timed, notes };
+}
+
+/** A clock of whole seconds would turn a steady load into bursts. Returns the rows affected. */
+function spreadOut(timed: readonly Timed[]): number {
+  let spread = 0;
+  for (let from = 0, to = 0; from < timed.length; from = to) {
+    while (timed[to]?.us === timed[from]?.us) to++;
+    const group = timed.slice(from, to);
+    group.forEach((row, i) => row.us += Math.floor(1e6 * i / group.length));
+    if (group.length > 1) spread += group.length;
+  }
+  return spread;
+}
+
+function summaryOf(requests: readonly Request[], spanUs: number): string {
+  const acts = Object.keys(WORDS).flatMap((name) => {
+    const count = requests.filter(({ act }) => act === name).length;
+    return count === 0 ? [] : plural(count, name === "update" ? "read-modify-write" : name);
+  });
+  const keys = plural(new Set(requests.map(({ key }) => key)).size, "key");
+  const rate = Number((1e6 * (requests.length - 1) / spanUs).toPrecision(3));
+  const span = spanUs === 0
+    ? "at one instant"
+    : `over ${
+      (spanUs < 6e8 ? formatSpan : formatDuration)(spanUs / 1_000)
+    }, ${rate} a second on average`;
+  return `${plural(requests.length, "row")} (${listed(acts)}) on ${keys} ${span}`;
+}
