@@ -1,0 +1,150 @@
+/**
+ * Published latencies between regions, as a scenario's `network.zones`. A round trip that is taken
+ * as one way doubles every result, so the file or the user must say which the numbers are.
+ */
+import { inMs, type TimeUnit, timeUnitNamed } from "../../random/duration.ts";
+import { listed, plural } from "../../text/format.ts";
+import { headOf, markOf, numberOf, quantityOf } from "../wars/samples/cells.ts";
+import { LineError } from "../wars/samples/measurements.ts";
+import { plainText } from "../wars/samples/table.ts";
+import type { CurveOptions } from "../workload/curve_csv.ts";
+import { type FileFields, leftOut, someOf } from "./file_fields.ts";
+import { isEmpty, type Pair, refuseUnknown, zoneName, zoneTable } from "./zone_table.ts";
+
+type Kind = "round-trips" | "one-way";
+
+const ZONE_NAME = /^[A-Za-z0-9][A-Za-z0-9_-]{0,31}$/;
+const HALF_TRIP = /\b(rtt ?\/ ?2|half (of )?(the |an? )?(rtt|round ?trip))/g;
+/** In prose, "every 5 seconds" and "us" name no unit of the table. */
+const MARKED_UNIT = /(?<=[([]|\bin |[Uu]nits?: ?)(us|s|sec|seconds)(?![\w-])/g;
+const SHORT_UNIT = /(?<![\p{L}\d]|\d )([mnµμ]s|([Mm]illi|[Mm]icro|[Nn]ano)seconds)\b/gu;
+
+/** `fields.zones` has one-way ms. Throws {@link LineError} or {@link RangeError}. */
+export function readZoneMatrix(
+  text: string,
+  are: Kind | undefined,
+  options: CurveOptions,
+): FileFields {
+  const lines = plainText(text).normalize().split("\n");
+  const { pairs, headLines, unread, separator } = zoneTable(lines, options.column);
+  const tableLines = new Set([...headLines, ...pairs.map(({ line }) => line)]);
+  const prose = lines.filter((line, i) => !tableLines.has(i + 1) && /[\p{L}\d]/u.test(line));
+  const cells = pairs.filter(({ text }) => !isEmpty(text))
+    .map((pair) => ({ ...pair, ...quantityOf(pair.text) ?? refuseLatency(pair) }));
+  if (cells.every(({ from, to }) => from === to)) refuseUnknown();
+  const renamed = checkNames(cells);
+  const { kind, reason } = kindOf(are, [...new Set(cells.map(({ head }) => head))], prose);
+  const mark = options.decimal ?? markOf(cells, separator, "times");
+  const proseUnits = new Set(
+    [MARKED_UNIT, SHORT_UNIT].flatMap((unit) => prose.join("\n").match(unit) ?? []).map(
+      timeUnitNamed,
+    ),
+  );
+  const units = new Set<string>();
+  const zones = new Map<string, Map<string, string>>();
+  let zeros = 0;
+  for (const cell of cells) {
+    const unit = cell.unit ?? headOf(cell.head).unit ?? onlyUnit([...proseUnits]);
+    const ms = inMs(numberOf(cell.digits, mark), unit ?? "ms") / (kind === "one-way" ? 1 : 2);
+    if (!(ms >= 0 && ms < Infinity)) refuseLatency(cell);
+    // No message takes no time: a 0 fills the diagonal, or the unused half of a triangle.
+    if (ms === 0) {
+      zeros++;
+      continue;
+    }
+    units.add(unit ?? "ms (assumed, as no unit is given)");
+    const [from, to] = [zoneName(cell.from), zoneName(cell.to)];
+    const row = zones.get(from) ?? new Map<string, string>();
+    if (row.has(to) && row.get(to) !== `${ms}`) {
+      throw new LineError(cell.line, `${from} to ${to} has two different latencies: keep only one`);
+    }
+    zones.set(from, row.set(to, `${ms}`));
+  }
+  if (zones.size === 0) throw new RangeError("all latencies are 0: write each in ms, such as 80");
+  const count = [...zones.values()].reduce((sum, row) => sum + row.size, 0);
+  const names = new Set([...zones].flatMap(([from, row]) => [from, ...row.keys()]));
+  const empty = pairs.length - cells.length + zeros;
+  const about = [
+    `Read a matrix of ${plural(count, "latency", "latencies")} between ${
+      plural(names.size, "zone")
+    }, in ${listed([...units])}.`,
+    `They are ${kind === "one-way" ? "one way" : "round trips and were halved"}, ${reason}.`,
+    ...renamed.length > 0 ? [`Renamed ${someOf(renamed)}.`] : [],
+    leftOut([
+      empty > 0 && `${plural(empty, "cell")} with no value or 0`,
+      unread.length > 0 && `the values of ${someOf(unread)}`,
+      prose.length > 0 && plural(prose.length, "other line"),
+    ]),
+  ];
+  const entries = [...zones].map(([from, row]) => [from, Object.fromEntries(row)]);
+  return { about: about.join(" "), fields: { zones: Object.fromEntries(entries) } };
+}
+
+function refuseLatency({ line, text }: Pair): never {
+  throw new LineError(line, `'${text}' is not a latency: write a number such as 80, or nothing`);
+}
+
+function onlyUnit(units: readonly (TimeUnit | null)[]): TimeUnit | null {
+  if (units.length <= 1) return units[0] ?? null;
+  throw new RangeError(
+    `the text names the units ${units.join(" and ")}: put one in the header, as in latency_ms`,
+  );
+}
+
+/** The table's own heads count before the text around it. */
+function kindOf(
+  are: Kind | undefined,
+  heads: readonly string[],
+  prose: readonly string[],
+): { kind: Kind; reason: string } {
+  const said = kindIn(heads) ?? kindIn(prose);
+  const kind = are ?? said;
+  if (kind === undefined) {
+    throw new RangeError(
+      "the file does not say clearly whether its latencies are round trips or one way: " +
+        'add "zonesAre": "round-trips" or "one-way" to network',
+    );
+  }
+  if (said === kind) return { kind, reason: "as the file says" };
+  const conflict = said === undefined ? "" : `, although the file says ${said.replace("-", " ")}`;
+  return { kind, reason: `as "zonesAre" says${conflict}` };
+}
+
+/** Undefined if the texts name neither kind, or both. */
+function kindIn(texts: readonly string[]): Kind | undefined {
+  const words = texts.join("\n").replace(/(?<=[a-z]{2})(?=[A-Z])|[_\p{Pd}]/gu, " ").toLowerCase()
+    .replace(HALF_TRIP, "one way ");
+  const isRound = /\b(rtts?|round ?trips?|(cloud)?pings?)\b/.test(words);
+  if (isRound === /\b(one ?way|owd)\b/.test(words)) return undefined;
+  return isRound ? "round-trips" : "one-way";
+}
+
+/** Returns the renamings. A region may be spelled out on one side and a code on the other. */
+function checkNames(pairs: readonly Pair[]): string[] {
+  const renamed = new Set<string>();
+  const seen = new Map<string, { name: string; from?: string; to?: string }>();
+  for (const pair of pairs) {
+    for (const side of ["from", "to"] as const) {
+      const label = pair[side];
+      const name = zoneName(label);
+      if (!ZONE_NAME.test(name)) {
+        throw new LineError(
+          pair.line,
+          `'${label}' cannot name a zone: use 1 to 32 of A-Z a-z 0-9 _ -`,
+        );
+      }
+      const known = seen.get(name.toLowerCase()) ?? { name };
+      const other = known.name === name ? known[side] ?? label : known.name;
+      if (other !== label) {
+        const why = `the names '${other}' and '${label}' clash`;
+        throw new LineError(
+          pair.line,
+          `${why}: spell them alike if they are one zone, or rename one`,
+        );
+      }
+      seen.set(name.toLowerCase(), { ...known, [side]: label });
+      if (name !== label) renamed.add(`'${label}' to ${name}`);
+    }
+  }
+  return [...renamed];
+}
