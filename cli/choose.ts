@@ -20,9 +20,8 @@ import {
   commandFor,
   partsFor,
 } from "../lib/experiments/choose/words.ts";
-import type { Engine, SummaryPart } from "../lib/experiments/experiment.ts";
+import type { Engine } from "../lib/experiments/experiment.ts";
 import { ParameterError } from "../lib/experiments/parameters.ts";
-import { columnsOf } from "../lib/experiments/report/csv.ts";
 import {
   type PointResult,
   type Result,
@@ -36,13 +35,13 @@ import { isQuantity } from "../lib/experiments/wars/samples/cells.ts";
 import type { SampleOptions } from "../lib/experiments/wars/samples/measurements.ts";
 import { describeSamples } from "../lib/experiments/wars/samples/samples.ts";
 import { formatScenario } from "../lib/simulation/scenario/scenario.ts";
-import { tableLines } from "../lib/text/table.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import { EXIT_INTERRUPTED, onInterrupt } from "./interrupts.ts";
 import { cannotWrite } from "./lines_file.ts";
 import { EXIT_REFUSED, fail, log, print, readArguments } from "./options.ts";
 import { showProgress } from "./progress.ts";
 import { addSampleFlags, readSamplesFile, refuseSampleFlags } from "./samples_file.ts";
+import { partText } from "./experiment/summary_text.ts";
 
 type Flags = SampleOptions & Partial<Record<Exclude<keyof Question, "p99Ms"> | "p99", string>> & {
   readonly seed: string;
@@ -102,13 +101,6 @@ function givenBy(flags: Flags): Record<string, string> {
   }
   if (!hasFile) refuseSampleFlags(flags, "one as --latency or --zone-latency");
   return withZones(given);
-}
-
-function partText({ title, text, rows }: SummaryPart): string {
-  const heads = columnsOf(rows);
-  const cells = [heads, ...rows.map((row) => heads.map((head) => `${row[head] ?? "–"}`))];
-  const lines = [...tableLines(cells), ...text === "" ? [] : [text]];
-  return `\n${title}:\n  ${lines.join("\n  ")}`;
 }
 
 /** Tries the advice, and prints the outcome. */

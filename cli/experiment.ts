@@ -12,22 +12,23 @@ import {
 } from "../lib/experiments/catalogue/catalogue.ts";
 import { describeExperiment } from "../lib/experiments/catalogue/description.ts";
 import { type Engine, ENGINES, type Prepared } from "../lib/experiments/experiment.ts";
-import { customExperiment } from "../lib/experiments/custom/custom_experiment.ts";
-import { definitionWarnings } from "../lib/experiments/custom/definition.ts";
 import { experimentOf, preparePlan } from "../lib/experiments/prepare.ts";
 import type { CurveOptions } from "../lib/experiments/workload/curve_csv.ts";
-import { parseJsonText } from "../lib/simulation/scenario/json_text.ts";
 import { ScenarioError } from "../lib/simulation/scenario/fields.ts";
 import { formatValue, ParameterError } from "../lib/experiments/parameters.ts";
-import { answerOf, forwardsNote, type Result } from "../lib/experiments/report/result.ts";
+import {
+  answerOf,
+  forwardsNote,
+  type Result,
+  summaryOfResult,
+} from "../lib/experiments/report/result.ts";
 import { checkLines, verdictOf } from "../lib/experiments/report/verdict.ts";
 import { SpecError } from "../lib/random/latency.ts";
 import { CURVE_FORMAT } from "../lib/random/load_curve.ts";
 import { formatSeconds } from "../lib/text/format.ts";
 import { tableLines } from "../lib/text/table.ts";
-import { readUserFile } from "../nodes/system/user_file.ts";
 import { VERSION } from "../nodes/system/version.ts";
-import { addCurveFlags, curveText, withCurvePoints } from "./curve_file.ts";
+import { addCurveFlags, curveText } from "./curve_file.ts";
 import { userCommand } from "./dynamo/user_command.ts";
 import {
   DirectoryError,
@@ -48,11 +49,14 @@ import {
 import { EXIT_INTERRUPTED } from "./interrupts.ts";
 import { EXIT_REFUSED, fail, integer, log, print, readArguments } from "./options.ts";
 import { addShardFlags, ShardError, type ShardFlags, shardOf } from "./shards.ts";
+import { SEED_DEFAULT, sourceOf } from "./experiment/own_file.ts";
+import { partText } from "./experiment/summary_text.ts";
 
 /** A check of the experiment or one of its points has failed. */
 const EXIT_CHECKS = 1;
 
-interface Flags extends RunFlags, CurveOptions {
+interface Flags extends Omit<RunFlags, "seed">, CurveOptions {
+  readonly seed?: string;
   readonly all?: boolean;
   readonly engine?: Engine;
   readonly out?: string;
@@ -102,7 +106,7 @@ function addRunFlags(command: Command): Command {
     .addOption(
       new Option("--engine <engine>", "default: the experiment's first one").choices(ENGINES),
     )
-    .option("--seed <seed>", "repeats a run exactly", "1")
+    .option("--seed <seed>", `repeats a run exactly (default: the file's, or ${SEED_DEFAULT})`)
     .addOption(
       new Option("--set <name=value>", "sets a parameter; may be given several times")
         .argParser(addSetting).default({}, "the experiment's defaults"),
@@ -209,24 +213,10 @@ async function runOne(name: string, flags: Flags, signal: AbortSignal): Promise<
   }
   const prepared = preparePlan({ ...source, engine: flags.engine, given });
   const out = directoryFor(prepared.experiment.name, flags);
-  const ended = await runInto(out, prepared, { ...flags, set: given }, signal);
+  const ended = await runInto(out, prepared, { seed: source.seed, ...flags, set: given }, signal);
   tell(out, prepared, ended.result, ended.files, flags.json === true);
   tellWhatIsLeft(ended, out);
   return ended;
-}
-
-/** A name of the catalogue, or the path of a file that describes an experiment. */
-async function sourceOf(
-  name: string,
-  curve: CurveOptions,
-): Promise<{ readonly experiment: string; readonly definition?: string }> {
-  if (!/\.json$/i.test(name)) return { experiment: name };
-  const text = await Promise.try(readUserFile, name, "JSON file" as const).catch((error) => {
-    throw new ParameterError(`Cannot read ${name}: ${error.message}`);
-  });
-  const input = await withCurvePoints(parseJsonText(text, name), name, curve);
-  for (const warning of definitionWarnings(input)) log(`warning: ${warning}`);
-  return { experiment: customExperiment(input).name, definition: JSON.stringify(input) };
 }
 
 async function runAll(flags: Flags, signal: AbortSignal): Promise<readonly Ended[]> {
@@ -241,7 +231,13 @@ async function runAll(flags: Flags, signal: AbortSignal): Promise<readonly Ended
     return engine === null ? [] : [prepare(name, engine, {})];
   });
   const out = directoryFor("all", flags);
-  const listed = await runAllInto(out, all, flags, signal, (one) => tellListed(one, flags, out));
+  const listed = await runAllInto(
+    out,
+    all,
+    { seed: SEED_DEFAULT, ...flags },
+    signal,
+    (one) => tellListed(one, flags, out),
+  );
   const ended = listed.map((one) => one.ended);
   if (flags.json === true) print(JSON.stringify(ended.map(({ result }) => result)));
   else print(`${listed.length} of ${all.length} experiments. Open ${out}/index.html`);
@@ -266,17 +262,21 @@ async function merge(dirs: readonly string[], out: string): Promise<void> {
 
 function tell(
   out: string,
-  { experiment }: Prepared,
+  { experiment, definition }: Prepared,
   result: Result,
   files: readonly string[],
   json: boolean,
 ): void {
   if (json) {
+    for (const warning of result.warnings ?? []) log(`warning: ${warning}`);
     print(JSON.stringify(result));
     return;
   }
   const answer = answerOf(experiment, result);
   if (answer !== "") print(`${answer}\n`);
+  if (definition !== undefined) {
+    for (const part of summaryOfResult(experiment, result)) print(`${partText(part)}\n`);
+  }
   const notes = forwardsNote(experiment, result);
   print([...notes, ...checkLines(result), verdictOf(result).text].join("\n"));
   print(`${result.rows.length} rows in ${out}: ${files.join(" ")}`);

@@ -11,6 +11,8 @@ import { readUserFile } from "../nodes/system/user_file.ts";
 import { withCurvePoints } from "./curve_file.ts";
 import { EXIT_REFUSED, fail, writeAll } from "./options.ts";
 import { TABLE_FLAGS } from "./table_flags.ts";
+import { withFiles } from "../lib/experiments/files/named_files.ts";
+import { readNamedFiles } from "./named_files.ts";
 
 /**
  * Reads the file of a flag such as `replay`. Exits with 2, naming the file or field, if it is
@@ -30,7 +32,8 @@ export async function readScenarioFile(
   }
   try {
     const file = parseJsonText(text, "the scenario file");
-    const scenario = parseScenario(await withCurvePoints(file, path, curve));
+    const input = await withCurvePoints(file, path, curve) as Record<string, unknown>;
+    const scenario = parseScenario(withFiles(input, await readNamedFiles(input, path, curve)));
     // `--scenario` runs on real processes, where no trace repeats.
     const note = flag === "replay" ? releaseNote(file) : null;
     if (note !== null) writeAll(Deno.stderr, `warning: ${note}\n`);

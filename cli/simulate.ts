@@ -42,6 +42,10 @@ import { cannotWrite, openLines } from "./lines_file.ts";
 import { showProgress } from "./progress.ts";
 import { readScenarioFile, requireAlone, warnOfUnused } from "./scenario_flag.ts";
 import { describeRun } from "./simulation_report.ts";
+import type { Row } from "../lib/experiments/experiment.ts";
+import { KINDS, MeasuredRun } from "../lib/experiments/figures/measured_run.ts";
+import { figuresOf } from "../lib/experiments/figures/pool.ts";
+import { TOO_FEW } from "../lib/experiments/report/estimates.ts";
 
 interface Flags extends CurveOptions {
   readonly ops: number;
@@ -196,7 +200,10 @@ function traceFile(
   return { tracer, close: () => writeTo("trace", trace, exportTrace(traceFormat, tracer.entries)) };
 }
 
-function run(scenario: Scenario, flags: Flags): { result: RunResult; realMs: number } {
+function run(
+  scenario: Scenario,
+  flags: Flags,
+): { result: RunResult; realMs: number; figures: Row[] } {
   const trace = traceFile(flags);
   const tracer = trace === null ? {} : { tracer: trace.tracer };
   const history = flags.history === undefined ? null : openLines("history", flags.history);
@@ -211,7 +218,27 @@ function run(scenario: Scenario, flags: Flags): { result: RunResult; realMs: num
   const result = running.result();
   trace?.close();
   history?.close();
-  return { result, realMs: performance.now() - begun };
+  return { result, realMs: performance.now() - begun, figures: figuresOfRun(running) };
+}
+
+const PRINTED = ["operations", "throughput", "mean", "p50", "p99", "p999", TOO_FEW];
+
+/** Latency and throughput, for each kind of operation that was measured. */
+function figuresOfRun({ scenario, driver: { history, healedAt } }: Run): Row[] {
+  const measured = new MeasuredRun({
+    scenario,
+    history,
+    healedAtUs: healedAt,
+    checks: [],
+    work: [],
+    convergeMs: NaN,
+  });
+  return KINDS.flatMap((operation) => {
+    const all = figuresOf(measured.sample(operation));
+    return all.operations === 0
+      ? []
+      : { operation, ...Object.fromEntries(PRINTED.map((name) => [name, all[name]])) };
+  });
 }
 
 /** Writes the file of a flag. Exits with an error that names the flag. */
@@ -226,14 +253,15 @@ function writeTo(flag: string, path: string, text: string): void {
 async function main(): Promise<void> {
   const { flags, scenario } = await readFlags();
   if (flags.save !== undefined) writeTo("save", flags.save, formatScenario(scenario));
-  const { result, realMs } = run(scenario, flags);
+  const { result, realMs, figures } = run(scenario, flags);
   const text = flags.json === true
     ? JSON.stringify({
       ...result,
       sometimes: withDeprecatedFields(result.sometimes),
+      figures,
       realMs: Math.round(realMs),
     })
-    : describeRun(scenario, result, realMs);
+    : describeRun(scenario, result, realMs, figures);
   writeAll(Deno.stdout, `${text}\n`);
   Deno.exit(result.ok ? 0 : 1);
 }

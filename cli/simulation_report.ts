@@ -4,9 +4,16 @@ import type { RunResult } from "../lib/simulation/run.ts";
 import type { FuzzSummary } from "../lib/simulation/scenario/fuzz.ts";
 import type { Scenario } from "../lib/simulation/scenario/scenario.ts";
 import { formatSeconds, plural } from "../lib/text/format.ts";
+import type { Row } from "../lib/experiments/experiment.ts";
+import { readable, TOO_FEW_NOTE } from "../lib/experiments/report/estimates.ts";
 
 /** The results of a run and of its checks. */
-export function describeRun(scenario: Scenario, result: RunResult, realMs: number): string {
+export function describeRun(
+  scenario: Scenario,
+  result: RunResult,
+  realMs: number,
+  figures: readonly Row[],
+): string {
   const { n, r, w, mode } = scenario.config;
   const { total, ok, failed, indeterminate } = result.operations;
   const perSecond = Math.round(result.events / realMs * 1_000);
@@ -14,6 +21,7 @@ export function describeRun(scenario: Scenario, result: RunResult, realMs: numbe
   return [
     `${scenario.nodes.length} nodes, N=${n} R=${r} W=${w}, ${mode}, seed ${scenario.seed}`,
     `${total} operations: ${ok} ok, ${failed} failed, ${indeterminate} indeterminate`,
+    ...describeFigures(figures),
     ...(result.healingReads.total === 0 ? [] : [
       `${result.healingReads.total} reads during healing, after the faults: ` +
       `${result.healingReads.ok} ok`,
@@ -34,6 +42,17 @@ export function describeRun(scenario: Scenario, result: RunResult, realMs: numbe
     "",
     `trace hash ${result.traceHash}`,
   ].join("\n");
+}
+
+function describeFigures(figures: readonly Row[]): string[] {
+  const lines = figures.map((row) => {
+    const { operation, throughput, mean, p50, p99, p999 } = readable(row);
+    if (mean === null) return `  ${operation}: none succeeded`;
+    return `  ${operation}: throughput ${
+      throughput ?? "unlimited"
+    } a second; latency in ms: mean ${mean}, p50 ${p50}, p99 ${p99}, p99.9 ${p999}`;
+  });
+  return lines.join().includes("†") ? [...lines, `  ${TOO_FEW_NOTE}`] : lines;
 }
 
 /** One line for each check, and its first few violations. */

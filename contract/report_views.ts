@@ -25,6 +25,7 @@ export function reportView(
   return {
     points: environment.points,
     answer: answerOf(experiment, result),
+    warnings: result.warnings ?? [],
     summary: summaryOfResult(experiment, result)
       .map(({ title, text, rows }) => ({ text, table: tableOf(title, rows, (head) => head) })),
     plots: plotViews(experiment, result),

@@ -86,6 +86,7 @@ export interface ReportView {
   readonly points: { readonly done: number; readonly total: number };
   /** The sentences that the report opens with; may be empty. */
   readonly answer: string;
+  readonly warnings: readonly string[];
   /** The tables after the first plot, each named by its title. */
   readonly summary: readonly { readonly text: string; readonly table: TableView }[];
   readonly plots: readonly PlotView[];

@@ -2,7 +2,7 @@
  * The directory of a run. Each finished point is appended to `points.jsonl` at once, so that a
  * stopped run can continue. All other files are made from it and from the catalogue:
  *
- *     points.jsonl  result.json  rows.csv  <series>.csv  <plot>.svg  report.html
+ *     points.jsonl  result.json  rows.csv  <series>.csv  <plot>.svg  report.html  <own name>.json
  */
 import { join } from "node:path";
 import { z } from "zod";
@@ -10,6 +10,7 @@ import { ENGINES, type Prepared } from "../../lib/experiments/experiment.ts";
 import { reportFiles } from "../../lib/experiments/report/report_files.ts";
 import { preparePlan } from "../../lib/experiments/prepare.ts";
 import {
+  ownFileName,
   type PointResult,
   readPoint,
   readResult,
@@ -20,6 +21,7 @@ import { pointsOf } from "../../lib/experiments/runner.ts";
 import { environmentOf } from "../../cluster/experiments/environment.ts";
 import { VERSION } from "../../nodes/system/version.ts";
 import { describeStrays, namedShards, parseShard } from "../shards.ts";
+import { writeOwnFile } from "./own_file.ts";
 
 /** Identifies a run. A directory contains one run, and only the same run may continue in it. */
 const runHeader = z.object({
@@ -127,6 +129,7 @@ export class RunFile {
     kept: readonly PointResult[],
   ): Promise<RunFile> {
     await Deno.mkdir(dir, { recursive: true });
+    await writeOwnFile(dir, header, (await readRun(dir).catch(() => null))?.header);
     const text = [header, ...kept].map((line) => JSON.stringify(line) + "\n").join("");
     const path = join(dir, POINTS);
     // The file is renamed into place, so that a crash loses no points.
@@ -174,7 +177,8 @@ export async function writeReports(
   const files = reportFiles(prepared.experiment, result);
   await Deno.mkdir(dir, { recursive: true });
   for (const { name, text } of files) await Deno.writeTextFile(join(dir, name), text);
-  return files.map(({ name }) => name);
+  const own = prepared.definition === undefined ? [] : [ownFileName(result.experiment)];
+  return [...files.map(({ name }) => name), ...own];
 }
 
 /**

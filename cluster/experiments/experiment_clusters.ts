@@ -2,9 +2,11 @@
 import type { ClusterLauncher } from "../../lib/experiments/engines/live_cluster.ts";
 import { FaultApplier } from "../faults/fault_applier.ts";
 import { launchCluster } from "../launcher/launcher.ts";
+import type { Lag } from "../../lib/experiments/figures/lag.ts";
+import { LagProbe } from "./lag_probe.ts";
 
 /** Starts clusters that close at the latest when `signal` aborts, so no process outlives the run. */
-export function clusterLauncher(signal: AbortSignal): ClusterLauncher {
+export function clusterLauncher(signal: AbortSignal, onLag?: (lag: Lag) => void): ClusterLauncher {
   return async ({ nodes, zones, config, latency, seed, allowFaults = false }) => {
     const cluster = await launchCluster({
       nodes,
@@ -18,7 +20,10 @@ export function clusterLauncher(signal: AbortSignal): ClusterLauncher {
     });
     const faults = new FaultApplier(cluster);
     let closing: Promise<void> | null = null;
-    const close = () => closing ??= cluster.close();
+    // An experiment without delays measures no times.
+    const probe = latency === undefined ? null : new LagProbe(cluster, { latency, clients: "0" });
+    const close = () =>
+      closing ??= Promise.resolve(probe?.end().then(onLag)).then(() => cluster.close());
     signal.addEventListener("abort", close, { once: true });
     return {
       nodes: cluster.nodes.map(({ id, url }) => ({ id, url })),

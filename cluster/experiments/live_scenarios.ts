@@ -1,23 +1,94 @@
 /** Scenarios on real processes, behind the interface of `lib/experiments`. */
-import type { ScenarioRunner } from "../../lib/experiments/engines/live_scenario.ts";
-import type { History } from "../../lib/simulation/workload/history.ts";
-import { runScenarioLive } from "../scenario/run.ts";
+import {
+  type Extent,
+  repairTimeMs,
+  type ScenarioOutcome,
+  type ScenarioRunner,
+  shareDone,
+} from "../../lib/experiments/engines/live_scenario.ts";
+import type { Lag } from "../../lib/experiments/figures/lag.ts";
+import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
+import { untilConverged } from "../client/convergence.ts";
+import { type RunMeter, runScenarioLive, type StartedRun } from "../scenario/run.ts";
+import { LagProbe } from "./lag_probe.ts";
+import { LiveWork } from "./live_work.ts";
 
-export const runLiveScenario: ScenarioRunner = async (scenario, { signal, onProgress }) => {
-  const { workload } = scenario;
-  const total = workload.kind === "mix" ? workload.operations : workload.operations.length;
-  let history: History | null = null;
-  const { checks } = await runScenarioLive(scenario, {
-    signal,
-    historyListener: {
-      began: () => {},
-      ended: (_, all) => {
-        history = all;
-        onProgress(Math.min(1, all.size / total));
+export function scenarioRunner(onLag: (lag: Lag) => void): ScenarioRunner {
+  return async (scenario, { signal, onProgress }, extent) => {
+    let meter!: LiveMeter;
+    const { checks } = await runScenarioLive(scenario, {
+      signal,
+      meter: (run) => meter = new LiveMeter(scenario, run, extent),
+      historyListener: {
+        began: () => {},
+        ended: (_, history) => onProgress(shareDone(scenario, history)),
       },
-    },
-  });
-  signal.throwIfAborted();
-  if (history === null) throw new Error("the clients of the scenario must send an operation");
-  return { history, checks };
-};
+    });
+    signal.throwIfAborted();
+    onLag(await meter.lag.end());
+    return { ...meter.outcome, checks };
+  };
+}
+
+class LiveMeter implements RunMeter {
+  readonly lag: LagProbe;
+  private readonly work: LiveWork | null;
+  private isLoaded = false;
+  private healedAtUs = 0;
+  private convergeMs = NaN;
+
+  constructor(
+    private readonly scenario: Scenario,
+    private readonly run: StartedRun,
+    extent: Extent,
+  ) {
+    const { cluster, view, clients, nowUs } = run;
+    const ids = [...scenario.nodes, ...scenario.spares].map(({ id }) => id);
+    this.work = extent === "all" ? new LiveWork(view, ids, nowUs) : null;
+    const isMeasuring = (): boolean => this.isLoaded && nowUs() >= clients.history.measuredFrom;
+    this.lag = new LagProbe(cluster, scenario.network, isMeasuring);
+  }
+
+  get outcome(): Omit<ScenarioOutcome, "checks"> {
+    const { scenario, healedAtUs, convergeMs, run: { clients: { history } } } = this;
+    return { scenario, history, healedAtUs, convergeMs, work: this.work?.readings ?? [] };
+  }
+
+  async beforeLoad(): Promise<void> {
+    await this.work?.read();
+    this.isLoaded = true;
+  }
+
+  afterLoad(): void {
+    this.isLoaded = false;
+    this.healedAtUs = this.run.nowUs();
+  }
+
+  async afterFaults(): Promise<void> {
+    if (this.work === null) return;
+    // The owners of a key cannot be compared while one of them is being removed.
+    this.convergeMs = await this.timeRepair().catch(() => NaN);
+    this.work.stop();
+    await this.work.read();
+  }
+
+  async close(): Promise<void> {
+    this.work?.stop();
+    await this.lag.end();
+  }
+
+  /** If all is equal at the first look, its time would be that of the look and not of a repair. */
+  private async timeRepair(): Promise<number> {
+    const { view, clients: { keys }, nowUs } = this.run;
+    let state = await untilConverged(view, [...keys], 0);
+    while (!state.converged) {
+      state = await untilConverged(view, state.keysDiffering, this.scenario.config.timeoutMs);
+      const tookMs = (nowUs() - this.healedAtUs) / 1_000;
+      if (state.converged) return tookMs;
+      if (tookMs > repairTimeMs(this.scenario, state.hintsLeft > 0) || this.run.signal.aborted) {
+        break;
+      }
+    }
+    return NaN;
+  }
+}

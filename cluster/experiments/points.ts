@@ -1,5 +1,5 @@
 /** Computes the points of a run: on workers, or on clusters of real processes. */
-import type { Prepared } from "../../lib/experiments/experiment.ts";
+import type { Prepared, Row } from "../../lib/experiments/experiment.ts";
 import {
   type PointRunner,
   runOnWorkers,
@@ -10,7 +10,8 @@ import {
 import type { RunPlan } from "../../lib/experiments/run_plan.ts";
 import { clusterLauncher } from "./experiment_clusters.ts";
 import { childUrl } from "../../nodes/system/installation.ts";
-import { runLiveScenario } from "./live_scenarios.ts";
+import { scenarioRunner } from "./live_scenarios.ts";
+import type { Lag } from "../../lib/experiments/figures/lag.ts";
 
 interface PointsOptions extends Omit<RunOptions, "seed"> {
   /** Cores to use. */
@@ -34,8 +35,15 @@ export async function computePoints(
   }
   // Only one cluster at a time, because real processes need the whole machine.
   const { signal } = options;
-  const processes = { launch: clusterLauncher(signal), runScenario: runLiveScenario };
-  const runner: PointRunner = (index, onProgress) =>
-    runPoint(prepared, index, seed, signal, onProgress, processes);
+  const runner: PointRunner = async (index, onProgress) => {
+    const lag: Row[] = [];
+    const onLag = (each: Lag): void => void lag.push({ point: index, ...each });
+    const processes = {
+      launch: clusterLauncher(signal, onLag),
+      runScenario: scenarioRunner(onLag),
+    };
+    const point = await runPoint(prepared, index, seed, signal, onProgress, processes);
+    return lag.length === 0 ? point : { ...point, series: { ...point.series, lag } };
+  };
   await runPoints(prepared, [runner], { seed, ...options });
 }

@@ -41,7 +41,25 @@ import {
 import { healsItself } from "../../lib/simulation/unfinished.ts";
 import { withOccurrences } from "../../lib/simulation/faults/recurrence.ts";
 
+export interface StartedRun {
+  readonly cluster: RunningCluster;
+  readonly view: ClusterView;
+  readonly clients: ScenarioClients;
+  /** 0 until the load begins. */
+  readonly nowUs: () => number;
+  readonly signal: AbortSignal;
+}
+
+/** Measures a run. The reads that heal the replicas wait for `afterFaults`. */
+export interface RunMeter {
+  beforeLoad(): Promise<void>;
+  afterLoad(): void;
+  afterFaults(): Promise<void>;
+  close(): Promise<void>;
+}
+
 export interface LiveRunOptions {
+  readonly meter?: (run: StartedRun) => RunMeter;
   /** Skip faults that are not possible on real processes, and list them in the result. */
   readonly skipUnsupported?: boolean;
   /** Aborting ends the load early. What was done until then is checked. */
@@ -133,14 +151,14 @@ export async function runScenarioLive(
 async function carryOut(
   cluster: RunningCluster,
   scenario: Scenario,
-  { signal, onFault, onHealing, historyListener }: LiveRunOptions,
+  { signal, onFault, onHealing, historyListener, meter: meterOf }: LiveRunOptions,
 ): Promise<Omit<LiveRunResult, "skipped">> {
   const followed = new FollowedRing(Ring.over(cluster.initialConfig.ring, scenario.config.n));
   const view = new ClusterView(cluster, followed);
   const mayMove = scenario.faults.some(isMembershipFault);
   const random = SeededRandom.from(scenario.seed).child("live");
-  const startedMs = performance.now();
-  const nowUs = () => Math.round((performance.now() - startedMs) * 1_000);
+  let startedMs = Infinity;
+  const nowUs = () => Math.round(Math.max(0, performance.now() - startedMs) * 1_000);
   const clientLinks = new LinkFaults(random.child("client links"), nowUs);
   const accepted = { lost: new Set<string>(), doubtful: new Set<string>() };
   const acceptLoss = async () => {
@@ -167,14 +185,18 @@ async function carryOut(
   clients.history.listener = historyListener ?? null;
   const ended = new AbortController();
   const asked = signal === undefined ? ended.signal : AbortSignal.any([ended.signal, signal]);
+  const meter = meterOf?.({ cluster, view, clients, nowUs, signal: asked });
   try {
+    await meter?.beforeLoad();
+    startedMs = performance.now();
     if (mayMove) followed.follow(view);
     faults.begin();
     await Promise.race([work(clients, scenario, asked), faults.failure]);
     const loadMs = Math.round(nowUs() / 1_000);
+    meter?.afterLoad();
     onHealing?.();
     await faults.heal();
-    await settled(scenario, clients.history);
+    await Promise.all([settled(scenario, clients.history), meter?.afterFaults()]);
     const isAtRest = () => faults.isAtRest;
     const moved = () => untilSettled(view, isAtRest, scenario.convergeWithinMs, ended.signal);
     // Convergence gets the rest of the bound.
@@ -219,6 +241,7 @@ async function carryOut(
     ended.abort();
     followed.end();
     faults.close();
+    await meter?.close();
   }
 }
 

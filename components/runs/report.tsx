@@ -35,6 +35,7 @@ export function Report({ report, files, command, isOwn, tab, onTab }: ReportProp
       content: (
         <>
           {answer !== "" && <p class="report-answer">{answer}</p>}
+          {report.warnings.map((text) => <p key={text} class="notice-line">{text}</p>)}
           {isPart && (
             <p class="notice-line">
               Drawn from {points.done} of {plural(points.total, "point")}. Checks need all of them.

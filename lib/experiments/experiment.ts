@@ -10,6 +10,7 @@ import type { ScenarioRunner } from "./engines/live_scenario.ts";
 import type { ClusterLauncher } from "./engines/live_cluster.ts";
 import type { Parameters, ParameterValue, Values } from "./parameters.ts";
 import { readParameters } from "./parameters.ts";
+import { whySpoiled } from "./figures/lag.ts";
 
 /** A closed form or Monte Carlo; the protocol in virtual time; or real processes. */
 export type Engine = "model" | "simulated" | "live";
@@ -19,7 +20,7 @@ export type Cell = string | number | boolean | null;
 /** One row of a table, by column. */
 export type Row = { readonly [column: string]: Cell };
 /** Tables behind the plots, by name. */
-type Series = { readonly [name: string]: readonly Row[] };
+export type Series = { readonly [name: string]: readonly Row[] };
 
 /** How to draw rows. Plots are data, so they can be drawn wherever the rows are. */
 export interface PlotSpec {
@@ -38,11 +39,21 @@ export interface PlotSpec {
    */
   readonly color?: string;
   readonly facet?: string;
+  /** Further columns that split the small plots. */
+  readonly subfacets?: readonly string[];
+  /** The numeric column in whose order a line joins its rows, if not in their own. */
+  readonly along?: string;
+  /** The rows may have the intervals and marks of `report/estimates.ts`, which are drawn. */
+  readonly estimates?: true;
+  /** A series of things that have a `label`, and last `from` one x `to` another. They are shaded. */
+  readonly spans?: string;
   readonly xLabel: string;
   readonly yLabel: string;
   readonly xScale?: "linear" | "log" | "point";
   readonly yScale?: "linear" | "log";
   readonly yDomain?: readonly [number, number];
+  /** For figures near their limit: the y axis ends there, and begins at the lowest one. */
+  readonly yTop?: number;
   /** Also draw the published figures, as hollow marks. They have the same columns. */
   readonly published?: boolean;
   /** The parameters that the published figures hold for, besides the reference's keys. */
@@ -108,6 +119,8 @@ export interface SummaryPart {
 export interface Findings {
   readonly rows: readonly Row[];
   readonly series?: Series;
+  /** Clauses on why the rows may mislead. */
+  readonly warnings?: readonly string[] | undefined;
 }
 
 export interface PointContext {
@@ -165,13 +178,15 @@ interface Definition<P extends Parameters, Point> {
    * has no check is listed as not checked, so that no check can vanish.
    */
   readonly claims?: { readonly [claim: string]: string | null };
+  /** Matches the names of the checks that count even if real processes have lagged. */
+  readonly despiteLag?: RegExp;
   checks(evidence: Evidence<Values<P>>): readonly (Check | NotChecked)[];
   /**
    * The two or three sentences that the report opens with. The first plot follows, then the
    * summary. A stopped run has only some of the rows, but at least one.
    */
   answer?(rows: readonly Row[], values: Values<P>): string;
-  summary?(rows: readonly Row[], values: Values<P>): readonly SummaryPart[];
+  summary?(rows: readonly Row[], values: Values<P>, series: Series): readonly SummaryPart[];
 }
 
 /** An experiment in the catalogue, where the types of its points are hidden. */
@@ -204,8 +219,14 @@ export function defineExperiment<P extends Parameters, Point>(
       const values = readParameters(definition.parameters, given);
       definition.validate?.(values, engine);
       const points = definition.points(values, engine);
-      const checks = (rows: readonly Row[], series: Series) =>
-        definition.checks({ engine, values, rows, series });
+      const checks = (rows: readonly Row[], series: Series): (Check | NotChecked)[] => {
+        const isSpoiled = whySpoiled(series.lag, "times") !== null;
+        return definition.checks({ engine, values, rows, series }).map((check) =>
+          isSpoiled && "passed" in check && !definition.despiteLag?.test(check.name)
+            ? spoiledByLag(check)
+            : check
+        );
+      };
       return {
         experiment,
         engine,
@@ -217,9 +238,14 @@ export function defineExperiment<P extends Parameters, Point>(
               `point must be below ${points.length} for ${definition.name}: it is ${index}`,
             );
           }
-          const { rows, series } = await definition.run(points[index] as Point, values, context);
+          const { rows, series, warnings = [] } = await definition.run(
+            points[index] as Point,
+            values,
+            context,
+          );
           return {
             rows: rows.map(tellable),
+            ...warnings.length > 0 && { warnings },
             ...(series === undefined
               ? {}
               : { series: mapValues(series, (of) => of.map(tellable)) }),
@@ -293,6 +319,10 @@ export function checkAtLeast(name: string, measured: number, least: number, unit
 
 export function checkThat(name: string, passed: boolean, measured: Cell, accepted: string): Check {
   return { name, passed, measured, accepted };
+}
+
+export function spoiledByLag({ name, measured, accepted }: Check): NotChecked {
+  return { name, reason: `the processes lagged; measured ${measured}, accepted ${accepted}` };
 }
 
 /** The check if it applies. If not, it is listed as not checked, with what it `needs`. */

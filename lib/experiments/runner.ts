@@ -114,9 +114,9 @@ export async function runPoint(
 ): Promise<PointResult> {
   const startedMs = performance.now();
   const context = contextFor(prepared, index, seed, signal, onProgress, processes);
-  const { rows, series } = await prepared.run(index, context);
+  const findings = await prepared.run(index, context);
   const durationMs = performance.now() - startedMs;
-  return { index, rows, ...(series === undefined ? {} : { series }), durationMs };
+  return { index, ...findings, durationMs };
 }
 
 function contextFor(

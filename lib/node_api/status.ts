@@ -92,6 +92,9 @@ export const Status = z.object({
     z.object({ calls: number(), sentBytes: number(), receivedBytes: number() }),
     "The calls that this node made to its peers, by method and purpose",
   ),
+  work: z.object({ steps: number(), messages: number() }).describe(
+    "The events that this process has handled, without timers, and the messages of peers among them",
+  ).optional(),
   faults: faultSettings.nullable().describe("As in /faults; null without --allow-faults"),
   counters: map(number()) as z.ZodType as z.ZodType<Counters>,
   memory: z.object({ rssBytes: number(), heapUsedBytes: number() }),

@@ -99,7 +99,8 @@ export class Run {
   private sinceSample = 0;
   /** The time and the number of operations when either last changed, and the steps until then. */
   private progress = { mark: 0, steps: 0 };
-  private exception: string | null = null;
+  /** What has ended the run before its time, if anything. */
+  exception: string | null = null;
 
   private constructor(
     readonly scenario: Scenario,
@@ -213,12 +214,12 @@ export class Run {
   }
 
   /** The results of the checkers. The run must be done. */
-  result(): RunResult {
+  result(checkers: readonly Checker[] = CHECKERS): RunResult {
     if (!this.isDone) throw new Error("Cannot check a run that is not done");
     const { scenario, simulation } = this;
     const evidence = this.evidence();
     const budget = new Budget(evidence);
-    const checks = [this.exceptionCheck(), ...runCheckers(scenario, evidence, CHECKERS, budget)];
+    const checks = [this.exceptionCheck(), ...runCheckers(scenario, evidence, checkers, budget)];
     const violations = checks.filter((check) => check.asserted)
       .flatMap((check) => check.violations);
     const counts = this.operationCounts();

@@ -88,8 +88,8 @@ export class RunDriver implements Driver {
   readonly keys = new Set<string>();
   /** Is told how each request of a client ends; null: without an answer. A clone has none. */
   onEnd: ((operation: Operation, outcome: ClientOutcome | null) => void) | null = null;
-  /** While it returns true, the healing reads wait, so that the cluster's own repair can be timed. */
-  holdsReads: (() => boolean) | null = null;
+  /** While it is set, the healing reads wait, so that the cluster's own repair can be timed. */
+  holdsReads = false;
   private readonly pending = new IdTable<Pending>();
   /** Puts of updates whose reads are in progress. They count towards the workload's operations. */
   private putsToCome = 0;
@@ -114,7 +114,7 @@ export class RunDriver implements Driver {
 
   clone(): RunDriver {
     const copy = new RunDriver(this.scenario);
-    copyFields<RunDriver>(this, copy, ["record", "pending", "onEnd", "holdsReads"]);
+    copyFields<RunDriver>(this, copy, ["record", "pending", "onEnd"]);
     copy.record = this.record.clone(copy.history);
     for (const [id, pending] of this.pending.entries()) copy.pending.set(id, pending);
     return copy;
@@ -360,7 +360,7 @@ export class RunDriver implements Driver {
   private advance(world: World, step: number): void {
     if (step === 0 && this.phase === "safety") this.heal(world);
     else if (this.phase === "healing" && world.now >= this.healedAt + this.settleUs) {
-      const isIdle = this.pending.size === 0 && !this.holdsReads?.() &&
+      const isIdle = this.pending.size === 0 && !this.holdsReads &&
         (isRestless(this.scenario)
           ? !hasRequests(world) && !hasBacklog(world)
           : world.isQuiet && !isBusy(world));

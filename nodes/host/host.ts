@@ -54,6 +54,7 @@ const TIMER_MS_MAX = 2 ** 31 - 1;
 
 export class Host {
   readonly removals = new RemovalLog();
+  readonly work = { steps: 0, messages: 0 };
   private lastChange: Promise<void> = Promise.resolve();
   private readonly inbox = new Queue<Event>();
   private readonly effects = new Queue<Effect>();
@@ -162,6 +163,8 @@ export class Host {
 
   private deliver(event: Event): void {
     if (this.stopped || this.failed) return;
+    if (event.kind !== "timer") this.work.steps++;
+    if (event.kind === "peer" || event.kind === "reply") this.work.messages++;
     this.inbox.push(event);
     if (this.stepping) return;
     this.stepping = true;

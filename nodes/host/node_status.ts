@@ -54,6 +54,7 @@ export function nodeStatus(node: NodeService, namesKeys: boolean): CurrentStatus
     peers,
     antiEntropy,
     traffic: node.peers.traffic.methods,
+    work: node.host.work,
     faults: node.faults?.settings ?? null,
     counters: withDeprecatedFields(counters),
     memory: { rssBytes: rss, heapUsedBytes: heapUsed },

@@ -183,6 +183,7 @@ export const DELTA_P = defineExperiment({
     }));
     return { rows, series: { versions: within } };
   },
+  despiteLag: /R\+W>N/,
   claims: {
     "R+W>N reads the last put at every t": "quorums with R + W > N",
     "rises with t": "two times, and quorums with R + W ≤ N",

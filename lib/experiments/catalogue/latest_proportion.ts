@@ -87,6 +87,7 @@ export const LATEST_PROPORTION = defineExperiment({
     }));
     return { rows };
   },
+  despiteLag: /return the latest value|of the replies/,
   claims: {
     "share of latest replies as t grows": "two times",
     "share of reads that return the latest value": "quorums with R + W > N",

@@ -102,6 +102,7 @@ export const RESPONSE_TIMES = defineExperiment({
     }
     return { rows, series: { histogram } };
   },
+  despiteLag: /did not succeed/,
   claims: {
     "operations that did not succeed": null,
     "relative error of the mean against WARS": "the simulated engine and the default workload",

@@ -181,6 +181,7 @@ export const TABLE_1 = defineExperiment({
     }));
     return { rows, series: { means } };
   },
+  despiteLag: /did not succeed/,
   claims: {
     "operations that did not succeed": null,
     "gets are faster when they wait for one replica": BOTH,

@@ -171,6 +171,7 @@ export const THREE_WAYS = defineExperiment({
     };
     return { rows: [row], series: { pConsistent } };
   },
+  despiteLag: /did not succeed/,
   claims: {
     "operations that did not succeed": "an engine other than model",
     "RMSE of P(consistent at t)": "an engine other than model",

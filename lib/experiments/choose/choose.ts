@@ -81,6 +81,7 @@ export const CHOOSE = defineExperiment({
   }],
   validate: (question) => void latencyOf(question),
   points: (_, engine) => engine === "live" ? [0] : [0, 1, 2],
+  despiteLag: /can be read|is refused/,
   async run(place, question, context) {
     const advice = adviceFor(question);
     const { best, alternatives } = advice;
@@ -90,7 +91,7 @@ export const CHOOSE = defineExperiment({
     const trial = trialOf(advice, whole, engine, seed);
     const { nodes } = trial.shape;
     const cluster = nameOf(trial.shape) + (nodes < whole.nodes ? ` (for ${whole.nodes})` : "");
-    const figures = figuresOf(trial, await outcomeOf(trial.scenario, context), engine);
+    const figures = figuresOf(trial, await outcomeOf(trial.scenario, context, "losses"), engine);
     const rows = figures.flatMap((estimates, phase) => {
       const failure = phase === 0 ? "none" : question.survive;
       const isCovered = phase === 0 || whole.survives === failure;

@@ -1,17 +1,30 @@
 /** Makes an experiment of a definition, so that it runs, stops, resumes and reports like the others. */
 import type { Scenario } from "../../simulation/scenario/scenario.ts";
+import { outcomeOf } from "../engines/scenario_outcome.ts";
 import {
-  type Check,
   defineExperiment,
   type Engine,
   type Experiment,
-  numberIn,
   type Prepared,
   type Row,
+  type Series,
+  type SummaryPart,
 } from "../experiment.ts";
-import { type Bound, definitionWarnings, readDefinition, type Value } from "./definition.ts";
-import { outcomeOf } from "../engines/scenario_outcome.ts";
-import { FIGURE_ABOUTS, Figures } from "./figures.ts";
+import { FIGURE_NAMES, FIGURES, isFigure } from "../figures/figures.ts";
+import { MeasuredRun } from "../figures/measured_run.ts";
+import { runWarnings } from "../figures/run_warnings.ts";
+import { columnHead } from "../report/column_heads.ts";
+import { BEYOND_MIN, legendOf, readable, TOO_FEW } from "../report/estimates.ts";
+import { checkOf } from "./bounds.ts";
+import { type Definition, definitionWarnings, readDefinition } from "./definition.ts";
+import { PointTables } from "./point_tables.ts";
+import { OPERATION, type Value } from "./varied.ts";
+
+const COLUMNS: Experiment["columns"] = {
+  [OPERATION]: "get, put or delete",
+  ...Object.fromEntries(FIGURE_NAMES.map((name) => [name, FIGURES[name].about])),
+  [TOO_FEW]: `the percentiles that fewer than ${BEYOND_MIN} operations exceed`,
+};
 
 const READING =
   "Each point runs the workload under the faults; then everything is healed. An operation is served if its client got a positive answer. A get is stale if it missed a write that was acknowledged before it began. A put is lost if it was acknowledged, and is missing on an owner after healing.";
@@ -24,8 +37,7 @@ export function customExperiment(input: unknown): Experiment {
     varied.map(({ path, column }) => [column, path === "quorums" ? "N/R/W" : path]),
   );
   const notes = definitionWarnings(input).map((warning) => `Note: ${warning}.`);
-  // The rows of one kind of operation, for the plots that show only these.
-  const kinds = new Set(plots.map(({ from }) => from).filter((from) => from !== "rows"));
+  const sources = [...definition.files].map(([path, { about }]) => `${path}: ${about}`);
   return defineExperiment({
     name,
     title,
@@ -38,22 +50,27 @@ export function customExperiment(input: unknown): Experiment {
       runs,
     }),
     varies: varied.length === 0 ? "nothing" : varied.map(({ path }) => path).join(", "),
-    reading: [definition.reading ?? READING, ...notes].join(" "),
-    columns: { ...columns, operation: "get, put or delete", ...FIGURE_ABOUTS },
+    reading: [definition.reading ?? READING, ...sources, ...notes].join(" "),
+    columns: { ...columns, ...COLUMNS },
     plots,
     points: () => points,
     async run(point, _values, context) {
-      const figures = new Figures();
+      const tables = new PointTables(point, plots);
+      const warnings: string[] = [];
       for (let i = 0; i < runs; i++) {
         const scenario = definition.scenario(point, context.seed + i);
         const onProgress = (share: number) => context.onProgress((i + share) / runs);
-        figures.add(await outcomeOf(scenario, { ...context, onProgress }));
+        const outcome = await outcomeOf(scenario, { ...context, onProgress }, "all");
+        tables.add(new MeasuredRun(outcome));
+        warnings.push(...runWarnings(outcome, runs));
       }
-      const rows = figures.rows(point);
-      const ofKind = (kind: string) => rows.filter(({ operation }) => operation === kind);
-      return { rows, series: Object.fromEntries([...kinds].map((kind) => [kind, ofKind(kind)])) };
+      return { ...tables.findings(), warnings: [...new Set(warnings)] };
     },
-    checks: ({ rows }) => definition.checks.map((bound) => checkOf(bound, rows)),
+    // Each bound judges the lag of its own points.
+    despiteLag: /^/,
+    checks: ({ rows, series }) =>
+      definition.checks.map((bound) => checkOf(bound, points, rows, series)),
+    summary: (rows, _values, series) => [plottedFigures(definition, rows, series)],
   });
 }
 
@@ -64,7 +81,7 @@ function settingsOf(scenarios: readonly Scenario[], engine: Engine): Prepared["p
     if (typeof value === "object" && value !== null && !Array.isArray(value)) {
       return Object.entries(value).forEach(([name, each]) => add(`${path}.${name}`, each));
     }
-    if (value === undefined) return;
+    if (value === undefined || path === "workload.trace.rows") return;
     const plain = typeof value === "object" ? JSON.stringify(value) : value as Value;
     found.set(path, (found.get(path) ?? new Set<Value>()).add(plain));
   };
@@ -86,23 +103,21 @@ function settingsOf(scenarios: readonly Scenario[], engine: Engine): Prepared["p
   );
 }
 
-/** The bound holds in every row that it is about. No such row is a failure too. */
-function checkOf({ figure, where, least, most }: Bound, rows: readonly Row[]): Check {
-  const cells = Object.entries(where);
-  const values = rows.filter((row) => cells.every(([name, value]) => row[name] === value))
-    .filter((row) => row[figure] !== null).map((row) => numberIn(row, figure));
-  const outside = values.filter((value) => value < least || value > most);
-  const measured = outside[0] ??
-    (most < Number.MAX_VALUE ? Math.max(...values) : Math.min(...values));
-  const bounds = [
-    ...(least > -Number.MAX_VALUE ? [`at least ${least}`] : []),
-    ...(most < Number.MAX_VALUE ? [`at most ${most}`] : []),
-  ];
-  const place = cells.map(([name, value]) => `${name} ${value}`).join(", ");
-  return {
-    name: place === "" ? figure : `${figure} at ${place}`,
-    passed: values.length > 0 && outside.length === 0,
-    measured: values.length === 0 ? "no such row" : measured,
-    accepted: bounds.join(" and "),
-  };
+/** The few columns and rows that the plots are about. */
+function plottedFigures(
+  { plots, varied }: Definition,
+  rows: readonly Row[],
+  series: Series,
+): SummaryPart {
+  const figures = plots.flatMap(({ table, x, y }) =>
+    table === "distribution" ? ["p50", "p99"] : [x, y]
+  ).filter(isFigure);
+  const columns = [...varied.map(({ column }) => column), OPERATION, ...figures];
+  const isPlotted = ({ operation }: Row): boolean =>
+    plots.some(({ only }) => only === operation || (only === undefined && operation !== "all"));
+  const headOf = (name: string): string => isFigure(name) ? columnHead(name, COLUMNS[name]) : name;
+  const shown = [...rows, ...series.all ?? []].filter(isPlotted)
+    .map((row) => Object.entries(readable(row, columns)))
+    .map((cells) => Object.fromEntries(cells.map(([name, cell]) => [headOf(name), cell])));
+  return { title: "The plotted figures", text: legendOf(shown), rows: shown };
 }

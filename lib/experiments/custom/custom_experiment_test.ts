@@ -82,7 +82,7 @@ Deno.test("own experiment: an error names the field, its value and what is allow
     [{ plot: [] }, "plot", /known fields here are checks, .*plots, .*a scenario's: capacity/],
     [{ cluster: { runs: 2 } }, "cluster.runs", /known fields here are capacity/],
     [{ capacity: { queueMax: 5 } }, "capacity.stepsPerSecond", /missing/],
-    [{ nodes: 3, cluster: { nodes: 4 } }, "cluster.nodes", /given or varied too/],
+    [{ nodes: 3, cluster: { nodes: 4 } }, "cluster.nodes", /given too/],
     [{ seed: 3 }, "seed", /--seed/],
     [{ vary: { "cluster.seed": [1, 2] } }, "cluster.seed", /--seed/],
   ];

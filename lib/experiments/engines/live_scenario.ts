@@ -1,12 +1,41 @@
-/** What the experiments need to run a scenario on real processes. `nodes/` does it. */
+/** What both engines tell of a scenario's run. `cluster/experiments` runs it on real processes. */
 import type { CheckResult } from "../../simulation/checkers/mod.ts";
 import type { Scenario } from "../../simulation/scenario/scenario.ts";
 import type { History } from "../../simulation/workload/history.ts";
+import type { WorkReading } from "../figures/work.ts";
 
 /** A run that has ended: the same of a simulated and of a live one. */
 export interface ScenarioOutcome {
+  readonly scenario: Scenario;
   readonly history: History;
+  /** Empty if the run has ended with its load. */
   readonly checks: readonly CheckResult[];
+  /** When the load and the faults ended. */
+  readonly healedAtUs: number;
+  /** In the order of time. The last is from the end of `convergeMs`, or from where it was given up. */
+  readonly work: readonly WorkReading[];
+  /** NaN if the replicas did not become equal by themselves, or if that was not timed. */
+  readonly convergeMs: number;
+}
+
+/**
+ * How much of a run is wanted: the `load` alone; also the healing, which tells the `losses`; or `all`
+ * figures, with the traffic and the time of the repair.
+ */
+export type Extent = "load" | "losses" | "all";
+
+/** The share of the load that is done, for progress. */
+export function shareDone({ workload, durationMs }: Scenario, history: History): number {
+  const total = workload.kind === "mix" ? workload.operations : workload.operations.length;
+  const nowMs = (history.operations.at(-1)?.startedAt ?? 0) / 1_000;
+  return Math.min(1, Math.max(history.measured / total, nowMs / durationMs) || 0);
+}
+
+/** How long after the load the replicas may take to become equal without any reads. */
+export function repairTimeMs({ config, convergeWithinMs }: Scenario, hasHints: boolean): number {
+  const repairs = config.antiEntropyIntervalMs > 0 || (hasHints && config.hintedHandoff);
+  // Otherwise only what is under way can change a replica.
+  return repairs ? convergeWithinMs : Math.min(convergeWithinMs, 2 * config.timeoutMs);
 }
 
 interface ScenarioContext {
@@ -19,4 +48,5 @@ interface ScenarioContext {
 export type ScenarioRunner = (
   scenario: Scenario,
   context: ScenarioContext,
+  extent: Extent,
 ) => Promise<ScenarioOutcome>;

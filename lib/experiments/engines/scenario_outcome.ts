@@ -1,26 +1,72 @@
 /** Runs a scenario on a point's engine: in the simulator, or on real processes. */
+import { noLostWrite } from "../../simulation/checkers/no_lost_write.ts";
+import { US_PER_MS, usOf } from "../../simulation/faults/link_rules.ts";
+import { areEqual, divergentKeys, hintsHeld, holdingsOf } from "../../simulation/healing.ts";
 import { Run } from "../../simulation/run.ts";
 import type { Scenario } from "../../simulation/scenario/scenario.ts";
 import type { PointContext } from "../experiment.ts";
-import type { ScenarioOutcome } from "./live_scenario.ts";
+import { type Extent, repairTimeMs, type ScenarioOutcome, shareDone } from "./live_scenario.ts";
+import { SimulatedWork } from "./simulated_work.ts";
 
 /** Steps of the simulator between two reports of progress. */
-const STEPS = 50_000;
+const STEPS = 20_000;
+/** The time until the replicas are equal is too long by at most this share. */
+const PRECISION = 0.01;
 
 export async function outcomeOf(
   scenario: Scenario,
   context: PointContext,
+  extent: Extent,
 ): Promise<ScenarioOutcome> {
   if (context.engine === "live") {
     if (context.runScenario === undefined) throw new Error("the live engine needs real processes");
-    return await context.runScenario(scenario, context);
+    return await context.runScenario(scenario, context, extent);
   }
   const run = Run.start(scenario, { json: false });
-  const { workload } = scenario;
-  const total = workload.kind === "mix" ? workload.operations : workload.operations.length;
-  while (!run.advance(STEPS)) {
+  const { driver, driver: { history } } = run;
+  const meter = new SimulatedWork(run, extent === "all");
+  for (let steps = 1; driver.phase === "safety" && !run.isDone; steps++) {
+    meter.readIfDue();
+    run.step();
+    if (steps % STEPS !== 0) continue;
     context.signal.throwIfAborted();
-    context.onProgress(Math.min(1, run.operationsBegun / total));
+    context.onProgress(shareDone(scenario, history));
   }
-  return { history: run.driver.history, checks: run.result().checks };
+  meter.read();
+  const convergeMs = extent === "all" ? timeRepair(run) : NaN;
+  const work = meter.end();
+  while (extent !== "load" && !run.advance(STEPS)) context.signal.throwIfAborted();
+  if (run.exception !== null) {
+    throw new Error(`the run of seed ${scenario.seed} broke off: ${run.exception}`);
+  }
+  const checks = extent === "load" ? [] : run.result([noLostWrite]).checks;
+  return { scenario, history, checks, healedAtUs: driver.healedAt, work, convergeMs };
+}
+
+/** Goes on after the load until the owners of each key are equal and no hint is left. NaN if never. */
+function timeRepair(run: Run): number {
+  const { simulation, driver, scenario } = run;
+  let differing: string[] = [];
+  let lookUs = 0;
+  const sinceUs = (us = simulation.now): number => us - driver.healedAt;
+  driver.holdsReads = true;
+  try {
+    for (; !run.isDone; run.step()) {
+      const nextUs = sinceUs(simulation.nextAt);
+      if (nextUs <= lookUs) continue;
+      lookUs = nextUs * (1 + PRECISION);
+      // One key that differs is enough, so most looks compare only one.
+      differing.length = differing.findLastIndex((key) => !areEqual(holdingsOf(simulation, key))) +
+        1;
+      const hasHints = hintsHeld(simulation).length > 0;
+      if (differing.length === 0 && !hasHints) {
+        differing = divergentKeys(simulation, driver.keys);
+        if (differing.length === 0) return sinceUs() / US_PER_MS;
+      }
+      if (lookUs >= usOf(repairTimeMs(scenario, hasHints))) break;
+    }
+    return NaN;
+  } finally {
+    driver.holdsReads = false;
+  }
 }

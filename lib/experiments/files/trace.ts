@@ -122,7 +122,7 @@ export function readTrace(given: string, options: CurveOptions): FileFields {
   ];
   return {
     about: about.join(" "),
-    fields: { trace: { rows }, ...sizes.length > 0 && { valueBytes } },
+    fields: { trace: { rows }, sharedContexts: true, ...sizes.length > 0 && { valueBytes } },
   };
 }
 

@@ -21,6 +21,7 @@ const HEADS: Readonly<Record<string, string>> = {
   T: "tokens a node",
   behindAtMost1: "at most one version behind, %",
   busiest: "busiest node, times the mean",
+  convergeMs: "until equal, ms",
   detectAllMs: "until all notice, ms",
   detectMs: "until one notices, ms",
   drainMs: "until no hint is left, ms",
@@ -39,6 +40,7 @@ const HEADS: Readonly<Record<string, string>> = {
   servedWithin: "served ±, %",
   staleWithin: "stale ±, %",
   t99Model: "time to 99% by the model, ms",
+  throughput: "throughput, per second",
   tVisibility: "t-visibility, ms",
   tVisibilityFirstCrossing: "t-visibility as PBS estimates it, ms",
   wRate: "rate of W, per ms",
@@ -47,6 +49,8 @@ const HEADS: Readonly<Record<string, string>> = {
 /** "getP99" and its meaning "of gets, ms" give "get 99th percentile, ms". */
 export function columnHead(name: string, meaning = ""): string {
   if (Object.hasOwn(HEADS, name)) return HEADS[name] as string;
+  const [, figure = "", end] = /^(.+)(Low|High)$/.exec(name) ?? [];
+  if (end !== undefined && meaning === "") return `${columnHead(figure)}: ${end.toLowerCase()}`;
   if (!/^[a-z][A-Za-z\d]*$/.test(name)) return name;
   const words = name.replace(/(?<=.)(Ms|Percent)$/, "").split(/(?=[A-Z])/)
     .map((word) => word.toLowerCase())

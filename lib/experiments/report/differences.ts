@@ -4,6 +4,7 @@ import type { ParameterValue } from "../parameters.ts";
 import { formatValue } from "../parameters.ts";
 import { columnsOf } from "./csv.ts";
 import type { Result } from "./result.ts";
+import { withoutQualifiers } from "./estimates.ts";
 
 type Described = Pick<Experiment, "plots" | "reference">;
 
@@ -32,12 +33,13 @@ interface Differences {
  * measured.
  */
 export function differencesOf(experiment: Described, a: Result, b: Result): Differences {
-  const keys = keysOf(experiment, a.rows, b.rows);
-  const rowsOfB = byKey(b.rows, keys);
+  const [ofA, ofB] = [a.rows.map(withoutQualifiers), b.rows.map(withoutQualifiers)];
+  const keys = keysOf(experiment, ofA, ofB);
+  const rowsOfB = byKey(ofB, keys);
   const figures: Difference[] = [];
   let compared = 0;
   let matched = 0;
-  for (const [key, row] of byKey(a.rows, keys)) {
+  for (const [key, row] of byKey(ofA, keys)) {
     const other = rowsOfB.get(key);
     if (other === undefined) continue;
     matched++;

@@ -20,7 +20,16 @@ export function comparableRows(spec: PlotSpec, { reference, parameters = {} }: D
 /** The rows of a result that can be drawn. */
 export function drawnRows(spec: PlotSpec, result: Drawn): readonly Row[] {
   const rows = spec.from === "rows" ? result.rows : result.series[spec.from] ?? [];
-  return rows.filter((row) => isDrawable(spec, row));
+  const drawn = rows.filter((row) => isDrawable(spec, row));
+  const { along } = spec;
+  return along === undefined ? drawn : drawn.sort((a, b) => Number(a[along]) - Number(b[along]));
+}
+
+/** The name of the small plot that a row is in. A number, true or false alone would mean nothing. */
+export function facetOf({ facet, subfacets = [] }: PlotSpec, row: Row): string {
+  return (facet === undefined ? [] : [facet, ...subfacets])
+    .map((column) => typeof row[column] === "string" ? row[column] : `${column} ${row[column]}`)
+    .join(", ");
 }
 
 /** A logarithmic axis cannot show 0. */

@@ -7,22 +7,21 @@
  */
 import * as Plot from "@observablehq/plot";
 import { parseHTML } from "linkedom";
-import type { Cell, PlotSpec, Row } from "../experiment.ts";
-import { comparableRows, distinct, type Drawn, drawnRows } from "./plot_data.ts";
+import type { PlotSpec, Row } from "../experiment.ts";
+import { comparableRows, distinct, type Drawn, drawnRows, facetOf } from "./plot_data.ts";
+import { hasTooFew } from "./estimates.ts";
+import { formatCount } from "../../text/format.ts";
+import {
+  COLOURS,
+  estimateMarks,
+  labelMarks,
+  marksOf,
+  momentMarks,
+  type Placement,
+  publishedMarks,
+  spanMarks,
+} from "./plot_marks.ts";
 
-/**
- * Mid-tones based on Okabe and Ito's palette, which people with colour blindness can distinguish.
- */
-const COLOURS = [
-  "#0a7fc2",
-  "#d1661b",
-  "#1b9467",
-  "#b25f9b",
-  "#8a7a12",
-  "#7a6ee0",
-  "#c23b4b",
-  "#5f7d8c",
-];
 const WIDTH = 720;
 /** For a phone, where the wide plot would be cut off or too small to read. */
 export const NARROW = 360;
@@ -32,8 +31,6 @@ const FACET_HEIGHT = 230;
 const FACET_HEIGHT_MANY = 160;
 /** Between two small plots, with the name of the lower one. */
 const FACET_GAP = 50;
-
-const MOMENT_LINES = 6;
 
 /** A second result in the same plot, drawn with dashes. */
 export interface Overlay {
@@ -57,13 +54,21 @@ export function plotSvg(
   // Published figures are dashed too, so they are left out beside a second result.
   const published = overlay === undefined ? comparableRows(spec, result) : [];
   const isCategorical = spec.xScale === "point" || spec.mark === "bar";
-  const facets = spec.facet === undefined ? [] : distinct(all, spec.facet);
+  const facets = [...new Set(all.map((row) => facetOf(spec, row)))];
   const isFaceted = facets.length > 1;
   const height = heightFor(facets.length);
-  const marginLeft = width === WIDTH ? 64 : 48;
+  const facet: Placement = isFaceted ? { fy: (row) => facetOf(spec, row) } : {};
+  const highest = all.reduce((most, row) => Math.max(most, Number(row[spec.y])), 0);
+  const marginLeft = Math.max(
+    width === WIDTH ? 64 : 48,
+    10 + TICK_CHARACTER * formatCount(Math.round(highest)).length,
+  );
   const categories = isCategorical ? distinct([...all, ...published], spec.x) : [];
   const nameWidth = TICK_CHARACTER * Math.max(0, ...categories.map((name) => `${name}`.length));
   const isTilted = nameWidth * categories.length > width - marginLeft - 24;
+  // Plot leaves a tenth of each category's room empty.
+  const band = isCategorical ? 0.9 * (width - marginLeft - 24) / (categories.length + 0.1) : 0;
+  const spans = result.series[spec.spans ?? ""] ?? [];
   const figure = Plot.plot({
     document: document as unknown as Document,
     width,
@@ -87,9 +92,9 @@ export function plotSvg(
       label: spec.yLabel,
       grid: true,
       ...numeric(spec.yScale === "log"),
-      ...(spec.yDomain === undefined ? { zero: spec.yScale !== "log" } : { domain: spec.yDomain }),
+      ...extentOf(spec, all),
     },
-    color: { range: COLOURS, ...domainOf(spec, all) },
+    color: { type: "categorical", range: COLOURS, ...domainOf(spec, all) },
     symbol: { ...domainOf(spec, all) },
     ...(isFaceted
       ? {
@@ -102,9 +107,12 @@ export function plotSvg(
       }
       : {}),
     marks: [
-      ...marksOf(spec, rows, isFaceted, false),
-      ...marksOf(spec, others, isFaceted, true),
-      ...publishedMarks(spec, published, isFaceted),
+      ...spans.length > 0 ? spanMarks(spec, spans, rows, facet) : [],
+      ...spec.estimates
+        ? estimateMarks(spec, rows, facet, band)
+        : marksOf(spec, rows, facet, false),
+      ...marksOf(spec, others, facet, true),
+      ...publishedMarks(spec, published, facet),
       ...momentMarks(spec, all),
       ...labelMarks(spec, rows, isFaceted ? facets : []),
     ],
@@ -112,82 +120,37 @@ export function plotSvg(
   // Without a legend, Plot returns the svg element itself.
   const svg = figure.tagName.toLowerCase() === "svg" ? figure : figure.querySelector("svg");
   if (svg === null) return null;
-  const note = overlay?.note ?? (published.length > 0 ? "dashed: published" : "");
+  const note = overlay?.note ??
+    (published.length > 0 ? "dashed: published" : noteOn(spec, rows, spans));
   return standalone(svg.outerHTML, spec, all, note, width);
 }
 
-function marksOf(
-  spec: PlotSpec,
+function noteOn(
+  { x, y, estimates }: PlotSpec,
   rows: readonly Row[],
-  isFaceted: boolean,
-  isDashed: boolean,
-): Plot.Markish[] {
-  const { x, y, color } = spec;
-  const facet = isFaceted && spec.facet !== undefined ? { fy: spec.facet } : {};
-  const stroke = color ?? COLOURS[0] as string;
-  const dashes = isDashed ? { strokeDasharray: "5,4", strokeOpacity: 0.85 } : {};
-  switch (spec.mark) {
-    case "line": {
-      const few = rows.length <= 160;
-      const marks: Plot.Markish[] = [
-        Plot.lineY(rows, {
-          x,
-          y,
-          stroke,
-          strokeWidth: 2,
-          ...dashes,
-          ...(color === undefined ? {} : { z: color }),
-          ...facet,
-        }),
-      ];
-      if (few) marks.push(Plot.dot(rows, { x, y, stroke, ...symbolOf(color), r: 3.5, ...facet }));
-      return marks;
-    }
-    case "dot":
-      return [
-        Plot.dot(rows, {
-          x,
-          y,
-          stroke,
-          ...symbolOf(color),
-          r: isDashed ? 8 : 4.5,
-          strokeWidth: 2,
-          ...(isDashed ? { strokeDasharray: "3,2" } : {}),
-          ...facet,
-        }),
-      ];
-    case "bar":
-      return isDashed
-        ? [Plot.barY(rows, { x, y, fill: "none", stroke: "currentColor", ...dashes, ...facet })]
-        : [Plot.barY(rows, { x, y, fill: stroke, ...facet }), Plot.ruleY([0])];
-    case "steps": {
-      // With one y, Plot would put the buckets of one colour on top of those of another.
-      const ends = { x1: x, x2: spec.x2 ?? x, y1: 0, y2: y };
-      return [
-        Plot.rect(rows, { ...ends, fill: isDashed ? "none" : stroke, fillOpacity: 0.3, ...facet }),
-        Plot.rect(rows, { ...ends, fill: "none", stroke, ...dashes, ...facet }),
-      ];
-    }
-  }
+  spans: readonly Row[],
+): string {
+  return [
+    estimates && rows.some((row) => typeof row[`${y}Low`] === "number") && "bars: 95% interval",
+    rows.some((row) => hasTooFew(row, x) || hasTooFew(row, y)) && "†: too few operations",
+    spans.length > 0 && "shaded: faults",
+  ].filter(Boolean).join(", ");
 }
 
-/** The labels are at the bottom, where most lines are not, and neighbours on different lines. */
-function momentMarks({ moments = [], x }: PlotSpec, rows: readonly Row[]): Plot.Markish[] {
-  const end = Math.max(...rows.map((row) => Number(row[x])));
-  return moments.flatMap(({ at, label }, i) => {
-    const isLate = at > 0.8 * end;
-    return [
-      Plot.ruleX([at], { stroke: "currentColor", strokeDasharray: "2,3" }),
-      Plot.text([label], {
-        x: [at],
-        frameAnchor: "bottom",
-        textAnchor: isLate ? "end" : "start",
-        dx: isLate ? -4 : 4,
-        dy: -6 - 13 * (i % MOMENT_LINES),
-        fill: "currentColor",
-      }),
-    ];
-  });
+function extentOf(
+  { y, yDomain, yScale, yTop, mark }: PlotSpec,
+  rows: readonly Row[],
+): Plot.ScaleOptions {
+  if (yDomain !== undefined) return { domain: yDomain };
+  if (yScale === "log") return {};
+  if (yTop !== undefined && mark !== "bar") {
+    const lowest = rows.reduce(
+      (least, row) => Math.min(least, Number(row[`${y}Low`] ?? row[y])),
+      yTop,
+    );
+    return { domain: [lowest < yTop ? lowest : 0, yTop], nice: true };
+  }
+  return rows.some((row) => row[`${y}High`] ?? row[y]) ? { zero: true } : { domain: [0, 1] };
 }
 
 function heightFor(facets: number): number {
@@ -198,60 +161,6 @@ function heightFor(facets: number): number {
 function numeric(isLog: boolean) {
   // No SI prefixes: an "m" for a thousandth would look like "ms" on most axes.
   return isLog ? { type: "log", tickFormat: "~g", nice: true } : { type: "linear" };
-}
-
-/** The name of each small plot above it, and the words of `label` above the highest marks. */
-function labelMarks(
-  { x, y, label, facet }: PlotSpec,
-  rows: readonly Row[],
-  facets: readonly Cell[],
-): Plot.Markish[] {
-  const names = Plot.text(facets, {
-    fy: (value) => value,
-    // A number, true or false alone means nothing, so the column's name precedes it.
-    text: (value) => typeof value === "string" ? value : `${facet} ${value}`,
-    frameAnchor: "top-left",
-    dy: -20,
-    fontSize: 12,
-    fontWeight: 600,
-  });
-  const words = {
-    x,
-    y,
-    z: x,
-    text: label ?? null,
-    lineAnchor: "bottom",
-    textAnchor: "end",
-    dx: -4,
-    dy: -6,
-  } as const;
-  return [
-    facets.length === 0 ? null : names,
-    label === undefined ? null : Plot.text(rows, Plot.selectMaxY(words)),
-  ];
-}
-
-function symbolOf(color: string | undefined) {
-  return color === undefined ? {} : { symbol: color };
-}
-
-/** Published figures as large dashed circles. */
-function publishedMarks(spec: PlotSpec, rows: readonly Row[], isFaceted: boolean): Plot.Markish[] {
-  if (rows.length === 0) return [];
-  const { x, y, color } = spec;
-  const facet = isFaceted && spec.facet !== undefined ? { fy: spec.facet } : {};
-  const stroke = color ?? "currentColor";
-  return [
-    Plot.dot(rows, {
-      x,
-      y,
-      stroke,
-      r: 8,
-      strokeWidth: 1.5,
-      strokeDasharray: "2,2",
-      ...facet,
-    }),
-  ];
 }
 
 function domainOf(spec: PlotSpec, rows: readonly Row[]) {
@@ -280,8 +189,10 @@ function standalone(
     : 20 * (Math.max(...lines.map(({ line }) => line)) + 1) + 6;
   const height = Number(/height="(\d+)"/.exec(svg)?.[1] ?? HEIGHT);
   const titles = linesOf(spec.title, (width - 16) / TITLE_CHARACTER);
-  // In a narrow plot, the note has a line of its own below the title.
-  const noteY = width === WIDTH || noteText === "" ? 18 : 18 * (titles.length + 1);
+  // Without room beside the title, the note has a line of its own below it.
+  const isBeside = width === WIDTH &&
+    TITLE_CHARACTER * spec.title.length + TICK_CHARACTER * noteText.length < width - 16;
+  const noteY = isBeside || noteText === "" ? 18 : 18 * (titles.length + 1);
   const below = Math.max(noteY, 18 * titles.length) - 18;
   const top = 30 + below + legendHeight;
   const legend = entries.map(({ name, colour, symbol }, i) => {

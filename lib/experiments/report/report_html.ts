@@ -12,6 +12,7 @@ import { escaped, NARROW, plotSvg } from "./plot_svg.ts";
 import { publishedRows } from "./published.ts";
 import { answerOf, readingOf, type Result, summaryOfResult } from "./result.ts";
 import { CHECK_HEADS, checkRows, verdictOf } from "./verdict.ts";
+import { legendOf, readable, TOO_FEW } from "./estimates.ts";
 
 /** Longer tables are cut; the CSV has all rows. */
 const ROWS_SHOWN_MAX = 200;
@@ -24,7 +25,7 @@ h1{margin:0;font-size:1.7rem}h2{margin:2.2rem 0 .6rem;font-size:1.2rem}.question
 figure{margin:1rem 0;overflow-x:auto}figure svg{width:100%;min-width:38rem;height:auto;color:var(--fg)}.scroll{overflow-x:auto}
 .narrow{display:none;max-width:28rem}.narrow svg{min-width:0}@media(max-width:42rem){.wide{display:none}.narrow{display:block}}
 table{border-collapse:collapse;font-size:.88rem;font-variant-numeric:tabular-nums}th,td{padding:.28rem .7rem;border-bottom:1px solid var(--line);text-align:left;vertical-align:top}
-td.n,th.n{text-align:right}thead th{border-bottom:2px solid var(--line);vertical-align:bottom}tbody td:first-child{white-space:nowrap}code,pre{font-family:ui-monospace,monospace;font-size:.86rem}
+td.n,th.n{text-align:right}.figures td.n{white-space:nowrap}thead th{border-bottom:2px solid var(--line);vertical-align:bottom}tbody td:first-child{white-space:nowrap}code,pre{font-family:ui-monospace,monospace;font-size:.86rem}
 pre{padding:.8rem 1rem;background:var(--soft);border:1px solid var(--line);border-radius:6px;overflow-x:auto}@media(max-width:40rem){.scroll table{min-width:34rem}}.ok,.good{color:var(--ok)}.bad{color:var(--bad)}td.ok,td.good,td.open,td.bad{white-space:nowrap}.notice{padding:.6rem 1rem;border:1px solid var(--line);border-left:4px solid var(--bad);background:var(--soft)}`;
 
 /** The report as one HTML file. */
@@ -36,6 +37,7 @@ export function reportHtml(experiment: Experiment, result: Result): string {
     answer === "" ? "" : `<p class="answer">${escaped(answer)}</p>`,
     `<p class="${verdict.kind}">${verdict.text}</p>`,
     notice(result),
+    ...(result.warnings ?? []).map((text) => `<p class="notice">${escaped(text)}</p>`),
     firstPlot,
     ...summaryOfResult(experiment, result).map(({ title, text, rows }) =>
       section(title, (text === "" ? "" : `<p>${escaped(text)}</p>`) + table(rows, {}))
@@ -49,7 +51,7 @@ export function reportHtml(experiment: Experiment, result: Result): string {
     ),
     checks(result),
     published(experiment, result),
-    section("Measured", table(result.rows, experiment.columns)),
+    measured(experiment, result),
     columns(experiment, result),
     parameters(experiment, result),
     provenance(result),
@@ -122,6 +124,12 @@ function published(experiment: Experiment, { reference, parameters }: Result): s
   return section("Published and measured", source + note + body);
 }
 
+function measured({ columns }: Experiment, result: Result): string {
+  const rows = result.rows.map((row) => readable(row));
+  const legend = TOO_FEW in columns ? `<p class="dim">${legendOf(rows)}</p>` : "";
+  return section("Measured", table(rows, columns) + legend);
+}
+
 function columns(experiment: Experiment, result: Result): string {
   const found = columnsOf(result.rows).filter((column) => experiment.columns[column] !== undefined);
   if (found.length === 0) return "";
@@ -171,7 +179,14 @@ function provenance({ environment, seed, startedAt, durationMs }: Result): strin
 export function table(rows: readonly Row[], abouts: Readonly<Record<string, string>>): string {
   const names = columnsOf(rows);
   const isNumber = new Map(
-    names.map((name) => [name, rows.every((row) => typeof (row[name] ?? 0) === "number")]),
+    names.map((
+      name,
+    ) => [
+      name,
+      rows.every((row) =>
+        typeof (row[name] ?? 0) === "number" || /^[\d.]+(†| \([\d.]+ to )/.test(`${row[name]}`)
+      ),
+    ]),
   );
   const kind = (name: string) => isNumber.get(name) === true ? ' class="n"' : "";
   const head = names.map((name) =>
@@ -186,7 +201,9 @@ export function table(rows: readonly Row[], abouts: Readonly<Record<string, stri
     ? `<p class="dim">${rows.length - ROWS_SHOWN_MAX} more rows are in the CSV.</p>`
     : "";
   return wrapped(
-    `<table><thead><tr>${head.join("")}</tr></thead><tbody>${body.join("")}</tbody></table>`,
+    `<table class="figures"><thead><tr>${head.join("")}</tr></thead><tbody>${
+      body.join("")
+    }</tbody></table>`,
   ) + rest;
 }
 

@@ -17,6 +17,8 @@ import {
 } from "../experiment.ts";
 import type { RunPlan } from "../run_plan.ts";
 import { forgetsForwards, FORWARDS_FORGOTTEN } from "../../random/latency.ts";
+import { plural } from "../../text/format.ts";
+import { lagWarnings } from "../figures/lag.ts";
 
 const cell = z.union([z.string(), z.number(), z.boolean(), z.null()]);
 const row = z.record(z.string(), cell);
@@ -72,6 +74,8 @@ const resultSchema = z.strictObject({
   })),
   /** The checks that do not apply to these parameters; absent if there are none. */
   notChecked: z.array(z.strictObject({ name: z.string(), reason: z.string() })).optional(),
+  /** What a reader must know before trusting the figures; absent if there is nothing. */
+  warnings: z.array(z.string()).optional(),
   environment,
   /** ISO 8601. */
   startedAt: z.string(),
@@ -98,6 +102,7 @@ const point = z.strictObject({
   index: z.int().min(0),
   rows: z.array(row),
   series: z.record(z.string(), z.array(row)).optional(),
+  warnings: z.array(z.string()).optional(),
   durationMs: z.number().min(0),
 });
 
@@ -137,6 +142,7 @@ export function resultOf(
   const notChecked = reason === null
     ? prepared.notChecked(rows, series)
     : [{ name: "all checks", reason }];
+  const warnings = [...lagWarnings(series.lag), ...scaleNote(prepared), ...warningsOf(inOrder)];
   return resultSchema.parse({
     experiment: experiment.name,
     engine,
@@ -149,6 +155,7 @@ export function resultOf(
       : { ...referenceOf(experiment.reference), comparisons: compare(experiment.reference, rows) },
     checks: reason === null ? prepared.checks(rows, series) : [],
     ...(notChecked.length === 0 ? {} : { notChecked }),
+    ...warnings.length > 0 && { warnings },
     environment: {
       ...environment,
       points: { done: inOrder.length, total: prepared.pointCount },
@@ -156,6 +163,20 @@ export function resultOf(
     startedAt,
     durationMs: inOrder.reduce((sum, point) => sum + point.durationMs, 0),
   });
+}
+
+function scaleNote({ engine, parameters: { liveScale = 1 } }: Prepared): string[] {
+  if (engine !== "live" || liveScale === 1) return [];
+  return [
+    `The real processes ran with all delays multiplied by ${liveScale} (liveScale). The times here are divided by it.`,
+  ];
+}
+
+function warningsOf(points: readonly PointResult[]): string[] {
+  const alike = Map.groupBy(points.flatMap(({ warnings = [] }) => warnings), (text) => text);
+  return [...alike].map(([text, { length }]) =>
+    `At ${length} of ${plural(points.length, "point")}, ${text}.`
+  );
 }
 
 /**
@@ -226,7 +247,8 @@ export function forwardsNote({ delaysForwards }: Experiment, result: Result): st
 
 /** The tables that follow the first plot. */
 export function summaryOfResult(experiment: Experiment, result: Result): readonly SummaryPart[] {
-  const summary = () => experiment.summary?.(result.rows, valuesOf(experiment, result));
+  const summary = () =>
+    experiment.summary?.(result.rows, valuesOf(experiment, result), result.series);
   return derived(result.environment.version, summary) ?? [];
 }
 
@@ -252,9 +274,14 @@ function firstOf({ issues: [issue] }: z.ZodError): string {
   return place === "" ? `${issue?.message}` : `${place}: ${issue?.message}`;
 }
 
+/** It lies beside `result.json`. */
+export function ownFileName(experiment: string): string {
+  return experiment === "result" ? "experiment.json" : `${experiment}.json`;
+}
+
 /** The command that repeats a run. An experiment outside the catalogue is in a file with its name. */
 export function commandOf({ experiment, definition, engine, seed, given }: RunPlan): string {
-  const source = definition === undefined ? experiment : `${experiment}.json`;
+  const source = definition === undefined ? experiment : ownFileName(experiment);
   const sets = Object.entries(given).map(([name, text]) => ` --set ${quoted(`${name}=${text}`)}`);
   return `${commandLine("experiment")} run ${source} --engine ${engine} --seed ${quoted(seed)}${
     sets.join("")

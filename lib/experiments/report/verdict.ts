@@ -6,6 +6,7 @@ export interface Checked {
   readonly checks: readonly Check[];
   /** Stored runs may lack it. */
   readonly notChecked?: readonly NotChecked[] | undefined;
+  readonly warnings?: readonly string[] | undefined;
 }
 
 /** A run is good only if it has checks, and all of them were made and passed. */
@@ -32,9 +33,10 @@ export function checkRows({ checks, notChecked = [] }: Checked): [string, string
   );
 }
 
-/** One line for each check, for a terminal. */
-export function checkLines({ checks, notChecked = [] }: Checked): string[] {
+/** One line for each warning and each check, for a terminal. */
+export function checkLines({ checks, notChecked = [], warnings = [] }: Checked): string[] {
   return [
+    ...warnings.map((text) => `warning: ${text}`),
     ...checks.map(({ name, passed, measured, accepted }) =>
       `${passed ? "✓" : "✗"} ${name}: ${measured} (${accepted})`
     ),

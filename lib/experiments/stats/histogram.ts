@@ -139,9 +139,7 @@ export class LatencyRecorder {
   /** The smallest of 1, 2 or 5 times a power of ten µs that needs at most `most` buckets. */
   bucketWidthMs(most = BUCKETS_MAX): number {
     const needed = Math.max((this.percentileMs(99.9) ?? 0) * (1 + 1e-9) / most, 0.001);
-    const power = 10 ** Math.floor(Math.log10(needed));
-    const step = [1, 2, 5, 10].find((candidate) => candidate * power >= needed * (1 - 1e-9)) ?? 10;
-    return rounded(step * power);
+    return roundStep(needed);
   }
 
   /** Adds what another recorder has recorded. */
@@ -180,6 +178,13 @@ export class LatencyRecorder {
     }
     return found;
   }
+}
+
+/** The smallest of 1, 2 or 5 times a power of ten that is at least `needed`. */
+export function roundStep(needed: number): number {
+  const power = 10 ** Math.floor(Math.log10(needed));
+  const step = [1, 2, 5, 10].find((candidate) => candidate * power >= needed * (1 - 1e-9)) ?? 10;
+  return rounded(step * power);
 }
 
 /** Removes the error of binary fractions: 0.1 * 3 becomes 0.3. */

@@ -18,6 +18,25 @@ export function shareOf(count: number, total: number, z: number = USUAL): Estima
   return { measured: count / total, low, high };
 }
 
+/** The two-sided 95% quantiles of Student's t, from 1 degree of freedom. */
+const STUDENT: readonly number[] = [12.71, 4.3, 3.18, 2.78, 2.57, 2.45, 2.36, 2.31, 2.26];
+
+/**
+ * A figure of all runs together, with an interval from how far the single runs lie from it (the method
+ * of sectioning). The operations of one run share a ring, queues and faults, so only runs are
+ * independent. The mean of the runs would be a worse middle: a high percentile of a short run is biased.
+ * The interval is NaN with fewer than two runs.
+ */
+export function overRuns(measured: number, runs: readonly number[]): Estimate {
+  const freedom = runs.length - 1;
+  if (freedom < 1) return { measured, low: NaN, high: NaN };
+  const variance = runs.reduce((sum, each) => sum + (each - measured) ** 2, 0) / freedom;
+  // The first term of the Cornish-Fisher expansion is within 2% of Student's t at the end of the table.
+  const factor = STUDENT[freedom - 1] ?? USUAL + (USUAL ** 3 + USUAL) / (4 * freedom);
+  const half = factor * Math.sqrt(variance / runs.length);
+  return { measured, low: measured - half, high: measured + half };
+}
+
 /** The number of samples below a quantile is binomial, so two of them enclose it. NaN without any. */
 export function quantileOf(samples: readonly number[], share: number, z: number = USUAL): Estimate {
   const sorted = Float64Array.from(samples).sort();

@@ -52,7 +52,9 @@ export const quorumReads: Checker = {
  * Reads that missed an acknowledged write, whatever the quorums: the first operation of each finding
  * is the read, the last one the write.
  */
-export function staleReads({ history, writes, causality }: Evidence): Finding[] {
+export function staleReads(
+  { history, writes, causality }: Pick<Evidence, "history" | "writes" | "causality">,
+): Finding[] {
   const successful = history.operations
     .filter((each) => each.kind === "get" && each.outcome === "ok" && !each.healing);
   const readsByKey = Map.groupBy(successful, (each) => each.key);

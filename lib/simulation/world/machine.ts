@@ -56,6 +56,8 @@ export class Machine {
   /** Hints from other nodes that are being stored, and the most at once so far. */
   readonly handoffs = new Set<number>();
   handoffsPeak = 0;
+  /** The events that its processes have handled, without timers. */
+  work = 0;
   /** Destroyed with its disk: it is not started again. */
   isGone = false;
   /** The name that its process is given with `--restored`. */

@@ -198,6 +198,7 @@ export class Processes {
     if (given === null || machine.replica === null) return;
     world.hash.event(world.now, machine.index, given);
     this.steps++;
+    if (given.kind !== "timer") machine.work++;
     const now = world.clock + machine.clockOffsetUs;
     if (hook?.effects === undefined && world.tracer?.stepped === undefined) {
       machine.replica.step(now, given, this.executors[machine.index] as EffectSink);

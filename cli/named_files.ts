@@ -1,0 +1,65 @@
+/** Reads the files that a scenario or an experiment names, and says what was taken from each. */
+import { dirname, resolve } from "node:path";
+import type { FileFields } from "../lib/experiments/files/file_fields.ts";
+import { FILE_FIELDS, type FileField, type Files } from "../lib/experiments/files/named_files.ts";
+import { LineError } from "../lib/experiments/wars/samples/measurements.ts";
+import type { CurveOptions } from "../lib/experiments/workload/curve_csv.ts";
+import { Fields } from "../lib/simulation/scenario/fields.ts";
+import { readUserFile } from "../nodes/system/user_file.ts";
+import { writeAll } from "./options.ts";
+import { refuseTable } from "./table_flags.ts";
+
+/**
+ * `from` is the path of the file that holds `input`. Files that it carries already are not read. Exits
+ * with 2 for a bad file.
+ */
+export async function readNamedFiles(
+  input: unknown,
+  from: string,
+  options: CurveOptions,
+): Promise<Files> {
+  const top = new Fields("", input);
+  const [vary, carried] = [top.object("vary"), top.object("files").names()];
+  const files = new Map<string, FileFields>();
+  for (const [name, within] of Object.entries(FILE_FIELDS)) {
+    const section = (top.has(within) ? top : top.object("cluster")).object(within);
+    const field = `${within}.${name}`;
+    const paths = [vary.raw(field) ?? vary.raw(`cluster.${field}`) ?? section.raw(name)].flat();
+    for (const path of paths) {
+      if (typeof path !== "string" || carried.includes(path)) continue;
+      const read = await readerOf(name as FileField, section, options);
+      try {
+        files.set(path, read(readUserFile(resolve(dirname(from), path), "table")));
+      } catch (error) {
+        const { message, option } = error as LineError;
+        const line = error instanceof LineError ? `line ${error.line}: ` : "";
+        refuseTable(`Cannot read ${field} '${path}': ${line}${message}`, option);
+      }
+      writeAll(Deno.stderr, `${path}: ${files.get(path)?.about}\n`);
+    }
+  }
+  return files;
+}
+
+/** The readers are slow to load, and most runs have no such file. */
+async function readerOf(
+  name: FileField,
+  section: Fields,
+  options: CurveOptions,
+): Promise<(text: string) => FileFields> {
+  switch (name) {
+    case "ycsb":
+      return (await import("../lib/experiments/files/ycsb.ts")).readYcsb;
+    case "trace": {
+      const { readTrace } = await import("../lib/experiments/files/trace.ts");
+      return (text) => readTrace(text, options);
+    }
+    case "zones": {
+      const { readZoneMatrix } = await import("../lib/experiments/files/zone_matrix.ts");
+      const are = section.has("zonesAre")
+        ? section.oneOf("zonesAre", ["round-trips", "one-way"])
+        : undefined;
+      return (text) => readZoneMatrix(text, are, options);
+    }
+  }
+}

@@ -1,0 +1,92 @@
+/** Measures by how much the machine delays the clients, which run in this process, and the nodes. */
+import { attemptHttp } from "../../lib/client/http.ts";
+import { rounded } from "../../lib/experiments/experiment.ts";
+import type { Lag } from "../../lib/experiments/figures/lag.ts";
+import { LatencyRecorder } from "../../lib/experiments/stats/histogram.ts";
+import { legDelayMs, LEGS, parseDistribution, parseLegs } from "../../lib/random/latency.ts";
+import { SeededRandom } from "../../lib/random/seeded.ts";
+import { ZoneLatency } from "../../lib/random/zone_latency.ts";
+import type { Scenario } from "../../lib/simulation/scenario/scenario.ts";
+import type { RunningCluster } from "../launcher/launcher.ts";
+
+const APART_MS = 25;
+const TIMEOUT_MS = 5_000;
+/** A timer of an idle process rings so late: see `delay_line.ts`. */
+const TIMER_MS = 1.2;
+const DRAWS = 1_000;
+
+export class LagProbe {
+  private readonly clients = new LatencyRecorder(2);
+  private readonly nodes = new LatencyRecorder(2);
+  private readonly both = new LatencyRecorder(2);
+  private readonly probes: Promise<void>[] = [];
+  private timer: ReturnType<typeof setTimeout> | undefined;
+  /** When each node last changed its state. One that a fault has paused or killed does not lag. */
+  private readonly changedMs = new Map<string, number>();
+  private readonly unsubscribe: () => void;
+
+  constructor(
+    private readonly cluster: RunningCluster,
+    private readonly network: Scenario["network"],
+    private readonly isMeasuring: () => boolean = () => true,
+  ) {
+    this.unsubscribe = cluster.onChange(({ node }) =>
+      this.changedMs.set(node.id, performance.now())
+    );
+    this.probeAt(performance.now());
+  }
+
+  async end(): Promise<Lag> {
+    clearTimeout(this.timer);
+    await Promise.all(this.probes);
+    this.unsubscribe();
+    return {
+      clientLagMs: rounded(this.clients.meanMs ?? 0, 2),
+      nodeLagMs: rounded(this.nodes.meanMs ?? 0, 2),
+      lagP99Ms: rounded(this.both.percentileMs(99) ?? 0, 2),
+      roundTripMs: rounded(roundTripMs(this.network), 2),
+      patienceMs: this.cluster.initialConfig.config.patienceMs,
+    };
+  }
+
+  private probeAt(dueMs: number): void {
+    this.timer = setTimeout(() => {
+      const nowMs = performance.now();
+      // A stall counts for each probe that it has kept from being sent.
+      const lates: number[] = [];
+      do lates.push(Math.max(0, nowMs - dueMs - TIMER_MS)); while ((dueMs += APART_MS) <= nowMs);
+      if (this.isMeasuring()) this.probes.push(this.probe(nowMs, lates));
+      this.probeAt(dueMs);
+    }, Math.max(0, dueMs - performance.now()));
+  }
+
+  private async probe(sentMs: number, lates: readonly number[]): Promise<void> {
+    const running = this.cluster.nodes.filter(({ state }) => state === "running");
+    const node = running[this.probes.length % running.length];
+    if (node === undefined) return;
+    const answer = await attemptHttp(fetch, {
+      method: "GET",
+      url: `${node.url}/health`,
+      timeoutMs: TIMEOUT_MS,
+    });
+    const tookMs = performance.now() - sentMs;
+    if ("response" in answer) await answer.response.body?.cancel();
+    if ((this.changedMs.get(node.id) ?? 0) >= sentMs) return;
+    for (const lateMs of lates) {
+      this.clients.record(lateMs);
+      this.nodes.record(tookMs);
+      this.both.record(lateMs + tookMs);
+    }
+  }
+}
+
+/** From a client to a distant replica and back, on average. */
+function roundTripMs({ latency, clients, zones }: Scenario["network"]): number {
+  const [legs, random] = [parseLegs(latency), SeededRandom.from("round trip")];
+  const draws = LEGS.flatMap((leg) =>
+    Array.from({ length: DRAWS }, () => legDelayMs(legs, leg, random, false))
+  );
+  const legMs = draws.reduce((sum, ms) => sum + ms, 0) / draws.length;
+  return 2 *
+    (Math.max(legMs, new ZoneLatency(zones).farthestMs) + parseDistribution(clients).mean());
+}

@@ -1,0 +1,86 @@
+/** The `checks` of an experiment's file: bounds that its figures must meet. */
+import type { Fields } from "../../simulation/scenario/fields.ts";
+import { type Check, type NotChecked, type Row, type Series, spoiledByLag } from "../experiment.ts";
+import { type Figure, FIGURE_NAMES } from "../figures/figures.ts";
+import { type Spoilable, whySpoiled } from "../figures/lag.ts";
+import { hasTooFew, TOO_FEW_NOTE } from "../report/estimates.ts";
+import { columnNamed, OPERATION, type Point, type Value, type Varied } from "./varied.ts";
+
+/** A bound on a figure, in all rows with these cells. */
+export interface Bound {
+  readonly figure: Figure;
+  readonly where: Point;
+  readonly least: number;
+  readonly most: number;
+}
+
+export function readBound(fields: Fields, varied: readonly Varied[]): Bound {
+  const columns = [...varied.map(({ column }) => column), OPERATION];
+  const where = fields.object("where");
+  const cells = Object.fromEntries(
+    where.names().map((name) => {
+      const [column, value] = [columnNamed(name, varied), where.raw(name)];
+      if (!columns.includes(column)) {
+        where.fail(name, `left out, as the columns are ${columns.join(", ")}`);
+      }
+      if (!["string", "number", "boolean"].includes(typeof value)) {
+        where.fail(name, "a text, a number or a boolean");
+      }
+      return [column, value as Value];
+    }),
+  );
+  const bound = {
+    figure: fields.oneOf("figure", FIGURE_NAMES),
+    where: cells,
+    least: fields.number("least", -Number.MAX_VALUE, Number.MAX_VALUE, -Number.MAX_VALUE),
+    most: fields.number("most", -Number.MAX_VALUE, Number.MAX_VALUE, Number.MAX_VALUE),
+  };
+  if (!fields.has("least") && !fields.has("most")) fields.fail("most", "given, or least");
+  fields.refuseOthers();
+  return bound;
+}
+
+/** The bound holds in every row that it is about. No such row is a failure too. */
+export function checkOf(
+  bound: Bound,
+  points: readonly Point[],
+  rows: readonly Row[],
+  series: Series,
+): Check | NotChecked {
+  const { figure, where, least, most } = bound;
+  const cells = Object.entries(where);
+  const isAbout = (row: Row): boolean => cells.every(([name, value]) => row[name] === value);
+  const about = (where[OPERATION] === "all" ? series.all ?? [] : rows).filter(isAbout);
+  const values = about.map((row) => row[figure]).filter((value) => typeof value === "number");
+  const outside = values.filter((value) => value < least || value > most);
+  const measured = outside[0] ??
+    (most < Number.MAX_VALUE ? Math.max(...values) : Math.min(...values));
+  const bounds = [
+    ...(least > -Number.MAX_VALUE ? [`at least ${least}`] : []),
+    ...(most < Number.MAX_VALUE ? [`at most ${most}`] : []),
+  ];
+  const place = cells.map(([name, value]) => `${name} ${value}`).join(", ");
+  const check = {
+    name: place === "" ? figure : `${figure} at ${place}`,
+    passed: values.length > 0 && outside.length === 0,
+    measured: values.length === 0 ? "no such row" : measured,
+    accepted: bounds.join(" and ") +
+      (about.some((row) => hasTooFew(row, figure)) ? `; ${TOO_FEW_NOTE}` : ""),
+  };
+  if (figure === "convergeMs" && values.length < about.length && outside.length === 0) {
+    // Only a simulated run, which has no lag, can tell "never" from "too soon to be timed".
+    return series.lag === undefined
+      ? { ...check, passed: most === Number.MAX_VALUE, measured: "never equal" }
+      : { name: check.name, reason: "the time could not be measured" };
+  }
+  const lags = series.lag?.filter(({ point }) => isAbout({ ...where, ...points[point as number] }));
+  const isSpoiled = about.length > 0 && spoilablesOf(bound).some((what) => whySpoiled(lags, what));
+  return isSpoiled ? spoiledByLag(check) : check;
+}
+
+function spoilablesOf({ figure, most }: Bound): Spoilable[] {
+  // That nothing is lost or stale is a guarantee, which no slow machine excuses.
+  if (figure === "lost" || (figure === "stale" && most === 0)) return [];
+  if (figure === "p99" || figure === "p999") return ["tails"];
+  return ["operations", "served", "hints", "busiest"].includes(figure) ? ["timeouts"] : ["times"];
+}

@@ -1,0 +1,109 @@
+/** Reads the `plots` of an experiment's file, and chooses what they leave open. */
+import { Fields } from "../../simulation/scenario/fields.ts";
+import type { PlotSpec } from "../experiment.ts";
+import { FIGURE_NAMES, FIGURES, isFigure } from "../figures/figures.ts";
+import { ALL_KINDS, type Kind } from "../figures/measured_run.ts";
+import { columnNamed, OPERATION, type Varied } from "./varied.ts";
+
+const PLOTS_MAX = 10;
+/** Values that span this factor get a logarithmic axis. */
+const LOG_SPAN = 30;
+
+export interface OwnPlot extends PlotSpec {
+  /** Its rows: one for each point, for each of some percentiles, or for each stretch of time. */
+  readonly table: "rows" | "distribution" | "time";
+  /** Without it, each kind of operation has its own rows. */
+  readonly only: Kind | undefined;
+}
+
+/** The y axes of a distribution of latency. */
+const SHARES = {
+  within: { title: "Distribution of latency", label: "% that took at most so long" },
+  slower: { title: "The tail of latency", label: "% that took longer" },
+};
+const Y_AXES = { ...FIGURES, ...SHARES };
+const X_LABELS = { distribution: "latency, ms", time: "time, s" };
+
+export function readPlots(fields: Fields, varied: readonly Varied[]): OwnPlot[] {
+  const given = fields.objects("plots", PLOTS_MAX, (plot) => plot);
+  const plots = given.length > 0 ? given : ["served", "p99"].map((y) => new Fields("plots", { y }));
+  return plots.map((plot, i) => readPlot(plot, `plot-${i + 1}`, varied));
+}
+
+function readPlot(plot: Fields, name: string, varied: readonly Varied[]): OwnPlot {
+  const settings = varied.map(({ column }) => column);
+  const columns = [...settings, OPERATION];
+  const read = (field: string, allowed: readonly string[]): string | undefined => {
+    if (!plot.has(field)) return undefined;
+    const column = columnNamed(`${plot.raw(field)}`, varied);
+    return allowed.includes(column) ? column : plot.oneOf(field, allowed);
+  };
+  const x = read("x", [...columns, ...FIGURE_NAMES, "distribution", "time"]) ??
+    columns[0] as string;
+  const table = x === "distribution" || x === "time" ? x : "rows";
+  const y = table === "distribution" ? plot.oneOf("y", ["within", "slower"], "within") : plot.oneOf(
+    "y",
+    FIGURE_NAMES.filter((each) => table === "rows" || !["lost", "convergeMs"].includes(each)),
+  );
+  const named = ["color", "facet"].map((field) =>
+    read(field, columns.filter((each) => each !== x))
+  );
+  const isForAll = isFigure(y) && FIGURES[y].isOfCluster && ![x, ...named].includes(OPERATION);
+  const only = plot.has(OPERATION) || isForAll
+    ? plot.oneOf(OPERATION, ALL_KINDS, "all")
+    : undefined;
+
+  // Each column that the file does not place needs a place, or a line would join unrelated rows.
+  const free = (only ? settings : columns).filter((each) => each !== x && !named.includes(each));
+  const numbersOf = (column: string | undefined): number[] | undefined => {
+    const values = varied.find((each) => each.column === column)?.values.map((each) =>
+      Number(`${each}`)
+    );
+    return values?.every(Number.isFinite) ? values : undefined;
+  };
+  const along = isFigure(x) ? longestOf(varied.filter(({ column }) => free.includes(column))) : x;
+  const rest = free.filter((each) => each !== along);
+  const [color = rest.shift(), facet = rest.shift()] = named;
+  const xScale = plot.oneOf(
+    "xScale",
+    ["linear", "log", "point"],
+    columns.includes(x) ? scaleOf(numbersOf(x)) : "linear",
+  );
+  const spec: OwnPlot = {
+    name,
+    title: plot.text("title", /^.{1,100}$/s, "a text of at most 100 characters", Y_AXES[y].title),
+    table,
+    only,
+    from: table === "rows" ? only ?? table : only === undefined ? table : `${table}-${only}`,
+    mark: plot.oneOf(
+      "mark",
+      columns.includes(x) ? ["line", "dot", "bar"] : ["line", "dot"],
+      "line",
+    ),
+    x: table === "distribution" ? "ms" : x,
+    y,
+    xLabel: table !== "rows" ? X_LABELS[table] : isFigure(x) ? FIGURES[x].label : x,
+    yLabel: Y_AXES[y].label,
+    xScale,
+    yScale: plot.oneOf("yScale", ["linear", "log"], y === "slower" ? "log" : "linear"),
+    ...color !== undefined && { color },
+    ...facet !== undefined && { facet, subfacets: rest },
+    ...along !== undefined && xScale !== "point" && numbersOf(along) && { along },
+    ...y === "served" && { yTop: 100 },
+    ...table === "time" && { spans: "faults" },
+    estimates: true,
+  };
+  plot.refuseOthers();
+  return spec;
+}
+
+/** Between two figures, a line follows the setting with the most values. */
+function longestOf(varied: readonly Varied[]): string | undefined {
+  return varied.toSorted((a, b) => b.values.length - a.values.length)[0]?.column;
+}
+
+function scaleOf(numbers: readonly number[] | undefined): "linear" | "log" | "point" {
+  if (numbers === undefined) return "point";
+  const [least, most] = [Math.min(...numbers), Math.max(...numbers)];
+  return least > 0 && most / least >= LOG_SPAN ? "log" : "linear";
+}

@@ -1,0 +1,99 @@
+/** What differs from point to point in an experiment's file: its field `vary`. */
+import { type Fields, ScenarioError } from "../../simulation/scenario/fields.ts";
+import { isFigure } from "../figures/figures.ts";
+
+const VARIED_MAX = 4;
+const VALUES_MAX = 100;
+const POINTS_MAX = 500;
+
+/** The column that tells gets, puts and deletes apart. */
+export const OPERATION = "operation";
+
+export type Value = string | number | boolean;
+/** A value for each varied thing, by column. */
+export type Point = Readonly<Record<string, Value>>;
+
+export interface Varied {
+  /** As the file gives it: `quorums`, or a path such as `cluster.config.r` or `faults[0].everyMs`. */
+  readonly path: string;
+  /** The names and indices that lead to the field in a scenario. */
+  readonly steps: readonly string[];
+  /** Its name in tables and plots: the end of the path, or all of it if the end is taken. */
+  readonly column: string;
+  readonly values: readonly Value[];
+}
+
+export function stepsOf(path: string): string[] {
+  return path.replace(/^cluster\./, "").replaceAll(/\[(\d+)\]/g, ".$1").split(".");
+}
+
+export function readVaried(fields: Fields, ownFields: readonly string[]): Varied[] {
+  const paths = fields.names();
+  if (paths.length > VARIED_MAX) {
+    throw new ScenarioError("vary", `at most ${VARIED_MAX} fields`, paths);
+  }
+  const varied = paths.map((path): Varied => {
+    const values = fields.raw(path);
+    const isList = Array.isArray(values) && values.length >= 1 && values.length <= VALUES_MAX &&
+      values.every((value) => ["string", "number", "boolean"].includes(typeof value)) &&
+      new Set(values).size === values.length;
+    if (!isList) {
+      return fields.fail(path, `a list of 1 to ${VALUES_MAX} different texts, numbers or booleans`);
+    }
+    const steps = stepsOf(path);
+    if (ownFields.includes(steps[0] as string)) {
+      return fields.fail(path, "left out: vary quorums, or a field of the scenario");
+    }
+    const end = steps.at(-1) as string;
+    const others = paths.filter((other) => other !== path).map(stepsOf);
+    if (others.some((other) => other.join() === steps.join())) {
+      fields.fail(path, "varied only once");
+    }
+    const isTaken = isFigure(end) || others.some((other) => other.at(-1) === end);
+    return { path, steps, column: isTaken ? path : end, values: values as Value[] };
+  });
+  const points = varied.reduce((product, { values }) => product * values.length, 1);
+  if (points > POINTS_MAX) {
+    throw new ScenarioError("vary", `such that there are at most ${POINTS_MAX} points`, points);
+  }
+  return varied;
+}
+
+/** The column of the varied field that has this path, or this end of a path. Otherwise the name itself. */
+export function columnNamed(name: string, varied: readonly Varied[]): string {
+  const named = varied.filter(({ steps }) =>
+    steps.at(-1) === name || steps.join() === stepsOf(name).join()
+  );
+  return named.length === 1 ? (named[0] as Varied).column : name;
+}
+
+export function combinations(varied: readonly Varied[]): Point[] {
+  return varied.reduce<Point[]>(
+    (points, { column, values }) =>
+      points.flatMap((point) => values.map((value) => ({ ...point, [column]: value }))),
+    [{}],
+  );
+}
+
+/** A copy with the value at the end of the steps. It creates what is missing on the way, and shares the rest. */
+export function withValue<T>(
+  root: T,
+  { path, steps }: Pick<Varied, "path" | "steps">,
+  value: Value,
+): T {
+  const [step, ...rest] = steps;
+  if (step === undefined) return value as T;
+  const at = root ?? (step === "0" ? [] : {});
+  if (typeof at !== "object" || (Array.isArray(at) && !(Number(step) <= at.length))) {
+    throw new ScenarioError(
+      `vary.${path}`,
+      "the path of a field, such as config.r or faults[0].atMs",
+      path,
+    );
+  }
+  const inner = Object.hasOwn(at, step) ? Reflect.get(at, step) : undefined;
+  const changed = withValue(inner, { path, steps: rest }, value);
+  return (Array.isArray(at)
+    ? at.toSpliced(Number(step), 1, changed)
+    : { ...at, [step]: changed }) as T;
+}

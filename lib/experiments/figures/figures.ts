@@ -1,0 +1,121 @@
+/** The figures of a scenario's run. Each is defined here alone, for both engines and all experiments. */
+import type { Sample } from "./measured_run.ts";
+
+interface Definition {
+  /** The title of its plot, the label of its axis, and the meaning of its column. */
+  readonly title: string;
+  readonly label: string;
+  readonly about: string;
+  /** NaN if the sample does not tell. */
+  of(sample: Sample): number;
+  /** Of a share in %: what it is a share of. */
+  total?(sample: Sample): number;
+  readonly percentile?: number;
+  /** It is the same for all kinds of operations. */
+  readonly isOfCluster?: true;
+}
+
+function percentile(percent: number, title: string, label: string): Definition {
+  const of: Definition["of"] = ({ tally }) => tally.latency.percentileMs(percent) ?? NaN;
+  return { title, label, about: label, of, percentile: percent };
+}
+
+function meanOfRuns(count: keyof Sample["counts"]): Pick<Definition, "of" | "isOfCluster"> {
+  return { of: ({ counts }) => counts[count] / counts.runs, isOfCluster: true };
+}
+
+const DEFINITIONS = {
+  served: {
+    title: "Operations served",
+    label: "% served",
+    about: "% of the operations that succeeded",
+    of: ({ tally }) => 100 * tally.ok / tally.attempted,
+    total: ({ tally }) => tally.attempted,
+  },
+  mean: {
+    title: "Mean latency",
+    label: "mean, ms",
+    about: "mean latency of these, ms",
+    of: ({ tally }) => tally.latency.meanMs ?? NaN,
+  },
+  p50: percentile(50, "Median latency", "median, ms"),
+  p99: percentile(99, "Latency of the slowest 1%", "99th percentile, ms"),
+  p999: percentile(99.9, "Latency of the slowest 0.1%", "99.9th percentile, ms"),
+  stale: {
+    title: "Stale reads",
+    label: "% of gets stale",
+    about: "% of successful gets that missed a write acknowledged before they began",
+    of: ({ counts }) => 100 * counts.staleReads / counts.reads,
+    total: ({ counts }) => counts.reads,
+  },
+  lost: {
+    title: "Acknowledged writes lost",
+    label: "% of puts lost",
+    about: "% of the copies of acknowledged puts that are missing after the faults have healed",
+    of: ({ counts }) => 100 * counts.copiesLost / counts.copies,
+    total: ({ tally }) => tally.ok,
+  },
+  operations: {
+    title: "Operations",
+    label: "operations",
+    about: "number of operations, of all runs together",
+    of: ({ tally }) => tally.attempted,
+  },
+  throughput: {
+    title: "Throughput",
+    label: "operations a second",
+    about: "successful operations of this kind a second",
+    of: ({ counts }) => counts.completed / counts.seconds,
+  },
+  siblings: {
+    title: "Siblings",
+    label: "versions a get",
+    about: "mean number of versions that a successful get returned; an absent key has none",
+    of: ({ counts }) => counts.versions / counts.reads,
+  },
+  messages: {
+    title: "Messages between nodes",
+    label: "messages",
+    about: "requests and replies between nodes in one run, until the replicas are equal",
+    ...meanOfRuns("messages"),
+  },
+  bytes: {
+    title: "Traffic between nodes",
+    label: "bytes",
+    about: "the size of these messages",
+    ...meanOfRuns("bytes"),
+  },
+  repairBytes: {
+    title: "Traffic for repair",
+    label: "bytes of repair",
+    about: "the part of it for read repair, handoff, anti-entropy and the copying of ranges",
+    ...meanOfRuns("repairBytes"),
+  },
+  hints: {
+    title: "Hints",
+    label: "hints stored",
+    about: "writes that stand-ins stored for other nodes in one run",
+    ...meanOfRuns("hints"),
+  },
+  busiest: {
+    title: "The busiest node",
+    label: "times the mean work",
+    about: "the messages and disk accesses of the busiest node, over the mean of the nodes",
+    ...meanOfRuns("busiest"),
+  },
+  convergeMs: {
+    title: "Until the replicas are equal",
+    label: "ms after the load",
+    about:
+      "from the end of load and faults until the replicas are equal without reads; empty if they never are, or too soon to be timed on real processes",
+    ...meanOfRuns("convergeMs"),
+  },
+} satisfies Record<string, Definition>;
+
+export type Figure = keyof typeof DEFINITIONS;
+export const FIGURES: Readonly<Record<Figure, Definition>> = DEFINITIONS;
+export const FIGURE_NAMES = Object.keys(FIGURES) as Figure[];
+
+export function isFigure(name: string): name is Figure {
+  return Object.hasOwn(FIGURES, name);
+}

@@ -1,0 +1,121 @@
+/** What was measured in a run of a scenario, on either engine. `figures.ts` makes figures of it. */
+import { Causality } from "../../simulation/checkers/causality.ts";
+import { staleReads } from "../../simulation/checkers/quorum_reads.ts";
+import { US_PER_MS } from "../../simulation/faults/link_rules.ts";
+import type { History, Operation } from "../../simulation/workload/history.ts";
+import type { ScenarioOutcome } from "../engines/live_scenario.ts";
+import { Tally } from "../workload/tally.ts";
+import { workBetween } from "./work.ts";
+
+export const KINDS = ["get", "put", "delete"] as const;
+export const ALL_KINDS = [...KINDS, "all"] as const;
+export type Kind = typeof ALL_KINDS[number];
+
+/** From the start of the run, without `toUs` itself. */
+export interface Span {
+  readonly fromUs: number;
+  readonly toUs: number;
+}
+
+/** Counts that add up over runs. One that was not measured is NaN. */
+export interface Sample {
+  readonly tally: Tally;
+  readonly counts: Record<
+    | "runs"
+    | "seconds"
+    | "completed"
+    | "reads"
+    | "staleReads"
+    | "versions"
+    | "copies"
+    | "copiesLost"
+    | "messages"
+    | "bytes"
+    | "repairBytes"
+    | "hints"
+    | "busiest"
+    | "convergeMs",
+    number
+  >;
+}
+
+export class MeasuredRun {
+  readonly operations: readonly Operation[];
+  readonly causality: Causality;
+  /** The ids of the gets that missed an acknowledged write. */
+  readonly stale: ReadonlySet<number | undefined>;
+  /** Until the last start or success. A last request that times out must not lower the throughput. */
+  private readonly load: Span;
+
+  constructor(readonly outcome: ScenarioOutcome) {
+    const { history } = outcome;
+    this.operations = measuredOperations(history);
+    const causality = this.causality = new Causality(history);
+    const misses = staleReads({ history, causality, writes: causality.byKey });
+    this.stale = new Set(misses.map(({ operations }) => operations?.[0]));
+    const toUs = this.operations.reduce(
+      (last, each) => Math.max(last, each.outcome === "ok" ? each.endedAt : each.startedAt),
+      0,
+    );
+    this.load = { fromUs: history.measuredFrom, toUs };
+  }
+
+  /** Of the whole run, or of a span. An operation counts where it began, and for the throughput where it ended. */
+  sample(kind: Kind, span?: Span): Sample {
+    const { scenario, work: readings, convergeMs } = this.outcome;
+    const { fromUs, toUs } = span ?? { fromUs: this.load.fromUs, toUs: Infinity };
+    const isWithin = (us: number): boolean => us >= fromUs && us < toUs;
+    const { steps, ...work } = workBetween(readings, fromUs, toUs);
+    const working = steps.filter((count, i) => count > 0 || i < scenario.nodes.length);
+    const tally = new Tally();
+    const counts: Sample["counts"] = {
+      runs: 1,
+      seconds: ((span ?? this.load).toUs - fromUs) / 1e6,
+      completed: 0,
+      reads: 0,
+      staleReads: 0,
+      versions: 0,
+      ...this.copies(span === undefined && (kind === "put" || kind === "all")),
+      ...work,
+      busiest: Math.max(...working) * working.length / working.reduce((sum, each) => sum + each, 0),
+      convergeMs: span === undefined ? convergeMs : NaN,
+    };
+    for (const each of this.operations) {
+      if (kind !== "all" && each.kind !== kind) continue;
+      const { outcome, startedAt, endedAt } = each;
+      if (outcome === "ok" && isWithin(endedAt)) counts.completed++;
+      if (!isWithin(startedAt)) continue;
+      tally.count(
+        outcome === "pending" ? "indeterminate" : outcome,
+        (endedAt - startedAt) / US_PER_MS,
+      );
+      if (each.kind !== "get" || outcome !== "ok") continue;
+      counts.reads++;
+      counts.versions += each.returned.length;
+      if (this.stale.has(each.id)) counts.staleReads++;
+    }
+    return { tally, counts };
+  }
+
+  /** A loss that the faults excuse is a loss all the same. The checker names it once for all its owners. */
+  private copies(areWanted: boolean): Record<"copies" | "copiesLost", number> {
+    const { checks, scenario: { config, nodes } } = this.outcome;
+    const check = checks.find(({ name }) => name === "no-lost-write");
+    if (check === undefined || !areWanted) return { copies: NaN, copiesLost: NaN };
+    const excused = (check.excusedOperations?.length ?? 0) * Math.min(config.n, nodes.length);
+    return { copies: check.examined, copiesLost: Math.min(check.examined, check.found + excused) };
+  }
+}
+
+/** An operation that failed over counts once, from its first attempt to the end of its last. */
+function measuredOperations(history: History): Operation[] {
+  const repeated = new Set(history.operations.map(({ repeats }) => repeats));
+  return history.operations
+    .filter(({ id, kind, healing }) => !healing && kind !== "list" && !repeated.has(id))
+    .map((each) =>
+      each.repeats === 0
+        ? each
+        : { ...each, startedAt: (history.attemptsOf(each).at(-1) ?? each).startedAt }
+    )
+    .filter(({ startedAt }) => startedAt >= history.measuredFrom);
+}

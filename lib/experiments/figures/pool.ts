@@ -1,0 +1,89 @@
+/** The figures of several runs together, with their 95% intervals. */
+import { type Cell, rounded, type Row } from "../experiment.ts";
+import { BEYOND_MIN, TOO_FEW } from "../report/estimates.ts";
+import type { LatencyRecorder } from "../stats/histogram.ts";
+import { type Estimate, overRuns, shareOf } from "../stats/intervals.ts";
+import { type Figure, FIGURE_NAMES, FIGURES } from "./figures.ts";
+import type { Kind, Sample } from "./measured_run.ts";
+
+class Pool {
+  private total: Sample | null = null;
+  private readonly runs: ReadonlyMap<Figure, number>[] = [];
+
+  /** The pool keeps the sample, and may change it. */
+  add(sample: Sample): void {
+    this.runs.push(new Map(FIGURE_NAMES.map((name) => [name, FIGURES[name].of(sample)])));
+    const { tally, counts } = this.total ??= sample;
+    if (this.total === sample) return;
+    tally.add(sample.tally);
+    for (const name of Object.keys(counts) as (keyof typeof counts)[]) {
+      counts[name] += sample.counts[name];
+    }
+  }
+
+  get latency(): LatencyRecorder {
+    return this.sample.tally.latency;
+  }
+
+  value(figure: Figure): number {
+    return FIGURES[figure].of(this.sample);
+  }
+
+  estimate(figure: Figure): Estimate {
+    const measured = this.value(figure);
+    const ofRuns = this.runs.map((run) => run.get(figure) as number).filter(Number.isFinite);
+    const { low, high } = overRuns(measured, ofRuns);
+    const total = FIGURES[figure].total?.(this.sample);
+    if (total === undefined) return { measured, low: Math.max(0, low), high };
+    // Runs that have all missed a rare event agree with each other, but do not rule it out.
+    const least = shareOf(total * (measured / 100), total);
+    return {
+      measured,
+      low: Math.max(0, Math.min(low, 100 * least.low)),
+      high: Math.min(100, Math.max(high, 100 * least.high)),
+    };
+  }
+
+  /** With several runs, `p99` has the interval from `p99Low` to `p99High`. A count of operations has none. */
+  row(): Row {
+    const row = { ...figuresOf(this.sample) } as Record<string, Cell>;
+    for (const name of this.runs.length > 1 ? FIGURE_NAMES : []) {
+      if (name === "operations") continue;
+      const { low, high } = this.estimate(name);
+      row[`${name}Low`] = shown(low);
+      row[`${name}High`] = shown(high);
+    }
+    return row;
+  }
+
+  private get sample(): Sample {
+    if (this.total === null) throw new Error("A pool needs a run before it has figures");
+    return this.total;
+  }
+}
+
+export type Pools = Readonly<Record<Kind, Pool>>;
+
+export function newPools(): Pools {
+  return { get: new Pool(), put: new Pool(), delete: new Pool(), all: new Pool() };
+}
+
+export function figuresOf(sample: Sample): Row {
+  const { ok, attempted } = sample.tally;
+  const tooFew = FIGURE_NAMES.filter((name) => {
+    const { percentile } = FIGURES[name];
+    return percentile !== undefined && ok > 0 &&
+      ok < Math.round(100 * BEYOND_MIN / (100 - percentile));
+  });
+  return {
+    operations: attempted,
+    ...Object.fromEntries(FIGURE_NAMES.map((name) => [name, shown(FIGURES[name].of(sample))])),
+    [TOO_FEW]: tooFew.join(" ") || null,
+  };
+}
+
+/** Four digits, but all of a large count, and so many of 99.999% that it does not look like 100. */
+function shown(value: number): number | null {
+  if (!Number.isFinite(value)) return null;
+  return value >= 1_000 ? Math.round(value) : rounded(value, value > 99.9 && value < 100 ? 6 : 4);
+}

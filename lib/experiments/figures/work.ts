@@ -1,0 +1,45 @@
+/** What the nodes of a run have done. Both engines read these counters from time to time. */
+
+export interface Work {
+  /** Requests and replies that nodes have got from each other. */
+  readonly messages: number;
+  readonly bytes: number;
+  readonly repairBytes: number;
+  readonly hints: number;
+  /**
+   * The events that each node, and then each spare, has handled. Timers are left out, because a process
+   * handles many of them as one.
+   */
+  readonly steps: readonly number[];
+}
+
+/** The work from the start of the run until `atUs`. */
+export interface WorkReading extends Work {
+  readonly atUs: number;
+}
+
+/** Whether a call serves read repair, handoff, anti-entropy, or the copying of a range. */
+export function isRepair(method: string, purpose = "replicate"): boolean {
+  return purpose !== "replicate" || method.startsWith("tree.") || method === "range.keys";
+}
+
+/** Work counts as even between two readings. Without any readings, all of it is NaN. */
+export function workBetween(readings: readonly WorkReading[], fromUs: number, toUs: number): Work {
+  const at = (us: number, count: (work: Work) => number): number => {
+    const last = Math.max(0, readings.findLastIndex(({ atUs }) => atUs <= us));
+    const [earlier, later] = [readings[last], readings[last + 1]];
+    if (earlier === undefined) return NaN;
+    if (later === undefined || us <= earlier.atUs) return count(earlier);
+    const share = (us - earlier.atUs) / (later.atUs - earlier.atUs);
+    return count(earlier) + share * (count(later) - count(earlier));
+  };
+  const added = (count: (work: Work) => number): number =>
+    Math.round(at(toUs, count) - at(fromUs, count));
+  return {
+    messages: added((work) => work.messages),
+    bytes: added((work) => work.bytes),
+    repairBytes: added((work) => work.repairBytes),
+    hints: added((work) => work.hints),
+    steps: readings[0]?.steps.map((_, i) => added((work) => work.steps[i] ?? 0)) ?? [],
+  };
+}

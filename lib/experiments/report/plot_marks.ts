@@ -1,0 +1,236 @@
+/** What a plot draws between its axes. */
+import * as Plot from "@observablehq/plot";
+import type { Cell, PlotSpec, Row } from "../experiment.ts";
+import { hasTooFew } from "./estimates.ts";
+import { distinct, facetOf } from "./plot_data.ts";
+
+/**
+ * Mid-tones based on Okabe and Ito's palette, which people with colour blindness can distinguish.
+ */
+export const COLOURS = [
+  "#0a7fc2",
+  "#d1661b",
+  "#1b9467",
+  "#b25f9b",
+  "#8a7a12",
+  "#7a6ee0",
+  "#c23b4b",
+  "#5f7d8c",
+];
+const MOMENT_LINES = 6;
+/** More spans in one small plot have no labels. */
+const SPANS_NAMED_MAX = 6;
+/** Between the marks of two colours at one category, in pixels. */
+const DODGE = 10;
+
+/** Options that all marks of some rows share. */
+export interface Placement {
+  readonly fy?: (row: Row) => string;
+  readonly dx?: number;
+}
+
+export function marksOf(
+  spec: PlotSpec,
+  rows: readonly Row[],
+  facet: Placement,
+  isDashed: boolean,
+): Plot.Markish[] {
+  const { x, y, color } = spec;
+  const stroke = color ?? COLOURS[0] as string;
+  const dashes = isDashed ? { strokeDasharray: "5,4", strokeOpacity: 0.85 } : {};
+  switch (spec.mark) {
+    case "line": {
+      const few = rows.length <= 160;
+      const marks: Plot.Markish[] = [
+        Plot.lineY(rows, {
+          x,
+          y,
+          stroke,
+          strokeWidth: 2,
+          ...dashes,
+          ...(color === undefined ? {} : { z: color }),
+          ...facet,
+        }),
+      ];
+      if (few) marks.push(Plot.dot(rows, { x, y, stroke, ...symbolOf(color), r: 3.5, ...facet }));
+      return marks;
+    }
+    case "dot":
+      return [
+        Plot.dot(rows, {
+          x,
+          y,
+          stroke,
+          ...symbolOf(color),
+          r: isDashed ? 8 : 4.5,
+          strokeWidth: 2,
+          ...(isDashed ? { strokeDasharray: "3,2" } : {}),
+          ...facet,
+        }),
+      ];
+    case "bar":
+      return isDashed
+        ? [Plot.barY(rows, { x, y, fill: "none", stroke: "currentColor", ...dashes, ...facet })]
+        : [Plot.barY(rows, { x, y, fill: stroke, ...facet }), Plot.ruleY([0])];
+    case "steps": {
+      // With one y, Plot would put the buckets of one colour on top of those of another.
+      const ends = { x1: x, x2: spec.x2 ?? x, y1: 0, y2: y };
+      return [
+        Plot.rect(rows, { ...ends, fill: isDashed ? "none" : stroke, fillOpacity: 0.3, ...facet }),
+        Plot.rect(rows, { ...ends, fill: "none", stroke, ...dashes, ...facet }),
+      ];
+    }
+  }
+}
+
+/** The labels are at the bottom, where most lines are not, and neighbours on different lines. */
+export function momentMarks({ moments = [], x }: PlotSpec, rows: readonly Row[]): Plot.Markish[] {
+  const end = Math.max(...rows.map((row) => Number(row[x])));
+  return moments.flatMap(({ at, label }, i) => {
+    const isLate = at > 0.8 * end;
+    return [
+      Plot.ruleX([at], { stroke: "currentColor", strokeDasharray: "2,3" }),
+      Plot.text([label], {
+        x: [at],
+        frameAnchor: "bottom",
+        textAnchor: isLate ? "end" : "start",
+        dx: isLate ? -4 : 4,
+        dy: -6 - 13 * (i % MOMENT_LINES),
+        fill: "currentColor",
+      }),
+    ];
+  });
+}
+
+/** The name of each small plot above it, and the words of `label` above the highest marks. */
+export function labelMarks(
+  { x, y, label }: PlotSpec,
+  rows: readonly Row[],
+  facets: readonly Cell[],
+): Plot.Markish[] {
+  const names = Plot.text(facets, {
+    fy: (value) => value,
+    frameAnchor: "top-left",
+    dy: -20,
+    fontSize: 12,
+    fontWeight: 600,
+  });
+  const words = {
+    x,
+    y,
+    z: x,
+    text: label ?? null,
+    lineAnchor: "bottom",
+    textAnchor: "end",
+    dx: -4,
+    dy: -6,
+  } as const;
+  return [
+    facets.length === 0 ? null : names,
+    label === undefined ? null : Plot.text(rows, Plot.selectMaxY(words)),
+  ];
+}
+
+function symbolOf(color: string | undefined) {
+  return color === undefined ? {} : { symbol: color };
+}
+
+/** Published figures as large dashed circles. */
+export function publishedMarks(
+  spec: PlotSpec,
+  rows: readonly Row[],
+  facet: Placement,
+): Plot.Markish[] {
+  if (rows.length === 0) return [];
+  const { x, y, color } = spec;
+  const stroke = color ?? "currentColor";
+  return [
+    Plot.dot(rows, {
+      x,
+      y,
+      stroke,
+      r: 8,
+      strokeWidth: 1.5,
+      strokeDasharray: "2,2",
+      ...facet,
+    }),
+  ];
+}
+
+/**
+ * Rows with their error bars. `band` is the width of a category on the x axis, if it has categories. Then
+ * the colours stand side by side, as their error bars would hide each other.
+ */
+export function estimateMarks(
+  spec: PlotSpec,
+  rows: readonly Row[],
+  facet: Placement,
+  band: number,
+): Plot.Markish[] {
+  const { color = "", mark } = spec;
+  const colours = distinct(rows, color);
+  const step = Math.min(band / colours.length, mark === "bar" ? Infinity : DODGE);
+  return colours.flatMap((colour, i) => {
+    const own = rows.filter((row) => (row[color] ?? null) === colour);
+    const place = { ...facet, dx: (i - (colours.length - 1) / 2) * step };
+    const inset = (band - step) / 2;
+    const narrow = mark === "bar" && { insetLeft: inset, insetRight: inset };
+    return [...marksOf(spec, own, { ...place, ...narrow }, false), ...errorBars(spec, own, place)];
+  });
+}
+
+function errorBars(spec: PlotSpec, rows: readonly Row[], place: Placement): Plot.Markish[] {
+  const { x, y, mark, color = COLOURS[0] as string } = spec;
+  const style = {
+    ...place,
+    stroke: mark === "bar" ? "currentColor" : color,
+    marker: "tick",
+  } as const;
+  const withInterval = (column: string): Row[] =>
+    rows.filter((row) => typeof row[`${column}Low`] === "number");
+  // A logarithmic axis cannot reach down to 0.
+  const lowOf = (column: string, scale: string | undefined) => (row: Row): number =>
+    Math.max(Number(row[`${column}Low`]), scale === "log" ? Number(row[column]) / 10 : 0);
+  const unsure = rows.filter((row) => hasTooFew(row, x) || hasTooFew(row, y));
+  return [
+    Plot.ruleX(withInterval(y), { ...style, x, y1: lowOf(y, spec.yScale), y2: `${y}High` }),
+    Plot.ruleY(withInterval(x), { ...style, y, x1: lowOf(x, spec.xScale), x2: `${x}High` }),
+    Plot.text(unsure, { ...place, x, y, text: () => "†", dx: (place.dx ?? 0) + 7, dy: -8 }),
+  ];
+}
+
+/** Shades each span in the small plots that have rows with its other cells. */
+export function spanMarks(
+  spec: PlotSpec,
+  spans: readonly Row[],
+  rows: readonly Row[],
+  facet: Placement,
+): Plot.Markish[] {
+  return [...Map.groupBy(rows, (row) => facetOf(spec, row)).values()].flatMap(([row]) => {
+    const facets = [spec.facet ?? "", ...spec.subfacets ?? []];
+    const own = spans.filter((span) =>
+      facets.every((name) => !(name in span) || span[name] === row?.[name])
+    );
+    const colours = distinct(own, spec.color ?? "").length;
+    const alike = Map.groupBy(own, ({ label, from, to }) => `${label} ${from} ${to}`);
+    const shown = [...alike.values()].map(([span]) => ({ ...row, ...span }));
+    // Where the lines differ in their spans, each span has the colour of its line.
+    const fill = shown.length * colours === own.length ? "currentColor" : spec.color as string;
+    const labels = shown.length > SPANS_NAMED_MAX ? [] : shown.map((span, i) =>
+      Plot.text([span], {
+        ...facet,
+        x: "from",
+        text: "label",
+        frameAnchor: "bottom",
+        textAnchor: "start",
+        dx: 4,
+        dy: -6 - 13 * i,
+      })
+    );
+    return [
+      Plot.rect(shown, { ...facet, x1: "from", x2: "to", fill, fillOpacity: 0.12 }),
+      Plot.ruleX(shown, { ...facet, x: "from", stroke: fill, strokeDasharray: "2,3" }),
+      ...labels,
+    ];
+  });
+}
