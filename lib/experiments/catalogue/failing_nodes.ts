@@ -1,12 +1,11 @@
 /** The original's Figure 5: gets and puts with 0 to 5 of 8 nodes down. */
-import { runSimulatedLoad } from "../engines/simulated_load.ts";
-import { failNodes, liveNode, NOTICED_MS, resilientCluster } from "../engines/simulated_outage.ts";
 import { ONE_LEG } from "../engines/workload_engines.ts";
 import { checkAtLeast, defineExperiment, numberIn, rounded, type Row } from "../experiment.ts";
 import { bucketMs, integer, integers, latency, requireAtMost } from "../parameters.ts";
-import { BUCKETS_MAX } from "../stats/histogram.ts";
-import { uniform } from "../../random/keys.ts";
-import { getsAndPuts } from "../workload/mixes.ts";
+import { DURATION_MS_MAX } from "../../simulation/faults/faults.ts";
+import { NOTICED_MS, RESILIENT } from "../engines/simulated_outage.ts";
+import { shuffled } from "../../dynamo/types/random.ts";
+import { GETS_AND_PUTS, measureLoad, nodeIds } from "../engines/scenario_load.ts";
 
 export const FAILING_NODES = defineExperiment({
   name: "failing-nodes",
@@ -65,49 +64,38 @@ export const FAILING_NODES = defineExperiment({
     requireAtMost("failed", Math.max(...failed), "one less than nodes", nodes - 1);
   },
   points: ({ failed }) => [...failed],
-  run(failed, values, { seed, random, onProgress }) {
-    const { nodes, n, r, w, latency, clients, operations } = values;
-    const cluster = resilientCluster({ nodes, latency, seed, config: { n, r, w, sloppy: true } });
-    cluster.runFor(NOTICED_MS);
-    // The keys are written while all nodes are up.
-    const load = {
-      arrivals: { kind: "closed" as const, concurrency: clients },
-      keys: uniform(500),
-      valueBytes: 100,
-      node: () => liveNode(cluster, random),
-    };
-    runSimulatedLoad(cluster, {
-      ...load,
-      mix: getsAndPuts(0),
-      count: 2_000,
-      random: random.child("fill"),
-    });
-    failNodes(cluster, failed, random.child("who"));
-    cluster.runFor(NOTICED_MS);
-    const run = runSimulatedLoad(cluster, {
-      ...load,
-      mix: getsAndPuts(0.5),
-      count: operations,
-      onProgress,
-      random: random.child("load"),
-    });
-    const rows: Row[] = [];
-    const histogram: Row[] = [];
-    for (const operation of ["get", "put"] as const) {
-      const { ok, attempted, latency } = run.tally(operation);
-      rows.push({
-        failed,
+  async run(failed, { nodes, n, r, w, latency, clients, operations, bucketMs }, context) {
+    const pools = await measureLoad({
+      nodes,
+      network: { latency },
+      config: { ...RESILIENT, n, r, w, sloppy: true },
+      // The keys are written while all nodes are up, and the load begins when the failures are known.
+      workload: {
+        acts: GETS_AND_PUTS,
+        clients,
+        operations,
+        keys: 500,
+        routing: "balancer",
+        preload: true,
+        startMs: 2 * NOTICED_MS,
+      },
+      faults: shuffled(context.random, nodeIds(nodes)).slice(0, failed)
+        .map((node) => ({ kind: "crash", node, atMs: NOTICED_MS, downMs: DURATION_MS_MAX })),
+    }, context);
+    const kinds = ["get", "put"] as const;
+    const rows = kinds.map((operation): Row => ({
+      failed,
+      operation,
+      served: rounded(pools[operation].value("served") / 100),
+      ...pools[operation].pick("mean", "p50", "p99"),
+    }));
+    const histogram = kinds.flatMap((operation) =>
+      pools[operation].histogram(bucketMs).map((row) => ({
+        failed: `${failed}`,
         operation,
-        served: rounded(ok / attempted),
-        mean: rounded(latency.meanMs),
-        p50: rounded(latency.percentileMs(50)),
-        p99: rounded(latency.percentileMs(99)),
-      });
-      for (const { fromMs, toMs, count } of latency.buckets(BUCKETS_MAX, values.bucketMs)) {
-        const share = rounded(count / latency.count);
-        histogram.push({ failed: `${failed}`, operation, ms: rounded((fromMs + toMs) / 2), share });
-      }
-    }
+        ...row,
+      }))
+    );
     return { rows, series: { histogram } };
   },
   claims: {

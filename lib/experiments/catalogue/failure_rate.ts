@@ -1,8 +1,4 @@
 /** The original's Figure 4: puts while nodes fail more and more often. */
-import type { SeededRandom } from "../../random/seeded.ts";
-import type { Steps } from "../engines/simulated_cluster.ts";
-import { spawnLoad } from "../engines/simulated_load.ts";
-import { crash, liveNode, NOTICED_MS, resilientCluster } from "../engines/simulated_outage.ts";
 import {
   checkAtLeast,
   checkThat,
@@ -12,8 +8,9 @@ import {
   type Row,
 } from "../experiment.ts";
 import { decimal, decimals, integer, latency, requireAtMost } from "../parameters.ts";
-import { uniform } from "../../random/keys.ts";
-import { getsAndPuts } from "../workload/mixes.ts";
+import { NOTICED_MS, RESILIENT } from "../engines/simulated_outage.ts";
+import { withOccurrences } from "../../simulation/faults/recurrence.ts";
+import { crashes, measureLoad, PUTS } from "../engines/scenario_load.ts";
 
 /** Percentiles that differ by less count as equal: the histogram rounds them. */
 const ALIKE = 0.01;
@@ -103,40 +100,27 @@ export const FAILURE_RATE = defineExperiment({
     requireAtMost("w", w, "N", n);
   },
   points: ({ rates }) => [...rates],
-  run(rate, values, { seed, random, onProgress }) {
-    const { nodes, n, r, w, latency, downMs, clients, operations } = values;
-    const cluster = resilientCluster({ nodes, latency, seed, config: { n, r, w, sloppy: true } });
-    cluster.runFor(NOTICED_MS);
-    const load = spawnLoad(cluster, {
-      mix: getsAndPuts(0),
-      arrivals: { kind: "closed", concurrency: clients },
-      count: operations,
-      keys: uniform(1_000),
-      valueBytes: 100,
-      onProgress,
-      node: (_, random) => liveNode(cluster, random),
-      random: random.child("load"),
-    });
-    const put = load.tally("put");
+  async run(rate, { nodes, n, r, w, latency, downMs, clients, operations }, context) {
     let failures = 0;
-    function* failAgainAndAgain(random: SeededRandom): Steps<void> {
-      while (rate > 0 && put.attempted < operations) {
-        yield* cluster.sleep(-Math.log(1 - random.float()) * 1_000 / rate);
-        const node = liveNode(cluster, random);
-        if (node === undefined) continue;
-        crash(cluster, node, downMs);
-        failures++;
-      }
-    }
-    cluster.spawn(failAgainAndAgain(random.child("failures")));
-    cluster.run();
-    const row: Row = {
-      rate,
-      mean: rounded(put.latency.meanMs),
-      p99: rounded(put.latency.percentileMs(99)),
-      acknowledged: rounded(put.ok / put.attempted),
-      failures,
+    const load = {
+      nodes,
+      network: { latency },
+      config: { ...RESILIENT, n, r, w, sloppy: true },
+      workload: {
+        acts: PUTS,
+        clients,
+        operations,
+        keys: 1_000,
+        routing: "balancer",
+        startMs: NOTICED_MS,
+      },
+      faults: crashes(rate, downMs, NOTICED_MS),
     };
+    const { put } = await measureLoad(load, context, ({ outcome: { scenario, healedAtUs } }) => {
+      failures += withOccurrences(scenario, healedAtUs / 1_000).faults.length;
+    });
+    const acknowledged = rounded(put.value("served") / 100);
+    const row: Row = { rate, ...put.pick("mean", "p99"), acknowledged, failures };
     const points = (["mean", "p99"] as const).map((figure): Row => ({
       rate,
       figure,

@@ -1,14 +1,5 @@
 /** The original's Figure 3 with a few hot keys, whose nodes have more work than others. */
-import { SimulatedCluster } from "../engines/simulated_cluster.ts";
-import { runSimulatedLoad } from "../engines/simulated_load.ts";
-import {
-  type Check,
-  checkThat,
-  defineExperiment,
-  numberIn,
-  rounded,
-  type Row,
-} from "../experiment.ts";
+import { type Check, checkThat, defineExperiment, numberIn } from "../experiment.ts";
 import {
   bucketMs,
   choices,
@@ -19,9 +10,10 @@ import {
   requireAtMost,
   requireNodes,
 } from "../parameters.ts";
-import { BUCKETS_MAX } from "../stats/histogram.ts";
-import { keyChooser, type KeyPattern } from "../../random/keys.ts";
-import { getsAndPuts } from "../workload/mixes.ts";
+import { DURATION_MS_MAX } from "../../simulation/faults/faults.ts";
+import type { KeyPattern } from "../../random/keys.ts";
+import { GETS_AND_PUTS, measureLoad, nodeIds } from "../engines/scenario_load.ts";
+import { FIGURES } from "../figures/figures.ts";
 
 const PATTERNS: readonly KeyPattern[] = ["uniform", "zipfian", "hot-set"];
 const HOT = "the patterns uniform and hot-set, a hotShare above the even one, and N below nodes";
@@ -69,7 +61,7 @@ export const HOT_KEYS = defineExperiment({
     mean: "latency, ms",
     p99: "its 99th percentile, ms",
     p999: "its 99.9th percentile, ms",
-    busiest: "operations on the busiest node's keys, over the mean of the nodes",
+    busiest: FIGURES.busiest.about,
   },
   plots: [{
     name: "distribution",
@@ -89,63 +81,29 @@ export const HOT_KEYS = defineExperiment({
   },
   points: ({ patterns, quorums }) =>
     quorums.flatMap((quorum) => patterns.map((pattern) => ({ pattern, quorum }))),
-  run({ pattern, quorum }, values, { seed, random, onProgress }) {
-    const cluster = new SimulatedCluster({
-      nodes: values.nodes,
-      latency: "exp(1)",
-      seed,
-      config: { ...quorumsOf(quorum), timeoutMs: 60_000, patienceMs: 60_000, siblingsMax: 10_000 },
-    });
-    for (const node of cluster.ids) {
-      cluster.simulation.inject({
+  async run({ pattern, quorum }, values, context) {
+    const { nodes, stepMs, clients, operations, keys, hotKeys, hotShare } = values;
+    const hot = pattern === "hot-set" && { hotKeys, hotShare };
+    const pools = await measureLoad({
+      nodes,
+      network: { latency: "exp(1)" },
+      config: { ...quorumsOf(quorum), timeoutMs: 60_000, patienceMs: 60_000 },
+      workload: { acts: GETS_AND_PUTS, clients, operations, keys, pattern, ...hot },
+      faults: nodeIds(nodes).map((node) => ({
         kind: "slow-node",
         atMs: 0,
-        forMs: 86_400_000,
+        forMs: DURATION_MS_MAX,
         node,
-        stepMs: values.stepMs,
-      });
-    }
-    const { hotKeys, hotShare } = values;
-    const keys = pattern === "hot-set"
-      ? keyChooser(pattern, values.keys, { hotKeys, hotShare })
-      : keyChooser(pattern, values.keys);
-    const busy = new Map(cluster.ids.map((node) => [node, 0]));
-    const load = runSimulatedLoad(cluster, {
-      mix: getsAndPuts(0.5),
-      arrivals: { kind: "closed", concurrency: values.clients },
-      count: values.operations,
-      keys,
-      valueBytes: 100,
-      onProgress,
-      node: (key, random) => {
-        for (const node of cluster.primaries(key)) busy.set(node, (busy.get(node) ?? 0) + 1);
-        return cluster.anyNode(random);
-      },
-      random: random.child("load"),
-    });
-    const counts = [...busy.values()];
-    const busiest = Math.max(...counts) * counts.length / counts.reduce((a, b) => a + b, 0);
-    const rows = (["get", "put"] as const).map((operation): Row => {
-      const { meanMs, p99Ms, p999Ms } = load.tally(operation).latency.summary();
-      return {
-        keys: pattern,
-        quorums: quorum,
-        operation,
-        mean: rounded(meanMs),
-        p99: rounded(p99Ms),
-        p999: rounded(p999Ms),
-        busiest: rounded(busiest, 3),
-      };
-    });
-    const { latency } = load.tally("get");
-    const histogram = latency.buckets(BUCKETS_MAX, values.bucketMs).map((
-      { fromMs, toMs, count },
-    ): Row => ({
-      keys: pattern,
-      quorums: quorum,
-      ms: rounded((fromMs + toMs) / 2),
-      share: rounded(count / latency.count),
+        stepMs,
+      })),
+    }, context);
+    const point = { keys: pattern, quorums: quorum };
+    const rows = (["get", "put"] as const).map((operation) => ({
+      ...point,
+      operation,
+      ...pools[operation].pick("mean", "p99", "p999", "busiest"),
     }));
+    const histogram = pools.get.histogram(values.bucketMs).map((row) => ({ ...point, ...row }));
     return { rows, series: { histogram } };
   },
   claims: {

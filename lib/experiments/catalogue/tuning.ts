@@ -3,10 +3,7 @@
  * failures. A configuration is on the *Pareto front* when no other is better in one of p99,
  * staleness and availability without being worse in another.
  */
-import type { SeededRandom } from "../../random/seeded.ts";
 import { repairConfig, REPAIRS } from "../engines/repairs.ts";
-import type { SimulatedCluster, Steps } from "../engines/simulated_cluster.ts";
-import { crash, liveNode, NOTICED_MS, resilientCluster } from "../engines/simulated_outage.ts";
 import {
   checkAtMost,
   checkThat,
@@ -25,17 +22,17 @@ import {
   quorums,
   quorumsOf,
 } from "../parameters.ts";
-import { LatencyRecorder } from "../stats/histogram.ts";
-import { type Judged, pLatestByAge, shareWithin, StalenessHistory } from "../stats/staleness.ts";
+import { type Judged, pLatestByAge, shareWithin } from "../stats/staleness.ts";
+import { NOTICED_MS, RESILIENT } from "../engines/simulated_outage.ts";
+import { crashes, GETS_AND_PUTS, measureLoad } from "../engines/scenario_load.ts";
+import type { Figure } from "../figures/figures.ts";
+import type { MeasuredRun } from "../figures/measured_run.ts";
 
 const NODES = 6;
 const KEYS = 40;
 const LATENCY = "LNKD-DISK;other=exp(2)";
 /** The starts of the bins for the ages of reads, ms. */
 const AGES_MS = [0, 1, 2, 5, 10, 20, 50, 100, 200, 500];
-/** The two-sided 95% quantiles of Student's t, from 1 degree of freedom. */
-const STUDENT: readonly number[] = [12.71, 4.3, 3.18, 2.78, 2.57, 2.45, 2.36, 2.31, 2.26];
-const NORMAL = 1.96;
 
 export const TUNING = defineExperiment({
   name: "tuning",
@@ -83,14 +80,14 @@ export const TUNING = defineExperiment({
   },
   varies: "N, R and W, the patience, and the repair",
   reading:
-    "Points at the lower left are faster and fresher. A configuration is on the front if no other is at least as good in latency, staleness and availability, and better in one. The plot does not show availability. The front compares means, so chance can decide it where two are close. The columns with ± give half the width of a 95% confidence interval over the seeds. Every run draws its own requests and failures, and all quorums are sloppy.",
+    "Points at the lower left are faster and fresher. A configuration is on the front if no other is at least as good in latency, staleness and availability, and better in one. The plot does not show availability. The front ignores the intervals, so chance can decide it where two are close. The columns with ± give half the width of a 95% confidence interval over the seeds. Every run draws its own requests and failures, and all quorums are sloppy.",
   columns: {
     configuration: "N/R/W, patience, repair",
     p99: "99th percentile of the operations that succeeded, ms",
     p99Within: "half of its 95% confidence interval, ms",
-    stale: "% of reads that missed the latest acknowledged value",
+    stale: "% of reads that missed an acknowledged write",
     staleWithin: "half of its 95% confidence interval, percentage points",
-    behindAtMost1: "% of reads at most one version behind",
+    behindAtMost1: "% of reads that missed at most one",
     served: "% of operations that succeeded",
     servedWithin: "half of its 95% confidence interval, percentage points",
     front:
@@ -120,41 +117,45 @@ export const TUNING = defineExperiment({
     quorums.flatMap((quorum) =>
       patienceMs.flatMap((patience) => repairs.map((repair) => ({ quorum, patience, repair })))
     ),
-  run({ quorum, patience, repair }, values, { random, onProgress }) {
-    const runs = Array.from({ length: values.seeds }, (_, i) => {
-      const own = random.child(`seed ${i}`);
-      const cluster = resilientCluster({
-        nodes: NODES,
-        latency: values.latency,
-        seed: own.child("cluster").uint32(),
-        config: {
-          ...quorumsOf(quorum),
-          // Fallbacks are always on, whichever repair follows.
-          ...repairConfig(repair),
-          sloppy: true,
-          patienceMs: patience,
-        },
-      });
-      const found = runOnce(cluster, values, own);
-      onProgress((i + 1) / values.seeds);
-      return found;
-    });
-    const of = (figure: (run: Measured) => number) => interval(runs.map(figure));
-    const [p99, p99Within] = of((run) => run.p99);
-    const [stale, staleWithin] = of((run) => 100 * (1 - shareWithin(run.reads, 0)));
-    const [behindAtMost1] = of((run) => 100 * shareWithin(run.reads, 1));
-    const [served, servedWithin] = of((run) => 100 * run.served);
+  async run({ quorum, patience, repair }, values, context) {
+    const { seeds, latency, operations, failuresPerSecond, downMs } = values;
+    const load = {
+      runs: seeds,
+      nodes: NODES,
+      network: { latency },
+      // Fallbacks are always on, whichever repair follows.
+      config: {
+        ...RESILIENT,
+        ...quorumsOf(quorum),
+        ...repairConfig(repair),
+        sloppy: true,
+        patienceMs: patience,
+      },
+      workload: {
+        acts: GETS_AND_PUTS,
+        operations,
+        keys: KEYS,
+        think: "uniform(0,10)",
+        routing: "balancer",
+        startMs: NOTICED_MS,
+      },
+      faults: crashes(failuresPerSecond, downMs, NOTICED_MS),
+    };
+    const ofRuns: Judged[][] = [];
+    const { all } = await measureLoad(load, context, (run) => ofRuns.push(judgedReads(run)));
+    const reads = ofRuns.flat();
+    const within = (figure: Figure): Row => {
+      const { measured, low, high } = all.estimate(figure);
+      const half = Math.max(high - measured, measured - low);
+      return { ...all.pick(figure), [`${figure}Within`]: rounded(half, 3) };
+    };
     const row: Row = {
       configuration: `${quorum}, ${patience} ms, ${repair}`,
-      p99,
-      p99Within,
-      stale,
-      staleWithin,
-      behindAtMost1,
-      served,
-      servedWithin,
+      ...within("p99"),
+      ...within("stale"),
+      behindAtMost1: rounded(100 * shareWithin(reads, 1)),
+      ...within("served"),
     };
-    const reads = runs.flatMap((run) => run.reads);
     const byAge = pLatestByAge(reads, AGES_MS).map((bin): Row => ({
       configuration: row.configuration ?? null,
       ...bin,
@@ -195,89 +196,24 @@ export const TUNING = defineExperiment({
   },
 });
 
-interface Measured {
-  readonly p99: number;
-  readonly served: number;
-  readonly reads: readonly Judged[];
-}
-
-interface Load {
-  readonly operations: number;
-  readonly failuresPerSecond: number;
-  readonly downMs: number;
-}
-
-const CLIENTS = 16;
-
-/** Each key has one writer at a time, so that its versions are ordered. All clients read. */
-function runOnce(cluster: SimulatedCluster, load: Load, random: SeededRandom): Measured {
-  const { operations, failuresPerSecond, downMs } = load;
-  cluster.runFor(NOTICED_MS);
-  const history = new StalenessHistory();
-  const reads: Judged[] = [];
-  const latency = new LatencyRecorder();
-  const versions = new Map<string, number>();
-  const isWriting = new Set<string>();
-  let begun = 0;
-  let ok = 0;
-  function* client(own: SeededRandom): Steps<void> {
-    while (begun < operations) {
-      begun++;
-      yield* cluster.sleep(10 * own.float());
-      const key = `key-${Math.floor(own.float() * KEYS)}`;
-      const node = liveNode(cluster, own);
-      if (node === undefined) continue;
-      if (own.float() < 0.5 && !isWriting.has(key)) yield* write(key, node);
-      else yield* read(key, node);
+/** For each get that began after an acknowledged put: how long after the last, and how many it missed. */
+function judgedReads({ operations, causality, stale }: MeasuredRun): Judged[] {
+  return operations.flatMap(({ id, kind, outcome, key, startedAt, returned }) => {
+    if (kind !== "get" || outcome !== "ok") return [];
+    const puts = causality.byKey.get(key)?.puts.filter((put) =>
+      put.outcome === "ok" && put.endedAt < startedAt
+    ) ?? [];
+    if (puts.length === 0) {
+      return [];
     }
-  }
-  function* write(key: string, node: string): Steps<void> {
-    isWriting.add(key);
-    const version = (versions.get(key) ?? 0) + 1;
-    versions.set(key, version);
-    // The writer replaces everything that it finds.
-    const seen = yield* cluster.get(node, key, { r: 1 });
-    const done = yield* cluster.put(node, key, btoa(`${version}`), { context: seen.context });
-    if (done.outcome === "ok") {
-      ok++;
-      latency.record(done.tookMs);
-      history.acknowledged(key, version, cluster.nowMs);
-    }
-    isWriting.delete(key);
-  }
-  function* read(key: string, node: string): Steps<void> {
-    const startedMs = cluster.nowMs;
-    const done = yield* cluster.get(node, key);
-    if (done.outcome !== "ok") return;
-    ok++;
-    latency.record(done.tookMs);
-    const versions = done.values.map((value) => Number(atob(value)));
-    const judged = history.read({ key, startedMs, versions });
-    if (judged !== null) reads.push(judged);
-  }
-  function* fail(own: SeededRandom): Steps<void> {
-    while (failuresPerSecond > 0 && begun < operations) {
-      yield* cluster.sleep(-Math.log(1 - own.float()) * 1_000 / failuresPerSecond);
-      const node = liveNode(cluster, own);
-      if (node !== undefined) crash(cluster, node, downMs);
-    }
-  }
-  for (let i = 0; i < CLIENTS; i++) cluster.spawn(client(random.child(`client ${i}`)));
-  cluster.spawn(fail(random.child("failures")));
-  cluster.run();
-  return { p99: latency.percentileMs(99) ?? NaN, served: ok / begun, reads };
-}
-
-/** The mean, and half of its 95% confidence interval. */
-function interval(values: readonly number[]): readonly [number, number] {
-  const { length } = values;
-  const mean = values.reduce((sum, value) => sum + value, 0) / length;
-  const variance = values.reduce((sum, value) => sum + (value - mean) ** 2, 0) / (length - 1);
-  const freedom = length - 1;
-  // The first term of the Cornish-Fisher expansion: within 2% of Student's t at the end of the
-  // table.
-  const factor = STUDENT[freedom - 1] ?? NORMAL + (NORMAL ** 3 + NORMAL) / (4 * freedom);
-  return [rounded(mean), rounded(factor * Math.sqrt(variance / length), 3)];
+    const isSeen = (put: number): boolean =>
+      returned.some((each) =>
+        each === put || causality.covers(each, put)
+      );
+    const behind = stale.has(id) ? puts.filter((put) => !isSeen(put.id)).length : 0;
+    const ageMs = (startedAt - Math.max(...puts.map(({ endedAt }) => endedAt))) / 1_000;
+    return { ageMs, behind, latestReplies: null };
+  });
 }
 
 /** No other row is at least as good in all three and better in one. */

@@ -1,12 +1,9 @@
 /** Dynamo section 6.1: less durability for a shorter tail of writes. */
 import { DURABILITIES } from "../../dynamo/types/config.ts";
 import { parseLegs } from "../../random/latency.ts";
-import { SimulatedCluster } from "../engines/simulated_cluster.ts";
-import { runSimulatedLoad } from "../engines/simulated_load.ts";
 import { checkAtLeast, defineExperiment, numberIn, rounded, type Row } from "../experiment.ts";
 import { integer, latency, requireAtMost } from "../parameters.ts";
-import { uniform } from "../../random/keys.ts";
-import { getsAndPuts } from "../workload/mixes.ts";
+import { measureLoad, PUTS } from "../engines/scenario_load.ts";
 
 export const WRITE_BUFFER = defineExperiment({
   name: "write-buffer",
@@ -53,41 +50,15 @@ export const WRITE_BUFFER = defineExperiment({
     requireAtMost("w", w, "N", n);
   },
   points: () => DURABILITIES,
-  run(durability, { store, latency, n, w, clients, operations }, { seed, random, onProgress }) {
-    const cluster = new SimulatedCluster({
+  async run(durability, { store, latency, n, w, clients, operations }, context) {
+    const { put } = await measureLoad({
       nodes: Math.max(5, n),
-      latency,
-      seed,
+      network: { latency },
       disk: { load: "0.05", store: parseLegs(store).W.spec },
-      config: {
-        n,
-        r: 1,
-        w,
-        durability,
-        timeoutMs: 60_000,
-        patienceMs: 60_000,
-        siblingsMax: 10_000,
-      },
-    });
-    const load = runSimulatedLoad(cluster, {
-      mix: getsAndPuts(0),
-      arrivals: { kind: "closed", concurrency: clients },
-      count: operations,
-      keys: uniform(5_000),
-      valueBytes: 100,
-      onProgress,
-      random: random.child("load"),
-      node: (key, random) => cluster.primary(key, random),
-    });
-    const put = load.tally("put");
-    const { meanMs, p50Ms, p99Ms, p999Ms } = put.latency.summary();
-    const row: Row = {
-      durability,
-      mean: rounded(meanMs),
-      p50: rounded(p50Ms),
-      p99: rounded(p99Ms),
-      p999: rounded(p999Ms),
-    };
+      config: { n, r: 1, w, durability, timeoutMs: 60_000, patienceMs: 60_000 },
+      workload: { acts: PUTS, clients, operations, keys: 5_000, routing: "primaries" },
+    }, context);
+    const row: Row = { durability, ...put.pick("mean", "p50", "p99", "p999") };
     const percentiles = [10, 25, 50, 75, 90, 95, 99, 99.9].map((percentile): Row => ({
       durability,
       percentile: `${percentile}`,

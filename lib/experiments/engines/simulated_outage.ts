@@ -7,7 +7,7 @@ import type { SeededRandom } from "../../random/seeded.ts";
 import { SimulatedCluster, type SimulatedClusterPlan } from "./simulated_cluster.ts";
 
 /** Gossip twice per second, so that half a virtual minute is enough. */
-const RESILIENT: Partial<ClusterConfig> = {
+export const RESILIENT: Partial<ClusterConfig> = {
   gossipIntervalMs: 500,
   hintedHandoff: true,
   timeoutMs: 1_000,

@@ -1,7 +1,7 @@
 /** The figures of several runs together, with their 95% intervals. */
 import { type Cell, rounded, type Row } from "../experiment.ts";
 import { BEYOND_MIN, TOO_FEW } from "../report/estimates.ts";
-import type { LatencyRecorder } from "../stats/histogram.ts";
+import { BUCKETS_MAX, type LatencyRecorder } from "../stats/histogram.ts";
 import { type Estimate, overRuns, shareOf } from "../stats/intervals.ts";
 import { type Figure, FIGURE_NAMES, FIGURES } from "./figures.ts";
 import type { Kind, Sample } from "./measured_run.ts";
@@ -27,6 +27,20 @@ class Pool {
 
   value(figure: Figure): number {
     return FIGURES[figure].of(this.sample);
+  }
+
+  /** Some of the figures, for a row. */
+  pick(...figures: readonly Figure[]): Row {
+    return Object.fromEntries(figures.map((name) => [name, shown(this.value(name))]));
+  }
+
+  /** The share of the successful operations in each bucket, by its middle. */
+  histogram(bucketMs: number): Row[] {
+    const { latency } = this;
+    return latency.buckets(BUCKETS_MAX, bucketMs).map(({ fromMs, toMs, count }) => ({
+      ms: rounded((fromMs + toMs) / 2),
+      share: rounded(count / latency.count),
+    }));
   }
 
   estimate(figure: Figure): Estimate {
