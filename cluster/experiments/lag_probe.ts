@@ -36,7 +36,8 @@ export class LagProbe {
     this.probeAt(performance.now());
   }
 
-  async end(): Promise<Lag> {
+  /** Requests that need no distant replica have a `meanLatencyMs` far below the round trip. */
+  async end(meanLatencyMs: number = Infinity): Promise<Lag> {
     clearTimeout(this.timer);
     await Promise.all(this.probes);
     this.unsubscribe();
@@ -44,7 +45,7 @@ export class LagProbe {
       clientLagMs: rounded(this.clients.meanMs ?? 0, 2),
       nodeLagMs: rounded(this.nodes.meanMs ?? 0, 2),
       lagP99Ms: rounded(this.both.percentileMs(99) ?? 0, 2),
-      roundTripMs: rounded(roundTripMs(this.network), 2),
+      requestMs: rounded(Math.min(meanLatencyMs, roundTripMs(this.network)), 2),
       patienceMs: this.cluster.initialConfig.config.patienceMs,
     };
   }

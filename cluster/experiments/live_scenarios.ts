@@ -12,6 +12,7 @@ import { untilConverged } from "../client/convergence.ts";
 import { type RunMeter, runScenarioLive, type StartedRun } from "../scenario/run.ts";
 import { LagProbe } from "./lag_probe.ts";
 import { LiveWork } from "./live_work.ts";
+import { MeasuredRun } from "../../lib/experiments/figures/measured_run.ts";
 
 export function scenarioRunner(onLag: (lag: Lag) => void): ScenarioRunner {
   return async (scenario, { signal, onProgress }, extent) => {
@@ -25,8 +26,10 @@ export function scenarioRunner(onLag: (lag: Lag) => void): ScenarioRunner {
       },
     });
     signal.throwIfAborted();
-    onLag(await meter.lag.end());
-    return { ...meter.outcome, checks };
+    const outcome = { ...meter.outcome, checks };
+    const { meanMs } = new MeasuredRun(outcome).sample("all").tally.latency;
+    onLag(await meter.lag.end(meanMs ?? undefined));
+    return outcome;
   };
 }
 

@@ -113,8 +113,12 @@ function plottedFigures(
     table === "distribution" ? ["p50", "p99"] : [x, y]
   ).filter(isFigure);
   const columns = [...varied.map(({ column }) => column), OPERATION, ...figures];
+  // Every row has the figures of the cluster, so these need no rows beside others.
+  const ofKinds = plots.filter(({ y }) => !(isFigure(y) && FIGURES[y].isOfCluster));
   const isPlotted = ({ operation }: Row): boolean =>
-    plots.some(({ only }) => only === operation || (only === undefined && operation !== "all"));
+    (ofKinds.length > 0 ? ofKinds : plots).some(({ only }) =>
+      only === operation || (only === undefined && operation !== "all")
+    );
   const headOf = (name: string): string => isFigure(name) ? columnHead(name, COLUMNS[name]) : name;
   const shown = [...rows, ...series.all ?? []].filter(isPlotted)
     .map((row) => Object.entries(readable(row, columns)))

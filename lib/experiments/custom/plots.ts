@@ -22,6 +22,9 @@ const SHARES = {
   slower: { title: "The tail of latency", label: "% that took longer" },
 };
 const Y_AXES = { ...FIGURES, ...SHARES };
+/** These figures are of a whole run, and those below are a rate when they are plotted over time. */
+const TIMELESS = ["operations", "lost", "convergeMs"];
+const SUMS = ["messages", "bytes", "repairBytes", "hints"];
 const X_LABELS = { distribution: "latency, ms", time: "time, s" };
 
 export function readPlots(fields: Fields, varied: readonly Varied[]): OwnPlot[] {
@@ -43,7 +46,7 @@ function readPlot(plot: Fields, name: string, varied: readonly Varied[]): OwnPlo
   const table = x === "distribution" || x === "time" ? x : "rows";
   const y = table === "distribution" ? plot.oneOf("y", ["within", "slower"], "within") : plot.oneOf(
     "y",
-    FIGURE_NAMES.filter((each) => table === "rows" || !["lost", "convergeMs"].includes(each)),
+    FIGURE_NAMES.filter((each) => table === "rows" || !TIMELESS.includes(each)),
   );
   const named = ["color", "facet"].map((field) =>
     read(field, columns.filter((each) => each !== x))
@@ -83,7 +86,7 @@ function readPlot(plot: Fields, name: string, varied: readonly Varied[]): OwnPlo
     x: table === "distribution" ? "ms" : x,
     y,
     xLabel: table !== "rows" ? X_LABELS[table] : isFigure(x) ? FIGURES[x].label : x,
-    yLabel: Y_AXES[y].label,
+    yLabel: Y_AXES[y].label + (table === "time" && SUMS.includes(y) ? " a second" : ""),
     xScale,
     yScale: plot.oneOf("yScale", ["linear", "log"], y === "slower" ? "log" : "linear"),
     ...color !== undefined && { color },

@@ -52,8 +52,8 @@ const DEFINITIONS = {
     title: "Acknowledged writes lost",
     label: "% of puts lost",
     about: "% of the copies of acknowledged puts that are missing after the faults have healed",
-    of: ({ counts }) => 100 * counts.copiesLost / counts.copies,
-    total: ({ tally }) => tally.ok,
+    of: ({ counts }) => 100 * counts.putsLost / counts.puts,
+    total: ({ counts }) => counts.puts,
   },
   operations: {
     title: "Operations",

@@ -11,8 +11,8 @@ export type Lag = {
   readonly nodeLagMs: number;
   /** The 99th percentile of both together. */
   readonly lagP99Ms: number;
-  /** The mean round trip that the experiment injects. */
-  readonly roundTripMs: number;
+  /** The mean round trip that the experiment injects, or its mean latency if that is shorter. */
+  readonly requestMs: number;
   readonly patienceMs: number;
 };
 
@@ -23,12 +23,12 @@ export type Spoilable = "times" | "tails" | "timeouts";
 const SHARE_MAX = 0.25;
 
 function spoils(
-  { clientLagMs, nodeLagMs, lagP99Ms, roundTripMs, patienceMs }: Lag,
+  { clientLagMs, nodeLagMs, lagP99Ms, requestMs, patienceMs }: Lag,
   what: Spoilable,
 ): boolean {
   if (what === "timeouts") return lagP99Ms > SHARE_MAX * patienceMs;
-  return clientLagMs + nodeLagMs > SHARE_MAX * roundTripMs ||
-    (what === "tails" && lagP99Ms > roundTripMs);
+  return clientLagMs + nodeLagMs > SHARE_MAX * requestMs ||
+    (what === "tails" && lagP99Ms > requestMs);
 }
 
 /** Describes the worst of the lags that spoil it; null if none does. */
@@ -36,9 +36,9 @@ export function whySpoiled(lags: readonly object[] | undefined, what: Spoilable)
   const [worst] = (lags as readonly Lag[] ?? []).filter((lag) => spoils(lag, what))
     .sort((a, b) => b.lagP99Ms - a.lagP99Ms);
   if (worst === undefined) return null;
-  const { clientLagMs, nodeLagMs, lagP99Ms, roundTripMs } = worst;
+  const { clientLagMs, nodeLagMs, lagP99Ms, requestMs } = worst;
   return `nodes lagged by ${nodeLagMs} ms and clients by ${clientLagMs} ms on average, and by ` +
-    `${lagP99Ms} ms at the 99th percentile, beside a round trip of ${roundTripMs} ms`;
+    `${lagP99Ms} ms at the 99th percentile, against about ${requestMs} ms for a request`;
 }
 
 export function lagWarnings(lags: readonly object[] = []): string[] {

@@ -27,8 +27,8 @@ export interface Sample {
     | "reads"
     | "staleReads"
     | "versions"
-    | "copies"
-    | "copiesLost"
+    | "puts"
+    | "putsLost"
     | "messages"
     | "bytes"
     | "repairBytes"
@@ -67,16 +67,22 @@ export class MeasuredRun {
     const isWithin = (us: number): boolean => us >= fromUs && us < toUs;
     const { steps, ...work } = workBetween(readings, fromUs, toUs);
     const working = steps.filter((count, i) => count > 0 || i < scenario.nodes.length);
+    const seconds = ((span ?? this.load).toUs - fromUs) / 1e6;
+    // The spans of two points differ in length, so their work is given for a second.
+    const per = span === undefined ? 1 : seconds;
     const tally = new Tally();
     const counts: Sample["counts"] = {
       runs: 1,
-      seconds: ((span ?? this.load).toUs - fromUs) / 1e6,
+      seconds,
       completed: 0,
       reads: 0,
       staleReads: 0,
       versions: 0,
-      ...this.copies(span === undefined && (kind === "put" || kind === "all")),
-      ...work,
+      ...this.losses(span === undefined && (kind === "put" || kind === "all")),
+      messages: work.messages / per,
+      bytes: work.bytes / per,
+      repairBytes: work.repairBytes / per,
+      hints: work.hints / per,
       busiest: Math.max(...working) * working.length / working.reduce((sum, each) => sum + each, 0),
       convergeMs: span === undefined ? convergeMs : NaN,
     };
@@ -97,13 +103,14 @@ export class MeasuredRun {
     return { tally, counts };
   }
 
-  /** A loss that the faults excuse is a loss all the same. The checker names it once for all its owners. */
-  private copies(areWanted: boolean): Record<"copies" | "copiesLost", number> {
+  /** The checker counts copies, but whole puts where the faults excuse a loss. That is a loss all the same. */
+  private losses(areWanted: boolean): Record<"puts" | "putsLost", number> {
     const { checks, scenario: { config, nodes } } = this.outcome;
     const check = checks.find(({ name }) => name === "no-lost-write");
-    if (check === undefined || !areWanted) return { copies: NaN, copiesLost: NaN };
-    const excused = (check.excusedOperations?.length ?? 0) * Math.min(config.n, nodes.length);
-    return { copies: check.examined, copiesLost: Math.min(check.examined, check.found + excused) };
+    if (check === undefined || !areWanted) return { puts: NaN, putsLost: NaN };
+    const owners = Math.min(config.n, nodes.length);
+    const [puts, excused] = [check.examined / owners, check.excusedOperations?.length ?? 0];
+    return { puts, putsLost: Math.min(puts, check.found / owners + excused) };
   }
 }
 

@@ -40,7 +40,7 @@ export function marksOf(
   const dashes = isDashed ? { strokeDasharray: "5,4", strokeOpacity: 0.85 } : {};
   switch (spec.mark) {
     case "line": {
-      const few = rows.length <= 160;
+      const few = !isCurve(spec, rows) && rows.length <= 160;
       const marks: Plot.Markish[] = [
         Plot.lineY(rows, {
           x,
@@ -167,7 +167,8 @@ export function estimateMarks(
   facet: Placement,
   band: number,
 ): Plot.Markish[] {
-  const { color = "", mark } = spec;
+  const { x, y, color = "", mark } = spec;
+  const isUnsure = (row: Row): boolean => hasTooFew(row, x) || hasTooFew(row, y);
   const colours = distinct(rows, color);
   const step = Math.min(band / colours.length, mark === "bar" ? Infinity : DODGE);
   return colours.flatMap((colour, i) => {
@@ -175,8 +176,20 @@ export function estimateMarks(
     const place = { ...facet, dx: (i - (colours.length - 1) / 2) * step };
     const inset = (band - step) / 2;
     const narrow = mark === "bar" && { insetLeft: inset, insetRight: inset };
-    return [...marksOf(spec, own, { ...place, ...narrow }, false), ...errorBars(spec, own, place)];
+    // If all of a crowded plot is unsure, its note says so.
+    const marked = isCurve(spec, own) && rows.every(isUnsure) ? [] : own.filter(isUnsure);
+    return [
+      ...marksOf(spec, own, { ...place, ...narrow }, false),
+      ...errorBars(spec, own, place),
+      Plot.text(marked, { ...place, x, y, text: () => "†", dx: place.dx + 7, dy: -8 }),
+    ];
   });
+}
+
+/** A line of so many estimates would vanish under their symbols. */
+function isCurve(spec: PlotSpec, rows: readonly Row[]): boolean {
+  return spec.estimates === true &&
+    rows.length > 20 * new Set(rows.map((row) => facetOf(spec, row))).size;
 }
 
 function errorBars(spec: PlotSpec, rows: readonly Row[], place: Placement): Plot.Markish[] {
@@ -191,11 +204,9 @@ function errorBars(spec: PlotSpec, rows: readonly Row[], place: Placement): Plot
   // A logarithmic axis cannot reach down to 0.
   const lowOf = (column: string, scale: string | undefined) => (row: Row): number =>
     Math.max(Number(row[`${column}Low`]), scale === "log" ? Number(row[column]) / 10 : 0);
-  const unsure = rows.filter((row) => hasTooFew(row, x) || hasTooFew(row, y));
   return [
     Plot.ruleX(withInterval(y), { ...style, x, y1: lowOf(y, spec.yScale), y2: `${y}High` }),
     Plot.ruleY(withInterval(x), { ...style, y, x1: lowOf(x, spec.xScale), x2: `${x}High` }),
-    Plot.text(unsure, { ...place, x, y, text: () => "†", dx: (place.dx ?? 0) + 7, dy: -8 }),
   ];
 }
 
@@ -221,10 +232,10 @@ export function spanMarks(
         ...facet,
         x: "from",
         text: "label",
-        frameAnchor: "bottom",
+        frameAnchor: "top",
         textAnchor: "start",
         dx: 4,
-        dy: -6 - 13 * i,
+        dy: 3 + 13 * i,
       })
     );
     return [

@@ -86,7 +86,11 @@ export function plotSvg(
           domain: categories,
           tickRotate: isTilted ? -35 : 0,
         }
-        : { ...numeric(spec.xScale === "log"), ticks: Math.round(width / 100) }),
+        : {
+          ...numeric(spec.xScale === "log"),
+          ticks: Math.round(width / 100),
+          ...spec.estimates && { nice: false, insetLeft: 10 },
+        }),
     },
     y: {
       label: spec.yLabel,
@@ -130,10 +134,11 @@ function noteOn(
   rows: readonly Row[],
   spans: readonly Row[],
 ): string {
+  const unsure = rows.filter((row) => hasTooFew(row, x) || hasTooFew(row, y)).length;
   return [
-    estimates && rows.some((row) => typeof row[`${y}Low`] === "number") && "bars: 95% interval",
-    rows.some((row) => hasTooFew(row, x) || hasTooFew(row, y)) && "†: too few operations",
-    spans.length > 0 && "shaded: faults",
+    estimates && rows.some((row) => typeof row[`${y}Low`] === "number") && "95% intervals",
+    unsure > 0 && (unsure < rows.length ? "†: too few operations" : "† all on too few operations"),
+    spans.length > 0 && "faults shaded",
   ].filter(Boolean).join(", ");
 }
 
@@ -210,9 +215,9 @@ function standalone(
     .replace(/^<svg/, `<svg y="${top}"`);
   const note = noteText === ""
     ? ""
-    : `<text x="${width - 8}" y="${noteY}" text-anchor="end" font-size="12">${
-      escaped(noteText)
-    }</text>`;
+    : `<text x="${width - 8}" y="${noteY}" text-anchor="end" font-size="${
+      width === WIDTH ? 12 : 11
+    }">${escaped(noteText)}</text>`;
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height + top}" ` +
     `width="${width}" height="${height + top}" role="img" aria-label="${escaped(spec.title)}" ` +
     `font-family="system-ui, sans-serif" font-size="12" fill="currentColor" color="#667">` +
