@@ -63,7 +63,7 @@ export default function OwnExperimentPage({ start, runs, scripts }: OwnExperimen
           </dl>
           <p class="small">
             <code>cluster</code>, <code>workload</code> and <code>faults</code>{" "}
-            are those of a scenario file: <code>docs/experiments.md</code> explains them.
+            are those of a scenario file: <code>docs/questions.md</code> explains them.
           </p>
         </aside>
       </div>

@@ -5,8 +5,10 @@ import { anchorsOf, linksOf, pageOf } from "./markdown.ts";
 const read = (path: string) => Deno.readTextFile(new URL(`../${path}`, import.meta.url));
 const PAGE = pageOf("docs/experiments.md", await read("docs/experiments.md"));
 
-Deno.test("docs/experiments.md shows the example of an own experiment as it is", async () => {
-  const blocks = PAGE.blocks.filter(({ language }) => language === "json");
+Deno.test("docs/questions.md shows the example of an own experiment as it is", async () => {
+  const blocks = pageOf("docs/questions.md", await read("docs/questions.md")).blocks.filter((
+    { language },
+  ) => language === "json");
   const example = JSON.parse(await read("lib/experiments/data/partition.json"));
   assert.deepEqual(blocks.map(({ code }) => JSON.parse(code)), [example]);
 });

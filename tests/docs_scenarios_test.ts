@@ -5,6 +5,7 @@ import { FAULT_KINDS } from "../lib/simulation/faults/faults.ts";
 import { ACTS, ROUTINGS } from "../lib/simulation/workload/workload_plan.ts";
 import { DEVIATION_KINDS } from "../lib/simulation/world/event_order.ts";
 import { PROJECT } from "./sources.ts";
+import { KEY_PATTERNS } from "../lib/random/keys.ts";
 
 const PARSERS = [
   "scenario/scenario.ts",
@@ -23,7 +24,7 @@ Deno.test("docs: every kind of fault and of deviation has a row in scenarios.md"
 });
 
 Deno.test("docs: scenarios.md names every field of a scenario", async () => {
-  const names: string[] = [...ACTS, ...ROUTINGS];
+  const names: string[] = [...ACTS, ...ROUTINGS, ...KEY_PATTERNS];
   for (const parser of PARSERS) {
     const code = await Deno.readTextFile(join(PROJECT, "lib/simulation", parser));
     const fields = [...code.matchAll(FIELD)].map(([, name = ""]) => name);

@@ -117,7 +117,7 @@ const examplesIn = (folder: string) =>
 
 /** These files check their own results. */
 async function runsFiles({ cwd }: Installed, folder: string, TMPDIR: string): Promise<void> {
-  for (const name of examplesIn(folder)) {
+  for (const name of examplesIn(folder).filter((name) => name.endsWith(".mjs"))) {
     const copy = join(cwd, name);
     await Deno.copyFile(join(folder, "examples", name), copy);
     const task = runTask("node", { args: [copy], cwd, env: { TMPDIR } });

@@ -16,6 +16,7 @@ const COMPUTING = [
   "tools/yardstick/",
   "cli/bench/",
   "cli/exercise_long_test.ts",
+  "cli/experiment/own_file_long_test.ts",
   "cli/pbs_test.ts",
   "cli/simulate_long_test.ts",
   "tests/house_rules_test.ts",

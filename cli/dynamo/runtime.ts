@@ -4,14 +4,17 @@ import type { CommandName } from "./commands.ts";
 
 /** With V8's usual young generation, a simulation spends half of its time collecting garbage. */
 const SIMULATOR = ["--v8-flags=--max-semi-space-size=64"];
+/** A trace of a million rows can need more than the 4 GB at which V8 gives up. */
+const LONG_RUNS = [`${SIMULATOR},--max-old-space-size=12288`];
 /** A run keeps its history, so collecting the old generation while it is small frees little. */
-const ONE_RUN = [`${SIMULATOR},--initial-old-space-size=256`];
+const ONE_RUN = [`${LONG_RUNS},--initial-old-space-size=256`];
 
 const FLAGS: Partial<Record<CommandName, readonly string[]>> = {
   node: [NODE_V8_FLAGS],
   // Otherwise garbage lets the memory of a long export or import grow.
   admin: [NODE_V8_FLAGS],
   simulate: ONE_RUN,
+  experiment: LONG_RUNS,
   fuzz: SIMULATOR,
   explore: SIMULATOR,
   // Otherwise a student's code could ask for a permission on the terminal.

@@ -114,3 +114,14 @@ Deno.test("options out of range are rejected with what is allowed", () => {
     /keys must be one of uniform, zipfian, latest, hot-set, scrambled-zipfian: it is 'random'/,
   );
 });
+
+Deno.test("a skew gives Zipf's law, also at and above 1", () => {
+  for (const skew of [0, 0.5, 1, 2]) {
+    const found = [...counts(zipfian(10, { skew }), 40_000).values()].sort((a, b) => b - a);
+    const weights = Array.from({ length: 10 }, (_, i) => (i + 1) ** -skew);
+    const sum = weights.reduce((a, b) => a + b);
+    weights.forEach((weight, i) =>
+      assert.ok(Math.abs((found[i] ?? 0) / 40_000 - weight / sum) < 0.007, `${skew}: ${found}`)
+    );
+  }
+});

@@ -2,7 +2,7 @@
  * An experiment that somebody describes in a JSON file: a question, what is varied, what is plotted, and
  * bounds that the figures must meet. All other fields, and those of `cluster`, are a scenario's.
  *
- * docs/experiments.md has an example and explains the fields. Every error names the field.
+ * docs/questions.md has an example and explains the fields. Every error names the field.
  */
 import { ConfigError } from "../../dynamo/types/config.ts";
 import { Fields, ScenarioError } from "../../simulation/scenario/fields.ts";

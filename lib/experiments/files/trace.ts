@@ -18,6 +18,8 @@ import { rowsOf, SEPARATORS, trialCells, unixText } from "./rows.ts";
 import { traceTimes } from "./trace_times.ts";
 
 const ROWS_MAX = 1_000_000;
+/** A run keeps every value that it writes in memory. */
+const WRITTEN_BYTES_MAX = 1e9;
 /** The header must be among this many lines. */
 const PROBED = 100;
 const WORDS: Readonly<Record<string, string>> = {
@@ -102,8 +104,11 @@ export function readTrace(given: string, options: CurveOptions): FileFields {
   const rows = timed.map(({ us, request }) => `${us} ${request.act} ${request.key}`).join("\n");
   const sizes = requests.map(({ bytes }) => bytes).filter((bytes) => bytes !== null);
   const mean = Math.round(sizes.reduce((sum, bytes) => sum + bytes, 0) / sizes.length);
-  const valueBytes = Math.min(Math.max(mean, VALUE_BYTES_MIN), VALUE_BYTES_MAX);
-  const size = `${mean === valueBytes ? "" : "the nearest possible to "}the mean size written`;
+  const fitting = Math.min(VALUE_BYTES_MAX, Math.floor(WRITTEN_BYTES_MAX / sizes.length));
+  const valueBytes = Math.min(Math.max(mean, VALUE_BYTES_MIN), fitting);
+  const size = mean === valueBytes
+    ? "the mean size written"
+    : `the nearest to the mean size written, ${mean}, that a run can hold`;
   const unread = heads.filter((head, i) => head !== "" && !Object.values(at).includes(i));
   const source = heads === TWITTER_HEADS
     ? "the columns of Twitter's cache traces"

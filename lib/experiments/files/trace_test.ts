@@ -21,6 +21,7 @@ Deno.test("traces: headers, separators and Twitter's columns", () => {
   ) assert.deepEqual(rowsOf(text), ["0 put a", "500000 get b"], text);
   assert.deepEqual(readTrace("0,a,b,3,20,1,append,0\n1,c,1,900,1,get,0", {}).fields, {
     trace: { rows: "0 update a,b\n1000000 get c" },
+    sharedContexts: true,
     valueBytes: 20,
   });
 });

@@ -78,7 +78,13 @@ export function checkReads(
   const byStart = reads.toSorted((a, b) => a.startedAt - b.startedAt);
   const frontier = new Set<Operation>();
   let next = 0;
-  for (const read of byStart) {
+  const oldest = oldestReturnedFrom(byStart);
+  for (const [i, read] of byStart.entries()) {
+    // Reads do not return tombstones, so no write may ever supersede a delete, and those of a hot key
+    // would pile up. One that is older than all values still to be returned supersedes none of them.
+    for (const write of frontier) {
+      if (write.kind === "delete" && write.id < (oldest[i] as number)) frontier.delete(write);
+    }
     for (; next < byEnd.length; next++) {
       const write = byEnd[next] as Operation;
       // Of two that share a moment it is not known which came first.
@@ -92,6 +98,12 @@ export function checkReads(
     if (misses.length > 0) findings.push(misses);
   }
   return findings;
+}
+
+/** For each read, the oldest write that it or a later one returns. */
+function oldestReturnedFrom(reads: readonly Operation[]): number[] {
+  let oldest = Infinity;
+  return reads.toReversed().map(({ returned }) => oldest = Math.min(oldest, ...returned)).reverse();
 }
 
 function missOf(

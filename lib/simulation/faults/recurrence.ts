@@ -14,6 +14,7 @@ import {
   type Fault,
   FAULT_KINDS,
   FAULTS,
+  isLinkFault,
   readFault,
 } from "./faults.ts";
 import { US_PER_MS, usOf } from "./link_rules.ts";
@@ -50,6 +51,7 @@ export function refuseRecurring({ faults }: Faulty, why: string): void {
 
 export class Recurrence {
   private readonly drawn: Fault[] = [];
+  private sinceMs = 0;
 
   constructor(
     private readonly fault: Fault,
@@ -77,7 +79,7 @@ export class Recurrence {
     while ((this.drawn.at(-1)?.atMs ?? 0) <= ms) this.draw();
   }
 
-  /** All occurrences last equally long, so these are the last ones. */
+  /** Occurrences end in their order, so these are the last ones. */
   private endingAfter(ms: number): Fault[] {
     return this.drawn.slice(this.drawn.findLastIndex((each) => endOf(each) <= ms) + 1);
   }
@@ -85,7 +87,18 @@ export class Recurrence {
   private draw(): void {
     const { everyMs = 0, ...fault } = this.fault;
     const gapMs = -everyMs * Math.log(1 - this.random.float());
-    const atMs = usOf((this.drawn.at(-1) ?? fault).atMs + gapMs) / US_PER_MS;
+    this.sinceMs += gapMs;
+    const atMs = usOf(fault.atMs + this.sinceMs) / US_PER_MS;
+    const last = this.drawn.at(-1);
+    if (isLinkFault(fault) && last !== undefined && endOf(last) > atMs) {
+      // It prolongs the last one. Two at once would double a delay in the simulator, but not on processes.
+      this.drawn.push({
+        ...fault,
+        atMs: endOf(last),
+        forMs: Math.max(0, atMs + fault.forMs - endOf(last)),
+      });
+      return;
+    }
     const isDrawn = "node" in fault && fault.node === ANY_NODE;
     this.drawn.push({ ...fault, atMs, ...isDrawn && { node: this.drawNode(atMs) } });
   }

@@ -138,9 +138,19 @@ const FORMATS: readonly Format[] = [
     read: readTable,
   },
   {
+    name: "redis-benchmark -q",
+    signature: /^[A-Z][^:\n]*: [\d.]+ requests per second *$/m,
+    advice: "It has rates, not latencies: give a table with rows such as p50,2ms and p99,9ms",
+  },
+  {
     name: "fio",
     signature: /\bc?lat \([num]sec\) *:|"fio version"/m,
     advice: "It has statistics, not latencies: run fio with --write_lat_log",
+  },
+  {
+    name: "redis-benchmark -q",
+    signature: /^[A-Z][^:\n]*: [\d.]+ requests per second *$/m,
+    advice: "It has rates, not latencies: give a table with rows such as p50,2ms and p99,9ms",
   },
   {
     name: "fio",

@@ -1,0 +1,53 @@
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { preparePlan } from "../../lib/experiments/prepare.ts";
+import { runPoint } from "../../lib/experiments/runner.ts";
+import { withDirectory } from "../../tests/live_cluster.ts";
+import { runOwn } from "../../tests/programs.ts";
+import { PROJECT } from "../../tests/sources.ts";
+import { sourceOf } from "./own_file.ts";
+
+async function example(name, point) {
+  const path = join(PROJECT, "examples", `${name}.json`);
+  assert.ok(Deno.readTextFileSync(path).trim().split("\n").length <= 15, name);
+  const prepared = preparePlan({ ...await sourceOf(path, {}), given: {} });
+  return (await runPoint(prepared, point, "1", new AbortController().signal)).series.all[0];
+}
+
+Deno.test("the examples agree with the models of docs/questions.md", async () => {
+  const near = (value, model, share) =>
+    assert.ok(Math.abs(value / model - 1) < share, `${value} for ${model}`);
+  near((await example("skew", 0)).p999, 9.3, 0.1);
+  near((await example("siblings", 4)).siblings, Math.sqrt(8 * Math.PI) - 1 / 3, 0.05);
+  near(
+    (await example("repair", 4)).repairBytes - (await example("repair", 0)).repairBytes,
+    3 * 25 * 1_020,
+    0.15,
+  );
+  near((await example("crashes", 2)).served, 67.6, 0.05);
+  near((await example("saturation", 5)).throughput, 750, 0.07);
+  near((await example("regions", 3)).p50, 150, 0.002);
+  near((await example("ycsb", 1)).throughput, 16_000 / (0.95 * 2.05 + 0.05 * 16.05), 0.05);
+});
+
+Deno.test("a report's directory repeats its run without the files, and replaces none of the user's", async () => {
+  await withDirectory(async (dir) => {
+    const run = (file, out, ...more) =>
+      runOwn("cli/experiment.ts", ["run", join(dir, file), "--out", join(dir, out), ...more]);
+    const read = (name) => Deno.readTextFileSync(join(dir, name));
+    const text = JSON.stringify({
+      question: "Why?",
+      network: { latency: "all=exp(1)" },
+      workload: { trace: "log" },
+    });
+    Deno.writeTextFileSync(join(dir, "own.json"), text);
+    Deno.writeTextFileSync(join(dir, "log"), "time,key,op\n0,a,set\n1,a,get\n2,a,scan\n");
+    assert.match((await run("own.json", ".")).err, /1 row with .*'scan'.*own.json is kept/s);
+    assert.equal(read("own.json"), text);
+    await run("own.json", "a", "--seed", "7");
+    Deno.removeSync(join(dir, "log"));
+    await run("a/own.json", "b");
+    assert.equal(read("b/rows.csv"), read("a/rows.csv"));
+    assert.notEqual(read("b/rows.csv"), read("rows.csv"));
+  });
+});

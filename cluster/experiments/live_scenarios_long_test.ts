@@ -1,0 +1,42 @@
+import assert from "node:assert/strict";
+import { whySpoiled } from "../../lib/experiments/figures/lag.ts";
+import { MeasuredRun } from "../../lib/experiments/figures/measured_run.ts";
+import { figuresOf } from "../../lib/experiments/figures/pool.ts";
+import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
+import { scenarioRunner } from "./live_scenarios.ts";
+
+// A busy machine can only make these times longer.
+Deno.test("real processes have zones, recurring faults and work, and a stall is noticed", async () => {
+  const scenario = parseScenario({
+    nodes: [{ id: "a", zone: "eu" }, { id: "b", zone: "us" }],
+    config: { n: 2, r: 2, w: 2 },
+    network: { zones: { eu: { us: 30 }, home: { eu: 10, us: 50 } } },
+    workload: {
+      zone: "home",
+      preload: true,
+      keys: 5,
+      rate: 30,
+      operations: 40,
+      warmUpMs: 200,
+      acts: { get: 1 },
+    },
+    faults: [{ kind: "delay", everyMs: 20, forMs: 1e5, latency: "20", legs: ["R"], atMs: 0 }],
+  });
+  const lags = [];
+  let hasStalled = false;
+  const onProgress = (share) => {
+    if (share < 0.2 || hasStalled) return;
+    hasStalled = true;
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 700);
+  };
+  const context = { signal: new AbortController().signal, onProgress };
+  const outcome = await scenarioRunner((lag) => lags.push(lag))(scenario, context, "all");
+  const row = figuresOf(new MeasuredRun(outcome).sample("get"));
+  assert.partialDeepStrictEqual(row, { operations: 40, siblings: 1, hints: 0, convergeMs: null });
+  assert.ok(row.p50 > 98, JSON.stringify(row));
+  assert.ok(
+    row.messages > 40 && row.bytes > 50 * row.messages && row.busiest > 1.1,
+    JSON.stringify(row),
+  );
+  assert.notEqual(whySpoiled(lags, "times"), null, JSON.stringify(lags));
+});

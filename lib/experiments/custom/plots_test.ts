@@ -1,0 +1,72 @@
+import assert from "node:assert/strict";
+import { ask } from "../../../tests/own_results.ts";
+import { differencesOf } from "../report/differences.ts";
+import { drawnRows, facetOf } from "../report/plot_data.ts";
+import { plotSvg } from "../report/plot_svg.ts";
+
+const workload = { rate: 100, operations: 150, acts: { get: 1 } };
+
+Deno.test("own plots: shares near 0 and near 100 fill their axis, which holds the error bars", async () => {
+  const result = await ask({
+    workload,
+    vary: { nodes: [3] },
+    plots: [{ y: "stale" }, { y: "served" }],
+  });
+  const rows = [{ nodes: 3, stale: 0.3, served: 99.7 }, {
+    nodes: 4,
+    stale: 0.9,
+    staleLow: 0.2,
+    staleHigh: 1.6,
+    served: 99.1,
+  }]
+    .map((row) => ({ ...row, operation: "get" }));
+  const [stale, served] = result.plots.map((spec) => plotSvg(spec, { ...result, rows }));
+  assert.match(stale, /95% intervals.*>0.2<.*>1.6</s);
+  assert.match(served, />99.2<.*>99.8</s);
+});
+
+Deno.test("own plots: a figure over time shows the fault where it is shaded", async () => {
+  const faults = [{ kind: "delay", atMs: 500, forMs: 500, latency: "5" }];
+  const plots = [{ x: "time", y: "p50" }, { x: "time", y: "messages" }, { x: "distribution" }];
+  const result = await ask({ nodes: 3, workload, faults, plots, runs: 3 });
+  const [medians, messages, shares] = result.plots.map((spec) => drawnRows(spec, result));
+  assert.ok(
+    medians.length > 20 && medians.every(({ time, p50 }) => (p50 > 5) === (time > 0.5 && time < 1)),
+  );
+  const perSecond = messages.reduce((sum, row) => sum + row.messages, 0) / messages.length;
+  assert.ok(Math.abs(perSecond - 400) < 60, `${perSecond}`);
+  assert.ok(Math.abs(shares.find(({ ms }) => ms > 5).within - 67) < 8);
+  assert.deepEqual(result.series.faults, [{ label: "delay", from: 0.5, to: 1 }]);
+  assert.match(plotSvg(result.plots[0], result), /faults shaded.*>delay</s);
+  assert.deepEqual(result.series.runs.map(({ run }) => run), [1, 2, 3]);
+});
+
+Deno.test("own plots: any paths can be varied, and no line joins unrelated rows", async () => {
+  const pause = { kind: "pause", node: "n1", atMs: 0, forMs: 1 };
+  const file = {
+    config: { w: 1 },
+    faults: [pause, pause],
+    vary: {
+      "workload.operations": [30, 10, 20],
+      "faults[0].forMs": [1, 2],
+      "faults.1.forMs": [3, 4],
+      "cluster.config.r": [1],
+    },
+    plots: [{ x: "throughput", y: "p50", operation: "all" }],
+  };
+  const result = await ask(file);
+  const [spec] = result.plots;
+  const lines = Map.groupBy(drawnRows(spec, result), (row) => row[spec.color] + facetOf(spec, row));
+  assert.deepEqual(
+    [...lines.values()].map((rows) => rows.map((row) => row.operations).join()),
+    Array(4).fill("10,20,30"),
+  );
+  assert.partialDeepStrictEqual(result.parameters, {
+    "faults.0.forMs": [1, 2],
+    "faults.1.forMs": [3, 4],
+    "config.r": 1,
+  });
+  const marked = { ...result, rows: result.rows.map((row) => ({ ...row, tooFew: "p999" })) };
+  assert.equal(differencesOf({ plots: [spec] }, result, marked).onlyA, 0);
+  await assert.rejects(ask({ ...file, vary: { "faults[5].forMs": [1] } }), /the path of a field/);
+});

@@ -1,0 +1,134 @@
+import assert from "node:assert/strict";
+import { ask } from "../../../tests/own_results.ts";
+import { prepare } from "../catalogue/catalogue.ts";
+import { runPoint } from "../runner.ts";
+import { resultOf } from "../report/result.ts";
+
+const PUTS = {
+  operations: 100,
+  clients: 1,
+  keys: 1_000_000,
+  acts: { put: 1 },
+  routing: "balancer",
+};
+const DOWN = [{ kind: "crash", node: "n1", atMs: 0, downMs: 1e6 }];
+
+Deno.test("figures: a calm load has those that can be counted on paper, without its warm-up", async () => {
+  const { rows: [row] } = await ask({
+    nodes: 3,
+    network: { latency: "all=5" },
+    disk: { load: 0, store: 0 },
+    workload: { ...PUTS, valueBytes: 3_000, warmUpMs: 505, routing: "sticky" },
+    faults: [{ kind: "delay", atMs: 0, forMs: 100, latency: "20" }],
+  });
+  assert.partialDeepStrictEqual(row, {
+    operations: 100,
+    p999: 10,
+    repairBytes: 0,
+    hints: 0,
+    convergeMs: 0,
+    siblings: null,
+    tooFew: "p99 p999",
+  });
+  // The coordinator takes 5 of a put's 11 steps, and sends two copies in base64.
+  const expected = { throughput: 100, messages: 400, busiest: 15 / 11, bytes: 200 * 4_200 };
+  for (const [name, value] of Object.entries(expected)) {
+    assert.ok(Math.abs(row[name] / value - 1) < 0.02, `${name} ${row[name]}`);
+  }
+});
+
+Deno.test("figures: a repair is timed without the run's own reads, and none is not 0", async () => {
+  const { rows: [never, slow], checks } = await ask({
+    nodes: 3,
+    workload: PUTS,
+    faults: [{ kind: "loss", to: ["n1"], legs: ["W"], probability: 1, atMs: 0, forMs: 1e6 }],
+    vary: { "config.antiEntropyIntervalMs": [0, 30_000] },
+    checks: [{ figure: "convergeMs", most: 1e6 }],
+  });
+  assert.deepEqual([never.convergeMs, never.repairBytes, never.lost], [null, 0, 0]);
+  assert.ok(slow.convergeMs > 25_000 && slow.repairBytes > 10_000, JSON.stringify(slow));
+  assert.partialDeepStrictEqual(checks[0], { passed: false, measured: "never equal" });
+});
+
+Deno.test("figures: a dead owner of three keys in four causes as many hints", async () => {
+  const config = { sloppy: true, hintedHandoff: true };
+  const { rows: [row] } = await ask({ nodes: 4, config, workload: PUTS, faults: DOWN, runs: 3 });
+  assert.ok(
+    Math.abs(row.hints - 75) < 10 && row.repairBytes > 100 * row.hints && row.convergeMs > 0,
+    JSON.stringify(row),
+  );
+});
+
+Deno.test("figures: a put whose only copy was wiped is lost", async () => {
+  const faults = [{ kind: "wipe", node: "n1", atMs: 900, downMs: 1 }];
+  const { rows: [{ lost }] } = await ask({
+    nodes: 2,
+    config: { n: 1 },
+    workload: PUTS,
+    faults,
+    durationMs: 1_000,
+    endWhenIdle: false,
+  });
+  assert.ok(lost > 35 && lost < 65, `${lost}`);
+});
+
+Deno.test("figures: a run says where it has not measured what was asked", async () => {
+  const faults = [{ kind: "restart", node: "n1", atMs: 60_000 }, {
+    kind: "restart",
+    everyMs: 60_000,
+  }];
+  const { warnings } = await ask({
+    workload: PUTS,
+    faults,
+    vary: { "workload.rate": [0.01, 100] },
+  });
+  assert.match(
+    warnings.join("\n"),
+    /^At 1 of 2 .* cut off.*\n.*faults\[0\] never began.*\n.*faults\[1\] is due fewer.*$/,
+  );
+});
+
+const IDLE = { clientLagMs: 0.1, nodeLagMs: 1, lagP99Ms: 4, requestMs: 20, patienceMs: 500 };
+
+Deno.test("lag: only the checks that it spoils are not checked", async () => {
+  const checks = ["p50", "p99", "served", "lost"].map((figure) => ({ figure, most: 100 }));
+  const file = {
+    workload: PUTS,
+    vary: { nodes: [3, 4] },
+    checks: [...checks, { ...checks[0], where: { nodes: 3 } }],
+  };
+  const cases = [
+    [{}, "", /^$/],
+    [{ lagP99Ms: 30 }, "p99", /1 of 2 runs had stalls/],
+    [{ nodeLagMs: 8 }, "p50,p99", /measured the machine/],
+    [{ clientLagMs: 90, lagP99Ms: 400 }, "p50,p99,served", /clients by 90 ms/],
+  ];
+  for (const [lag, spoiled, warning] of cases) {
+    const { notChecked = [], warnings = [] } = await ask(file, "1", [IDLE, { ...IDLE, ...lag }]);
+    assert.equal(notChecked.map(({ name }) => name).join(), spoiled);
+    assert.match(warnings.join(), warning);
+  }
+});
+
+Deno.test("lag: a built-in keeps only its checks without times, and names its scale", async () => {
+  const given = { operations: "200", warmUp: "0", quorums: "4/3/1" };
+  const point = await runPoint(
+    prepare("table-1", "simulated", given),
+    0,
+    "1",
+    new AbortController().signal,
+  );
+  const { environment } = await ask({ workload: { operations: 0 } });
+  const [idle, busy] = [IDLE, { ...IDLE, nodeLagMs: 50 }].map((lag) =>
+    resultOf(prepare("table-1", "live", given), [{ ...point, series: { lag: [lag] } }], {
+      seed: "1",
+      startedAt: "",
+      environment,
+    })
+  );
+  assert.ok(idle.checks.length > 1);
+  assert.deepEqual(busy.checks.map(({ name }) => name), [
+    "operations that did not succeed, without any fault",
+  ]);
+  assert.match(idle.warnings.join(), /multiplied by 20/);
+});
