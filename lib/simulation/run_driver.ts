@@ -90,6 +90,8 @@ export class RunDriver implements Driver {
   onEnd: ((operation: Operation, outcome: ClientOutcome | null) => void) | null = null;
   /** While it is set, the healing reads wait, so that the cluster's own repair can be timed. */
   holdsReads = false;
+  /** A run that will not be checked is faster without its record. */
+  isRecorded = true;
   private readonly pending = new IdTable<Pending>();
   /** Puts of updates whose reads are in progress. They count towards the workload's operations. */
   private putsToCome = 0;
@@ -129,8 +131,8 @@ export class RunDriver implements Driver {
     this.scriptLeft = operationsOf(scenario).filter(({ atUs }) => atUs > now).length;
   }
 
-  get witness(): RunRecord {
-    return this.record;
+  get witness(): RunRecord | undefined {
+    return this.isRecorded ? this.record : undefined;
   }
 
   begin(world: World): void {
@@ -329,9 +331,7 @@ export class RunDriver implements Driver {
     }
     const hasWaited = this.scenario.workload.kind === "mix" && !this.clients.isOpenLoop;
     if (hasWaited && this.phase === "safety" && this.hasRoomFor(1)) {
-      // Only time ends a warm-up, so it must pass even if a dead node refuses at once.
-      const isStuck = operation.startedAt === world.now && world.now < this.history.measuredFrom;
-      this.think(world, client, world.now + (isStuck ? US_PER_MS : 0));
+      this.think(world, client, this.clients.readyAfter(operation, this.history));
     }
     this.endSafetyWhenIdle(world);
   }

@@ -24,6 +24,7 @@ export async function outcomeOf(
   }
   const run = Run.start(scenario, { json: false });
   const { driver, driver: { history } } = run;
+  driver.isRecorded = extent !== "load";
   const meter = new SimulatedWork(run, extent === "all");
   for (let steps = 1; driver.phase === "safety" && !run.isDone; steps++) {
     meter.readIfDue();

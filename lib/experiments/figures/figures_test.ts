@@ -88,6 +88,21 @@ Deno.test("figures: a run says where it has not measured what was asked", async 
   );
 });
 
+Deno.test("figures: a moment without any node does not decide what is served, or the run says so", async () => {
+  const file = {
+    nodes: 1,
+    config: { n: 1 },
+    disk: { load: 0, store: 1 },
+    workload: { ...PUTS, operations: 1_000 },
+  };
+  const { rows: [{ served }] } = await ask({
+    ...file,
+    faults: [{ kind: "crash", everyMs: 50, downMs: 5 }],
+  });
+  assert.ok(served > 80 && served < 95, `${served}`);
+  assert.match((await ask({ ...file, faults: DOWN })).warnings.join(), /used up the load/);
+});
+
 const IDLE = { clientLagMs: 0.1, nodeLagMs: 1, lagP99Ms: 4, requestMs: 20, patienceMs: 500 };
 
 Deno.test("lag: only the checks that it spoils are not checked", async () => {

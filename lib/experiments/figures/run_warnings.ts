@@ -21,6 +21,14 @@ export function runWarnings(
   }
   const isCut = toMs >= durationMs && scenario.endWhenIdle &&
     durationMs === usualDurationMs(workload);
+  const refused = history.operations.filter(({ startedAt, outcome }) =>
+    startedAt === healedAtUs && outcome === "failed"
+  );
+  if (refused.length > Math.max(workload.clients, history.measured / 20)) {
+    return [
+      "refusals that took no time used up the load: give it a rate, or its clients a latency",
+    ];
+  }
   const ofFaults = faults.flatMap((fault, i) => {
     if (fault.atMs > toMs) return `faults[${i}] never began, as the load was over by then`;
     if (!recurs(fault)) {

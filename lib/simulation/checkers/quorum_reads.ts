@@ -80,17 +80,15 @@ export function checkReads(
   let next = 0;
   const oldest = oldestReturnedFrom(byStart);
   for (const [i, read] of byStart.entries()) {
-    // Reads do not return tombstones, so no write may ever supersede a delete, and those of a hot key
-    // would pile up. One that is older than all values still to be returned supersedes none of them.
-    for (const write of frontier) {
-      if (write.kind === "delete" && write.id < (oldest[i] as number)) frontier.delete(write);
-    }
     for (; next < byEnd.length; next++) {
       const write = byEnd[next] as Operation;
       // Of two that share a moment it is not known which came first.
       if (write.endedAt >= read.startedAt) break;
       for (const other of frontier) {
-        if (causality.covers(write.id, other.id)) frontier.delete(other);
+        // Reads return no tombstones, so nothing may ever supersede a delete, and those of a hot key would
+        // pile up. One that is older than all values still to be returned supersedes none of them.
+        const isSpent = other.kind === "delete" && other.id < (oldest[i] as number);
+        if (isSpent || causality.covers(write.id, other.id)) frontier.delete(other);
       }
       if (![...frontier].some((other) => causality.covers(other.id, write.id))) frontier.add(write);
     }

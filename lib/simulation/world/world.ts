@@ -95,7 +95,7 @@ export interface Driver {
   /** The time of an operation that the scenario lists has come. */
   requested?(world: World, index: number): void;
   /** Is told what happens on the nodes. */
-  readonly witness?: Witness;
+  readonly witness?: Witness | undefined;
   /** What a wake-up is for, for the names of events. */
   nameOfWake?(token: number): string;
   clone(): Driver;
