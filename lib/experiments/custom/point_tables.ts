@@ -14,7 +14,7 @@ import { roundStep } from "../stats/histogram.ts";
 import type { OwnPlot } from "./plots.ts";
 import type { Point } from "./varied.ts";
 
-const STRETCHES_MAX = 60;
+const SPANS_MAX = 60;
 const FAULTS_SHOWN_MAX = 2_000;
 const PERCENTILES = [
   ...Array.from({ length: 50 }, (_, i) => 2 * i),
@@ -30,7 +30,7 @@ export class PointTables {
   private readonly pools = newPools();
   private readonly ofRuns: Row[] = [];
   private runs = 0;
-  private stretches: (Span & { readonly pools: Pools })[] = [];
+  private spans: (Span & { readonly pools: Pools })[] = [];
   private faults: Row[] = [];
 
   constructor(private readonly point: Point, private readonly plots: readonly OwnPlot[]) {}
@@ -72,7 +72,7 @@ export class PointTables {
       case "rows":
         return [pool.row()];
       case "time":
-        return this.stretches.map(({ fromUs, toUs, pools }) => ({
+        return this.spans.map(({ fromUs, toUs, pools }) => ({
           time: (fromUs + toUs) / 2e6,
           ...pools[kind].row(),
         }));
@@ -90,22 +90,22 @@ export class PointTables {
   private addOverTime(run: MeasuredRun): void {
     const { scenario, healedAtUs, history: { measuredFrom } } = run.outcome;
     if (this.runs === 1) {
-      this.stretches = stretchesOf(measuredFrom, healedAtUs).map((span) => ({
+      this.spans = spansOf(measuredFrom, healedAtUs).map((span) => ({
         ...span,
         pools: newPools(),
       }));
       this.faults = faultRows(run).map((row) => ({ ...this.point, ...row }));
     } else if (scenario.faults.some(recurs)) return;
-    for (const { pools, ...span } of this.stretches) {
+    for (const { pools, ...span } of this.spans) {
       if (span.fromUs < measuredFrom || span.toUs > healedAtUs) continue;
       for (const kind of ALL_KINDS) pools[kind].add(run.sample(kind, span));
     }
   }
 }
 
-/** The whole stretches of a round length that lie between two times. */
-function stretchesOf(fromUs: number, toUs: number): Span[] {
-  const stepUs = roundStep(Math.max(1, toUs - fromUs) / STRETCHES_MAX);
+/** The whole spans of a round length that lie between two times. */
+function spansOf(fromUs: number, toUs: number): Span[] {
+  const stepUs = roundStep(Math.max(1, toUs - fromUs) / SPANS_MAX);
   const spans: Span[] = [];
   for (let i = Math.ceil(fromUs / stepUs); (i + 1) * stepUs <= toUs; i++) {
     spans.push({ fromUs: i * stepUs, toUs: (i + 1) * stepUs });

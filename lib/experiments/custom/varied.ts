@@ -23,7 +23,7 @@ export interface Varied {
   readonly values: readonly Value[];
 }
 
-export function stepsOf(path: string): string[] {
+function stepsOf(path: string): string[] {
   return path.replace(/^cluster\./, "").replaceAll(/\[(\d+)\]/g, ".$1").split(".");
 }
 

@@ -1,6 +1,6 @@
 /** What the nodes of a run have done. Both engines read these counters from time to time. */
 
-export interface Work {
+interface Work {
   /** Requests and replies that nodes have got from each other. */
   readonly messages: number;
   readonly bytes: number;

@@ -170,8 +170,9 @@ export class Clients {
    * When the client of a closed loop goes on. A dead node can refuse in no time, again and again. But
    * only time ends a warm-up, and one unlucky moment of recurring faults must not use up the load.
    */
-  readyAfter({ startedAt, endedAt }: Operation, history: History): number {
-    const needsTime = endedAt < history.measuredFrom || this.recurrences.length > 0;
+  readyAfter({ startedAt, endedAt, outcome }: Operation, history: History): number {
+    const needsTime = endedAt < history.measuredFrom ||
+      (outcome !== "ok" && this.recurrences.length > 0);
     return endedAt + (needsTime && startedAt === endedAt ? US_PER_MS : 0);
   }
 
