@@ -46,6 +46,7 @@ import type { Row } from "../lib/experiments/experiment.ts";
 import { KINDS, MeasuredRun } from "../lib/experiments/figures/measured_run.ts";
 import { figuresOf } from "../lib/experiments/figures/pool.ts";
 import { TOO_FEW } from "../lib/experiments/report/estimates.ts";
+import { loadWarnings } from "../lib/experiments/figures/run_warnings.ts";
 
 interface Flags extends CurveOptions {
   readonly ops: number;
@@ -223,7 +224,7 @@ function run(
 
 const PRINTED = ["operations", "throughput", "mean", "p50", "p99", "p999", TOO_FEW];
 
-/** Latency and throughput, for each kind of operation that was measured. */
+/** Latency and throughput, for each kind of operation that was measured. Warns if they mislead. */
 function figuresOfRun({ scenario, driver: { history, healedAt } }: Run): Row[] {
   const measured = new MeasuredRun({
     scenario,
@@ -233,6 +234,9 @@ function figuresOfRun({ scenario, driver: { history, healedAt } }: Run): Row[] {
     work: [],
     convergeMs: NaN,
   });
+  for (const warning of loadWarnings(measured.outcome)) {
+    writeAll(Deno.stderr, `warning: ${warning}\n`);
+  }
   return KINDS.flatMap((operation) => {
     const all = figuresOf(measured.sample(operation));
     return all.operations === 0

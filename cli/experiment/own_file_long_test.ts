@@ -25,9 +25,9 @@ Deno.test("the examples agree with the models of docs/questions.md", async () =>
     0.15,
   );
   near((await example("crashes", 2)).served, 67.6, 0.05);
-  near((await example("saturation", 5)).throughput, 750, 0.07);
+  near((await example("saturation", 5)).throughput, 750, 0.02);
   near((await example("regions", 3)).p50, 150, 0.002);
-  near((await example("ycsb", 1)).throughput, 16_000 / (0.95 * 2.05 + 0.05 * 16.05), 0.05);
+  near((await example("ycsb", 1)).throughput, 16_000 / (0.95 * 2.05 + 0.05 * 16.05), 0.02);
 });
 
 Deno.test("a report's directory repeats its run without the files, and replaces none of the user's", async () => {

@@ -3,7 +3,7 @@ import type { Fields } from "../../simulation/scenario/fields.ts";
 import { type Check, type NotChecked, type Row, type Series, spoiledByLag } from "../experiment.ts";
 import { type Figure, FIGURE_NAMES } from "../figures/figures.ts";
 import { type Spoilable, whySpoiled } from "../figures/lag.ts";
-import { hasTooFew, TOO_FEW_NOTE } from "../report/estimates.ts";
+import { gapsIn, hasTooFew, TOO_FEW_NOTE } from "../report/estimates.ts";
 import { columnNamed, OPERATION, type Point, type Value, type Varied } from "./varied.ts";
 
 /** A bound on a figure, in all rows with these cells. */
@@ -72,6 +72,12 @@ export function checkOf(
     return series.lag === undefined
       ? { ...check, passed: most === Number.MAX_VALUE, measured: "never equal" }
       : { name: check.name, reason: "the time could not be measured" };
+  }
+  if (check.passed && gapsIn(about, figure) > 0) {
+    return {
+      name: check.name,
+      reason: "it holds where it was measured, but at some points nothing succeeded",
+    };
   }
   const lags = series.lag?.filter(({ point }) => isAbout({ ...where, ...points[point as number] }));
   const isSpoiled = about.length > 0 && spoilablesOf(bound).some((what) => whySpoiled(lags, what));

@@ -12,7 +12,7 @@ import {
 } from "../experiment.ts";
 import { FIGURE_NAMES, FIGURES, isFigure } from "../figures/figures.ts";
 import { MeasuredRun } from "../figures/measured_run.ts";
-import { runWarnings } from "../figures/run_warnings.ts";
+import { faultWarnings, loadWarnings } from "../figures/run_warnings.ts";
 import { columnHead } from "../report/column_heads.ts";
 import { BEYOND_MIN, legendOf, readable, TOO_FEW } from "../report/estimates.ts";
 import { checkOf } from "./bounds.ts";
@@ -62,7 +62,7 @@ export function customExperiment(input: unknown): Experiment {
         const onProgress = (share: number) => context.onProgress((i + share) / runs);
         const outcome = await outcomeOf(scenario, { ...context, onProgress }, "all");
         tables.add(new MeasuredRun(outcome));
-        warnings.push(...runWarnings(outcome, runs));
+        warnings.push(...loadWarnings(outcome), ...faultWarnings(outcome, runs));
       }
       return { ...tables.findings(), warnings: [...new Set(warnings)] };
     },

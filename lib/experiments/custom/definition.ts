@@ -76,6 +76,12 @@ export function definitionWarnings(input: unknown): string[] {
   if (scenarios.flatMap(operationsOf).some(({ act }) => act === "list")) {
     warnings.push("the figures leave out the workload's listings, and real processes skip them");
   }
+  const weight = varied.find(({ steps }) => steps[1] === "acts");
+  const hasOneAct = ({ workload }: Scenario): boolean =>
+    "acts" in workload && Object.values(workload.acts).filter(Boolean).length === 1;
+  if (weight !== undefined && scenarios.every(hasOneAct)) {
+    warnings.push(`${weight.path} has no effect, because workload.acts gives no other weight`);
+  }
   return [...new Set(warnings)];
 }
 

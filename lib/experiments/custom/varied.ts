@@ -87,7 +87,9 @@ export function withValue<T>(
   if (typeof at !== "object" || (Array.isArray(at) && !(Number(step) <= at.length))) {
     throw new ScenarioError(
       `vary.${path}`,
-      "the path of a field, such as config.r or faults[0].atMs",
+      `the path of a field, but ${
+        typeof at === "object" ? "the list" : JSON.stringify(at)
+      } has no part ${step}`,
       path,
     );
   }

@@ -3,6 +3,7 @@ import { ask } from "../../../tests/own_results.ts";
 import { prepare } from "../catalogue/catalogue.ts";
 import { runPoint } from "../runner.ts";
 import { resultOf } from "../report/result.ts";
+import { plotSvg } from "../report/plot_svg.ts";
 
 const PUTS = {
   operations: 100,
@@ -101,6 +102,41 @@ Deno.test("figures: a moment without any node does not decide what is served, or
   });
   assert.ok(served > 80 && served < 95, `${served}`);
   assert.match((await ask({ ...file, faults: DOWN })).warnings.join(), /used up the load/);
+});
+
+Deno.test("figures: slow answers do not lower the throughput of an open loop, but a growing queue does", async () => {
+  const workload = { rate: 1_000, operations: 1_000, acts: { get: 1 } };
+  const cases = [
+    [{ network: { latency: "all=200" } }, 1_000],
+    [{ faults: [{ kind: "delay", atMs: 0, forMs: 1e6, latency: "mix(0.9*0+0.1*800)" }] }, 1_000],
+    [{ nodes: 1, config: { n: 1 }, capacity: { stepsPerSecond: 1_000, queueMax: 1e5 } }, 500],
+  ];
+  for (const [more, expected] of cases) {
+    const { rows: [{ throughput }] } = await ask({ nodes: 3, workload, ...more });
+    assert.ok(Math.abs(throughput / expected - 1) < 0.1, `${throughput}`);
+  }
+});
+
+Deno.test("figures: one client that is refused in no time gets a warning too", async () => {
+  const workload = { ...PUTS, clients: 9, routing: "sticky" };
+  assert.match(
+    (await ask({ nodes: 3, workload, faults: DOWN })).warnings.join(),
+    /used up the load/,
+  );
+});
+
+Deno.test("figures: a latency is not checked, and its plot says so, where nothing succeeded", async () => {
+  const result = await ask({
+    nodes: 3,
+    workload: PUTS,
+    faults: DOWN,
+    vary: { "config.w": [2, 3] },
+    checks: [{ figure: "p99", most: 10 }],
+  });
+  assert.deepEqual([result.checks, result.notChecked.length], [[], 1]);
+  const svg = plotSvg(result.plots[1], result);
+  assert.match(svg, /1 not drawn/);
+  assert.doesNotMatch(svg, />2\.0000/);
 });
 
 const IDLE = { clientLagMs: 0.1, nodeLagMs: 1, lagP99Ms: 4, requestMs: 20, patienceMs: 500 };

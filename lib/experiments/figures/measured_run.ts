@@ -1,11 +1,12 @@
 /** What was measured in a run of a scenario, on either engine. `figures.ts` makes figures of it. */
 import { Causality } from "../../simulation/checkers/causality.ts";
 import { staleReads } from "../../simulation/checkers/quorum_reads.ts";
-import { US_PER_MS } from "../../simulation/faults/link_rules.ts";
+import { US_PER_MS, usOf } from "../../simulation/faults/link_rules.ts";
 import type { History, Operation } from "../../simulation/workload/history.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
 import { Tally } from "../workload/tally.ts";
 import { workBetween } from "./work.ts";
+import { quantileOf } from "../stats/intervals.ts";
 
 export const KINDS = ["get", "put", "delete"] as const;
 export const ALL_KINDS = [...KINDS, "all"] as const;
@@ -44,7 +45,6 @@ export class MeasuredRun {
   readonly causality: Causality;
   /** The ids of the gets that missed an acknowledged write. */
   readonly stale: ReadonlySet<number | undefined>;
-  /** Until the last start or success. A last request that times out must not lower the throughput. */
   private readonly load: Span;
 
   constructor(readonly outcome: ScenarioOutcome) {
@@ -53,11 +53,7 @@ export class MeasuredRun {
     const causality = this.causality = new Causality(history);
     const misses = staleReads({ history, causality, writes: causality.byKey });
     this.stale = new Set(misses.map(({ operations }) => operations?.[0]));
-    const toUs = this.operations.reduce(
-      (last, each) => Math.max(last, each.outcome === "ok" ? each.endedAt : each.startedAt),
-      0,
-    );
-    this.load = { fromUs: history.measuredFrom, toUs };
+    this.load = { fromUs: history.measuredFrom, toUs: endOfLoad(this.operations, outcome) };
   }
 
   /** Of the whole run, or of a span. An operation counts where it began, and for the throughput where it ended. */
@@ -112,6 +108,33 @@ export class MeasuredRun {
     const [puts, excused] = [check.examined / owners, check.excusedOperations?.length ?? 0];
     return { puts, putsLost: Math.min(puts, check.found / owners + excused) };
   }
+}
+
+/** So many answers at each end of a run tell its usual latency there. */
+const EDGE = 15;
+
+/**
+ * The end of the time over which the throughput is taken. The last answer would not do: one straggler
+ * could double a short run. So it is the last start, and then the usual latency at that time.
+ *
+ * In an open loop, a steady latency only shifts the answers, and they come at the rate of the requests.
+ * There only the growth of the latency counts, which is the backlog of a saturated cluster. A burst that
+ * is over before its first answers come has no steady part.
+ */
+function endOfLoad(
+  operations: readonly Operation[],
+  { scenario: { workload }, history }: ScenarioOutcome,
+): number {
+  const lastStartUs = operations.reduce((last, { startedAt }) => Math.max(last, startedAt), 0);
+  const tookUs = operations.filter(({ outcome }) => outcome === "ok").sort((a, b) =>
+    a.startedAt - b.startedAt
+  )
+    .map(({ startedAt, endedAt }) => endedAt - startedAt);
+  const medianOf = (some: readonly number[]): number => quantileOf(some, 0.5).measured || 0;
+  const [firstUs, lastUs] = [medianOf(tookUs.slice(0, EDGE)), medianOf(tookUs.slice(-EDGE))];
+  const isSteady = "openLoop" in workload &&
+    lastStartUs - history.measuredFrom + usOf(workload.warmUpMs ?? 0) > firstUs;
+  return lastStartUs + (isSteady ? Math.max(0, lastUs - firstUs) : lastUs);
 }
 
 /** An operation that failed over counts once, from its first attempt to the end of its last. */

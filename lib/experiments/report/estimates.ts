@@ -10,6 +10,12 @@ export function hasTooFew(row: Row, column: string): boolean {
   return `${row[TOO_FEW]}`.split(" ").includes(column);
 }
 
+/** How many rows lack a figure that other rows of their operation have. */
+export function gapsIn(rows: readonly Row[], column: string): number {
+  const kinds = new Set(rows.filter((row) => row[column] !== null).map((row) => row.operation));
+  return rows.filter((row) => row[column] === null && kinds.has(row.operation)).length;
+}
+
 /** The row without the columns that only qualify others. */
 export function withoutQualifiers(row: Row): Row {
   if (!(TOO_FEW in row)) return row;

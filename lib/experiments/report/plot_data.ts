@@ -17,10 +17,13 @@ export function comparableRows(spec: PlotSpec, { reference, parameters = {} }: D
   );
 }
 
+export function rowsBehind({ from }: PlotSpec, { rows, series }: Drawn): readonly Row[] {
+  return from === "rows" ? rows : series[from] ?? [];
+}
+
 /** The rows of a result that can be drawn. */
 export function drawnRows(spec: PlotSpec, result: Drawn): readonly Row[] {
-  const rows = spec.from === "rows" ? result.rows : result.series[spec.from] ?? [];
-  const drawn = rows.filter((row) => isDrawable(spec, row));
+  const drawn = rowsBehind(spec, result).filter((row) => isDrawable(spec, row));
   const { along } = spec;
   return along === undefined ? drawn : drawn.sort((a, b) => Number(a[along]) - Number(b[along]));
 }

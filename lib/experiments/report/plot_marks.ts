@@ -197,7 +197,8 @@ function errorBars(spec: PlotSpec, rows: readonly Row[], place: Placement): Plot
   const style = {
     ...place,
     stroke: mark === "bar" ? "currentColor" : color,
-    marker: "tick",
+    marker: isCurve(spec, rows) ? null : "tick",
+    strokeOpacity: isCurve(spec, rows) ? 0.35 : 1,
   } as const;
   const withInterval = (column: string): Row[] =>
     rows.filter((row) => typeof row[`${column}Low`] === "number");

@@ -8,8 +8,15 @@
 import * as Plot from "@observablehq/plot";
 import { parseHTML } from "linkedom";
 import type { PlotSpec, Row } from "../experiment.ts";
-import { comparableRows, distinct, type Drawn, drawnRows, facetOf } from "./plot_data.ts";
-import { hasTooFew } from "./estimates.ts";
+import {
+  comparableRows,
+  distinct,
+  type Drawn,
+  drawnRows,
+  facetOf,
+  rowsBehind,
+} from "./plot_data.ts";
+import { gapsIn, hasTooFew } from "./estimates.ts";
 import { formatCount } from "../../text/format.ts";
 import {
   COLOURS,
@@ -89,7 +96,12 @@ export function plotSvg(
         : {
           ...numeric(spec.xScale === "log"),
           ticks: Math.round(width / 100),
-          ...spec.estimates && { nice: false, insetLeft: 10 },
+          ...spec.estimates &&
+            {
+              nice: false,
+              insetLeft: 10,
+              zero: spec.xScale !== "log" && distinct(all, spec.x).length === 1,
+            },
         }),
     },
     y: {
@@ -125,20 +137,20 @@ export function plotSvg(
   const svg = figure.tagName.toLowerCase() === "svg" ? figure : figure.querySelector("svg");
   if (svg === null) return null;
   const note = overlay?.note ??
-    (published.length > 0 ? "dashed: published" : noteOn(spec, rows, spans));
+    (published.length > 0 ? "dashed: published" : noteOn(spec, rows, result));
   return standalone(svg.outerHTML, spec, all, note, width);
 }
 
-function noteOn(
-  { x, y, estimates }: PlotSpec,
-  rows: readonly Row[],
-  spans: readonly Row[],
-): string {
+function noteOn(spec: PlotSpec, rows: readonly Row[], result: Drawn): string {
+  const { x, y, estimates, spans = "" } = spec;
+  if (!estimates) return "";
+  const gaps = gapsIn(rowsBehind(spec, result), y);
   const unsure = rows.filter((row) => hasTooFew(row, x) || hasTooFew(row, y)).length;
   return [
-    estimates && rows.some((row) => typeof row[`${y}Low`] === "number") && "95% intervals",
+    rows.some((row) => typeof row[`${y}Low`] === "number") && "95% intervals",
     unsure > 0 && (unsure < rows.length ? "†: too few operations" : "† all on too few operations"),
-    spans.length > 0 && "faults shaded",
+    spans in result.series && "faults shaded",
+    gaps > 0 && `${gaps} not drawn: no value`,
   ].filter(Boolean).join(", ");
 }
 
@@ -198,7 +210,8 @@ function standalone(
   const isBeside = width === WIDTH &&
     TITLE_CHARACTER * spec.title.length + TICK_CHARACTER * noteText.length < width - 16;
   const noteY = isBeside || noteText === "" ? 18 : 18 * (titles.length + 1);
-  const below = Math.max(noteY, 18 * titles.length) - 18;
+  const notes = linesOf(noteText, (width - 16) / CHARACTER);
+  const below = Math.max(noteY + 18 * (notes.length - 1), 18 * titles.length) - 18;
   const top = 30 + below + legendHeight;
   const legend = entries.map(({ name, colour, symbol }, i) => {
     const { line, left } = lines[i] as Placed;
@@ -213,11 +226,11 @@ function standalone(
     // Groups may not have labels; the drawing as a whole has one.
     .replace(/ aria-[a-z]+="[^"]*"/g, "")
     .replace(/^<svg/, `<svg y="${top}"`);
-  const note = noteText === ""
-    ? ""
-    : `<text x="${width - 8}" y="${noteY}" text-anchor="end" font-size="${
-      width === WIDTH ? 12 : 11
-    }">${escaped(noteText)}</text>`;
+  const note = notes.map((line, i) =>
+    `<text x="${width - 8}" y="${noteY + 18 * i}" text-anchor="end" font-size="12">${
+      escaped(line)
+    }</text>`
+  ).join("");
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height + top}" ` +
     `width="${width}" height="${height + top}" role="img" aria-label="${escaped(spec.title)}" ` +
     `font-family="system-ui, sans-serif" font-size="12" fill="currentColor" color="#667">` +

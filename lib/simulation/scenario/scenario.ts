@@ -20,7 +20,7 @@ import { readWorkload, type WorkloadPlan } from "../workload/workload_plan.ts";
 import type { Capacity } from "../world/capacity.ts";
 import type { Deviation } from "../world/event_order.ts";
 import { DEVIATIONS_MAX, readDeviation } from "./deviations.ts";
-import { Fields, ID, ID_RULE, ScenarioError } from "./fields.ts";
+import { Fields, ID, ID_RULE, ScenarioError, ZONE_RULE } from "./fields.ts";
 import { parseJsonText } from "./json_text.ts";
 import { RELEASE } from "./release.ts";
 import { readZones, zoneNames, zonesInUse } from "./zones.ts";
@@ -230,7 +230,7 @@ function readNodes(fields: Fields, zones: readonly string[]): RingMember[] {
 function readNode(node: Fields): RingMember {
   const id = node.text("id", ID, ID_RULE);
   const weight = node.number("weight", 0.01, 100, 1);
-  const zone = node.has("zone") ? { zone: node.text("zone", ID, ID_RULE) } : {};
+  const zone = node.has("zone") ? { zone: node.text("zone", ID, ZONE_RULE) } : {};
   node.refuseOthers();
   return { id, weight, ...zone };
 }

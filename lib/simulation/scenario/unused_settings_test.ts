@@ -72,3 +72,9 @@ Deno.test("an experiment is warned that its figures leave listings out", () => {
   const definition = { question: "Why?", workload: { kind: "script", operations } };
   assert.match(definitionWarnings(definition).join(), /figures leave out .* listings/);
 });
+
+Deno.test("a varied weight without the others is named", () => {
+  const file = { question: "Why?", vary: { "workload.acts.get": [10, 90] } };
+  assert.match(definitionWarnings(file).join(), /acts.get has no effect/);
+  assert.deepEqual(definitionWarnings({ ...file, workload: { acts: { put: 10 } } }), []);
+});

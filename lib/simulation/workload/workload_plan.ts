@@ -10,7 +10,7 @@ import { parseDistribution } from "../../random/latency.ts";
 import { parseCurve } from "../../random/load_curve.ts";
 import { charactersOf } from "../../text/bytes.ts";
 import { DURATION_MS_MAX } from "../faults/faults.ts";
-import { type Fields, ID, ID_RULE } from "../scenario/fields.ts";
+import { type Fields, ID, ZONE_RULE } from "../scenario/fields.ts";
 import { defaultsOf, KEY_PATTERNS, type KeyPattern } from "../../random/keys.ts";
 import { operationsIn, readTraceField, type Trace } from "./trace.ts";
 
@@ -191,7 +191,7 @@ export function readWorkload(
     clients,
     valueBytes,
     graceMs,
-    ...fields.has("zone") && { zone: fields.text("zone", ID, ID_RULE) },
+    ...fields.has("zone") && { zone: fields.text("zone", ID, ZONE_RULE) },
     ...fields.has("sharedContexts") && { sharedContexts: fields.boolean("sharedContexts", false) },
   };
   const plan: WorkloadPlan = kind === "script"
