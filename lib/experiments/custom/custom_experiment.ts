@@ -61,8 +61,9 @@ export function customExperiment(input: unknown): Experiment {
         const scenario = definition.scenario(point, context.seed + i);
         const onProgress = (share: number) => context.onProgress((i + share) / runs);
         const outcome = await outcomeOf(scenario, { ...context, onProgress }, "all");
-        tables.add(new MeasuredRun(outcome));
-        warnings.push(...loadWarnings(outcome), ...faultWarnings(outcome, runs));
+        const measured = new MeasuredRun(outcome);
+        tables.add(measured);
+        warnings.push(...loadWarnings(measured), ...faultWarnings(outcome, runs));
       }
       return { ...tables.findings(), warnings: [...new Set(warnings)] };
     },
@@ -70,7 +71,8 @@ export function customExperiment(input: unknown): Experiment {
     despiteLag: /^/,
     checks: ({ rows, series }) =>
       definition.checks.map((bound) => checkOf(bound, points, rows, series)),
-    summary: (rows, _values, series) => [plottedFigures(definition, rows, series)],
+    summary: (rows, _values, series) =>
+      rows.length === 0 ? [] : [plottedFigures(definition, rows, series)],
   });
 }
 

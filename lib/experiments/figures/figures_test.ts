@@ -101,7 +101,10 @@ Deno.test("figures: a moment without any node does not decide what is served, or
     faults: [{ kind: "crash", everyMs: 50, downMs: 5 }],
   });
   assert.ok(served > 80 && served < 95, `${served}`);
-  assert.match((await ask({ ...file, faults: DOWN })).warnings.join(), /used up the load/);
+  assert.match(
+    (await ask({ ...file, faults: [{ ...DOWN[0], atMs: 100 }] })).warnings.join(),
+    /weigh too much/,
+  );
 });
 
 Deno.test("figures: slow answers do not lower the throughput of an open loop, but a growing queue does", async () => {
@@ -117,11 +120,11 @@ Deno.test("figures: slow answers do not lower the throughput of an open loop, bu
   }
 });
 
-Deno.test("figures: one client that is refused in no time gets a warning too", async () => {
+Deno.test("figures: one client that is refused quickly gets a warning too", async () => {
   const workload = { ...PUTS, clients: 9, routing: "sticky" };
   assert.match(
-    (await ask({ nodes: 3, workload, faults: DOWN })).warnings.join(),
-    /used up the load/,
+    (await ask({ nodes: 3, workload, network: { clients: 0.01 }, faults: DOWN })).warnings.join(),
+    /weigh too much/,
   );
 });
 
@@ -137,6 +140,15 @@ Deno.test("figures: a latency is not checked, and its plot says so, where nothin
   const svg = plotSvg(result.plots[1], result);
   assert.match(svg, /1 not drawn/);
   assert.doesNotMatch(svg, />2\.0000/);
+});
+
+Deno.test("figures: the backlog of a warm-up does not lift the throughput above the capacity", async () => {
+  const { rows: [{ throughput }], warnings } = await ask({
+    nodes: 3,
+    capacity: { stepsPerSecond: 2_000, queueMax: 1e5 },
+    workload: { rate: 1_000, warmUpMs: 1_000, acts: { get: 1 } },
+  });
+  assert.ok(throughput > 600 && throughput < 760 && warnings === undefined, `${throughput}`);
 });
 
 const IDLE = { clientLagMs: 0.1, nodeLagMs: 1, lagP99Ms: 4, requestMs: 20, patienceMs: 500 };

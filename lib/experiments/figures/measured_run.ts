@@ -1,7 +1,7 @@
 /** What was measured in a run of a scenario, on either engine. `figures.ts` makes figures of it. */
 import { Causality } from "../../simulation/checkers/causality.ts";
 import { staleReads } from "../../simulation/checkers/quorum_reads.ts";
-import { US_PER_MS, usOf } from "../../simulation/faults/link_rules.ts";
+import { US_PER_MS } from "../../simulation/faults/link_rules.ts";
 import type { History, Operation } from "../../simulation/workload/history.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
 import { Tally } from "../workload/tally.ts";
@@ -40,12 +40,17 @@ export interface Sample {
   >;
 }
 
+interface Answers {
+  readonly untilUs: number;
+  readonly tookUs: number;
+}
+
 export class MeasuredRun {
   readonly operations: readonly Operation[];
   readonly causality: Causality;
   /** The ids of the gets that missed an acknowledged write. */
   readonly stale: ReadonlySet<number | undefined>;
-  private readonly load: Span;
+  private readonly answers: Answers;
 
   constructor(readonly outcome: ScenarioOutcome) {
     const { history } = outcome;
@@ -53,24 +58,30 @@ export class MeasuredRun {
     const causality = this.causality = new Causality(history);
     const misses = staleReads({ history, causality, writes: causality.byKey });
     this.stale = new Set(misses.map(({ operations }) => operations?.[0]));
-    this.load = { fromUs: history.measuredFrom, toUs: endOfLoad(this.operations, outcome) };
+    this.answers = answersOf(this.operations, outcome);
   }
 
   /** Of the whole run, or of a span. An operation counts where it began, and for the throughput where it ended. */
   sample(kind: Kind, span?: Span): Sample {
-    const { scenario, work: readings, convergeMs } = this.outcome;
-    const { fromUs, toUs } = span ?? { fromUs: this.load.fromUs, toUs: Infinity };
-    const isWithin = (us: number): boolean => us >= fromUs && us < toUs;
+    const { scenario, history, work: readings, convergeMs } = this.outcome;
+    const { fromUs, toUs } = span ?? { fromUs: history.measuredFrom, toUs: Infinity };
+    const { untilUs, tookUs } = span ? { untilUs: toUs, tookUs: toUs - fromUs } : this.answers;
+    const isOfKind = (each: Operation): boolean =>
+      each.kind === kind || (kind === "all" && each.kind !== "list");
+    const { length: completed } = history.operations.filter((each) =>
+      isOfKind(each) && each.outcome === "ok" && !each.healing && each.endedAt >= fromUs &&
+      each.endedAt < untilUs
+    );
     const { steps, ...work } = workBetween(readings, fromUs, toUs);
     const working = steps.filter((count, i) => count > 0 || i < scenario.nodes.length);
-    const seconds = ((span ?? this.load).toUs - fromUs) / 1e6;
+    const seconds = tookUs / 1e6;
     // The spans of two points differ in length, so their work is given for a second.
     const per = span === undefined ? 1 : seconds;
     const tally = new Tally();
     const counts: Sample["counts"] = {
       runs: 1,
       seconds,
-      completed: 0,
+      completed,
       reads: 0,
       staleReads: 0,
       versions: 0,
@@ -83,10 +94,8 @@ export class MeasuredRun {
       convergeMs: span === undefined ? convergeMs : NaN,
     };
     for (const each of this.operations) {
-      if (kind !== "all" && each.kind !== kind) continue;
       const { outcome, startedAt, endedAt } = each;
-      if (outcome === "ok" && isWithin(endedAt)) counts.completed++;
-      if (!isWithin(startedAt)) continue;
+      if (!isOfKind(each) || startedAt < fromUs || startedAt >= toUs) continue;
       tally.count(
         outcome === "pending" ? "indeterminate" : outcome,
         (endedAt - startedAt) / US_PER_MS,
@@ -114,27 +123,34 @@ export class MeasuredRun {
 const EDGE = 15;
 
 /**
- * The end of the time over which the throughput is taken. The last answer would not do: one straggler
- * could double a short run. So it is the last start, and then the usual latency at that time.
+ * The answers that count for the throughput, and the time that they took. The time until the last answer
+ * would not do: one straggler could double a short run.
  *
- * In an open loop, a steady latency only shifts the answers, and they come at the rate of the requests.
- * There only the growth of the latency counts, which is the backlog of a saturated cluster. A burst that
- * is over before its first answers come has no steady part.
+ * After a warm-up, answers flow from the beginning, and those until the last request count. Without one,
+ * all count, and the time goes on for the usual latency at the end. But in an open loop, a steady latency
+ * only shifts the answers. There only its growth is added, which is the backlog of a saturated cluster.
  */
-function endOfLoad(
+function answersOf(
   operations: readonly Operation[],
   { scenario: { workload }, history }: ScenarioOutcome,
-): number {
-  const lastStartUs = operations.reduce((last, { startedAt }) => Math.max(last, startedAt), 0);
-  const tookUs = operations.filter(({ outcome }) => outcome === "ok").sort((a, b) =>
-    a.startedAt - b.startedAt
-  )
-    .map(({ startedAt, endedAt }) => endedAt - startedAt);
+): Answers {
+  const byStart = operations.toSorted((a, b) => a.startedAt - b.startedAt);
+  const fromUs = workload.kind === "mix" ? history.measuredFrom : byStart[0]?.startedAt ?? 0;
+  const sendingUs = (byStart.at(-1)?.startedAt ?? 0) - fromUs;
+  if (workload.kind === "mix" && workload.warmUpMs) {
+    return { untilUs: fromUs + sendingUs + 1, tookUs: sendingUs };
+  }
+  const latencies = byStart.filter(({ outcome }) => outcome === "ok").map((
+    { startedAt, endedAt },
+  ) => endedAt - startedAt);
   const medianOf = (some: readonly number[]): number => quantileOf(some, 0.5).measured || 0;
-  const [firstUs, lastUs] = [medianOf(tookUs.slice(0, EDGE)), medianOf(tookUs.slice(-EDGE))];
-  const isSteady = "openLoop" in workload &&
-    lastStartUs - history.measuredFrom + usOf(workload.warmUpMs ?? 0) > firstUs;
-  return lastStartUs + (isSteady ? Math.max(0, lastUs - firstUs) : lastUs);
+  const [firstUs, lastUs] = [medianOf(latencies.slice(0, EDGE)), medianOf(latencies.slice(-EDGE))];
+  // A burst that is over before its first answers come has no steady part.
+  const isSteady = "openLoop" in workload && sendingUs > firstUs;
+  return {
+    untilUs: Infinity,
+    tookUs: sendingUs + (isSteady ? Math.max(0, lastUs - firstUs) : lastUs),
+  };
 }
 
 /** An operation that failed over counts once, from its first attempt to the end of its last. */

@@ -4,28 +4,50 @@ import { US_PER_MS, usOf } from "../../simulation/faults/link_rules.ts";
 import { recurs } from "../../simulation/faults/recurrence.ts";
 import { usualDurationMs } from "../../simulation/scenario/scenario.ts";
 import type { ScenarioOutcome } from "../engines/live_scenario.ts";
+import type { Operation } from "../../simulation/workload/history.ts";
+import type { MeasuredRun } from "./measured_run.ts";
 
 /** With fewer occurrences in all runs, these can easily miss what the fault does, and still agree. */
 const OCCURRENCES_MIN = 10;
+const EXCESS_MAX = 0.1;
+const OPERATIONS_A_PERIOD = 10;
+const PERIODS_MAX = 50;
 
 /** Warnings have no numbers of the run, so that those of all runs and points can be told once. */
-export function loadWarnings({ scenario, history, healedAtUs }: ScenarioOutcome): string[] {
+export function loadWarnings({ operations, outcome }: MeasuredRun): string[] {
+  const { scenario, history, healedAtUs } = outcome;
   const { workload, durationMs, endWhenIdle } = scenario;
   if (workload.kind !== "mix") return [];
   if (history.measured === 0 && history.measuredFrom > 0) {
     return ["nothing was measured, as the run ended before its warm-up did"];
   }
-  const failed = history.operations.filter(({ outcome, healing }) =>
-    outcome === "failed" && !healing
-  );
-  const atOnceMax = Math.max(2 * workload.clients, history.measured / 20);
-  const bursts = [...Map.groupBy(failed, ({ startedAt }) => startedAt).values()];
-  if (!workload.openLoop && bursts.some(({ length }) => length > atOnceMax)) {
-    return ["refusals that took no time used up the load: give the workload a rate"];
+  if (!workload.openLoop && excessOfFailures(operations, workload.clients) > EXCESS_MAX) {
+    return [
+      "failures weigh too much, as refused clients asked again at once: give the workload a rate",
+    ];
   }
   const isCut = healedAtUs >= usOf(durationMs) && endWhenIdle &&
     durationMs === usualDurationMs(workload);
   return isCut ? [`the load was cut off by the default durationMs, ${durationMs}`] : [];
+}
+
+/** By how much the share of failures would be lower if each client, in each period of the run, counted alike. */
+function excessOfFailures(operations: readonly Operation[], clients: number): number {
+  const [fromUs = 0, toUs = 0] = [operations[0]?.startedAt, operations.at(-1)?.startedAt];
+  const periods = Math.min(
+    PERIODS_MAX,
+    Math.ceil(operations.length / clients / OPERATIONS_A_PERIOD),
+  );
+  const periodOf = (us: number): number =>
+    Math.floor(periods * (us - fromUs) / (toUs - fromUs + 1));
+  const groups = [
+    ...Map.groupBy(operations, ({ client, startedAt }) => client + clients * periodOf(startedAt))
+      .values(),
+  ];
+  const failedOf = (some: readonly Operation[]): number =>
+    some.filter(({ outcome }) => outcome !== "ok").length / some.length;
+  return failedOf(operations) -
+    groups.reduce((sum, group) => sum + failedOf(group), 0) / groups.length;
 }
 
 export function faultWarnings(
