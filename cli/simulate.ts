@@ -234,7 +234,7 @@ function figuresOfRun({ scenario, driver: { history, healedAt } }: Run): Row[] {
     work: [],
     convergeMs: NaN,
   });
-  for (const warning of loadWarnings(measured)) {
+  for (const warning of loadWarnings(measured.outcome)) {
     writeAll(Deno.stderr, `warning: ${warning}\n`);
   }
   return KINDS.flatMap((operation) => {

@@ -12,7 +12,7 @@ import {
 } from "../experiment.ts";
 import { FIGURE_NAMES, FIGURES, isFigure } from "../figures/figures.ts";
 import { MeasuredRun } from "../figures/measured_run.ts";
-import { faultWarnings, loadWarnings } from "../figures/run_warnings.ts";
+import { faultWarnings, loadWarnings, servedWarnings } from "../figures/run_warnings.ts";
 import { columnHead } from "../report/column_heads.ts";
 import { BEYOND_MIN, legendOf, readable, TOO_FEW } from "../report/estimates.ts";
 import { checkOf } from "./bounds.ts";
@@ -63,7 +63,11 @@ export function customExperiment(input: unknown): Experiment {
         const outcome = await outcomeOf(scenario, { ...context, onProgress }, "all");
         const measured = new MeasuredRun(outcome);
         tables.add(measured);
-        warnings.push(...loadWarnings(measured), ...faultWarnings(outcome, runs));
+        warnings.push(
+          ...loadWarnings(outcome),
+          ...servedWarnings(measured),
+          ...faultWarnings(outcome, runs),
+        );
       }
       return { ...tables.findings(), warnings: [...new Set(warnings)] };
     },

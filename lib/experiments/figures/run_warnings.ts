@@ -14,21 +14,24 @@ const OPERATIONS_A_PERIOD = 10;
 const PERIODS_MAX = 50;
 
 /** Warnings have no numbers of the run, so that those of all runs and points can be told once. */
-export function loadWarnings({ operations, outcome }: MeasuredRun): string[] {
-  const { scenario, history, healedAtUs } = outcome;
+export function loadWarnings({ scenario, history, healedAtUs }: ScenarioOutcome): string[] {
   const { workload, durationMs, endWhenIdle } = scenario;
   if (workload.kind !== "mix") return [];
   if (history.measured === 0 && history.measuredFrom > 0) {
     return ["nothing was measured, as the run ended before its warm-up did"];
   }
-  if (!workload.openLoop && excessOfFailures(operations, workload.clients) > EXCESS_MAX) {
-    return [
-      "failures weigh too much, as refused clients asked again at once: give the workload a rate",
-    ];
-  }
   const isCut = healedAtUs >= usOf(durationMs) && endWhenIdle &&
     durationMs === usualDurationMs(workload);
   return isCut ? [`the load was cut off by the default durationMs, ${durationMs}`] : [];
+}
+
+export function servedWarnings({ operations, outcome }: MeasuredRun): string[] {
+  const { workload } = outcome.scenario;
+  const isClosed = workload.kind === "mix" && !workload.openLoop;
+  if (!isClosed || !(excessOfFailures(operations, workload.clients) > EXCESS_MAX)) return [];
+  return [
+    "failures weigh too much, as refused clients asked again at once: give the workload a rate",
+  ];
 }
 
 /** By how much the share of failures would be lower if each client, in each period of the run, counted alike. */
