@@ -225,16 +225,10 @@ function run(
 const PRINTED = ["operations", "throughput", "mean", "p50", "p99", "p999", TOO_FEW];
 
 /** Latency and throughput, for each kind of operation that was measured. Warns if they mislead. */
-function figuresOfRun({ scenario, driver: { history, healedAt } }: Run): Row[] {
-  const measured = new MeasuredRun({
-    scenario,
-    history,
-    healedAtUs: healedAt,
-    checks: [],
-    work: [],
-    convergeMs: NaN,
-  });
-  for (const warning of loadWarnings(measured.outcome)) {
+function figuresOfRun({ scenario, driver: { history, healedAt: healedAtUs } }: Run): Row[] {
+  const outcome = { scenario, history, healedAtUs, checks: [], work: [], convergeMs: NaN };
+  const measured = new MeasuredRun(outcome, false);
+  for (const warning of loadWarnings(outcome)) {
     writeAll(Deno.stderr, `warning: ${warning}\n`);
   }
   return KINDS.flatMap((operation) => {

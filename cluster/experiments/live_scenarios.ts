@@ -1,7 +1,7 @@
 /** Scenarios on real processes, behind the interface of `lib/experiments`. */
 import {
   type Extent,
-  repairTimeMs,
+  RepairWait,
   type ScenarioOutcome,
   type ScenarioRunner,
   shareDone,
@@ -27,7 +27,7 @@ export function scenarioRunner(onLag: (lag: Lag) => void): ScenarioRunner {
     });
     signal.throwIfAborted();
     const outcome = { ...meter.outcome, checks };
-    const { meanMs } = new MeasuredRun(outcome).sample("all").tally.latency;
+    const { meanMs } = new MeasuredRun(outcome, false).sample("all").tally.latency;
     onLag(await meter.lag.end(meanMs ?? undefined));
     return outcome;
   };
@@ -83,12 +83,13 @@ class LiveMeter implements RunMeter {
   /** If all is equal at the first look, its time would be that of the look and not of a repair. */
   private async timeRepair(): Promise<number> {
     const { view, clients: { keys }, nowUs } = this.run;
+    const wait = new RepairWait(this.scenario);
     let state = await untilConverged(view, [...keys], 0);
-    while (!state.converged) {
+    while (!state.converged && !this.run.signal.aborted) {
       state = await untilConverged(view, state.keysDiffering, this.scenario.config.timeoutMs);
       const tookMs = (nowUs() - this.healedAtUs) / 1_000;
       if (state.converged) return tookMs;
-      if (tookMs > repairTimeMs(this.scenario, state.hintsLeft > 0) || this.run.signal.aborted) {
+      if (wait.isOver(tookMs, state.hintsLeft > 0, () => state.keysDiffering.length)) {
         break;
       }
     }

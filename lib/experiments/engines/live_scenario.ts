@@ -31,11 +31,22 @@ export function shareDone({ workload, durationMs }: Scenario, history: History):
   return Math.min(1, Math.max(history.measured / total, nowMs / durationMs) || 0);
 }
 
-/** How long after the load the replicas may take to become equal without any reads. */
-export function repairTimeMs({ config, convergeWithinMs }: Scenario, hasHints: boolean): number {
-  const repairs = config.antiEntropyIntervalMs > 0 || (hasHints && config.hintedHandoff);
-  // Otherwise only what is under way can change a replica.
-  return repairs ? convergeWithinMs : Math.min(convergeWithinMs, 2 * config.timeoutMs);
+/** Decides how long after the load the replicas may take to become equal without any reads. */
+export class RepairWait {
+  private last = { atMs: -Infinity, differing: Infinity };
+
+  constructor(private readonly scenario: Scenario) {}
+
+  isOver(atMs: number, hasHints: boolean, countDiffering: () => number): boolean {
+    const { config, convergeWithinMs } = this.scenario;
+    if (atMs >= convergeWithinMs) return true;
+    if (config.antiEntropyIntervalMs > 0 || (hasHints && config.hintedHandoff)) return false;
+    // Only what is under way can change a replica, such as the refill of a disk, so it must make progress.
+    if (atMs < this.last.atMs + 2 * config.timeoutMs) return false;
+    const earlier = this.last.differing;
+    this.last = { atMs, differing: countDiffering() };
+    return this.last.differing >= earlier;
+  }
 }
 
 interface ScenarioContext {

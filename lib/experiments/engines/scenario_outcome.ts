@@ -1,11 +1,11 @@
 /** Runs a scenario on a point's engine: in the simulator, or on real processes. */
 import { noLostWrite } from "../../simulation/checkers/no_lost_write.ts";
-import { US_PER_MS, usOf } from "../../simulation/faults/link_rules.ts";
+import { US_PER_MS } from "../../simulation/faults/link_rules.ts";
 import { areEqual, divergentKeys, hintsHeld, holdingsOf } from "../../simulation/healing.ts";
 import { Run } from "../../simulation/run.ts";
 import type { Scenario } from "../../simulation/scenario/scenario.ts";
 import type { PointContext } from "../experiment.ts";
-import { type Extent, repairTimeMs, type ScenarioOutcome, shareDone } from "./live_scenario.ts";
+import { type Extent, RepairWait, type ScenarioOutcome, shareDone } from "./live_scenario.ts";
 import { SimulatedWork } from "./simulated_work.ts";
 
 /** Steps of the simulator between two reports of progress. */
@@ -49,22 +49,24 @@ function timeRepair(run: Run): number {
   const { simulation, driver, scenario } = run;
   let differing: string[] = [];
   let lookUs = 0;
+  const wait = new RepairWait(scenario);
+  const compareAll = (): string[] => divergentKeys(simulation, driver.keys);
   const sinceUs = (us = simulation.now): number => us - driver.healedAt;
   driver.holdsReads = true;
   try {
-    for (; !run.isDone; run.step()) {
+    for (; driver.phase === "healing" && !run.isDone; run.step()) {
       const nextUs = sinceUs(simulation.nextAt);
       if (nextUs <= lookUs) continue;
       lookUs = nextUs * (1 + PRECISION);
       // One key that differs is enough, so most looks compare only one.
-      differing.length = differing.findLastIndex((key) => !areEqual(holdingsOf(simulation, key))) +
-        1;
+      const last = differing.findLastIndex((key) => !areEqual(holdingsOf(simulation, key)));
+      differing.length = last + 1;
       const hasHints = hintsHeld(simulation).length > 0;
       if (differing.length === 0 && !hasHints) {
-        differing = divergentKeys(simulation, driver.keys);
+        differing = compareAll();
         if (differing.length === 0) return sinceUs() / US_PER_MS;
       }
-      if (lookUs >= usOf(repairTimeMs(scenario, hasHints))) break;
+      if (wait.isOver(sinceUs() / US_PER_MS, hasHints, () => compareAll().length)) break;
     }
     return NaN;
   } finally {

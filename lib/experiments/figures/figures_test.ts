@@ -103,7 +103,7 @@ Deno.test("figures: a moment without any node does not decide what is served, or
   assert.ok(served > 80 && served < 95, `${served}`);
   assert.match(
     (await ask({ ...file, faults: [{ ...DOWN[0], atMs: 100 }] })).warnings.join(),
-    /weigh too much/,
+    /count too often/,
   );
 });
 
@@ -124,7 +124,7 @@ Deno.test("figures: one client that is refused quickly gets a warning too", asyn
   const workload = { ...PUTS, clients: 9, routing: "sticky" };
   assert.match(
     (await ask({ nodes: 3, workload, network: { clients: 0.01 }, faults: DOWN })).warnings.join(),
-    /weigh too much/,
+    /count too often/,
   );
 });
 
@@ -149,6 +149,16 @@ Deno.test("figures: the backlog of a warm-up does not lift the throughput above 
     workload: { rate: 1_000, warmUpMs: 1_000, acts: { get: 1 } },
   });
   assert.ok(throughput > 600 && throughput < 760 && warnings === undefined, `${throughput}`);
+});
+
+Deno.test("figures: the refill of a disk is timed to its end, also without anti-entropy", async () => {
+  const { rows: [{ convergeMs }] } = await ask({
+    nodes: 3,
+    network: { latency: "all=100" },
+    workload: { ...PUTS, operations: 300 },
+    faults: [{ kind: "wipe", node: "n1", atMs: 1_000, downMs: 1e6 }],
+  });
+  assert.ok(convergeMs > 6_000, `${convergeMs}`);
 });
 
 const IDLE = { clientLagMs: 0.1, nodeLagMs: 1, lagP99Ms: 4, requestMs: 20, patienceMs: 500 };

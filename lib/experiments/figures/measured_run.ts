@@ -52,11 +52,12 @@ export class MeasuredRun {
   readonly stale: ReadonlySet<number | undefined>;
   private readonly answers: Answers;
 
-  constructor(readonly outcome: ScenarioOutcome) {
+  /** `findsStale` is false for a caller without that figure, which is slow where many writes are lost. */
+  constructor(readonly outcome: ScenarioOutcome, private readonly findsStale: boolean = true) {
     const { history } = outcome;
     this.operations = measuredOperations(history);
     const causality = this.causality = new Causality(history);
-    const misses = staleReads({ history, causality, writes: causality.byKey });
+    const misses = findsStale ? staleReads({ history, causality, writes: causality.byKey }) : [];
     this.stale = new Set(misses.map(({ operations }) => operations?.[0]));
     this.answers = answersOf(this.operations, outcome);
   }
@@ -83,7 +84,7 @@ export class MeasuredRun {
       seconds,
       completed,
       reads: 0,
-      staleReads: 0,
+      staleReads: this.findsStale ? 0 : NaN,
       versions: 0,
       ...this.losses(span === undefined && (kind === "put" || kind === "all")),
       messages: work.messages / per,
@@ -140,9 +141,8 @@ function answersOf(
   if (workload.kind === "mix" && workload.warmUpMs) {
     return { untilUs: fromUs + sendingUs + 1, tookUs: sendingUs };
   }
-  const latencies = byStart.filter(({ outcome }) => outcome === "ok").map((
-    { startedAt, endedAt },
-  ) => endedAt - startedAt);
+  const latencies = byStart.filter(({ outcome }) => outcome === "ok")
+    .map(({ startedAt, endedAt }) => endedAt - startedAt);
   const medianOf = (some: readonly number[]): number => quantileOf(some, 0.5).measured || 0;
   const [firstUs, lastUs] = [medianOf(latencies.slice(0, EDGE)), medianOf(latencies.slice(-EDGE))];
   // A burst that is over before its first answers come has no steady part.

@@ -30,7 +30,7 @@ export function servedWarnings({ operations, outcome }: MeasuredRun): string[] {
   const isClosed = workload.kind === "mix" && !workload.openLoop;
   if (!isClosed || !(excessOfFailures(operations, workload.clients) > EXCESS_MAX)) return [];
   return [
-    "failures weigh too much, as refused clients asked again at once: give the workload a rate",
+    "failures count too often, as refused clients asked again at once: give the workload a rate",
   ];
 }
 
