@@ -80,7 +80,7 @@ class LiveMeter implements RunMeter {
     await this.lag.end();
   }
 
-  /** If all is equal at the first look, its time would be that of the look and not of a repair. */
+  /** NaN also if the first comparison finds the replicas equal: that would time only the comparison. */
   private async timeRepair(): Promise<number> {
     const { view, clients: { keys }, nowUs } = this.run;
     const wait = new RepairWait(this.scenario);

@@ -183,7 +183,7 @@ export class RunDriver implements Driver {
     return `${WAKE_NAMES[token % WAKES]} ${Math.floor(token / WAKES)}`;
   }
 
-  /** The occurrences of all recurring faults are numbered in turn, so a token can name one. */
+  /** Numbers go round the recurring faults: of two, the first has the occurrences 0, 2, 4 and so on. */
   private occurrence(number: number): Fault {
     const { length } = this.recurrences;
     return (this.recurrences[number % length] as Recurrence).occurrence(

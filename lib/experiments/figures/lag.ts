@@ -19,7 +19,7 @@ export type Lag = {
 /** What lag can spoil: all times and races, only the highest percentiles, or also what timeouts decide. */
 export type Spoilable = "times" | "tails" | "timeouts";
 
-/** A request meets the lag at each of its stations, so a quarter is much already. */
+/** A request meets the lag at its client, its coordinator and a replica, so the delay is a multiple of it. */
 const SHARE_MAX = 0.25;
 
 function spoils(

@@ -7,7 +7,7 @@ import type { ScenarioOutcome } from "../engines/live_scenario.ts";
 import type { Operation } from "../../simulation/workload/history.ts";
 import type { MeasuredRun } from "./measured_run.ts";
 
-/** With fewer occurrences in all runs, these can easily miss what the fault does, and still agree. */
+/** With fewer occurrences of a fault, all runs may miss its effect, and their interval is too narrow. */
 const OCCURRENCES_MIN = 10;
 const EXCESS_MAX = 0.1;
 const OPERATIONS_A_PERIOD = 10;
@@ -34,7 +34,11 @@ export function servedWarnings({ operations, outcome }: MeasuredRun): string[] {
   ];
 }
 
-/** By how much the share of failures would be lower if each client, in each period of the run, counted alike. */
+/**
+ * By how much the share of failures would be lower if each client, in each period of the run, counted
+ * alike. Say one of two clients is refused 900 times while the other is served 100 times. Then 90% of
+ * the operations fail, but only 50% of the clients, and the excess is 0.4.
+ */
 function excessOfFailures(operations: readonly Operation[], clients: number): number {
   const [fromUs = 0, toUs = 0] = [operations[0]?.startedAt, operations.at(-1)?.startedAt];
   const periods = Math.min(

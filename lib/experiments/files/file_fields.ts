@@ -7,8 +7,6 @@ export interface FileFields {
   readonly fields: Readonly<Record<string, unknown>>;
 }
 
-/** The smallest value that a scenario's workload writes. */
-export const VALUE_BYTES_MIN = 8;
 const NAMES_MAX = 8;
 
 /** A file may have any number of names, of any length, and `about` must stay readable. */

@@ -13,9 +13,10 @@ import {
 import { LineError } from "../wars/samples/measurements.ts";
 import type { CurveOptions } from "../workload/curve_csv.ts";
 import type { TimeCell } from "../workload/curve_times.ts";
-import { type FileFields, leftOut, someOf, VALUE_BYTES_MIN } from "./file_fields.ts";
+import { type FileFields, leftOut, someOf } from "./file_fields.ts";
 import { rowsOf, SEPARATORS, trialCells, unixText } from "./rows.ts";
 import { traceTimes } from "./trace_times.ts";
+import { VALUE_BYTES_MIN } from "../../simulation/workload/workload_plan.ts";
 
 const ROWS_MAX = 1_000_000;
 /** A run keeps every value that it writes in memory. */

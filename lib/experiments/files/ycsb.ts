@@ -3,7 +3,8 @@ import { VALUE_BYTES_MAX } from "../../dynamo/types/config.ts";
 import { formatShare, listed, plural } from "../../text/format.ts";
 import { LineError } from "../wars/samples/measurements.ts";
 import { plainText } from "../wars/samples/table.ts";
-import { type FileFields, leftOut, VALUE_BYTES_MIN } from "./file_fields.ts";
+import { type FileFields, leftOut } from "./file_fields.ts";
+import { VALUE_BYTES_MIN } from "../../simulation/workload/workload_plan.ts";
 
 const CORE_PROPERTY = /^((record|operation)count|(read|update|insert|scan)proportion)$/;
 const PATTERNS: ReadonlyMap<string, string> = new Map([

@@ -10,10 +10,10 @@ import { plainText } from "../wars/samples/table.ts";
 import type { CurveOptions } from "../workload/curve_csv.ts";
 import { type FileFields, leftOut, someOf } from "./file_fields.ts";
 import { isEmpty, type Pair, refuseUnknown, zoneName, zoneTable } from "./zone_table.ts";
+import { ID, ID_RULE } from "../../simulation/scenario/fields.ts";
 
 type Kind = "round-trips" | "one-way";
 
-const ZONE_NAME = /^[A-Za-z0-9][A-Za-z0-9_-]{0,31}$/;
 const HALF_TRIP = /\b(rtt ?\/ ?2|half (of )?(the |an? )?(rtt|round ?trip))/g;
 /** In prose, "every 5 seconds" and "us" name no unit of the table. */
 const MARKED_UNIT = /(?<=[([]|\bin |[Uu]nits?: ?)(us|s|sec|seconds)(?![\w-])/g;
@@ -127,10 +127,10 @@ function checkNames(pairs: readonly Pair[]): string[] {
     for (const side of ["from", "to"] as const) {
       const label = pair[side];
       const name = zoneName(label);
-      if (!ZONE_NAME.test(name)) {
+      if (!ID.test(name)) {
         throw new LineError(
           pair.line,
-          `'${label}' cannot name a zone: use 1 to 32 of A-Z a-z 0-9 _ -`,
+          `'${label}' cannot name a zone: use ${ID_RULE}`,
         );
       }
       const known = seen.get(name.toLowerCase()) ?? { name };

@@ -152,6 +152,7 @@ export type WorkloadPlan = MixedWorkload | ScriptedWorkload;
 
 export const CLIENTS_MAX = 10_000;
 export const OPERATIONS_MAX = 10_000_000;
+export const VALUE_BYTES_MIN = 8;
 const KEYS_MAX = 1_000_000;
 const OPTIONS_MAX = 64;
 const SKEW_MAX = 10;
@@ -186,7 +187,7 @@ export function readWorkload(
   const kind = fields.oneOf("kind", ["mix", "script"], "mix");
   const graceMs = fields.number("graceMs", 1, DURATION_MS_MAX, config.timeoutMs + 1_000);
   const clients = fields.integer("clients", 1, CLIENTS_MAX, 16);
-  const valueBytes = fields.integer("valueBytes", 8, 1_048_576, 16);
+  const valueBytes = fields.integer("valueBytes", VALUE_BYTES_MIN, 1_048_576, 16);
   const settings: ClientSettings = {
     clients,
     valueBytes,
