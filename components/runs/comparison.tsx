@@ -2,7 +2,7 @@
 import type { ComparisonView, RunView } from "../../contract/run_api.ts";
 import { formatAbout, formatCount, plural } from "../../lib/text/format.ts";
 import { DataTable } from "../data_table.tsx";
-import { PlotFigure } from "./report.tsx";
+import { PlotFigure } from "./plot_figure.tsx";
 import { RunSettings, RunStateMark, Verdict } from "./run_parts.tsx";
 
 interface ComparisonProps {

@@ -1,9 +1,10 @@
 /** The report of a run: what it found first, then the data, then how it was made. */
-import type { PlotView, ReportView, TableView } from "../../contract/run_api.ts";
+import type { ReportView, TableView } from "../../contract/run_api.ts";
 import { CHECK_HEADS, checkRows, verdictOf } from "../../lib/experiments/report/verdict.ts";
 import { formatCount, plural } from "../../lib/text/format.ts";
 import { DataTable } from "../data_table.tsx";
 import { Tabs } from "../tabs.tsx";
+import { PlotFigure } from "./plot_figure.tsx";
 
 interface ReportProps {
   readonly report: ReportView;
@@ -144,38 +145,6 @@ export function Report({ report, files, command, isOwn, tab, onTab }: ReportProp
     },
   ];
   return <Tabs label="Parts of the report" tabs={tabs} selected={tab} onSelect={onTab} />;
-}
-
-interface PlotFigureProps {
-  readonly plot: PlotView;
-  readonly table?: TableView | undefined;
-  /** Without it there is nothing to download. */
-  readonly files?: string | undefined;
-}
-
-export function PlotFigure({ plot, table, files }: PlotFigureProps) {
-  const { name, title, svg, narrowSvg, from } = plot;
-  return (
-    <figure class="plot-frame report-plot">
-      {/* The server draws the plot and escapes its text. */}
-      <div class="plot-wide" dangerouslySetInnerHTML={{ __html: svg }} />
-      <div class="plot-narrow" dangerouslySetInnerHTML={{ __html: narrowSvg }} />
-      {files !== undefined && (
-        <div class="row plot-tools">
-          {table === undefined ? <span /> : (
-            <details>
-              <summary>Table of this data</summary>
-              <DataTable label={`${title}: its data`} columns={table.heads} rows={table.rows} />
-            </details>
-          )}
-          <span class="downloads">
-            <a href={`${files}${name}.svg`} download aria-label={`Download SVG: ${title}`}>SVG</a>
-            <a href={`${files}${from}.csv`} download aria-label={`Download CSV: ${title}`}>CSV</a>
-          </span>
-        </div>
-      )}
-    </figure>
-  );
 }
 
 interface DataSectionProps {
