@@ -1,7 +1,8 @@
 /** A table of rows that scrolls in its own frame. Columns of numbers are set to the right. */
+import type { VNode } from "preact";
 import { TableHead } from "./table.tsx";
 
-type TableCell = string | number | boolean | null;
+type TableCell = string | number | boolean | null | VNode;
 
 interface DataTableProps {
   /** Names the table. */
@@ -32,8 +33,8 @@ export function DataTable({ label, columns, rows, abouts = [] }: DataTableProps)
   );
 }
 
-function shown(cell: TableCell): string {
-  if (cell === null) return "–";
+function shown(cell: TableCell): string | VNode {
+  if (typeof cell === "object") return cell ?? "–";
   if (typeof cell !== "number" || Number.isInteger(cell)) return `${cell}`;
   return `${Number(cell.toPrecision(5))}`;
 }

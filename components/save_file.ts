@@ -22,7 +22,28 @@ const STYLES = [
 ] as const;
 
 export function saveText(text: string, fileName: string, type: string): void {
-  const url = URL.createObjectURL(new Blob([text], { type: `${type};charset=utf-8` }));
+  saveBlob(new Blob([text], { type: `${type};charset=utf-8` }), fileName);
+}
+
+/** Enough pixels for print. */
+const PNG_SCALE = 3;
+
+/** Saves the text of a self-contained SVG as a picture on white. */
+export async function savePng(svg: string, fileName: string): Promise<void> {
+  const image = new Image();
+  // The pages' policy allows `data:` for pictures, but not `blob:`.
+  image.src = `data:image/svg+xml,${encodeURIComponent(svg)}`;
+  await image.decode();
+  const canvas = new OffscreenCanvas(PNG_SCALE * image.width, PNG_SCALE * image.height);
+  const context = canvas.getContext("2d") as OffscreenCanvasRenderingContext2D;
+  context.fillStyle = "white";
+  context.fillRect(0, 0, canvas.width, canvas.height);
+  context.drawImage(image, 0, 0, canvas.width, canvas.height);
+  saveBlob(await canvas.convertToBlob(), fileName);
+}
+
+function saveBlob(blob: Blob, fileName: string): void {
+  const url = URL.createObjectURL(blob);
   const link = document.createElement("a");
   link.href = url;
   link.download = fileName;

@@ -14,6 +14,7 @@ import {
   type Result,
   summaryOfResult,
 } from "../lib/experiments/report/result.ts";
+import type { Drawn } from "../lib/experiments/report/plot_data.ts";
 
 /** The files have all rows. */
 const ROWS_SHOWN_MAX = 200;
@@ -96,9 +97,14 @@ export function comparisonView(experiment: Experiment, a: Numbered, b: Numbered)
   };
 }
 
-function plotViews({ plots }: Experiment, result: Result, overlay?: Overlay): PlotView[] {
+export function plotViews(
+  { plots }: Pick<Experiment, "plots">,
+  result: Drawn,
+  overlay?: Overlay,
+  width?: number,
+): PlotView[] {
   return plots.flatMap((spec) => {
-    const svg = plotSvg(spec, result, overlay);
+    const svg = plotSvg(spec, result, overlay, width);
     if (svg === null) return [];
     const narrowSvg = plotSvg(spec, result, overlay, NARROW) ?? svg;
     return [{ name: spec.name, title: spec.title, svg, narrowSvg, from: spec.from }];

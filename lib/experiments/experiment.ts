@@ -45,6 +45,8 @@ export interface PlotSpec {
   readonly along?: string;
   /** The rows may have the intervals and marks of `report/estimates.ts`, which are drawn. */
   readonly estimates?: true;
+  /** With `estimates`: the number of a row's point, which its mark has as `data-point`. */
+  readonly pointOf?: (row: Row) => number;
   /** A series of things that have a `label`, and last `from` one x `to` another. They are shaded. */
   readonly spans?: string;
   readonly xLabel: string;
@@ -123,6 +125,9 @@ export interface Findings {
   readonly warnings?: readonly string[] | undefined;
 }
 
+/** Tells how much of a point is done, 0 … 1, and perhaps in words what is going on. */
+export type OnProgress = (share: number, activity?: string) => void;
+
 export interface PointContext {
   readonly engine: Engine;
   /** The point's own. */
@@ -130,8 +135,7 @@ export interface PointContext {
   /** A number drawn from `random`, for code that takes a seed. */
   readonly seed: number;
   readonly signal: AbortSignal;
-  /** How much of this point is done, 0 … 1. */
-  readonly onProgress: (share: number) => void;
+  readonly onProgress: OnProgress;
   /** Starts real clusters; only the `live` engine has it, and the next one. */
   readonly launch?: ClusterLauncher;
   /** Runs a scenario on real processes. */
@@ -156,6 +160,8 @@ interface Definition<P extends Parameters, Point> {
   readonly parameters: P;
   /** What a run cannot set. Its result lists these with the parameters. */
   settings?(engine: Engine): Prepared["parameters"];
+  /** How long all points take on one core, roughly. `estimate.ts` knows that of the catalogue. */
+  workMs?(engine: Engine): number;
   /** What differs from point to point. */
   readonly varies: string;
   /** How to read the plots and the table. */
@@ -185,7 +191,7 @@ interface Definition<P extends Parameters, Point> {
    * The two or three sentences that the report opens with. The first plot follows, then the
    * summary. A stopped run has only some of the rows, but at least one.
    */
-  answer?(rows: readonly Row[], values: Values<P>): string;
+  answer?(rows: readonly Row[], values: Values<P>, series: Series): string;
   summary?(rows: readonly Row[], values: Values<P>, series: Series): readonly SummaryPart[];
 }
 

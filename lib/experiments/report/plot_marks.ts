@@ -159,31 +159,53 @@ export function publishedMarks(
 
 /**
  * Rows with their error bars. `band` is the width of a category on the x axis, if it has categories. Then
- * the colours stand side by side, as their error bars would hide each other.
+ * the colours stand side by side, as their error bars would hide each other. The `others` are dashed.
  */
 export function estimateMarks(
   spec: PlotSpec,
-  rows: readonly Row[],
+  solid: readonly Row[],
+  others: readonly Row[],
   facet: Placement,
   band: number,
 ): Plot.Markish[] {
   const { x, y, color = "", mark } = spec;
   const isUnsure = (row: Row): boolean => hasTooFew(row, x) || hasTooFew(row, y);
+  const rows = [...solid, ...others];
   const colours = distinct(rows, color);
   const step = Math.min(band / colours.length, mark === "bar" ? Infinity : DODGE);
   return colours.flatMap((colour, i) => {
-    const own = rows.filter((row) => (row[color] ?? null) === colour);
+    const isOwn = (row: Row): boolean => (row[color] ?? null) === colour;
+    const own = rows.filter(isOwn);
     const place = { ...facet, dx: (i - (colours.length - 1) / 2) * step };
     const inset = (band - step) / 2;
     const narrow = mark === "bar" && { insetLeft: inset, insetRight: inset };
     // If all of a crowded plot is unsure, its note says so.
     const marked = isCurve(spec, own) && rows.every(isUnsure) ? [] : own.filter(isUnsure);
     return [
-      ...marksOf(spec, own, { ...place, ...narrow }, false),
+      ...marksOf(spec, solid.filter(isOwn), { ...place, ...narrow }, false),
+      ...marksOf(spec, others.filter(isOwn), { ...place, ...narrow }, true),
       ...errorBars(spec, own, place),
       Plot.text(marked, { ...place, x, y, text: () => "†", dx: place.dx + 7, dy: -8 }),
+      targets(spec, own, place),
     ];
   });
+}
+
+/** An unseen disc on each mark, which tells a page the point that was clicked. */
+function targets(
+  { x, y, pointOf }: PlotSpec,
+  rows: readonly Row[],
+  place: Placement,
+): Plot.Markish {
+  if (pointOf === undefined) return null;
+  const render: Plot.RenderFunction = (index, scales, values, dimensions, context, next) => {
+    const discs = next?.(index, scales, values, dimensions, context) ?? null;
+    index.forEach((row, i) =>
+      discs?.children[i]?.setAttribute("data-point", `${pointOf(rows[row] as Row)}`)
+    );
+    return discs;
+  };
+  return Plot.dot(rows, { ...place, x, y, r: 7, fill: "currentColor", fillOpacity: 0, render });
 }
 
 /** A line of so many estimates would vanish under their symbols. */

@@ -33,6 +33,8 @@ const WIDTH = 720;
 /** For a phone, where the wide plot would be cut off or too small to read. */
 export const NARROW = 360;
 const HEIGHT = 380;
+/** Plots that are narrower than usual are lower by this factor. */
+const LOWER = 0.78;
 const FACET_HEIGHT = 230;
 /** For four or more small plots. */
 const FACET_HEIGHT_MANY = 160;
@@ -63,7 +65,9 @@ export function plotSvg(
   const isCategorical = spec.xScale === "point" || spec.mark === "bar";
   const facets = [...new Set(all.map((row) => facetOf(spec, row)))];
   const isFaceted = facets.length > 1;
-  const height = heightFor(facets.length);
+  const height = Math.round(
+    heightFor(facets.length) * (width < WIDTH && facets.length < 3 ? LOWER : 1),
+  );
   const facet: Placement = isFaceted ? { fy: (row) => facetOf(spec, row) } : {};
   const highest = all.reduce((most, row) => Math.max(most, Number(row[spec.y])), 0);
   const marginLeft = Math.max(
@@ -125,9 +129,8 @@ export function plotSvg(
     marks: [
       ...spans.length > 0 ? spanMarks(spec, spans, rows, facet) : [],
       ...spec.estimates
-        ? estimateMarks(spec, rows, facet, band)
-        : marksOf(spec, rows, facet, false),
-      ...marksOf(spec, others, facet, true),
+        ? estimateMarks(spec, rows, others, facet, band)
+        : [...marksOf(spec, rows, facet, false), ...marksOf(spec, others, facet, true)],
       ...publishedMarks(spec, published, facet),
       ...momentMarks(spec, all),
       ...labelMarks(spec, rows, isFaceted ? facets : []),
@@ -136,8 +139,9 @@ export function plotSvg(
   // Without a legend, Plot returns the svg element itself.
   const svg = figure.tagName.toLowerCase() === "svg" ? figure : figure.querySelector("svg");
   if (svg === null) return null;
-  const note = overlay?.note ??
-    (published.length > 0 ? "dashed: published" : noteOn(spec, rows, result));
+  const note = published.length > 0
+    ? "dashed: published"
+    : [overlay?.note, noteOn(spec, all, result)].filter(Boolean).join("; ");
   return standalone(svg.outerHTML, spec, all, note, width);
 }
 

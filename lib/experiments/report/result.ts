@@ -227,7 +227,7 @@ export function answerOf(experiment: Experiment, result: Result): string {
   }
   if (experiment.answer === undefined || result.rows.length === 0) return "";
   const part = done < total ? `From ${done} of ${total} points: ` : "";
-  return part + experiment.answer(result.rows, valuesOf(experiment, result));
+  return part + experiment.answer(result.rows, valuesOf(experiment, result), result.series);
 }
 
 /** How to read the report, and whether forwards took no time. */
