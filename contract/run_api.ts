@@ -50,6 +50,8 @@ export interface RunShare {
   readonly total: number;
   /** Estimated; null if nothing is known yet. */
   readonly leftMs: number | null;
+  /** What real processes are doing, in words. */
+  readonly activity?: string;
 }
 
 /** What a run would do. */

@@ -5,14 +5,12 @@ import { ParameterError } from "../../lib/experiments/parameters.ts";
 import { ownFileName } from "../../lib/experiments/report/result.ts";
 import type { RunPlan } from "../../lib/experiments/run_plan.ts";
 import type { CurveOptions } from "../../lib/experiments/workload/curve_csv.ts";
-import { Fields } from "../../lib/simulation/scenario/fields.ts";
+import { fileOfPlan, SEED_DEFAULT, splitSeed } from "../../lib/experiments/custom/plan_file.ts";
 import { parseJsonText } from "../../lib/simulation/scenario/json_text.ts";
 import { readUserFile } from "../../nodes/system/user_file.ts";
 import { withCurvePoints } from "../curve_file.ts";
 import { readNamedFiles } from "../named_files.ts";
 import { log } from "../options.ts";
-
-export const SEED_DEFAULT = "1";
 
 /** `name` is one of the catalogue, or the path of a file that describes an experiment. */
 export async function sourceOf(
@@ -25,16 +23,13 @@ export async function sourceOf(
   });
   const given = await withCurvePoints(parseJsonText(text, name), name, curve);
   const files = await readNamedFiles(given, name, curve);
-  const { seed = SEED_DEFAULT, ...input } = given as { seed?: unknown; files?: object };
-  if (!["string", "number"].includes(typeof seed)) {
-    new Fields("", given).fail("seed", "a text or a number");
-  }
-  if (files.size > 0) input.files = { ...input.files, ...Object.fromEntries(files) };
+  const { seed, experiment: input } = splitSeed(given);
+  if (files.size > 0) input.files = { ...input.files as object, ...Object.fromEntries(files) };
   for (const warning of definitionWarnings(input)) log(`warning: ${warning}`);
   return {
     experiment: readDefinition(input).name,
     definition: JSON.stringify(input),
-    seed: `${seed}`,
+    seed,
   };
 }
 
@@ -47,21 +42,13 @@ export async function writeOwnFile(
   plan: RunPlan,
   earlier: RunPlan | undefined,
 ): Promise<void> {
-  const text = textOf(plan);
+  const text = fileOfPlan(plan);
   if (text === null) return;
   const path = join(dir, ownFileName(plan.experiment));
   const there = await Deno.readTextFile(path).catch(() => null);
-  if (there === null || (earlier && there === textOf(earlier))) {
+  if (there === null || (earlier && there === fileOfPlan(earlier))) {
     await Deno.writeTextFile(path, text);
   } else if (there !== text) {
     log(`warning: ${path} is kept as it is, so it may not repeat this run`);
   }
-}
-
-function textOf({ definition, engine, seed }: RunPlan): string | null {
-  if (definition === undefined) return null;
-  const file = JSON.parse(definition);
-  if (engine !== (file.engine ?? "simulated")) file.engine = engine;
-  if (seed !== SEED_DEFAULT) file.seed = seed;
-  return JSON.stringify(file, null, 2) + "\n";
 }

@@ -13,23 +13,51 @@ import { type RunMeter, runScenarioLive, type StartedRun } from "../scenario/run
 import { LagProbe } from "./lag_probe.ts";
 import { LiveWork } from "./live_work.ts";
 import { MeasuredRun } from "../../lib/experiments/figures/measured_run.ts";
+import type { OnProgress } from "../../lib/experiments/experiment.ts";
+import type { HistoryListener } from "../../lib/simulation/workload/history.ts";
+import { formatMs, plural } from "../../lib/text/format.ts";
+
+/** The shares of a run's progress. The rest is for the checks after the load. */
+const BEFORE_LOAD = 0.15;
+const LOAD = 0.7;
 
 export function scenarioRunner(onLag: (lag: Lag) => void): ScenarioRunner {
   return async (scenario, { signal, onProgress }, extent) => {
     let meter!: LiveMeter;
+    onProgress(0, `starting ${plural(scenario.nodes.length, "process", "processes")}`);
     const { checks } = await runScenarioLive(scenario, {
       signal,
       meter: (run) => meter = new LiveMeter(scenario, run, extent),
-      historyListener: {
-        began: () => {},
-        ended: (_, history) => onProgress(shareDone(scenario, history)),
-      },
+      historyListener: loadProgress(scenario, onProgress),
+      onHealing: () => onProgress(BEFORE_LOAD + LOAD, "the load is done, comparing the replicas"),
     });
     signal.throwIfAborted();
     const outcome = { ...meter.outcome, checks };
     const { meanMs } = new MeasuredRun(outcome, false).sample("all").tally.latency;
     onLag(await meter.lag.end(meanMs ?? undefined));
     return outcome;
+  };
+}
+
+/** Tells of the answers so far. */
+function loadProgress(scenario: Scenario, onProgress: OnProgress): HistoryListener {
+  const served = new Map<string, { count: number; us: number }>();
+  let failed = 0;
+  return {
+    began: () => {},
+    ended({ kind, outcome, startedAt, endedAt }, history) {
+      if (startedAt < history.measuredFrom) return onProgress(BEFORE_LOAD, "warming up");
+      const { count = 0, us = 0 } = served.get(kind) ?? {};
+      if (outcome === "ok") served.set(kind, { count: count + 1, us: us + endedAt - startedAt });
+      else failed++;
+      const kinds = [...served].map(([name, { count, us }]) =>
+        `${plural(count, name)} (mean ${formatMs(us / count / 1_000)})`
+      );
+      onProgress(
+        BEFORE_LOAD + LOAD * shareDone(scenario, history),
+        [...kinds, `${failed} failed`].join(", "),
+      );
+    },
   };
 }
 

@@ -196,7 +196,11 @@ async function carryOut(
     meter?.afterLoad();
     onHealing?.();
     await faults.heal();
-    await Promise.all([settled(scenario, clients.history), meter?.afterFaults()]);
+    // After a calm load, only copies for replicas are under way, and convergence waits for those. A
+    // measurement needs no more; a verdict takes nothing for granted.
+    const isCalm = meter !== undefined && scenario.faults.length === 0 &&
+      clients.history.operations.every(({ outcome }) => outcome === "ok");
+    await Promise.all([isCalm || settled(scenario, clients.history), meter?.afterFaults()]);
     const isAtRest = () => faults.isAtRest;
     const moved = () => untilSettled(view, isAtRest, scenario.convergeWithinMs, ended.signal);
     // Convergence gets the rest of the bound.

@@ -27,11 +27,12 @@ export function RunProgress(
     readonly label: string;
   },
 ) {
-  const { done, total, leftMs } = run.progress;
+  const { done, total, leftMs, activity } = run.progress;
   return (
     <ProgressState label={label} share={total === 0 ? 0 : done / total}>
       {Math.floor(done)} of {plural(total, "point")}
       {leftMs !== null && run.state === "running" && `, about ${formatAbout(leftMs)} left`}
+      {activity !== undefined && `. ${activity}`}
     </ProgressState>
   );
 }

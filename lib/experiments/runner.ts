@@ -3,7 +3,7 @@
  * time. The result of a point depends neither on the worker nor on other points.
  */
 import { SeededRandom } from "../random/seeded.ts";
-import type { PointContext, Prepared } from "./experiment.ts";
+import type { OnProgress, PointContext, Prepared } from "./experiment.ts";
 import type { PointResult } from "./report/result.ts";
 import type { RunPlan } from "./run_plan.ts";
 
@@ -38,12 +38,14 @@ export interface RunProgress {
   readonly total: number;
   /** Estimated from the speed so far; null before anything is done. */
   readonly leftMs: number | null;
+  /** What real processes are doing, in words. */
+  readonly activity?: string;
 }
 
 /** Runs one point, on this thread or elsewhere. */
 export type PointRunner = (
   index: number,
-  onProgress: (share: number) => void,
+  onProgress: OnProgress,
 ) => Promise<PointResult>;
 
 /** The points of a shard: every n-th, so that slow neighbours end up in different shards. */
@@ -56,7 +58,7 @@ export function pointsOf(count: number, shard?: Shard): number[] {
  * Runs the remaining points, one on each of `runners`. Resolves early when the signal is aborted.
  */
 export async function runPoints(
-  prepared: Prepared,
+  prepared: Pick<Prepared, "pointCount">,
   runners: readonly PointRunner[],
   options: RunOptions,
 ): Promise<void> {
@@ -67,21 +69,26 @@ export async function runPoints(
   const startedMs = performance.now();
   const shares = new Map<number, number>();
   let finished = 0;
-  const report = () => {
+  const report = (activity?: string) => {
     const begun = [...shares.values()].reduce((sum, share) => sum + share, 0);
     const done = finished + begun;
     const elapsedMs = performance.now() - startedMs;
     const leftMs = done > 0 ? elapsedMs / done * (total - done) : null;
-    options.onProgress?.({ done: before + done, total: points.length, leftMs });
+    options.onProgress?.({
+      done: before + done,
+      total: points.length,
+      leftMs,
+      ...activity && { activity },
+    });
   };
   report();
   const work = async (run: PointRunner) => {
     for (let index = left.shift(); index !== undefined; index = left.shift()) {
       if (options.signal.aborted) return;
       const mine = index;
-      const point = await run(mine, (share) => {
+      const point = await run(mine, (share, activity) => {
         shares.set(mine, Math.min(1, share));
-        report();
+        report(activity);
       }).catch((error) => {
         // No further point begins. The ones that others are running are kept.
         left.length = 0;
@@ -109,7 +116,7 @@ export async function runPoint(
   index: number,
   seed: string,
   signal: AbortSignal,
-  onProgress: (share: number) => void = () => {},
+  onProgress: OnProgress = () => {},
   processes?: RealProcesses,
 ): Promise<PointResult> {
   const startedMs = performance.now();
@@ -124,7 +131,7 @@ function contextFor(
   index: number,
   seed: string,
   signal: AbortSignal,
-  onProgress: (share: number) => void,
+  onProgress: OnProgress,
   processes: RealProcesses | undefined,
 ): PointContext {
   const random = SeededRandom.from(seed).child(experiment.name).child(`point ${index}`);
@@ -186,7 +193,7 @@ interface WorkerOptions extends RunOptions {
 
 /** {@link runPoints} on workers that are started for this run. */
 export async function runOnWorkers(
-  prepared: Prepared,
+  prepared: Pick<Prepared, "pointCount">,
   plan: RunPlan,
   { newWorker, workers, ...options }: WorkerOptions,
 ): Promise<void> {

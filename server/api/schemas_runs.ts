@@ -70,6 +70,9 @@ export const Run = z.object({
     done: z.number().openapi({ description: "Points done, with the begun part of others" }),
     total: z.number(),
     leftMs: z.number().nullable().openapi({ description: "Estimated; null if not known yet" }),
+    activity: z.string().optional().openapi({
+      description: "What real processes are doing, in words",
+    }),
   }),
   checks: z.array(z.object({
     name: z.string(),

@@ -3,7 +3,7 @@
  * responsive, live measurements are not disturbed by it, and stopping always works.
  */
 import { preparePlan } from "../../lib/experiments/prepare.ts";
-import { PointFailure } from "../../lib/experiments/runner.ts";
+import { PointFailure, type RunProgress } from "../../lib/experiments/runner.ts";
 import type { Message, Order } from "./points_messages.ts";
 import { computePoints } from "../../cluster/experiments/points.ts";
 
@@ -37,7 +37,11 @@ async function main(): Promise<void> {
   Deno.addSignalListener("SIGINT", () => {});
   const stop = new AbortController();
   const { plan, done, workers } = await readOrder(() => stop.abort());
-  let saidMs = -Infinity;
+  let unsaid: RunProgress | null = null;
+  setInterval(() => {
+    if (unsaid !== null) say({ progress: unsaid });
+    unsaid = null;
+  }, PROGRESS_EVERY_MS);
   let failure: string | null = null;
   try {
     await computePoints(preparePlan(plan), plan, {
@@ -45,12 +49,7 @@ async function main(): Promise<void> {
       done: new Set(done),
       signal: stop.signal,
       onPoint: (point) => say({ point }),
-      onProgress: (progress) => {
-        const nowMs = performance.now();
-        if (nowMs - saidMs < PROGRESS_EVERY_MS) return;
-        saidMs = nowMs;
-        say({ progress });
-      },
+      onProgress: (progress) => unsaid = progress,
     });
   } catch (error) {
     if (!(error instanceof PointFailure)) throw error;

@@ -5,20 +5,19 @@ import {
   defineExperiment,
   type Engine,
   type Experiment,
+  type OnProgress,
   type Prepared,
-  type Row,
-  type Series,
-  type SummaryPart,
 } from "../experiment.ts";
-import { FIGURE_NAMES, FIGURES, isFigure } from "../figures/figures.ts";
+import { FIGURE_NAMES, FIGURES } from "../figures/figures.ts";
 import { MeasuredRun } from "../figures/measured_run.ts";
 import { faultWarnings, loadWarnings, servedWarnings } from "../figures/run_warnings.ts";
-import { columnHead } from "../report/column_heads.ts";
-import { BEYOND_MIN, legendOf, readable, TOO_FEW } from "../report/estimates.ts";
+import { BEYOND_MIN, TOO_FEW } from "../report/estimates.ts";
 import { checkOf } from "./bounds.ts";
-import { type Definition, definitionWarnings, readDefinition } from "./definition.ts";
+import { definitionWarnings, readDefinition } from "./definition.ts";
 import { PointTables } from "./point_tables.ts";
-import { OPERATION, type Value } from "./varied.ts";
+import { OPERATION, placeOf, type Value } from "./varied.ts";
+import { answerSentence, summaryTable } from "./summary.ts";
+import { runTimeMs } from "./run_time.ts";
 
 const COLUMNS: Experiment["columns"] = {
   [OPERATION]: "get, put or delete",
@@ -49,6 +48,9 @@ export function customExperiment(input: unknown): Experiment {
       ...settingsOf(points.map((point) => definition.scenario(point, 1)), engine),
       runs,
     }),
+    workMs: (engine) =>
+      runs *
+      points.reduce((sum, point) => sum + runTimeMs(definition.scenario(point, 1), engine), 0),
     varies: varied.length === 0 ? "nothing" : varied.map(({ path }) => path).join(", "),
     reading: [definition.reading ?? READING, ...sources, ...notes].join(" "),
     columns: { ...columns, ...COLUMNS },
@@ -59,7 +61,11 @@ export function customExperiment(input: unknown): Experiment {
       const warnings: string[] = [];
       for (let i = 0; i < runs; i++) {
         const scenario = definition.scenario(point, context.seed + i);
-        const onProgress = (share: number) => context.onProgress((i + share) / runs);
+        const onProgress: OnProgress = (share, activity) =>
+          context.onProgress(
+            (i + share) / runs,
+            activity && `At ${placeOf(point, varied) || "present"}: ${activity}`,
+          );
         const outcome = await outcomeOf(scenario, { ...context, onProgress }, "all");
         const measured = new MeasuredRun(outcome);
         tables.add(measured);
@@ -75,8 +81,9 @@ export function customExperiment(input: unknown): Experiment {
     despiteLag: /^/,
     checks: ({ rows, series }) =>
       definition.checks.map((bound) => checkOf(bound, points, rows, series)),
+    answer: (rows, _values, series) => answerSentence(definition, { rows, series }),
     summary: (rows, _values, series) =>
-      rows.length === 0 ? [] : [plottedFigures(definition, rows, series)],
+      rows.length === 0 ? [] : [summaryTable(definition, { rows, series })],
   });
 }
 
@@ -107,27 +114,4 @@ function settingsOf(scenarios: readonly Scenario[], engine: Engine): Prepared["p
       [path, [...all]],
     ) => [path, all.length > 1 ? all.map(listed) : all[0] as Value]),
   );
-}
-
-/** The few columns and rows that the plots are about. */
-function plottedFigures(
-  { plots, varied }: Definition,
-  rows: readonly Row[],
-  series: Series,
-): SummaryPart {
-  const figures = plots.flatMap(({ table, x, y }) =>
-    table === "distribution" ? ["p50", "p99"] : [x, y]
-  ).filter(isFigure);
-  const columns = [...varied.map(({ column }) => column), OPERATION, ...figures];
-  // Every row has the figures of the cluster, so these need no rows beside others.
-  const ofKinds = plots.filter(({ y }) => !(isFigure(y) && FIGURES[y].isOfCluster));
-  const isPlotted = ({ operation }: Row): boolean =>
-    (ofKinds.length > 0 ? ofKinds : plots).some(({ only }) =>
-      only === operation || (only === undefined && operation !== "all")
-    );
-  const headOf = (name: string): string => isFigure(name) ? columnHead(name, COLUMNS[name]) : name;
-  const shown = [...rows, ...series.all ?? []].filter(isPlotted)
-    .map((row) => Object.entries(readable(row, columns)))
-    .map((cells) => Object.fromEntries(cells.map(([name, cell]) => [headOf(name), cell])));
-  return { title: "The plotted figures", text: legendOf(shown), rows: shown };
 }

@@ -3,7 +3,7 @@ import { Fields } from "../../simulation/scenario/fields.ts";
 import type { PlotSpec } from "../experiment.ts";
 import { FIGURE_NAMES, FIGURES, isFigure } from "../figures/figures.ts";
 import { ALL_KINDS, type Kind } from "../figures/measured_run.ts";
-import { columnNamed, OPERATION, type Varied } from "./varied.ts";
+import { columnNamed, labelOf, OPERATION, type Varied } from "./varied.ts";
 
 const PLOTS_MAX = 10;
 /** Values that span this factor get a logarithmic axis. */
@@ -85,13 +85,14 @@ function readPlot(plot: Fields, name: string, varied: readonly Varied[]): OwnPlo
     ),
     x: table === "distribution" ? "ms" : x,
     y,
-    xLabel: table !== "rows" ? X_LABELS[table] : isFigure(x) ? FIGURES[x].label : x,
+    xLabel: table !== "rows" ? X_LABELS[table] : isFigure(x) ? FIGURES[x].label : labelOf(x),
     yLabel: Y_AXES[y].label + (table === "time" && SUMS.includes(y) ? " a second" : ""),
     xScale,
     yScale: plot.oneOf("yScale", ["linear", "log"], y === "slower" ? "log" : "linear"),
     ...color !== undefined && { color },
     ...facet !== undefined && { facet, subfacets: rest },
     ...along !== undefined && xScale !== "point" && numbersOf(along) && { along },
+    ...y === "within" && !plot.has("yScale") && { yDomain: [0, 100] as const },
     ...y === "served" && { yTop: 100 },
     ...table === "time" && { spans: "faults" },
     estimates: true,

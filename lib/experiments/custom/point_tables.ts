@@ -29,6 +29,7 @@ const PERCENTILES = [
 export class PointTables {
   private readonly pools = newPools();
   private readonly ofRuns: Row[] = [];
+  private readonly slowest: Row[] = [];
   private runs = 0;
   private spans: (Span & { readonly pools: Pools })[] = [];
   private faults: Row[] = [];
@@ -44,6 +45,7 @@ export class PointTables {
       }
       this.pools[operation].add(sample);
     }
+    this.slowest.push({ ...this.point, run: this.runs, ...slowestOf(run) });
     if (this.plots.some(({ table }) => table === "time")) this.addOverTime(run);
   }
 
@@ -53,6 +55,7 @@ export class PointTables {
     const series = {
       ...Object.fromEntries(plotted),
       all: this.table("rows", "all"),
+      slowest: this.slowest,
       ...this.runs > 1 && { runs: this.ofRuns },
       ...this.faults.length > 0 && { faults: this.faults },
     };
@@ -101,6 +104,21 @@ export class PointTables {
       for (const kind of ALL_KINDS) pools[kind].add(run.sample(kind, span));
     }
   }
+}
+
+/** The scenario's seed and its slowest operation, which lead to an outlier in a replay. */
+function slowestOf({ operations, outcome: { scenario: { seed } } }: MeasuredRun): Row {
+  if (operations.length === 0) return { seed };
+  const { kind, key, startedAt, endedAt } = operations.reduce((slowest, each) =>
+    each.endedAt - each.startedAt > slowest.endedAt - slowest.startedAt ? each : slowest
+  );
+  return {
+    seed,
+    operation: kind,
+    key,
+    startedUs: startedAt,
+    tookMs: (endedAt - startedAt) / 1_000,
+  };
 }
 
 /** The whole spans of a round length that lie between two times. */

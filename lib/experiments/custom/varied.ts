@@ -23,7 +23,7 @@ export interface Varied {
   readonly values: readonly Value[];
 }
 
-function stepsOf(path: string): string[] {
+export function stepsOf(path: string): string[] {
   return path.replace(/^cluster\./, "").replaceAll(/\[(\d+)\]/g, ".$1").split(".");
 }
 
@@ -67,6 +67,30 @@ export function columnNamed(name: string, varied: readonly Varied[]): string {
   return named.length === 1 ? (named[0] as Varied).column : name;
 }
 
+/** Columns whose names do not explain themselves on an axis. */
+const LABELS = new Map([
+  ["quorums", "N/R/W"],
+  ["n", "N"],
+  ["r", "R"],
+  ["w", "W"],
+  ["rate", "requests a second"],
+  ["everyMs", "ms between faults"],
+  ["downMs", "ms down"],
+  ["stepsPerSecond", "steps a second"],
+]);
+
+export function labelOf(column: string): string {
+  return LABELS.get(column) ?? column;
+}
+
+/** The point of a row in words, such as "300 requests a second, R=2". */
+export function placeOf(row: Readonly<Record<string, unknown>>, varied: readonly Varied[]): string {
+  return varied.map(({ column }) => {
+    const label = labelOf(column);
+    return label.includes(" ") ? `${row[column]} ${label}` : `${label}=${row[column]}`;
+  }).join(", ");
+}
+
 export function combinations(varied: readonly Varied[]): Point[] {
   return varied.reduce<Point[]>(
     (points, { column, values }) =>
@@ -79,7 +103,7 @@ export function combinations(varied: readonly Varied[]): Point[] {
 export function withValue<T>(
   root: T,
   { path, steps }: Pick<Varied, "path" | "steps">,
-  value: Value,
+  value: unknown,
 ): T {
   const [step, ...rest] = steps;
   if (step === undefined) return value as T;

@@ -51,8 +51,8 @@ export class RepairWait {
 
 interface ScenarioContext {
   readonly signal: AbortSignal;
-  /** How much of the scenario is done, 0 … 1. */
-  readonly onProgress: (share: number) => void;
+  /** How much of the scenario is done, 0 … 1, and what is going on. */
+  readonly onProgress: (share: number, activity?: string) => void;
 }
 
 /** Rejects when the signal is aborted, or when a fault is not possible on real processes. */

@@ -110,6 +110,12 @@ const DEFINITIONS = {
       "from the end of load and faults until the replicas are equal without reads; empty if they never are, or too soon to be timed on real processes",
     ...meanOfRuns("convergeMs"),
   },
+  sd: {
+    title: "Standard deviation of latency",
+    label: "standard deviation, ms",
+    about: "standard deviation, ms",
+    of: ({ tally }) => tally.latency.sdMs ?? NaN,
+  },
 } satisfies Record<string, Definition>;
 
 export type Figure = keyof typeof DEFINITIONS;

@@ -1,0 +1,74 @@
+/** What an own experiment has found, in one sentence and one table. Both follow its plots. */
+import { formatCount } from "../../text/format.ts";
+import { rounded, type Row, type Series, type SummaryPart } from "../experiment.ts";
+import { type Figure, FIGURES, isFigure } from "../figures/figures.ts";
+import { columnHead } from "../report/column_heads.ts";
+import { hasTooFew, legendOf, readable } from "../report/estimates.ts";
+import type { Definition } from "./definition.ts";
+import type { OwnPlot } from "./plots.ts";
+import { OPERATION, placeOf } from "./varied.ts";
+
+interface Measured {
+  readonly rows: readonly Row[];
+  readonly series: Series;
+}
+
+/** A distribution is summed up as in the table of the original Dynamo Simulator. */
+export function plottedFigures(plots: readonly OwnPlot[]): Figure[] {
+  const names = plots.flatMap(({ table, x, y }) =>
+    table === "distribution" ? ["mean", "sd", "p999"] : [y, x]
+  );
+  return [...new Set(names.filter(isFigure))];
+}
+
+export function plottedRows(plots: readonly OwnPlot[], { rows, series }: Measured): Row[] {
+  // Every row has the figures of the cluster, so these need no rows beside others.
+  const ofKinds = plots.filter(({ y }) => !(isFigure(y) && FIGURES[y].isOfCluster));
+  return [...rows, ...series.all ?? []].filter(({ operation }) =>
+    (ofKinds.length > 0 ? ofKinds : plots).some(({ only }) =>
+      only === operation || (only === undefined && operation !== "all")
+    )
+  );
+}
+
+export function summaryTable({ plots, varied }: Definition, measured: Measured): SummaryPart {
+  const columns = [...varied.map(({ column }) => column), OPERATION, ...plottedFigures(plots)];
+  const headOf = (name: string): string =>
+    isFigure(name) ? columnHead(name, FIGURES[name].about) : name;
+  const shown = plottedRows(plots, measured)
+    .map((row) => Object.entries(readable(row, columns)))
+    .map((cells) => Object.fromEntries(cells.map(([name, cell]) => [headOf(name), cell])));
+  return { title: "The plotted figures", text: legendOf(shown), rows: shown };
+}
+
+/** The lowest and the highest value of the first plotted figure, for each kind of operation. */
+export function answerSentence({ plots, varied }: Definition, measured: Measured): string {
+  const figure = plottedFigures(plots)[0] as Figure;
+  const { title, label } = FIGURES[figure];
+  const unit = label.startsWith("%") ? "%" : label.endsWith(", ms") ? " ms" : ` ${label}`;
+  const valueOf = (row: Row): string => {
+    const value = row[figure] as number;
+    // A share of 99.98% must not become 100%.
+    const digits = value >= 1_000 ? formatCount(value) : unit === "%" ? value : rounded(value, 3);
+    return `${digits}${unit}${hasTooFew(row, figure) ? "†" : ""}`;
+  };
+  const rangeOf = (rows: readonly Row[]): string => {
+    const sorted = rows.toSorted((a, b) => Number(a[figure]) - Number(b[figure]));
+    const [low, high] = [sorted[0], sorted.at(-1)] as [Row, Row];
+    const placed = (row: Row): string => {
+      const { length } = rows.filter((each) => each[figure] === row[figure]);
+      return `${valueOf(row)} (${length > 1 ? `at ${length} points` : placeOf(row, varied)})`;
+    };
+    if (varied.length === 0) return valueOf(low);
+    if (low[figure] === high[figure]) return placed(low);
+    const mayBeChance = Number(low[`${figure}High`] ?? NaN) >= Number(high[`${figure}Low`] ?? NaN);
+    return `from ${placed(low)} to ${placed(high)}${
+      mayBeChance ? ", with intervals that overlap" : ""
+    }`;
+  };
+  const rows = plottedRows(plots.filter((plot) => plottedFigures([plot])[0] === figure), measured)
+    .filter((row) => typeof row[figure] === "number");
+  const ranges = [...Map.groupBy(rows, (row) => row.operation)]
+    .map(([kind, own]) => `${kind === "all" ? "" : `for ${kind}s `}${rangeOf(own)}`);
+  return `${title}: ${ranges.join("; ") || "no point has a value"}.`;
+}
