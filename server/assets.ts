@@ -28,6 +28,7 @@ import pbs from "../static/pbs.css" with { type: "text" };
 import pictures from "../static/pictures.css" with { type: "text" };
 import simulate from "../static/simulate.css" with { type: "text" };
 import stage from "../static/stage.css" with { type: "text" };
+import workbench from "../static/workbench.css" with { type: "text" };
 import { type Bundles, cachedBundles } from "./bundle_cache.ts";
 import { HttpError } from "./fresh/fresh.ts";
 
@@ -38,13 +39,13 @@ export const ISLANDS = [
   "cluster",
   "experiments",
   "experiment",
-  "own_experiment",
   "learn",
   "lesson",
   "pbs",
   "run",
   "simulate",
   "style",
+  "workbench",
 ] as const;
 export type Island = typeof ISLANDS[number];
 /** `browser/NAME.ts`: scripts that run only in a browser. Islands get a worker's URL as a prop. */
@@ -55,6 +56,7 @@ const BROWSER_SCRIPTS = [
   "timed_reads_worker",
   "timeline_worker",
   "wars_worker",
+  "workbench_worker",
 ] as const;
 type Script = Island | typeof BROWSER_SCRIPTS[number];
 
@@ -87,6 +89,7 @@ const STYLES = {
   cart,
   learn,
   pictures,
+  workbench,
 };
 
 const JAVASCRIPT = "text/javascript; charset=utf-8";

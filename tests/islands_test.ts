@@ -16,7 +16,7 @@ const PAGES: Readonly<Record<typeof ISLANDS[number], string>> = {
   cluster: "/clusters/a",
   experiments: "/experiments",
   experiment: "/experiments/load-balance",
-  own_experiment: "/experiments/own",
+  workbench: "/experiments/own",
   learn: "/learn",
   lesson: "/learn/siblings",
   choose: "/choose",

@@ -3,7 +3,16 @@ import assert from "node:assert/strict";
 import { gzipSync } from "node:zlib";
 import { startDashboard } from "./dashboard_process.ts";
 
-const PAGES = ["", "clusters", "clusters/demo", "experiments", "learn", "learn/siblings", "pbs"];
+const PAGES = [
+  "",
+  "clusters",
+  "clusters/demo",
+  "experiments",
+  "experiments/own",
+  "learn",
+  "learn/siblings",
+  "pbs",
+];
 /** Of a page's scripts together, compressed. */
 const MAX_SCRIPT_BYTES = 150_000;
 

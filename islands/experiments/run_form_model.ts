@@ -1,5 +1,5 @@
 /** The form that runs an experiment: its values, their errors, and what the run would do. */
-import { computed, type ReadonlySignal, signal } from "@preact/signals";
+import { batch, computed, type ReadonlySignal, signal } from "@preact/signals";
 import type { Engine } from "../../lib/experiments/experiment.ts";
 import {
   errorsByField,
@@ -7,10 +7,15 @@ import {
   type FieldValues,
 } from "../../contract/forms/fields.ts";
 import { fieldsOf, settingsOf } from "../../contract/forms/run_fields.ts";
-import type { Answer } from "../../contract/ask_api.ts";
-import type { ExperimentView } from "../../contract/run_api.ts";
-import { type KnownAnswer, RunQuestion } from "./run_question.ts";
+import type { Problem } from "../../contract/api.ts";
+import type { ExperimentView, RunOutlook, RunView } from "../../contract/run_api.ts";
 import type { RunRequest, RunStarter } from "./runs_api.ts";
+
+/** What the server has found out before the form is shown. */
+export interface KnownAnswer {
+  readonly outlook: RunOutlook | null;
+  readonly problem: Problem | null;
+}
 
 /** What the form shows first. */
 export interface RunFormStart extends KnownAnswer {
@@ -20,16 +25,25 @@ export interface RunFormStart extends KnownAnswer {
   readonly values: FieldValues;
 }
 
-export class RunFormModel extends RunQuestion {
+export class RunFormModel {
   readonly fields: readonly FieldDeclaration[];
   readonly engine;
   readonly seed;
   readonly values;
   readonly errors: ReadonlySignal<FieldValues>;
   readonly request: ReadonlySignal<RunRequest>;
+  readonly outlook;
+  readonly problem;
+  readonly busy = signal(false);
+  #asked = 0;
 
-  constructor(readonly experiment: ExperimentView, start: RunFormStart, api: RunStarter) {
-    super(start, api);
+  constructor(
+    readonly experiment: ExperimentView,
+    start: RunFormStart,
+    private readonly api: RunStarter,
+  ) {
+    this.outlook = signal(start.outlook);
+    this.problem = signal(start.problem);
     this.fields = fieldsOf(experiment);
     this.engine = signal(start.engine);
     this.seed = signal(start.seed);
@@ -47,9 +61,28 @@ export class RunFormModel extends RunQuestion {
     this.values.value = { ...this.values.value, [name]: value };
   }
 
-  protected override ask<T>(
-    question: (request: RunRequest) => Promise<Answer<T>>,
-  ): Promise<Answer<T>> {
-    return question(this.request.peek());
+  /** Asks the server what the run would do. Only the answer to the latest question counts. */
+  async check(): Promise<void> {
+    const asked = ++this.#asked;
+    const answer = await this.api.outlook(this.request.peek());
+    if (asked !== this.#asked || this.busy.peek()) return;
+    batch(() => {
+      this.outlook.value = answer.ok ? answer.value : null;
+      this.problem.value = answer.ok ? null : answer.problem;
+    });
+  }
+
+  /** Starts the run. Returns it if it has a page of its own; null also if it was refused. */
+  async start(): Promise<RunView | null> {
+    if (this.busy.value) return null;
+    this.busy.value = true;
+    const answer = await this.api.start(this.request.peek());
+    const run = answer.ok ? answer.value : null;
+    batch(() => {
+      // Until that page is there, the form cannot be sent again.
+      this.busy.value = run !== null;
+      this.problem.value = answer.ok ? null : answer.problem;
+    });
+    return run;
   }
 }

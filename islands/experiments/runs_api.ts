@@ -2,6 +2,9 @@
 import type { Engine } from "../../lib/experiments/experiment.ts";
 import { type Answer, askApi, type Fetch, jsonInit } from "../../contract/ask_api.ts";
 import type { ReportView, RunOutlook, RunView } from "../../contract/run_api.ts";
+import type { Result } from "../../lib/experiments/report/result.ts";
+
+const FOLLOW_MS = 500;
 
 export interface RunRequest {
   /** A name of the catalogue, or an experiment as data. */
@@ -32,6 +35,24 @@ export class RunsApi implements RunStarter {
 
   start(request: RunRequest): Promise<Answer<RunView>> {
     return this.#ask("", jsonInit("POST", request));
+  }
+
+  find(id: string): Promise<Answer<RunView>> {
+    return this.#ask(`/${id}`);
+  }
+
+  /** The run's states until it has ended, or until the dashboard does not tell. */
+  async *follow(id: string): AsyncGenerator<Answer<RunView>> {
+    for (;;) {
+      const answer = await this.find(id);
+      yield answer;
+      if (!answer.ok || answer.value.links.stop === undefined) return;
+      await new Promise((resolve) => setTimeout(resolve, FOLLOW_MS));
+    }
+  }
+
+  result(id: string): Promise<Answer<Result>> {
+    return this.#ask(`/${id}/files/result.json`);
   }
 
   stop(id: string): Promise<Answer<RunView>> {

@@ -1,15 +1,15 @@
-import OwnExperimentPage from "../../islands/own_experiment.tsx";
+import WorkbenchPage from "../../islands/workbench.tsx";
 import { define } from "../../server/define.ts";
-import { bodyOfText, ownExperimentView } from "../../server/pages/experiment_pages.ts";
+import { bodyOfText, workbenchView } from "../../server/pages/experiment_pages.ts";
 import { readForm } from "../../server/pages/forms.ts";
 import { ProblemError } from "../../nodes/http/problems.ts";
 
 export const handler = define.handlers({
-  /** With `?run=ID` the page shows the description of that run. */
+  /** With `?run=ID` the page shows the question of that run. */
   async GET(ctx) {
     const laboratory = await ctx.state.laboratory();
     const run = ctx.url.searchParams.get("run");
-    return ownExperimentView(ctx, laboratory.descriptionOf(run), null);
+    return workbenchView(ctx, laboratory.descriptionOf(run), null, run);
   },
 
   async POST(ctx) {
@@ -20,9 +20,9 @@ export const handler = define.handlers({
       return ctx.redirect(`/runs/${run.id}`, 303);
     } catch (error) {
       if (!(error instanceof ProblemError)) throw error;
-      return ownExperimentView(ctx, text, error.problem);
+      return workbenchView(ctx, text, error.problem);
     }
   },
 });
 
-export default define.page<typeof handler>(({ data }) => <OwnExperimentPage {...data} />);
+export default define.page<typeof handler>(({ data }) => <WorkbenchPage {...data} />);

@@ -4,8 +4,8 @@ import { valuesOf } from "../../contract/forms/fields.ts";
 import { fieldsOf, settingsOf } from "../../contract/forms/run_fields.ts";
 import type { ExperimentView, RunOutlook } from "../../contract/run_api.ts";
 import type { ExperimentPageProps } from "../../islands/experiment.tsx";
-import type { KnownAnswer } from "../../islands/experiments/run_question.ts";
-import type { OwnExperimentPageProps } from "../../islands/own_experiment.tsx";
+import type { KnownAnswer } from "../../islands/experiments/run_form_model.ts";
+import type { WorkbenchProps } from "../../islands/workbench.tsx";
 import type { RunPageProps } from "../../islands/run.tsx";
 import type { Engine } from "../../lib/experiments/experiment.ts";
 import { ScenarioError } from "../../lib/simulation/scenario/fields.ts";
@@ -18,6 +18,7 @@ import type { PageResponse } from "../fresh/fresh.ts";
 import type { Laboratory } from "../runs/laboratory.ts";
 import { islandPage } from "./island_page.ts";
 import { pageRunScripts } from "./page_runs.ts";
+import { splitSeed } from "../../lib/experiments/custom/plan_file.ts";
 
 /**
  * An experiment with its form, which `given` fills: a query or a submitted form. Throws a 404
@@ -46,17 +47,25 @@ export async function experimentView(
   return islandPage(state, "experiment", experiment.title, props, props.start.problem?.status);
 }
 
-/** The page for an own experiment with this description. */
-export async function ownExperimentView(
+/** The workbench with this question, and with the result of the run `id` if real processes made it. */
+export async function workbenchView(
   { state }: RouteContext,
   text: string,
   problem: Problem | null,
-): Promise<PageResponse<OwnExperimentPageProps>> {
+  id: string | null = null,
+): Promise<PageResponse<WorkbenchProps>> {
   const laboratory = await state.laboratory();
-  const known = await outlookOrProblem(() => laboratory.outlook(bodyOfText(text)), problem);
-  const scripts = await pageRunScripts(state);
-  const props = { start: { text, ...known }, runs: laboratory.ownRuns(), scripts };
-  return islandPage(state, "own_experiment", "Your own experiment", props, known.problem?.status);
+  const { scriptOf } = await state.assets;
+  const [services, points] = [scriptOf("workbench_worker"), scriptOf("points_worker")];
+  const runs = laboratory.ownRuns();
+  return islandPage(state, "workbench", "Workbench", {
+    text,
+    run: runs.find((run) => run.id === id && run.engine === "live") ?? null,
+    problem,
+    starts: laboratory.startingPoints,
+    runs: state.isStatic ? null : runs,
+    scripts: services === null || points === null ? null : { services, points },
+  }, problem?.status);
 }
 
 export async function runContent(laboratory: Laboratory, id: string): Promise<RunPageProps> {
@@ -86,7 +95,8 @@ export function bodyOfForm(experiment: ExperimentView, form: URLSearchParams): R
 /** The request that the description of an own experiment makes. Throws {@link ProblemError}. */
 export function bodyOfText(text: string): RunBody {
   try {
-    return parse(RunBody, { experiment: parseJsonText(text, "the text") });
+    const experiment = parseJsonText(text, "the text");
+    return parse(RunBody, typeof experiment === "string" ? { experiment } : splitSeed(experiment));
   } catch (error) {
     if (error instanceof ScenarioError) throw new ProblemError("invalid", error.message);
     throw error;

@@ -14,7 +14,6 @@ import type {
 import { comparisonView, reportView } from "../../contract/report_views.ts";
 import { fieldErrorsOf, planOf } from "../../contract/run_request.ts";
 import { type Picture, readPictures } from "../../lib/experiments/report/picture.ts";
-import example from "../../lib/experiments/data/partition.json" with { type: "json" };
 import pictures from "../../lib/experiments/data/pictures.json" with { type: "json" };
 import { CATALOGUE, CHAPTERS, LEADING } from "../../lib/experiments/catalogue/catalogue.ts";
 import { describeExperiment } from "../../lib/experiments/catalogue/description.ts";
@@ -27,11 +26,15 @@ import type { StartPoints } from "./active_run.ts";
 import { runFile } from "./run_file.ts";
 import type { RunRecord } from "./run_record.ts";
 import { Runs } from "./runs.ts";
+import { STARTING_POINTS } from "./starting_points.ts";
+import { fileOfPlan } from "../../lib/experiments/custom/plan_file.ts";
 
 /** From runs with the defaults: see docs/experiments.md. */
 const PICTURES = readPictures(pictures);
 
 export class Laboratory {
+  readonly startingPoints = STARTING_POINTS;
+
   private constructor(readonly runs: Runs, private readonly engines: readonly Engine[]) {}
 
   /** `engines`: those that are offered. */
@@ -113,10 +116,12 @@ export class Laboratory {
     return this.runs.list().filter(({ experiment }) => !names.has(experiment));
   }
 
-  /** The text of a run's own experiment; without one, an example. */
+  /** The text of a run's own experiment; without one, the original's question. */
   descriptionOf(run: string | null): string {
-    const definition = run === null ? undefined : this.runs.definition(run);
-    return JSON.stringify(definition === undefined ? example : JSON.parse(definition), null, 2);
+    const file = run === null
+      ? null
+      : fileOfPlan({ ...this.runs.find(run), definition: this.runs.definition(run) });
+    return file ?? JSON.stringify(STARTING_POINTS[0]?.question, null, 2);
   }
 
   /** The report of a run, or of its points so far; null before the first one. */

@@ -16,11 +16,14 @@ export interface LinkedRun {
   /** Virtual µs. */
   readonly at: number;
   readonly traceHash: string;
+  /** The key to follow. */
+  readonly key?: string;
 }
 
 /** Browsers and chat programs cut longer links off. */
 export const LINK_CHARACTERS_MAX = 8_192;
 const RUN = "#run=";
+const QUESTION = "#question=";
 const LESSON = "#lesson=";
 /** A small link can unpack to much text. */
 const TEXT_BYTES_MAX = 10 * 2 ** 20;
@@ -30,8 +33,8 @@ export class LinkError extends Error {
 }
 
 /** The fragment with its `#`; null if it would be too long. */
-export function linkTo(run: LinkedRun): Promise<string | null> {
-  return packed(RUN, run);
+export function linkTo(run: LinkedRun, charactersMax?: number): Promise<string | null> {
+  return packed(RUN, run, charactersMax);
 }
 
 /** The same for a lesson. */
@@ -44,6 +47,15 @@ export function readLinkedLesson(fragment: string): Promise<unknown> {
   return unpacked(LESSON, fragment);
 }
 
+/** The same two for a question of the workbench. */
+export function linkQuestion(question: unknown): Promise<string | null> {
+  return packed(QUESTION, question);
+}
+
+export function readLinkedQuestion(fragment: string): Promise<unknown> {
+  return unpacked(QUESTION, fragment);
+}
+
 /** The run of a fragment; null if there is none in it. Throws {@link LinkError}. */
 export async function readLink(fragment: string): Promise<LinkedRun | null> {
   const run = await unpacked(RUN, fragment);
@@ -53,13 +65,18 @@ export async function readLink(fragment: string): Promise<LinkedRun | null> {
   );
 }
 
-async function packed(prefix: string, value: unknown): Promise<string | null> {
+async function packed(
+  prefix: string,
+  value: unknown,
+  charactersMax = LINK_CHARACTERS_MAX,
+): Promise<string | null> {
   const bytes = await through(
     new TextEncoder().encode(JSON.stringify(value)),
     new CompressionStream("deflate-raw"),
   );
+  if (bytes.length > charactersMax) return null;
   const fragment = prefix + base64url(bytes);
-  return fragment.length <= LINK_CHARACTERS_MAX ? fragment : null;
+  return fragment.length <= charactersMax ? fragment : null;
 }
 
 async function unpacked(prefix: string, fragment: string): Promise<unknown> {

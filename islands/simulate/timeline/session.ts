@@ -160,8 +160,8 @@ export class TimeMachine {
    * the instant to show (virtual µs), and the trace hash to expect.
    */
   open(scenario: unknown, link: Omit<LinkedRun, "scenario"> = UNCHANGED): void {
-    const { faults, operations, mutant } = link;
-    this.key.value = null;
+    const { faults, operations, mutant, key } = link;
+    this.key.value = typeof key === "string" ? key : null;
     this.start(
       { kind: "open", run: ++this.runs, scenario, faults, operations, mutant },
       { source: scenario, link, title: AS_IT_WAS, past: [] },

@@ -1,0 +1,117 @@
+/** The workbench: a view of an experiment's file, with its result. Without scripts it is a form for the JSON. */
+import { wrap } from "comlink";
+import type { JSX } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import { ProblemNote } from "../components/problem_note.tsx";
+import { RunTable } from "../components/runs/run_table.tsx";
+import type { Problem } from "../contract/api.ts";
+import type { RunView } from "../contract/run_api.ts";
+import { commandLine } from "../lib/text/command.ts";
+import { plural } from "../lib/text/format.ts";
+import { RunsApi } from "./experiments/runs_api.ts";
+import { Address } from "./workbench/address.ts";
+import { Bench } from "./workbench/bench.ts";
+import { Editor, type StartingPoint } from "./workbench/editor.ts";
+import { Downloads, PointDialog, Results, Switches } from "./workbench/views/results.tsx";
+import { Notices, PlotChoice, RunBar } from "./workbench/views/run_bar.tsx";
+import { Settings } from "./workbench/views/settings.tsx";
+
+export interface WorkbenchProps {
+  /** The question, unless the address has one. */
+  readonly text: string;
+  /** Its run on real processes. */
+  readonly run: RunView | null;
+  /** Why the posted text was refused. */
+  readonly problem: Problem | null;
+  readonly starts: readonly StartingPoint[];
+  /** The kept runs of own experiments; null on a static site. */
+  readonly runs: readonly RunView[] | null;
+  /** The addresses of the workers' scripts; null if there are none. */
+  readonly scripts: { readonly services: string; readonly points: string } | null;
+}
+
+export default function WorkbenchPage(props: WorkbenchProps): JSX.Element {
+  const [address, setAddress] = useState<Address | null>(null);
+  useEffect(() => setAddress(start(props)), []);
+  if (address === null) return <JsonForm {...props} />;
+  const { editor, editor: { bench }, note } = address;
+  return (
+    <div class="bench">
+      <div class="bench-main">
+        <h1>{`${editor.question.value.question || "Workbench"}`}</h1>
+        <a class="bench-jump" href="#settings">Change the settings</a>
+        <RunBar editor={editor} />
+        <div class="row bench-bar">
+          <PlotChoice editor={editor} />
+          <Switches bench={bench} />
+          <Downloads editor={editor} />
+        </div>
+        {note.value !== null && <p class="notice-line">{note.value}</p>}
+        <Notices editor={editor} />
+        <Results bench={bench} />
+        <p class="small">
+          Click a point to replay its runs. A saved question runs in a terminal with{" "}
+          <code>{commandLine("experiment")} run FILE</code>.
+        </p>
+        <KeptRuns {...props} />
+      </div>
+      <Settings editor={editor} />
+      <PointDialog bench={bench} />
+    </div>
+  );
+}
+
+function start({ text, run, starts, runs, scripts }: WorkbenchProps): Address | null {
+  if (scripts === null) return null;
+  const worker = new Worker(scripts.services, { type: "module" });
+  const bench = new Bench({
+    services: wrap(worker),
+    newWorker: () => new Worker(scripts.points, { type: "module" }),
+    api: runs && new RunsApi(),
+  });
+  worker.onerror = () =>
+    bench.refuse({ path: "", message: "a script could not be loaded. Reload the page" });
+  const editor = new Editor(bench, starts);
+  addEventListener("dragover", (event) => {
+    if (event.dataTransfer?.types.includes("Files")) event.preventDefault();
+  });
+  addEventListener("drop", (event) => {
+    if (!event.dataTransfer?.files.length) return;
+    event.preventDefault();
+    void editor.drop([...event.dataTransfer.files]);
+  });
+  const address = new Address(editor);
+  void address.follow(text, run);
+  return address;
+}
+
+function JsonForm(props: WorkbenchProps): JSX.Element {
+  return (
+    <div class={props.scripts === null ? undefined : "no-js-only"}>
+      <h1>Workbench</h1>
+      <p>
+        Its controls need scripts. Without them, describe the question as JSON, which{" "}
+        <code>{commandLine("experiment")} run FILE</code> takes too.
+      </p>
+      <form class="run-form" method="post" action="/experiments/own">
+        <label>
+          The question as JSON
+          <textarea name="text" rows={24} spellcheck={false} value={props.text} />
+        </label>
+        <ProblemNote problem={props.problem} />
+        <button type="submit">Run</button>
+      </form>
+      <KeptRuns {...props} />
+    </div>
+  );
+}
+
+function KeptRuns({ runs }: WorkbenchProps): JSX.Element | null {
+  if (runs === null || runs.length === 0) return null;
+  return (
+    <details class="more">
+      <summary>{plural(runs.length, "earlier run")}</summary>
+      <RunTable runs={runs} isMixed />
+    </details>
+  );
+}

@@ -1,0 +1,115 @@
+/** What a control does to the question. */
+import type { Value } from "../../lib/experiments/custom/varied.ts";
+import { durationMs } from "../../lib/random/duration.ts";
+import { type Control, QUORUMS } from "./controls.ts";
+import { axisOf, withFittingPlots } from "./plot_choice.ts";
+import {
+  objectOf,
+  parentOf,
+  type Question,
+  valueAt,
+  valuesAt,
+  variedOf,
+  withField,
+  withoutField,
+  withVaried,
+} from "./question.ts";
+
+/** A comma between values: not within brackets, nor in a latency's list of legs such as `A,R,S=1`. */
+const BETWEEN_SPECS = /(?<!(?:^|[\s;,=])(?:[WARS]|other)),(?![^(]*\))/;
+const COUNTS = ["config.n", "config.r", "config.w"];
+
+/** The values in a control's text. What is no number stays text, so that the file's reader can name it. */
+export function valuesIn(text: string, { kind, path }: Control): Value[] {
+  if (kind === "sentence") return text === "" ? [] : [text];
+  const parts = (kind === undefined ? numbersIn(text) : text.split(BETWEEN_SPECS))
+    .map((part) => part.trim()).filter((part) => part !== "");
+  const values = parts.map((part): Value => {
+    if (kind !== undefined) return part;
+    if (part === "true" || part === "false") return part === "true";
+    const number = path.endsWith("Ms") ? durationMs(part) : Number(part);
+    return Number.isFinite(number) ? number : part;
+  });
+  return [...new Set(values)];
+}
+
+/** "1,000" and "1 000" are one number, as no number of a list is written "000". */
+function numbersIn(text: string): string[] {
+  return text.replaceAll(/(?<=\d)[, ](?=0\d\d\b)/g, "").split(/[,;]|\s+(?=[\d.])/);
+}
+
+/** Values to compare, for the button "vary". */
+export function triesOf({ tries, options, kind }: Control, present: unknown): readonly Value[] {
+  const number = Number(present);
+  const around = number > 0 ? [number, 2 * number, 4 * number] : [1, 10, 100];
+  return tries ?? options ?? (kind === undefined ? around : around.map(String));
+}
+
+/** No value is the default, and several are varied. `usual` is the scenario with its defaults. */
+export function withValues(
+  question: Question,
+  control: Control,
+  values: readonly Value[],
+  usual?: unknown,
+): Question {
+  const { path, within, none, isFixed } = control;
+  const parent = parentOf(path);
+  const quorums = valuesAt(question, QUORUMS.path);
+  // Another N keeps the pairs of R and W that are compared.
+  if (path === "config.n" && quorums.length > 1 && /^\d+$/.test(values.join())) {
+    const changed = quorums.map((each) => `${each}`.replace(/^\d+/, values.join()));
+    return withValues(question, QUORUMS, [...new Set(changed)]);
+  }
+  let next = path === QUORUMS.path || COUNTS.includes(path)
+    ? withoutOtherQuorums(question, path, values)
+    : question;
+  if (values.length === 0) {
+    return withFittingPlots(withoutField(next, within && none ? parent : path), question);
+  }
+  if (isFixed) return withField(next, path, values.length > 1 ? values : values[0]);
+  // One weight alone would turn the others off.
+  const around = parent === "workload.acts" ? valueAt(usual, parent) : within;
+  if (around && valueAt(next, parent) === undefined) next = withField(next, parent, around);
+  if (path !== QUORUMS.path) next = withField(next, path, values[0]);
+  const isVaried = values.length > 1 || (path === QUORUMS.path && countsIn(values[0]) === null);
+  const varied = variedOf(next).filter(([each]) => each !== path);
+  if (isVaried) varied.splice(placeFor(next, path), 0, [path, values]);
+  return withFittingPlots(withVaried(next, varied), question);
+}
+
+/**
+ * The order of the varied fields decides on x axis, colour and small plots. A new field comes last, but
+ * ahead of the opening question's quorums, which nobody has chosen.
+ */
+function placeFor(question: Question, path: string): number {
+  const paths = variedOf(question).map(([each]) => each);
+  if (paths.includes(path)) return paths.indexOf(path);
+  const yields = paths.at(-1) === QUORUMS.path && axisOf(question) !== QUORUMS.path;
+  return paths.length - (yields ? 1 : 0);
+}
+
+/** N, R and W are varied either one by one or together. The way that is given up leaves its first values. */
+function withoutOtherQuorums(question: Question, path: string, values: readonly Value[]): Question {
+  const isTogether = path === QUORUMS.path && values.length > 0;
+  const [first] = isTogether ? values : valuesAt(question, QUORUMS.path);
+  const ended = isTogether ? COUNTS : [QUORUMS.path];
+  return withVaried(
+    { ...question, config: { ...objectOf(question.config), ...countsIn(first) } },
+    variedOf(question).filter(([each]) => !ended.includes(each)),
+  );
+}
+
+function countsIn(quorums: Value | undefined): Question | null {
+  const [, n, r, w] = /^(\d+)\/(\d+)\/(\d+)$/.exec(`${quorums}`)?.map(Number) ?? [];
+  return n === undefined ? null : { n, r, w };
+}
+
+/** What a control shows. While N/R/W is varied as a whole, N, R and W show their part of it. */
+export function valuesOf(question: Question, { path }: Control): Value[] {
+  const parts = COUNTS.includes(path)
+    ? valuesAt(question, QUORUMS.path).flatMap((each) =>
+      countsIn(each)?.[path.slice(-1)] as Value ?? []
+    )
+    : [];
+  return parts.length > 0 ? [...new Set(parts)] : valuesAt(question, path);
+}

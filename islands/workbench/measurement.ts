@@ -1,0 +1,112 @@
+/** One run of a question: on workers of this page, or on real processes of the dashboard. */
+import { signal } from "@preact/signals";
+import type { Problem } from "../../contract/api.ts";
+import type { RunShare, RunState, RunView } from "../../contract/run_api.ts";
+import type { PointResult, Result } from "../../lib/experiments/report/result.ts";
+import { PointFailure, runOnWorkers } from "../../lib/experiments/runner.ts";
+import type { RunsApi } from "../experiments/runs_api.ts";
+import type { Checked, Engine } from "./worker/check.ts";
+import type { Measured } from "./worker/draw.ts";
+
+interface Status {
+  readonly state: RunState;
+  readonly progress: RunShare;
+  readonly failure: string | null;
+}
+
+export abstract class Measurement<Data extends Measured = Measured> {
+  abstract readonly engine: Engine;
+  readonly status;
+  /** Null until the first point is done. */
+  readonly data = signal<Data | null>(null);
+  protected readonly stopping = new AbortController();
+
+  constructor(readonly of: Checked) {
+    const progress = { done: 0, total: of.pointCount, leftMs: null };
+    this.status = signal<Status>({ state: "running", progress, failure: null });
+  }
+
+  /** Resolves when the run has ended, in whichever way. */
+  abstract run(): Promise<void>;
+
+  stop(): void {
+    this.stopping.abort();
+  }
+
+  answers({ key, series }: Checked): boolean {
+    return key === this.of.key && series.every((name) => this.of.series.includes(name));
+  }
+
+  protected tell(change: Partial<Status>): void {
+    this.status.value = { ...this.status.value, ...change };
+  }
+}
+
+export class Simulation extends Measurement<readonly PointResult[]> {
+  readonly engine = "simulated";
+
+  constructor(of: Checked, private readonly newWorker: () => Worker) {
+    super(of);
+  }
+
+  async run(): Promise<void> {
+    const { of, of: { plan, workers }, engine, newWorker, data } = this;
+    try {
+      await runOnWorkers(of, { ...plan, engine }, {
+        seed: plan.seed,
+        signal: this.stopping.signal,
+        newWorker,
+        workers,
+        onPoint: (point) => data.value = [...data.value ?? [], point],
+        onProgress: (progress) => this.tell({ progress }),
+      });
+      this.tell({ state: data.value?.length === of.pointCount ? "done" : "stopped" });
+    } catch (error) {
+      if (!(error instanceof PointFailure)) throw error;
+      this.tell({ state: "failed", failure: error.message });
+    }
+  }
+}
+
+export class LiveRun extends Measurement<Result> {
+  readonly engine = "live";
+  /** The run as the dashboard keeps it; null until it has taken the run. */
+  readonly kept;
+
+  /** With `kept`, it follows that run and starts none. */
+  constructor(of: Checked, private readonly api: RunsApi, kept: RunView | null = null) {
+    super(of);
+    this.kept = signal(kept);
+  }
+
+  async run(): Promise<void> {
+    const { api, engine, of: { plan: { definition, seed } }, stopping: { signal } } = this;
+    const known = this.kept.value;
+    const begun =
+      await (known
+        ? api.find(known.id)
+        : api.start({ experiment: JSON.parse(definition), engine, seed }));
+    if (!begun.ok) return this.fail(begun.problem);
+    const { id, createdAt } = begun.value;
+    if (known !== null && known.createdAt !== createdAt) {
+      return this.fail({ title: `Run ${id} was kept by another dashboard` });
+    }
+    this.kept.value = begun.value;
+    if (signal.aborted) void api.stop(id);
+    signal.onabort = () => void api.stop(id);
+    for await (const answer of api.follow(id)) {
+      if (!answer.ok) return this.fail(answer.problem);
+      const { state, progress, failure } = answer.value;
+      if (Math.floor(progress.done) > (this.data.value?.environment.points.done ?? 0)) {
+        const result = await api.result(id);
+        if (!result.ok) return this.fail(result.problem);
+        this.data.value = result.value;
+      }
+      this.tell({ state, progress, failure });
+    }
+  }
+
+  private fail({ title, detail }: Pick<Problem, "title" | "detail">): void {
+    this.tell({ state: "failed", failure: detail ? `${title}. ${detail}` : title });
+  }
+}

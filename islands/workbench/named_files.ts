@@ -1,0 +1,61 @@
+/** Puts the files that somebody has dropped into the question, and takes them out again. */
+import type { FileFields } from "../../lib/experiments/files/file_fields.ts";
+import { FILE_FIELDS, type FileField } from "../../lib/experiments/files/named_files.ts";
+import { withValues } from "./edits.ts";
+import { withFittingPlots } from "./plot_choice.ts";
+import { objectOf, type Question, valuesAt, without, withoutField } from "./question.ts";
+
+export interface NamedFile extends FileFields {
+  readonly name: string;
+  readonly kind: FileField;
+}
+
+const KINDS = Object.keys(FILE_FIELDS) as FileField[];
+const OF_KEYS = ["ycsb", "trace", "pattern", "skew", "hotKeys", "hotShare", "inserts"];
+/** The fields of the workload that a file takes the place of, besides those that it has itself. */
+const REPLACED: Readonly<Record<FileField, readonly string[]>> = {
+  ycsb: [...OF_KEYS, "rate", "warmUpMs"],
+  trace: [...OF_KEYS, "rate", "warmUpMs", "think", "acts", "keys", "operations"],
+  zones: ["zone"],
+};
+
+const pathOf = (kind: FileField): string => `${FILE_FIELDS[kind]}.${kind}`;
+
+/** Several files of one kind are compared. A file that the question names already is only filled in. */
+export function withNamedFiles(question: Question, files: readonly NamedFile[]): Question {
+  let next = question;
+  const carried = { ...objectOf(question.files) };
+  for (const [kind, own] of Map.groupBy(files, ({ kind }) => kind)) {
+    const path = pathOf(kind);
+    const pathFor = ({ name }: NamedFile): string | undefined =>
+      valuesAt(question, path).map(String).find((each) => each.split(/[/\\]/).at(-1) === name);
+    const paths = own.map((file) => pathFor(file) ?? file.name);
+    own.forEach(({ about, fields }, i) => carried[paths[i] as string] = { about, fields });
+    if (own.every(pathFor)) continue;
+    // The question's own fields would win over the file's.
+    const replaced = [...REPLACED[kind], ...own.flatMap(({ fields }) => Object.keys(fields))];
+    const freed = replaced.map((name) => `workload.${name}`).reduce(withoutField, next);
+    next = withValues(withFittingPlots(freed, next), { path, label: path }, paths);
+  }
+  return withoutUnnamed({ ...next, files: carried });
+}
+
+export function withoutNamedFile(question: Question, name: string): Question {
+  const path = KINDS.map(pathOf).find((each) => valuesAt(question, each).includes(name));
+  if (path === undefined) return withoutUnnamed(question);
+  const left = valuesAt(question, path).filter((each) => each !== name);
+  const ended = path === pathOf("zones") && left.length === 0
+    ? ["workload.zone", "network.zonesAre"]
+    : [];
+  const freed = withFittingPlots(ended.reduce(withoutField, question), question);
+  return withoutUnnamed(withValues(freed, { path, label: path }, left));
+}
+
+/** A trace's keys must not travel on in a link or a file that does not use them. */
+function withoutUnnamed(question: Question): Question {
+  const named = KINDS.flatMap((kind) => valuesAt(question, pathOf(kind)));
+  const used = Object.entries(objectOf(question.files)).filter(([name]) => named.includes(name));
+  return used.length > 0
+    ? { ...question, files: Object.fromEntries(used) }
+    : without(question, "files");
+}

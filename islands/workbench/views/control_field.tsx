@@ -1,0 +1,96 @@
+/** One control: its label, its value or values, the button that varies it, and its mistake. */
+import type { JSX } from "preact";
+import { useId } from "preact/hooks";
+import { QuietButton } from "../../../components/buttons.tsx";
+import type { Value } from "../../../lib/experiments/custom/varied.ts";
+import type { Control } from "../controls.ts";
+import type { Editor } from "../editor.ts";
+import { triesOf, valuesOf } from "../edits.ts";
+import { valueAt } from "../question.ts";
+import type { Mistake } from "../worker/check.ts";
+
+interface ControlProps {
+  readonly editor: Editor;
+  readonly control: Control;
+}
+
+const wordFor = (value: Value): string =>
+  value === true ? "yes" : value === false ? "no" : `${value}`;
+
+/** The message with the control's label in place of the field's path. */
+export function mistakeText({ path, message }: Mistake, control: Control | null): string {
+  const isNamed = control !== null && `${control.path}.`.startsWith(`${path}.`);
+  return isNamed ? message.replace(/^\S+/, () => `“${control.label}”`) : message;
+}
+
+export function ControlField({ editor, control }: ControlProps): JSX.Element {
+  const { path, label, about, options, none, isFixed, kind } = control;
+  const id = useId();
+  const values = valuesOf(editor.flat.value, control);
+  const given = valueAt(editor.bench.checked.value?.usual, path);
+  const usual = (Array.isArray(given) ? given.length : given) as Value | undefined;
+  const isVaried = values.length > 1;
+  const draft = editor.draft.value;
+  const mistake = editor.blamed.value?.label === label ? editor.bench.mistake.value : null;
+  const set = (next: readonly Value[]): void => void editor.set(control, next);
+  const shared = {
+    id,
+    title: about,
+    "aria-invalid": mistake === null ? undefined : true,
+    "aria-describedby": mistake === null ? undefined : `${id}-error`,
+  };
+  const text = {
+    ...shared,
+    autoComplete: "off",
+    spellcheck: false,
+    value: draft?.control?.label === label ? draft.text : values.join(", "),
+    placeholder: `${isFixed ? none ?? "" : usual ?? none ?? ""}`,
+    onInput: ({ currentTarget }: { currentTarget: { value: string } }) =>
+      editor.type(control, currentTarget.value),
+  };
+  const chosen = options?.indexOf(values[0] ?? usual ?? false);
+  return (
+    <div class={`control ${isVaried ? "control-varied" : ""}`}>
+      <label for={id} title={about}>{label}</label>
+      {options === undefined &&
+        (kind === undefined ? <input type="text" {...text} /> : <textarea rows={1} {...text} />)}
+      {options !== undefined && !isVaried && (
+        <select
+          {...shared}
+          value={chosen}
+          onChange={({ currentTarget }) => set([options[Number(currentTarget.value)] ?? []].flat())}
+        >
+          {(chosen === -1 || typeof options[0] === "string") && <option value={-1}>default</option>}
+          {options.map((option, i) => <option key={i} value={i}>{wordFor(option)}</option>)}
+        </select>
+      )}
+      {options !== undefined && isVaried && (
+        <div class="row" role="group" aria-label={label}>
+          {options.map((option) => (
+            <label key={option}>
+              <input
+                type="checkbox"
+                checked={values.includes(option)}
+                onChange={() =>
+                  set(options.filter((each) => values.includes(each) !== (each === option)))}
+              />
+              {wordFor(option)}
+            </label>
+          ))}
+        </div>
+      )}
+      {!isFixed && (
+        <QuietButton
+          aria-label={`${isVaried ? "fix" : "vary"} ${label}`}
+          title={isVaried ? "Keep only the first value" : "Compare several values"}
+          onClick={() => set(isVaried ? values.slice(0, 1) : triesOf(control, values[0] ?? usual))}
+        >
+          {isVaried ? "fix" : "vary"}
+        </QuietButton>
+      )}
+      {mistake !== null && (
+        <p class="field-error" id={`${id}-error`}>{mistakeText(mistake, control)}</p>
+      )}
+    </div>
+  );
+}

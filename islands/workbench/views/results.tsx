@@ -1,0 +1,154 @@
+/** The answer, with the ways from it to the time machine and to files. */
+import type { Signal } from "@preact/signals";
+import type { JSX } from "preact";
+import { QuietButton, SecondaryButton } from "../../../components/buttons.tsx";
+import { DataTable } from "../../../components/data_table.tsx";
+import { PlotFigure } from "../../../components/runs/plot_figure.tsx";
+import { saveText } from "../../../components/save_file.ts";
+import { CHECK_HEADS, checkRows, verdictOf } from "../../../lib/experiments/report/verdict.ts";
+import type { Bench } from "../bench.ts";
+import type { Editor } from "../editor.ts";
+import type { Drawing } from "../worker/draw.ts";
+
+interface Props {
+  readonly bench: Bench;
+}
+
+export function Switches({ bench }: Props): JSX.Element {
+  const toggle = (label: string, isOn: Signal<boolean>): JSX.Element => (
+    <label>
+      <input
+        type="checkbox"
+        role="switch"
+        checked={isOn.value}
+        onChange={() => isOn.value = !isOn.value}
+      />
+      {label}
+    </label>
+  );
+  return (
+    <>
+      {bench.drawing.value?.hasPublished && toggle("Published figures", bench.showsPublished)}
+      {bench.simulated.value?.data.value && bench.live.value?.data.value &&
+        toggle("Simulated and real together", bench.showsBoth)}
+    </>
+  );
+}
+
+export function Results({ bench }: Props): JSX.Element | null {
+  const drawing = bench.drawing.value;
+  if (drawing === null) return null;
+  const { engine, answer, warnings, isTableFirst } = drawing;
+  const [checks, verdict] = [checkRows(drawing), verdictOf(drawing)];
+  const openPoint = ({ target }: MouseEvent): void => {
+    const point = (target as Element).getAttribute("data-point");
+    if (point !== null) void bench.open(Number(point));
+  };
+  const tables = <Tables key="tables" bench={bench} drawing={drawing} />;
+  const plots = (
+    <div key="plots" onClick={openPoint}>
+      {drawing.plots.map((plot) => <PlotFigure key={plot.name} plot={plot} />)}
+    </div>
+  );
+  return (
+    <div class="bench-result" inert={bench.isOutdated.value}>
+      <p class="bench-answer">
+        <strong>{engine === "live" ? "On real processes." : "Simulated."}</strong> {answer}
+      </p>
+      {warnings.map((text) => <p key={text} class="notice-line">{text}</p>)}
+      {checks.length > 0 && (
+        <details open={drawing.checks.some(({ passed }) => !passed)}>
+          <summary class={`verdict-${verdict.kind}`}>{verdict.text}</summary>
+          <DataTable label="Checks" columns={CHECK_HEADS} rows={checks} />
+        </details>
+      )}
+      <div class={isTableFirst ? "bench-rows" : "bench-columns"}>
+        {isTableFirst ? [tables, plots] : [plots, tables]}
+      </div>
+    </div>
+  );
+}
+
+function Tables(
+  { bench, drawing: { tables, legend } }: Props & { readonly drawing: Drawing },
+): JSX.Element {
+  return (
+    <div>
+      {tables.map(({ title, heads, rows }) => (
+        <div key={title}>
+          <h2>{title}</h2>
+          <DataTable
+            label={title}
+            columns={[...heads, "runs"]}
+            rows={rows.map(({ cells, point }) => [
+              ...cells,
+              point === null ? "" : (
+                <QuietButton key="open" onClick={() => void bench.open(point)}>
+                  replay
+                </QuietButton>
+              ),
+            ])}
+          />
+        </div>
+      ))}
+      <p class="small">{legend}</p>
+    </div>
+  );
+}
+
+export function Downloads({ editor, editor: { bench } }: { readonly editor: Editor }): JSX.Element {
+  const drawing = bench.isOutdated.value ? null : bench.drawing.value;
+  const name = bench.checked.value?.plan.experiment ?? "own";
+  const saveQuestion = (): void =>
+    saveText(
+      JSON.stringify(editor.question.value, null, 2) + "\n",
+      `${name}.json`,
+      "application/json",
+    );
+  return (
+    <span class="bench-save">
+      <QuietButton
+        disabled={drawing === null}
+        onClick={() =>
+          drawing && saveText(drawing.csv, `${name}-${drawing.engine}.csv`, "text/csv")}
+      >
+        Save the rows as CSV
+      </QuietButton>
+      <QuietButton disabled={editor.isUnreadable.value} onClick={saveQuestion}>
+        Save the question
+      </QuietButton>
+    </span>
+  );
+}
+
+const showModal = (dialog: HTMLDialogElement | null): void => dialog?.showModal();
+
+export function PointDialog({ bench: { opened } }: Props): JSX.Element | null {
+  const point = opened.value;
+  if (point === null) return null;
+  return (
+    <dialog ref={showModal} aria-labelledby="point-title" onClose={() => opened.value = null}>
+      <article>
+        {typeof point === "string" ? <p id="point-title">{point}</p> : (
+          <>
+            <h2 id="point-title">Simulated runs{point.place && ` at ${point.place}`}</h2>
+            <p>Each opens in a new tab, where its slowest request begins.</p>
+            <DataTable
+              label="Runs of the point"
+              columns={[...point.heads, "replay"]}
+              rows={point.runs.map(({ cells, fragment }) => [
+                ...cells,
+                fragment === null
+                  ? "too large"
+                  : <a key="link" href={`/simulate${fragment}`} target="_blank">time machine</a>,
+              ])}
+            />
+          </>
+        )}
+        <SecondaryButton onClick={({ currentTarget }) => currentTarget.closest("dialog")?.close()}>
+          Close
+        </SecondaryButton>
+      </article>
+    </dialog>
+  );
+}

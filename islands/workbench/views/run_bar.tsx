@@ -1,0 +1,189 @@
+/** Above the result: where the question runs, how far it is, and what is plotted. */
+import type { JSX } from "preact";
+import { QuietButton, SecondaryButton } from "../../../components/buttons.tsx";
+import { RunProgress } from "../../../components/runs/run_parts.tsx";
+import { FIGURE_NAMES } from "../../../lib/experiments/figures/figures.ts";
+import { formatAbout, plural } from "../../../lib/text/format.ts";
+import type { Editor } from "../editor.ts";
+import {
+  axisLabel,
+  axisOf,
+  DISTRIBUTION,
+  figuresOf,
+  titleOf,
+  withAxis,
+  withFigures,
+} from "../plot_choice.ts";
+import { variedOf } from "../question.ts";
+import { mistakeText } from "./control_field.tsx";
+
+interface Props {
+  readonly editor: Editor;
+}
+
+const ENGINES = [["simulated", "Simulated"], ["live", "Real processes"]] as const;
+const PERCENTILES: Readonly<Record<string, string>> = { p99: "p99 latency", p999: "p99.9 latency" };
+
+export function RunBar({ editor, editor: { bench } }: Props): JSX.Element {
+  const engine = editor.question.value.engine ?? "simulated";
+  const running = bench.running.value;
+  return (
+    <div class="row bench-bar">
+      <fieldset class="row" aria-label="Where it runs" disabled={editor.isUnreadable.value}>
+        {ENGINES.map(([each, label]) => (
+          <label key={each}>
+            <input
+              type="radio"
+              name="engine"
+              checked={engine === each}
+              disabled={each === "live" && bench.machinery.api === null}
+              onChange={() => void editor.setEngine(each)}
+            />
+            {label}
+            {each === "live" && bench.machinery.api === null && " (not on this site)"}
+          </label>
+        ))}
+      </fieldset>
+      <button
+        type="button"
+        class={running || bench.main.value ? "secondary" : undefined}
+        disabled={!running && bench.isUnchecked.value}
+        onClick={() => running ? running.stop() : void bench.run()}
+      >
+        {running ? "Stop" : "Run"}
+      </button>
+      <p class="small" role="status">
+        <Status editor={editor} />
+      </p>
+      {running && <RunProgress run={running.status.value} label="Progress of the run" />}
+    </div>
+  );
+}
+
+function Status({ editor, editor: { bench } }: Props): JSX.Element | null {
+  const [checked, mistake, running, main] = [
+    bench.checked.value,
+    bench.mistake.value,
+    bench.running.value,
+    bench.main.value,
+  ];
+  if (mistake !== null) {
+    return <span class="field-error">Not run: {mistakeText(mistake, editor.blamed.value)}</span>;
+  }
+  if (checked === null || bench.isUnchecked.value) return null;
+  if (running?.status.value.state === "queued") {
+    return (
+      <>
+        Waiting for <a href="/runs">another run</a> to end
+      </>
+    );
+  }
+  if (running) return running.answers(checked) ? null : <>An earlier question is still running</>;
+  const { pointCount, estimateMs, plan: { engine } } = checked;
+  const points = plural(pointCount, "point");
+  if (main === undefined) {
+    return (
+      <strong>Not run yet: {points} would take about {formatAbout(estimateMs[engine])}.</strong>
+    );
+  }
+  const { state } = main.status.value;
+  const kept = engine === "live" && bench.live.value?.kept.value;
+  return (
+    <>
+      {state === "done" ? `Done: ${points}` : `The run has ${state}`}
+      {kept && (
+        <>
+          , kept as <a href={kept.links.page}>run {kept.id}</a>
+        </>
+      )}
+    </>
+  );
+}
+
+export function PlotChoice({ editor }: Props): JSX.Element {
+  const question = editor.flat.value;
+  const figures = figuresOf(question);
+  const axis = axisOf(question);
+  const choose = (i: number, figure: string): void =>
+    void editor.edit((each) => withFigures(each, figures.toSpliced(i, 1, figure).filter(Boolean)));
+  const axes = new Set([
+    ...variedOf(question).map(([path]) => path),
+    axis ?? "",
+    "throughput",
+    "time",
+  ]);
+  return (
+    <fieldset class="row" aria-label="What is plotted" disabled={editor.isUnreadable.value}>
+      Plot
+      {[...figures, ""].map((figure, i) => (
+        <select
+          key={i}
+          aria-label={`Figure ${i + 1}`}
+          value={figure}
+          onChange={({ currentTarget }) => choose(i, currentTarget.value)}
+        >
+          {(figures.length > 1 || i > 0) && (
+            <option value="">{figure === "" ? "and…" : "(remove)"}</option>
+          )}
+          {[DISTRIBUTION, ...FIGURE_NAMES].filter((each) =>
+            each === figure || !figures.includes(each)
+          )
+            .map((each) => (
+              <option key={each} value={each}>{PERCENTILES[each] ?? titleOf(each)}</option>
+            ))}
+        </select>
+      ))}
+      {axis !== null && (
+        <label>
+          against{" "}
+          <select
+            value={axis}
+            onChange={({ currentTarget: { value } }) =>
+              void editor.edit((each) => withAxis(each, value))}
+          >
+            {[...axes].map((each) => <option key={each} value={each}>{axisLabel(each)}</option>)}
+          </select>
+        </label>
+      )}
+    </fieldset>
+  );
+}
+
+/** What is wrong with a dropped file or a run, and what may mislead in the question. */
+export function Notices({ editor, editor: { bench } }: Props): JSX.Element {
+  const unread = editor.unread.value;
+  const failure = bench.main.value?.status.value.failure;
+  const hints = bench.mistake.value === null ? bench.checked.value?.hints ?? [] : [];
+  return (
+    <>
+      {unread !== null && (
+        <div class="problem row" role="alert">
+          {unread.error}.
+          {unread.choices?.map((choice, i) => (
+            <SecondaryButton
+              key={i}
+              onClick={() => unread.retry(choice)}
+            >
+              {"decimal" in choice && "decimal "}
+              {Object.values(choice).join().replace("-", " ")}
+            </SecondaryButton>
+          ))}
+        </div>
+      )}
+      {failure && <p class="problem" role="alert">{failure}</p>}
+      {hints.map(({ text, remedy }) => {
+        const control = editor.allControls.find(({ path }) => path === remedy?.path);
+        return (
+          <p key={text} class="notice-line">
+            {text}
+            {remedy && control && (
+              <QuietButton onClick={() => void editor.set(control, remedy.values)}>
+                {remedy.label}
+              </QuietButton>
+            )}
+          </p>
+        );
+      })}
+    </>
+  );
+}

@@ -1,0 +1,66 @@
+/** Reads a file that was dropped on the page. Its content says what it is. */
+import type { FileFields } from "../../../lib/experiments/files/file_fields.ts";
+import type { FileField } from "../../../lib/experiments/files/named_files.ts";
+import { readTrace } from "../../../lib/experiments/files/trace.ts";
+import { readYcsb } from "../../../lib/experiments/files/ycsb.ts";
+import { readZoneMatrix } from "../../../lib/experiments/files/zone_matrix.ts";
+import { DECIMAL_MARKS, LineError } from "../../../lib/experiments/wars/samples/measurements.ts";
+import type { CurveOptions } from "../../../lib/experiments/workload/curve_csv.ts";
+import { readChosenFile } from "../../../lib/file_text.ts";
+import type { NamedFile } from "../named_files.ts";
+
+export type ReadOptions = CurveOptions & { readonly zonesAre?: "round-trips" | "one-way" };
+
+export interface Unread {
+  readonly error: string;
+  /** Answers to what the file leaves open. */
+  readonly choices?: readonly ReadOptions[];
+}
+
+const CHOICES: Readonly<Record<string, readonly ReadOptions[]>> = {
+  decimal: DECIMAL_MARKS.map((decimal) => ({ decimal })),
+  dates: [{ dates: "day-first" }, { dates: "month-first" }],
+};
+
+export async function readDropped(
+  file: File,
+  options: ReadOptions,
+): Promise<NamedFile | Unread | { readonly json: string }> {
+  const read = await readChosenFile(file, "table");
+  if ("error" in read) return read;
+  const { text } = read;
+  if (/^\s*\{/.test(text)) return { json: text };
+  const readers: [FileField, string, () => FileFields][] = [
+    ["ycsb", "a YCSB workload", () => readYcsb(text)],
+    ["trace", "a trace", () => readTrace(text, options)],
+    ["zones", "a matrix", () => readZoneMatrix(text, options.zonesAre, options)],
+  ];
+  for (const [kind, what, reader] of readers) {
+    try {
+      return { name: file.name, kind, ...reader() };
+    } catch (error) {
+      if (!(error instanceof LineError || error instanceof RangeError)) throw error;
+      if (!error.message.startsWith("the format is unknown:")) {
+        return unread(`'${file.name}' as ${what}`, error);
+      }
+    }
+  }
+  return {
+    error:
+      `Cannot read '${file.name}': it is no YCSB workload (lines such as recordcount=1000), no trace (columns time, key and operation), no matrix of latencies between zones, and no question in JSON`,
+  };
+}
+
+function unread(what: string, error: LineError | RangeError): Unread {
+  if (error instanceof LineError) {
+    return {
+      error: `Cannot read ${what}: line ${error.line}: ${error.message}`,
+      choices: CHOICES[`${error.option}`] ?? [],
+    };
+  }
+  const [why, advice] = error.message.split(': add "zonesAre"');
+  return {
+    error: `Cannot read ${what}: ${why}`,
+    choices: advice ? [{ zonesAre: "round-trips" }, { zonesAre: "one-way" }] : [],
+  };
+}

@@ -1,0 +1,6 @@
+/** What a worker does for the workbench, as it takes large libraries or much time. It keeps no state. */
+import { check } from "./check.ts";
+import { draw, runsOf } from "./draw.ts";
+import { readDropped } from "./dropped.ts";
+
+export const SERVICES = { check, draw, runsOf, readDropped };

@@ -1,0 +1,32 @@
+/** The questions that the workbench offers. Each carries its files, as a page cannot read a path. */
+import crashes from "../../examples/crashes.json" with { type: "json" };
+import matrix from "../../examples/regions.csv" with { type: "text" };
+import regions from "../../examples/regions.json" with { type: "json" };
+import repair from "../../examples/repair.json" with { type: "json" };
+import saturation from "../../examples/saturation.json" with { type: "json" };
+import siblings from "../../examples/siblings.json" with { type: "json" };
+import skew from "../../examples/skew.json" with { type: "json" };
+import ycsbA from "../../examples/ycsb-a.properties" with { type: "text" };
+import ycsbB from "../../examples/ycsb-b.properties" with { type: "text" };
+import ycsb from "../../examples/ycsb.json" with { type: "json" };
+import original from "../../lib/experiments/data/original.json" with { type: "json" };
+import partition from "../../lib/experiments/data/partition.json" with { type: "json" };
+import { readYcsb } from "../../lib/experiments/files/ycsb.ts";
+import { readZoneMatrix } from "../../lib/experiments/files/zone_matrix.ts";
+
+/** The workbench opens with the first. */
+export const STARTING_POINTS = Object.entries({
+  "The original's table": original,
+  "Latency up to saturation": saturation,
+  "Crashing nodes": crashes,
+  "Skewed keys": skew,
+  "Siblings by writers": siblings,
+  "The cost of repair": repair,
+  "Three regions": { ...regions, files: { "regions.csv": readZoneMatrix(matrix, undefined, {}) } },
+  "YCSB's A against B": {
+    ...ycsb,
+    files: { "ycsb-a.properties": readYcsb(ycsbA), "ycsb-b.properties": readYcsb(ycsbB) },
+  },
+  // Its checks name values that a control may take away.
+  "A partition": { ...partition, checks: [] },
+}).map(([label, question]) => ({ label, question }));
