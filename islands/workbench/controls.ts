@@ -58,7 +58,12 @@ const CLUSTER: readonly Control[] = [
   { path: "config.r", label: "R, for a get", tries: [1, 2] },
   { path: "config.w", label: "W, for a put", tries: [1, 2] },
   QUORUMS,
-  { path: "config.sloppy", label: "Sloppy quorum", about: "no means strict", options: FLAG },
+  {
+    path: "config.sloppy",
+    label: "Sloppy quorum",
+    about: "yes also turns hinted handoff on, and no means strict",
+    options: FLAG,
+  },
   SPEED,
 ];
 

@@ -71,6 +71,7 @@ export function withValues(
   const around = parent === "workload.acts" ? valueAt(usual, parent) : within;
   if (around && valueAt(next, parent) === undefined) next = withField(next, parent, around);
   if (path !== QUORUMS.path) next = withField(next, path, values[0]);
+  if (path === "config.sloppy") next = withHandoff(next, values.includes(true));
   const isVaried = values.length > 1 || (path === QUORUMS.path && countsIn(values[0]) === null);
   const varied = variedOf(next).filter(([each]) => each !== path);
   if (isVaried) varied.splice(placeFor(next, path), 0, [path, values]);
@@ -97,6 +98,13 @@ function withoutOtherQuorums(question: Question, path: string, values: readonly 
     { ...question, config: { ...objectOf(question.config), ...countsIn(first) } },
     variedOf(question).filter(([each]) => !ended.includes(each)),
   );
+}
+
+/** A scenario has no hinted handoff by default, but whoever asks for Dynamo's sloppy quorum expects it. */
+function withHandoff(question: Question, isSloppy: boolean): Question {
+  const path = "config.hintedHandoff";
+  if (!isSloppy) return withoutField(question, path);
+  return valuesAt(question, path).length > 0 ? question : withField(question, path, true);
 }
 
 function countsIn(quorums: Value | undefined): Question | null {

@@ -1,33 +1,13 @@
 import assert from "node:assert/strict";
 import { RELEASE } from "../../../lib/simulation/scenario/release.ts";
-import { servePoints } from "../../../lib/experiments/runner.ts";
-import { preparePlan } from "../../../lib/experiments/prepare.ts";
+import { channel, pointsWorker } from "../../../tests/worker_on_thread.ts";
 import type { FromWorker, ToWorker } from "./messages.ts";
 import { type RunScope, RunServer } from "./server.ts";
 import { PageRuns, type RunPort } from "./session.ts";
 
-/** Two ends of a worker that runs in this thread. */
-function channel() {
-  const port = {
-    onmessage: null as ((event: MessageEvent) => void) | null,
-    onerror: null,
-    postMessage: (data: unknown) => queueMicrotask(() => scope.onmessage?.({ data } as never)),
-    terminate: () => {},
-  };
-  const scope = {
-    onmessage: null as ((event: MessageEvent) => void) | null,
-    postMessage: (data: unknown) => queueMicrotask(() => port.onmessage?.({ data } as never)),
-  };
-  return { port, scope };
-}
-
 function pageRuns(): PageRuns {
   const { port, scope } = channel();
-  new RunServer(scope as RunScope, () => {
-    const points = channel();
-    servePoints(points.scope, preparePlan);
-    return points.port as unknown as Worker;
-  });
+  new RunServer(scope as RunScope, pointsWorker);
   return new PageRuns(() => port as RunPort, { points: "points.js", version: RELEASE });
 }
 

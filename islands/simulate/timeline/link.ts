@@ -16,7 +16,7 @@ export interface LinkedRun {
   /** Virtual µs. */
   readonly at: number;
   readonly traceHash: string;
-  /** The key to follow. */
+  /** The key of a request that ends `at`. It is followed, and the answer is explained. */
   readonly key?: string;
 }
 

@@ -37,6 +37,12 @@ export interface MessageView {
   readonly isLost: boolean;
 }
 
+/** The message that reaches the clients at this instant; null if none does. */
+export function answerAt({ endedAt, to }: MessageColumns, at: number): number | null {
+  const index = endedAt.findIndex((each, i) => each === at && to[i] === 0);
+  return index < 0 ? null : index;
+}
+
 export function columnsOf(
   messages: readonly RecordedMessage[],
   processes: readonly string[],

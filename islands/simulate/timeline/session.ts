@@ -25,6 +25,7 @@ import type {
   Side,
   ToWorker,
 } from "./protocol.ts";
+import { answerAt } from "./messages.ts";
 
 /** Virtual seconds in a real second. */
 export const SPEEDS: readonly number[] = [
@@ -320,6 +321,7 @@ export class TimeMachine {
         : null;
     }
     this.main.value = view;
+    if (link.key && past.length === 0) this.selectMessage(answerAt(view.messages, link.at));
   }
 
   // Time ------------------------------------------------------------------------------------------

@@ -132,7 +132,9 @@ export function PointDialog({ bench: { opened } }: Props): JSX.Element | null {
         {typeof point === "string" ? <p id="point-title">{point}</p> : (
           <>
             <h2 id="point-title">Simulated runs{point.place && ` at ${point.place}`}</h2>
-            <p>Each opens in a new tab, where its slowest request begins.</p>
+            <p>
+              Each opens in a new tab, at the end of its slowest request, with what has led to it.
+            </p>
             <DataTable
               label="Runs of the point"
               columns={[...point.heads, "replay"]}

@@ -175,7 +175,7 @@ export async function runsOf(
   );
   const runs = await Array.fromAsync(
     series.slowest ?? [],
-    async ({ run = 1, seed, operation, key, startedUs = 0, tookMs }) => {
+    async ({ run = 1, seed, operation, key, endedUs = 0, tookMs }) => {
       const own = series.runs?.filter((row) => row.run === run) ?? rows;
       const figures = kinds.map((kind) =>
         own.find((row) => row.operation === kind)?.[figure] ?? null
@@ -186,9 +186,9 @@ export async function runsOf(
         faults: [],
         operations: [],
         mutant: null,
-        at: Number(startedUs),
+        at: Number(endedUs),
         traceHash: "",
-        key: `${key}`,
+        ...key && { key: `${key}` },
       };
       return {
         cells: [run, ...figures, slowest],

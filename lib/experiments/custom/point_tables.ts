@@ -116,7 +116,7 @@ function slowestOf({ operations, outcome: { scenario: { seed } } }: MeasuredRun)
     seed,
     operation: kind,
     key,
-    startedUs: startedAt,
+    endedUs: endedAt,
     tookMs: (endedAt - startedAt) / 1_000,
   };
 }

@@ -3,6 +3,7 @@ import { type Distribution, parseDistribution, parseLegs } from "../../random/la
 import type { Scenario } from "../../simulation/scenario/scenario.ts";
 import type { Engine } from "../experiment.ts";
 import { operationsIn, type Trace } from "../../simulation/workload/trace.ts";
+import { healsItself } from "../../simulation/unfinished.ts";
 
 /** The simulator's time for one call between nodes, and for one member in a round of gossip. */
 const CALL_MS = 0.04;
@@ -14,8 +15,12 @@ export function runTimeMs(scenario: Scenario, engine: Engine): number {
   const { nodes: { length: nodes }, config, faults } = scenario;
   const { operations, keys, lastsMs } = loadOf(scenario);
   const calls = operations * (config.n + 1);
+  // Replicas that nothing repairs are compared again and again, up to the scenario's limit.
+  const heals = (config.readRepair || healsItself(scenario)) &&
+    (!config.sloppy || config.hintedHandoff);
+  const roundMs = 3 * config.timeoutMs;
+  const healingMs = faults.length === 0 ? 0 : heals ? roundMs : scenario.convergeWithinMs;
   if (engine === "live") {
-    const healingMs = faults.length > 0 ? 3 * config.timeoutMs : 0;
     return nodes * LIVE.startMs + Math.max(lastsMs, calls * LIVE.callMs) + healingMs +
       keys * config.n * LIVE.copyMs;
   }
@@ -26,7 +31,8 @@ export function runTimeMs(scenario: Scenario, engine: Engine): number {
     ...faults.map(({ everyMs }) => everyMs),
   ]
     .reduce((sum: number, everyMs) => sum + times(everyMs), 1);
-  return calls * CALL_MS + rounds * nodes * (CALL_MS + nodes * RUMOUR_MS);
+  const rereads = keys * healingMs / roundMs;
+  return (calls + rereads) * CALL_MS + rounds * nodes * (CALL_MS + nodes * RUMOUR_MS);
 }
 
 interface Load {

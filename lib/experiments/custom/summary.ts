@@ -57,10 +57,13 @@ export function answerSentence({ plots, varied }: Definition, measured: Measured
     const [low, high] = [sorted[0], sorted.at(-1)] as [Row, Row];
     const placed = (row: Row): string => {
       const { length } = rows.filter((each) => each[figure] === row[figure]);
-      return `${valueOf(row)} (${length > 1 ? `at ${length} points` : placeOf(row, varied)})`;
+      return `${valueOf(row)} (${placeOf(row, varied)}${
+        length > 1 ? `, and ${length - 1} more` : ""
+      })`;
     };
     if (varied.length === 0) return valueOf(low);
-    if (low[figure] === high[figure]) return placed(low);
+    if (rows.length === 1) return placed(low);
+    if (low[figure] === high[figure]) return `${valueOf(low)} at ${rows.length} points`;
     const mayBeChance = Number(low[`${figure}High`] ?? NaN) >= Number(high[`${figure}Low`] ?? NaN);
     return `from ${placed(low)} to ${placed(high)}${
       mayBeChance ? ", with intervals that overlap" : ""

@@ -1,0 +1,129 @@
+import assert from "node:assert/strict";
+import original from "../../lib/experiments/data/original.json" with { type: "json" };
+import { ONE_LEG } from "../../lib/experiments/engines/workload_engines.ts";
+import { Run } from "../../lib/simulation/run.ts";
+import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
+import { editable } from "../../lib/simulation/timeline/timeline.ts";
+import { ask } from "../../tests/own_results.ts";
+import { until } from "../../tests/until.ts";
+import { pointsWorker } from "../../tests/worker_on_thread.ts";
+import { readLink } from "../simulate/timeline/link.ts";
+import { Bench } from "./bench.ts";
+import { Editor } from "./editor.ts";
+import { withoutNamedFile } from "./named_files.ts";
+import { withFigures } from "./plot_choice.ts";
+import { SERVICES } from "./worker/services.ts";
+
+const SMALL = { ...original, workload: { ...original.workload, operations: 60, warmUpMs: 100 } };
+
+async function opened(question = SMALL, api = null) {
+  const bench = new Bench({ services: SERVICES, newWorker: pointsWorker, api });
+  const editor = new Editor(bench, [{ label: "", question: original }]);
+  await editor.show(question);
+  const set = (label, ...values) =>
+    editor.set(editor.allControls.find((each) => each.label === label), values);
+  const drawn = async (isReady = () => true) => {
+    await until("it is drawn", () => !bench.isOutdated.value && isReady(bench.drawing.value));
+    return bench.drawing.value;
+  };
+  return { bench, editor, set, drawn };
+}
+
+Deno.test("the published figures stand beside the original's setup, and beside no other", async () => {
+  assert.equal(original.network.latency, ONE_LEG);
+  const { bench, editor, set, drawn } = await opened();
+  bench.showsPublished.value = true;
+  const { tables: [gets] } = await drawn(({ tables }) => tables[0].rows.length === 4);
+  assert.deepEqual(gets.rows[2], { cells: ["4/1/3", "published", 29.22, 7, 36.68], point: null });
+  await set("Nodes", 5);
+  assert.doesNotMatch(JSON.stringify((await drawn()).tables), /published/);
+  assert.equal(editor.question.value.question, "Distribution of latency, by N/R/W");
+});
+
+Deno.test("another figure needs no run, another seed does, and hours wait for a click", async () => {
+  const { bench, editor, set, drawn } = await opened({ ...SMALL, question: "Mine" });
+  const first = bench.main.value;
+  await editor.edit((question) => withFigures(question, ["stale"]));
+  assert.match((await drawn()).answer, /^Stale reads/);
+  assert.ok(bench.main.value === first);
+  await set("Seed", "2");
+  assert.ok(bench.main.value !== first);
+  await editor.edit((question) => ({ ...question, runs: 100, workload: { operations: 1e6 } }));
+  assert.ok(bench.checked.value.estimateMs.simulated > 600_000);
+  assert.deepEqual([bench.main.value, bench.isOutdated.value], [undefined, true]);
+  assert.equal(editor.question.value.question, "Mine");
+});
+
+Deno.test("a mistake is named at its control, and the old result does not pass for new", async () => {
+  const { bench, editor, set } = await opened();
+  const wrong = {
+    "R, for a get": 9,
+    "Keys": "many",
+    "or as N/R/W": "3/2",
+    "Down for, ms": -1,
+    "Delay, ms": "exp(",
+    "Runs of each point": 0,
+  };
+  for (const [label, value] of Object.entries(wrong)) {
+    await editor.show(SMALL);
+    await set(label, value);
+    assert.equal(editor.blamed.value?.label, label, bench.mistake.value?.message);
+    assert.ok(bench.isOutdated.value);
+  }
+  editor.typeJson("{ nodes");
+  assert.deepEqual([editor.json.value, editor.isUnreadable.value], ["{ nodes", true]);
+});
+
+Deno.test("a point's link replays the very run, at its slowest request", async () => {
+  const faults = [{ kind: "crash", everyMs: 200, downMs: 100 }];
+  const { bench } = await opened({ ...SMALL, runs: 2, faults });
+  await bench.open(1);
+  const { slowest } = bench.simulated.value.data.value.find(({ index }) => index === 1).series;
+  assert.equal(bench.opened.value.runs.length, 2);
+  for (const [i, { fragment }] of bench.opened.value.runs.entries()) {
+    const { scenario, at, key } = await readLink(fragment);
+    const run = Run.start(editable(parseScenario(scenario)));
+    run.advance(Infinity);
+    const replayed = run.driver.history.operations.find(({ endedAt }) => endedAt === at);
+    assert.deepEqual([replayed.key, (at - replayed.startedAt) / 1_000], [key, slowest[i].tookMs]);
+  }
+});
+
+Deno.test("a dropped file wins over the controls, and an unclear one is asked about", async () => {
+  const { bench, editor } = await opened();
+  const drop = (name, text, options) => editor.drop([new File([text], name)], options);
+  await drop("w", "recordcount=7\noperationcount=30\n");
+  const { keys, operations } = bench.checked.value.usual.workload;
+  assert.deepEqual([keys, operations], [7, 30]);
+  await drop("t.csv", "time_ms,key,operation\n0,secret,put\n40,secret,get\n");
+  assert.equal(bench.checked.value.usual.workload.operations, 2);
+  await editor.edit((question) => withoutNamedFile(question, "t.csv"));
+  assert.doesNotMatch(editor.json.value, /secret|files/);
+
+  const matrix = ",eu,us\neu,0,80\nus,80,0\n";
+  await drop("m.csv", matrix);
+  await drop("m.csv", matrix, editor.unread.value.choices[0]);
+  assert.equal(bench.checked.value.usual.network.zones.eu.us, "40");
+  await drop("notes.txt", "hello");
+  assert.match(editor.unread.value.error, /notes.txt.*no YCSB workload/);
+});
+
+Deno.test("real processes start by a choice, never by a link, and share the plot", async () => {
+  const started = [];
+  const run = { ok: true, value: { id: "1", state: "done", progress: { done: 2, total: 2 } } };
+  const api = {
+    start: (request) => started.push(request) && run,
+    follow: () => [run],
+    result: async () => ({ ok: true, value: { ...await ask(SMALL, "9"), engine: "live" } }),
+  };
+  const { bench, editor, set, drawn } = await opened({ ...SMALL, engine: "live", seed: 7 }, api);
+  assert.deepEqual([started, (await drawn()).engine], [[], "simulated"]);
+  await editor.setEngine("live");
+  const { plots } = await drawn(({ engine }) => engine === "live");
+  assert.match(plots[0].svg, /solid: real, dashed: simulated/);
+  await set("Nodes", 5);
+  assert.deepEqual(started.map(({ engine, seed }) => [engine, seed]), [["live", "7"]]);
+  assert.equal((await drawn()).engine, "simulated");
+  await set("Steps a second", 100);
+  assert.match(bench.mistake.value.message, /must be empty on real processes/);
+});

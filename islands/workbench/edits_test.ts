@@ -1,0 +1,82 @@
+import assert from "node:assert/strict";
+import { readDefinition } from "../../lib/experiments/custom/definition.ts";
+import original from "../../lib/experiments/data/original.json" with { type: "json" };
+import { STARTING_POINTS } from "../../server/runs/starting_points.ts";
+import { controlsOf, LATENCY } from "./controls.ts";
+import { triesOf, valuesIn, valuesOf, withValues } from "./edits.ts";
+import { withAxis } from "./plot_choice.ts";
+import { flattened, valueAt } from "./question.ts";
+import { check } from "./worker/check.ts";
+
+const controlsIn = (question) =>
+  Object.values(controlsOf(question, [])).flatMap(Object.values).flat();
+
+function typed(question, texts) {
+  return Object.entries(texts).reduce((edited, [label, text]) => {
+    const control = controlsIn(edited).find((each) => each.label === label);
+    return withValues(edited, control, valuesIn(text, control), check(edited).usual);
+  }, question);
+}
+
+Deno.test("a control's text: lists, units, thousands, and the commas of a latency", () => {
+  const cases = [
+    ["1,2, 3 4;", { path: "nodes" }, [1, 2, 3, 4]],
+    ["1,000, 20 000", { path: "nodes" }, [1_000, 20_000]],
+    ["500 ms, 2 s", { path: "faults[0].everyMs" }, [500, 2_000]],
+    ["many", { path: "nodes" }, ["many"]],
+    ["W=1;A,R,S=uniform(0,2), all=YMMR, 3", LATENCY, ["W=1;A,R,S=uniform(0,2)", "all=YMMR", "3"]],
+  ];
+  for (const [text, control, values] of cases) assert.deepEqual(valuesIn(text, control), values);
+});
+
+Deno.test("the first varied control is the x axis, and the second the colour", () => {
+  const placed = (question) =>
+    readDefinition(question).plots.map(({ x, y, color }) => [x, y, color]);
+  const byLoad = typed(original, { "Requests a second": "100, 200", "R, for a get": "1, 2" });
+  assert.deepEqual(placed(byLoad), [["rate", "p99", "r"]]);
+  assert.deepEqual(byLoad.config, { n: 4, r: 1, w: 3 });
+  const swapped = withAxis(byLoad, "config.r");
+  assert.deepEqual(placed(swapped), [["r", "p99", "rate"]]);
+  assert.deepEqual(placed(typed(swapped, { "R, for a get": "2" })), [["rate", "p99", "operation"]]);
+
+  const byCrashes = typed(original, {
+    "A crash every, ms": "1s, 2s",
+    "Sloppy quorum": "false, true",
+  });
+  assert.deepEqual(placed(byCrashes), [["everyMs", "served", "sloppy"]]);
+  assert.equal(byCrashes.config.hintedHandoff, true);
+});
+
+Deno.test("an edit leaves the other fields as they were", () => {
+  assert.deepEqual(typed(original, { "N, replicas": "5" }).vary, { quorums: ["5/1/3", "5/3/1"] });
+  assert.equal(typed({ question: "?" }, { Gets: "9" }).workload.acts.update, 30);
+  const both = typed(original, { "A crash every, ms": "1, 2", "Messages lost, 0–1": "0, 0.1" });
+  const { faults, vary } = typed(both, { "A crash every, ms": "" });
+  assert.deepEqual(faults.map(({ kind }) => kind), ["loss"]);
+  assert.deepEqual(Object.keys(vary), ["faults[0].probability", "quorums"]);
+});
+
+Deno.test("what any control suggests to vary can run, and it has a label of its own", () => {
+  const base = typed(original, { "Requests a second": "", "or as N/R/W": "3/2/2" });
+  const { usual } = check(base);
+  const controls = controlsIn(base);
+  assert.equal(new Set(controls.map(({ label }) => label)).size, controls.length);
+  const mistakes = controls.filter(({ isFixed }) => !isFixed).flatMap((control) => {
+    const tries = triesOf(control, valueAt(usual, control.path));
+    const { message, pointCount } = check(withValues(base, control, tries, usual));
+    return pointCount > 1 ? [] : `${control.label}: ${message}`;
+  });
+  assert.deepEqual(mistakes, []);
+});
+
+Deno.test("each starting point can run, also when what it varies is fixed", () => {
+  for (const { label, question } of STARTING_POINTS) {
+    const flat = flattened(question);
+    assert.deepEqual(check(flat).hints, [], label);
+    for (const path of Object.keys(flat.vary)) {
+      const control = controlsIn(flat).find((each) => each.path === path);
+      const fixed = check(withValues(flat, control, valuesOf(flat, control).slice(0, 1)));
+      assert.ok(fixed.pointCount < check(flat).pointCount, `${label}: ${fixed.message}`);
+    }
+  }
+});

@@ -1,0 +1,34 @@
+import assert from "node:assert/strict";
+import { ask } from "../../../tests/own_results.ts";
+import { readDefinition } from "./definition.ts";
+import { answerSentence } from "./summary.ts";
+
+Deno.test("the answer names both ends, and says if chance can explain their difference", () => {
+  const definition = readDefinition({
+    question: "?",
+    vary: { "config.r": [1, 2] },
+    plots: [{ y: "served" }],
+  });
+  const answer = (...rows) =>
+    answerSentence(definition, {
+      rows: rows.map((row, i) => ({ r: i + 1, operation: "get", ...row })),
+      series: {},
+    });
+  const high = { served: 99.98, servedLow: 90 };
+  assert.equal(
+    answer(high, { served: 80, servedHigh: 85 }),
+    "Operations served: for gets from 80% (R=2) to 99.98% (R=1).",
+  );
+  assert.match(answer(high, { served: 80, servedHigh: 95 }), /intervals that overlap/);
+  assert.match(answer({ served: null }), /no point has a value/);
+});
+
+Deno.test("sd is that of a uniform delay, its width over the root of 12", async () => {
+  const { rows: [{ sd }] } = await ask({
+    nodes: 2,
+    config: { n: 2, r: 2, w: 1 },
+    network: { latency: "R=uniform(0,20);W,A,S=0" },
+    workload: { acts: { get: 1 } },
+  });
+  assert.ok(Math.abs(sd - 20 / Math.sqrt(12)) < 0.25, `${sd}`);
+});
