@@ -3,6 +3,7 @@
  * and below them plots and events. There is one model and one event stream. The server renders the same
  * tree first, so the page is useful before scripts load, and without them.
  */
+import { useComputed } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo } from "preact/hooks";
 import { FailureText } from "../components/failure_text.tsx";
@@ -86,6 +87,7 @@ export default function ClusterPage(props: ClusterPageProps) {
 }
 
 function Views({ model }: ModelProps) {
+  const isLoadOver = useComputed(() => model.isLoadWide.value && model.load.current.value === null);
   return (
     <>
       <div class={`cockpit-views ${model.isLoadWide.value ? "cockpit-loading" : ""}`}>
@@ -97,7 +99,7 @@ function Views({ model }: ModelProps) {
         </div>
         <Drawer model={model} />
       </div>
-      <div class="cockpit-live">
+      <div class={`cockpit-live ${isLoadOver.value ? "cockpit-aside" : ""}`}>
         <LivePlots model={model} />
         <FeedPanel model={model} />
       </div>

@@ -95,7 +95,7 @@ testInBrowser("the demo cluster", [], {
     await loadEnded(page, "u");
     const { runs } = await (await fetch(`${dashboard.url}/api/clusters/demo/load`)).json();
     assert.deepEqual([runs[0].plan.seconds, runs[0].plan.rampUpSeconds], [0.3, 0.01]);
-    assert.equal(await page.isVisible("#load .load-tiles"), true);
+    assert.equal(await page.isVisible("#load .load-answer"), true);
     assert.equal(await page.isVisible(".stage"), true);
 
     await openTab(page, "faults");

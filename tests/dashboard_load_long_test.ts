@@ -12,28 +12,35 @@ async function download(page: Page, selector: string): Promise<string> {
 Deno.test("load: live figures while a node is killed, then a histogram of gets and puts", async () => {
   await inBrowser([], async ({ open, dashboard }) => {
     await dashboard.ready("demo");
-    const page = await open("/clusters/demo#load", { acceptDownloads: true });
+    const page = await open("/clusters/demo#load", {
+      acceptDownloads: true,
+      viewport: { width: 1366, height: 768 },
+    });
     await hydrated(page);
     // It runs until it is stopped, however slow this machine is.
     await startLoad(page, { seconds: "3600", keyCount: "50", name: "evening" });
-    await page.waitForSelector(".load-results svg[aria-label='Latency over time'] .curve-get");
+    await page.waitForSelector(".load-results svg[aria-label='Latency over time']");
     const killing = await fetch(`${dashboard.url}/api/clusters/demo/nodes/n5/kill`, {
       method: "POST",
     });
     await killing.body?.cancel();
-    await page.waitForSelector("svg[aria-label='Throughput over time'] .mark text:has-text('n5')");
+    await page.waitForSelector("svg[aria-label='Latency over time'] text:has-text('n5')");
     await page.click(".load-results button:text-is('Stop')");
     await loadEnded(page, "evening", "stopped early");
 
-    assert.ok(await page.locator("svg.histogram .series-put rect").count() > 0);
-    assert.ok(await page.locator("svg.histogram .series-get rect").count() > 0);
-    assert.equal(await page.locator(".load-latencies tbody tr").count(), 2);
+    const isWhole = await page.$eval(".load-lead", (lead) => {
+      const pane = lead.closest(".cockpit-tabs") as Element;
+      return lead.getBoundingClientRect().bottom <= pane.getBoundingClientRect().bottom &&
+        [pane, ...lead.children].every((part) => part.scrollWidth <= part.clientWidth);
+    });
+    assert.ok(isWhole, "the plot and the table are not clipped");
+    assert.match(await page.innerText(".load-answer"), /^[\d,]+ of [\d,]+ requests succeeded/);
+    await page.click("summary:text-is('More plots')");
     const table = "Distribution of the latencies";
-    const csv = await download(page, `button[aria-label='Download CSV: ${table}']`);
-    assert.match(csv, /^"from, ms","to, ms","get, %","put, %"\r\n/);
     const svg = await download(page, `button[aria-label='Download SVG: ${table}']`);
     assert.match(svg, /^<svg[^>]* xmlns="http:\/\/www\.w3\.org\/2000\/svg"/);
-    assert.match(svg, /fill="rgb\(/);
+    assert.match(svg, />get<.*>put<.*<rect/s);
+    await page.click("summary:has-text('Download, rename')");
     const seconds = await download(page, "a[aria-label='CSV of evening']");
     assert.match(seconds, /^atSeconds,seconds,get ok/);
     await page.click("a[aria-label='Report of evening']");
@@ -51,13 +58,16 @@ Deno.test("load: two runs are compared, named, kept and cleared", async () => {
     await loadEnded(page, "put #1");
     await startLoad(page, { workload: "gets", seconds: "1", thresholds: "errors<0.1%, p99<1us" });
     await loadEnded(page, "get #2");
-    const [met, failed] = await page.locator(".load-thresholds li").allInnerTexts();
-    assert.equal(met, "✓ errors<0.1% 0%");
-    assert.match(failed ?? "", /^✗ p99<1us [\d.]+ ms$/);
+    const shown = await page.innerText(".load-results");
+    assert.match(shown, /Threshold p99<1us failed: [\d.]+ ms/);
+    assert.doesNotMatch(shown, /passed/);
+    assert.match(await page.textContent(".load-results") ?? "", /errors<0.1% passed: 0%/);
 
     await page.click("[aria-label='Compare with put #1']");
-    await page.waitForSelector(".load-comparison th:text-is('put #1')");
-    assert.ok(await page.locator("svg.histogram .series-compared rect").count() > 0);
+    await page.waitForSelector(".load-lead th:text-is('ratio')");
+    await page.waitForSelector(".load-lead svg text:has-text('dashed: put #1')");
+    await page.waitForSelector("[aria-label='Settings that differ'] td:text-is('workload')");
+    await page.click("summary:has-text('Download, rename')");
     await page.fill("[aria-label='Name of this load']", "reads");
     await page.click("button:text-is('Rename')");
     await loadEnded(page, "reads");

@@ -6,10 +6,8 @@ import { type Axis, tickClass } from "./axes.ts";
 
 export interface Curve {
   readonly label: string;
-  /** Its style: `get` is solid, `put` dashed, `error` dotted, `dots` are separate points. */
-  readonly kind: "get" | "put" | "error" | "model" | "dots";
-  /** Thinner than the others. */
-  readonly isFaint?: boolean;
+  /** Its style: `get` is solid, `put` dashed, `dots` are separate points. */
+  readonly kind: "get" | "put" | "model" | "dots";
   /** The curve has a gap where y is null. */
   readonly points: readonly { readonly x: number; readonly y: number | null }[];
 }
@@ -109,8 +107,8 @@ function Legend({ curves }: { readonly curves: readonly Curve[] }) {
   );
 }
 
-function classOf({ kind, isFaint }: Curve): string {
-  return `curve curve-${kind}${isFaint === true ? " curve-faint" : ""}`;
+function classOf({ kind }: Curve): string {
+  return `curve curve-${kind}`;
 }
 
 function pathOf(points: Curve["points"], x: Axis, y: Axis): string {

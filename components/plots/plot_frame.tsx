@@ -19,15 +19,13 @@ interface PlotFrameProps {
   readonly rows: readonly (readonly (string | number)[])[];
   readonly children: ComponentChildren;
   /** The level of the heading; it depends on where the plot is. */
-  readonly level?: 2 | 3 | 4;
-  /** The data still changes: table and downloads come when it is complete. */
-  readonly isLive?: boolean;
+  readonly level?: 2 | 3;
 }
 
 export function PlotFrame(props: PlotFrameProps) {
-  const { title, caption, fileName, columns, rows, children, level = 3, isLive = false } = props;
+  const { title, caption, fileName, columns, rows, children, level = 3 } = props;
   const figure = useRef<HTMLElement>(null);
-  const Heading = `h${level}` as "h2" | "h3" | "h4";
+  const Heading = `h${level}` as "h2" | "h3";
   const save = () => {
     const svg = figure.current?.querySelector<SVGSVGElement>("svg.plot");
     if (svg) saveSvg(svg, `${fileName}.svg`);
@@ -39,25 +37,24 @@ export function PlotFrame(props: PlotFrameProps) {
         <p class="small">{caption}</p>
       </figcaption>
       {children}
-      {!isLive && (
-        <div class="row plot-tools">
-          <details>
-            <summary>Table of this data</summary>
-            <DataTable label={`${title}: its data`} columns={columns} rows={rows} />
-          </details>
-          <span class="downloads js-only">
-            <QuietButton onClick={save} aria-label={`Download SVG: ${title}`}>
-              Download SVG
-            </QuietButton>
-            <QuietButton
-              onClick={() => saveText(toCsv(columns, rows), `${fileName}.csv`, "text/csv")}
-              aria-label={`Download CSV: ${title}`}
-            >
-              Download CSV
-            </QuietButton>
-          </span>
-        </div>
-      )}
+
+      <div class="row plot-tools">
+        <details>
+          <summary>Table of this data</summary>
+          <DataTable label={`${title}: its data`} columns={columns} rows={rows} />
+        </details>
+        <span class="downloads js-only">
+          <QuietButton onClick={save} aria-label={`Download SVG: ${title}`}>
+            Download SVG
+          </QuietButton>
+          <QuietButton
+            onClick={() => saveText(toCsv(columns, rows), `${fileName}.csv`, "text/csv")}
+            aria-label={`Download CSV: ${title}`}
+          >
+            Download CSV
+          </QuietButton>
+        </span>
+      </div>
     </figure>
   );
 }

@@ -10,7 +10,6 @@ import type { ComponentChildren } from "preact";
 import type { Marker } from "../../contract/api.ts";
 import { lastIndexWhere } from "../../lib/dynamo/util/search.ts";
 import { formatClock, formatSpan } from "../../lib/text/format.ts";
-import { niceStep } from "./histogram.ts";
 
 /** One line. Its values belong to the times of the plots; null where there is none. */
 interface TimeLine {
@@ -227,3 +226,10 @@ function inWords(
 }
 
 const percent = (share: number) => `${(100 * share).toFixed(2)}%`;
+
+/** The smallest 1, 2 or 5 times a power of ten that is at least `min`. */
+function niceStep(min: number): number {
+  const power = 10 ** Math.floor(Math.log10(min));
+  const step = [1, 2, 5, 10].find((candidate) => candidate * power >= min * (1 - 1e-9)) ?? 10;
+  return Number((step * power).toPrecision(9));
+}

@@ -67,9 +67,9 @@ export class ClusterModel {
   readonly liveness: ReadonlySignal<Liveness> = computed(() =>
     this.connection.value === "live" ? livenessOf(this.cluster.value) : this.connection.value
   );
-  /** Whether a load's results take the room of the drawer, which then has nothing selected. */
+  /** Whether a load's results take most of the width, with the ring above the drawer beside them. */
   readonly isLoadWide: ReadonlySignal<boolean> = computed(() =>
-    this.tab.value === "load" && this.selection.value === null && this.load.shown.value !== null
+    this.tab.value === "load" && this.load.shown.value !== null
   );
   readonly tab: Signal<TabId>;
   readonly selection: Signal<Selection | null>;

@@ -158,6 +158,7 @@ Deno.test("a load has the drawer's room while its tab is open", () => {
   model.tab.value = "load";
   assert.equal(model.isLoadWide.peek(), false);
   model.apply({ event: "load", data: runOf(1, "get", [1]) });
+  model.select("n1");
   assert.equal(model.isLoadWide.peek(), true);
   model.tab.value = "faults";
   assert.equal(model.isLoadWide.peek(), false);

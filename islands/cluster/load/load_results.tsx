@@ -1,56 +1,141 @@
-/** What a load has measured so far: figures, plots over time, the histogram, and errors by kind. */
+/** What a load has measured so far: a sentence, warnings, a plot and a table. The rest is folded. */
+import { useSignal } from "@preact/signals";
+import { useEffect, useRef } from "preact/hooks";
 import { SecondaryButton } from "../../../components/buttons.tsx";
-import { HistogramDrawing, seriesClass } from "../../../components/plots/histogram_drawing.tsx";
-import { PlotFrame } from "../../../components/plots/plot_frame.tsx";
-import { numberColumn, Table } from "../../../components/table.tsx";
-import type { LoadFindings } from "../../../lib/experiments/load/load_run.ts";
-import { describeCluster } from "../../../lib/experiments/load/loaded_cluster.ts";
-import { measuredText } from "../../../lib/experiments/load/text.ts";
+import { DataTable } from "../../../components/data_table.tsx";
 import type { LoadRunView } from "../../../contract/api.ts";
-import { overlayOf } from "../../../components/plots/histogram.ts";
-import { formatCount, formatMs, formatShare } from "../../../lib/text/format.ts";
+import {
+  loadAnswer,
+  loadTable,
+  loadWarnings,
+  thresholdText,
+} from "../../../lib/experiments/load/answer.ts";
+import { describeCluster } from "../../../lib/experiments/load/loaded_cluster.ts";
+import { LOAD_READING, mainPlotOf } from "../../../lib/experiments/load/plots.ts";
+import { formatCount } from "../../../lib/text/format.ts";
 import type { LoadModel } from "./load_model.ts";
-import { LoadComparison } from "./load_comparison.tsx";
+import { LoadPlot } from "./load_plot.tsx";
+import {
+  isMeasured,
+  type MeasuredLoad,
+  ratioAnswer,
+  ratioTable,
+  settingsTable,
+} from "./load_tables.ts";
 import { LoadTools } from "./load_tools.tsx";
-import { TimePlots } from "./time_plots.tsx";
 
 interface ResultsProps {
   readonly load: LoadModel;
   readonly run: LoadRunView;
-  readonly clusterId: string;
+  /** No plot is drawn behind another tab. */
+  readonly isSeen: boolean;
 }
 
-export function LoadResults({ load, run, clusterId }: ResultsProps) {
-  const { findings, state, failure } = run;
-  const compared = load.compared.value;
+export function LoadResults({ load, run, isSeen }: ResultsProps) {
+  const { state, failure } = run;
+  const compared = isMeasured(load.compared.value) ? load.compared.value : null;
+  const head = useRef<HTMLDivElement>(null);
+  // Loads are chosen below the results, which may be out of sight by then.
+  useEffect(() => {
+    if (isSeen) head.current?.scrollIntoView({ block: "nearest" });
+  }, [run.run, compared?.startedAt]);
   return (
     <section class="load-results" aria-label={`Load ${run.name}`}>
-      <h3>
-        {run.name} <span class="small load-state">{STATES[state]}</span>
-      </h3>
-      <p class="small">{describeCluster(run.cluster)}</p>
-      {state === "running" && (
-        <div class="load-running">
-          <RunProgress run={run} />
-          <SecondaryButton class="js-only" onClick={() => void load.stop(run.run)}>
-            Stop
-          </SecondaryButton>
-        </div>
-      )}
+      <div class="row load-head" ref={head}>
+        <h3>
+          {run.name} <span class="small load-state">{STATES[state]}</span>
+        </h3>
+        <span class="small">{describeCluster(run.cluster)}</span>
+        {state === "running" && (
+          <>
+            <RunProgress run={run} />
+            <SecondaryButton class="js-only" onClick={() => void load.stop(run.run)}>
+              Stop
+            </SecondaryButton>
+          </>
+        )}
+      </div>
       {failure !== null && <p class="problem" role="alert">{failure}</p>}
-      {findings !== null && (
+      {isMeasured(run) && (
         <>
-          <Tiles run={run} findings={findings} />
-          <Thresholds findings={findings} />
-          <LatencyTable findings={findings} />
-          {compared !== null && <LoadComparison run={run} compared={compared} />}
-          <TimePlots run={run} compared={compared} clusterId={clusterId} />
-          <LatencyHistogram run={run} compared={compared} clusterId={clusterId} />
-          <Errors findings={findings} />
+          <Answer run={run} compared={compared} isSeen={isSeen} />
+          <p class="no-js-only">
+            The plots are in <a href={load.fileUrl(run.run, "report.html")}>the report</a>.
+          </p>
+          <Folds run={run} compared={compared} isSeen={isSeen} />
         </>
       )}
-      {state !== "running" && <LoadTools load={load} run={run} />}
+      {state !== "running" && (
+        <details class="more">
+          <summary>Download, rename, keep or delete</summary>
+          <LoadTools load={load} run={run} />
+        </details>
+      )}
     </section>
+  );
+}
+
+interface FindingsProps extends Pick<ResultsProps, "isSeen"> {
+  readonly run: MeasuredLoad;
+  readonly compared: MeasuredLoad | null;
+}
+
+function Answer({ run, compared, isSeen }: FindingsProps) {
+  const { findings } = run;
+  const settings = settingsTable([run, compared ?? run]);
+  const differing = settings.rows.filter(([, mine, other]) => mine !== other);
+  const warnings = loadWarnings(findings);
+  const main = mainPlotOf(findings, run.state !== "running");
+  return (
+    <>
+      <p class="load-answer">{(compared && ratioAnswer(run, compared)) ?? loadAnswer(findings)}</p>
+      {warnings.length > 0 && <p class="notice-line">{warnings.join(" ")}</p>}
+      <div class="load-pair load-lead">
+        {isSeen && <LoadPlot name={main} run={run} compared={compared} />}
+        <DataTable
+          label="Figures of the load"
+          {...compared === null ? loadTable(findings) : ratioTable(run, compared)}
+        />
+      </div>
+      {differing.length > 0 && (
+        <DataTable label="Settings that differ" columns={settings.columns} rows={differing} />
+      )}
+    </>
+  );
+}
+
+const PLOTS = ["latency", "rate", "histogram", "errors"] as const;
+
+function Folds({ run, compared, isSeen }: FindingsProps) {
+  const { errors, thresholds } = run.findings;
+  const isOpen = useSignal(false);
+  const main = mainPlotOf(run.findings, run.state !== "running");
+  const plots = isSeen && isOpen.value ? PLOTS.filter((name) => name !== main) : [];
+  return (
+    <>
+      <details class="more js-only" onToggle={(event) => isOpen.value = event.currentTarget.open}>
+        <summary>More plots</summary>
+        <div class="load-pair">
+          {plots.map((name) => <LoadPlot key={name} name={name} run={run} compared={compared} />)}
+        </div>
+        <p class="small">{LOAD_READING}</p>
+      </details>
+      {errors.length > 0 && (
+        <details class="more">
+          <summary>Errors by kind</summary>
+          <DataTable
+            label="Errors by kind"
+            columns={["error", "count", "example"]}
+            rows={errors.map(({ code, count, example }) => [code, count, example])}
+          />
+        </details>
+      )}
+      <details class="more">
+        <summary>Settings{thresholds.length > 0 && " and thresholds"}</summary>
+        <DataTable label="Settings of the load" {...settingsTable([run])} />
+        {thresholds.map((each) => <p key={each.text}>{thresholdText(each)}</p>)}
+      </details>
+    </>
   );
 }
 
@@ -59,10 +144,10 @@ const STATES = { running: "running", done: "done", stopped: "stopped early", fai
 function RunProgress({ run }: { readonly run: LoadRunView }) {
   const { value, max, text } = progressOf(run);
   return (
-    <p class="run-progress">
+    <>
       <progress value={value} max={max} aria-label={`Progress of ${run.name}`} />
       <span class="small">{text}</span>
-    </p>
+    </>
   );
 }
 
@@ -80,141 +165,4 @@ function progressOf(run: LoadRunView): { value: number; max: number; text: strin
   const value = last === undefined ? 0 : Math.round(last.atSeconds + last.seconds);
   const max = plan.seconds + plan.rampUpSeconds;
   return { value, max, text: `${value} of ${max} s` };
-}
-
-/** While it runs, the figures of the last second. */
-function Tiles(
-  { run, findings }: { readonly run: LoadRunView; readonly findings: LoadFindings },
-) {
-  const { all, points } = findings;
-  const last = run.state === "running" ? points.at(-1) : undefined;
-  const rate = last === undefined
-    ? all.opsPerSecond
-    : last.operations.reduce((sum, { ok }) => sum + ok, 0) / last.seconds;
-  const errors = all.attempted - all.ok;
-  const tiles = [
-    ["requests/s", formatCount(rate)],
-    ["median", all.p50Ms === null ? "–" : formatMs(all.p50Ms)],
-    ["99th percentile", all.p99Ms === null ? "–" : formatMs(all.p99Ms)],
-    ["errors", errors === 0 ? "0" : formatShare(errors / all.attempted)],
-  ] as const;
-  return (
-    <dl class="load-tiles">
-      {tiles.map(([name, text]) => (
-        <div key={name} class={name === "errors" && errors > 0 ? "tile-bad" : ""}>
-          <dt>{name}</dt>
-          <dd>{text}</dd>
-        </div>
-      ))}
-    </dl>
-  );
-}
-
-function Thresholds({ findings: { thresholds } }: { readonly findings: LoadFindings }) {
-  if (thresholds.length === 0) return null;
-  return (
-    <ul class="plain load-thresholds">
-      {thresholds.map((each) => (
-        <li key={each.text} class={each.passed ? "threshold-ok" : "threshold-bad"}>
-          {each.passed ? "✓" : "✗"} <code>{each.text}</code> {measuredText(each)}
-        </li>
-      ))}
-    </ul>
-  );
-}
-
-function LatencyTable({ findings: { operations } }: { readonly findings: LoadFindings }) {
-  const columns = [
-    ["mean", "meanMs"],
-    ["median", "p50Ms"],
-    ["95th percentile", "p95Ms"],
-    ["99th", "p99Ms"],
-    ["99.9th", "p999Ms"],
-    ["largest", "maxMs"],
-  ] as const;
-  const heads = ["latency, ms", ...columns.map(([title]) => numberColumn(title))];
-  return (
-    <Table label="Latencies" class="load-latencies" columns={heads}>
-      {operations.map((figures) => (
-        <tr key={figures.operation}>
-          <th scope="row">{figures.operation}</th>
-          {columns.map(([title, field]) => (
-            <td key={title} class="number">{plainMs(figures[field])}</td>
-          ))}
-        </tr>
-      ))}
-    </Table>
-  );
-}
-
-/** Three digits; the table's head has the unit. */
-function plainMs(ms: number | null): string {
-  if (ms === null) return "–";
-  return ms >= 100 ? formatCount(ms) : ms.toPrecision(3);
-}
-
-function LatencyHistogram(
-  { run, compared, clusterId }: Omit<ResultsProps, "load"> & {
-    readonly compared: LoadRunView | null;
-  },
-) {
-  const overlay = overlayOf(run, compared);
-  if (overlay === null) return null;
-  return (
-    <PlotFrame
-      title="Distribution of the latencies"
-      fileName={`${clusterId}-load-${run.run}-latency`}
-      isLive={run.state === "running"}
-      level={4}
-      caption={`Share of the acknowledged requests, in steps of ${
-        formatMs(overlay.binMs)
-      }. The last step has all slower ones.`}
-      columns={["from, ms", "to, ms", ...overlay.series.map((one) => `${one.label}, %`)]}
-      rows={overlay.bins.map((bin, i) => [
-        bin.fromMs,
-        bin.toMs === Infinity ? "or more" : bin.toMs,
-        ...overlay.series.map((one) => Number(((one.shares[i] ?? 0) * 100).toFixed(3))),
-      ])}
-    >
-      <ul class="small plain legend">
-        {overlay.series.map((one) => (
-          <li key={one.label}>
-            <svg width="18" height="12" aria-hidden="true">
-              <g class={seriesClass(one)}>
-                <rect x="0.5" y="0.5" width="17" height="11" />
-              </g>
-            </svg>{" "}
-            {one.label}
-          </li>
-        ))}
-      </ul>
-      <HistogramDrawing overlay={overlay} />
-    </PlotFrame>
-  );
-}
-
-function Errors({ findings }: { readonly findings: LoadFindings }) {
-  const { errors, absent, missed } = findings;
-  if (errors.length === 0 && absent === 0 && missed === 0) return null;
-  return (
-    <>
-      {errors.length > 0 && (
-        <>
-          <h4>Errors by kind</h4>
-          <ul class="plain load-errors">
-            {errors.map(({ code, count, example }) => (
-              <li key={code}>
-                <strong>{formatCount(count)}</strong> {code}
-                {example !== "" && <span class="small">{example}</span>}
-              </li>
-            ))}
-          </ul>
-        </>
-      )}
-      {absent > 0 && <p class="small">{formatCount(absent)} gets found no value.</p>}
-      {missed > 0 && (
-        <p class="small">{formatCount(missed)} reads missed a key that had been written.</p>
-      )}
-    </>
-  );
 }

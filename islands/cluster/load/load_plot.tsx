@@ -1,0 +1,60 @@
+/** One plot of a load. The page draws it, because the server is busy sending and timing the load. */
+import { signal } from "@preact/signals";
+import { useMemo } from "preact/hooks";
+import { PlotFigure } from "../../../components/runs/plot_figure.tsx";
+import type { PlotView, TableView } from "../../../contract/run_api.ts";
+import { drawnLoad, loadPlots } from "../../../lib/experiments/load/plots.ts";
+import type { MeasuredLoad } from "./load_tables.ts";
+
+type Library = typeof import("../../../lib/experiments/report/plot_svg.ts");
+
+const WIDTH = 560;
+const library = signal<Library | "failed" | null>(null);
+
+/** The library is larger than all other scripts of the page, so it comes only when it is needed. */
+export async function fetchPlotLibrary(): Promise<void> {
+  library.value = await import("../../../lib/experiments/report/plot_svg.ts")
+    .catch(() => "failed" as const);
+}
+
+interface LoadPlotProps {
+  readonly name: string;
+  readonly run: MeasuredLoad;
+  readonly compared: MeasuredLoad | null;
+}
+
+export function LoadPlot(props: LoadPlotProps) {
+  const loaded = library.value;
+  const figure = useMemo(
+    () => loaded === null || loaded === "failed" ? null : figureOf(loaded, props),
+    [loaded, props.name, props.run, props.compared],
+  );
+  if (loaded === "failed") return <p class="empty">The plot did not load. Reload the page.</p>;
+  return figure && <PlotFigure {...figure} />;
+}
+
+function figureOf(
+  { plotSvg, NARROW }: Library,
+  { name, run, compared }: LoadPlotProps,
+): { plot: PlotView; table?: TableView } | null {
+  const spec = loadPlots(run.moments, run.plan.rampUpSeconds).find((each) => each.name === name);
+  if (spec === undefined) return null;
+  const drawn = drawnLoad(run.findings, compared?.findings);
+  const overlay = compared === null ? undefined : {
+    result: drawnLoad(compared.findings, run.findings),
+    note: `solid: ${run.name}, dashed: ${compared.name}`,
+  };
+  // A running load is drawn every second on the nodes' own machine: in one width, without its table.
+  const isLive = run.state === "running";
+  const svg = plotSvg(spec, drawn, overlay, isLive && innerWidth < WIDTH ? NARROW : WIDTH);
+  if (svg === null) return null;
+  const narrowSvg = isLive ? svg : plotSvg(spec, drawn, overlay, NARROW) ?? svg;
+  const { title, from, x, y, color = "", xLabel, yLabel } = spec;
+  const plot = { name: `${run.cluster.id}-load-${run.run}-${name}`, title, from, svg, narrowSvg };
+  if (isLive) return { plot };
+  const columns = [color, x, y];
+  const rows = (drawn.series[from] ?? []).filter((row) => !Number.isNaN(row[y]))
+    .map((row) => columns.map((column) => row[column] ?? null));
+  const heads = [color, xLabel, yLabel];
+  return { plot, table: { name, columns, heads, rows, rowCount: rows.length } };
+}

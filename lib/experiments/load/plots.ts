@@ -1,0 +1,139 @@
+/** The plots of a load and their rows, the same on the cluster's page and in the report. */
+import type { PlotSpec, Row } from "../experiment.ts";
+import type { Drawn } from "../report/plot_data.ts";
+import type { LoadFindings } from "./load_run.ts";
+import type { LoadMoment } from "./report.ts";
+import type { LoadPoint } from "./timeline.ts";
+
+const TIME = { x: "atSeconds", xLabel: "time, s", mark: "line" } as const;
+
+const PLOTS: readonly PlotSpec[] = [
+  {
+    ...TIME,
+    name: "latency",
+    title: "Latency over time",
+    from: "latency",
+    y: "ms",
+    yLabel: "latency, ms",
+    yScale: "log",
+    color: "line",
+  },
+  {
+    ...TIME,
+    name: "rate",
+    title: "Successful operations a second",
+    from: "rate",
+    y: "perSecond",
+    yLabel: "operations a second",
+    color: "operation",
+  },
+  {
+    ...TIME,
+    name: "curve",
+    title: "The load curve",
+    from: "curve",
+    y: "perSecond",
+    yLabel: "operations a second",
+    color: "line",
+  },
+  {
+    ...TIME,
+    name: "errors",
+    title: "Errors a second, by kind",
+    from: "errors",
+    y: "perSecond",
+    yLabel: "errors a second",
+    color: "error",
+  },
+];
+
+const HISTOGRAM: PlotSpec = {
+  name: "histogram",
+  title: "Distribution of the latencies",
+  from: "histogram",
+  mark: "steps",
+  x: "fromMs",
+  x2: "toMs",
+  xLabel: "latency, ms",
+  y: "percent",
+  yLabel: "% of the operations",
+  color: "operation",
+};
+
+export const LOAD_READING = "The histogram has the successful operations, and its last step all " +
+  "slower ones. The other latencies include errors, unless these would lower them. Latencies in an " +
+  "open loop count from the intended start of an operation.";
+
+/** Fewer intervals make no curve over time. */
+const CURVE_POINTS_MIN = 3;
+
+/** The name of the plot that stands beside the table. */
+export function mainPlotOf(findings: LoadFindings, isOver: boolean): string {
+  if (findings.all.ok === 0) return findings.errors.length > 0 ? "errors" : "latency";
+  return isOver && wholePoints(findings).length < CURVE_POINTS_MIN ? "histogram" : "latency";
+}
+
+export function loadPlots(happened: readonly LoadMoment[], rampUpSeconds: number): PlotSpec[] {
+  const moments = happened.map(({ atSeconds, label }) => ({ at: atSeconds, label }));
+  if (rampUpSeconds > 0) moments.unshift({ at: rampUpSeconds, label: "measured from here" });
+  return [...PLOTS.map((spec) => ({ ...spec, moments })), HISTOGRAM];
+}
+
+/** Without a last interval that is too short for a rate. */
+export function wholePoints({ points }: LoadFindings): LoadPoint[] {
+  return points.filter(({ seconds }) => seconds >= (points[0] as LoadPoint).seconds / 2);
+}
+
+/** The histogram has the same steps as that of the load `beside` it. */
+export function drawnLoad(findings: LoadFindings, beside: LoadFindings = findings): Drawn {
+  const whole = wholePoints(findings);
+  // Each point is drawn in the middle of its interval.
+  const rows = (of: (point: LoadPoint) => Row[]): Row[] =>
+    whole.flatMap((point) => of({ ...point, atSeconds: point.atSeconds + point.seconds / 2 }));
+  const codes = [...new Set(whole.flatMap((point) => point.errors.map(({ code }) => code)))];
+  // NaN leaves a gap where nothing succeeded. A row with null would be left out, and the gap bridged.
+  const latency = rows(({ atSeconds, operations }) =>
+    operations.flatMap(({ operation, p50Ms, p99Ms }) => [
+      { atSeconds, line: `${operation} p50`, ms: p50Ms ?? NaN },
+      { atSeconds, line: `${operation} p99`, ms: p99Ms ?? NaN },
+    ])
+  );
+  const series = {
+    latency: latency.every(({ ms }) => Number.isNaN(ms)) ? [] : latency,
+    rate: rows(({ atSeconds, seconds, operations }) =>
+      operations.map(({ operation, ok }) => ({ atSeconds, operation, perSecond: ok / seconds }))
+    ),
+    errors: rows(({ atSeconds, seconds, errors }) =>
+      codes.map((code) => {
+        const count = errors.find((each) => each.code === code)?.count ?? 0;
+        return { atSeconds, error: code, perSecond: count / seconds };
+      })
+    ),
+    histogram: histogramRows(findings, commonStepUs([findings, beside])),
+  };
+  return { rows: [], reference: null, series };
+}
+
+/** Each histogram's step is 1, 2 or 5 times a power of ten µs. This one is a multiple of them all. */
+function commonStepUs(loads: readonly LoadFindings[]): number {
+  const steps = loads.flatMap(({ operations }) => operations)
+    .flatMap(({ histogram }) => histogram.slice(0, 1))
+    .map(({ fromMs, toMs }) => Math.round(1_000 * (toMs - fromMs)));
+  const widest = Math.max(...steps);
+  return steps.every((step) => widest % step === 0) ? widest : 2 * widest;
+}
+
+function histogramRows({ operations }: LoadFindings, stepUs: number): Row[] {
+  return operations.flatMap(({ operation, ok, histogram }) => {
+    const steps = Map.groupBy(
+      histogram.filter(({ count }) => count > 0),
+      ({ fromMs }) => Math.floor(Math.round(1_000 * fromMs) / stepUs),
+    );
+    return [...steps].map(([step, buckets]) => ({
+      operation,
+      fromMs: step * stepUs / 1_000,
+      toMs: (step + 1) * stepUs / 1_000,
+      percent: 100 * buckets.reduce((sum, { count }) => sum + count, 0) / ok,
+    }));
+  });
+}
