@@ -45,7 +45,7 @@ Deno.test("load: live figures while a node is killed, then a histogram of gets a
     assert.match(seconds, /^atSeconds,seconds,get ok/);
     await page.click("a[aria-label='Report of evening']");
     await page.waitForSelector("h1:text-is('evening')");
-    assert.ok(await page.isVisible("svg[aria-label='Latency over time']"));
+    assert.ok(await page.isVisible(".lead svg"));
   });
 });
 

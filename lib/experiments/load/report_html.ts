@@ -26,7 +26,7 @@ export function loadReportHtml(report: LoadReport): string {
   const body = `<p class="dim">Dynamo Simulator · load test</p>
 <h1>${escaped(name)}</h1>
 <p class="answer">${escaped(loadAnswer(report))}</p>
-${warnings.map((text) => `<p class="notice">${escaped(text)}</p>`).join("")}
+${warnings.length === 0 ? "" : `<p class="notice">${escaped(warnings.join(" "))}</p>`}
 <div class="lead">${mainPlot}${table(figureRows(report), {})}</div>
 <p class="question">${escaped(describeSettings(settings))}</p>
 ${cluster === null ? "" : `<p class="question">${escaped(describeCluster(cluster))}</p>`}
