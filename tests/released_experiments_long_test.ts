@@ -24,7 +24,8 @@ async function assertOpens(dir: string, points: string, stored: unknown): Promis
   const { answer, summary } = reportView({ experiment, result });
   assert.ok(answer.includes(`begun by release ${version}`));
   // The reports of 0.1.0 had no summaries.
-  if (version !== "0.1.0") assert.equal(summary.length > 0, experiment.summary !== undefined);
+  const hasOwn = summary.some(({ table }) => table.name !== "The main figures");
+  if (version !== "0.1.0") assert.equal(hasOwn, experiment.summary !== undefined);
   assert.doesNotMatch(reportHtml(experiment, result), /undefined|NaN/);
 
   const flags = { seed: header.seed, set: header.given, workers: 1 };

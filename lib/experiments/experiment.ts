@@ -38,6 +38,8 @@ export interface PlotSpec {
    * The column with one colour for each value, and the column with one small plot for each value.
    */
   readonly color?: string;
+  /** What the colours are, where the name of their column does not say it. */
+  readonly colorAbout?: string;
   readonly facet?: string;
   /** Further columns that split the small plots. */
   readonly subfacets?: readonly string[];

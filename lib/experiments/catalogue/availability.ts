@@ -77,6 +77,7 @@ export const AVAILABILITY = defineExperiment({
     x: "failed",
     y: "served",
     color: "line",
+    colorAbout: "quorum and operation",
     facet: "quorums",
     yDomain: [0, 1],
     xLabel: "failed nodes",

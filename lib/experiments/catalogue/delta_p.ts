@@ -98,6 +98,7 @@ export const DELTA_P = defineExperiment({
       x: "t",
       y: "latest",
       color: "line",
+      colorAbout: "N/R/W and repair",
       facet: "latency",
       published: true,
       publishedFor: { nodes: 8 },

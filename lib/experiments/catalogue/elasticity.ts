@@ -75,6 +75,7 @@ export const ELASTICITY = defineExperiment({
     x: "hour",
     y: "nodes",
     color: "line",
+    colorAbout: "nodes and load",
     facet: "policy",
     xLabel: "hour of the day",
     yLabel: "nodes",

@@ -53,6 +53,7 @@ export const FAILING_NODES = defineExperiment({
     x: "ms",
     y: "share",
     color: "failed",
+    colorAbout: "failed nodes",
     facet: "operation",
     xLabel: "ms",
     yLabel: "share of operations",

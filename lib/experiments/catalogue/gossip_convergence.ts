@@ -78,6 +78,7 @@ export const GOSSIP_CONVERGENCE = defineExperiment({
     x: "nodes",
     y: "rounds",
     color: "line",
+    colorAbout: "measured and predicted",
     xScale: "log",
     xLabel: "nodes",
     yLabel: "rounds",

@@ -88,13 +88,13 @@ export const TABLE_1 = defineExperiment({
   },
   varies: "N, R and W",
   reading:
-    "Each dot is the mean latency of gets or puts in one configuration, without the original's processing time. A get waits for R of the N replicas, and a put for W. The coordinator is one of them, and its own copy takes no time. A request to a node that is not a replica is forwarded first. Live runs multiply the delays by liveScale and divide the results by it.",
+    "Each point is the mean latency of gets or puts in one configuration, without the original's processing time. A get waits for R of the N replicas, and a put for W. The coordinator is one of them, and its own copy takes no time. A request to a node that is not a replica is forwarded first. Live runs multiply the delays by liveScale and divide the results by it.",
   columns: COLUMNS,
   plots: [{
     name: "means",
     title: "Mean latency by configuration",
     from: "means",
-    mark: "dot",
+    mark: "line",
     x: "configuration",
     y: "mean",
     color: "operation",
@@ -120,7 +120,16 @@ export const TABLE_1 = defineExperiment({
     });
     return [...times, ...stepSentence(rows, values)].join(" ");
   },
-  summary: summaryOf,
+  summary(rows, values) {
+    const measured = rows.map((row): Row => ({
+      operation: `${row.operation}`,
+      configuration: `N=${row.N}, R=${row.R}, W=${row.W}`,
+      "mean, ms": row.mean ?? null,
+      "standard deviation, ms": row.sd ?? null,
+      "99.9th percentile, ms": row.p999 ?? null,
+    }));
+    return [{ title: "Gets and puts", text: "", rows: measured }, ...summaryOf(rows, values)];
+  },
   validate({ quorums, nodes }) {
     requireNodes(quorums, nodes);
   },

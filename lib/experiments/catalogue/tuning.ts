@@ -101,6 +101,7 @@ export const TUNING = defineExperiment({
     x: "p99",
     y: "stale",
     color: "front",
+    colorAbout: "on the Pareto front or not",
     xLabel: "99th percentile, ms",
     yLabel: "% of reads stale",
   }],

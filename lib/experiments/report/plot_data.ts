@@ -1,11 +1,13 @@
 /** The rows that a plot shows. */
-import type { Cell, PlotSpec, Row } from "../experiment.ts";
-import type { Result } from "./result.ts";
+import type { Cell, PlotSpec, Row, Series } from "../experiment.ts";
 
 /** The part of a result that plots show. */
-export type Drawn =
-  & Pick<Result, "rows" | "series" | "reference">
-  & Partial<Pick<Result, "parameters">>;
+export interface Drawn {
+  readonly rows: readonly Row[];
+  readonly series: Series;
+  readonly reference: { readonly rows: Row[]; readonly comparisons: { row: Row }[] } | null;
+  readonly parameters?: Readonly<Record<string, unknown>>;
+}
 
 /** The published rows that have a measured counterpart for the same parameters. */
 export function comparableRows(spec: PlotSpec, { reference, parameters = {} }: Drawn): Row[] {

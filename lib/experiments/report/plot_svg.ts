@@ -36,7 +36,7 @@ const HEIGHT = 380;
 /** Plots that are narrower than usual are lower by this factor. */
 const LOWER = 0.78;
 const FACET_HEIGHT = 230;
-/** For four or more small plots. */
+/** For three or more small plots. */
 const FACET_HEIGHT_MANY = 160;
 /** Between two small plots, with the name of the lower one. */
 const FACET_GAP = 50;
@@ -176,7 +176,7 @@ function extentOf(
 
 function heightFor(facets: number): number {
   if (facets <= 1) return HEIGHT;
-  return facets * (facets < 4 ? FACET_HEIGHT : FACET_HEIGHT_MANY);
+  return facets * (facets < 3 ? FACET_HEIGHT : FACET_HEIGHT_MANY);
 }
 
 function numeric(isLog: boolean) {

@@ -1,6 +1,6 @@
 /**
  * The report of a run: one self-contained HTML file, for light and dark, that loads nothing. The
- * question and its answer come first, then one plot, then the tables and how they were made.
+ * question and its answer come first, then one plot beside the main table. The rest is folded.
  */
 import { formatSeconds } from "../../text/format.ts";
 import type { Cell, Experiment, PlotSpec, Row } from "../experiment.ts";
@@ -11,7 +11,7 @@ import type { Drawn } from "./plot_data.ts";
 import { escaped, NARROW, plotSvg } from "./plot_svg.ts";
 import { publishedRows } from "./published.ts";
 import { answerOf, readingOf, type Result, summaryOfResult } from "./result.ts";
-import { CHECK_HEADS, checkRows, verdictOf } from "./verdict.ts";
+import { CHECK_HEADS, checkRows, noticesOf, verdictOf } from "./verdict.ts";
 import { legendOf, readable, TOO_FEW } from "./estimates.ts";
 
 /** Longer tables are cut; the CSV has all rows. */
@@ -20,9 +20,11 @@ const ROWS_SHOWN_MAX = 200;
 const STYLE =
   `:root{color-scheme:light dark;--fg:#1b2430;--dim:#55606e;--bg:#fff;--line:#d6dbe1;--soft:#f3f5f7;--ok:#136c3f;--bad:#b3261e}
 @media(prefers-color-scheme:dark){:root{--fg:#e6eaf0;--dim:#a3adba;--bg:#12161c;--line:#333c47;--soft:#1b2129;--ok:#63d297;--bad:#ff8a80}}
-*{box-sizing:border-box}body{margin:0 auto;padding:2rem 1.2rem 4rem;max-width:68rem;font:16px/1.55 system-ui,sans-serif;color:var(--fg);background:var(--bg)}
-h1{margin:0;font-size:1.7rem}h2{margin:2.2rem 0 .6rem;font-size:1.2rem}.question{color:var(--dim);margin:.3rem 0 1rem}.answer{font-size:1.15rem}p,figure{max-width:58rem}p,td.value{overflow-wrap:anywhere}td.value{min-width:9rem}.dim{color:var(--dim)}
+*{box-sizing:border-box}body{margin:0 auto;padding:.5rem 1.2rem 4rem;max-width:84rem;font:16px/1.55 system-ui,sans-serif;color:var(--fg);background:var(--bg)}
+h1{margin:0;font-size:1.7rem}h2{margin:2.2rem 0 .6rem;font-size:1.2rem}.question{color:var(--dim);margin:.3rem 0 1rem}.answer{font-size:1.1rem;max-width:none}p,figure{max-width:58rem}p,td.value{overflow-wrap:anywhere}td.value{min-width:9rem}.dim{color:var(--dim)}
 figure{margin:1rem 0;overflow-x:auto}figure svg{width:100%;min-width:38rem;height:auto;color:var(--fg)}.scroll{overflow-x:auto}
+.lead h2{margin-top:1rem}.lead .scroll{max-height:25rem}@media(min-width:75rem){.lead{display:grid;grid-template-columns:42rem minmax(0,1fr);gap:2rem}}
+details{border-top:1px solid var(--line);padding:.6rem 0}summary{cursor:pointer;font-weight:600}@media print{::details-content{content-visibility:visible}.lead .scroll{max-height:none}}
 .narrow{display:none;max-width:28rem}.narrow svg{min-width:0}@media(max-width:42rem){.wide{display:none}.narrow{display:block}}
 table{border-collapse:collapse;font-size:.88rem;font-variant-numeric:tabular-nums}th,td{padding:.28rem .7rem;border-bottom:1px solid var(--line);text-align:left;vertical-align:top}
 td.n,th.n{text-align:right}.figures td.n{white-space:nowrap}thead th{border-bottom:2px solid var(--line);vertical-align:bottom}tbody td:first-child{white-space:nowrap}code,pre{font-family:ui-monospace,monospace;font-size:.86rem}
@@ -33,17 +35,18 @@ export function reportHtml(experiment: Experiment, result: Result): string {
   const answer = answerOf(experiment, result);
   const verdict = verdictOf(result);
   const [firstPlot = "", ...otherPlots] = plotFigures(experiment.plots, result);
+  const [main, ...further] = summaryOfResult(experiment, result).map(({ title, text, rows }) => ({
+    title,
+    body: table(rows, {}) + (text === "" ? "" : `<p class="dim">${escaped(text)}</p>`),
+  }));
   const sections = [
     answer === "" ? "" : `<p class="answer">${escaped(answer)}</p>`,
-    `<p class="${verdict.kind}">${verdict.text}</p>`,
     notice(result),
-    ...(result.warnings ?? []).map((text) => `<p class="notice">${escaped(text)}</p>`),
-    firstPlot,
-    ...summaryOfResult(experiment, result).map(({ title, text, rows }) =>
-      section(title, (text === "" ? "" : `<p>${escaped(text)}</p>`) + table(rows, {}))
-    ),
-    ...otherPlots,
-    section(
+    ...noticesOf(result).map((text) => `<p class="notice">${escaped(text)}</p>`),
+    `<div class="lead">${firstPlot}${main ? section(main.title, main.body) : ""}</div>`,
+    ...further.map(({ title, body }) => fold(title, body)),
+    otherPlots.length === 0 ? "" : fold("More plots", otherPlots.join("")),
+    fold(
       "How to read it",
       `<p>${escaped(readingOf(experiment, result))}</p><p class="dim">Reproduces ${
         escaped(experiment.reproduces)
@@ -58,7 +61,7 @@ export function reportHtml(experiment: Experiment, result: Result): string {
   ];
   const body = `<p class="dim">Dynamo Simulator · experiment <code>${
     escaped(experiment.name)
-  }</code> · engine ${result.engine}</p>
+  }</code> · engine ${result.engine} · <span class="${verdict.kind}">${verdict.text}</span></p>
 <h1>${escaped(experiment.title)}</h1>
 <p class="question">${escaped(experiment.question)}</p>
 ${sections.filter((part) => part !== "").join("\n")}`;
@@ -77,6 +80,10 @@ ${body}
 
 export function section(title: string, body: string): string {
   return `<section><h2>${escaped(title)}</h2>${body}</section>`;
+}
+
+function fold(title: string, body: string): string {
+  return `<details><summary>${escaped(title)}</summary>${body}</details>`;
 }
 
 function notice({ environment: { points, shard } }: Result): string {
@@ -108,7 +115,7 @@ function checks(result: Result): string {
   });
   if (rows.length === 0) return "";
   const head = `<thead><tr><th>${CHECK_HEADS.join("</th><th>")}</th></tr></thead>`;
-  return section("Checks", wrapped(`<table>${head}<tbody>${rows.join("")}</tbody></table>`));
+  return fold("Checks", wrapped(`<table>${head}<tbody>${rows.join("")}</tbody></table>`));
 }
 
 function published(experiment: Experiment, { reference, parameters }: Result): string {
@@ -121,13 +128,13 @@ function published(experiment: Experiment, { reference, parameters }: Result): s
       table(reference.rows, experiment.columns)
     }`
     : table(publishedRows(experiment, comparisons, parameters), experiment.columns);
-  return section("Published and measured", source + note + body);
+  return fold("Published and measured", source + note + body);
 }
 
 function measured({ columns }: Experiment, result: Result): string {
   const rows = result.rows.map((row) => readable(row));
   const legend = TOO_FEW in columns ? `<p class="dim">${legendOf(rows)}</p>` : "";
-  return section("Measured", table(rows, columns) + legend);
+  return fold("Measured", table(rows, columns) + legend);
 }
 
 function columns(experiment: Experiment, result: Result): string {
@@ -139,7 +146,7 @@ function columns(experiment: Experiment, result: Result): string {
     }</td><td>${escaped(experiment.columns[column] ?? "")}</td></tr>`
   );
   const head = "<thead><tr><th>in the files</th><th>column</th><th>meaning</th></tr></thead>";
-  return section("Columns", wrapped(`<table>${head}<tbody>${items.join("")}</tbody></table>`));
+  return fold("Columns", wrapped(`<table>${head}<tbody>${items.join("")}</tbody></table>`));
 }
 
 function parameters(experiment: Experiment, result: Result): string {
@@ -154,7 +161,7 @@ function parameters(experiment: Experiment, result: Result): string {
   });
   const head =
     "<thead><tr><th>parameter</th><th>value</th><th>meaning</th><th>allowed</th></tr></thead>";
-  return section("Parameters", wrapped(`<table>${head}<tbody>${rows.join("")}</tbody></table>`));
+  return fold("Parameters", wrapped(`<table>${head}<tbody>${rows.join("")}</tbody></table>`));
 }
 
 function provenance({ environment, seed, startedAt, durationMs }: Result): string {
@@ -168,7 +175,7 @@ function provenance({ environment, seed, startedAt, durationMs }: Result): strin
     ["points", `${environment.points.done} of ${environment.points.total}`],
   ];
   const rows = facts.map(([name, text]) => `<tr><td>${name}</td><td>${escaped(text)}</td></tr>`);
-  return section(
+  return fold(
     "Repeat it",
     `<pre>${escaped(environment.command)}</pre>${
       wrapped(`<table><tbody>${rows.join("")}</tbody></table>`)

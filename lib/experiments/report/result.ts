@@ -19,6 +19,7 @@ import type { RunPlan } from "../run_plan.ts";
 import { forgetsForwards, FORWARDS_FORGOTTEN } from "../../random/latency.ts";
 import { plural } from "../../text/format.ts";
 import { lagWarnings } from "../figures/lag.ts";
+import { plottedTable, rangeSentence } from "./plot_words.ts";
 
 const cell = z.union([z.string(), z.number(), z.boolean(), z.null()]);
 const row = z.record(z.string(), cell);
@@ -225,9 +226,11 @@ export function answerOf(experiment: Experiment, result: Result): string {
   if (version !== RELEASE) {
     return `This run was begun by release ${version}, and ${RELEASE} may give other figures.`;
   }
-  if (experiment.answer === undefined || result.rows.length === 0) return "";
+  if (result.rows.length === 0) return "";
   const part = done < total ? `From ${done} of ${total} points: ` : "";
-  return part + experiment.answer(result.rows, valuesOf(experiment, result), result.series);
+  const answer = experiment.answer?.(result.rows, valuesOf(experiment, result), result.series) ??
+    rangeSentence(experiment, result);
+  return answer === "" ? "" : part + answer;
 }
 
 /** How to read the report, and whether forwards took no time. */
@@ -245,11 +248,12 @@ export function forwardsNote({ delaysForwards }: Experiment, result: Result): st
   return isFree ? [note] : [];
 }
 
-/** The tables that follow the first plot. */
+/** The main table, which stands beside the first plot, and further ones. */
 export function summaryOfResult(experiment: Experiment, result: Result): readonly SummaryPart[] {
   const summary = () =>
     experiment.summary?.(result.rows, valuesOf(experiment, result), result.series);
-  return derived(result.environment.version, summary) ?? [];
+  const parts = derived(result.environment.version, summary) ?? [];
+  return parts.length > 0 ? parts : plottedTable(experiment, result);
 }
 
 /** What is computed from a run's rows; null if it needs a column that another release did not have. */

@@ -22,6 +22,14 @@ export function verdictOf(
   return { kind: "good", text: `✓ ${all} passed` };
 }
 
+/** What a report never folds away: each failed check and each warning. */
+export function noticesOf({ checks, warnings = [] }: Checked): string[] {
+  const failed = checks.filter(({ passed }) => !passed).map(({ name, measured, accepted }) =>
+    `✗ Failed check: ${name}: ${measured ?? "no value"} (accepted: ${accepted})`
+  );
+  return [...failed, ...warnings];
+}
+
 export const CHECK_HEADS = ["outcome", "check", "measured", "accepted, or why not checked"];
 
 /** One row for each check, under {@link CHECK_HEADS}. */
