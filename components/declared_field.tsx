@@ -3,6 +3,7 @@
  * at the field. Fields that are rarely needed are folded by theme.
  */
 import type { ComponentChildren } from "preact";
+import { useRef } from "preact/hooks";
 import {
   changedValues,
   type FieldDeclaration,
@@ -168,8 +169,10 @@ export function FoldedFields(
   const { title, fields, values, errors, children } = props;
   const changed = Object.keys(changedValues(fields, values)).length;
   const hasError = fields.some(({ name }) => errors[name] !== undefined);
+  // It must not close under the cursor when the error is corrected.
+  const fold = useRef<HTMLDetailsElement>(null);
   return (
-    <details class="more" open={hasError || undefined}>
+    <details class="more" ref={fold} open={hasError || fold.current?.open}>
       <summary>
         {title}
         {changed > 0 && <span class="small">{` · ${plural(changed, "change")}`}</span>}

@@ -75,6 +75,7 @@ export function comparisonView(experiment: Experiment, a: Numbered, b: Numbered)
   const parameters = parameterDifferences(a[1], b[1]);
   const headOf = headsOf(experiment);
   return {
+    warnings: { a: a[1].warnings ?? [], b: b[1].warnings ?? [] },
     plots: plotViews(experiment, a[1], { result: b[1], note }),
     parameters,
     shared: Object.entries(a[1].parameters)

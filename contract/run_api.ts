@@ -89,7 +89,7 @@ export interface ReportView {
   /** The sentences that the report opens with; may be empty. */
   readonly answer: string;
   readonly warnings: readonly string[];
-  /** The tables after the first plot, each named by its title. */
+  /** The main table and further ones, each named by its title. */
   readonly summary: readonly { readonly text: string; readonly table: TableView }[];
   readonly plots: readonly PlotView[];
   readonly tables: readonly TableView[];
@@ -112,6 +112,7 @@ export interface ReportView {
 
 /** Two runs of one experiment, `a` and `b`. */
 export interface ComparisonView {
+  readonly warnings: { readonly a: readonly string[]; readonly b: readonly string[] };
   readonly plots: readonly PlotView[];
   readonly parameters: readonly {
     readonly name: string;
@@ -139,6 +140,8 @@ export interface ExperimentCard {
   /** With the defaults and the first engine. */
   readonly estimateMs: number;
   readonly picture: Picture | null;
+  /** What the picture shows. */
+  readonly caption: string;
 }
 
 /** A chapter of the catalogue. The first one leads, and the others are folded. */

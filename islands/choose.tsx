@@ -2,10 +2,20 @@
 import { useSignal } from "@preact/signals";
 import { useEffect, useMemo } from "preact/hooks";
 import { DataTable } from "../components/data_table.tsx";
-import { DeclaredFields } from "../components/declared_field.tsx";
+import { DeclaredFields, FoldedFields } from "../components/declared_field.tsx";
+import { PlotFigure } from "../components/runs/plot_figure.tsx";
+import { Fold, Lead, Notices } from "../components/runs/result_parts.tsx";
+import { RunStateMark, Verdict } from "../components/runs/run_parts.tsx";
 import { changedValues, type FieldValues, valuesOf } from "../contract/forms/fields.ts";
-import { type ChoiceView, choiceView, FIELDS, GROUPS } from "./choose/choice_view.ts";
+import {
+  type ChoiceView,
+  choiceView,
+  FIELDS,
+  FOLDED_GROUPS,
+  MAIN_FIELDS,
+} from "./choose/choice_view.ts";
 import { createPageRuns, PageRunView, type RunScripts } from "./experiments/page_runs/page_run.tsx";
+import type { PageRuns } from "./experiments/page_runs/session.ts";
 import { MeasuredLatencies } from "./pbs/measured_latencies.tsx";
 import { withZones } from "../lib/experiments/choose/question.ts";
 
@@ -40,11 +50,14 @@ export default function ChoosePage(first: ChoosePageProps) {
   }, [values.value]);
   const { view } = answered.value;
   const isOutdated = FIELDS.some(({ name }) => answered.value.values[name] !== values.value[name]);
+  const form = {
+    values: values.value,
+    errors: "errors" in view ? view.errors : {},
+    onValue: change,
+  };
   return (
     <>
-      <header class="lede lede-wide">
-        <h1>How many nodes, and which N, R and W?</h1>
-      </header>
+      <h1>How many nodes, and which N, R and W?</h1>
       <p class="choose-answer" role="status">
         {isOutdated
           ? "Working it out…"
@@ -58,16 +71,9 @@ export default function ChoosePage(first: ChoosePageProps) {
       <div class="choose">
         <div class="choose-question">
           <form action="/choose" noValidate onSubmit={(event) => event.preventDefault()}>
-            {Object.entries(GROUPS).map(([title, fields]) => (
-              <fieldset key={title}>
-                <legend>{title}</legend>
-                <DeclaredFields
-                  fields={fields}
-                  values={values.value}
-                  errors={"errors" in view ? view.errors : {}}
-                  onValue={change}
-                />
-              </fieldset>
+            <DeclaredFields {...form} fields={MAIN_FIELDS} />
+            {Object.entries(FOLDED_GROUPS).map(([title, fields]) => (
+              <FoldedFields key={title} {...form} title={title} fields={fields} />
             ))}
             <button type="submit" class="no-js-only">Answer</button>
           </form>
@@ -85,37 +91,68 @@ export default function ChoosePage(first: ChoosePageProps) {
             ))}
           </div>
         </div>
-        {"parts" in view && (
-          <div class="choose-details">
-            {view.command !== null && (
-              <section>
-                <h2 class="sub">Start it on one machine</h2>
-                <pre>{view.command}</pre>
-              </section>
-            )}
-            {view.parts.map(({ title, text, rows }) => (
-              <section key={title}>
-                <h2 class="sub">{title}</h2>
-                {text !== "" && <p class="prose">{text}</p>}
-                <DataTable
-                  label={title}
-                  columns={Object.keys(rows[0] ?? {})}
-                  rows={rows.map(Object.values)}
-                />
-              </section>
-            ))}
-            <h2 class="sub">What is assumed</h2>
-            <ul>{view.assumptions.map((each) => <li key={each}>{each}</li>)}</ul>
-            {view.command !== null && (
-              <>
-                <h2 class="sub">Try it on real processes</h2>
-                <pre>{view.verify}</pre>
-              </>
-            )}
-            <PageRunView runs={runs} title="Tried in the simulator" />
-          </div>
-        )}
+        {"parts" in view && <Choice view={view} runs={runs} />}
       </div>
     </>
+  );
+}
+
+interface ChoiceProps {
+  readonly view: Extract<ChoiceView, { answer: string }>;
+  readonly runs: PageRuns | null;
+}
+
+function Choice({ view, runs }: ChoiceProps) {
+  const run = runs?.run.value;
+  const report = runs?.report.value;
+  const [main, ...further] = view.parts.map(({ title, text, rows }) => ({
+    title,
+    children: (
+      <>
+        <DataTable
+          label={title}
+          columns={Object.keys(rows[0] ?? {})}
+          rows={rows.map(Object.values)}
+        />
+        {text !== "" && <p class="prose">{text}</p>}
+      </>
+    ),
+  }));
+  const simulated = (
+    <div class="js-only">
+      <p>
+        Simulation: <RunStateMark state={run?.state ?? "queued"} />{" "}
+        {run && report && <Verdict of={{ ...report, state: run.state }} />}
+      </p>
+      {report?.plots[0] && <PlotFigure plot={report.plots[0]} />}
+    </div>
+  );
+  return (
+    <div class="choose-details">
+      {report && <Notices of={report} />}
+      {main && (
+        <Lead plot={simulated} title={main.title}>
+          {main.children}
+          {view.command !== null && (
+            <>
+              <h2 class="sub">Start it on one machine</h2>
+              <pre>{view.command}</pre>
+            </>
+          )}
+        </Lead>
+      )}
+      {further.map((part) => <Fold key={part.title} {...part} />)}
+      <Fold title="What is assumed">
+        <ul>{view.assumptions.map((each) => <li key={each}>{each}</li>)}</ul>
+      </Fold>
+      {view.command !== null && (
+        <Fold title="Try it on real processes">
+          <pre>{view.verify}</pre>
+        </Fold>
+      )}
+      <Fold title="The simulation’s report">
+        <PageRunView runs={runs} title="Tried in the simulator" />
+      </Fold>
+    </div>
   );
 }

@@ -58,6 +58,12 @@ export default function ExperimentPage(
         <p>
           {experiment.title}. Reproduces {experiment.reproduces}.
         </p>
+        {experiment.name === "table-1" && (
+          <p>
+            <a href="/experiments/own">The workbench</a>{" "}
+            asks the same question, and runs it on real processes with its true delays.
+          </p>
+        )}
       </header>
       <div class="experiment">
         <RunForm model={model} />

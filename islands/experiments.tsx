@@ -40,22 +40,25 @@ export default function ExperimentsPage(
   ));
   return (
     <>
-      <header class="lede">
-        <h1>Experiments</h1>
+      <h1>Experiments</h1>
+      <section class="callout" aria-labelledby="workbench-title">
+        <h2 id="workbench-title">Ask your own question</h2>
         <p>
-          Each one answers a question about a Dynamo store, sets its answer beside the published
-          one, and checks itself. Choose a question, change what you like, and run it.
+          Set the cluster, the network, the load and the faults, vary any of them, and get the plot,
+          simulated or on real processes. It opens with the original Dynamo Simulator’s table.
         </p>
-        <p class="lede-links">
-          {runs.value.length > 0
-            ? <a href="/runs">{plural(runs.value.length, "run")} so far</a>
-            : keepsRuns
-            ? "Nothing has been run yet."
-            : "They run in your browser."} ·{" "}
-          <a href="/experiments/own">Describe your own experiment</a> ·{" "}
-          <a href="/choose">Choose N, R and W</a> · <a href="/pbs">Staleness and latency</a>
+        <p>
+          <a href="/experiments/own" role="button">Open the workbench</a>
         </p>
-      </header>
+      </section>
+      <p>
+        Or run a ready experiment, which checks itself. {runs.value.length > 0
+          ? <a href="/runs">{plural(runs.value.length, "run")} so far</a>
+          : keepsRuns
+          ? "Nothing has been run yet."
+          : "They run in your browser."} · <a href="/choose">Choose N, R and W</a> ·{" "}
+        <a href="/pbs">Staleness and latency</a>
+      </p>
       {open.length > 0 && <OpenRuns runs={open} />}
       {sections[0]}
       <details class="chapter">
@@ -70,10 +73,11 @@ export default function ExperimentsPage(
 }
 
 function Card({ experiment }: { readonly experiment: ExperimentCard }) {
-  const { name, question, engines, estimateMs, picture } = experiment;
+  const { name, question, engines, estimateMs, picture, caption } = experiment;
   return (
     <li class="card">
       {picture === null ? <div class="picture" /> : <ExperimentPicture picture={picture} />}
+      <p class="small">{caption}</p>
       <h3>
         <a href={`/experiments/${name}`}>{question}</a>
       </h3>
@@ -87,7 +91,7 @@ function Card({ experiment }: { readonly experiment: ExperimentCard }) {
 /** The running run and those that wait, in their order. */
 function OpenRuns({ runs }: { readonly runs: readonly RunView[] }) {
   return (
-    <section class="open-runs" aria-labelledby="open-runs-title">
+    <section class="callout open-runs" aria-labelledby="open-runs-title">
       <h2 id="open-runs-title">Running now</h2>
       <ul class="plain">
         {runs.toReversed().map((run) => (

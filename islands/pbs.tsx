@@ -9,10 +9,11 @@ import { formatTickMs, linearAxis } from "../components/plots/axes.ts";
 import { type Curve, CurveDrawing } from "../components/plots/curve_drawing.tsx";
 import { DeclaredFields } from "../components/declared_field.tsx";
 import { PlotFrame } from "../components/plots/plot_frame.tsx";
+import { Fold, Lead } from "../components/runs/result_parts.tsx";
 import { ProgressState } from "../components/states.tsx";
 import { caveats, PATHS } from "../lib/experiments/wars/advice.ts";
 import { forAllMessages } from "../lib/random/latency.ts";
-import { formatCount } from "../lib/text/format.ts";
+import { formatCount, formatMs } from "../lib/text/format.ts";
 import { MeasuredLatencies } from "./pbs/measured_latencies.tsx";
 import type { FieldValues } from "../contract/forms/fields.ts";
 import {
@@ -72,40 +73,37 @@ export default function PbsPage(
   const shown = session.answer.value;
   return (
     <>
-      <header class="lede">
-        <h1>How stale, how fast?</h1>
-        <p>
-          A read of R replicas can miss a write that only W of them have stored so far. How often,
-          and for how long, depends on the latencies between the nodes. Say what you need, and see
-          which R and W give it. (Probabilistically Bounded Staleness, Bailis et al., VLDB 2012.)
-        </p>
-      </header>
-      <form
-        class="pbs-form"
-        method="get"
-        action="/pbs"
-        onSubmit={(event) => event.preventDefault()}
-      >
-        <fieldset>
-          <legend>What you need</legend>
-          <DeclaredFields {...fields} fields={TARGET_FIELDS} />
-        </fieldset>
-        <fieldset>
-          <legend>What you have</legend>
-          <DeclaredFields {...fields} fields={MODEL_FIELDS} />
-        </fieldset>
-        <button type="submit" class="no-js-only">Predict</button>
-      </form>
-      <MeasuredLatencies
-        error={samplesError}
-        summary={samplesSummary}
-        onSpec={(latency) => change({ ...values, latency })}
-      />
+      <h1>How stale, how fast?</h1>
+      <p class="choose-answer verdict" role="status">
+        {"question" in asked
+          ? shown && verdictOf(shown, asked.question.target)
+          : "Correct the marked fields."}
+      </p>
       {session.failure.value !== null && <p class="problem" role="alert">{session.failure.value}
       </p>}
-      {shown !== null && "question" in asked && (
-        <Answer session={session} answer={shown} question={asked.question} />
-      )}
+      <div class="choose">
+        <div>
+          <form method="get" action="/pbs" onSubmit={(event) => event.preventDefault()}>
+            <fieldset>
+              <legend>What you need</legend>
+              <DeclaredFields {...fields} fields={TARGET_FIELDS} />
+            </fieldset>
+            <fieldset>
+              <legend>What you have</legend>
+              <DeclaredFields {...fields} fields={MODEL_FIELDS} />
+            </fieldset>
+            <button type="submit" class="no-js-only">Predict</button>
+          </form>
+          <MeasuredLatencies
+            error={samplesError}
+            summary={samplesSummary}
+            onSpec={(latency) => change({ ...values, latency })}
+          />
+        </div>
+        {shown !== null && "question" in asked && (
+          <Answer session={session} answer={shown} question={asked.question} />
+        )}
+      </div>
     </>
   );
 }
@@ -125,22 +123,23 @@ interface AnswerProps {
 function Answer({ session, answer, question }: AnswerProps) {
   const { detail, trials } = answer;
   const { target } = question;
+  const when = target.afterMs === 0 ? "right after" : `${formatMs(target.afterMs)} after`;
   return (
-    <>
-      <section aria-labelledby="choices">
-        <h2 id="choices">R and W for N = {question.n}</h2>
-        <p class="verdict" role="status">{verdictOf(answer, target)}</p>
-        <p>
-          These figures are for {PATHS[question.coordinator]}. {caveats(
-            question.coordinator,
-            question.legs,
-            question.n,
-            Math.min(answer.suggested.w, detail.w),
-          ).join(" ")}
-        </p>
+    <div>
+      <p class="notice-line">
+        These figures are for {PATHS[question.coordinator]}. {caveats(
+          question.coordinator,
+          question.legs,
+          question.n,
+          Math.min(answer.suggested.w, detail.w),
+        ).join(" ")}
+      </p>
+      <Lead
+        plot={<StalenessPlot session={session} detail={detail} afterMs={target.afterMs} />}
+        title={`R and W for N = ${question.n}, with reads ${when} the write`}
+      >
         <QuorumGrid
           answer={answer}
-          target={target}
           addressOf={(chosen) => pbsAddress({ values: session.values.value, chosen })}
           onChoose={(quorum) => {
             session.choose(quorum);
@@ -153,19 +152,23 @@ function Answer({ session, answer, question }: AnswerProps) {
           {Number(uncertaintyOf(answer).toPrecision(1))} percentage points.{" "}
           {session.refining.value && <span aria-busy="true">Refining</span>}
         </p>
-      </section>
-      <section aria-labelledby="detail">
-        <h2 id="detail">R = {detail.r}, W = {detail.w}</h2>
         <div class="row pbs-acts">
+          <h2 id="detail">R = {detail.r}, W = {detail.w}</h2>
           <StartForm question={question} detail={detail} />
           <CheckButton session={session} />
         </div>
-        <div class="pbs-plots">
-          <StalenessPlot session={session} detail={detail} afterMs={target.afterMs} />
-          <LatencyPlot detail={detail} />
-        </div>
-      </section>
-    </>
+      </Lead>
+      <Fold title="Latency by percentile">
+        <LatencyPlot detail={detail} />
+      </Fold>
+      <Fold title="How to read it">
+        <p class="prose">
+          A read of R replicas can miss a write that only W of them have stored so far. How often,
+          and for how long, depends on the latencies between the nodes. Say what you need, and see
+          which R and W give it. (Probabilistically Bounded Staleness, Bailis et al., VLDB 2012.)
+        </p>
+      </Fold>
+    </div>
   );
 }
 
@@ -223,6 +226,7 @@ function StalenessPlot(
   return (
     <PlotFrame
       title="Reads that see the write"
+      level={2}
       caption="The share of reads that return the last write, by the time between its answer and the read."
       fileName={`pbs-staleness-r${detail.r}-w${detail.w}`}
       columns={["source", "ms after the write", "consistent share"]}

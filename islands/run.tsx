@@ -1,5 +1,4 @@
 /** One run: its progress, its report, and what can be done with it. */
-import { useSignal } from "@preact/signals";
 import { useEffect, useMemo } from "preact/hooks";
 import { ActForm } from "../components/act_form.tsx";
 import { ProblemNote } from "../components/problem_note.tsx";
@@ -23,7 +22,6 @@ export default function RunPage(
   { run: first, question, report: firstReport, others }: RunPageProps,
 ) {
   const model = useMemo(() => new RunModel(first, firstReport, new RunsApi()), []);
-  const tab = useSignal("results");
   const run = model.run.value;
   const report = model.report.value;
   const open = isOpen(run.state);
@@ -39,9 +37,9 @@ export default function RunPage(
           <h1>
             {run.title} <span class="run-number">run {run.id}</span>
           </h1>
-          <p class="question">{question}</p>
           <p class="run-line">
-            <RunStateMark state={run.state} /> <Verdict of={run} /> <RunSettings run={run} />
+            <span>{question}</span> <RunStateMark state={run.state} /> <Verdict of={run} />{" "}
+            <RunSettings run={run} />
             {run.state === "done" && <span>took {formatAbout(run.durationMs)}</span>}
           </p>
         </div>
@@ -62,8 +60,6 @@ export default function RunPage(
           files={`/api/runs/${run.id}/files/`}
           command={run.command}
           isOwn={run.links.experiment.includes("?")}
-          tab={tab.value}
-          onTab={(id) => tab.value = id}
         />
       )}
       {report !== null && others.length > 0 && <CompareForm run={run} others={others} />}

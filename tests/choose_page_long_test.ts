@@ -1,6 +1,6 @@
 /** The page that chooses a cluster, in a real browser with its workers. */
 import assert from "node:assert/strict";
-import { checkPage, hydrated, testInBrowser } from "./dashboard_session.ts";
+import { checkFirstScreen, checkPage, hydrated, testInBrowser } from "./dashboard_session.ts";
 
 testInBrowser("the page that chooses", ["--no-cluster"], {
   "it opens with an answer, follows the question, and simulates": async ({ open }) => {
@@ -13,6 +13,10 @@ testInBrowser("the page that chooses", ["--no-cluster"], {
     await page.waitForSelector(".field-error:has-text('from 0 to 1')");
     await page.fill("[name=fresh]", "100%");
     await page.selectOption("[name=survive]", "zone");
+    assert.equal(await page.locator(".choose form [name]:visible").count(), 4);
+    await page.click("summary:has-text('Network')");
+    await page.fill("[name=zones]", "0");
+    await page.waitForSelector("details[open] .field-error");
     await page.fill("[name=zones]", "2");
     await answer("Ask again with three zones");
     await page.fill("[name=zones]", "3");
@@ -22,5 +26,6 @@ testInBrowser("the page that chooses", ["--no-cluster"], {
     assert.match(page.url(), /zones=3.*survive=zone/);
     await page.waitForSelector("text=5 checks passed", { timeout: 120_000 });
     await checkPage(page, "choose, narrow");
+    await checkFirstScreen(page);
   },
 });

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { startDashboard } from "./dashboard_process.ts";
-import { checkPage, hydrated, inBrowser } from "./dashboard_session.ts";
+import { checkFirstScreen, checkPage, hydrated, inBrowser } from "./dashboard_session.ts";
 import { runOwn } from "./programs.ts";
 
 const LOOKS = [
@@ -53,6 +53,7 @@ Deno.test("an experiment is run from the form, stopped, resumed, compared, and f
       await page.waitForSelector(".report-plot svg");
       await page.click("button:text-is('Stop')");
       await reaches(page, "stopped");
+      assert.ok(await page.isVisible(".notice-line"));
       assert.match(await page.innerText(".notice-line"), /Drawn from \d+ of 42 points/);
       assert.match(await page.innerText(".report-answer"), /^From \d+ of 42 points: With sloppy/);
       await page.click("button:text-is('Resume')");
@@ -69,11 +70,13 @@ Deno.test("an experiment is run from the form, stopped, resumed, compared, and f
       await page.click(".run-bar button");
       await page.waitForURL("**/runs/2");
       await reaches(page, "done");
-      await page.click("button[role=tab]:text-is('Checks')");
+      await page.click("summary:text-is('Checks')");
       assert.match(await page.innerText("#checks"), /✓ passed/);
       await page.click(".compare-form button");
       await page.waitForSelector("text=solid: run 1, dashed: run 2");
-      assert.match(await page.innerText("[aria-labelledby=parameters-title]"), /4,?000\s+200/);
+      assert.equal(await page.locator(".report-plot button:visible").count(), 0);
+      await page.click("text=Different parameters");
+      assert.match(await page.innerText("#parameters"), /4,?000\s+200/);
     });
 
     await inBrowser(args, async ({ open }) => {
@@ -109,10 +112,9 @@ Deno.test("axe finds no violation on any page of the experiments, in each of the
           // The content security policy would block axe; its results do not depend on the policy.
           const page = await open(path, { ...look, bypassCSP: true });
           await checkPage(page, `${path}, ${name}`);
-          for (const tab of await page.locator("button[role=tab]").all()) {
-            await tab.click();
-            await checkPage(page, `${path}, ${await tab.innerText()}, ${name}`);
-          }
+          const folds = await page.locator(".report-fold > summary").all();
+          for (const fold of folds) await fold.click();
+          if (folds.length > 0) await checkPage(page, `${path}, unfolded, ${name}`);
           await page.context().close();
         }
       }
@@ -121,6 +123,14 @@ Deno.test("axe finds no violation on any page of the experiments, in each of the
     await checkPages(["/experiments", "/runs", "/runs/3"]);
     await post("/api/runs/3/stop", {});
     await checkPages(["/experiments/own", "/runs/1", "/runs/4", "/runs/compare?run=1&run=2"]);
+    // So few trials miss the model's curve.
+    await post("/api/runs", {
+      experiment: "three-ways",
+      set: { trials: 100, modelTrials: 10_000, quorums: "3/1/2" },
+    });
+    await (await fetch(`${dashboard.url}/api/runs/5/events`)).text();
+    const failed = await open("/runs/5");
+    assert.ok(await failed.isVisible(".notice-line:has-text('Failed check') + .report-lead"));
     for (const { name, ...look } of LOOKS) {
       const form = await open("/experiments/response-times", { ...look, bypassCSP: true });
       await hydrated(form);
@@ -183,10 +193,10 @@ Deno.test("an experiment is run with the keyboard alone", async () => {
     await page.waitForURL("**/runs/1");
     await hydrated(page);
     await reaches(page, "done");
-    await page.focus("button[role=tab][aria-selected=true]");
-    await page.keyboard.press("ArrowRight");
+    await checkFirstScreen(page);
+    await page.press("summary:text-is('Checks')", "Enter");
     await page.waitForSelector("#checks >> text=vector-clock: siblings");
-    await page.keyboard.press("End");
+    await page.press("text=Download or repeat it", "Enter");
     assert.match(await page.innerText("#repeat .curl"), /--set writes=30/);
   });
 });
@@ -204,7 +214,8 @@ Deno.test("an experiment is run, read and deleted without scripts", async () => 
     await page.reload();
     assert.match(await page.innerText(".run-line"), /done/);
     assert.ok(await page.isVisible(".report-plot svg"));
-    assert.ok(await page.isVisible("#checks"), "all panels are shown");
+    await page.click("summary:text-is('Checks')");
+    assert.ok(await page.isVisible("#checks"));
     await page.click("summary:text-is('Delete')");
     await page.click("button:text-is('Delete run 1')");
     assert.match(await page.innerText(".empty-state"), /No runs yet/);

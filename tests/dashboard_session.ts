@@ -42,6 +42,23 @@ export async function inBrowser(
   assert.deepEqual(problems, []);
 }
 
+/** Asserts that a laptop's window shows the sentence, the first plot and the main table whole. */
+export async function checkFirstScreen(page: Page): Promise<void> {
+  await page.setViewportSize({ width: 1366, height: 768 });
+  const parts = [
+    ".report-answer, .choose-answer",
+    ".report-lead svg[role=img]:visible",
+    ".report-lead > section .table-scroll",
+  ];
+  for (const part of parts) {
+    const box = await page.locator(part).first().evaluate((element) => {
+      const { height, bottom } = element.getBoundingClientRect();
+      return { height, end: bottom + scrollY };
+    });
+    assert.ok(box.height > 0 && box.end <= 768, `${part} ends at ${box.end} px`);
+  }
+}
+
 /** A test whose steps share a dashboard and a browser. Each step's pages are closed after it. */
 export function testInBrowser(
   name: string,

@@ -156,8 +156,11 @@ Deno.test("the static site works below any path: a lesson, the time machine, a r
     await page.fill("[name='set.operations']", "100");
     await page.click("button:text-is('Run')");
     await page.waitForSelector("#page-run-title:has-text('done')");
+    await page.waitForFunction(() =>
+      document.querySelector(".report-lead").getBoundingClientRect().bottom <= innerHeight
+    );
     await checkPage(page, "experiment of the static site");
-    await page.click("[role=tab]:has-text('Data')");
+    await page.click("summary:text-is('Data')");
     const [download] = await Promise.all([
       page.waitForEvent("download"),
       page.click("[aria-label='Download rows.csv']"),
@@ -171,7 +174,7 @@ Deno.test("the static site works below any path: a lesson, the time machine, a r
     assert.equal(await Deno.readTextFile(await download.path()), await csvOf(plan));
 
     await page.click(".crumb a");
-    await page.click("text=Describe your own experiment");
+    await page.click("text=Open the workbench");
     await hydrated(page);
     await page.click("button:text-is('Run')");
     await page.click("text=Stop");

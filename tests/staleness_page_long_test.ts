@@ -1,7 +1,7 @@
 /** The staleness page in a real browser, with its workers. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { checkPage, hydrated, testInBrowser } from "./dashboard_session.ts";
+import { checkFirstScreen, checkPage, hydrated, testInBrowser } from "./dashboard_session.ts";
 
 testInBrowser("the staleness page", ["--no-cluster"], {
   "a staleness target is met, checked by simulation, shared as a link, and started as a cluster":
@@ -15,6 +15,7 @@ testInBrowser("the staleness page", ["--no-cluster"], {
       await page.waitForSelector(".verdict:has-text('R = 1, W = 3 meets the target')");
       await page.waitForSelector("text=2,000,000 trials");
       await checkPage(page, "staleness, dark");
+      await checkFirstScreen(page);
 
       await page.click(".quorum-grid a:has-text('R 1, W 1')");
       await page.waitForSelector("h2:text-is('R = 1, W = 1')");

@@ -3,6 +3,7 @@ import type { ComparisonView, RunView } from "../../contract/run_api.ts";
 import { formatAbout, formatCount, plural } from "../../lib/text/format.ts";
 import { DataTable } from "../data_table.tsx";
 import { PlotFigure } from "./plot_figure.tsx";
+import { Fold, Lead, Notices } from "./result_parts.tsx";
 import { RunSettings, RunStateMark, Verdict } from "./run_parts.tsx";
 
 interface ComparisonProps {
@@ -12,22 +13,51 @@ interface ComparisonProps {
 }
 
 export function Comparison({ a, b, comparison }: ComparisonProps) {
-  const { plots, parameters, shared, figures, compared, onlyA, onlyB } = comparison;
+  const { plots, parameters, shared, figures, onlyA, onlyB } = comparison;
+  const [firstPlot, ...otherPlots] = plots.map((plot) => (
+    <PlotFigure key={plot.name} plot={plot} isStatic />
+  ));
   return (
     <>
-      <header class="lede lede-wide">
+      <header>
         <p class="crumb">
           <a href="/experiments">Experiments</a> / <a href={a.links.experiment}>{a.experiment}</a>
         </p>
-        <h1>Runs {a.id} and {b.id}</h1>
-        <p>{a.title}</p>
+        <h1>
+          Runs {a.id} and {b.id} <span class="run-number">{a.title}</span>
+        </h1>
+        {[a, b].map((run) => (
+          <p key={run.id} class="run-line">
+            <a href={`/runs/${run.id}`}>Run {run.id}</a> <RunStateMark state={run.state} />{" "}
+            <Verdict of={run} /> <RunSettings run={run} /> took {formatAbout(run.durationMs)}
+          </p>
+        ))}
       </header>
-      <div class="compared-runs">
-        <RunCard run={a} line="solid" />
-        <RunCard run={b} line="dashed" />
-      </div>
-      <section aria-labelledby="parameters-title">
-        <h2 id="parameters-title">Different parameters</h2>
+      <p class="report-answer">
+        {differenceSentence(comparison)}
+        {onlyA + onlyB > 0 &&
+          ` Rows that only one run has: ${onlyA} in run ${a.id}, ${onlyB} in run ${b.id}.`}
+      </p>
+      <Notices of={{ ...a, warnings: comparison.warnings.a }} prefix={`Run ${a.id}: `} />
+      <Notices of={{ ...b, warnings: comparison.warnings.b }} prefix={`Run ${b.id}: `} />
+      {figures.rowCount === 0
+        ? <div class="plots">{firstPlot}</div>
+        : (
+          <Lead plot={firstPlot} title="Different figures">
+            <DataTable label="Figures of both runs" columns={figures.heads} rows={figures.rows} />
+            <p class="small">
+              Those in the plots come first, with the largest change at the top.
+              {figures.rowCount > figures.rows.length &&
+                ` The first ${figures.rows.length} are shown.`}
+            </p>
+          </Lead>
+        )}
+      {otherPlots.length > 0 && (
+        <Fold title="More plots">
+          <div class="plots">{otherPlots}</div>
+        </Fold>
+      )}
+      <Fold id="parameters" title="Different parameters">
         {parameters.length === 0
           ? <p class="empty">None: both runs have the same parameters.</p>
           : (
@@ -47,52 +77,13 @@ export function Comparison({ a, b, comparison }: ComparisonProps) {
             ))}
           </p>
         )}
-      </section>
-      <section aria-labelledby="plots-title">
-        <h2 id="plots-title">Plots</h2>
-        <div class="plots">
-          {plots.map((plot) => <PlotFigure key={plot.name} plot={plot} />)}
-        </div>
-      </section>
-      <section aria-labelledby="figures-title">
-        <h2 id="figures-title">Different figures</h2>
-        <p>
-          {compared === 0
-            ? "The runs have no row in common."
-            : figures.rowCount === 0
-            ? `All ${formatCount(compared)} figures that both runs have are equal.`
-            : `${formatCount(figures.rowCount)} of ${
-              plural(compared, "figure")
-            } that both runs have ` +
-              `differ: those in the plots first, the largest change from run ${a.id} to run ${b.id} at the top.`}
-          {figures.rowCount > figures.rows.length && ` The first ${figures.rows.length} are shown.`}
-          {onlyA + onlyB > 0 &&
-            ` Rows that only one run has: ${onlyA} in run ${a.id}, ${onlyB} in run ${b.id}.`}
-        </p>
-        {figures.rows.length > 0 && (
-          <DataTable label="Figures of both runs" columns={figures.heads} rows={figures.rows} />
-        )}
-      </section>
+      </Fold>
     </>
   );
 }
 
-function RunCard({ run, line }: { readonly run: RunView; readonly line: "solid" | "dashed" }) {
-  return (
-    <section class="compared-run">
-      <h2>
-        <a href={`/runs/${run.id}`}>Run {run.id}</a>
-        <svg class={`line-sample line-${line}`} width="34" height="8" aria-hidden="true">
-          <path d="M0 4H34" />
-        </svg>
-        <span class="small">{line} lines</span>
-      </h2>
-      <p>
-        <RunStateMark state={run.state} /> <Verdict of={run} />
-      </p>
-      <p>
-        <RunSettings run={run} />, took {formatAbout(run.durationMs)}
-      </p>
-    </section>
-  );
+function differenceSentence({ compared, figures: { rowCount } }: ComparisonView): string {
+  if (compared === 0) return "The runs have no row in common.";
+  if (rowCount === 0) return `All ${formatCount(compared)} figures that both runs have are equal.`;
+  return `${formatCount(rowCount)} of ${plural(compared, "figure")} that both runs have differ.`;
 }

@@ -9,9 +9,11 @@ interface PlotFigureProps {
   readonly table?: TableView | undefined;
   /** The URL of the run's files. Without it, only the picture can be saved. */
   readonly files?: string | undefined;
+  /** The page has no island, so buttons would do nothing. */
+  readonly isStatic?: boolean;
 }
 
-export function PlotFigure({ plot, table, files }: PlotFigureProps) {
+export function PlotFigure({ plot, table, files, isStatic }: PlotFigureProps) {
   const { name, title, svg, narrowSvg, from } = plot;
   return (
     <figure class="plot-frame report-plot">
@@ -25,7 +27,7 @@ export function PlotFigure({ plot, table, files }: PlotFigureProps) {
             <DataTable label={`${title}: its data`} columns={table.heads} rows={table.rows} />
           </details>
         )}
-        <span class="downloads">
+        <span class="downloads" hidden={isStatic}>
           {files === undefined
             ? (
               <QuietButton

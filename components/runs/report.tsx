@@ -3,8 +3,8 @@ import type { ReportView, TableView } from "../../contract/run_api.ts";
 import { CHECK_HEADS, checkRows, verdictOf } from "../../lib/experiments/report/verdict.ts";
 import { formatCount, plural } from "../../lib/text/format.ts";
 import { DataTable } from "../data_table.tsx";
-import { Tabs } from "../tabs.tsx";
 import { PlotFigure } from "./plot_figure.tsx";
+import { Fold, Lead, Notices } from "./result_parts.tsx";
 
 interface ReportProps {
   readonly report: ReportView;
@@ -13,11 +13,9 @@ interface ReportProps {
   readonly command: string;
   /** Whether the experiment is in a file, which the command needs. */
   readonly isOwn: boolean;
-  readonly tab: string;
-  readonly onTab: (tab: string) => void;
 }
 
-export function Report({ report, files, command, isOwn, tab, onTab }: ReportProps) {
+export function Report({ report, files, command, isOwn }: ReportProps) {
   const { plots, tables, published, answer, points } = report;
   const checks = checkRows(report);
   const [firstPlot, ...otherPlots] = plots.map((plot) => (
@@ -28,51 +26,43 @@ export function Report({ report, files, command, isOwn, tab, onTab }: ReportProp
       files={files}
     />
   ));
-  const isPart = points.done < points.total;
-  const tabs = [
-    {
-      id: "results",
-      title: "Results",
-      content: (
-        <>
-          {answer !== "" && <p class="report-answer">{answer}</p>}
-          {report.warnings.map((text) => <p key={text} class="notice-line">{text}</p>)}
-          {isPart && (
-            <p class="notice-line">
-              Drawn from {points.done} of {plural(points.total, "point")}. Checks need all of them.
-            </p>
-          )}
-          <div class="plots">{firstPlot}</div>
-          {report.summary.map(({ text, table }) => (
-            <section key={table.name} class="report-summary">
-              <h2 class="sub">{table.name}</h2>
-              {text !== "" && <p class="prose">{text}</p>}
-              <DataTable label={table.name} columns={table.heads} rows={table.rows} />
-            </section>
-          ))}
+  const [main, ...further] = report.summary.map(({ text, table }) => ({
+    title: table.name,
+    children: (
+      <>
+        <DataTable label={table.name} columns={table.heads} rows={table.rows} />
+        {table.rowCount > table.rows.length && <p class="small">{extentOf(table)}</p>}
+        {text !== "" && <p class="prose small">{text}</p>}
+      </>
+    ),
+  }));
+  return (
+    <>
+      {answer !== "" && <p class="report-answer">{answer}</p>}
+      <Notices of={report} />
+      {points.done < points.total && (
+        <p class="notice-line">
+          Drawn from {points.done} of {plural(points.total, "point")}. Checks need all of them.
+        </p>
+      )}
+      {main === undefined ? firstPlot : <Lead plot={firstPlot} {...main} />}
+      {further.map((part) => <Fold key={part.title} {...part} />)}
+      {otherPlots.length > 0 && (
+        <Fold title="More plots">
           <div class="plots">{otherPlots}</div>
-          <h2 class="sub">How to read it</h2>
-          <p class="prose">{report.reading}</p>
-        </>
-      ),
-    },
-    {
-      id: "checks",
-      title: "Checks",
-      content: (
-        <>
-          <p>
-            {verdictOf(report).text}. A check says what must hold if the experiment went right.
-          </p>
-          {checks.length > 0 && <DataTable label="Checks" columns={CHECK_HEADS} rows={checks} />}
-        </>
-      ),
-    },
-    ...(published === null ? [] : [{
-      id: "published",
-      title: "Published figures",
-      content: (
-        <>
+        </Fold>
+      )}
+      <Fold title="How to read it">
+        <p class="prose">{report.reading}</p>
+      </Fold>
+      <Fold id="checks" title="Checks">
+        <p>
+          {verdictOf(report).text}. A check says what must hold if the experiment went right.
+        </p>
+        {checks.length > 0 && <DataTable label="Checks" columns={CHECK_HEADS} rows={checks} />}
+      </Fold>
+      {published !== null && (
+        <Fold id="published" title="Published figures">
           <p class="prose">
             Source: {published.source}. {published.note}
           </p>
@@ -81,70 +71,57 @@ export function Report({ report, files, command, isOwn, tab, onTab }: ReportProp
             columns={published.table.heads}
             rows={published.table.rows}
           />
-        </>
-      ),
-    }]),
-    {
-      id: "data",
-      title: "Data",
-      content: (
-        <>
-          {tables.map((table) => (
-            <DataSection key={table.name} table={table} files={files} abouts={report.columns} />
-          ))}
-          <h2 class="sub">Columns of rows</h2>
-          <DataTable
-            label="Meaning of the columns"
-            columns={["name in the files", "meaning"]}
-            rows={Object.entries(report.columns)}
-          />
-        </>
-      ),
-    },
-    {
-      id: "repeat",
-      title: "Repeat it",
-      content: (
-        <>
-          <p>This command repeats the run:</p>
-          <pre
-            class="curl"
-            tabIndex={0}
-            aria-label="The command that repeats the run"
-          >{command}</pre>
-          <ul class="downloads-list">
-            {isOwn && (
-              <li>
-                <a href={`${files}experiment.json`} download>Experiment as JSON</a>{" "}
-                <small>the file that the command needs</small>
-              </li>
-            )}
+        </Fold>
+      )}
+      <Fold id="data" title="Data">
+        {tables.map((table) => (
+          <DataSection key={table.name} table={table} files={files} abouts={report.columns} />
+        ))}
+        <h2 class="sub">Columns of rows</h2>
+        <DataTable
+          label="Meaning of the columns"
+          columns={["name in the files", "meaning"]}
+          rows={Object.entries(report.columns)}
+        />
+      </Fold>
+      <Fold id="repeat" title="Download or repeat it">
+        <p>This command repeats the run:</p>
+        <pre
+          class="curl"
+          tabIndex={0}
+          aria-label="The command that repeats the run"
+        >{command}</pre>
+        <ul>
+          {isOwn && (
             <li>
-              <a href={`${files}report.html`}>Report as one HTML file</a>{" "}
-              <small>needs no network; print it or send it</small>
+              <a href={`${files}experiment.json`} download>Experiment as JSON</a>{" "}
+              <small>the file that the command needs</small>
             </li>
-            <li>
-              <a href={`${files}result.json`} download>Result as JSON</a>{" "}
-              <small>everything that was measured, and how</small>
-            </li>
-            <li>
-              <a href={`${files}rows.csv`} download>Rows as CSV</a>{" "}
-              <small>for a spreadsheet or notebook</small>
-            </li>
-          </ul>
-          <h2 class="sub">Parameters</h2>
-          <DataTable
-            label="Parameters"
-            columns={["parameter", "value", "meaning"]}
-            rows={report.parameters}
-          />
-          <h2 class="sub">Environment</h2>
-          <DataTable label="Environment" columns={["fact", "value"]} rows={report.facts} />
-        </>
-      ),
-    },
-  ];
-  return <Tabs label="Parts of the report" tabs={tabs} selected={tab} onSelect={onTab} />;
+          )}
+          <li>
+            <a href={`${files}report.html`}>Report as one HTML file</a>{" "}
+            <small>needs no network; print it or send it</small>
+          </li>
+          <li>
+            <a href={`${files}result.json`} download>Result as JSON</a>{" "}
+            <small>everything that was measured, and how</small>
+          </li>
+          <li>
+            <a href={`${files}rows.csv`} download>Rows as CSV</a>{" "}
+            <small>for a spreadsheet or notebook</small>
+          </li>
+        </ul>
+        <h2 class="sub">Parameters</h2>
+        <DataTable
+          label="Parameters"
+          columns={["parameter", "value", "meaning"]}
+          rows={report.parameters}
+        />
+        <h2 class="sub">Environment</h2>
+        <DataTable label="Environment" columns={["fact", "value"]} rows={report.facts} />
+      </Fold>
+    </>
+  );
 }
 
 interface DataSectionProps {
@@ -154,14 +131,12 @@ interface DataSectionProps {
 }
 
 function DataSection({ table, files, abouts }: DataSectionProps) {
-  const { name, columns, heads, rows, rowCount } = table;
+  const { name, columns, heads, rows } = table;
   return (
-    <section class="data-section">
+    <section>
       <h2 class="sub">{name}</h2>
       <p class="small">
-        {rowCount > rows.length
-          ? `The first ${rows.length} of ${formatCount(rowCount)} rows. `
-          : `${plural(rowCount, "row")}. `}
+        {extentOf(table)}{" "}
         <a href={`${files}${name}.csv`} download aria-label={`Download ${name}.csv`}>
           {name}.csv
         </a>{" "}
@@ -175,4 +150,9 @@ function DataSection({ table, files, abouts }: DataSectionProps) {
       />
     </section>
   );
+}
+
+function extentOf({ rows, rowCount }: TableView): string {
+  if (rowCount === rows.length) return `${plural(rowCount, "row")}.`;
+  return `The first ${rows.length} of ${formatCount(rowCount)} rows.`;
 }

@@ -40,7 +40,13 @@ function field(name: keyof Question, label: string, unit?: string): FieldDeclara
   return { name, label, unit, why: why + forms, input, default: `${usual}` };
 }
 
-export const GROUPS: Readonly<Record<string, readonly FieldDeclaration[]>> = {
+export const MAIN_FIELDS: readonly FieldDeclaration[] = [
+  field("rate", "Requests a second"),
+  field("survive", "Survive"),
+  field("fresh", "Fresh reads"),
+  field("p99Ms", "p99", "ms"),
+];
+export const FOLDED_GROUPS: Readonly<Record<string, readonly FieldDeclaration[]>> = {
   Network: [
     {
       ...field("zones", "Zones"),
@@ -50,21 +56,18 @@ export const GROUPS: Readonly<Record<string, readonly FieldDeclaration[]>> = {
     field("zoneLatency", "Latency between zones", "ms"),
     field("latency", "Latency inside a zone", "ms"),
   ],
-  Load: [
-    field("rate", "Requests a second"),
+  "Load and capacity": [
     field("puts", "Share of puts"),
     field("routing", "Clients ask"),
     field("nodeRate", "One node’s requests a second"),
     field("keys", "Keys"),
     field("nodeKeys", "One node’s keys"),
   ],
-  Targets: [
-    field("survive", "Survive"),
-    field("fresh", "Fresh reads"),
-    field("p99Ms", "p99", "ms"),
-  ],
 };
-export const FIELDS: readonly FieldDeclaration[] = Object.values(GROUPS).flat();
+export const FIELDS: readonly FieldDeclaration[] = [
+  ...Object.values(FOLDED_GROUPS).flat(),
+  ...MAIN_FIELDS,
+];
 
 export function choiceView(values: FieldValues): ChoiceView {
   const given = changedValues(FIELDS, values);

@@ -1,19 +1,18 @@
 /** All R and W of one N, each with its figures and whether it meets the target. */
 import { Table } from "../../components/table.tsx";
-import type { QuorumFigures, Target } from "../../lib/experiments/wars/quorum_choice.ts";
+import type { QuorumFigures } from "../../lib/experiments/wars/quorum_choice.ts";
 import type { Quorum } from "../../lib/experiments/wars/wars.ts";
 import { formatMs } from "../../lib/text/format.ts";
 import { type PbsAnswer, percent } from "./pbs_model.ts";
 
 interface QuorumGridProps {
   readonly answer: PbsAnswer;
-  readonly target: Target;
   /** The address of the page with this quorum chosen. */
   readonly addressOf: (quorum: Quorum) => string;
   readonly onChoose: (quorum: Quorum) => void;
 }
 
-export function QuorumGrid({ answer, target, addressOf, onChoose }: QuorumGridProps) {
+export function QuorumGrid({ answer, addressOf, onChoose }: QuorumGridProps) {
   const { quorums, suggested, detail } = answer;
   const n = Math.round(Math.sqrt(quorums.length));
   const counts = Array.from({ length: n }, (_, i) => i + 1);
@@ -30,7 +29,6 @@ export function QuorumGrid({ answer, target, addressOf, onChoose }: QuorumGridPr
             <Cell
               key={figures.w}
               figures={figures}
-              afterMs={target.afterMs}
               isSuggested={figures.r === suggested.r && figures.w === suggested.w}
               isChosen={figures.r === detail.r && figures.w === detail.w}
               address={addressOf(figures)}
@@ -45,7 +43,6 @@ export function QuorumGrid({ answer, target, addressOf, onChoose }: QuorumGridPr
 
 interface CellProps {
   readonly figures: QuorumFigures;
-  readonly afterMs: number;
   readonly isSuggested: boolean;
   readonly isChosen: boolean;
   readonly address: string;
@@ -53,9 +50,8 @@ interface CellProps {
 }
 
 /** A link, so that a choice works without scripts. */
-function Cell({ figures, afterMs, isSuggested, isChosen, address, onChoose }: CellProps) {
+function Cell({ figures, isSuggested, isChosen, address, onChoose }: CellProps) {
   const { r, w, meets, pConsistent, readMs, writeMs } = figures;
-  const when = afterMs === 0 ? "at once" : `after ${formatMs(afterMs)}`;
   return (
     <td class={meets ? "meets" : "misses"}>
       <a
@@ -71,7 +67,7 @@ function Cell({ figures, afterMs, isSuggested, isChosen, address, onChoose }: Ce
           {isSuggested && <span class="badge">{meets ? "fastest" : "closest"}</span>}
         </strong>
         <span class="unseen">R {r}, W {w}:</span>
-        <span>{percent(pConsistent)} consistent {when}</span>
+        <span>{percent(pConsistent)} consistent</span>
         <span>read {formatMs(readMs)}</span>
         <span>write {formatMs(writeMs)}</span>
       </a>

@@ -12,6 +12,7 @@ import type {
   RunView,
 } from "../../contract/run_api.ts";
 import { comparisonView, reportView } from "../../contract/report_views.ts";
+import { captionOf } from "../../lib/experiments/report/plot_words.ts";
 import { fieldErrorsOf, planOf } from "../../contract/run_request.ts";
 import { type Picture, readPictures } from "../../lib/experiments/report/picture.ts";
 import pictures from "../../lib/experiments/data/pictures.json" with { type: "json" };
@@ -93,7 +94,7 @@ export class Laboratory {
       { title, experiments },
     ) => ({
       title,
-      experiments: experiments.map(({ name, question }) => {
+      experiments: experiments.map(({ name, question, plots: [plot] }) => {
         const { engines = [], estimateMs = {} } = views.get(name) ?? {};
         return {
           name,
@@ -101,6 +102,7 @@ export class Laboratory {
           engines,
           estimateMs: estimateMs[engines[0] as Engine] ?? 0,
           picture: this.pictureOf(name),
+          caption: plot === undefined ? "" : captionOf(plot),
         };
       }),
     }));

@@ -1,5 +1,4 @@
 /** A run that goes on in the page, on a site without a dashboard: its progress and its report. */
-import { useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import { SecondaryButton } from "../../../components/buttons.tsx";
 import { Report } from "../../../components/runs/report.tsx";
@@ -43,13 +42,13 @@ interface PageRunProps {
 }
 
 export function PageRunView({ runs, title: ownTitle }: PageRunProps) {
-  const tab = useSignal("results");
   const title = useRef<HTMLHeadingElement>(null);
   const isRunning = runs?.run.value?.state === "running";
-  // The form above may fill the window.
+  const hasReport = Boolean(runs?.report.value);
+  // The form above may fill the window. Only with a report is the page long enough to scroll past it.
   useEffect(() => {
-    if (isRunning && ownTitle === undefined) title.current?.scrollIntoView({ block: "center" });
-  }, [isRunning]);
+    if (ownTitle === undefined) title.current?.scrollIntoView();
+  }, [isRunning || hasReport, hasReport]);
   if (runs === null) {
     return (
       <p class="no-js-only">
@@ -87,8 +86,6 @@ export function PageRunView({ runs, title: ownTitle }: PageRunProps) {
             files={FILES}
             command={run.command}
             isOwn={run.isOwn}
-            tab={tab.value}
-            onTab={(id) => tab.value = id}
           />
         </div>
       )}
