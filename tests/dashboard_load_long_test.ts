@@ -37,6 +37,8 @@ Deno.test("load: live figures while a node is killed, then a histogram of gets a
     assert.match(await page.innerText(".load-answer"), /^[\d,]+ of [\d,]+ requests succeeded/);
     await page.click("summary:text-is('More plots')");
     const table = "Distribution of the latencies";
+    const csv = await download(page, `button[aria-label='Download CSV: ${table}']`);
+    assert.match(csv, /^operation,"latency, ms",% of the operations\r\nget,/);
     const svg = await download(page, `button[aria-label='Download SVG: ${table}']`);
     assert.match(svg, /^<svg[^>]* xmlns="http:\/\/www\.w3\.org\/2000\/svg"/);
     assert.match(svg, />get<.*>put<.*<rect/s);

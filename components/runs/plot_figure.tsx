@@ -3,11 +3,12 @@ import type { PlotView, TableView } from "../../contract/run_api.ts";
 import { DataTable } from "../data_table.tsx";
 import { QuietButton } from "../buttons.tsx";
 import { savePng, saveText } from "../save_file.ts";
+import { toCsv } from "../../lib/experiments/report/csv.ts";
 
 interface PlotFigureProps {
   readonly plot: PlotView;
   readonly table?: TableView | undefined;
-  /** The URL of the run's files. Without it, only the picture can be saved. */
+  /** The URL of the run's files. Without it, the page makes the files. */
   readonly files?: string | undefined;
   /** The page has no island, so buttons would do nothing. */
   readonly isStatic?: boolean;
@@ -15,6 +16,15 @@ interface PlotFigureProps {
 
 export function PlotFigure({ plot, table, files, isStatic }: PlotFigureProps) {
   const { name, title, svg, narrowSvg, from } = plot;
+  const button = (kind: string, save: (file: string) => void) => (
+    <QuietButton
+      class="js-only"
+      aria-label={`Download ${kind}: ${title}`}
+      onClick={() => save(`${name}.${kind.toLowerCase()}`)}
+    >
+      {kind}
+    </QuietButton>
+  );
   return (
     <figure class="plot-frame report-plot">
       {/* The server draws the plot and escapes its text. */}
@@ -30,13 +40,14 @@ export function PlotFigure({ plot, table, files, isStatic }: PlotFigureProps) {
         <span class="downloads" hidden={isStatic}>
           {files === undefined
             ? (
-              <QuietButton
-                class="js-only"
-                aria-label={`Download SVG: ${title}`}
-                onClick={() => saveText(svg, `${name}.svg`, "image/svg+xml")}
-              >
-                SVG
-              </QuietButton>
+              <>
+                {table &&
+                  button(
+                    "CSV",
+                    (file) => saveText(toCsv(table.heads, table.rows), file, "text/csv"),
+                  )}
+                {button("SVG", (file) => saveText(svg, file, "image/svg+xml"))}
+              </>
             )
             : (
               <>
@@ -48,13 +59,7 @@ export function PlotFigure({ plot, table, files, isStatic }: PlotFigureProps) {
                 </a>
               </>
             )}
-          <QuietButton
-            class="js-only"
-            aria-label={`Download PNG: ${title}`}
-            onClick={() => void savePng(svg, `${name}.png`)}
-          >
-            PNG
-          </QuietButton>
+          {button("PNG", (file) => void savePng(svg, file))}
         </span>
       </div>
     </figure>

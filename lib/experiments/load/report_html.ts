@@ -3,7 +3,7 @@ import { formatSeconds } from "../../text/format.ts";
 import type { Row } from "../experiment.ts";
 import { columnHead } from "../report/column_heads.ts";
 import { escaped } from "../report/plot_svg.ts";
-import { plotFigures, reportPage, table } from "../report/report_html.ts";
+import { fold, plotFigures, reportPage, table } from "../report/report_html.ts";
 import { Schedule } from "../workload/load.ts";
 import { loadAnswer, loadTable, loadWarnings, thresholdText } from "./answer.ts";
 import { describeCluster } from "./loaded_cluster.ts";
@@ -37,10 +37,6 @@ ${errors.length === 0 ? "" : fold("Errors", table(errors, {}))}
 ${fold("Settings", table(settingRows(report), {}))}
 ${command === null ? "" : fold("Repeat it", `<pre>${escaped(command)}</pre>`)}`;
   return reportPage(name, body);
-}
-
-function fold(title: string, body: string): string {
-  return `<details><summary>${title}</summary>${body}</details>`;
 }
 
 function figureRows(report: LoadReport): Row[] {

@@ -1,6 +1,6 @@
 /** What a plot draws between its axes. */
 import * as Plot from "@observablehq/plot";
-import type { Cell, PlotSpec, Row } from "../experiment.ts";
+import type { PlotSpec, Row } from "../experiment.ts";
 import { hasTooFew } from "./estimates.ts";
 import { distinct, facetOf } from "./plot_data.ts";
 
@@ -25,7 +25,8 @@ const DODGE = 10;
 
 /** Options that all marks of some rows share. */
 export interface Placement {
-  readonly fy?: (row: Row) => string;
+  readonly fx?: (row: Row) => number;
+  readonly fy?: (row: Row) => number;
   readonly dx?: number;
 }
 
@@ -104,12 +105,17 @@ export function momentMarks({ moments = [], x }: PlotSpec, rows: readonly Row[])
 
 /** The name of each small plot above it, and the words of `label` above the highest marks. */
 export function labelMarks(
-  { x, y, label }: PlotSpec,
+  spec: PlotSpec,
   rows: readonly Row[],
-  facets: readonly Cell[],
+  faceted: readonly Row[],
+  facet: Placement,
 ): Plot.Markish[] {
+  const { x, y, label } = spec;
+  const nameOf = (row: Row): string => facetOf(spec, row);
+  const facets = [...Map.groupBy(faceted, nameOf).values()].map(([first]) => first);
   const names = Plot.text(facets, {
-    fy: (value) => value,
+    ...facet,
+    text: nameOf,
     frameAnchor: "top-left",
     dy: -20,
     fontSize: 12,
@@ -186,26 +192,29 @@ export function estimateMarks(
       ...marksOf(spec, others.filter(isOwn), { ...place, ...narrow }, true),
       ...errorBars(spec, own, place),
       Plot.text(marked, { ...place, x, y, text: () => "†", dx: place.dx + 7, dy: -8 }),
-      targets(spec, own, place),
+      targets(spec, own, { ...place, ...narrow }),
     ];
   });
 }
 
-/** An unseen disc on each mark, which tells a page the point that was clicked. */
+/** An unseen shape on each mark, which tells a page the point that was clicked. */
 function targets(
-  { x, y, pointOf }: PlotSpec,
+  { x, y, mark, pointOf }: PlotSpec,
   rows: readonly Row[],
   place: Placement,
 ): Plot.Markish {
   if (pointOf === undefined) return null;
   const render: Plot.RenderFunction = (index, scales, values, dimensions, context, next) => {
-    const discs = next?.(index, scales, values, dimensions, context) ?? null;
+    const shapes = next?.(index, scales, values, dimensions, context) ?? null;
     index.forEach((row, i) =>
-      discs?.children[i]?.setAttribute("data-point", `${pointOf(rows[row] as Row)}`)
+      shapes?.children[i]?.setAttribute("data-point", `${pointOf(rows[row] as Row)}`)
     );
-    return discs;
+    return shapes;
   };
-  return Plot.dot(rows, { ...place, x, y, r: 7, fill: "currentColor", fillOpacity: 0, render });
+  const unseen = { ...place, x, y, fill: "currentColor", fillOpacity: 0, render };
+  return mark === "bar"
+    ? Plot.barY(rows, { ...unseen, y1: 0, y2: y })
+    : Plot.dot(rows, { ...unseen, r: 7 });
 }
 
 /** A line of so many estimates would vanish under their symbols. */

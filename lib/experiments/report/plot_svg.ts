@@ -33,10 +33,10 @@ const WIDTH = 720;
 /** For a phone, where the wide plot would be cut off or too small to read. */
 export const NARROW = 360;
 const HEIGHT = 380;
-/** Plots that are narrower than usual are lower by this factor. */
-const LOWER = 0.78;
+/** Of a plot that is narrower than usual. */
+const HEIGHT_LOW = 280;
 const FACET_HEIGHT = 230;
-/** For three or more small plots. */
+/** For three or more rows of small plots. */
 const FACET_HEIGHT_MANY = 160;
 /** Between two small plots, with the name of the lower one. */
 const FACET_GAP = 50;
@@ -65,10 +65,16 @@ export function plotSvg(
   const isCategorical = spec.xScale === "point" || spec.mark === "bar";
   const facets = [...new Set(all.map((row) => facetOf(spec, row)))];
   const isFaceted = facets.length > 1;
-  const height = Math.round(
-    heightFor(facets.length) * (width < WIDTH && facets.length < 3 ? LOWER : 1),
-  );
-  const facet: Placement = isFaceted ? { fy: (row) => facetOf(spec, row) } : {};
+  // Four or more small plots stand in two columns if their names fit, so that one screen holds them.
+  const fitsTwice = facets.every(({ length }) => 2 * CHARACTER * length < width - 80);
+  const across = facets.length >= 4 && width > NARROW && fitsTwice ? 2 : 1;
+  const lines = Math.ceil(facets.length / across);
+  const height = heightFor(lines, width);
+  const indexOf = (row: Row): number => facets.indexOf(facetOf(spec, row));
+  const facet: Placement = {
+    ...isFaceted && { fy: (row: Row) => Math.floor(indexOf(row) / across) },
+    ...across > 1 && { fx: (row: Row) => indexOf(row) % across },
+  };
   const highest = all.reduce((most, row) => Math.max(most, Number(row[spec.y])), 0);
   const marginLeft = Math.max(
     width === WIDTH ? 64 : 48,
@@ -76,9 +82,10 @@ export function plotSvg(
   );
   const categories = isCategorical ? distinct([...all, ...published], spec.x) : [];
   const nameWidth = TICK_CHARACTER * Math.max(0, ...categories.map((name) => `${name}`.length));
-  const isTilted = nameWidth * categories.length > width - marginLeft - 24;
+  const room = (width - marginLeft - 24) / across;
+  const isTilted = nameWidth * categories.length > room;
   // Plot leaves a tenth of each category's room empty.
-  const band = isCategorical ? 0.9 * (width - marginLeft - 24) / (categories.length + 0.1) : 0;
+  const band = isCategorical ? 0.9 * room / (categories.length + 0.1) : 0;
   const spans = result.series[spec.spans ?? ""] ?? [];
   const figure = Plot.plot({
     document: document as unknown as Document,
@@ -99,7 +106,7 @@ export function plotSvg(
         }
         : {
           ...numeric(spec.xScale === "log"),
-          ticks: Math.round(width / 100),
+          ticks: Math.round(width / across / 100),
           ...spec.estimates &&
             {
               nice: false,
@@ -118,11 +125,11 @@ export function plotSvg(
     symbol: { ...domainOf(spec, all) },
     ...(isFaceted
       ? {
+        ...across > 1 && { fx: { axis: null } },
         fy: {
-          domain: facets,
           axis: null,
           paddingOuter: 0,
-          paddingInner: FACET_GAP * facets.length / (height - 50),
+          paddingInner: FACET_GAP * lines / (height - 50),
         },
       }
       : {}),
@@ -133,7 +140,7 @@ export function plotSvg(
         : [...marksOf(spec, rows, facet, false), ...marksOf(spec, others, facet, true)],
       ...publishedMarks(spec, published, facet),
       ...momentMarks(spec, all),
-      ...labelMarks(spec, rows, isFaceted ? facets : []),
+      ...labelMarks(spec, rows, isFaceted ? all : [], facet),
     ],
   } as Plot.PlotOptions);
   // Without a legend, Plot returns the svg element itself.
@@ -174,9 +181,9 @@ function extentOf(
   return rows.some((row) => row[`${y}High`] ?? row[y]) ? { zero: true } : { domain: [0, 1] };
 }
 
-function heightFor(facets: number): number {
-  if (facets <= 1) return HEIGHT;
-  return facets * (facets < 3 ? FACET_HEIGHT : FACET_HEIGHT_MANY);
+function heightFor(lines: number, width: number): number {
+  if (lines <= 1) return width < WIDTH ? HEIGHT_LOW : HEIGHT;
+  return lines * (lines < 3 ? FACET_HEIGHT : FACET_HEIGHT_MANY);
 }
 
 function numeric(isLog: boolean) {
@@ -203,7 +210,9 @@ function standalone(
     symbol: i,
   }));
   // Values such as "yes" or "4" mean nothing without the column's name.
-  const label = spec.color === undefined || spec.color === "line" ? "" : `${spec.color}:`;
+  const label = spec.color === undefined || spec.color === "line"
+    ? ""
+    : `${spec.colorAbout ?? spec.color}:`;
   const lines = layOut(label, entries.map(({ name }) => name.length), width);
   const legendHeight = names.length === 0
     ? 0
@@ -211,7 +220,7 @@ function standalone(
   const height = Number(/height="(\d+)"/.exec(svg)?.[1] ?? HEIGHT);
   const titles = linesOf(spec.title, (width - 16) / TITLE_CHARACTER);
   // Without room beside the title, the note has a line of its own below it.
-  const isBeside = width === WIDTH &&
+  const isBeside =
     TITLE_CHARACTER * spec.title.length + TICK_CHARACTER * noteText.length < width - 16;
   const noteY = isBeside || noteText === "" ? 18 : 18 * (titles.length + 1);
   const notes = linesOf(noteText, (width - 16) / CHARACTER);

@@ -78,11 +78,11 @@ ${body}
 `;
 }
 
-export function section(title: string, body: string): string {
+function section(title: string, body: string): string {
   return `<section><h2>${escaped(title)}</h2>${body}</section>`;
 }
 
-function fold(title: string, body: string): string {
+export function fold(title: string, body: string): string {
   return `<details><summary>${escaped(title)}</summary>${body}</details>`;
 }
 
@@ -200,7 +200,7 @@ export function table(rows: readonly Row[], abouts: Readonly<Record<string, stri
   ) + rest;
 }
 
-export function wrapped(table: string): string {
+function wrapped(table: string): string {
   // Focusable, so that the keyboard can scroll it.
   return `<div class="scroll" tabindex="0">${table}</div>`;
 }
