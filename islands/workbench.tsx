@@ -13,7 +13,7 @@ import { Address } from "./workbench/address.ts";
 import { Bench } from "./workbench/bench.ts";
 import { Editor, type StartingPoint } from "./workbench/editor.ts";
 import { Downloads, PointDialog, Results, Switches } from "./workbench/views/results.tsx";
-import { Notices, PlotChoice, RunBar } from "./workbench/views/run_bar.tsx";
+import { Hints, PlotChoice, RunBar } from "./workbench/views/run_bar.tsx";
 import { Settings } from "./workbench/views/settings.tsx";
 
 export interface WorkbenchProps {
@@ -47,7 +47,7 @@ export default function WorkbenchPage(props: WorkbenchProps): JSX.Element {
           <Downloads editor={editor} />
         </div>
         {note.value !== null && <p class="notice-line">{note.value}</p>}
-        <Notices editor={editor} />
+        <Hints editor={editor} />
         <Results bench={bench} />
         <p class="small">
           Click a point to replay its runs. A saved question runs in a terminal with{" "}

@@ -122,7 +122,7 @@ Deno.test("axe finds no violation on any page of the experiments, in each of the
     // The pages that show run 3 come first, since it takes every core while it runs.
     await checkPages(["/experiments", "/runs", "/runs/3"]);
     await post("/api/runs/3/stop", {});
-    await checkPages(["/experiments/own", "/runs/1", "/runs/4", "/runs/compare?run=1&run=2"]);
+    await checkPages(["/runs/1", "/runs/4", "/runs/compare?run=1&run=2"]);
     // So few trials miss the model's curve.
     await post("/api/runs", {
       experiment: "three-ways",

@@ -6,14 +6,14 @@ import { linksOf, pageOf, pages } from "./markdown.ts";
 
 const PAGES = await pages();
 const README = PAGES.find(({ path }) => path === "README.md");
-const [, INDEX] = /## Four ways in\n([^]*?)\n## /.exec(README.prose);
+const [, INDEX] = /## Five ways in\n([^]*?)\n## /.exec(README.prose);
 const linksIn = (text) => linksOf(pageOf("", text));
 
 Deno.test("docs: each page belongs to one reader or to the reference, and a reader has five at most", () => {
   const others = PAGES.map(({ path }) => path).filter((path) => path !== README.path);
   assert.deepEqual(linksIn(INDEX).toSorted(), others.toSorted());
   const counts = INDEX.match(/^\|.*\]\(.*/gm).map((row) => linksIn(row).length);
-  assert.equal(counts.length, 4);
+  assert.equal(counts.length, 5);
   assert.deepEqual(counts.filter((count) => count > 5), []);
 });
 

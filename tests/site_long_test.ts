@@ -176,9 +176,15 @@ Deno.test("the static site works below any path: a lesson, the time machine, a r
     await page.click(".crumb a");
     await page.click("text=Open the workbench");
     await hydrated(page);
+    await page.waitForSelector(".bench-answer:has-text('Simulated. Mean latency')");
+    await page.click("button:text-is('replay')");
+    await page.waitForSelector(`dialog a[href^='${base}simulate/#run=']`);
+    await page.keyboard.press("Escape");
+    await page.getByLabel("Requests", { exact: true }).fill("5000000");
+    await page.waitForSelector("text=/would take about \\d+ (min|h)/");
     await page.click("button:text-is('Run')");
-    await page.click("text=Stop");
-    await page.waitForSelector("#page-run-title:has-text('stopped')");
+    await page.click("button:text-is('Stop')");
+    await page.waitForSelector("text=The run has stopped");
     await page.goto(`${base}reports/`);
     await page.click("text=table-1");
     await page.waitForFunction(() => document.title === "Table 1");

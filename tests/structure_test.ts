@@ -68,7 +68,7 @@ const ROOMS: Readonly<Record<string, readonly string[]>> = {
   "components": ["components", "contract", "lib"],
   "islands": ["islands", "components", "contract", "lib"],
   "browser": ["islands", "lib"],
-  "server": ["server", "contract", "cluster", "nodes", "lib", "static"],
+  "server": ["server", "contract", "cluster", "nodes", "lib", "static", "examples"],
   "server/pages": ["server", "islands", "contract", "cluster", "nodes", "lib", "static"],
   "routes": ["routes", "server", "islands", "components", "contract", "cluster", "nodes", "lib"],
   "cli": ["cli", "routes/manifest.ts", "server", "cluster", "nodes", "lib"],

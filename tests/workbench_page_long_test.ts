@@ -76,7 +76,7 @@ testInBrowser("the workbench", ["--no-cluster"], {
 
   async "a dropped question runs on real processes, and its result outlasts a reload"({ open }) {
     const page = await open("/experiments/own", LAPTOP);
-    const question = { question: "?", nodes: 1, workload: { operations: 20, rate: 20 } };
+    const question = { question: "?", nodes: 3, workload: { operations: 20, rate: 20 } };
     const dataTransfer = await page.evaluateHandle((text) => {
       const transfer = new DataTransfer();
       transfer.items.add(new File([text], "q.json"));

@@ -1,5 +1,5 @@
 /**
- * Records the stage for the README, and takes the manual's pictures of the time machine and the cockpit:
+ * Records the stage for the README, and takes the manual's pictures of the other pages:
  * `deno run -A --lock=tools/deno.lock tools/record_stage.ts`. It needs Chromium and ffmpeg.
  */
 import { join } from "node:path";
@@ -75,6 +75,15 @@ async function cockpit(page: Page, url: string): Promise<void> {
   await page.screenshot({ path: docs("dashboard.png") });
 }
 
+async function workbench(page: Page, url: string): Promise<void> {
+  await page.goto(`${url}/experiments/own`);
+  await page.getByLabel("vary Requests a second").click();
+  await page.getByLabel("R, for a get", { exact: true }).fill("1, 2");
+  await page.getByText("Limit them").click();
+  await page.waitForSelector(".bench-result:not([inert]) :text('Simulated. Latency')");
+  await page.screenshot({ path: docs("workbench.png") });
+}
+
 await using dashboard = await startDashboard([]);
 await dashboard.ready("demo");
 const browser = await launchBrowser();
@@ -84,6 +93,7 @@ try {
   await film(await browser.newPage({ viewport: VIEWPORT }), dashboard.url, folder);
   await timeMachine(await browser.newPage(still), dashboard.url);
   await cockpit(await browser.newPage(still), dashboard.url);
+  await workbench(await browser.newPage({ viewport: { width: 1366, height: 768 } }), dashboard.url);
 } finally {
   await browser.close();
   await Deno.remove(folder, { recursive: true });

@@ -14,7 +14,7 @@ const UNASKED_MS_MAX = { simulated: 30_000, live: 60_000 };
 /** So many runs are kept for Back. */
 const KEPT_MAX = 20;
 
-export interface Machinery {
+interface Machinery {
   readonly services: Remote<typeof SERVICES>;
   readonly newWorker: () => Worker;
   /** Null on a static site. */

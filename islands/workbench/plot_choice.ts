@@ -8,7 +8,7 @@ import { listOf, plainPath, type Question, variedOf, without } from "./question.
 /** It is chosen like a figure, but has an x axis of its own. */
 export const DISTRIBUTION = "distribution";
 /** Few enough to be quick, and enough for error bars. */
-const RUNS = 3;
+const RUNS = 5;
 
 function plotsOf(question: Question): Question[] {
   const plots = listOf(question.plots);

@@ -150,7 +150,7 @@ export function PlotChoice({ editor }: Props): JSX.Element {
 }
 
 /** What is wrong with a dropped file or a run, and what may mislead in the question. */
-export function Notices({ editor, editor: { bench } }: Props): JSX.Element {
+export function Hints({ editor, editor: { bench } }: Props): JSX.Element {
   const unread = editor.unread.value;
   const failure = bench.main.value?.status.value.failure;
   const hints = bench.mistake.value === null ? bench.checked.value?.hints ?? [] : [];

@@ -14,6 +14,7 @@ import { ScenarioError } from "../../../lib/simulation/scenario/fields.ts";
 import type { Scenario } from "../../../lib/simulation/scenario/scenario.ts";
 import { zoneNames } from "../../../lib/simulation/scenario/zones.ts";
 import { plainPath, type Question, without } from "../question.ts";
+import { plural } from "../../../lib/text/format.ts";
 
 export type Engine = Definition["engine"];
 
@@ -23,7 +24,7 @@ export interface Mistake {
 }
 
 /** Why the question may not show what it seems to ask, with the values of a field that mend that. */
-export interface Hint {
+interface Hint {
   readonly text: string;
   readonly remedy?: {
     readonly label: string;
@@ -63,8 +64,8 @@ export function check(question: Question): Checked | Mistake {
       seed,
       given: {},
     };
-    // One core is left for the page.
-    const workers = Math.max(1, navigator.hardwareConcurrency - 1);
+    // One core is left for the page, unless that would be half of them.
+    const workers = Math.max(2, navigator.hardwareConcurrency - 1);
     const own = customExperiment(experiment);
     const timeOn = (each: Engine): number => estimateMs(own.prepare(each, {}), workers);
     return (engine === "live" ? whyNotLive(usual, plan.definition) : null) ?? {
@@ -77,6 +78,7 @@ export function check(question: Question): Checked | Mistake {
       usual,
       zones: zoneNames(usual.network.zones ?? {}),
       hints: [
+        ...nodeHints(definition),
         ...loadHints(definition, usual),
         ...definitionWarnings(experiment).map((text) => ({ text: `${text}.` })),
       ],
@@ -106,6 +108,18 @@ function whyNotLive({ capacity }: Scenario, definition: string): Mistake | null 
     message:
       `the dashboard runs at most ${KEPT_BYTES_MAX} bytes of a question on real processes. Save it as a file, and run that in a terminal`,
   };
+}
+
+function nodeHints({ points, scenario }: Definition): Hint[] {
+  const small = points.map((point) => scenario(point, 1)).find(({ nodes, config }) =>
+    nodes.length < config.n
+  );
+  if (small === undefined) return [];
+  const nodes = plural(small.nodes.length, "node");
+  return [{
+    text:
+      `${nodes} cannot hold N=${small.config.n} replicas, and a request that waits for more than ${nodes} fails.`,
+  }];
 }
 
 function loadHints(

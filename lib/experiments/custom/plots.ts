@@ -89,7 +89,7 @@ function readPlot(plot: Fields, name: string, varied: readonly Varied[]): OwnPlo
     yLabel: Y_AXES[y].label + (table === "time" && SUMS.includes(y) ? " a second" : ""),
     xScale,
     yScale: plot.oneOf("yScale", ["linear", "log"], y === "slower" ? "log" : "linear"),
-    ...color !== undefined && { color },
+    ...color !== undefined && { color, colorAbout: labelOf(color) },
     ...facet !== undefined && { facet, subfacets: rest },
     ...along !== undefined && xScale !== "point" && numbersOf(along) && { along },
     ...y === "within" && !plot.has("yScale") && { yDomain: [0, 100] as const },

@@ -6,8 +6,8 @@ import { operationsIn, type Trace } from "../../simulation/workload/trace.ts";
 import { healsItself } from "../../simulation/unfinished.ts";
 
 /** The simulator's time for one call between nodes, and for one member in a round of gossip. */
-const CALL_MS = 0.04;
-const RUMOUR_MS = 0.002;
+const CALL_MS = 0.03;
+const RUMOUR_MS = 0.004;
 /** The same for real processes, with the start of one and the comparison of one copy of a key. */
 const LIVE = { callMs: 0.6, startMs: 300, copyMs: 0.7 };
 

@@ -86,6 +86,7 @@ export function labelOf(column: string): string {
 /** The point of a row in words, such as "300 requests a second, R=2". */
 export function placeOf(row: Readonly<Record<string, unknown>>, varied: readonly Varied[]): string {
   return varied.map(({ column }) => {
+    if (column === "quorums") return row[column];
     const label = labelOf(column);
     return label.includes(" ") ? `${row[column]} ${label}` : `${label}=${row[column]}`;
   }).join(", ");
