@@ -13,7 +13,8 @@ import { Address } from "./workbench/address.ts";
 import { Bench } from "./workbench/bench.ts";
 import { Editor, type StartingPoint } from "./workbench/editor.ts";
 import { Downloads, PointDialog, Results, Switches } from "./workbench/views/results.tsx";
-import { Hints, PlotChoice, RunBar } from "./workbench/views/run_bar.tsx";
+import { Hints } from "./workbench/views/hints.tsx";
+import { PlotChoice, RunBar } from "./workbench/views/run_bar.tsx";
 import { Settings } from "./workbench/views/settings.tsx";
 
 export interface WorkbenchProps {
@@ -50,7 +51,7 @@ export default function WorkbenchPage(props: WorkbenchProps): JSX.Element {
         <Hints editor={editor} />
         <Results bench={bench} />
         <p class="small">
-          Click a point to replay its runs. A saved question runs in a terminal with{" "}
+          Click a point or a curve to replay its runs. A saved question runs in a terminal with{" "}
           <code>{commandLine("experiment")} run FILE</code>.
         </p>
         <KeptRuns {...props} />

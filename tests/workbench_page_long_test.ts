@@ -23,7 +23,7 @@ async function saved(page, name) {
 testInBrowser("the workbench", ["--no-cluster"], {
   async "from the first screen to a file that gives the same rows in a terminal"({ open }) {
     const page = await open("/experiments/own", LAPTOP);
-    await answered(page, /Simulated. Mean latency: for gets from 5\.\d+ ms.* to 15/);
+    await answered(page, /Simulated. Mean latency: for gets from [45]\.\d+ ms.* to 1[45]/);
     const parts = await page.locator(".bench-result :is(table, .plot-wide)").all();
     assert.equal(parts.length, 4);
     for (const part of parts) {
@@ -32,12 +32,18 @@ testInBrowser("the workbench", ["--no-cluster"], {
     }
     await checkLightAndDark(page, "the first screen");
 
+    await field(page, "vary Nodes").click();
+    await field(page, "fix Nodes").click();
+    assert.equal(await field(page, "Nodes").inputValue(), "8");
     await field(page, "Requests").fill("many");
     await page.locator(".control .field-error", { hasText: /“Requests” must be/ }).waitFor();
     await field(page, "Requests").fill("50");
     await field(page, "R, for a get").fill("1, 2");
     await answered(page, /Simulated. Latency of the slowest 1%.*R=2/);
     await page.click("text=JSON and all settings");
+    await page.waitForFunction(() =>
+      document.querySelector("#json").getBoundingClientRect().bottom < 768
+    );
     const question = JSON.parse(await page.inputValue("#json"));
     assert.deepEqual(question.vary, { "config.r": [1, 2] });
     await page.fill(

@@ -82,8 +82,18 @@ export function Comparison({ a, b, comparison }: ComparisonProps) {
   );
 }
 
-function differenceSentence({ compared, figures: { rowCount } }: ComparisonView): string {
+function differenceSentence(
+  { compared, figures: { rowCount, heads, rows: [first] } }: ComparisonView,
+): string {
   if (compared === 0) return "The runs have no row in common.";
-  if (rowCount === 0) return `All ${formatCount(compared)} figures that both runs have are equal.`;
-  return `${formatCount(rowCount)} of ${plural(compared, "figure")} that both runs have differ.`;
+  if (first === undefined) {
+    return `All ${formatCount(compared)} figures that both runs have are equal.`;
+  }
+  // A row has its settings, and then the figure's name, both values and the change.
+  const place = first.slice(0, -4).map((value, i) => `${heads[i]}: ${value}`).join("; ");
+  const [figure, a, b] = first.slice(-4).map((value) => value ?? "missing");
+  return `“${figure}” is ${a} in ${heads.at(-3)} and ${b} in ${heads.at(-2)}${
+    place && ` (${place})`
+  }. ` +
+    `In all, ${formatCount(rowCount)} of ${plural(compared, "figure")} differ.`;
 }

@@ -57,7 +57,10 @@ export class Bench {
   async ask(question: Question, live: "chosen" | RunView | null = null): Promise<void> {
     const asked = this.expect();
     const { services, api } = this.machinery;
-    const checked = await services.check(question);
+    const checked = await services.check(question).catch(({ message }): Mistake => ({
+      path: "",
+      message,
+    }));
     if (asked !== this.asked) return;
     if ("message" in checked) return this.refuse(checked);
     if (checked.plan.engine === "live" && api === null) {

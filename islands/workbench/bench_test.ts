@@ -16,8 +16,12 @@ import { SERVICES } from "./worker/services.ts";
 
 const SMALL = { ...original, workload: { ...original.workload, operations: 60, warmUpMs: 100 } };
 
+const services = Object.fromEntries(
+  Object.entries(SERVICES).map(([name, serve]) => [name, (...args) => Promise.try(serve, ...args)]),
+);
+
 async function opened(question = SMALL, api = null) {
-  const bench = new Bench({ services: SERVICES, newWorker: pointsWorker, api });
+  const bench = new Bench({ services, newWorker: pointsWorker, api });
   const editor = new Editor(bench, [{ label: "", question: original }]);
   await editor.show(question);
   const set = (label, ...values) =>
@@ -79,13 +83,15 @@ Deno.test("a point's link replays the very run, at its slowest request", async (
   const { bench } = await opened({ ...SMALL, runs: 2, faults });
   await bench.open(1);
   const { slowest } = bench.simulated.value.data.value.find(({ index }) => index === 1).series;
-  assert.equal(bench.opened.value.runs.length, 2);
-  for (const [i, { fragment }] of bench.opened.value.runs.entries()) {
+  assert.equal(bench.opened.value.runs.length, 4);
+  for (const { cells: [kind, number], fragment } of bench.opened.value.runs) {
     const { scenario, at, key } = await readLink(fragment);
     const run = Run.start(editable(parseScenario(scenario)));
     run.advance(Infinity);
     const replayed = run.driver.history.operations.find(({ endedAt }) => endedAt === at);
-    assert.deepEqual([replayed.key, (at - replayed.startedAt) / 1_000], [key, slowest[i].tookMs]);
+    const { tookMs } = slowest.find((row) => row.operation === kind && row.run === number);
+    assert.equal(replayed.kind, kind);
+    assert.deepEqual([replayed.key, (at - replayed.startedAt) / 1_000], [key, tookMs]);
   }
 });
 
@@ -104,6 +110,11 @@ Deno.test("a dropped file wins over the controls, and an unclear one is asked ab
   await drop("m.csv", matrix);
   await drop("m.csv", matrix, editor.unread.value.choices[0]);
   assert.equal(bench.checked.value.usual.network.zones.eu.us, "40");
+  const wide = ["from,to,rtt_ms", ...[..."bcdefghij"].map((to) => `a,${to},10`)].join("\n");
+  await drop("wide.csv", wide);
+  assert.equal(editor.unread.value.zones.length, 10);
+  await drop("wide.csv", wide, { only: ["a", "c"] });
+  assert.deepEqual(bench.checked.value.zones, ["a", "c"]);
   await drop("notes.txt", "hello");
   assert.match(editor.unread.value.error, /notes.txt.*no YCSB workload/);
 });

@@ -49,7 +49,7 @@ export const LATENCY: Control = {
   label: "Delay, ms",
   about: "of a message between nodes, such as all=10 or all=uniform(0,20)",
   kind: "spec",
-  tries: ["all=1", "all=10", "all=50"],
+  tries: ["all=10", "all=20", "all=30"],
 };
 
 const CLUSTER: readonly Control[] = [

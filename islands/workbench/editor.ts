@@ -136,8 +136,11 @@ export class Editor {
     const retry = (more: ReadOptions): void => void this.drop(files, { ...options, ...more });
     const named: NamedFile[] = [];
     let opened: Question | string | null = null;
+    // A list of nodes names its zones itself.
+    const { nodes = 5 } = this.flat.value;
+    const zonesMax = typeof nodes === "number" && files.length === 1 ? nodes : Infinity;
     for (const file of files) {
-      const read = await this.bench.machinery.services.readDropped(file, options);
+      const read = await this.bench.machinery.services.readDropped(file, { zonesMax, ...options });
       if ("error" in read) return void (this.unread.value = { ...read, retry });
       if ("json" in read) opened = readQuestion(read.json, file.name);
       else named.push(read);

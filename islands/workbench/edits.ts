@@ -22,20 +22,23 @@ const COUNTS = ["config.n", "config.r", "config.w"];
 /** The values in a control's text. What is no number stays text, so that the file's reader can name it. */
 export function valuesIn(text: string, { kind, path }: Control): Value[] {
   if (kind === "sentence") return text === "" ? [] : [text];
-  const parts = (kind === undefined ? numbersIn(text) : text.split(BETWEEN_SPECS))
+  const parts = (kind === undefined ? numbersIn(text, path) : text.split(BETWEEN_SPECS))
     .map((part) => part.trim()).filter((part) => part !== "");
   const values = parts.map((part): Value => {
     if (kind !== undefined) return part;
     if (part === "true" || part === "false") return part === "true";
-    const number = path.endsWith("Ms") ? durationMs(part) : Number(part);
+    const number = path.endsWith("Ms") ? durationMs(part) : Number(part.replace(/\s*%$/, "e-2"));
     return Number.isFinite(number) ? number : part;
   });
   return [...new Set(values)];
 }
 
-/** "1,000" and "1 000" are one number, as no number of a list is written "000". */
-function numbersIn(text: string): string[] {
-  return text.replaceAll(/(?<=\d)[, ](?=0\d\d\b)/g, "").split(/[,;]|\s+(?=[\d.])/);
+/** A comma parts numbers, except in "10,000", in "2,500" and in a probability of "0,5". */
+function numbersIn(text: string, path: string): string[] {
+  if (path.endsWith("probability") && /^0,\d+$/.test(text)) return [text.replace(",", ".")];
+  return text.replaceAll(/(?<=[1-9]|\d0)[, ](?=0\d\d\b)|(?<=(^|\s)[1-9]),(?=\d{3}\b)/g, "").split(
+    /[,;]|\s+(?=[\d.])/,
+  );
 }
 
 /** Values to compare, for the button "vary". */
@@ -63,6 +66,7 @@ export function withValues(
   let next = path === QUORUMS.path || COUNTS.includes(path)
     ? withoutOtherQuorums(question, path, values)
     : question;
+  if (path === "config.sloppy") next = withHandoff(next, values.includes(true));
   if (values.length === 0) {
     return withFittingPlots(withoutField(next, within && none ? parent : path), question);
   }
@@ -71,7 +75,6 @@ export function withValues(
   const around = parent === "workload.acts" ? valueAt(usual, parent) : within;
   if (around && valueAt(next, parent) === undefined) next = withField(next, parent, around);
   if (path !== QUORUMS.path) next = withField(next, path, values[0]);
-  if (path === "config.sloppy") next = withHandoff(next, values.includes(true));
   const isVaried = values.length > 1 || (path === QUORUMS.path && countsIn(values[0]) === null);
   const varied = variedOf(next).filter(([each]) => each !== path);
   if (isVaried) varied.splice(placeFor(next, path), 0, [path, values]);
@@ -112,12 +115,8 @@ function countsIn(quorums: Value | undefined): Question | null {
   return n === undefined ? null : { n, r, w };
 }
 
-/** What a control shows. While N/R/W is varied as a whole, N, R and W show their part of it. */
-export function valuesOf(question: Question, { path }: Control): Value[] {
-  const parts = COUNTS.includes(path)
-    ? valuesAt(question, QUORUMS.path).flatMap((each) =>
-      countsIn(each)?.[path.slice(-1)] as Value ?? []
-    )
-    : [];
-  return parts.length > 0 ? [...new Set(parts)] : valuesAt(question, path);
+/** While N/R/W is varied as a whole: the part of it that belongs to N, R or W. */
+export function pairedValues(question: Question, path: string): Value[] {
+  const quorums = COUNTS.includes(path) ? valuesAt(question, QUORUMS.path) : [];
+  return [...new Set(quorums.flatMap((each) => countsIn(each)?.[path.slice(-1)] as Value ?? []))];
 }

@@ -3,7 +3,7 @@ import { readDefinition } from "../../lib/experiments/custom/definition.ts";
 import original from "../../lib/experiments/data/original.json" with { type: "json" };
 import { STARTING_POINTS } from "../../server/runs/starting_points.ts";
 import { controlsOf, LATENCY } from "./controls.ts";
-import { triesOf, valuesIn, valuesOf, withValues } from "./edits.ts";
+import { triesOf, valuesIn, withValues } from "./edits.ts";
 import { withAxis } from "./plot_choice.ts";
 import { flattened, valueAt } from "./question.ts";
 import { check } from "./worker/check.ts";
@@ -23,6 +23,10 @@ Deno.test("a control's text: lists, units, thousands, and the commas of a latenc
     ["1,2, 3 4;", { path: "nodes" }, [1, 2, 3, 4]],
     ["1,000, 20 000", { path: "nodes" }, [1_000, 20_000]],
     ["500 ms, 2 s", { path: "faults[0].everyMs" }, [500, 2_000]],
+    ["2,500", { path: "nodes" }, [2_500]],
+    ["50,100", { path: "nodes" }, [50, 100]],
+    ["0,001", { path: "faults[0].probability" }, [0.001]],
+    ["0, 7%", { path: "faults[0].probability" }, [0, 0.07]],
     ["many", { path: "nodes" }, ["many"]],
     ["W=1;A,R,S=uniform(0,2), all=YMMR, 3", LATENCY, ["W=1;A,R,S=uniform(0,2)", "all=YMMR", "3"]],
   ];
@@ -75,7 +79,7 @@ Deno.test("each starting point can run, also when what it varies is fixed", () =
     assert.deepEqual(check(flat).hints, [], label);
     for (const path of Object.keys(flat.vary)) {
       const control = controlsIn(flat).find((each) => each.path === path);
-      const fixed = check(withValues(flat, control, valuesOf(flat, control).slice(0, 1)));
+      const fixed = check(withValues(flat, control, flat.vary[path].slice(0, 1)));
       assert.ok(fixed.pointCount < check(flat).pointCount, `${label}: ${fixed.message}`);
     }
   }

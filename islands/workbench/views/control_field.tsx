@@ -1,12 +1,12 @@
 /** One control: its label, its value or values, the button that varies it, and its mistake. */
 import type { JSX } from "preact";
-import { useId } from "preact/hooks";
+import { useId, useRef } from "preact/hooks";
 import { QuietButton } from "../../../components/buttons.tsx";
 import type { Value } from "../../../lib/experiments/custom/varied.ts";
 import type { Control } from "../controls.ts";
 import type { Editor } from "../editor.ts";
-import { triesOf, valuesOf } from "../edits.ts";
-import { valueAt } from "../question.ts";
+import { pairedValues, triesOf } from "../edits.ts";
+import { valueAt, valuesAt } from "../question.ts";
 import type { Mistake } from "../worker/check.ts";
 
 interface ControlProps {
@@ -23,16 +23,39 @@ export function mistakeText({ path, message }: Mistake, control: Control | null)
   return isNamed ? message.replace(/^\S+/, () => `“${control.label}”`) : message;
 }
 
+function defaultOf({ bench }: Editor, path: string): Value | undefined {
+  const usual = bench.checked.value?.usual;
+  if (valueAt(usual, "workload.trace") && /^workload\.(rate|keys|acts)/.test(path)) {
+    return "as in the trace";
+  }
+  const given = valueAt(usual, path);
+  return Array.isArray(given) ? given.length : given as Value | undefined;
+}
+
 export function ControlField({ editor, control }: ControlProps): JSX.Element {
   const { path, label, about, options, none, isFixed, kind } = control;
   const id = useId();
-  const values = valuesOf(editor.flat.value, control);
-  const given = valueAt(editor.bench.checked.value?.usual, path);
-  const usual = (Array.isArray(given) ? given.length : given) as Value | undefined;
+  const paired = pairedValues(editor.flat.value, path);
+  const values = paired.length === 0
+    ? valuesAt(editor.flat.value, path)
+    : paired.length > 1
+    ? []
+    : paired;
+  const usual = paired.length > 1
+    ? `${paired.join(", ")}, as paired below`
+    : defaultOf(editor, path);
   const isVaried = values.length > 1;
   const draft = editor.draft.value;
   const mistake = editor.blamed.value?.label === label ? editor.bench.mistake.value : null;
   const set = (next: readonly Value[]): void => void editor.set(control, next);
+  // "fix" takes "vary" back, unless the values have been changed since.
+  const before = useRef<Record<string, readonly Value[]>>({});
+  const vary = (): void => {
+    const tries = triesOf(control, values[0] ?? usual);
+    before.current = { [tries.join()]: values };
+    set(tries);
+  };
+  const fix = (): void => set(before.current[values.join()] ?? values.slice(0, 1));
   const shared = {
     id,
     title: about,
@@ -43,6 +66,8 @@ export function ControlField({ editor, control }: ControlProps): JSX.Element {
     ...shared,
     autoComplete: "off",
     spellcheck: false,
+    // The field then shows how its text was read.
+    onBlur: () => mistake === null && (editor.draft.value = null),
     value: draft?.control?.label === label ? draft.text : values.join(", "),
     placeholder: `${isFixed ? none ?? "" : usual ?? none ?? ""}`,
     onInput: ({ currentTarget }: { currentTarget: { value: string } }) =>
@@ -82,8 +107,8 @@ export function ControlField({ editor, control }: ControlProps): JSX.Element {
       {!isFixed && (
         <QuietButton
           aria-label={`${isVaried ? "fix" : "vary"} ${label}`}
-          title={isVaried ? "Keep only the first value" : "Compare several values"}
-          onClick={() => set(isVaried ? values.slice(0, 1) : triesOf(control, values[0] ?? usual))}
+          title={isVaried ? "Back to one value" : "Compare several values"}
+          onClick={isVaried ? fix : vary}
         >
           {isVaried ? "fix" : "vary"}
         </QuietButton>

@@ -6,7 +6,7 @@ import { parseLegs } from "../../../lib/random/latency.ts";
 import { SeededRandom } from "../../../lib/random/seeded.ts";
 import { LATENCY } from "../controls.ts";
 import type { Editor } from "../editor.ts";
-import { valuesOf } from "../edits.ts";
+import { valuesAt } from "../question.ts";
 
 const BUCKETS = 15;
 const BUCKET_MS = 2;
@@ -34,7 +34,7 @@ function outlineOf(spec: string): string {
 
 /** While the latency is varied, a click adds a shape or takes it away. */
 export function LatencyShapes({ editor }: { readonly editor: Editor }): JSX.Element {
-  const values = valuesOf(editor.flat.value, LATENCY);
+  const values = valuesAt(editor.flat.value, LATENCY.path);
   const choose = (spec: string): void => {
     const toggled = values.includes(spec)
       ? values.filter((each) => each !== spec)

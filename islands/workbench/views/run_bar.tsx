@@ -1,6 +1,5 @@
 /** Above the result: where the question runs, how far it is, and what is plotted. */
 import type { JSX } from "preact";
-import { QuietButton, SecondaryButton } from "../../../components/buttons.tsx";
 import { RunProgress } from "../../../components/runs/run_parts.tsx";
 import { FIGURE_NAMES } from "../../../lib/experiments/figures/figures.ts";
 import { formatAbout, plural } from "../../../lib/text/format.ts";
@@ -146,44 +145,5 @@ export function PlotChoice({ editor }: Props): JSX.Element {
         </label>
       )}
     </fieldset>
-  );
-}
-
-/** What is wrong with a dropped file or a run, and what may mislead in the question. */
-export function Hints({ editor, editor: { bench } }: Props): JSX.Element {
-  const unread = editor.unread.value;
-  const failure = bench.main.value?.status.value.failure;
-  const hints = bench.mistake.value === null ? bench.checked.value?.hints ?? [] : [];
-  return (
-    <>
-      {unread !== null && (
-        <div class="problem row" role="alert">
-          {unread.error}.
-          {unread.choices?.map((choice, i) => (
-            <SecondaryButton
-              key={i}
-              onClick={() => unread.retry(choice)}
-            >
-              {"decimal" in choice && "decimal "}
-              {Object.values(choice).join().replace("-", " ")}
-            </SecondaryButton>
-          ))}
-        </div>
-      )}
-      {failure && <p class="problem" role="alert">{failure}</p>}
-      {hints.map(({ text, remedy }) => {
-        const control = editor.allControls.find(({ path }) => path === remedy?.path);
-        return (
-          <p key={text} class="notice-line">
-            {text}
-            {remedy && control && (
-              <QuietButton onClick={() => void editor.set(control, remedy.values)}>
-                {remedy.label}
-              </QuietButton>
-            )}
-          </p>
-        );
-      })}
-    </>
   );
 }

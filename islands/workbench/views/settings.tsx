@@ -98,7 +98,11 @@ function Drawer({ editor }: Props): JSX.Element {
   }, [hasMistake]);
   const isInJson = mistake !== null && (blamed === null || editor.draft.value?.control === null);
   return (
-    <details ref={details}>
+    <details
+      ref={details}
+      onToggle={({ currentTarget: opened }) =>
+        opened.open && !hasMistake && opened.scrollIntoView({ block: "nearest" })}
+    >
       <summary>JSON and all settings</summary>
       <label for="json">
         The question as JSON{editor.hidesFiles.value && ", without its long files"}

@@ -29,7 +29,7 @@ interface Hint {
   readonly remedy?: {
     readonly label: string;
     readonly path: string;
-    readonly values: readonly number[];
+    readonly values: readonly (number | string)[];
   };
 }
 
@@ -78,7 +78,7 @@ export function check(question: Question): Checked | Mistake {
       usual,
       zones: zoneNames(usual.network.zones ?? {}),
       hints: [
-        ...nodeHints(definition),
+        ...quorumHints(definition),
         ...loadHints(definition, usual),
         ...definitionWarnings(experiment).map((text) => ({ text: `${text}.` })),
       ],
@@ -110,15 +110,22 @@ function whyNotLive({ capacity }: Scenario, definition: string): Mistake | null 
   };
 }
 
-function nodeHints({ points, scenario }: Definition): Hint[] {
-  const small = points.map((point) => scenario(point, 1)).find(({ nodes, config }) =>
-    nodes.length < config.n
-  );
-  if (small === undefined) return [];
-  const nodes = plural(small.nodes.length, "node");
+function quorumHints({ points, plots, varied, scenario }: Definition): Hint[] {
+  const scenarios = points.map((point) => scenario(point, 1));
+  const small = scenarios.find(({ nodes, config }) => nodes.length < config.n);
+  if (small !== undefined) {
+    const nodes = plural(small.nodes.length, "node");
+    return [{
+      text:
+        `${nodes} cannot hold N=${small.config.n} replicas, and a request that waits for more fails.`,
+    }];
+  }
+  const comparesStrict = plottedFigures(plots).includes("stale") &&
+    varied.some(({ column }) => column === "sloppy");
+  if (!comparesStrict || scenarios.some(({ config: { n, r, w } }) => r + w > n)) return [];
   return [{
-    text:
-      `${nodes} cannot hold N=${small.config.n} replicas, and a request that waits for more than ${nodes} fails.`,
+    text: "With R + W ≤ N, strict quorums read stale values too.",
+    remedy: { label: "Use 3/2/2", path: "quorums", values: ["3/2/2"] },
   }];
 }
 

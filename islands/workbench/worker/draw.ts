@@ -7,7 +7,11 @@ import {
 } from "../../../lib/experiments/catalogue/table_1_original.ts";
 import { customExperiment } from "../../../lib/experiments/custom/custom_experiment.ts";
 import { type Definition, readDefinition } from "../../../lib/experiments/custom/definition.ts";
-import { plottedFigures, plottedRows } from "../../../lib/experiments/custom/summary.ts";
+import {
+  plottedFigures,
+  plottedRows,
+  tabledFigures,
+} from "../../../lib/experiments/custom/summary.ts";
 import { labelOf, placeOf } from "../../../lib/experiments/custom/varied.ts";
 import { ONE_LEG } from "../../../lib/experiments/engines/workload_engines.ts";
 import type { Cell, Experiment, Row } from "../../../lib/experiments/experiment.ts";
@@ -52,6 +56,7 @@ export interface Drawing extends Pick<Result, "engine" | "checks"> {
 const PLOT_WIDTH = 480;
 const ENGINES = { simulated: "simulated", live: "real", model: "model" };
 const TITLES: Row = { get: "Gets", put: "Puts", delete: "Deletes", all: "All requests" };
+const ZERO_NOTE = "At 0 ms, the node that was asked needed only its own copy.";
 const PUBLISHED_NOTE =
   `Published: by the original Dynamo Simulator, of 1,000 gets and 1,000 puts. Its times include its own processing, about ${
     Math.round(FITTED_PROCESSING_MS)
@@ -81,6 +86,9 @@ export function draw(
   }));
   const overlay = other &&
     { result: other, note: `solid: ${ENGINES[main.engine]}, dashed: ${ENGINES[other.engine]}` };
+  const hasZeros = results.some(({ series }) =>
+    plots.some(({ from }) => series[from]?.some(({ ms }) => ms === 0))
+  );
   const legend = legendOf(rows.map((row) => readable(row, plottedFigures(plots))));
   return {
     engine: main.engine,
@@ -89,7 +97,8 @@ export function draw(
     checks: main.checks,
     notChecked: definition.checks.length > 0 ? main.notChecked ?? [] : [],
     tables: tablesOf(definition, [...rows, ...published]),
-    legend: published.length > 0 ? `${PUBLISHED_NOTE} ${legend}` : legend,
+    legend: [published.length > 0 && PUBLISHED_NOTE, legend, hasZeros && ZERO_NOTE].filter(Boolean)
+      .join(" "),
     plots: plotViews({ plots }, main, overlay, PLOT_WIDTH),
     isTableFirst: plots[0]?.table === "distribution" && definition.points.length <= 3,
     hasPublished,
@@ -117,7 +126,7 @@ function tablesOf(definition: Definition, rows: readonly Row[]): Table[] {
   if (new Set(rows.map(({ source }) => source)).size > 1) places.push("source");
   return [...Map.groupBy(rows, ({ operation }) => `${TITLES[`${operation}`]}`)].flatMap(
     ([title, own]) => {
-      const figures = plottedFigures(definition.plots).filter((name) =>
+      const figures = tabledFigures(definition.plots, rows).filter((name) =>
         own.some((row) => typeof row[name] === "number")
       );
       return figures.length === 0 ? [] : {
@@ -168,34 +177,35 @@ export async function runsOf(
   const { points, plots, varied, scenario } = readDefinition(JSON.parse(plan.definition));
   const point = points[index] ?? {};
   const [figure = "mean"] = plottedFigures(plots);
-  const { label, isOfCluster } = FIGURES[figure];
-  const kinds = rows.filter((row) => row[figure] !== null).map(({ operation }) => operation).slice(
-    0,
-    isOfCluster && 1,
+  const slowest = rows.flatMap(({ operation }) =>
+    series.slowest?.filter((row) => row.operation === operation) ?? []
   );
-  const runs = await Array.fromAsync(
-    series.slowest ?? [],
-    async ({ run = 1, seed, operation, key, endedUs = 0, tookMs }) => {
-      const own = series.runs?.filter((row) => row.run === run) ?? rows;
-      const figures = kinds.map((kind) =>
-        own.find((row) => row.operation === kind)?.[figure] ?? null
-      );
-      const slowest = operation ? `${operation} ${key}, ${formatMs(Number(tookMs))}` : null;
-      const link = {
-        scenario: scenario(point, Number(seed)),
-        faults: [],
-        operations: [],
-        mutant: null,
-        at: Number(endedUs),
-        traceHash: "",
-        ...key && { key: `${key}` },
-      };
-      return {
-        cells: [run, ...figures, slowest],
-        fragment: await linkTo(link, LINK_CHARACTERS_MAX),
-      };
-    },
-  );
-  const heads = kinds.map((kind) => isOfCluster ? label : `${kind}s: ${label}`);
-  return { place: placeOf(point, varied), heads: ["run", ...heads, "slowest request"], runs };
+  const runs = await Array.fromAsync(slowest, async ({ run = 1, operation = null, ...request }) => {
+    const own = (series.runs ?? rows).find((row) =>
+      (row.run ?? 1) === run && row.operation === operation
+    );
+    const link = {
+      scenario: scenario(point, Number(request.seed)),
+      faults: [],
+      operations: [],
+      mutant: null,
+      at: Number(request.endedUs),
+      traceHash: "",
+      key: `${request.key}`,
+    };
+    return {
+      cells: [
+        operation,
+        run,
+        own?.[figure] ?? null,
+        `${request.key}, ${formatMs(Number(request.tookMs))}`,
+      ],
+      fragment: await linkTo(link, LINK_CHARACTERS_MAX),
+    };
+  });
+  return {
+    place: placeOf(point, varied),
+    heads: ["kind", "run", FIGURES[figure].label, "slowest"],
+    runs,
+  };
 }

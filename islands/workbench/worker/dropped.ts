@@ -8,13 +8,23 @@ import { DECIMAL_MARKS, LineError } from "../../../lib/experiments/wars/samples/
 import type { CurveOptions } from "../../../lib/experiments/workload/curve_csv.ts";
 import { readChosenFile } from "../../../lib/file_text.ts";
 import type { NamedFile } from "../named_files.ts";
+import type { ZoneSpecs } from "../../../lib/random/zone_latency.ts";
+import { zoneNames } from "../../../lib/simulation/scenario/zones.ts";
+import { listed, plural } from "../../../lib/text/format.ts";
+import { without } from "../question.ts";
 
-export type ReadOptions = CurveOptions & { readonly zonesAre?: "round-trips" | "one-way" };
+export interface ReadOptions extends CurveOptions {
+  readonly zonesAre?: "round-trips" | "one-way";
+  /** Of a matrix with more zones, a person must choose those that are `only` kept. */
+  readonly zonesMax?: number;
+  readonly only?: readonly string[];
+}
 
 export interface Unread {
   readonly error: string;
   /** Answers to what the file leaves open. */
   readonly choices?: readonly ReadOptions[];
+  readonly zones?: readonly string[];
 }
 
 const CHOICES: Readonly<Record<string, readonly ReadOptions[]>> = {
@@ -37,7 +47,8 @@ export async function readDropped(
   ];
   for (const [kind, what, reader] of readers) {
     try {
-      return { name: file.name, kind, ...reader() };
+      const named = { name: file.name, kind, ...reader() };
+      return kind === "zones" ? withChosenZones(named, options) : named;
     } catch (error) {
       if (!(error instanceof LineError || error instanceof RangeError)) throw error;
       if (!error.message.startsWith("the format is unknown:")) {
@@ -48,6 +59,27 @@ export async function readDropped(
   return {
     error:
       `Cannot read '${file.name}': it is no YCSB workload (lines such as recordcount=1000), no trace (columns time, key and operation), no matrix of latencies between zones, and no question in JSON`,
+  };
+}
+
+function withChosenZones(
+  file: NamedFile,
+  { only, zonesMax = Infinity }: ReadOptions,
+): NamedFile | Unread {
+  const matrix = file.fields.zones as ZoneSpecs;
+  const zones = zoneNames(matrix);
+  if (only === undefined) {
+    const error = `'${file.name}' has ${zones.length} regions, and the cluster ${
+      plural(zonesMax, "node")
+    }. Choose two or more`;
+    return zones.length > zonesMax ? { error, zones } : file;
+  }
+  const unused = zones.filter((zone) => !only.includes(zone));
+  const kept = only.map((zone) => [zone, without(matrix[zone], ...unused)]);
+  return {
+    ...file,
+    about: `${file.about} In use: ${listed(only)}.`,
+    fields: { zones: Object.fromEntries(kept) },
   };
 }
 

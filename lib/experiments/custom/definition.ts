@@ -109,7 +109,12 @@ function read(input: unknown): Definition {
   const definition: Definition = {
     name,
     question,
-    title: fields.text("title", /^.{1,100}$/s, "a text of at most 100 characters", name),
+    title: fields.text(
+      "title",
+      /^.{1,100}$/s,
+      "a text of at most 100 characters",
+      fields.has("name") ? name : "Your own experiment",
+    ),
     reading: fields.has("reading")
       ? fields.text("reading", /^.{1,2000}$/s, "a text of at most 2000 characters")
       : null,

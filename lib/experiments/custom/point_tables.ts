@@ -42,10 +42,15 @@ export class PointTables {
       const sample = run.sample(operation);
       if (operation !== "all" && sample.tally.attempted > 0) {
         this.ofRuns.push({ ...this.point, run: this.runs, operation, ...figuresOf(sample) });
+        this.slowest.push({
+          ...this.point,
+          run: this.runs,
+          operation,
+          ...slowestOf(run, operation),
+        });
       }
       this.pools[operation].add(sample);
     }
-    this.slowest.push({ ...this.point, run: this.runs, ...slowestOf(run) });
     if (this.plots.some(({ table }) => table === "time")) this.addOverTime(run);
   }
 
@@ -106,15 +111,14 @@ export class PointTables {
   }
 }
 
-/** The scenario's seed and its slowest operation, which lead to an outlier in a replay. */
-function slowestOf({ operations, outcome: { scenario: { seed } } }: MeasuredRun): Row {
-  if (operations.length === 0) return { seed };
-  const { kind, key, startedAt, endedAt } = operations.reduce((slowest, each) =>
-    each.endedAt - each.startedAt > slowest.endedAt - slowest.startedAt ? each : slowest
-  );
+/** The scenario's seed and its slowest operation of a kind, which lead to an outlier in a replay. */
+function slowestOf({ operations, outcome: { scenario: { seed } } }: MeasuredRun, kind: Kind): Row {
+  const { key, startedAt, endedAt } = operations.filter((each) => each.kind === kind).reduce((
+    slowest,
+    each,
+  ) => each.endedAt - each.startedAt > slowest.endedAt - slowest.startedAt ? each : slowest);
   return {
     seed,
-    operation: kind,
     key,
     endedUs: endedAt,
     tookMs: (endedAt - startedAt) / 1_000,

@@ -6,12 +6,17 @@ import { columnHead } from "../report/column_heads.ts";
 import { hasTooFew, legendOf, readable } from "../report/estimates.ts";
 import type { Definition } from "./definition.ts";
 import type { OwnPlot } from "./plots.ts";
-import { OPERATION, placeOf } from "./varied.ts";
+import { labelOf, OPERATION, placeOf } from "./varied.ts";
+import { KINDS } from "../figures/measured_run.ts";
 
 interface Measured {
   readonly rows: readonly Row[];
   readonly series: Series;
 }
+
+const ONLY_OF: Partial<Record<Figure, string>> = { stale: "get", siblings: "get", lost: "put" };
+/** These can look the better, the more operations fail. */
+const OF_SUCCESSES: readonly Figure[] = ["mean", "sd", "p50", "p99", "p999", "stale", "siblings"];
 
 /** A distribution is summed up as in the table of the original Dynamo Simulator. */
 export function plottedFigures(plots: readonly OwnPlot[]): Figure[] {
@@ -24,18 +29,38 @@ export function plottedFigures(plots: readonly OwnPlot[]): Figure[] {
 export function plottedRows(plots: readonly OwnPlot[], { rows, series }: Measured): Row[] {
   // Every row has the figures of the cluster, so these need no rows beside others.
   const ofKinds = plots.filter(({ y }) => !(isFigure(y) && FIGURES[y].isOfCluster));
-  return [...rows, ...series.all ?? []].filter(({ operation }) =>
-    (ofKinds.length > 0 ? ofKinds : plots).some(({ only }) =>
-      only === operation || (only === undefined && operation !== "all")
-    )
-  );
+  const kinds = plottedFigures(plots).flatMap((name) => ONLY_OF[name] ?? KINDS);
+  return [...rows.filter(({ operation }) => kinds.includes(`${operation}`)), ...series.all ?? []]
+    .filter(({ operation }) =>
+      (ofKinds.length > 0 ? ofKinds : plots).some(({ only }) =>
+        only === operation || (only === undefined && operation !== "all")
+      )
+    );
+}
+
+/** The row with the most failures, if the plots leave failures out. */
+function leastServed(plots: readonly OwnPlot[], rows: readonly Row[]): Row | undefined {
+  const figures = plottedFigures(plots);
+  if (figures[0] === "served" || !figures.some((name) => OF_SUCCESSES.includes(name))) {
+    return undefined;
+  }
+  return rows.filter(({ served }) => Number(served ?? 100) < 100).sort((a, b) =>
+    Number(a.served) - Number(b.served)
+  )[0];
+}
+
+export function tabledFigures(plots: readonly OwnPlot[], rows: readonly Row[]): Figure[] {
+  return [
+    ...new Set([...plottedFigures(plots), ...leastServed(plots, rows) ? ["served" as const] : []]),
+  ];
 }
 
 export function summaryTable({ plots, varied }: Definition, measured: Measured): SummaryPart {
-  const columns = [...varied.map(({ column }) => column), OPERATION, ...plottedFigures(plots)];
+  const rows = plottedRows(plots, measured);
+  const columns = [...varied.map(({ column }) => column), OPERATION, ...tabledFigures(plots, rows)];
   const headOf = (name: string): string =>
-    isFigure(name) ? columnHead(name, FIGURES[name].about) : name;
-  const shown = plottedRows(plots, measured)
+    isFigure(name) ? columnHead(name, FIGURES[name].about) : labelOf(name);
+  const shown = rows
     .map((row) => Object.entries(readable(row, columns)))
     .map((cells) => Object.fromEntries(cells.map(([name, cell]) => [headOf(name), cell])));
   return { title: "The plotted figures", text: legendOf(shown), rows: shown };
@@ -73,5 +98,11 @@ export function answerSentence({ plots, varied }: Definition, measured: Measured
     .filter((row) => typeof row[figure] === "number");
   const ranges = [...Map.groupBy(rows, (row) => row.operation)]
     .map(([kind, own]) => `${kind === "all" ? "" : `for ${kind}s `}${rangeOf(own)}`);
-  return `${title}: ${ranges.join("; ") || "no point has a value"}.`;
+  const worst = OF_SUCCESSES.includes(figure) && leastServed(plots, plottedRows(plots, measured));
+  const failures = worst
+    ? ` That leaves out failed requests: as few as ${worst.served}% of the ${
+      worst.operation === "all" ? "request" : worst.operation
+    }s were served.`
+    : "";
+  return `${title}: ${ranges.join("; ") || "no point has a value"}.${failures}`;
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { ask } from "../../../tests/own_results.ts";
 import { readDefinition } from "./definition.ts";
-import { answerSentence } from "./summary.ts";
+import { answerSentence, summaryTable } from "./summary.ts";
 
 Deno.test("the answer names both ends, and says if chance can explain their difference", () => {
   const definition = readDefinition({
@@ -21,6 +21,24 @@ Deno.test("the answer names both ends, and says if chance can explain their diff
   );
   assert.match(answer(high, { served: 80, servedHigh: 95 }), /intervals that overlap/);
   assert.match(answer({ served: null }), /no point has a value/);
+});
+
+Deno.test("a figure of the successes does not hide the failures, and has no empty rows", () => {
+  const definition = readDefinition({ question: "?", plots: [{ y: "stale" }] });
+  const rows = [{ operation: "get", stale: 2, served: 9.4 }, {
+    operation: "put",
+    stale: null,
+    served: 1,
+  }];
+  assert.match(
+    answerSentence(definition, { rows, series: {} }),
+    /leaves out failed.* 9.4% of the gets/,
+  );
+  assert.deepEqual(summaryTable(definition, { rows, series: {} }).rows.map(Object.values), [[
+    "get",
+    2,
+    9.4,
+  ]]);
 });
 
 Deno.test("sd is that of a uniform delay, its width over the root of 12", async () => {

@@ -87,7 +87,9 @@ export function labelOf(column: string): string {
 export function placeOf(row: Readonly<Record<string, unknown>>, varied: readonly Varied[]): string {
   return varied.map(({ column }) => {
     if (column === "quorums") return row[column];
+    if (column === "sloppy") return row[column] ? "sloppy" : "strict";
     const label = labelOf(column);
+    if (`${row[column]}`.includes("=")) return `${label} ${row[column]}`;
     return label.includes(" ") ? `${row[column]} ${label}` : `${label}=${row[column]}`;
   }).join(", ");
 }

@@ -21,7 +21,7 @@ interface Difference {
 interface Differences {
   /** Figures that are drawn come first, and of these the largest changes. */
   readonly figures: readonly Difference[];
-  /** Figures that both results have, equal ones included. */
+  /** Figures of the rows that both results have, equal ones included. */
   readonly compared: number;
   /** Rows that only one of the results has. */
   readonly onlyA: number;
@@ -46,7 +46,7 @@ export function differencesOf(experiment: Described, a: Result, b: Result): Diff
     const identity = Object.fromEntries(keys.map((name) => [name, row[name] ?? null]));
     for (const column of columnsOf([row, other]).filter((name) => !keys.includes(name))) {
       const [before, after] = [row[column] ?? null, other[column] ?? null];
-      compared++;
+      if (before !== null || after !== null) compared++;
       if (before === after) continue;
       figures.push({
         row: identity,
@@ -57,9 +57,12 @@ export function differencesOf(experiment: Described, a: Result, b: Result): Diff
       });
     }
   }
-  const drawn = experiment.plots.map(({ y }) => y);
+  const drawn = experiment.plots.map(({ from, y }) =>
+    /^(distribution|histogram)/.test(from) ? "mean" : y
+  );
   const rank = ({ column }: Difference) => drawn.includes(column) ? 0 : 1;
-  const size = ({ change }: Difference) => Math.abs(change ?? Infinity);
+  const size = ({ a, b, change }: Difference) =>
+    a === null || b === null ? 0 : Math.abs(change ?? Infinity);
   return {
     figures: figures.toSorted((x, y) => rank(x) - rank(y) || size(y) - size(x) || 0),
     compared,

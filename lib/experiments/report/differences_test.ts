@@ -67,3 +67,18 @@ Deno.test("differences: numbers that are settings identify a row, and are not co
     assert.deepEqual([onlyA, onlyB], [1, 1]);
   }
 });
+
+Deno.test("a distribution stands for its mean, and a figure that one run lacks comes last", () => {
+  const plots = [{ from: "distribution-get", x: "ms", y: "within" }];
+  const run = (row) => ({ rows: [{ operation: "get", lost: null, ...row }] });
+  const { figures, compared } = differencesOf(
+    { plots },
+    run({ convergeMs: null, bytes: 1, mean: 5 }),
+    run({ convergeMs: 3, bytes: 9, mean: 6 }),
+  );
+  assert.deepEqual([figures.map(({ column }) => column), compared], [[
+    "mean",
+    "bytes",
+    "convergeMs",
+  ], 3]);
+});

@@ -110,6 +110,8 @@ export function plotSvg(
           ...spec.estimates &&
             {
               nice: false,
+              ...spec.xScale === "log" && distinct(all, spec.x).length <= 8 &&
+                { ticks: distinct(all, spec.x), tickFormat: String },
               insetLeft: 10,
               zero: spec.xScale !== "log" && distinct(all, spec.x).length === 1,
             },
