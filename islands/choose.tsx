@@ -133,15 +133,19 @@ function Choice({ view, runs }: ChoiceProps) {
       {main && (
         <Lead plot={simulated} title={main.title}>
           {main.children}
+          <p class="small js-only">
+            The table is the model’s prediction. The plot is a short simulation, also of the
+            alternatives.
+          </p>
           {view.command !== null && (
             <>
               <h2 class="sub">Start it on one machine</h2>
               <pre>{view.command}</pre>
             </>
           )}
+          {further.map((part) => <Fold key={part.title} {...part} />)}
         </Lead>
       )}
-      {further.map((part) => <Fold key={part.title} {...part} />)}
       <Fold title="What is assumed">
         <ul>{view.assumptions.map((each) => <li key={each}>{each}</li>)}</ul>
       </Fold>

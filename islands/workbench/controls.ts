@@ -148,7 +148,12 @@ export function controlsOf(
   question: Question,
   zones: readonly string[],
 ): { plain: Groups; drawer: Groups } {
-  const zone: Control = { path: "workload.zone", label: "Clients are in", options: zones };
+  const zone: Control = {
+    path: "workload.zone",
+    label: "Clients are in",
+    options: zones,
+    none: "every region",
+  };
   const plain: Groups = {
     Cluster: CLUSTER,
     Network: zones.length > 0 ? [LATENCY, zone] : [LATENCY],

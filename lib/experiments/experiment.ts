@@ -68,6 +68,14 @@ export interface PlotSpec {
   readonly moments?: readonly { readonly at: number; readonly label: string }[];
 }
 
+/** The columns that answer a question. `title` names the first of the `figures`, with its unit. */
+export interface Headline {
+  readonly title: string;
+  /** The columns that tell rows apart. */
+  readonly by: readonly string[];
+  readonly figures: readonly string[];
+}
+
 /** A reason why a measured figure is far from the published one. */
 interface FarReason {
   readonly reason: string;
@@ -172,6 +180,8 @@ interface Definition<P extends Parameters, Point> {
   readonly delaysForwards?: true;
   /** What each column holds, with its unit. */
   readonly columns: { readonly [column: string]: string };
+  /** For the report's sentence and main table, where those of the first plot would not answer. */
+  readonly headline?: Headline;
   readonly plots: readonly PlotSpec[];
   readonly reference?: Reference;
   /** Checks parameters that depend on each other. Throws `ParameterError`. */

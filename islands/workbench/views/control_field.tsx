@@ -85,7 +85,9 @@ export function ControlField({ editor, control }: ControlProps): JSX.Element {
           value={chosen}
           onChange={({ currentTarget }) => set([options[Number(currentTarget.value)] ?? []].flat())}
         >
-          {(chosen === -1 || typeof options[0] === "string") && <option value={-1}>default</option>}
+          {(chosen === -1 || typeof options[0] === "string") && (
+            <option value={-1}>{none ?? "default"}</option>
+          )}
           {options.map((option, i) => <option key={i} value={i}>{wordFor(option)}</option>)}
         </select>
       )}

@@ -58,7 +58,9 @@ export function Results({ bench }: Props): JSX.Element | null {
       {warnings.map((text) => <p key={text} class="notice-line">{text}</p>)}
       {checks.length > 0 && (
         <details open={drawing.checks.some(({ passed }) => !passed)}>
-          <summary class={`verdict-${verdict.kind}`}>{verdict.text}</summary>
+          <summary>
+            <span class={`verdict-${verdict.kind}`}>{verdict.text}</span>
+          </summary>
           <DataTable label="Checks" columns={CHECK_HEADS} rows={checks} />
         </details>
       )}

@@ -78,7 +78,7 @@ function withChosenZones(
   const kept = only.map((zone) => [zone, without(matrix[zone], ...unused)]);
   return {
     ...file,
-    about: `${file.about} In use: ${listed(only)}.`,
+    about: `In use: ${listed(only)}. ${file.about}`,
     fields: { zones: Object.fromEntries(kept) },
   };
 }

@@ -157,13 +157,16 @@ Deno.test("catalogue: R and W above N are rejected in every experiment that has 
   }
 });
 
-for (const { name, engines, columns, plots, claims = {} } of CATALOGUE) {
+for (const { name, engines, columns, plots, headline, claims = {} } of CATALOGUE) {
   for (const engine of engines.filter((engine) => engine !== "live")) {
     Deno.test(`catalogue: ${name} (${engine}) runs, explains its columns, and draws`, async () => {
       const result = await run(name, engine);
       assert.ok(result.rows.length > 0);
       for (const column of columnsOf(result.rows)) {
         assert.ok(columns[column] !== undefined, `column '${column}' is explained`);
+      }
+      for (const column of headline ? [...headline.by, ...headline.figures] : []) {
+        assert.ok(column in result.rows[0], `the headline's '${column}' is a column`);
       }
       for (const plot of plots) {
         if (engine === "model" && plot.name === "latency") continue;

@@ -77,6 +77,11 @@ export const COORDINATION = defineExperiment({
     writeMean: "mean of puts, ms",
     forwarded: "requests that a node forwarded, %",
   },
+  headline: {
+    title: "Mean latency of reads (ms)",
+    by: ["coordination"],
+    figures: ["readMean", "writeMean", "readP999", "writeP999"],
+  },
   plots: [{
     name: "latency",
     title: "Latency by who coordinates",

@@ -89,6 +89,11 @@ export const DELTA_P = defineExperiment({
     reads: "number of reads",
     t99: "ms until 99% of reads see the put, interpolated; empty if the curve stays below",
   },
+  headline: {
+    title: "Time until 99% of the reads see a put (ms)",
+    by: ["latency", "quorums", "repair"],
+    figures: ["t99"],
+  },
   plots: [
     {
       name: "delta-p",

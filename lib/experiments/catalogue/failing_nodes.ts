@@ -45,6 +45,11 @@ export const FAILING_NODES = defineExperiment({
     p50: "their median, ms",
     p99: "their 99th percentile, ms",
   },
+  headline: {
+    title: "Mean latency (ms)",
+    by: ["failed", "operation"],
+    figures: ["mean", "p99", "served"],
+  },
   plots: [{
     name: "distribution",
     title: "Response times by failed nodes",

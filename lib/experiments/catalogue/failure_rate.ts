@@ -61,6 +61,11 @@ export const FAILURE_RATE = defineExperiment({
     acknowledged: "share of puts that were acknowledged",
     failures: "number of failures during the puts",
   },
+  headline: {
+    title: "Mean latency of puts (ms)",
+    by: ["rate"],
+    figures: ["mean", "p99", "acknowledged"],
+  },
   plots: [
     {
       name: "latency",

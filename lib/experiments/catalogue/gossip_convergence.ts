@@ -70,6 +70,11 @@ export const GOSSIP_CONVERGENCE = defineExperiment({
     calmBytesPerNode: "sent by a node in an interval before the first rumour, as JSON",
     bytesPerNode: "sent by a node in an interval while the first rumour spreads, as JSON",
   },
+  headline: {
+    title: "Rounds until everybody knows",
+    by: ["nodes"],
+    figures: ["rounds", "half", "bound"],
+  },
   plots: [{
     name: "rounds",
     title: "Rounds until everybody knows",

@@ -63,6 +63,11 @@ export const HOT_KEYS = defineExperiment({
     p999: "its 99.9th percentile, ms",
     busiest: FIGURES.busiest.about,
   },
+  headline: {
+    title: "Mean latency (ms)",
+    by: ["keys", "quorums", "operation"],
+    figures: ["mean", "p99", "busiest"],
+  },
   plots: [{
     name: "distribution",
     title: "Response times of gets",

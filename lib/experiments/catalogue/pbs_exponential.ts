@@ -59,6 +59,11 @@ export const PBS_EXPONENTIAL = defineExperiment({
     pAtZero: "share of reads that see a write if they begin when it is answered",
     t999: "ms until 99.9% of reads see it",
   },
+  headline: {
+    title: "Time until 99.9% of the reads see a write (ms)",
+    by: ["wRate"],
+    figures: ["t999", "pAtZero"],
+  },
   plots: [{
     name: "p-consistent",
     title: "Reads that see the write, by the rate of W",

@@ -75,6 +75,11 @@ export const PBS_TABLE = defineExperiment({
     tVisibilityFirstCrossing: "the same as PBS estimates it, ms",
     pAtZero: "share of reads that see a write if they begin when it is answered",
   },
+  headline: {
+    title: "Time until 99.9% of the reads see a write (ms)",
+    by: ["profile", "R", "W"],
+    figures: ["tVisibility", "readP999", "writeP999"],
+  },
   plots: [
     {
       name: "p-consistent",

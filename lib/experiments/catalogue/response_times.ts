@@ -55,6 +55,11 @@ export const RESPONSE_TIMES = defineExperiment({
     indeterminate: "number that may still take effect: their outcome is unknown",
     model: "the mean by the WARS model, ms; only for a simulated run of the default workload",
   },
+  headline: {
+    title: "Mean latency (ms)",
+    by: ["quorums", "operation"],
+    figures: ["mean", "sd", "p99", "failed"],
+  },
   plots: [{
     name: "distribution",
     title: "Response times",

@@ -42,6 +42,11 @@ export const SIBLING_EXPLOSION = defineExperiment({
     siblings: "values of the key at the end",
     bytes: "size of the record at the end, as JSON",
   },
+  headline: {
+    title: "Siblings at the end",
+    by: ["mode"],
+    figures: ["siblings", "writes", "bytes"],
+  },
   plots: [{
     name: "siblings",
     title: "Siblings as writers take turns",

@@ -105,6 +105,11 @@ export const THREE_WAYS = defineExperiment({
     reads: "number of reads, over all t",
     failed: "operations that did not succeed",
   },
+  headline: {
+    title: "The model's error in the share of fresh reads (percentage points)",
+    by: ["latency", "quorums"],
+    figures: ["rmseConsistent", "rmseLatency"],
+  },
   plots: [{
     name: "p-consistent",
     title: "Reads that see the write",

@@ -33,6 +33,11 @@ export const WRITE_BUFFER = defineExperiment({
     p99: "p99 of puts, ms",
     p999: "p99.9 of puts, ms",
   },
+  headline: {
+    title: "The 99.9th percentile of puts (ms)",
+    by: ["durability"],
+    figures: ["p999", "p99", "mean"],
+  },
   plots: [{
     name: "percentiles",
     title: "Puts, buffered and committed",

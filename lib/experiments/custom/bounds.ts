@@ -52,7 +52,10 @@ export function checkOf(
   const isAbout = (row: Row): boolean => cells.every(([name, value]) => row[name] === value);
   const about = (where[OPERATION] === "all" ? series.all ?? [] : rows).filter(isAbout);
   const values = about.map((row) => row[figure]).filter((value) => typeof value === "number");
-  const outside = values.filter((value) => value < least || value > most);
+  const excessOf = (value: number): number => Math.max(least - value, value - most);
+  const outside = values.filter((value) => excessOf(value) > 0).sort((a, b) =>
+    excessOf(b) - excessOf(a)
+  );
   const measured = outside[0] ??
     (most < Number.MAX_VALUE ? Math.max(...values) : Math.min(...values));
   const bounds = [

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { ask } from "../../../tests/own_results.ts";
 import { readDefinition } from "./definition.ts";
 import { answerSentence, summaryTable } from "./summary.ts";
+import { plotSvg } from "../report/plot_svg.ts";
 
 Deno.test("the answer names both ends, and says if chance can explain their difference", () => {
   const definition = readDefinition({
@@ -49,4 +50,14 @@ Deno.test("sd is that of a uniform delay, its width over the root of 12", async 
     workload: { acts: { get: 1 } },
   });
   assert.ok(Math.abs(sd - 20 / Math.sqrt(12)) < 0.25, `${sd}`);
+});
+
+Deno.test("a failed bound gives its worst value, and an axis of counts has no fractions", async () => {
+  const result = await ask({
+    workload: { operations: 50, acts: { get: 1 } },
+    vary: { "config.r": [1, 2] },
+    checks: [{ figure: "mean", most: 0 }],
+  });
+  assert.equal(result.checks[0].measured, result.rows[1].mean);
+  assert.doesNotMatch(plotSvg(result.plots[0], result), />1\.\d</);
 });

@@ -57,8 +57,8 @@ export function differencesOf(experiment: Described, a: Result, b: Result): Diff
       });
     }
   }
-  const drawn = experiment.plots.map(({ from, y }) =>
-    /^(distribution|histogram)/.test(from) ? "mean" : y
+  const drawn = experiment.plots.flatMap(({ from, y }) =>
+    /^(distribution|histogram)/.test(from) ? ["mean", "p99"] : y
   );
   const rank = ({ column }: Difference) => drawn.includes(column) ? 0 : 1;
   const size = ({ a, b, change }: Difference) =>

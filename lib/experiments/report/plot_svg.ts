@@ -110,8 +110,7 @@ export function plotSvg(
           ...spec.estimates &&
             {
               nice: false,
-              ...spec.xScale === "log" && distinct(all, spec.x).length <= 8 &&
-                { ticks: distinct(all, spec.x), tickFormat: String },
+              ...ticksAtValues(spec, distinct(all, spec.x).map(Number)),
               insetLeft: 10,
               zero: spec.xScale !== "log" && distinct(all, spec.x).length === 1,
             },
@@ -152,6 +151,12 @@ export function plotSvg(
     ? "dashed: published"
     : [overlay?.note, noteOn(spec, all, result)].filter(Boolean).join("; ");
   return standalone(svg.outerHTML, spec, all, note, width);
+}
+
+/** Plot would label a short axis of counts with fractions, and a logarithmic one hardly at all. */
+function ticksAtValues({ xScale }: PlotSpec, ticks: number[]): Plot.ScaleOptions {
+  const isShort = ticks.every(Number.isInteger) && Math.max(...ticks) - Math.min(...ticks) < 10;
+  return ticks.length <= 10 && (isShort || xScale === "log") ? { ticks, tickFormat: String } : {};
 }
 
 function noteOn(spec: PlotSpec, rows: readonly Row[], result: Drawn): string {

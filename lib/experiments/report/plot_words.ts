@@ -1,6 +1,7 @@
 /** A plot in words and as a table, for experiments that have no answer or summary of their own. */
 import {
   type Experiment,
+  type Headline,
   type PlotSpec,
   rounded,
   type Row,
@@ -8,11 +9,7 @@ import {
 } from "../experiment.ts";
 import { columnHead, headsOf } from "./column_heads.ts";
 import { distinct, type Drawn, drawnRows } from "./plot_data.ts";
-
-/** A longer series is a curve or a histogram, which the result's rows sum up. */
-const SERIES_ROWS_MAX = 40;
-/** The height of a histogram's bins answers no question, so its sentence is about the means. */
-const MEANS = { title: "Mean latency", from: "rows", x: "operation", y: "mean", yLabel: "ms" };
+import { plural } from "../../text/format.ts";
 
 /** What a drawing without axes shows. */
 export function captionOf({ title, xLabel, yLabel, color, colorAbout }: PlotSpec): string {
@@ -20,47 +17,75 @@ export function captionOf({ title, xLabel, yLabel, color, colorAbout }: PlotSpec
   return `${title}. Up: ${yLabel}. Across: ${xLabel}.${colours}`;
 }
 
-/** The lowest and the highest value of the first plot, and where they are. */
-export function rangeSentence(experiment: Experiment, result: Drawn): string {
-  const [plot] = experiment.plots;
-  if (plot === undefined) return "";
-  const spec: PlotSpec = plot.from === "histogram" ? { ...plot, ...MEANS } : plot;
+interface MainFigures extends Headline {
+  readonly rows: readonly Row[];
+  readonly headOf: (column: string) => string;
+}
+
+/** Those of the experiment's headline, or else of its first plot. */
+function mainFigures(experiment: Experiment, result: Drawn): MainFigures {
+  const { headline, plots } = experiment;
+  if (headline !== undefined) {
+    // The rows of one curve repeat its figures.
+    const alike = Map.groupBy(
+      result.rows,
+      (row) => [...headline.by, ...headline.figures].map((column) => row[column]).join(),
+    );
+    return {
+      ...headline,
+      rows: [...alike.values()].map(([row]) => row as Row),
+      headOf: headsOf(experiment),
+    };
+  }
+  const plot = plots[0] as PlotSpec;
+  const { title, from, facet, color, x, y, yLabel } = plot;
   // A value of 0 counts, even if a logarithmic axis leaves it out.
-  const rows = drawnRows({ ...spec, yScale: "linear" }, result);
-  const values = distinct(rows, spec.y).map(Number).sort((a, b) => a - b);
-  const [lowest, highest] = [values[0], values.at(-1)];
-  if (lowest === undefined || highest === undefined) return "";
-  const subject = `${spec.title} (${spec.yLabel})`;
-  if (lowest === highest) return `${subject}: ${rounded(lowest, 5)} throughout.`;
-  const headOf = headsOf(experiment, spec.from);
-  const varied = placeColumns(spec, rows).filter((column) => distinct(rows, column).length > 1);
+  const rows = drawnRows({ ...plot, yScale: "linear" }, result);
+  // Where both axes are measured, only a row's first column tells the points apart.
+  const [first] = Object.keys(rows[0] ?? {});
+  const by = [...new Set([first, facet, color, x])].filter((column) => column !== undefined);
+  return {
+    title: `${title} (${yLabel})`,
+    by,
+    figures: [y],
+    rows,
+    headOf: headsOf(experiment, from),
+  };
+}
+
+/** The lowest and the highest value of the main figure, and where they are. */
+export function rangeSentence(experiment: Experiment, result: Drawn): string {
+  if (experiment.plots.length === 0) return "";
+  const main = mainFigures(experiment, result);
+  const known = main.rows.filter((row) => typeof row[main.figures[0] as string] === "number");
+  const ranges = [...Map.groupBy(known, ({ operation }) => operation)]
+    .map(([kind, rows]) => (kind ? `for ${kind}s ` : "") + rangeOf({ ...main, rows }));
+  const missing = main.rows.length - known.length;
+  const gaps = missing > 0 ? [`no value at ${plural(missing, "point")}`] : [];
+  return ranges.length === 0 ? "" : `${main.title}: ${[...ranges, ...gaps].join("; ")}.`;
+}
+
+function rangeOf({ rows, by, figures: [figure = ""], headOf }: MainFigures): string {
+  const values = distinct(rows, figure).map(Number);
+  const [lowest, highest] = [Math.min(...values), Math.max(...values)];
+  if (lowest === highest) return `${rounded(lowest, 5)} throughout`;
+  const varied = by.filter((column) => distinct(rows, column).length > 1);
   const located = (value: number): string => {
-    const alike = rows.filter((row) => row[spec.y] === value);
+    const alike = rows.filter((row) => row[figure] === value);
     const shared = varied.filter((column) => distinct(alike, column).length === 1)
-      .map((column) => `${column === "line" ? "" : `${headOf(column)}: `}${alike[0]?.[column]}`);
+      .map((column) => `${headOf(column)}: ${alike[0]?.[column]}`);
     const places = alike.length > 1 ? [`at ${alike.length} points`, ...shared] : shared;
     return `${rounded(value, 5)} (${places.join("; ")})`;
   };
-  return `${subject}: from ${located(lowest)} to ${located(highest)}.`;
+  return `from ${located(lowest)} to ${located(highest)}`;
 }
 
-/** The figures of the first plot; nothing if it has none. */
+/** The main figures; nothing if there are none. */
 export function plottedTable(experiment: Experiment, result: Drawn): SummaryPart[] {
-  const [spec] = experiment.plots;
-  if (spec === undefined) return [];
-  const plotted = drawnRows({ ...spec, yScale: "linear" }, result);
-  const isCurve = spec.from !== "rows" && plotted.length > SERIES_ROWS_MAX;
-  const columns = [...placeColumns(spec, plotted), spec.y];
-  const headOf = headsOf(experiment, isCurve ? "rows" : spec.from);
-  const rows = (isCurve ? result.rows : plotted).map((row): Row => {
-    const shown = isCurve ? Object.keys(row) : columns;
-    return Object.fromEntries(shown.map((column) => [headOf(column), row[column] ?? null]));
-  });
-  return rows.length === 0 ? [] : [{ title: "The main figures", text: "", rows }];
-}
-
-/** The columns that tell points apart. Where both axes are measured, only a row's first one does. */
-function placeColumns({ facet, color, x }: PlotSpec, rows: readonly Row[]): string[] {
-  const [first] = Object.keys(rows[0] ?? {});
-  return [...new Set([first, facet, color, x])].filter((column) => column !== undefined);
+  if (experiment.plots.length === 0) return [];
+  const { rows, by, figures, headOf } = mainFigures(experiment, result);
+  const shown = rows.map((row): Row =>
+    Object.fromEntries([...by, ...figures].map((column) => [headOf(column), row[column] ?? null]))
+  );
+  return shown.length === 0 ? [] : [{ title: "The main figures", text: "", rows: shown }];
 }

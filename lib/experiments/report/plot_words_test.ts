@@ -16,3 +16,13 @@ Deno.test("a plot's sentence has its extremes, with ties and zeros, and its tabl
   assert.equal(sentence(null), "");
   assert.deepEqual(plottedTable(EXPERIMENT, resultOf(0, null))[0].rows, [{ nodes: 1, lost: 0 }]);
 });
+
+Deno.test("a headline never compares a get with a put", () => {
+  const headline = { title: "Mean (ms)", by: ["nodes", "operation"], figures: ["mean"] };
+  const rows = [[1, "get", 5], [1, "put", 15], [2, "get", 5], [2, "put", 18]]
+    .map(([nodes, operation, mean]) => ({ nodes, operation, mean }));
+  assert.equal(
+    rangeSentence({ ...EXPERIMENT, headline }, { rows }),
+    "Mean (ms): for gets 5 throughout; for puts from 15 (nodes: 1) to 18 (nodes: 2).",
+  );
+});

@@ -22,12 +22,16 @@ export function verdictOf(
   return { kind: "good", text: `✓ ${all} passed` };
 }
 
-/** What a report never folds away: each failed check and each warning. */
+/** What a report never folds away: failed checks, and each warning. */
 export function noticesOf({ checks, warnings = [] }: Checked): string[] {
   const failed = checks.filter(({ passed }) => !passed).map(({ name, measured, accepted }) =>
     `✗ Failed check: ${name}: ${measured ?? "no value"} (accepted: ${accepted})`
   );
-  return [...failed, ...warnings];
+  // A long list would push the plot off the first screen.
+  const shown = failed.length > 2
+    ? [`${failed[0]}, and ${failed.length - 1} more under “Checks”`]
+    : failed;
+  return [...shown, ...warnings];
 }
 
 export const CHECK_HEADS = ["outcome", "check", "measured", "accepted, or why not checked"];
