@@ -9,6 +9,7 @@ import { objectOf, type Question } from "./question.ts";
 interface Step {
   readonly question: Question;
   readonly run: RunView | null;
+  readonly note?: string | null;
 }
 
 export class Address {
@@ -42,7 +43,7 @@ export class Address {
     try {
       const question = step?.question ?? await readLinkedQuestion(location.hash);
       if (question !== null) void this.editor.show(objectOf(question), step?.run);
-      this.note.value = null;
+      this.note.value = step?.note ?? null;
       return question !== null;
     } catch (error) {
       if (!(error instanceof LinkError)) throw error;
@@ -56,9 +57,11 @@ export class Address {
     const tooLarge = "This question is too large for an address. To pass it on, save it as a file.";
     this.written = this.written.then(async () => {
       const fragment = await linkQuestion(question);
-      this.note.value = fragment === null ? tooLarge : null;
+      // After a quick Back, the present step is another question's.
+      if (continues && question !== this.editor.question.peek()) return;
+      const note = this.note.value = fragment === null ? tooLarge : null;
       history[continues ? "replaceState" : "pushState"](
-        { question, run } satisfies Step,
+        { question, run, note } satisfies Step,
         "",
         location.pathname + (fragment ?? ""),
       );

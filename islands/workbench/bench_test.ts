@@ -138,3 +138,13 @@ Deno.test("real processes start by a choice, never by a link, and share the plot
   await set("Steps a second", 100);
   assert.match(bench.mistake.value.message, /must be empty on real processes/);
 });
+
+Deno.test("a control that is there only for its values stays while they are typed anew", async () => {
+  const { editor } = await opened({ ...SMALL, vary: { "workload.readBack": [0, 1] } });
+  const shown = () => editor.controls.value.plain["Also varied"];
+  editor.type(shown()[0], "0.1");
+  assert.equal(shown().length, 1);
+  editor.type(shown()[0], "0.1, 0.2");
+  assert.deepEqual(editor.question.value.vary, { "workload.readBack": [0.1, 0.2] });
+  await editor.show({});
+});

@@ -33,9 +33,16 @@ interface Draft {
 export class Editor {
   readonly question = signal<Question>({});
   readonly flat = computed(() => flattened(this.question.value));
-  readonly controls = computed(() =>
-    controlsOf(this.flat.value, this.bench.checked.value?.zones ?? [])
-  );
+  /** Some controls are there only for a value of the file. None may vanish while that is typed anew. */
+  readonly controls = computed(() => {
+    const zones = this.bench.checked.value?.zones ?? [];
+    const draft = this.draft.value;
+    const present = controlsOf(this.flat.value, zones);
+    const isThere = Object.values(present.plain).flat().some(({ label }) =>
+      label === draft?.control?.label
+    );
+    return draft?.control && !isThere ? controlsOf(draft.base, zones) : present;
+  });
   readonly draft = signal<Draft | null>(null);
   /** While the JSON cannot be read, the controls rest, as they would overwrite it. */
   readonly isUnreadable = signal(false);

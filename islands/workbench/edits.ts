@@ -17,6 +17,8 @@ import {
 
 /** A comma between values: not within brackets, nor in a latency's list of legs such as `A,R,S=1`. */
 const BETWEEN_SPECS = /(?<!(?:^|[\s;,=])(?:[WARS]|other)),(?![^(]*\))/;
+/** Before three digits that begin with 0, or between one digit and three. "50,100" is a list. */
+const WITHIN_THOUSANDS = /(?<=[1-9]|\d0)[, ](?=0\d\d\b)|(?<=(^|\s)[1-9]),(?=\d{3}\b)/g;
 const COUNTS = ["config.n", "config.r", "config.w"];
 
 /** The values in a control's text. What is no number stays text, so that the file's reader can name it. */
@@ -36,9 +38,7 @@ export function valuesIn(text: string, { kind, path }: Control): Value[] {
 /** A comma parts numbers, except in "10,000", in "2,500" and in a probability of "0,5". */
 function numbersIn(text: string, path: string): string[] {
   if (path.endsWith("probability") && /^0,\d+$/.test(text)) return [text.replace(",", ".")];
-  return text.replaceAll(/(?<=[1-9]|\d0)[, ](?=0\d\d\b)|(?<=(^|\s)[1-9]),(?=\d{3}\b)/g, "").split(
-    /[,;]|\s+(?=[\d.])/,
-  );
+  return text.replaceAll(WITHIN_THOUSANDS, "").split(/[,;]|\s+(?=[\d.])/);
 }
 
 /** Values to compare, for the button "vary". */

@@ -8,7 +8,7 @@ import { type Engine, isCheckOf } from "../experiment.ts";
 import { ParameterError } from "../parameters.ts";
 import { columnsOf } from "../report/csv.ts";
 import { plotSvg } from "../report/plot_svg.ts";
-import { type PointResult, type Result, resultOf } from "../report/result.ts";
+import { answerOf, type PointResult, type Result, resultOf } from "../report/result.ts";
 import { runPoint } from "../runner.ts";
 import { CATALOGUE, experimentNamed, prepare } from "./catalogue.ts";
 
@@ -166,8 +166,9 @@ for (const { name, engines, columns, plots, headline, claims = {} } of CATALOGUE
         assert.ok(columns[column] !== undefined, `column '${column}' is explained`);
       }
       for (const column of headline ? [...headline.by, ...headline.figures] : []) {
-        assert.ok(column in result.rows[0], `the headline's '${column}' is a column`);
+        assert.ok(column in columns, `the headline's '${column}' is a column`);
       }
+      assert.match(answerOf(experimentNamed(name), result), /\d/);
       for (const plot of plots) {
         if (engine === "model" && plot.name === "latency") continue;
         assert.ok(plotSvg(plot, result) !== null, `plot '${plot.name}' has something to draw`);

@@ -22,10 +22,12 @@ interface MainFigures extends Headline {
   readonly headOf: (column: string) => string;
 }
 
-/** Those of the experiment's headline, or else of its first plot. */
+/** Those of the experiment's headline if the run has measured them, or else of its first plot. */
 function mainFigures(experiment: Experiment, result: Drawn): MainFigures {
   const { headline, plots } = experiment;
-  if (headline !== undefined) {
+  if (
+    headline && result.rows.some((row) => typeof row[headline.figures[0] as string] === "number")
+  ) {
     // The rows of one curve repeat its figures.
     const alike = Map.groupBy(
       result.rows,
