@@ -11,8 +11,6 @@ export interface PageRun {
   readonly failure: string | null;
   /** Repeats the run on the command line. */
   readonly command: string;
-  /** Whether the experiment is the person's own, which the command needs as a file. */
-  readonly isOwn: boolean;
 }
 
 /** What the worker must know before it can start a run. */

@@ -85,7 +85,7 @@ export function PageRunView({ runs, title: ownTitle }: PageRunProps) {
             report={report}
             files={FILES}
             command={run.command}
-            isOwn={run.isOwn}
+            isOwn={false}
           />
         </div>
       )}

@@ -24,7 +24,6 @@ import type { FromWorker, PageRun, RunSetting, ToWorker } from "./messages.ts";
 
 /** Drawing the plots takes time from the points. */
 const REPORT_EVERY_MS = 1_000;
-const DEFINITION = "experiment.json";
 
 export interface RunScope {
   onmessage: ((event: MessageEvent<ToWorker>) => void) | null;
@@ -93,7 +92,6 @@ export class RunServer {
       progress: { done: 0, total: prepared.pointCount, leftMs: null },
       failure: null,
       command: commandOf(plan),
-      isOwn: plan.definition !== undefined,
     };
     const tell = (change: Partial<PageRun>) => {
       run = { ...run, ...change };
@@ -136,10 +134,6 @@ export class RunServer {
   private file(name: string): string | null {
     const { started } = this;
     if (started === null) return null;
-    const { definition } = started.plan;
-    if (name === DEFINITION && definition !== undefined) {
-      return JSON.stringify(JSON.parse(definition), null, 2) + "\n";
-    }
     const result = resultSoFar(started);
     return result === null ? null : fileText(name, experimentOf(started.plan), result);
   }

@@ -15,8 +15,9 @@ import { without } from "../question.ts";
 
 export interface ReadOptions extends CurveOptions {
   readonly zonesAre?: "round-trips" | "one-way";
-  /** Of a matrix with more zones, a person must choose those that are `only` kept. */
+  /** If a matrix has more zones than this, the person is asked which to keep. */
   readonly zonesMax?: number;
+  /** The zones that the person has chosen. */
   readonly only?: readonly string[];
 }
 

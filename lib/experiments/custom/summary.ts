@@ -14,8 +14,9 @@ interface Measured {
   readonly series: Series;
 }
 
+/** Figures that only one kind of operation has. */
 const ONLY_OF: Partial<Record<Figure, string>> = { stale: "get", siblings: "get", lost: "put" };
-/** These can look the better, the more operations fail. */
+/** Figures of successful operations alone: when slow requests fail, the mean falls. */
 const OF_SUCCESSES: readonly Figure[] = ["mean", "sd", "p50", "p99", "p999", "stale", "siblings"];
 
 /** A distribution is summed up as in the table of the original Dynamo Simulator. */

@@ -21,7 +21,7 @@ const STYLE =
   `:root{color-scheme:light dark;--fg:#1b2430;--dim:#55606e;--bg:#fff;--line:#d6dbe1;--soft:#f3f5f7;--ok:#136c3f;--bad:#b3261e}
 @media(prefers-color-scheme:dark){:root{--fg:#e6eaf0;--dim:#a3adba;--bg:#12161c;--line:#333c47;--soft:#1b2129;--ok:#63d297;--bad:#ff8a80}}
 *{box-sizing:border-box}body{margin:0 auto;padding:.5rem 1.2rem 4rem;max-width:84rem;font:16px/1.55 system-ui,sans-serif;color:var(--fg);background:var(--bg)}
-h1{margin:0;font-size:1.7rem}h2{margin:2.2rem 0 .6rem;font-size:1.2rem}.question{color:var(--dim);margin:.3rem 0 1rem}.answer{font-size:1.1rem;max-width:none}p,figure{max-width:58rem}p,td.value{overflow-wrap:anywhere}td.value{min-width:9rem}td{max-width:36rem;overflow-wrap:break-word}.dim{color:var(--dim)}
+h1{margin:0;font-size:1.7rem}h2{margin:2.2rem 0 .6rem;font-size:1.2rem}.question{color:var(--dim);margin:.3rem 0 1rem}.answer{font-size:1.1rem;max-width:none}p,figure{max-width:58rem}p{overflow-wrap:anywhere}td{max-width:36rem;overflow-wrap:break-word}.dim{color:var(--dim)}
 figure{margin:1rem 0;overflow-x:auto}figure svg{width:100%;min-width:38rem;height:auto;color:var(--fg)}.scroll{overflow-x:auto}
 .lead h2{margin-top:1rem}.lead .scroll{max-height:25rem}@media(min-width:75rem){.lead{display:grid;grid-template-columns:42rem minmax(0,1fr);gap:2rem}}
 details{border-top:1px solid var(--line);padding:.6rem 0}summary{cursor:pointer;font-weight:600}@media print{::details-content{content-visibility:visible}.lead .scroll{max-height:none}}
