@@ -13,7 +13,7 @@ import { Instant } from "../simulate/controls.tsx";
 import { MachineView } from "../simulate/machine_view.tsx";
 import { MessageKinds } from "../simulate/message_kinds.tsx";
 import { timedActs } from "../simulate/node_acts.ts";
-import { isStillPicture, Picture } from "./pictures/picture.tsx";
+import { isStillPicture, Picture } from "./picture.tsx";
 
 /** More would draw the eye away from the ring. */
 const REQUESTS_SHOWN = 5;

@@ -12,7 +12,7 @@ import { Verdict } from "./verdict.tsx";
 import { LessonRun } from "./lesson_run.tsx";
 import { Narration } from "./narration.tsx";
 import { NowYou, Onward } from "./now_you.tsx";
-import { isStillPicture } from "./pictures/picture.tsx";
+import { isStillPicture } from "./picture.tsx";
 import { Question } from "./question.tsx";
 
 export interface LessonViewProps {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { h } from "preact";
 import { render } from "preact-render-to-string";
 import { keyOf } from "../../lesson/controls.ts";
-import { Picture } from "../../lesson/pictures/picture.tsx";
+import { Picture } from "../../lesson/picture.tsx";
 import { timeMachine } from "../testing/time_machine.ts";
 import { CART_SCENARIO } from "./client_names.ts";
 import { messageAt } from "./messages.ts";

@@ -1,20 +1,20 @@
 /** Draws the picture that a lesson names, from the run at the instant that is shown. */
 import { useMemo } from "preact/hooks";
-import type { Layout } from "../../../components/stage/layout.ts";
-import type { NodeActs } from "../../../components/stage/node_acts.ts";
-import { RunStage } from "../../simulate/run_stage.tsx";
-import { keysToShow } from "../../simulate/timeline/scene.ts";
-import type { RunView } from "../../simulate/timeline/protocol.ts";
-import type { RunProps } from "../../simulate/timeline/session.ts";
-import type { Lesson } from "../lesson.ts";
-import { Hashing } from "./hashing.tsx";
-import { Merkle } from "./merkle.tsx";
-import { Beliefs, describeMoves, Ranges } from "./overlays.tsx";
-import { DISCS_MAX } from "./parts.tsx";
-import { Quorums, quorumsOf } from "./quorums.tsx";
-import { Tokens } from "./tokens.tsx";
-import { Versions } from "./versions.tsx";
-import { Walk } from "./walk.tsx";
+import type { Layout } from "../../components/stage/layout.ts";
+import type { NodeActs } from "../../components/stage/node_acts.ts";
+import { RunStage } from "../simulate/run_stage.tsx";
+import { keysToShow } from "../simulate/timeline/scene.ts";
+import type { RunView } from "../simulate/timeline/protocol.ts";
+import type { RunProps } from "../simulate/timeline/session.ts";
+import type { Lesson } from "./lesson.ts";
+import { Hashing } from "../simulate/pictures/hashing.tsx";
+import { Merkle } from "../simulate/pictures/merkle.tsx";
+import { Beliefs, describeMoves, Ranges } from "../simulate/pictures/overlays.tsx";
+import { DISCS_MAX } from "../simulate/pictures/parts.tsx";
+import { Quorums, quorumsOf } from "../simulate/pictures/quorums.tsx";
+import { Tokens } from "../simulate/pictures/tokens.tsx";
+import { Versions } from "../simulate/pictures/versions.tsx";
+import { Walk } from "../simulate/pictures/walk.tsx";
 
 type Name = Lesson["picture"];
 

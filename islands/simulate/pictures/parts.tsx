@@ -7,7 +7,7 @@ import { Arrowhead } from "../../../components/stage/arrowhead.tsx";
 import { Ring } from "../../../lib/dynamo/ring/ring.ts";
 import type { Token } from "../../../lib/dynamo/ring/ring_state.ts";
 import type { Frame } from "../../../lib/simulation/timeline/frame.ts";
-import type { RunView } from "../../simulate/timeline/protocol.ts";
+import type { RunView } from "../timeline/protocol.ts";
 
 export interface Instant {
   readonly run: RunView;
