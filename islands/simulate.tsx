@@ -4,14 +4,15 @@
  */
 import { useEffect, useMemo } from "preact/hooks";
 import { QuietButton, SecondaryButton } from "../components/buttons.tsx";
-import { everyFrame, prefersStillness } from "../components/motion.ts";
+import { prefersStillness } from "../components/motion.ts";
 import { FailureText } from "../components/failure_text.tsx";
 import { EmptyState, LoadingState } from "../components/states.tsx";
 import { commandLine } from "../lib/text/command.ts";
 import { Address } from "./simulate/cart/address.ts";
 import { CartStage } from "./simulate/cart/cart_stage.ts";
 import { CartView } from "./simulate/cart/cart_view.tsx";
-import { createMachine, MachineView } from "./simulate/machine_view.tsx";
+import { FIRST_VIEW, type View, VIEWS } from "./simulate/cart/views.ts";
+import { createMachine, MachineView, useTicks } from "./simulate/machine_view.tsx";
 import { EXAMPLES } from "./simulate/timeline/examples.ts";
 
 export interface SimulatePageProps {
@@ -32,7 +33,7 @@ export default function SimulatePage({ script, isDrawerOpen, cluster }: Simulate
     return machine && new Address(new CartStage(machine, prefersStillness()), isDrawerOpen);
   }, []);
   useEffect(() => address?.follow(), []);
-  useEffect(() => address ? everyFrame((ms) => address.stage.machine.tick(ms)) : undefined, []);
+  useTicks(address?.stage.machine);
   const run = address?.stage.machine.main.value ?? null;
   const onward = cluster && <RealCluster {...cluster} />;
   if (address === null || run === null) {
@@ -68,7 +69,7 @@ export default function SimulatePage({ script, isDrawerOpen, cluster }: Simulate
         run={run}
         isOpen={address.isDrawerOpen.value}
         onToggle={() => address.toggleDrawer()}
-        head={<Head />}
+        head={<Head view={stage.view.value} />}
         onward={onward}
         examples={examples}
       />
@@ -88,11 +89,11 @@ export default function SimulatePage({ script, isDrawerOpen, cluster }: Simulate
   );
 }
 
-function Head() {
+function Head({ view = FIRST_VIEW }: { readonly view?: View }) {
   return (
     <header class="cart-head">
       <h1>One cart, two shoppers</h1>
-      <p>Amazon’s Dynamo, simulated. Click a node.</p>
+      <p>Amazon’s Dynamo, simulated. {VIEWS[view].invitation}</p>
     </header>
   );
 }

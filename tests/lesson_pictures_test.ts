@@ -4,8 +4,9 @@ import { h } from "preact";
 import { render } from "preact-render-to-string";
 import { readLesson } from "../islands/lesson/lesson.ts";
 import { placements } from "../islands/simulate/pictures/hashing.tsx";
-import { treesOf } from "../islands/simulate/pictures/merkle.tsx";
-import { beliefsOf, movesOf } from "../islands/simulate/pictures/overlays.tsx";
+import { treesOf } from "../islands/simulate/pictures/trees.ts";
+import { beliefsOf } from "../islands/simulate/pictures/gossip.tsx";
+import { movesOf } from "../islands/simulate/pictures/ranges.tsx";
 import type { Instant } from "../islands/simulate/pictures/parts.tsx";
 import { Picture } from "../islands/lesson/picture.tsx";
 import { quorumsOf } from "../islands/simulate/pictures/quorums.tsx";
@@ -122,9 +123,10 @@ Deno.test("merkle: the drawn trees differ exactly where the nodes descend", asyn
       [...one.keys()].filter((i) => one[i] !== other?.[i])
     );
   const { pair, levels } = treesOf(at(316));
-  assert.deepEqual(pair, ["n1", "n3"]);
+  assert.deepEqual(pair.toSorted(), ["n1", "n3"]);
   assert.deepEqual(differing(316), levels.map(({ place }) => [place]));
-  const found = (ms: number) => treesOf(at(ms)).levels.filter(({ isFound }) => isFound).length;
+  const found = (ms: number) =>
+    treesOf(at(ms)).levels.filter(({ found }) => found.length > 0).length;
   assert.deepEqual([300, 304, 308, 312, 316].map(found), [0, 1, 2, 3, 4]);
   assert.deepEqual([differing(60).flat(), differing(390).flat()], [[], []]);
 });
@@ -132,15 +134,15 @@ Deno.test("merkle: the drawn trees differ exactly where the nodes descend", asyn
 Deno.test("gossip: a heartbeat spreads, and each node gives up at its own moment", async () => {
   const at = await played(RUNS.gossip);
   const informed = (ms: number) =>
-    beliefsOf(at(ms), null).filter(({ isLatest }) => isLatest).length;
+    beliefsOf(at(ms).frame, "n4").filter(({ isLatest }) => isLatest).length;
   assert.ok(
     Array.from({ length: 20 }, (_, i) => informed(800 + 10 * i)).some((count) => count < 5),
   );
-  assert.equal(informed(1_500), 5);
-  const beliefs = (ms: number, of: string | null) =>
-    beliefsOf(at(ms), of).map(({ belief }) => belief);
-  assert.deepEqual(beliefs(1_650, null), ["n4 is up", "n4 is up", "n4 is up", null, "n4 is down"]);
-  assert.deepEqual(beliefs(900, "n1"), [null, ...Array(4).fill("n1 is up")]);
+  assert.equal(informed(1_500), 4);
+  const beliefs = (ms: number, of: string) =>
+    beliefsOf(at(ms).frame, of).map(({ verdict }) => verdict);
+  assert.deepEqual(beliefs(1_650, "n4"), ["up", "up", "up", "down"]);
+  assert.deepEqual(beliefs(900, "n1"), [null, ...Array(4).fill("up")]);
 });
 
 Deno.test("ranges: a range waits, and is done once the new node holds its keys", async () => {

@@ -56,18 +56,30 @@ export function InlineChip({ chip }: Pick<ChipProps, "chip">) {
   );
 }
 
+/** A word, and a second line below it. */
+type Tag = readonly [word: string, more?: string];
+
+function tagsOf({ copy, hintsFor, repairedBy }: SceneNode): Tag[] {
+  if (copy?.isUnreadable) return [["damaged"]];
+  if (copy?.isStale) return [["stale"]];
+  if (repairedBy !== undefined) return [["read", "repair"]];
+  if (hintsFor.length === 0) return [];
+  return [["hint", `for ${hintsFor.length > 1 ? `${hintsFor.length} nodes` : hintsFor[0]}`]];
+}
+
 interface CopyProps {
   readonly node: SceneNode;
   readonly layout: Layout;
 }
 
-/** A node's copy, outside the ring: a chip for each sibling, and a word if it is stale or a hint. */
-export function CopyChips({ node: { id, copy, hintsFor }, layout }: CopyProps) {
-  const { versions = [], isStale = false, isUnreadable = false } = copy ?? {};
+/** A node's copy, outside the ring: a chip for each sibling, and a word for what is special. */
+export function CopyChips({ node, layout }: CopyProps) {
+  const { id, copy } = node;
+  const { versions = [], isStale = false } = copy ?? {};
   const chips = versions.slice(-CHIPS_MAX);
-  const tags = [
-    ...versions.length > chips.length ? [`+${versions.length - chips.length}`] : [],
-    ...isUnreadable ? ["damaged"] : isStale ? ["stale"] : hintsFor.length > 0 ? ["hint"] : [],
+  const tags: Tag[] = [
+    ...versions.length > chips.length ? [[`+${versions.length - chips.length}`] as const] : [],
+    ...tagsOf(node),
   ];
   const turn = layout.turnOf(id);
   // The row runs along the ring. Squares need most room where it is slanted, and words where it is level.
@@ -77,12 +89,12 @@ export function CopyChips({ node: { id, copy, hintsFor }, layout }: CopyProps) {
   const places = copy === null ? 0 : Math.max(1, chips.length);
   const lengths = [
     ...Array.from({ length: places }, () => chipRoom),
-    ...tags.map(({ length }) =>
+    ...tags.map(([{ length }]) =>
       Math.hypot(level * (length + 1) * TAG.letter, TAG.height) + 30 * slant
     ),
   ];
-  const radius = RING_RADIUS + layout.radius + 33;
-  const room = 2 * Math.PI * radius * layout.step;
+  const radius = RING_RADIUS + layout.radiusOf(id) + 33;
+  const room = 2 * Math.PI * radius * layout.roomOf(id);
   const scale = Math.max(
     SCALE_MIN,
     Math.min(1, room / lengths.reduce((sum, each) => sum + each, 1)),
@@ -111,13 +123,13 @@ export function CopyChips({ node: { id, copy, hintsFor }, layout }: CopyProps) {
           rx="7"
         />
       )}
-      {tags.map((tag, i) => (
+      {tags.map(([tag, more], i) => (
         <text key={tag} class={`copy-tag is-${tag}`} font-size={22 * scale} {...points[places + i]}>
-          {tag !== "hint" ? tag : (
+          {more === undefined ? tag : (
             <>
-              <tspan dy="-0.45em">hint</tspan>
+              <tspan dy="-0.45em">{tag}</tspan>
               <tspan x={points[places + i]?.x} dy="1em" font-size="0.8em">
-                for {hintsFor.length > 1 ? `${hintsFor.length} nodes` : hintsFor[0]}
+                {more}
               </tspan>
             </>
           )}

@@ -1,38 +1,47 @@
 /**
  * Where things are on the stage. From the outside in: copies, the ring with its nodes, the quorums, the
- * clients. Nodes are evenly spaced, because their order is all that a walk depends on.
+ * clients.
  */
 import { type Point, pointAt } from "../ring/ring_geometry.ts";
+import type { Seats } from "./seats.ts";
 
 /** The stage is a square of this size. */
 export const SIZE = 600;
 export const CENTRE = SIZE / 2;
 export const RING_RADIUS = 205;
 export const CLIENT_RADIUS = 29;
-const NODE_RADIUS_MAX = 38;
-/** The key's label at the top keeps the nodes this far away, in turns. */
-const KEY_GAP = 0.055;
+export const NODE_RADIUS_MAX = 38;
+/** A node with less room than this is drawn smaller, in turns. */
+const ROOM_FULL = 0.08;
 /** Messages bend away from the straight line, so that a request and its answer do not overlap. */
 const BEND = 0.12;
 
 export class Layout {
-  readonly radius: number;
-  /** How much smaller the things at a node are, so that those of neighbours do not meet. */
-  readonly scale: number;
-  /** From one node to the next, in turns. */
-  readonly step: number;
-  private readonly turns: ReadonlyMap<string, number>;
+  /** Clockwise. */
+  readonly ids: readonly string[];
 
-  constructor(readonly ids: readonly string[], private readonly clients: number) {
-    const gap = Math.max(KEY_GAP, 0.5 / ids.length);
-    const step = this.step = ids.length < 2 ? 1 : (1 - 2 * gap) / (ids.length - 1);
-    this.turns = new Map(ids.map((id, i) => [id, gap + i * step]));
-    this.scale = Math.min(1, 9 * step);
-    this.radius = NODE_RADIUS_MAX * this.scale;
+  constructor(private readonly seats: Seats, private readonly clients: number) {
+    this.ids = [...seats.keys()];
+  }
+
+  /** From the node to its nearest neighbour or to the key, in turns. */
+  roomOf(id: string): number {
+    const [i, turn] = [this.ids.indexOf(id), this.turnOf(id)];
+    const [last, next] = [i - 1, i + 1].map((each) => this.seats.get(this.ids[each] ?? ""));
+    return Math.min(turn - (last ?? 0), (next ?? 1) - turn);
+  }
+
+  /** How much smaller the things at a node are, so that those of neighbours do not meet. */
+  scaleOf(id: string): number {
+    return Math.min(1, this.roomOf(id) / ROOM_FULL);
+  }
+
+  radiusOf(id: string): number {
+    return NODE_RADIUS_MAX * this.scaleOf(id);
   }
 
   turnOf(id: string): number {
-    return this.turns.get(id) ?? 0;
+    return this.seats.get(id) ?? 0;
   }
 
   /** Of a node, or of the client with that index. */
@@ -48,7 +57,8 @@ export class Layout {
       x: (a.x + b.x) / 2 - (b.y - a.y) * BEND,
       y: (a.y + b.y) / 2 + (b.x - a.x) * BEND,
     };
-    const rim = (end: string | number) => typeof end === "string" ? this.radius : CLIENT_RADIUS;
+    const rim = (end: string | number) =>
+      typeof end === "string" ? this.radiusOf(end) : CLIENT_RADIUS;
     return [towards(a, middle, rim(from) + 4), middle, towards(b, middle, rim(to) + 4)];
   }
 }

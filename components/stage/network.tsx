@@ -1,4 +1,4 @@
-/** What lies between the nodes: the walls of a split, the way home of hints, and messages in flight. */
+/** What lies between the nodes: the walls of a split, the ways of repairs, and messages in flight. */
 import { Arrowhead } from "./arrowhead.tsx";
 import { ChipShape } from "./chips.tsx";
 import { along, arcPath, at, CENTRE, CLIENT_RADIUS, type Layout, wayPath } from "./layout.ts";
@@ -46,27 +46,22 @@ export function Walls({ scene: { sides, quorums }, layout }: NetworkProps) {
   );
 }
 
-/** An arrow from each stand-in to the owner that it keeps a hint for. */
-export function HintWays({ scene: { nodes }, layout }: NetworkProps) {
-  const ways = nodes.flatMap(({ id, hintsFor }) =>
-    hintsFor.filter((owner) => layout.ids.includes(owner) && owner !== id)
-      .map((owner) => ({ id, owner, way: layout.way(id, owner) }))
-  );
-  return (
-    <>
-      {ways.map(({ id, owner, way }) => (
-        <g
-          key={`${id} ${owner}`}
-          class="hint-way"
-          role="img"
-          aria-label={`${id} keeps a hint for ${owner}.`}
-        >
-          <path d={wayPath(way)} />
-          <Arrowhead from={way[1]} to={way[2]} size={17} />
-        </g>
-      ))}
-    </>
-  );
+/** An arrow from each stand-in to the owner that it keeps a hint for, and one for each read repair. */
+export function RepairWays({ scene: { nodes }, layout }: NetworkProps) {
+  const arrow = (from: string, to: string, kind: string, words: string) => {
+    if (from === to || !layout.ids.includes(to)) return null;
+    const way = layout.way(from, to);
+    return (
+      <g key={words} class={kind} role="img" aria-label={words}>
+        <path d={wayPath(way)} />
+        <Arrowhead from={way[1]} to={way[2]} size={17} />
+      </g>
+    );
+  };
+  return nodes.flatMap(({ id, hintsFor, repairedBy = id }) => [
+    ...hintsFor.map((owner) => arrow(id, owner, "hint-way", `${id} keeps a hint for ${owner}.`)),
+    arrow(repairedBy, id, "repair-way", `A read repair goes from ${repairedBy} to ${id}.`),
+  ]);
 }
 
 export function Flights({ scene: { flights }, layout }: NetworkProps) {

@@ -56,9 +56,9 @@ export function Partitions({ layout, name, children, ...tracks }: PartitionsProp
       </Band>
       {layout.ids.map((id) => {
         const { x, y } = layout.pointOf(id);
-        const [cx, cy] = [x - 0.85 * layout.radius, y - 0.7 * layout.radius];
+        const [cx, cy] = [x - 0.85 * layout.radiusOf(id), y - 0.7 * layout.radiusOf(id)];
         const fill = ownerFill(tracks.marks.get(id) ?? -1);
-        return <circle key={id} cx={cx} cy={cy} r={12 * layout.scale} fill={fill} />;
+        return <circle key={id} cx={cx} cy={cy} r={12 * layout.scaleOf(id)} fill={fill} />;
       })}
     </g>
   );
@@ -69,7 +69,7 @@ export function radiusOf(track: number, count: number): number {
   return BAND[1] - (track + 0.5) * (BAND[1] - BAND[0]) / count;
 }
 
-/** A track for each replica. Arcs that are new appear slowly, so that the eye finds the change. */
+/** A track for each copy. Arcs that are new appear slowly, so that the eye finds the change. */
 export function Tracks({ ring, marks, selected, marked, onSelectTurn }: TracksProps) {
   const shown = useRef<ReadonlySet<string> | null>(null);
   const arcs = useMemo(() => {

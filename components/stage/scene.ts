@@ -1,5 +1,6 @@
 /** What the stage draws: a cluster at one instant, as plain data, seen from one key. */
 import { listed, plural } from "../../lib/text/format.ts";
+import type { Seats } from "./seats.ts";
 
 /** A version of the key. */
 export interface Chip {
@@ -31,6 +32,10 @@ export interface SceneNode {
   readonly copy: Copy | null;
   /** The nodes that it is shown to keep hints for. */
   readonly hintsFor: readonly string[];
+  /** The coordinator of the latest read, if that has repaired this node's copy. */
+  readonly repairedBy?: string | undefined;
+  /** Stands in its disc in place of its role. */
+  readonly word?: string;
   /** What else is said of it, such as its hints of other keys. */
   readonly notes: readonly string[];
   readonly isMarked: boolean;
@@ -75,7 +80,9 @@ export interface Scene {
   readonly key: string | null;
   /** Clockwise. With a key, in the order of its preference list. */
   readonly nodes: readonly SceneNode[];
-  /** One or two names. */
+  /** Without them, the nodes are evenly spaced. */
+  readonly seats?: Seats;
+  /** At most two names. */
   readonly clients: readonly string[];
   /** The sides of a split; none while the network is whole. */
   readonly sides: readonly (readonly string[])[];

@@ -4,15 +4,25 @@
  */
 import { type Signal, useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import { useMemo, useRef } from "preact/hooks";
+import { useRef } from "preact/hooks";
 import { plural, shorten } from "../../lib/text/format.ts";
 import { ChipList, CopyChips } from "./chips.tsx";
-import { arcPath, CENTRE, CLIENT_RADIUS, Layout, RING_RADIUS, SIZE } from "./layout.ts";
-import { Flights, HintWays, Walls } from "./network.tsx";
+import {
+  arcPath,
+  CENTRE,
+  CLIENT_RADIUS,
+  Layout,
+  NODE_RADIUS_MAX,
+  RING_RADIUS,
+  SIZE,
+} from "./layout.ts";
+import { Flights, RepairWays, Walls } from "./network.tsx";
 import type { NodeActs } from "./node_acts.ts";
 import { NodeMenu } from "./node_menu.tsx";
 import { Trays } from "./quorums.tsx";
 import { chipsIn, describeNode, type Scene, type SceneNode } from "./scene.ts";
+import { evenSeats } from "./seats.ts";
+import { svgButton } from "./svg_button.ts";
 
 /** The list below the picture names the latest versions. A node's menu names all that it holds. */
 const LISTED_MAX = 4;
@@ -36,7 +46,7 @@ export function Stage({ scene, acts, menu, onSelect, layer, hasBand = false }: S
   const viewBox = `${-margin} ${-margin} ${SIZE + 2 * margin} ${SIZE + 2 * margin}`;
   const { key, nodes, clients, quorums } = scene;
   const ids = nodes.map(({ id }) => id);
-  const layout = useMemo(() => new Layout(ids, clients.length), [ids.join(), clients.length]);
+  const layout = new Layout(scene.seats ?? evenSeats(ids, key !== null), clients.length);
   const ownMenu = useSignal<string | null>(null);
   const opened = menu ?? ownMenu;
   const picture = useRef<SVGSVGElement>(null);
@@ -63,7 +73,7 @@ export function Stage({ scene, acts, menu, onSelect, layer, hasBand = false }: S
           <Walls scene={scene} layout={layout} />
           <circle class="stage-ring" cx={CENTRE} cy={CENTRE} r={RING_RADIUS} />
           {key !== null && <Walk name={key} nodes={nodes} layout={layout} />}
-          <HintWays scene={scene} layout={layout} />
+          <RepairWays scene={scene} layout={layout} />
           <Trays quorums={quorums} layout={layout} />
           {clients.map((name, i) => <Client key={name} name={name} {...layout.pointOf(i)} />)}
           {nodes.map((node) => (
@@ -133,29 +143,20 @@ interface DiscProps {
 function Disc({ node, layout, isOpen, onOpen }: DiscProps) {
   const { id, state, isRunning, role, isMarked } = node;
   const { x, y } = layout.pointOf(id);
-  const word = state === "up" ? role : state;
+  const word = state === "up" ? node.word ?? role : state;
   const classes = [role ?? "other", isRunning ? "running" : "still", isMarked ? "marked" : "plain"];
-  const place = `translate(${x} ${y}) scale(${layout.scale})`;
+  const place = `translate(${x} ${y}) scale(${layout.scaleOf(id)})`;
   return (
     <g class={`stage-node ${classes.map((name) => `is-${name}`).join(" ")}`}>
       <g
         class="disc"
         transform={place}
-        role="button"
-        // In lower case: SVG attributes are case-sensitive, and "tabIndex" is not one.
-        tabindex={0}
         aria-haspopup="dialog"
         aria-expanded={isOpen}
         aria-label={describeNode(node)}
-        onClick={onOpen}
-        onKeyDown={(event) => {
-          if (event.key !== "Enter" && event.key !== " ") return;
-          event.preventDefault();
-          event.stopPropagation();
-          onOpen();
-        }}
+        {...svgButton(onOpen)}
       >
-        <circle r={layout.radius / layout.scale} />
+        <circle r={NODE_RADIUS_MAX} />
         <text y={word === null ? 0 : -11} font-size={Math.min(26, 110 / id.length)}>{id}</text>
       </g>
       {/* The disc's label says all of this. */}

@@ -1,16 +1,16 @@
 /** Draws the picture that a lesson names, from the run at the instant that is shown. */
 import { useMemo } from "preact/hooks";
-import type { Layout } from "../../components/stage/layout.ts";
 import type { NodeActs } from "../../components/stage/node_acts.ts";
 import { RunStage } from "../simulate/run_stage.tsx";
 import { keysToShow } from "../simulate/timeline/scene.ts";
 import type { RunView } from "../simulate/timeline/protocol.ts";
 import type { RunProps } from "../simulate/timeline/session.ts";
 import type { Lesson } from "./lesson.ts";
+import { Gossip } from "../simulate/pictures/gossip.tsx";
 import { Hashing } from "../simulate/pictures/hashing.tsx";
 import { Merkle } from "../simulate/pictures/merkle.tsx";
-import { Beliefs, describeMoves, Ranges } from "../simulate/pictures/overlays.tsx";
-import { DISCS_MAX } from "../simulate/pictures/parts.tsx";
+import { describeMoves, Ranges } from "../simulate/pictures/ranges.tsx";
+import { DISCS_MAX } from "../simulate/pictures/token_ring.tsx";
 import { Quorums, quorumsOf } from "../simulate/pictures/quorums.tsx";
 import { Tokens } from "../simulate/pictures/tokens.tsx";
 import { Versions } from "../simulate/pictures/versions.tsx";
@@ -68,31 +68,35 @@ export function Picture({ name: wanted, machine, run, acts }: PictureProps) {
   const nodes = isStillPicture(name)
     ? `${frame?.ring.state.members.length} ${frame?.nodes.map(({ state }) => state)}`
     : "";
-  const chosen = machine.node.value;
-  const layer = (layout: Layout) =>
-    instant &&
-    (name === "gossip"
-      ? <Beliefs {...instant} layout={layout} chosen={chosen} />
-      : name === "ranges" && <Ranges {...instant} />);
+  const [firstHit] = run.scenario.faults.flatMap((fault) => "node" in fault ? [fault.node] : []);
+  const layer = () => instant && name === "ranges" && <Ranges {...instant} />;
   return (
     <div class={`lesson-picture ${Drawn === null ? "" : "is-drawing"}`} data-picture={name}>
-      {Drawn !== null ? instant && <Drawn key={nodes} {...instant} /> : (
-        <RunStage
-          machine={machine}
-          run={run}
-          acts={acts}
-          requests={instant && name === "quorums" ? quorumsOf(instant).requests : undefined}
-          layer={name === null ? "partitions" : layer}
-          hasBand={name === null || name === "ranges"}
-        />
-      )}
+      {Drawn !== null
+        ? instant && <Drawn key={nodes} {...instant} />
+        : name === "gossip"
+        ? instant && (
+          <Gossip
+            {...instant}
+            item={keys[0] ?? null}
+            subject={machine.node.value ?? firstHit ?? run.processes[1] ?? ""}
+            onSubject={(id) => machine.node.value = id}
+            acts={acts}
+          />
+        )
+        : (
+          <RunStage
+            machine={machine}
+            run={run}
+            acts={acts}
+            requests={instant && name === "quorums" ? quorumsOf(instant).requests : undefined}
+            layer={name === null ? "partitions" : layer}
+            hasBand={name === null || name === "ranges"}
+          />
+        )}
       {instant && name === "quorums" && <Quorums {...instant} />}
       {instant && name === "ranges" && <p>{describeMoves(instant)}</p>}
-      {name === "gossip" && (
-        <p class="small">
-          The newest heartbeat is shaded. Choose a node to see what is believed of it.
-        </p>
-      )}
+      {name === "gossip" && <p class="small">Choose a node to ask about it.</p>}
       {lack !== null && <p class="small">The picture “{wanted}” needs {lack}.</p>}
     </div>
   );

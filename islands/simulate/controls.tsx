@@ -143,7 +143,7 @@ const ARROWS: Readonly<Record<string, number>> = {
   ArrowUp: 1,
 };
 
-function Scrubber({ machine, run }: RunProps) {
+export function Scrubber({ machine, run }: RunProps) {
   const { shownUntil, marks } = run;
   const lines = useMemo(() => {
     const across = (at: number) => `${(100 * Math.min(1, at / shownUntil)).toFixed(2)}%`;

@@ -1,7 +1,8 @@
 /** A run with everything to look at it: controls, ring, panels, space-time diagram. */
-import { useSignal } from "@preact/signals";
+import { untracked, useSignal, useSignalEffect } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import { QuietButton } from "../../components/buttons.tsx";
+import { everyFrame } from "../../components/motion.ts";
 import { Tabs } from "../../components/tabs.tsx";
 import { formatMs } from "../../lib/text/format.ts";
 import { messagesWithin } from "./timeline/messages.ts";
@@ -20,13 +21,20 @@ import { WhyPanel } from "./why_panel.tsx";
 const SPANS_MS: readonly number[] = [2, 5, 10, 20, 50, 100, 200, 500, 1_000, 5_000];
 const SPAN_MS = 20;
 
-/**
- * A time machine with its worker, whose time passes while the page is open. Null on the server and
- * without scripts.
- */
+/** A time machine with its worker. Null on the server and without scripts. */
 export function createMachine(script: string | null): TimeMachine | null {
   if (typeof document === "undefined" || script === null) return null;
   return new TimeMachine(new Worker(script, { type: "module" }));
+}
+
+/** Lets the machine's time pass while it plays. At rest the page asks for no frame of the screen. */
+export function useTicks(machine: TimeMachine | undefined): void {
+  useSignalEffect(() => {
+    if (machine?.playing.value) return everyFrame((ms) => machine.tick(Math.max(0, ms)));
+    // A state that arrived just before the halt still waits to be shown.
+    untracked(() => machine?.tick(0));
+    return undefined;
+  });
 }
 
 interface MachineProps extends RunProps {

@@ -11,7 +11,6 @@ import { LossNote } from "./loss_note.tsx";
 import type { Side } from "./timeline/protocol.ts";
 import { differingNodes, keysToShow, Scenes } from "./timeline/scene.ts";
 import type { RunProps, TimeMachine } from "./timeline/session.ts";
-import { type Happening, storyOf } from "./timeline/story.ts";
 
 interface RunStageProps extends RunProps {
   readonly side?: Side;
@@ -21,8 +20,8 @@ interface RunStageProps extends RunProps {
   /** `partitions` draws the hash space around the nodes. */
   readonly layer?: "partitions" | ((layout: Layout) => ComponentChildren) | undefined;
   readonly hasBand?: boolean;
-  /** With these, a sentence below the picture tells what has just happened. */
-  readonly told?: readonly Happening[];
+  /** A caption. */
+  readonly children?: ComponentChildren;
   /** The requests whose quorums are drawn, in place of the latest ones. */
   readonly requests?: readonly number[] | undefined;
   /** The one key that the page is about. Gossip is then left out, and so is the choice of a key. */
@@ -36,14 +35,12 @@ export function RunStage(props: RunStageProps) {
     side = "main",
     acts,
     layer,
-    told,
     hasBand = layer === "partitions",
     about,
   } = props;
   const keys = useMemo(() => keysToShow(run), [run]);
   const key = machine.key.value ?? keys[0] ?? null;
   const scenes = useMemo(() => new Scenes(run, key), [run, key]);
-  const story = useMemo(() => told && storyOf(run, key, told), [run, key, told]);
   const frame = machine.frames[side].value;
   const ring = useMemo(() => frame && new Ring(frame.ring.state, frame.ring.n), [
     run,
@@ -78,9 +75,7 @@ export function RunStage(props: RunStageProps) {
         layer={layer === "partitions" ? partitions : layer}
         hasBand={hasBand}
       />
-      {story !== undefined && (
-        <p class="stage-sentence" role="status">{story.findLast((each) => each.at <= at)?.text}</p>
-      )}
+      {props.children}
       {frame.losses && <LossNote losses={frame.losses} onAccept={props.onAcceptLoss} />}
       {key !== about && key !== null && keys.length > 1 && (
         <KeyChoice keys={keys} shown={key} machine={machine} />

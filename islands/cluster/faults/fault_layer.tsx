@@ -12,13 +12,14 @@ const isOfDisk = ({ kind }: FaultOrder) => kind.endsWith("-disk");
 
 /** A line for each link with a fault, with an arrow if only one direction has it. A split has its wall. */
 export function FaultLayer({ faults, layout }: { faults: readonly FaultOrder[]; layout: Layout }) {
-  const { ids, radius } = layout;
+  const { ids } = layout;
   return (
     <g aria-hidden="true">
       {faults.filter((fault) => !isSplit(fault) && ids.includes(fault.node)).map((fault, i) => {
         const { x, y } = layout.pointOf(fault.node);
         if (isOfDisk(fault)) {
-          return <text key={i} class="fault-word" x={x} y={y + radius}>{shortFault(fault)}</text>;
+          const below = y + layout.radiusOf(fault.node);
+          return <text key={i} class="fault-word" x={x} y={below}>{shortFault(fault)}</text>;
         }
         const own = ownSide(fault);
         const ends = ids.filter((id) =>

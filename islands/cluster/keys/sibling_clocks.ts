@@ -9,14 +9,22 @@ export interface ClockText {
   readonly clock: string;
 }
 
-export function clockTexts(cards: readonly Pick<SiblingCard, "dot" | "seen">[]): ClockText[] {
+type Clocked = Pick<SiblingCard, "dot" | "seen">;
+
+/** The short name of each actor in these clocks, in order. */
+export function actorNames(cards: readonly Clocked[]): Map<Actor, string> {
   const entries = cards.flatMap(({ dot, seen }) => [dot, ...seen.clock, ...seen.dots ?? []]);
   const actors = [...new Set(entries.map(([actor]) => actor))].toSorted();
   // A node that has restarted is a new actor with a new counter. Primes tell the two apart.
-  const nameOf = (actor: Actor) => {
+  return new Map(actors.map((actor) => {
     const same = actors.filter((other) => nodeOf(other) === nodeOf(actor));
-    return nodeOf(actor) + "′".repeat(same.indexOf(actor));
-  };
+    return [actor, nodeOf(actor) + "′".repeat(same.indexOf(actor))];
+  }));
+}
+
+export function clockTexts(cards: readonly Clocked[]): ClockText[] {
+  const names = actorNames(cards);
+  const nameOf = (actor: Actor) => names.get(actor);
   return cards.map(({ dot, seen }) => ({
     write: `${nameOf(dot[0])}:${dot[1]}`,
     clock: [

@@ -4,6 +4,7 @@ import { EXAMPLES } from "../timeline/examples.ts";
 import { LinkError, linkTo, readLink } from "../timeline/link.ts";
 import type { CartStage } from "./cart_stage.ts";
 import { PlotError, queryOf, readPlot } from "./plot.ts";
+import { FIRST_VIEW, readView } from "./views.ts";
 
 export class Address {
   readonly isDrawerOpen = signal(false);
@@ -12,14 +13,14 @@ export class Address {
 
   /** `hasDrawerOpen`: this page's drawer is open unless the address says otherwise. */
   constructor(readonly stage: CartStage, private readonly hasDrawerOpen: boolean) {
-    stage.onPlot = (plot) => this.push(this.withDrawer(queryOf(plot)));
+    stage.onPlot = () => this.push(this.query);
+    stage.onView = () => this.replace();
     stage.onChanged = () => void this.pushLink();
   }
 
   toggleDrawer(): void {
     this.isDrawerOpen.value = !this.isDrawerOpen.value;
-    this.shown = this.withDrawer(queryOf(this.stage.plot.value));
-    history.replaceState(null, "", location.pathname + this.shown);
+    this.replace();
   }
 
   /** Shows what the address says, also after Back and Forward. Returns what ends that. */
@@ -37,12 +38,24 @@ export class Address {
   }
 
   backToCart(): void {
-    this.go(this.withDrawer(queryOf(this.stage.plot.value)));
+    this.go(this.query);
   }
 
-  private withDrawer(query: string): string {
-    const isOpen = this.isDrawerOpen.value;
-    return isOpen === this.hasDrawerOpen ? query : `${query ? `${query}&` : "?"}drawer=${isOpen}`;
+  /** The plot with its view and its drawer. What is as on a fresh page is left out. */
+  private get query(): string {
+    const [view, isOpen] = [this.stage.view.peek(), this.isDrawerOpen.peek()];
+    const parts = [
+      queryOf(this.stage.plot.peek()).slice(1),
+      view === FIRST_VIEW ? "" : `view=${view}`,
+      isOpen === this.hasDrawerOpen ? "" : `drawer=${isOpen}`,
+    ].filter((part) => part !== "");
+    return parts.length === 0 ? "" : `?${parts.join("&")}`;
+  }
+
+  /** For what changes only the look: Back goes past it. */
+  private replace(): void {
+    this.shown = this.query;
+    history.replaceState(null, "", location.pathname + this.shown);
   }
 
   /** A run that is too large for a link still gets its step in the history. */
@@ -77,7 +90,10 @@ export class Address {
       if (linked !== null) machine.open(linked.scenario, linked);
       else if (example !== undefined) machine.open(example.scenario);
       else if (id !== null) throw new PlotError(`There is no example named '${id}'.`);
-      else stage.show(readPlot(location.search));
+      else {
+        stage.view.value = readView(location.search);
+        stage.show(readPlot(location.search));
+      }
     } catch (error) {
       if (!(error instanceof LinkError || error instanceof PlotError)) throw error;
       machine.refusal.value = error.message;

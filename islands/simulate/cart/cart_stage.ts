@@ -15,9 +15,11 @@ import {
   FIRST_PLOT,
   type Knobs,
   type Plot,
+  readPlot,
   turned,
 } from "./plot.ts";
 import { CART, REST_MS, Staging } from "./scenario.ts";
+import { FIRST_VIEW, paceIn, type View, VIEWS } from "./views.ts";
 
 /** Another run is played to its first faults and anomalies, and to its end, within this time. */
 const OTHER_RUN_MS = 40_000;
@@ -26,6 +28,10 @@ const ROUND_US = 100_000;
 export class CartStage {
   readonly plot = signal(FIRST_PLOT);
   readonly staging = computed(() => new Staging(this.plot.value));
+  readonly view = signal<View>(FIRST_VIEW);
+  /** The key whose walk is drawn, and the writes whose clocks are compared. They outlast their views. */
+  readonly typed = signal(CART);
+  readonly picked = signal<readonly number[]>([]);
   /** False while the machine shows another run, or this one with changes from the debugger. */
   readonly isOwn = computed(() => this.machine.isOf(this.staging.value.scenario));
   /** The run before the last turn of a knob, while no act has followed. */
@@ -36,6 +42,8 @@ export class CartStage {
   onPlot: ((plot: Plot) => void) | null = null;
   /** Is told of each run of a file, or that the debugger or an explanation has changed. */
   onChanged: (() => void) | null = null;
+  /** Is told when a person has chosen a view. */
+  onView: (() => void) | null = null;
   /** The instant that was left for an explanation, virtual µs. */
   private left: number | null = null;
   /** What was asked for while a run was being executed. */
@@ -60,6 +68,24 @@ export class CartStage {
     this.previous.value = null;
     const isFresh = plot.acts === FIRST_PLOT.acts;
     this.open(plot, isFresh ? lastActAt(plot) : restOf(plot));
+  }
+
+  /** The run and the instant stay. Only the quorums' picture can show what an explanation speaks of. */
+  showView(view: View): void {
+    const run = this.machine.main.value;
+    if (run === null || view === this.view.value) return;
+    this.view.value = view;
+    this.onView?.();
+    if (this.machine.why.value !== null) this.closeWhy();
+    else this.setPace(run);
+  }
+
+  /** Replaces the plot by the view's example, and plays what follows the first write. */
+  playExample(): void {
+    const plot = readPlot(VIEWS[this.view.value].plot);
+    this.previous.value = this.machine.node.value = null;
+    this.open(plot, restOf(FIRST_PLOT));
+    this.onPlot?.(plot);
   }
 
   /** With the same knobs. */
@@ -106,6 +132,7 @@ export class CartStage {
 
   ask(example: Mark | OperationView): void {
     const { machine } = this;
+    this.showView("quorums");
     this.left = machine.playing.value && machine.why.value === null && !this.hasTraffic
       ? this.rest
       : this.now;
@@ -159,6 +186,7 @@ export class CartStage {
     const { machine } = this;
     batch(() => {
       this.plot.value = plot;
+      this.picked.value = [];
       this.notice.value = this.left = null;
       machine.playing.value = false;
       machine.open(this.staging.value.scenario, { ...UNCHANGED, at });
@@ -169,13 +197,9 @@ export class CartStage {
   private onRun(run: RunView): void {
     const { machine } = this;
     if (this.isOwn.value) {
-      const staging = this.staging.value;
-      const edges = staging.traffic.flatMap(({ fromMs, toMs }) => [fromMs * 1_000, toMs * 1_000]);
-      const { rest } = this;
-      const stops = [...edges, rest, run.shownUntil].toSorted((a, b) => a - b);
-      const isLively = (at: number) => staging.hasTraffic(at / 1_000);
-      machine.pace.value = paceFollowing(run, ({ key }) => key === CART, stops, isLively);
-      this.playTo(this.isStill ? rest : Math.max(rest, ...edges));
+      const ends = this.staging.value.traffic.map(({ toMs }) => toMs * 1_000);
+      this.setPace(run);
+      this.playTo(this.isStill ? this.rest : Math.max(this.rest, ...ends));
     } else {
       const firsts = Map.groupBy(run.marks, ({ kind }) => kind).values().map(([first]) =>
         first?.at
@@ -186,6 +210,10 @@ export class CartStage {
       machine.pace.value = paceOf(run, [...stops, run.shownUntil], OTHER_RUN_MS);
     }
     for (const act of this.waiting.splice(0)) act();
+  }
+
+  private setPace(run: RunView): void {
+    this.machine.pace.value = paceIn(this.view.value, run, this.staging.value, this.rest);
   }
 
   /** Plays the requests that an explanation speaks of, and nothing else. */

@@ -225,10 +225,13 @@ Deno.test("stage: quick clicks are all done in order, and an act in the past dro
   const { stage, machine, settled, click } = await after("");
   for (const kind of ["split", "heal", "join"]) stage.act(kind);
   await settled();
-  assert.equal(queryOf(stage.plot.value), "?acts=300.add.Ann_2300.split_4300.heal_6300.join");
+  assert.equal(
+    queryOf(stage.plot.value),
+    "?acts=200.stock_300.add.Ann_2300.split_4300.heal_6300.join",
+  );
   machine.goTo(3_000_000);
   await click("pause.n2");
-  assert.equal(queryOf(stage.plot.value), "?acts=300.add.Ann_2300.split_3001.pause.n2");
+  assert.equal(queryOf(stage.plot.value), "?acts=200.stock_300.add.Ann_2300.split_3001.pause.n2");
 });
 
 Deno.test("stage: any two sides; a node that joins is on one; fewer nodes keep the split", async () => {
@@ -303,7 +306,7 @@ Deno.test("stage: the address is told of a change in the debugger, and of its un
   await settled();
   machine.undo();
   await settled();
-  assert.deepEqual(told, [1, "?acts=300.add.Ann_2300.split"]);
+  assert.deepEqual(told, [1, "?acts=200.stock_300.add.Ann_2300.split"]);
 });
 
 Deno.test("stage: its run is a scenario; another run takes its place, and soon shows its fault", async () => {

@@ -3,16 +3,17 @@ import type { ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
 import { QuietButton } from "../../../components/buttons.tsx";
 import type { NodeActs } from "../../../components/stage/node_acts.ts";
-import { useKeys } from "../controls.tsx";
+import { Scrubber, useKeys } from "../controls.tsx";
 import { MachineView } from "../machine_view.tsx";
-import { RunStage } from "../run_stage.tsx";
 import type { RunView } from "../timeline/protocol.ts";
 import { WhyPanel } from "../why_panel.tsx";
 import type { CartStage } from "./cart_stage.ts";
 import { Counts } from "./counts.tsx";
 import { Knobs, MoreKnobs } from "./knobs.tsx";
-import { actOf, CART } from "./scenario.ts";
+import { actOf } from "./scenario.ts";
 import { Shoppers } from "./shoppers.tsx";
+import { ViewPanel, ViewTabs } from "./view_tabs.tsx";
+import { VIEWS } from "./views.ts";
 
 interface CartViewProps {
   readonly stage: CartStage;
@@ -29,6 +30,7 @@ interface CartViewProps {
 export function CartView({ stage, run, isOpen, onToggle, head, onward, examples }: CartViewProps) {
   const { machine } = stage;
   const staging = stage.staging.value;
+  const view = stage.view.value;
   const asker = useRef<Element | null>(null);
   useKeys(machine);
   const acts: NodeActs = {
@@ -45,15 +47,11 @@ export function CartView({ stage, run, isOpen, onToggle, head, onward, examples 
   return (
     <div class={`cart ${isOpen ? "is-open" : ""} ${isExplaining ? "is-explaining" : ""}`}>
       {head}
+      <button type="button" class="cart-example" onClick={() => stage.playExample()}>
+        Example: {VIEWS[view].example}
+      </button>
       <figure>
-        <RunStage
-          machine={machine}
-          run={run}
-          acts={acts}
-          onAcceptLoss={() => stage.act("accept")}
-          told={staging.happenings}
-          about={CART}
-        />
+        <ViewTabs stage={stage} run={run} acts={acts} />
       </figure>
       <div
         class="cart-people"
@@ -62,12 +60,21 @@ export function CartView({ stage, run, isOpen, onToggle, head, onward, examples 
         {problem !== null && (
           <p key={problem} ref={reveal} class="problem" role="alert">{problem}</p>
         )}
-        <Shoppers stage={stage} run={run} />
+        {view !== "hashing" && view !== "gossip" && <Shoppers stage={stage} run={run} />}
+        <ViewPanel stage={stage} run={run} acts={acts} />
         <WhyPanel machine={machine} onClose={close} />
-        {staging.traffic.length > 0 && <Counts stage={stage} run={run} />}
+        {view === "quorums" && staging.traffic.length > 0 && <Counts stage={stage} run={run} />}
       </div>
       <div class="cart-knobs">
         <Knobs stage={stage} />
+        {!isOpen && (
+          <div class="cart-time">
+            <QuietButton onClick={() => machine.toggle()}>
+              {machine.playing.value ? "Stop" : "Play"}
+            </QuietButton>
+            <Scrubber machine={machine} run={run} />
+          </div>
+        )}
         <p class="cart-more">
           <QuietButton onClick={() => stage.startAgain()}>
             Start again

@@ -1,9 +1,11 @@
 /** The knobs of the stage, and the acts that are not those of a shopper or a node. */
 import { useComputed } from "@preact/signals";
 import { SecondaryButton } from "../../../components/buttons.tsx";
+import { Knob } from "../pictures/parts.tsx";
 import type { CartStage } from "./cart_stage.ts";
 import { KNOBS_MAX } from "./plot.ts";
 import { MACHINES_MAX } from "./scenario.ts";
+import { STOCK } from "./stock.ts";
 
 interface KnobProps {
   readonly stage: CartStage;
@@ -17,25 +19,75 @@ const STEPPERS = {
   latency: ["Latency", "ms"],
 } as const;
 
+const TOKENS = [1, 2, 4, 8, 16];
+
+/** Those of the view. */
 export function Knobs({ stage }: KnobProps) {
   const now = () => stage.now / 1_000;
   const isSplit = useComputed(() => stage.staging.value.at(now()).farSide.length > 0).value;
   const isAlone = useComputed(() => stage.staging.value.at(now()).members.length < 2).value;
   const hasTraffic = useComputed(() => stage.staging.value.hasTraffic(now())).value;
+  const { tokens, handoff } = stage.plot.value.knobs;
+  const view = stage.view.value;
+  const [isQuorums, isHashing, isTrees] = [
+    view === "quorums",
+    view === "hashing",
+    view === "anti-entropy",
+  ];
   return (
     <div class="knobs">
-      <Stepper stage={stage} field="n" />
-      <Stepper stage={stage} field="r" />
-      <Stepper stage={stage} field="w" />
-      <SecondaryButton disabled={isAlone} onClick={() => stage.act(isSplit ? "heal" : "split")}>
-        {isSplit ? "Heal the network" : "Split the network"}
-      </SecondaryButton>
-      <Switch
-        name="Background traffic"
-        isOn={hasTraffic}
-        onTurn={() => stage.act(hasTraffic ? "quiet" : "traffic")}
-      />
+      {(isQuorums || isHashing || isTrees) && <Stepper stage={stage} field="n" />}
+      {isQuorums && <Stepper stage={stage} field="r" />}
+      {isQuorums && <Stepper stage={stage} field="w" />}
+      {isHashing && (
+        <Knob
+          label="Virtual nodes"
+          value={tokens}
+          values={TOKENS}
+          onValue={(tokens) => stage.turn({ tokens })}
+        />
+      )}
+      {isHashing && <AddNode stage={stage} />}
+      {(!isHashing || isSplit) && (
+        <SecondaryButton
+          disabled={isAlone}
+          onClick={() => stage.act(isSplit ? "heal" : "split")}
+        >
+          {isSplit ? "Heal the network" : "Split the network"}
+        </SecondaryButton>
+      )}
+      {(isHashing || isTrees) && !stage.staging.value.hasStock && (
+        <SecondaryButton onClick={() => stage.act("stock")}>
+          Store {STOCK.length} more keys
+        </SecondaryButton>
+      )}
+      {(isTrees || (isQuorums && !handoff)) && (
+        <Switch
+          name="Deliver hints"
+          isOn={handoff}
+          onTurn={() => stage.turn({ handoff: !handoff })}
+        />
+      )}
+      {isQuorums && (
+        <Switch
+          name="Background traffic"
+          isOn={hasTraffic}
+          onTurn={() => stage.act(hasTraffic ? "quiet" : "traffic")}
+        />
+      )}
     </div>
+  );
+}
+
+function AddNode({ stage }: KnobProps) {
+  const { ids, newcomer } = stage.staging.value;
+  return (
+    <SecondaryButton
+      disabled={ids.length >= MACHINES_MAX}
+      onClick={() => stage.act("join", newcomer)}
+    >
+      Add a node
+    </SecondaryButton>
   );
 }
 
@@ -48,12 +100,7 @@ export function MoreKnobs({ stage }: KnobProps) {
       <Switch name="Sloppy" isOn={sloppy} onTurn={() => stage.turn({ sloppy: !sloppy })}>
         stand-ins count too
       </Switch>
-      <SecondaryButton
-        disabled={stage.staging.value.ids.length >= MACHINES_MAX}
-        onClick={() => stage.act("join")}
-      >
-        Add a node
-      </SecondaryButton>
+      {stage.view.value !== "hashing" && <AddNode stage={stage} />}
     </div>
   );
 }

@@ -10,11 +10,15 @@ export interface Knobs {
   readonly sloppy: boolean;
   /** The mean time of a message between nodes, ms. */
   readonly latency: number;
+  /** Of each node. */
+  readonly tokens: number;
+  /** Whether stand-ins deliver their hints. */
+  readonly handoff: boolean;
 }
 
 const OF_SHOPPERS = ["add", "read"] as const;
-const OF_NODES = ["crash", "restart", "pause", "resume", "move", "wipe", "remove"] as const;
-const OTHERS = ["split", "heal", "join", "traffic", "quiet", "accept"] as const;
+const OF_NODES = ["crash", "restart", "pause", "resume", "move", "wipe", "remove", "join"] as const;
+const OTHERS = ["split", "heal", "join", "traffic", "quiet", "accept", "stock"] as const;
 
 export interface Act {
   /** Whole virtual ms. */
@@ -31,10 +35,10 @@ export interface Plot {
 
 /** The nodes have found each other by the time of the first write. */
 export const FIRST_PLOT: Plot = {
-  knobs: { nodes: 5, n: 3, r: 2, w: 2, sloppy: true, latency: 10 },
-  acts: [{ atMs: 300, kind: "add", of: "Ann" }],
+  knobs: { nodes: 5, n: 3, r: 2, w: 2, sloppy: true, latency: 10, tokens: 1, handoff: true },
+  acts: [{ atMs: 200, kind: "stock", of: "" }, { atMs: 300, kind: "add", of: "Ann" }],
 };
-export const KNOBS_MAX = { nodes: 9, n: 9, r: 9, w: 9, latency: 50 } as const;
+export const KNOBS_MAX = { nodes: 9, n: 9, r: 9, w: 9, latency: 50, tokens: 16 } as const;
 /** Each act runs all earlier ones again, and somebody waits for that. */
 export const ACTS_MAX = 100;
 export const AT_MS_MAX = 600_000;
@@ -53,9 +57,10 @@ export function turned(knobs: Knobs, turn: Partial<Knobs>): Knobs {
   return { ...knobs, ...turn, nodes: Math.max(nodes, n), n, r: Math.min(r, n), w: Math.min(w, n) };
 }
 
-export function describeKnobs({ nodes, n, r, w, sloppy, latency }: Knobs): string {
+export function describeKnobs({ nodes, n, r, w, sloppy, latency, tokens, handoff }: Knobs): string {
   const quorum = sloppy ? "sloppy" : "strict";
-  return `${plural(nodes, "node")}, N ${n}, R ${r}, W ${w}, ${quorum}, ${latency} ms`;
+  return `${plural(nodes, "node")}, N ${n}, R ${r}, W ${w}, ${quorum}, ${latency} ms` +
+    (tokens > 1 ? `, ${tokens} tokens` : "") + (handoff ? "" : ", no handoff");
 }
 
 /** `?w=3&acts=200.add.Ann_2200.split`. What is as on a fresh page is left out. */
@@ -82,14 +87,17 @@ export function readPlot(query: string): Plot {
     }
     turn[name] = Number(text);
   }
-  const sloppy = given.get("sloppy") ?? "true";
-  if (sloppy !== "true" && sloppy !== "false") throw wrong("sloppy", "true or false", sloppy);
+  for (const name of ["sloppy", "handoff"]) {
+    const text = given.get(name) ?? "true";
+    if (text !== "true" && text !== "false") throw wrong(name, "true or false", text);
+    turn[name] = text === "true";
+  }
   const acts = given.get("acts")?.split("_").filter((text) => text !== "").map(readAct);
   if (acts !== undefined && acts.length > ACTS_MAX) {
     throw wrong("acts", `at most ${ACTS_MAX}`, `${acts.length}`);
   }
   return {
-    knobs: turned(FIRST_PLOT.knobs, { ...turn, sloppy: sloppy === "true" }),
+    knobs: turned(FIRST_PLOT.knobs, turn),
     acts: acts?.toSorted((a, b) => a.atMs - b.atMs) ?? FIRST_PLOT.acts,
   };
 }
@@ -99,15 +107,15 @@ function readAct(text: string): Act {
   const isIn = (list: readonly string[], word: string) => list.includes(word);
   const isKnown = isIn(OF_SHOPPERS, kind)
     ? isIn(SHOPPERS, of)
-    : isIn(OF_NODES, kind)
-    ? /^[ns]\d$/.test(of)
-    : isIn(OTHERS, kind) && of === "";
+    : of === ""
+    ? isIn(OTHERS, kind)
+    : isIn(OF_NODES, kind) && /^[ns]\d\d?$/.test(of);
   if (!isKnown || Number(atMs) > AT_MS_MAX) {
     throw wrong("each act", `like 200.add.Ann or 900.crash.n2, by ${AT_MS_MAX} ms`, text);
   }
   return { atMs: Number(atMs), kind: kind as Act["kind"], of };
 }
 
-function wrong(name: string, allowed: string, text: string): PlotError {
+export function wrong(name: string, allowed: string, text: string): PlotError {
   return new PlotError(`In this page’s address, ${name} must be ${allowed}: it is '${text}'.`);
 }

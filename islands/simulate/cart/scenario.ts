@@ -1,5 +1,7 @@
 /** The scenario that a plot stands for. The same plot always gives the same run. */
 import type { NodeAct } from "../../../components/stage/node_acts.ts";
+import { makeInitialRing } from "../../../lib/dynamo/ring/initial_ring.ts";
+import { Ring } from "../../../lib/dynamo/ring/ring.ts";
 import { SeededRandom } from "../../../lib/random/seeded.ts";
 import type { Fault } from "../../../lib/simulation/faults/faults.ts";
 import type { ScenarioInput } from "../../../lib/simulation/scenario/scenario.ts";
@@ -9,6 +11,7 @@ import { CART_SCENARIO, SHOPPERS } from "../timeline/client_names.ts";
 import { LastingFaults } from "../timeline/lasting_faults.ts";
 import type { Happening } from "../timeline/story.ts";
 import type { Act, Knobs, Plot } from "./plot.ts";
+import { STOCK } from "./stock.ts";
 
 export const CART = "cart";
 export const MACHINES_MAX = 12;
@@ -31,7 +34,9 @@ const TOLD: Partial<Readonly<Record<Act["kind"], string>>> = {
 };
 
 export class Staging {
-  readonly ids: readonly string[];
+  /** The founders in the order of the cart's preference list, and then those that join. */
+  readonly ids: string[];
+  hasStock = false;
   /** The acts in words, without those of the shoppers. */
   readonly happenings: Happening[] = [];
   /** When background clients are at work, ms. */
@@ -44,12 +49,24 @@ export class Staging {
   constructor({ knobs, acts }: Plot) {
     this.knobs = knobs;
     const joins = acts.filter(({ kind }) => kind === "join").slice(0, MACHINES_MAX - knobs.nodes);
-    const spares = joins.map((_, i) => `s${i + 1}`);
-    this.ids = [...Array.from({ length: knobs.nodes }, (_, i) => `n${i + 1}`), ...spares];
-    this.faults = joins.map(({ atMs }, i) => ({ kind: "join", node: `s${i + 1}`, atMs }));
+    this.ids = foundersOf(knobs);
+    for (const [i, { atMs, of }] of joins.entries()) {
+      // A newcomer's name decides its tokens, and links without a name expect s1, s2 and so on.
+      const wanted = of || `s${i + 1}`;
+      const node = this.ids.includes(wanted) ? this.newcomer : wanted;
+      this.ids.push(node);
+      this.faults = [...this.faults, { kind: "join", node, atMs }];
+    }
     for (const act of acts) this.apply(act);
     const lastMs = Math.max(acts.at(-1)?.atMs ?? 0, ...this.traffic.map(({ toMs }) => toMs));
-    this.scenario = this.scenarioUntil(lastMs + 2 * REST_MS, spares);
+    this.scenario = this.scenarioUntil(lastMs + 2 * REST_MS, this.ids.slice(knobs.nodes));
+  }
+
+  /** The name for the next node that joins. */
+  get newcomer(): string {
+    let number = this.ids.length + 1;
+    while (this.ids.includes(`n${number}`)) number++;
+    return `n${number}`;
   }
 
   at(atMs: number): LastingFaults {
@@ -83,6 +100,9 @@ export class Staging {
       if (last !== undefined) last.toMs = Math.min(last.toMs, atMs);
       if (kind === "traffic") this.traffic.push({ fromMs: atMs, toMs: atMs + TRAFFIC.forMs });
       tell(`Other clients ${kind === "traffic" ? "use" : "stop using"} four other keys.`);
+    } else if (kind === "stock") {
+      if (!this.hasStock) this.stock(atMs);
+      tell(`Other clients store ${STOCK.length} keys.`);
     } else if (kind === "join") {
       const join = this.faults.find((fault) => fault.kind === "join" && fault.atMs === atMs);
       if (join?.kind === "join") tell(`${join.node} ${TOLD.join}.`);
@@ -128,6 +148,21 @@ export class Staging {
     });
   }
 
+  /** Each key has a client of its own, so that all are stored at once. */
+  private stock(atMs: number): void {
+    const { running } = this.at(atMs);
+    this.hasStock = true;
+    this.requests.push(...STOCK.map((key, i): ScriptedOperation => ({
+      atUs: atMs * 1_000,
+      client: SHOPPERS.length + i,
+      act: "put",
+      key,
+      item: `item ${i + 1}`,
+      node: running[i % running.length] ?? "n1",
+      options: {},
+    })));
+  }
+
   /** They come at random, whatever the answers, and a balancer sends each to a node that runs. */
   private background(): ScriptedOperation[] {
     return this.traffic.flatMap(({ fromMs, toMs }) => {
@@ -151,7 +186,7 @@ export class Staging {
   }
 
   private scenarioUntil(durationMs: number, spares: readonly string[]): ScenarioInput {
-    const { nodes, n, r, w, sloppy, latency } = this.knobs;
+    const { nodes, n, r, w, sloppy, latency, tokens, handoff } = this.knobs;
     return {
       name: CART_SCENARIO,
       seed: SEED,
@@ -163,8 +198,8 @@ export class Staging {
         w,
         sloppy,
         partitioning: "random-tokens",
-        tokensPerNode: 1,
-        hintedHandoff: true,
+        tokensPerNode: tokens,
+        hintedHandoff: handoff,
         timeoutMs: 400,
         gossipIntervalMs: 100,
         handoffIntervalMs: 200,
@@ -175,7 +210,7 @@ export class Staging {
       workload: {
         kind: "script",
         // One more, for requests by hand in the debugger.
-        clients: SHOPPERS.length + TRAFFIC.clients + 1,
+        clients: SHOPPERS.length + (this.hasStock ? STOCK.length : TRAFFIC.clients) + 1,
         operations: [...this.requests, ...this.background()],
       },
       durationMs,
@@ -183,6 +218,16 @@ export class Staging {
       faults: this.faults,
     };
   }
+}
+
+function foundersOf({ nodes, n, tokens }: Knobs): string[] {
+  const members = Array.from({ length: nodes }, (_, i) => ({ id: `n${i + 1}`, weight: 1 }));
+  const plan = { partitioning: "random-tokens", partitions: 0, tokensPerNode: tokens, n } as const;
+  const ring = new Ring(
+    makeInitialRing(members, plan, SeededRandom.from(SEED).child("founding")),
+    n,
+  );
+  return [...ring.preferenceList(ring.rangeOfKey(CART))];
 }
 
 /** To cut a node off is to move it across a split that is not there yet. */

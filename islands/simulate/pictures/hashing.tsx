@@ -1,21 +1,12 @@
 /** `hash mod n` beside a ring: the keys that move when a node is added (SOSP 2007, section 4.2). */
 import { useSignal } from "@preact/signals";
-import { type Point, pointAt, turnOf } from "../../../components/ring/ring_geometry.ts";
+import { pointAt, turnOf } from "../../../components/ring/ring_geometry.ts";
 import { joinRing } from "../../../lib/dynamo/ring/initial_ring.ts";
 import { positionOf } from "../../../lib/dynamo/ring/position.ts";
 import { SeededRandom } from "../../../lib/random/seeded.ts";
 import { listed } from "../../../lib/text/format.ts";
-import {
-  CENTRE,
-  Disc,
-  Drawing,
-  type Instant,
-  Knob,
-  ringOfTokens,
-  span,
-  TokenRing,
-  WIDTH,
-} from "./parts.tsx";
+import { CENTRE, Disc, Drawing, type Instant, Knob, span, WIDTH } from "./parts.tsx";
+import { Key, ringOfTokens, TokenRing } from "./token_ring.tsx";
 
 const NODES_MAX = 8;
 const KEYS = 20;
@@ -79,6 +70,9 @@ export function Hashing(instant: Instant) {
         listed(keys.filter((key) => key[rule][1] === id).map(({ hash }) => `${hash}`)) || "no key"
       }.`
     ).join(" ");
+  const look = (hash: number, [was, is = ""]: readonly string[]) => (
+    { name: `${hash}`, mark: ids.indexOf(is), fill: was === is ? "plain" : "filled" } as const
+  );
   return (
     <>
       <Knob
@@ -103,7 +97,7 @@ export function Hashing(instant: Instant) {
                   <text class="is-note" x={x} y="32">{i}</text>
                   <Disc x={x} y={60} id={id} mark={i} />
                   {columns[i]?.map(({ hash, mod }, row) => (
-                    <Key key={hash} x={x} y={98 + row * ROW_HEIGHT} hash={hash} owners={mod} />
+                    <Key key={hash} x={x} y={98 + row * ROW_HEIGHT} {...look(hash, mod)} />
                   ))}
                 </g>
               );
@@ -118,7 +112,7 @@ export function Hashing(instant: Instant) {
           <Drawing words={words("ring")}>
             <TokenRing ring={ring} ids={ids} radius={146} />
             {keys.map(({ hash, turn, ring }) => (
-              <Key key={hash} {...pointAt(turn, 180, CENTRE)} hash={hash} owners={ring} />
+              <Key key={hash} {...pointAt(turn, 180, CENTRE)} {...look(hash, ring)} />
             ))}
             <text class="is-note" x={CENTRE} y={CENTRE - 10}>A key belongs to the</text>
             <text class="is-note" x={CENTRE} y={CENTRE + 10}>next node clockwise.</text>
@@ -127,14 +121,5 @@ export function Hashing(instant: Instant) {
       </div>
       <p class="small">Each number is a key’s hash. A filled one has moved to another node.</p>
     </>
-  );
-}
-
-function Key({ x, y, hash, owners }: Point & { hash: number; owners: readonly string[] }) {
-  return (
-    <g class={`picture-box ${owners[0] === owners[1] ? "" : "is-filled"}`}>
-      <rect x={x - 13} y={y - 11} width="26" height="22" rx="4" />
-      <text x={x} y={y}>{hash}</text>
-    </g>
   );
 }

@@ -1,134 +1,138 @@
-/** The Merkle trees of two replicas, and their descent to the leaf that differs (section 4.7). */
-import { FAN_OUT, MerkleTree, recordDigest } from "../../../lib/dynamo/repair/merkle.ts";
-import { positionOf } from "../../../lib/dynamo/ring/position.ts";
-import { Ring } from "../../../lib/dynamo/ring/ring.ts";
-import { shorten } from "../../../lib/text/format.ts";
-import { CENTRE, Disc, Drawing, type Instant, span } from "./parts.tsx";
+/** The Merkle trees of two owners, and their descent to the leaf that differs (section 4.7). */
+import { FAN_OUT, NOTHING } from "../../../lib/dynamo/repair/merkle.ts";
+import { plural, shorten } from "../../../lib/text/format.ts";
+import { Arrow, CENTRE, Disc, Drawing, type Instant } from "./parts.tsx";
+import { describeTrees, type Level, type Trees, treesOf } from "./trees.ts";
 
-const CELL = 11;
-const ROW_HEIGHT = 66;
-const EMPTY = /^0+$/;
+const CELL = 10;
+/** Half the width of a tree, and the way from the drawing's middle to a tree's. */
+const HALF = CELL * FAN_OUT / 2;
+const APART = CENTRE - HALF - 2;
+const ROW_HEIGHT = 68;
 
-/**
- * The trees of the key's range on two owners, along the way from the root to the key's leaf: for each
- * level the hashes that one message compares, and which of them is on the way.
- */
-export function treesOf({ run, frame, item }: Instant) {
-  const ring = Ring.over(frame.ring.state, frame.ring.n);
-  const range = ring.rangeOfKey(item);
-  const { versions, descents } = run.replication;
-  const writtenAt = versions.findLast(({ key, at }) => key === item && at <= frame.at)?.at ?? 0;
-  const inRange = descents.filter((each) => each.range === range);
-  const owners = ring.primaries(range);
-  const pair = (inRange.find(({ at }) => at >= writtenAt) ?? inRange[0])?.pair ??
-    [owners[0] ?? "", owners.at(-1) ?? ""];
-  const trees = pair.map((id) => {
-    const tree = new MerkleTree(ring.range(range));
-    for (const { key, copies } of frame.keys.filter(({ key }) => ring.rangeOfKey(key) === range)) {
-      tree.toggle(
-        positionOf(key),
-        recordDigest(key, copies.find(({ node }) => node === id)?.siblings ?? []),
-      );
-    }
-    return tree;
-  });
-  const shape = trees[0] as MerkleTree;
-  const steps = inRange.filter((step) =>
-    step.at >= writtenAt && step.at <= frame.at && `${step.pair}` === `${pair}`
-  );
-  const levels = span(0, shape.depth).map((level) => {
-    const index = Math.floor(shape.leafOf(positionOf(item)) / FAN_OUT ** (shape.depth - level));
-    const place = index % FAN_OUT;
-    const compared = level === 0 ? [0] : span(index - place, index - place + FAN_OUT - 1);
-    return {
-      place,
-      hashes: trees.map((tree) => compared.map((each) => tree.hash(level, each))),
-      isFound: steps.some((step) =>
-        (step.level ?? shape.depth) === level && step.differing.includes(index)
-      ),
-    };
-  });
-  return { range, pair, levels };
-}
+const topOf = (level: number) => 52 + level * ROW_HEIGHT;
 
 export function Merkle(instant: Instant) {
-  const { run, frame, item } = instant;
-  const { range, pair, levels } = treesOf(instant);
-  const copies = frame.keys.find(({ key }) => key === item)?.copies ?? [];
-  const held = pair.map((id) =>
-    copies.find(({ node }) => node === id)?.values.map((value) => value ?? "(deleted)").join(
-      " | ",
-    ) || "nothing"
+  const trees = treesOf(instant);
+  return (
+    <>
+      <TwoTrees {...instant} trees={trees} />
+      <p>{describeTrees(trees)}</p>
+    </>
   );
-  const isEqual = ({ hashes, place }: typeof levels[number]) =>
-    hashes[0]?.[place] === hashes[1]?.[place];
-  const found = levels.filter(({ isFound }) => isFound).length;
-  const words = levels.every(isEqual)
-    ? "The roots are equal, so the data is."
-    : found === 0
-    ? "The roots differ, and the nodes have not found that yet."
-    : `The nodes have followed the difference through ${found} of ${levels.length} levels.`;
-  const top = (level: number) => 52 + level * ROW_HEIGHT;
-  const bottom = top(levels.length) - 14;
+}
+
+export function TwoTrees({ trees, ...instant }: Instant & { readonly trees: Trees }) {
+  const { run, frame, item } = instant;
+  const { pair, levels, hashCount, crossings, keyCount } = trees;
+  const copies = frame.keys.find(({ key }) => key === item)?.copies ?? [];
+  const held = pair.map((id) => {
+    const values = copies.find(({ node }) => node === id)?.values ?? [];
+    return values.map((value) => value ?? "(deleted)").join(" | ") || "nothing";
+  });
+  const holdings = pair.map((id, i) => `${id} holds ${held[i]}`).join(", and ");
+  const sent = new Set(crossings.map(({ key }) => key)).size;
+  const hashes = plural(hashCount, "hash", "hashes");
+  const tally = hashCount === 0
+    ? `${plural(keyCount, "key")} in this range`
+    : `Sent: ${hashes}, and ${sent} of the range’s ${plural(keyCount, "key")}`;
+  const bottom = topOf(levels.length);
+  const isApart = frame.groups.filter((side) => side.some((id) => pair.includes(id))).length > 1;
   return (
     <>
       <Drawing
-        words={`Under ${item}, ${
-          pair.map((id, i) => `${id} holds ${held[i]}`).join(", and ")
-        }. ${words}`}
-        height={bottom + 42}
+        words={`Under ${item}, ${holdings}. ${describeTrees(trees)} ${tally}.`}
+        height={bottom + 72}
       >
+        {isApart && <text class="is-strong is-wrong" x={CENTRE} y="14">split apart</text>}
         {pair.map((id, side) => (
-          <g key={side} transform={`translate(${side === 0 ? 90 : 310})`}>
-            <Disc x={0} y={20} id={id} mark={run.processes.indexOf(id) - 1} />
-            {levels.map(({ hashes, place, isFound }, level) => {
-              const row = hashes[side] ?? [];
-              const left = (i: number) => (i - row.length / 2) * CELL;
-              const [x, y] = [left(place + 0.5), top(level)];
-              const below = level + 1 < levels.length ? y + ROW_HEIGHT : bottom;
-              const tone = (i: number) =>
-                row[i] !== hashes[1 - side]?.[i] && isFound
-                  ? "is-found"
-                  : EMPTY.test(row[i] ?? "")
-                  ? ""
-                  : "is-in";
-              return (
-                <g key={level} class="picture-level">
-                  <path
-                    class={isFound ? "is-followed" : ""}
-                    d={`M${x} ${y + 18}L-88 ${below}H88Z`}
-                  />
-                  {row.map((_, i) => (
-                    <rect key={i} class={tone(i)} x={left(i)} y={y} width={CELL} height="18" />
-                  ))}
-                  <text class="is-hash" x={x / 3} y={below - 11}>{row[place]?.slice(0, 4)}</text>
-                </g>
-              );
-            })}
+          <g key={side} transform={`translate(${CENTRE + (side === 0 ? -APART : APART)})`}>
+            <Disc
+              x={0}
+              y={24}
+              id={id}
+              mark={run.processes.indexOf(id) - 1}
+              isDown={frame.nodes.some((node) =>
+                node.id === id && node.state !== "up"
+              )}
+            />
+            {levels.map((level, i) => <Row key={i} level={level} side={side} y={topOf(i)} />)}
             <g class="picture-box">
-              <rect x="-88" y={bottom} width="176" height="40" rx="4" />
-              <text class="is-note" y={bottom + 11}>{shorten(item, 24)}</text>
-              <text y={bottom + 28}>{shorten(held[side] ?? "", 24)}</text>
+              <rect x={-HALF} y={bottom} width={2 * HALF} height="40" rx="4" />
+              <text class="is-note" y={bottom + 11}>{shorten(item, 22)}</text>
+              <text y={bottom + 28}>{shorten(held[side] ?? "", 23)}</text>
             </g>
           </g>
         ))}
-        {levels.map((level, i) => (
-          <g key={i}>
-            <text class="is-note" x={CENTRE} y={top(i) - 10}>
-              {i === 0 ? "root" : i + 1 === levels.length ? "leaves" : ""}
-            </text>
-            <text class="is-sign" x={CENTRE} y={top(i) + 9}>
-              {isEqual(level) ? "=" : level.isFound ? "≠" : "?"}
-            </text>
-          </g>
-        ))}
+        {pair.length > 1 &&
+          levels.map(({ isEqual, found, place }, i) => (
+            <g key={i} transform={`translate(${CENTRE} ${topOf(i)})`}>
+              <text class="is-note" y="-10">
+                {i === 0 ? "root" : i + 1 === levels.length && "leaves"}
+              </text>
+              <text class="is-sign" y="9">{isEqual ? "=" : found.includes(place) ? "≠" : "?"}</text>
+              {isEqual && found.includes(place) && <text class="is-wrong" y="28">was ≠</text>}
+            </g>
+          ))}
+        <Crossing {...instant} trees={trees} y={bottom + 20} />
+        <text class="is-strong" x={CENTRE} y={bottom + 60}>{tally}</text>
       </Drawing>
-      <p>{words}</p>
       <p class="small">
-        The trees of range {range}. A cell combines (XOR) the hashes of the {FAN_OUT}{" "}
-        cells below it, and is grey if it has keys. Only the branch of <code>{item}</code>{" "}
-        is unfolded, with its hashes.
+        A cell combines the hashes of the {FAN_OUT}{" "}
+        below it. Grey: it has keys. Red: found to differ. Only the branch of <code>{item}</code>
+        {" "}
+        is unfolded.
       </p>
+    </>
+  );
+}
+
+function Row(
+  { level: { hashes, place, found }, side, y }: { level: Level; side: number; y: number },
+) {
+  const row = hashes[side] ?? [];
+  const left = (i: number) => (i - row.length / 2) * CELL;
+  const [x, below] = [left(place + 0.5), y + ROW_HEIGHT];
+  const tone = (i: number) => found.includes(i) ? "is-found" : row[i] === NOTHING ? "" : "is-in";
+  return (
+    <g class="picture-level">
+      <path
+        class={found.includes(place) ? "is-followed" : ""}
+        d={`M${x} ${y + 18}L${-HALF} ${below}H${HALF}Z`}
+      />
+      {row.map((_, i) => (
+        <rect
+          key={i}
+          class={tone(i)}
+          x={left(i)}
+          y={y}
+          width={CELL}
+          height="18"
+        />
+      ))}
+      <text class="is-hash" x={x / 3} y={below - 11}>{row[place]?.slice(0, 4)}</text>
+    </g>
+  );
+}
+
+/** The key on its way from one tree to the other. Its arrow stays. */
+function Crossing(
+  { frame, item, trees, y }: Instant & { readonly trees: Trees; readonly y: number },
+) {
+  const last = trees.crossings.findLast(({ key, lost }) => key === item && lost === null);
+  if (last === undefined) return null;
+  const sign = last.to === trees.pair[0] ? -1 : 1;
+  const reach = sign * (APART - HALF - 4);
+  const [from, to] = [{ x: CENTRE - reach, y }, { x: CENTRE + reach, y }];
+  const share = (frame.at - last.sentAt) / (last.endedAt - last.sentAt);
+  const x = share < 1 ? CENTRE + sign * APART * (2 * share - 1) : CENTRE;
+  return (
+    <>
+      <Arrow d={`M${from.x} ${y}H${to.x}`} from={from} to={to} />
+      <g class="picture-box is-filled" transform={`translate(${x} ${y - 19})`}>
+        <rect x="-24" y="-11" width="48" height="22" rx="4" />
+        <text>{shorten(item, 6)}</text>
+      </g>
     </>
   );
 }

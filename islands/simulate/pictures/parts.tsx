@@ -1,11 +1,8 @@
-/** What the pictures share: the instant they draw, their frame, knobs, nodes and tokens. */
+/** What the pictures share: the instant they draw, their frame, knobs, nodes and arrows. */
 import type { ComponentChildren } from "preact";
 import { ownerClass } from "../../../components/owner.tsx";
-import { bandPath, type Point, pointAt, turnOf } from "../../../components/ring/ring_geometry.ts";
-import { spanOf } from "../../../components/ring/track_geometry.ts";
+import type { Point } from "../../../components/ring/ring_geometry.ts";
 import { Arrowhead } from "../../../components/stage/arrowhead.tsx";
-import { Ring } from "../../../lib/dynamo/ring/ring.ts";
-import type { Token } from "../../../lib/dynamo/ring/ring_state.ts";
 import type { Frame } from "../../../lib/simulation/timeline/frame.ts";
 import type { RunView } from "../timeline/protocol.ts";
 
@@ -24,12 +21,25 @@ interface DrawingProps {
   /** What the drawing shows at present, for those who cannot see it. */
   readonly words: string;
   readonly height?: number;
+  /** It has buttons, which an image would hide from a screen reader. */
+  readonly hasButtons?: boolean;
   readonly children: ComponentChildren;
 }
 
-export function Drawing({ words, height = WIDTH, children }: DrawingProps) {
+export function Drawing({ words, height = WIDTH, hasButtons, children }: DrawingProps) {
   const box = `0 0 ${WIDTH} ${height}`;
-  return <svg class="plot drawing" viewBox={box} role="img" aria-label={words}>{children}</svg>;
+  const role = hasButtons ? "group" : "img";
+  return (
+    <svg
+      class="plot drawing"
+      viewBox={box}
+      preserveAspectRatio="xMidYMin"
+      role={role}
+      aria-label={words}
+    >
+      {children}
+    </svg>
+  );
 }
 
 interface KnobProps {
@@ -48,7 +58,7 @@ export function Knob({ label, value, values, onValue }: KnobProps) {
         aria-label={label}
         aria-valuetext={`${value}`}
         max={values.length - 1}
-        value={values.indexOf(value)}
+        value={values.findIndex((each) => each >= value)}
         onInput={(event) => onValue(values[event.currentTarget.valueAsNumber] ?? value)}
       />
     </label>
@@ -74,43 +84,8 @@ export function Disc(props: Point & { id: string; mark: number; isDown?: boolean
 export function Arrow({ d, from, to }: { d: string; from: Point; to: Point }) {
   return (
     <g class="picture-arrow">
-      <path d={d} />
+      <path d={d} pathLength={1} />
       <Arrowhead from={from} to={to} size={12} />
     </g>
-  );
-}
-
-/** The ring of these tokens alone: a key belongs to the first one clockwise. */
-export function ringOfTokens(tokens: readonly Token[]): Ring {
-  const members = [...new Set(tokens.map(({ owner }) => owner))].map((id) => ({ id, weight: 1 }));
-  return new Ring({ partitioning: "random-tokens", partitions: 0, tokens, members }, 1);
-}
-
-/** More discs would cover each other. */
-export const DISCS_MAX = 24;
-
-/** Each range in the colour of the token that ends it, and the tokens while they are few. */
-export function TokenRing(
-  props: { ring: Ring; ids: readonly string[]; radius: number; down?: readonly string[] },
-) {
-  const { ring, ids, radius, down = [] } = props;
-  const { tokens } = ring.state;
-  const arcs = (id: string) =>
-    ring.rangesOf(id).map((range) => bandPath(spanOf(ring, range), radius - 6, radius + 6, CENTRE));
-  return (
-    <>
-      {ids.map((id, i) => (
-        <path key={id} class={`owner-fill ${ownerClass(i)}`} d={arcs(id).join("")} />
-      ))}
-      {tokens.length <= DISCS_MAX && tokens.map(({ position, owner }) => (
-        <Disc
-          key={position}
-          {...pointAt(turnOf(position), radius, CENTRE)}
-          id={owner}
-          mark={ids.indexOf(owner)}
-          isDown={down.includes(owner)}
-        />
-      ))}
-    </>
   );
 }

@@ -7,7 +7,8 @@ import { joinRing, makeInitialRing } from "../../../lib/dynamo/ring/initial_ring
 import type { Token } from "../../../lib/dynamo/ring/ring_state.ts";
 import { SeededRandom } from "../../../lib/random/seeded.ts";
 import { plural } from "../../../lib/text/format.ts";
-import { Drawing, type Instant, Knob, ringOfTokens, span, TokenRing } from "./parts.tsx";
+import { Drawing, type Instant, Knob, span } from "./parts.tsx";
+import { ringOfTokens, TokenRing } from "./token_ring.tsx";
 
 const COUNTS = span(0, 8).map((power) => 2 ** power);
 

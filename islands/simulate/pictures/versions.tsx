@@ -1,6 +1,7 @@
 /** The versions of a key as a graph, like Figure 3 of the paper (section 4.4). */
+import { svgButton } from "../../../components/stage/svg_button.ts";
 import { counterOf, mergeClocks } from "../../../lib/dynamo/versions/clock.ts";
-import { sameDot, type Version } from "../../../lib/dynamo/versions/versions.ts";
+import { sameDot, type Version, versioning } from "../../../lib/dynamo/versions/versions.ts";
 import { listed, shorten } from "../../../lib/text/format.ts";
 import { clockTexts } from "../../cluster/keys/sibling_clocks.ts";
 import { Arrow, CENTRE, Drawing, type Instant, WIDTH } from "./parts.tsx";
@@ -25,10 +26,14 @@ function isWhole({ clock, dot, dots = [] }: Version): boolean {
 }
 
 /** The latest versions so far. `parents` leaves out what another parent had seen already. */
-export function versionsOf(instant: Instant) {
+export function versionsOf(instant: Instant, most: number = VERSIONS_MAX) {
   const { run, frame, item } = instant;
   const all = run.replication.versions.filter(({ key, at }) => key === item && at <= frame.at);
-  const sent = all.slice(-VERSIONS_MAX);
+  const writes = run.operations.filter(({ key, kind }) => key === item && kind !== "get");
+  // A sibling that a node still holds is shown, however old it is.
+  const isHeld = ({ write }: typeof all[number]) => holdersOf(instant, write).length > 0;
+  const latest = [...all.filter((each) => !isHeld(each)), ...all.filter(isHeld)].slice(-most);
+  const sent = all.filter((each) => latest.includes(each));
   const held = sent.map(({ write }) => holdersOf(instant, write));
   // With plain vector clocks, a version's clock changes when it gains a sibling.
   const versions = sent.map(({ version }, i) => held[i]?.[0]?.version ?? version);
@@ -38,10 +43,11 @@ export function versionsOf(instant: Instant) {
       seen: isWhole(version) ? { clock: mergeClocks(version.clock, [version.dot]) } : version,
     })),
   );
+  const { merge } = versioning(run.scenario.config.mode);
   const pasts: Set<number>[] = [];
   const rows: number[] = [];
   return sent.map(({ write, coordinator, version, stampUs }, i) => {
-    const operation = run.operations.find(({ id }) => id === write);
+    const operation = writes.find(({ id }) => id === write);
     const seen = [...sent.keys()].filter((j) =>
       j < i && operation?.parents.includes(sent[j]?.write ?? 0)
     );
@@ -53,9 +59,13 @@ export function versionsOf(instant: Instant) {
       kind === "lost" && at <= frame.at && operations[0] === write
     );
     const isOpen = (operation?.endedAt ?? 0) > frame.at;
+    const isOutdated = all.some((other) =>
+      !merge([version], [other.version]).some(({ dot }) => sameDot(dot, version.dot))
+    );
     return {
       write,
-      name: `D${all.length - sent.length + i + 1}`,
+      name: `D${writes.findIndex(({ id }) => id === write) + 1}`,
+      version,
       value: version.value === null ? "(deleted)" : operation?.values[0] ?? "",
       coordinator,
       clock: {
@@ -67,7 +77,7 @@ export function versionsOf(instant: Instant) {
         ? `on ${nodes.join(", ")}`
         : isLost
         ? "lost"
-        : isOpen
+        : isOpen || !isOutdated
         ? "on no node"
         : "replaced",
       parents: seen.filter((j) => !seen.some((other) => pasts[other]?.has(j))),
@@ -76,8 +86,17 @@ export function versionsOf(instant: Instant) {
   });
 }
 
-export function Versions(instant: Instant) {
-  const versions = versionsOf(instant);
+export type DrawnVersion = ReturnType<typeof versionsOf>[number];
+
+interface GraphProps {
+  readonly item: string;
+  readonly versions: readonly DrawnVersion[];
+  /** With these, each version is a button. */
+  readonly picked?: readonly number[];
+  readonly onPick?: (write: number) => void;
+}
+
+export function VersionGraph({ item, versions, picked, onPick }: GraphProps) {
   const boxes = versions.map((version) => {
     const row = versions.filter(({ row }) => row === version.row);
     const width = Math.min(250, WIDTH / row.length);
@@ -88,6 +107,45 @@ export function Versions(instant: Instant) {
     const past = listed(parents.map((i) => versions[i]?.name ?? "")) || "nothing";
     return `${name}, ${value}, written through ${coordinator} after reading ${past}, ${clock}: ${fate}.`;
   }).join(" ");
+  const none = `No version of ${item} has been written yet.`;
+  return (
+    <Drawing
+      words={words || none}
+      hasButtons={onPick !== undefined}
+      height={Math.max(0, ...boxes.map(({ y }) => y)) + BOX_HEIGHT + 8}
+    >
+      {boxes.length === 0 && <text class="is-note" x={CENTRE} y="30">{none}</text>}
+      {boxes.flatMap(({ write, parents, x, y }) =>
+        parents.flatMap((i) => boxes[i] ?? []).map((parent) => {
+          const from = { x: parent.x, y: parent.y + BOX_HEIGHT };
+          const to = { x: x + (parent.x - x) / 3, y: y - 2 };
+          const d = `M${from.x} ${from.y}L${to.x} ${to.y}`;
+          return <Arrow key={`${parent.write} ${write}`} d={d} from={from} to={to} />;
+        })
+      )}
+      {boxes.map(({ write, name, value, coordinator, clock, fate, x, y, width }) => (
+        <g
+          key={name}
+          class={`picture-box ${fate === "replaced" ? "is-past" : fate === "lost" ? "is-bad" : ""}`}
+          aria-pressed={picked?.includes(write)}
+          {...onPick && svgButton(() => onPick(write))}
+        >
+          <rect x={x - width / 2} y={y} width={width} height={BOX_HEIGHT} rx="6" />
+          <text class="is-strong" x={x} y={y + 13}>
+            {shorten(`${name} ${value}`, Math.floor(width / 7.2))}
+          </text>
+          <text x={x} y={y + 30}>{shorten(clock, Math.floor(width / 6.5))}</text>
+          <text class="is-note" x={x} y={y + 47}>
+            {shorten(`via ${coordinator} · ${fate}`, Math.floor(width / 5.6))}
+          </text>
+        </g>
+      ))}
+    </Drawing>
+  );
+}
+
+export function Versions(instant: Instant) {
+  const versions = versionsOf(instant);
   const { run, frame, item } = instant;
   const last = run.operations.findLast(({ key, endedAt }) => key === item && endedAt <= frame.at);
   const returned = listed(
@@ -96,7 +154,6 @@ export function Versions(instant: Instant) {
   const merged = last?.merged === undefined
     ? ""
     : `, and its client made “${last.merged.value}” of them`;
-  const none = `No version of ${item} has been written yet.`;
   const legend = {
     "lww": "The time is that of the coordinator’s clock.",
     "vector-clock": "In brackets: the version’s clock.",
@@ -105,41 +162,7 @@ export function Versions(instant: Instant) {
   }[run.scenario.config.mode];
   return (
     <>
-      <Drawing
-        words={words || none}
-        height={Math.max(0, ...boxes.map(({ y }) => y)) + BOX_HEIGHT + 8}
-      >
-        {boxes.length === 0 && <text class="is-note" x={CENTRE} y="30">{none}</text>}
-        {boxes.map(({ name, value, coordinator, clock, fate, parents, x, y, width }) => (
-          <g
-            key={name}
-            class={`picture-box ${
-              fate === "replaced" ? "is-past" : fate === "lost" ? "is-bad" : ""
-            }`}
-          >
-            {parents.flatMap((i) => boxes[i] ?? []).map((parent) => {
-              const from = { x: parent.x, y: parent.y + BOX_HEIGHT };
-              const to = { x: x + (parent.x - x) / 3, y: y - 2 };
-              return (
-                <Arrow
-                  key={parent.name}
-                  d={`M${from.x} ${from.y}L${to.x} ${to.y}`}
-                  from={from}
-                  to={to}
-                />
-              );
-            })}
-            <rect x={x - width / 2} y={y} width={width} height={BOX_HEIGHT} rx="6" />
-            <text class="is-strong" x={x} y={y + 13}>
-              {shorten(`${name} ${value}`, Math.floor(width / 7.2))}
-            </text>
-            <text x={x} y={y + 30}>{shorten(clock, Math.floor(width / 6.5))}</text>
-            <text class="is-note" x={x} y={y + 47}>
-              {shorten(`via ${coordinator} · ${fate}`, Math.floor(width / 5.6))}
-            </text>
-          </g>
-        ))}
-      </Drawing>
+      <VersionGraph item={item} versions={versions} />
       <p>
         {frame.groups.length > 0 &&
           `The network is split: ${frame.groups.map(listed).join(" | ")}.`}

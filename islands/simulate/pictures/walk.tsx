@@ -1,20 +1,12 @@
 /** The preference list: the walk from a key to its owners and their stand-ins (section 4.3). */
 import { useSignal } from "@preact/signals";
-import { pointAt, turnOf } from "../../../components/ring/ring_geometry.ts";
+import { type Point, pointAt, turnOf } from "../../../components/ring/ring_geometry.ts";
 import { positionOf } from "../../../lib/dynamo/ring/position.ts";
 import { Ring } from "../../../lib/dynamo/ring/ring.ts";
 import type { RingState } from "../../../lib/dynamo/ring/ring_state.ts";
 import { shorten } from "../../../lib/text/format.ts";
-import {
-  Arrow,
-  CENTRE,
-  Drawing,
-  type Instant,
-  Knob,
-  ringOfTokens,
-  span,
-  TokenRing,
-} from "./parts.tsx";
+import { Arrow, CENTRE, Drawing, type Instant, Knob, span } from "./parts.tsx";
+import { ringOfTokens, TokenRing } from "./token_ring.tsx";
 
 /** The tokens that the walk meets, until each owner is up or has a stand-in. */
 export function walkOf(state: RingState, key: string, n: number, down: readonly string[]) {
@@ -45,6 +37,44 @@ export function walkOf(state: RingState, key: string, n: number, down: readonly 
     .map(({ id, way }, i) => ({ id, turn: start + way, role: roleOf(id, i) }));
 }
 
+interface WalkArrowProps {
+  readonly name: string;
+  /** In turns. */
+  readonly start: number;
+  readonly end: number;
+  readonly radii: readonly [label: number, ring: number, arrow: number];
+}
+
+/** From a key's label to its place on the ring, and on clockwise. It is drawn anew for each key. */
+export function WalkArrow({ name, start, end, radii }: WalkArrowProps) {
+  const [label, dot, from] = radii.map((each) => pointAt(start, each, CENTRE)) as [
+    Point,
+    Point,
+    Point,
+  ];
+  const [, , radius] = radii;
+  const to = pointAt(end, radius, CENTRE);
+  const arc = `A${radius} ${radius} 0 ${Number(end - start > 0.5)} 1 ${to.x} ${to.y}`;
+  return (
+    <g key={name} class="picture-walk">
+      <Arrow
+        d={`M${label.x} ${label.y}L${from.x} ${from.y}${arc}`}
+        from={pointAt(end - 0.01, radius, CENTRE)}
+        to={to}
+      />
+      <g class="picture-box is-filled" transform={`translate(${label.x} ${label.y})`}>
+        <circle
+          class="picture-key"
+          transform={`translate(${dot.x - label.x} ${dot.y - label.y})`}
+          r="6"
+        />
+        <rect x="-34" y="-12" width="68" height="24" rx="4" />
+        <text>{shorten(name, 8)}</text>
+      </g>
+    </g>
+  );
+}
+
 export function Walk({ run, frame, item }: Instant) {
   const { state } = frame.ring;
   const ids = run.processes.filter((id) => state.members.some((member) => member.id === id));
@@ -53,8 +83,6 @@ export function Walk({ run, frame, item }: Instant) {
   const down = useSignal(frame.nodes.filter(({ state }) => state !== "up").map(({ id }) => id));
   const steps = walkOf(state, key.value, n.value, down.value);
   const [start, end] = [turnOf(positionOf(key.value)), steps.at(-1)?.turn ?? 0];
-  const [from, to] = [pointAt(start, 184, CENTRE), pointAt(end, 184, CENTRE)];
-  const [dot, name] = [pointAt(start, 152, CENTRE), pointAt(start, 76, CENTRE)];
   const copies = frame.keys.find((each) => each.key === key.value)?.copies ?? [];
   const toggle = (id: string) =>
     down.value = ids.filter((each) => down.value.includes(each) !== (each === id));
@@ -62,18 +90,7 @@ export function Walk({ run, frame, item }: Instant) {
     <div class="picture-pair">
       <Drawing words={`The walk from ${key.value} meets ${steps.map(({ id }) => id).join(", ")}.`}>
         <TokenRing ring={ringOfTokens(state.tokens)} ids={ids} radius={152} down={down.value} />
-        <Arrow
-          d={`M${name.x} ${name.y}L${from.x} ${from.y}A184 184 0 ${
-            end - start > 0.5 ? 1 : 0
-          } 1 ${to.x} ${to.y}`}
-          from={pointAt(end - 0.01, 184, CENTRE)}
-          to={to}
-        />
-        <circle class="picture-key" cx={dot.x} cy={dot.y} r="6" />
-        <g class="picture-box is-filled">
-          <rect x={name.x - 34} y={name.y - 12} width="68" height="24" rx="4" />
-          <text {...name}>{shorten(key.value, 8)}</text>
-        </g>
+        <WalkArrow name={key.value} start={start} end={end} radii={[76, 152, 184]} />
         {steps.map(({ turn }, i) => <text key={i} {...pointAt(turn, 123, CENTRE)}>{i + 1}.</text>)}
       </Drawing>
       <div>

@@ -65,6 +65,12 @@ export function paceFollowing(
   });
 }
 
+/** The pace that takes `ms` of real time from each of the instants (virtual µs) to the next. */
+export function paceThrough(instants: readonly number[], ms: number): Pace {
+  const stops = [...new Set(instants)].toSorted((a, b) => a - b);
+  return stops.map((to, i) => ({ from: stops[i - 1] ?? -1, to, ms, isForwarded: false }));
+}
+
 function drawnMessages(run: RunView, isChosen: (cargo: Cargo | null) => boolean): MessageView[] {
   return Array.from(run.messages.sentAt.keys()).filter((i) => isChosen(run.cargo[i] ?? null))
     .map((i) => asDrawn(messageAt(run.messages, i), run.typicalUs))

@@ -14,6 +14,7 @@ import { clientName, shoppersOf } from "./client_names.ts";
 import { asDrawn, messagesWithin, progressOf } from "./messages.ts";
 import type { OperationView, RunView } from "./protocol.ts";
 import { quorumOf } from "./quorum.ts";
+import { seatsOf } from "./seating.ts";
 
 const KEYS_MAX = 200;
 /** More at once would be a cloud. */
@@ -22,10 +23,11 @@ const QUORUMS_MAX = 2;
 const TOMBSTONE: Chip = { mark: 0, text: "(deleted)", parents: [], writer: "" };
 
 /** The keys that can be looked at. The first one is shown unless another is chosen. */
-export function keysToShow({ marks, operations }: Pick<RunView, "marks" | "operations">): string[] {
+export function keysToShow({ marks, operations, scenario }: RunView): string[] {
   const first = marks.find(({ kind }) => kind === "hint") ??
     marks.find(({ key }) => key !== undefined);
-  const keys = [first?.key ?? [], operations.flatMap(({ key }) => key ?? [])].flat();
+  const shopping = operations.find(({ client }) => client in shoppersOf(scenario));
+  const keys = [(first ?? shopping)?.key ?? [], operations.flatMap(({ key }) => key ?? [])].flat();
   return [...new Set(keys)].slice(0, KEYS_MAX);
 }
 
@@ -68,9 +70,12 @@ export class Scenes {
   /** `at` is in virtual µs, and may be a little ahead of the frame. */
   sceneOf(frame: Frame, at: number, options: SceneOptions = {}): Scene {
     const shown = this.shownRequests(at, options.requests);
+    const seats = seatsOf(this.run, frame, this.key);
     return {
       key: this.key,
-      nodes: this.nodesOf(frame, at, shown, options.differing),
+      nodes: this.nodesOf(frame, at, shown, options.differing)
+        .toSorted((a, b) => (seats.get(a.id) ?? 0) - (seats.get(b.id) ?? 0)),
+      seats,
       clients: this.shoppers.length > 0 ? this.shoppers : ["clients"],
       sides: frame.groups,
       quorums: shown.map((each) =>
@@ -113,9 +118,8 @@ export class Scenes {
     const isKnown = copies !== undefined || frame.keyCount === frame.keys.length;
     const standIns = shown.flatMap(({ record }) => record?.replicas ?? [])
       .filter(({ isOwner, askedAt }) => !isOwner && askedAt <= at).map(({ node }) => node);
-    const rank = ({ id }: NodeFrame) => list.includes(id) ? list.indexOf(id) : list.length;
-    const nodes = frame.nodes.filter(({ state }) => state !== "spare");
-    return nodes.toSorted((a, b) => rank(a) - rank(b)).map((node) => {
+    const repairs = this.readRepairsAt(at);
+    return frame.nodes.filter(({ state }) => state !== "spare").map((node) => {
       const { id, state, hints } = node;
       const held = copies?.find((copy) => copy.node === id);
       const isOwner = owners.includes(id) && state !== "gone";
@@ -131,6 +135,7 @@ export class Scenes {
           ? this.copyOf(held, copies, isOwner)
           : null,
         hintsFor: held?.hintFor ?? [],
+        repairedBy: repairs.find(({ to }) => to === id)?.from,
         notes: [
           ...otherHints > 0 ? [`keeps ${plural(otherHints, "hint")} of other keys`] : [],
           ...differing.has(id) ? ["differs from the other run"] : [],
@@ -138,6 +143,18 @@ export class Scenes {
         isMarked: differing.has(id),
       };
     });
+  }
+
+  /** They stay in sight until the next read or fault. */
+  private readRepairsAt(at: number): RunView["replication"]["readRepairs"] {
+    const since = Math.max(
+      this.requests.findLast(({ kind, startedAt }) => kind === "get" && startedAt <= at)
+        ?.startedAt ?? 0,
+      ...this.run.scenario.faults.map(({ atMs }) => atMs * 1_000).filter((each) => each <= at),
+    );
+    return this.run.replication.readRepairs.filter((each) =>
+      each.key === this.key && each.at <= at && since <= each.at
+    );
   }
 
   /** Frames come many times a second, and the ring hardly ever changes. */

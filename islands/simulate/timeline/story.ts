@@ -22,7 +22,8 @@ export function storyOf(
   key: string | null,
   acts?: readonly Happening[],
 ): Happening[] {
-  const isAlone = run.operations.every((each) => each.key === key || each.kind === "list");
+  // Repairs that name no key are told unless clients keep other keys changing.
+  const isAlone = run.operations.every((each) => each.key === key || each.act !== "update");
   const marks = run.marks.filter((mark) =>
     FAULTS.includes(mark.kind) ? acts === undefined : [...ROUTINE, ...LOSSES].includes(mark.kind) &&
       (mark.key === key || (mark.key === undefined && isAlone))

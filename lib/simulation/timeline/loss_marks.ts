@@ -34,7 +34,8 @@ export function lossesOf({ steps }: Recorder, evidence: Evidence, healedAt: numb
   if (findings.length + returned.length === 0) return [];
   const byKey = Map.groupBy(
     steps.flatMap(({ node, at, stores = [] }) =>
-      stores.map(({ key, values }) => {
+      stores.map(({ key, siblings }) => {
+        const values = siblings.flatMap(({ value }) => value ?? []);
         return { node, at, key, writes: values.flatMap((value) => history.writerOf(value) ?? []) };
       })
     ),

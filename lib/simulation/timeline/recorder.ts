@@ -6,6 +6,7 @@
 import type { RequestProgress } from "../../dynamo/types/client_messages.ts";
 import type { Effect, Event } from "../../dynamo/types/events.ts";
 import type { Observation } from "../../dynamo/types/observations.ts";
+import type { Siblings } from "../../dynamo/versions/versions.ts";
 import { describeFault } from "../faults/fault_driver.ts";
 import type { Fault } from "../faults/faults.ts";
 import type { TracedMessage, Tracer } from "../world/tracer.ts";
@@ -18,8 +19,8 @@ export interface RecordedStep {
   readonly event: Event;
   /** What it reacts to; null for a timer and a start. */
   readonly cause: RecordedMessage | RecordedStep | null;
-  /** The records that it begins to store or remove, each with the values that are left. */
-  readonly stores?: readonly { readonly key: string; readonly values: readonly string[] }[];
+  /** The records that it begins to store or remove, each with the versions that are left. */
+  readonly stores?: readonly { readonly key: string; readonly siblings: Siblings }[];
 }
 
 export interface RecordedMessage extends TracedMessage {
@@ -36,6 +37,8 @@ export interface RecordedMessage extends TracedMessage {
 export type RecordedNote =
   | { readonly at: number; readonly node: string; readonly observation: Observation }
   | { readonly at: number; readonly text: string; readonly fault: Fault | null };
+
+type Observed<T> = Extract<Observation, { type: T }> & { at: number; node: string };
 
 /** A request as its coordinator left it. */
 export interface RecordedRequest extends RequestProgress {
@@ -80,6 +83,15 @@ export class Recorder implements Tracer {
       notes: this.notes.length,
       requests: this.requests.length,
     };
+  }
+
+  /** What the nodes have reported of one type, in the order of time. */
+  observations<T extends Observation["type"]>(type: T): Observed<T>[] {
+    return this.notes.flatMap((note) =>
+      "observation" in note && note.observation.type === type
+        ? [{ ...note.observation, at: note.at, node: note.node } as Observed<T>]
+        : []
+    );
   }
 
   /** A copy of what was recorded until then, to go on from there. */
@@ -183,10 +195,8 @@ export class Recorder implements Tracer {
 }
 
 function storeOf(effect: Effect): NonNullable<RecordedStep["stores"]> {
-  if (effect.kind === "remove") return [{ key: effect.key, values: [] }];
-  if (effect.kind !== "store") return [];
-  const { key, siblings } = effect.record;
-  return [{ key, values: siblings.flatMap(({ value }) => value ?? []) }];
+  if (effect.kind === "remove") return [{ key: effect.key, siblings: [] }];
+  return effect.kind === "store" ? [effect.record] : [];
 }
 
 /** The simulation reports in the terse words that a trace needs. */

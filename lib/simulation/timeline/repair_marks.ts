@@ -47,8 +47,8 @@ function textOf(
     }
     case "read-repair":
       return observation.to === node
-        ? `After a read, ${node} repairs its own copy of ${observation.key}`
-        : `After a read, ${node} repairs the copy of ${observation.key} on ${observation.to}`;
+        ? `Read repair: ${node} updates its own copy of ${observation.key}`
+        : `Read repair: ${node} updates the copy of ${observation.key} on ${observation.to}`;
     case "anti-entropy": {
       const { peer, ranges, rangesDiffering, keysRepaired } = observation;
       if (keysRepaired === 0) return null;

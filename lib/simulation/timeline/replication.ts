@@ -1,12 +1,16 @@
-/** What the messages between replicas show and no frame does: past versions, and Merkle descents. */
-import type { PeerRequest } from "../../dynamo/types/peer_messages.ts";
+/**
+ * What a run's record shows and no frame does: past versions, past rings, and how copies were repaired.
+ * Times are in virtual µs.
+ */
+import type { RingState } from "../../dynamo/ring/ring_state.ts";
 import { sameDot, type Version } from "../../dynamo/versions/versions.ts";
-import { CLOCK_START_US } from "../world/machine.ts";
-import type { Timeline } from "./timeline.ts";
 import { isWrite } from "../workload/history.ts";
+import { CLOCK_START_US } from "../world/machine.ts";
+import { type Comparison, comparisonsOf } from "./comparisons.ts";
+import type { Timeline } from "./timeline.ts";
 
-/** A write's version, as its coordinator first sent it. Times are in virtual µs. */
-interface SentVersion {
+/** A write's version, as its coordinator made it. */
+interface MadeVersion {
   readonly write: number;
   readonly key: string;
   readonly coordinator: string;
@@ -16,51 +20,76 @@ interface SentVersion {
   readonly stampUs: number;
 }
 
-/** One step down a range's tree: a node has found that these hashes differ from its peer's. */
-interface Descent {
+/** A join or a leave, at the first node that knew of it. */
+export interface RingChange {
   readonly at: number;
-  readonly pair: readonly [string, string];
-  readonly range: number;
-  /** 0 is the root; null is the level of the leaves. */
-  readonly level: number | null;
-  readonly differing: readonly number[];
+  readonly member: string;
+  readonly isJoin: boolean;
+  /** The tokens as that node knew them afterwards. The copies have yet to follow them. */
+  readonly planned: RingState;
+}
+
+interface ReadRepair {
+  readonly at: number;
+  readonly key: string;
+  readonly from: string;
+  readonly to: string;
 }
 
 export interface Replication {
-  readonly versions: readonly SentVersion[];
-  readonly descents: readonly Descent[];
+  readonly versions: readonly MadeVersion[];
+  readonly firstRing: RingState;
+  readonly changes: readonly RingChange[];
+  readonly readRepairs: readonly ReadRepair[];
+  readonly comparisons: readonly Comparison[];
 }
 
-/** Only lessons draw these, and their runs are short. */
-const MESSAGES_MAX = 10_000;
-const OPERATIONS_MAX = 100;
+/** Versions are kept for the first keys and the first writes of each: no picture could show more. */
+const KEYS_MAX = 100;
+const WRITES_MAX = 100;
 
-export function replicationOf({ recorder, operations }: Timeline): Replication {
-  const versions: SentVersion[] = [];
-  const descents: Descent[] = [];
-  const unsent = new Set(operations.slice(0, OPERATIONS_MAX).filter(isWrite));
-  for (const { content, from, to, sentAt: at } of recorder.messages.slice(0, MESSAGES_MAX)) {
-    const request = content as PeerRequest | null;
-    const pair = [from, to] as const;
-    if (request?.method === "tree.children") {
-      const { range, level, nodes } = request;
-      descents.push({ at, pair, range, level, differing: nodes });
-    } else if (request?.method === "tree.keys") {
-      descents.push({ at, pair, range: request.range, level: null, differing: request.leaves });
-    } else if (request?.method === "replica.put") {
-      for (const write of unsent) {
-        if (write.key !== request.key || write.startedAt > at) continue;
+export function replicationOf(timeline: Timeline): Replication {
+  const { recorder, finished } = timeline;
+  return {
+    versions: versionsOf(timeline),
+    firstRing: finished.simulation.initialConfig.ring,
+    changes: changesOf(timeline),
+    readRepairs: recorder.observations("read-repair")
+      .map(({ at, node, key, to }) => ({ at, key, from: node, to })),
+    comparisons: comparisonsOf(recorder),
+  };
+}
+
+function versionsOf({ recorder, operations }: Timeline): MadeVersion[] {
+  const versions: MadeVersion[] = [];
+  const byKey = [...Map.groupBy(operations.filter(isWrite), ({ key }) => key)].slice(0, KEYS_MAX);
+  const unmade = new Map(byKey.map(([key, writes]) => [key, new Set(writes.slice(0, WRITES_MAX))]));
+  for (const { node, at, stores = [] } of recorder.steps) {
+    for (const { key, siblings } of stores) {
+      for (const write of unmade.get(key) ?? []) {
+        if (write.startedAt > at) break;
         // Every put has a value of its own, but tombstones differ only in their dots.
-        const version = request.siblings.find(({ value, dot }) =>
+        const version = siblings.find(({ value, dot }) =>
           value === write.value && (value !== null ||
-            !versions.some((each) => each.key === write.key && sameDot(each.version.dot, dot)))
+            !versions.some((each) => each.key === key && sameDot(each.version.dot, dot)))
         );
         if (version === undefined) continue;
-        unsent.delete(write);
+        unmade.get(key)?.delete(write);
         const stampUs = version.stampUs - CLOCK_START_US;
-        versions.push({ write: write.id, key: write.key, coordinator: from, at, version, stampUs });
+        versions.push({ write: write.id, key, coordinator: node, at, version, stampUs });
       }
     }
   }
-  return { versions, descents };
+  return versions;
+}
+
+function changesOf(timeline: Timeline): RingChange[] {
+  const changes: RingChange[] = [];
+  for (const { at, node, member, memberStatus } of timeline.recorder.observations("member")) {
+    const isJoin = memberStatus === "member";
+    if (changes.some((each) => each.member === member && each.isJoin === isJoin)) continue;
+    const { segments: _, ...planned } = timeline.ringAt(at, node).state;
+    changes.push({ at, member, isJoin, planned });
+  }
+  return changes;
 }

@@ -163,8 +163,10 @@ export class Timeline {
     return frameOf(this.runAt(at), at, this.things);
   }
 
-  ringAt(at: number): Ring {
-    return this.runAt(at).simulation.ring;
+  /** As that node knows it, if it runs. Otherwise as the first running member does. */
+  ringAt(at: number, node?: string): Ring {
+    const { machines, ring } = this.runAt(at).simulation;
+    return machines.find(({ id }) => id === node)?.replica?.ring ?? ring;
   }
 
   private runAt(at: number): Run {

@@ -1,0 +1,60 @@
+/** The view of gossip: what all believe of one node, and beside it whom each has given up. */
+import { listed } from "../../../lib/text/format.ts";
+import { beliefsOf, Gossip } from "../pictures/gossip.tsx";
+import { Caption, type ViewProps } from "./view_parts.tsx";
+
+/** The node that was chosen, or else the one that the latest fault has hit. */
+function subjectOf({ stage, run, frame }: ViewProps): string {
+  const hit = run.scenario.faults.filter(({ atMs }) => atMs * 1_000 <= frame.at)
+    .toSorted((a, b) => a.atMs - b.atMs)
+    .map((fault) => "node" in fault ? fault.node : "groups" in fault ? fault.groups[1]?.[0] : null);
+  const present = frame.nodes.filter(({ state }) => state !== "spare" && state !== "gone").map((
+    { id },
+  ) => id);
+  return [...present.slice(0, 3), ...hit, stage.machine.node.value].findLast((id) =>
+    present.includes(id ?? "")
+  ) ?? "";
+}
+
+const believe = (ids: readonly string[]) => `${listed(ids)} believe${ids.length > 1 ? "" : "s"}`;
+
+export function GossipPicture(props: ViewProps) {
+  const { stage, frame } = props;
+  const subject = subjectOf(props);
+  const [up = [], down = []] = ["up", "down"].map((wanted) =>
+    beliefsOf(frame, subject).filter(({ verdict }) => verdict === wanted).map(({ id }) => id)
+  );
+  const opinions = down.length === 0
+    ? `No node believes that ${subject} is down.`
+    : `${believe(down)} that ${subject} is down` +
+      (up.length === 0 ? "." : `; ${listed(up)} ${up.length > 1 ? "do" : "does"} not.`);
+  const firstFaultAt = 1_000 * Math.min(...props.run.scenario.faults.map(({ atMs }) => atMs));
+  const act = stage.staging.value.happenings.findLast(({ at }) =>
+    firstFaultAt <= at && at <= frame.at
+  );
+  return (
+    <>
+      <Gossip {...props} subject={subject} onSubject={(id) => stage.machine.node.value = id} />
+      <Caption>
+        {`${act?.text ?? "Each node passes on the heartbeats that it has heard."} ${opinions}`}
+      </Caption>
+    </>
+  );
+}
+
+export function GossipPanel({ frame: { nodes } }: ViewProps) {
+  const running = nodes.filter(({ state }) => state === "up");
+  const stories = Map.groupBy(running, ({ beliefs }) => {
+    const down = nodes.filter((_, i) => beliefs.up[i] === 0).map(({ id }) => id);
+    return `${listed(down) || "no node"} ${down.length > 1 ? "are" : "is"} down`;
+  });
+  return (
+    <>
+      {[...stories].map(([story, believers]) => (
+        <p key={story} class="view-story">
+          {believe(believers.map(({ id }) => id))} <b>{story}</b>
+        </p>
+      ))}
+    </>
+  );
+}

@@ -1,0 +1,20 @@
+/** The keys that the front page stores beside the cart, so that rings and trees have something in them. */
+import { turnOf } from "../../../components/ring/ring_geometry.ts";
+import { positionOf } from "../../../lib/dynamo/ring/position.ts";
+
+/** The width of a key on the ring, in turns. */
+const GAP = 0.023;
+
+/** Those of k10 to k99 that do not cover each other on the ring, clockwise. */
+function spacedKeys(): string[] {
+  const all = Array.from({ length: 90 }, (_, i) => `k${10 + i}`)
+    .map((key) => ({ key, turn: turnOf(positionOf(key)) })).toSorted((a, b) => a.turn - b.turn);
+  const chosen = [{ key: "cart", turn: turnOf(positionOf("cart")) }];
+  for (const each of all) {
+    const isClear = chosen.every(({ turn }) => (turn - each.turn + 1 + GAP) % 1 > 2 * GAP);
+    if (isClear) chosen.push(each);
+  }
+  return chosen.slice(1).map(({ key }) => key);
+}
+
+export const STOCK: readonly string[] = spacedKeys();

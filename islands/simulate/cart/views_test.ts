@@ -1,0 +1,255 @@
+/** The five views: their examples, and random runs against the state of the nodes themselves. */
+import assert from "node:assert/strict";
+import { h } from "preact";
+import { render } from "preact-render-to-string";
+import { positionOf } from "../../../lib/dynamo/ring/position.ts";
+import { versioning } from "../../../lib/dynamo/versions/versions.ts";
+import { SeededRandom } from "../../../lib/random/seeded.ts";
+import { Run } from "../../../lib/simulation/run.ts";
+import { verdictOf } from "../pictures/clock_pair.tsx";
+import { beliefsOf } from "../pictures/gossip.tsx";
+import { hasArrived, keyMovesOf } from "../pictures/key_moves.ts";
+import { comparisonsFor, treesOf } from "../pictures/trees.ts";
+import { versionsOf } from "../pictures/versions.tsx";
+import { staged } from "../testing/time_machine.ts";
+import { Scenes } from "../timeline/scene.ts";
+import { STOCK } from "./stock.ts";
+import { ViewPanel, ViewTabs } from "./view_tabs.tsx";
+import { readView, VIEWS } from "./views.ts";
+
+const OPENING = "acts=200.stock_300.add.Ann";
+const RUNS = Number(Deno.env.get("VIEW_RUNS") ?? 12);
+
+async function page(query = "") {
+  const { stage, machine, settled } = await staged(query);
+  const at = async (ms) => {
+    machine.goTo(ms * 1_000);
+    await settled();
+    return { run: machine.main.value, frame: machine.frames.main.value, item: "cart" };
+  };
+  const html = () => {
+    const props = { stage, run: machine.main.value, acts: { offered: () => [] } };
+    return render([h(ViewTabs, props), h(ViewPanel, props)]);
+  };
+  const text = () => html().replace(/(<[^>]+>|\s)+/g, " ");
+  return { stage, machine, settled, at, html, text };
+}
+
+async function example(view) {
+  const shown = await page("?nodes=3");
+  shown.stage.showView(view);
+  shown.stage.playExample();
+  await shown.settled();
+  return shown;
+}
+
+const treesAt = (instant) => treesOf(instant, comparisonsFor(instant.run, "cart"));
+const sceneOf = ({ run, frame }) => new Scenes(run, "cart").sceneOf(frame, frame.at);
+
+Deno.test("views: the quorums' example has a hint, a read repair and a handoff", async () => {
+  const { html, text, at } = await example("quorums");
+  assert.match(html(), /A read repair goes from n1 to n3/);
+  assert.match(text(), /read repair.*n4 has delivered its hint/);
+  await at(6_000);
+  assert.match(html(), /n4 keeps a hint for n3/);
+  assert.doesNotMatch(html(), /read repair/);
+});
+
+Deno.test("views: few keys move to n6, and virtual nodes even the shares out", async () => {
+  const { stage, settled, html, text, at } = await example("hashing");
+  assert.match(
+    text(),
+    /takes the 5 keys just before it from n5\. Vector.*ring 5 of 33 hash mod 6 28 of 33/,
+  );
+  assert.equal(html().match(/picture-item o5 is-filled/g).length, 5);
+  await at(2_310);
+  assert.match(text(), /not arrived: 5 of 5/);
+  assert.doesNotMatch(html(), /picture-item o5/);
+  await at(2_396);
+  assert.match(html(), /picture-item o5/, "they are seen on their way");
+  const spread = () => {
+    const shares = text().match(/\d+(?=%)/g).map(Number);
+    return Math.max(...shares) - Math.min(...shares);
+  };
+  assert.equal(spread(), 40);
+  stage.turn({ tokens: 16 });
+  await settled();
+  assert.ok(spread() < 15, text());
+});
+
+Deno.test("views: the clocks' example is Figure 3, and a choice outlasts its view", async () => {
+  const { stage, machine, text, at } = await example("clocks");
+  assert.match(
+    text(),
+    /Neither replaces the other: D3 lacks the write n3:1 of D4, and D4 lacks n1:3/,
+  );
+  const versions = versionsOf(await at(14_000));
+  assert.deepEqual(versions.map(({ parents }) => parents), [[], [0], [1], [1], [2, 3]]);
+  stage.picked.value = [versions[4].write, versions[3].write];
+  const run = machine.main.value;
+  for (const view of ["gossip", "clocks"]) stage.showView(view);
+  assert.ok(machine.main.value === run && machine.at.value === 14_000_000);
+  assert.match(text(), /D5 replaces D4: it includes the write n3:1/);
+});
+
+Deno.test("views: the trees' example descends level by level, and sends one key", async () => {
+  const { machine, text, at } = await example("anti-entropy");
+  assert.match(text(), /Sent: 50 hashes, and 1 of the range’s 13 keys.*equal again/);
+  const depths = new Set();
+  for (const { to } of machine.pace.value) {
+    depths.add(treesAt(await at(to / 1_000)).levels.filter(({ found }) => found.length > 0).length);
+  }
+  assert.deepEqual([...depths], [0, 1, 2, 3, 4]);
+});
+
+Deno.test("views: after a crash the nodes give up one by one, and a split has two stories", async () => {
+  const { text, at } = await example("gossip");
+  assert.match(
+    text(),
+    /n1, n2 and n5 believe n3 and n4 are down n3 and n4 believe n1, n2 and n5 are down/,
+  );
+  await at(2_750);
+  assert.match(text(), /call failed.*n4 and n5 believe that n3 is down; n1 and n2 do not/);
+});
+
+Deno.test("views: a node keeps its seat while four come and two go", async () => {
+  const acts = ["join.n6", "join.n7", "join.n8", "join.n9", "remove.n1", "remove.n6"];
+  const { at } = await page(`acts=${acts.map((act, i) => `${500 * (i + 1)}.${act}`).join("_")}`);
+  const last = sceneOf(await at(5_000)).seats;
+  assert.equal([...last.keys()].join(" "), "n9 n7 n1 n2 n3 n4 n6 n5 n8");
+  for (let ms = 0; ms < 4_000; ms += 250) {
+    for (const [id, turn] of sceneOf(await at(ms)).seats) assert.equal(turn, last.get(id), id);
+  }
+});
+
+Deno.test("views: a link without names for its newcomers keeps them, and a wrong view is named", async () => {
+  const { at } = await page("?acts=300.add.Ann_2300.join");
+  assert.deepEqual((await at(4_000)).frame.keys.map(({ owners }) => owners.toSorted()), [[
+    "n1",
+    "n2",
+    "s1",
+  ]]);
+  assert.throws(() => readView("?view=toString"), /view must be one of quorums, .*'toString'/);
+});
+
+/** Each holds one view against a simulation at the same instant, and counts what it has met. */
+const CHECKS = {
+  quorums(instant, { machines }, meet) {
+    for (const { id, copy, repairedBy } of sceneOf(instant).nodes) {
+      const record = machines.find((each) => each.id === id).disk.peek("cart");
+      assert.equal(copy?.versions.length ?? 0, record?.siblings.length ?? 0);
+      assert.deepEqual(copy?.hintFor ?? [], record?.hintFor?.map(({ node }) => node) ?? []);
+      if (copy?.hintFor.length) meet("hint");
+      const repairer = machines.find((each) => each.id === repairedBy)?.replica;
+      if (repairer) assert.ok(repairer.stats().counters.readRepairs > 0);
+    }
+  },
+  hashing({ run, frame }, { machines }, meet) {
+    const { ring, moves, change } = keyMovesOf(run, frame.at, STOCK, run.scenario.config.n);
+    const members = `${ring.state.members.map(({ id }) => id).toSorted()}`;
+    const rings = machines.flatMap(({ replica }) => replica?.ring ?? []);
+    for (
+      const own of rings.filter(({ state }) => `${state.members.map(({ id }) => id)}` === members)
+    ) {
+      for (const key of STOCK) {
+        assert.deepEqual(ring.primariesOfKey(key), own.planned(own.rangeOfKey(key)));
+      }
+      if (moves.length > 0) meet(change.isJoin ? "join" : "leave");
+    }
+    for (const move of moves) {
+      assert.equal(change.isJoin ? move.to : move.from, change.member);
+      const { disk } = machines.find(({ id }) => id === move.to);
+      assert.equal(hasArrived(move, frame), disk.peek(move.key) !== undefined);
+    }
+  },
+  clocks(instant, { machines }, meet) {
+    const versions = versionsOf(instant);
+    const held = machines.flatMap(({ id, disk }) =>
+      disk.peek("cart")?.siblings.map(({ dot }) => `${id} ${dot}`) ?? []
+    );
+    const drawn = versions.flatMap(({ fate, version }) =>
+      fate.match(/n\d+/g)?.map((id) => `${id} ${version.dot}`) ?? []
+    );
+    assert.deepEqual(drawn.toSorted(), held.toSorted());
+    for (
+      const pair of versions.flatMap((later, i) =>
+        versions.slice(0, i).map((each) => [each, later])
+      )
+    ) {
+      const kept = versioning("dvv").merge(...pair.map(({ version }) => [version]));
+      assert.equal(verdictOf({ versions, pair }).startsWith("Neither"), kept.length === 2);
+      meet(kept.length === 2 ? "conflict" : "ancestor");
+    }
+  },
+  trees(instant, { machines, ring }, meet) {
+    const { pair, levels, crossings } = treesAt(instant);
+    for (const [side, id] of pair.entries()) {
+      const { trees } = machines.find((each) => each.id === id).replica ?? {};
+      const tree = trees?.ready && trees.tree(ring.grid, ring.rangeOfKey("cart"));
+      if (!tree) continue;
+      assert.deepEqual(levels[0].hashes[side], [tree.root()], id);
+      const { hashes, place } = levels.at(-1);
+      assert.equal(hashes[side][place], tree.hash(tree.depth, tree.leafOf(positionOf("cart"))));
+      if (!levels[0].isEqual) meet("difference");
+    }
+    if (crossings.some(({ key }) => key === "cart")) {
+      assert.ok(levels.every(({ found, place }) => found.includes(place)));
+      meet("crossing");
+    }
+  },
+  gossip({ frame }, { machines }, meet) {
+    for (const { id: subject } of machines) {
+      const beliefs = beliefsOf(frame, subject).filter(({ verdict }) => verdict !== null);
+      for (const { id, verdict, heartbeat } of beliefs) {
+        const { replica } = machines.find((each) => each.id === id);
+        assert.deepEqual([verdict === "down", heartbeat], [
+          replica.suspects(subject),
+          replica.heartbeatOf(subject),
+        ]);
+      }
+      if (new Set(beliefs.map(({ verdict }) => verdict)).size > 1) meet("disagreement");
+    }
+  },
+};
+
+function randomPlot(seed) {
+  const random = SeededRandom.from(seed);
+  const pick = (list) => list[Math.floor(random.float() * list.length)];
+  const ofNodes = ["crash", "restart", "pause", "resume", "move", "wipe", "remove"];
+  const acts = Array.from({ length: 12 }, (_, i) =>
+    `${600 + 300 * i}.` + pick([
+      pick(["add.Ann", "add.Bob", "add.Bob", "read.Ann"]),
+      pick(["split", "heal", "heal", "join.n9", "add.Ann"]),
+      `${pick(ofNodes)}.n${pick([1, 2, 3, 4])}`,
+    ]));
+  return `nodes=${pick([3, 4, 5, 7])}&n=${pick([1, 2, 3, 3])}&tokens=${pick([1, 1, 2, 4])}` +
+    `&handoff=${pick([true, false])}&${OPENING}_${acts.join("_")}`;
+}
+
+Deno.test("views: in random runs, each draws what the nodes hold and believe", async () => {
+  const met = new Set();
+  for (let seed = 1; seed <= RUNS; seed++) {
+    const query = randomPlot(seed);
+    const { stage, machine, at, html } = await page(query);
+    const truth = Run.start(machine.main.value.scenario, { json: false });
+    for (let ms = 130; ms < 6_000; ms += 510) {
+      while (truth.simulation.nextAt <= ms * 1_000) truth.step();
+      const instant = await at(ms);
+      try {
+        for (const check of Object.values(CHECKS)) {
+          check(instant, truth.simulation, (what) => met.add(what));
+        }
+        for (const view of Object.keys(VIEWS)) {
+          stage.view.value = view;
+          assert.doesNotMatch(html(), /NaN|undefined|Infinity/);
+        }
+      } catch (cause) {
+        throw new Error(`At ${ms} ms of ?${query}`, { cause });
+      }
+    }
+  }
+  assert.equal(
+    [...met].sort().join(" "),
+    "ancestor conflict crossing difference disagreement hint join leave",
+  );
+});

@@ -1,0 +1,88 @@
+/** The run's keys on its ring, and the copies that its latest join or leave has given a new owner. */
+import { type Span, spanOf } from "../../../components/ring/track_geometry.ts";
+import { positionOf } from "../../../lib/dynamo/ring/position.ts";
+import type { Ring } from "../../../lib/dynamo/ring/ring.ts";
+import type { Token } from "../../../lib/dynamo/ring/ring_state.ts";
+import type { Frame } from "../../../lib/simulation/timeline/frame.ts";
+import type { RingChange } from "../../../lib/simulation/timeline/replication.ts";
+import type { Cargo, RunView } from "../timeline/protocol.ts";
+import { ringOfTokens } from "./token_ring.tsx";
+
+interface KeyMove {
+  readonly key: string;
+  readonly from: string;
+  readonly to: string;
+}
+
+export interface KeyMoves {
+  /** All tokens that there have been, the oldest first. */
+  readonly everyToken: readonly Token[];
+  readonly ring: Ring;
+  readonly change: RingChange | undefined;
+  /** The ranges that the newcomer owns, or that the leaver owned. */
+  readonly spans: readonly Span[];
+  /** How many copies there were at the change, and which of them must move. */
+  readonly copies: number;
+  readonly moves: readonly KeyMove[];
+  /** How many would move if a key's owners began at its hash mod the number of nodes. */
+  readonly movesByMod: number;
+}
+
+/**
+ * For the first `n` owners of these keys, at `at` (virtual µs). Nodes learn of a change one by one, and
+ * the sides of a split may know different ones. So the ring is put together from all changes that any
+ * node knows.
+ */
+export function keyMovesOf(run: RunView, at: number, keys: readonly string[], n: number): KeyMoves {
+  const { replication, processes } = run;
+  const changes = replication.changes.filter((each) => each.at <= at);
+  const everyToken = [
+    ...replication.firstRing.tokens,
+    ...changes.flatMap(({ isJoin, member, planned }) =>
+      planned.tokens.filter(({ owner }) => isJoin && owner === member)
+    ),
+  ];
+  const membersAfter = (done: readonly RingChange[]) =>
+    processes.filter((id) =>
+      done.findLast(({ member }) => member === id)?.isJoin ??
+        replication.firstRing.members.some((member) => member.id === id)
+    );
+  const [old, members] = [membersAfter(changes.slice(0, -1)), membersAfter(changes)];
+  const ringOf = (ids: readonly string[]) =>
+    ringOfTokens(everyToken.filter(({ owner }) => ids.includes(owner)), n);
+  const [oldRing, ring, change] = [ringOf(old), ringOf(members), changes.at(-1)];
+  const written = keys.filter((key) =>
+    replication.versions.some((each) => each.key === key && each.at < (change?.at ?? 0))
+  );
+  const byMod = (key: string, ids: readonly string[]) => {
+    const first = Number(BigInt(`0x${positionOf(key)}`) % BigInt(ids.length));
+    return [...ids, ...ids].slice(first, first + n);
+  };
+  const larger = change?.isJoin ? ring : oldRing;
+  return {
+    everyToken,
+    ring,
+    change,
+    spans: larger.rangesOf(change?.member ?? "").map((range) => spanOf(larger, range)),
+    copies: n * written.length,
+    moves: written.flatMap((key) =>
+      movesOf(key, oldRing.primariesOfKey(key), ring.primariesOfKey(key))
+    ),
+    movesByMod: written.flatMap((key) => movesOf(key, byMod(key, old), byMod(key, members))).length,
+  };
+}
+
+function movesOf(key: string, was: readonly string[], is: readonly string[]): KeyMove[] {
+  const former = was.filter((id) => !is.includes(id));
+  return is.filter((id) => !was.includes(id)).map((to, i) => ({ key, from: former[i] ?? to, to }));
+}
+
+/** Whether a message carries a copy that no client has asked for. */
+export function isTransfer(cargo: Cargo | null | undefined): boolean {
+  return cargo?.operation === 0 && cargo.writes.length > 0;
+}
+
+/** Whether the new owner has the key on its disk. */
+export function hasArrived({ key, to }: KeyMove, { keys }: Frame): boolean {
+  return keys.some((each) => each.key === key && each.copies.some(({ node }) => node === to));
+}

@@ -1,0 +1,133 @@
+/** A run's keys among its tokens: the walk of one key, and the keys that a join or a leave has moved. */
+import { useMemo } from "preact/hooks";
+import { ownerClass } from "../../../components/owner.tsx";
+import { bandPath, type Point, pointAt, turnOf } from "../../../components/ring/ring_geometry.ts";
+import { along, type Way, wayPath } from "../../../components/stage/layout.ts";
+import { positionOf } from "../../../lib/dynamo/ring/position.ts";
+import { listed } from "../../../lib/text/format.ts";
+import { messagesWithin, progressOf } from "../timeline/messages.ts";
+import { hasArrived, isTransfer, type KeyMoves } from "./key_moves.ts";
+import { Arrow, CENTRE, Drawing, type Instant } from "./parts.tsx";
+import { discsOf, Key, TokenRing } from "./token_ring.tsx";
+import { WalkArrow, walkOf } from "./walk.tsx";
+
+const RADIUS = { keys: 185, ring: 161, walk: 146, discs: 121 };
+/** With more tokens for each node, only the colours tell whose they are. */
+const TOKENS_NAMED_MAX = 2;
+const MESSAGES_MAX = 200;
+
+interface KeyRingProps extends Instant {
+  /** Those to draw, once a node holds them. */
+  readonly keys: readonly string[];
+  /** The moves of the first owners, by which the ring is coloured, and those of all N. */
+  readonly first: KeyMoves;
+  readonly all: KeyMoves;
+  /** The key whose walk is drawn. It need not be stored. */
+  readonly typed: string;
+}
+
+/** The key in view is on top, as on the stage. */
+export function KeyRing({ run, frame, item, keys, first, all, typed }: KeyRingProps) {
+  const { ring, everyToken, moves, change } = first;
+  const ids = run.processes.slice(1);
+  const top = turnOf(positionOf(item));
+  const turnOfKey = (key: string) => turnOf(positionOf(key)) - top;
+  const isNamed = run.scenario.config.tokensPerNode <= TOKENS_NAMED_MAX;
+  const discs = useMemo(() => discsOf(isNamed ? everyToken : [], RADIUS.discs, top), [first]);
+  const down = frame.nodes.filter(({ state }) => state !== "up").map(({ id }) => id);
+  const tokenRing = useMemo(
+    () => (
+      <TokenRing
+        ring={ring}
+        ids={ids}
+        radius={RADIUS.ring}
+        down={down}
+        top={top}
+        discs={discs}
+      />
+    ),
+    [first, `${down}`],
+  );
+
+  /** The first token of the node that the key's walk meets. */
+  const placeOf = (node: string, key: string): Point => {
+    const own = everyToken.filter(({ owner }) => owner === node).map(({ position }) => position);
+    const position = own.find((each) => each > positionOf(key)) ?? own[0] ?? positionOf(key);
+    return discs.get(position) ?? pointAt(turnOf(position) - top, RADIUS.ring, CENTRE);
+  };
+  const wayOf = (key: string, from: string, to: string) =>
+    bentInwards(placeOf(from, key), placeOf(to, key));
+  const arrows = new Map(
+    (isNamed ? moves : []).map(({ key, from, to }) => wayOf(key, from, to))
+      .map((way) => [wayPath(way), way]),
+  );
+  const stored = keys.filter((key) =>
+    frame.keys.some((each) => each.key === key && each.copies.length > 0)
+  );
+  const walkEnd = walkOf(ring.state, typed, all.ring.n, []).at(-1)?.turn ?? 0;
+  const words = [...Map.groupBy(moves, ({ from, to }) => `from ${from} to ${to}`)]
+    .map(([way, some]) => ` Moves ${way}: ${listed(some.map(({ key }) => key))}.`).join("");
+  const ofChange = everyToken.filter(({ owner }) => isNamed && owner === change?.member);
+  return (
+    <Drawing words={`A ring with ${stored.length} of the run’s keys.${words}`}>
+      <path
+        class={`picture-sector ${ownerClass(ids.indexOf(change?.member ?? ""))}`}
+        transform={`rotate(${-360 * top} ${CENTRE} ${CENTRE})`}
+        d={first.spans.map((span) => bandPath(span, RADIUS.walk - 6, CENTRE, CENTRE)).join("")}
+      />
+      {[...arrows].map(([d, [, from, to]]) => (
+        <g key={d} class="picture-move">
+          <Arrow d={d} from={from} to={to} />
+        </g>
+      ))}
+      {!change?.isJoin &&
+        ofChange.map(({ position, owner }) => (
+          <text key={position} class="is-note" {...discs.get(position)}>({owner})</text>
+        ))}
+      {tokenRing}
+      {typed !== "" && (
+        <WalkArrow
+          name={typed}
+          start={turnOfKey(typed)}
+          end={walkEnd - top}
+          radii={[0, RADIUS.ring, RADIUS.walk]}
+        />
+      )}
+      {stored.map((key) => {
+        const [move, copy] = [first, all].map(({ moves }) =>
+          moves.find((each) => each.key === key)
+        );
+        const hasMoved = move !== undefined && hasArrived(move, frame);
+        const node = hasMoved ? move.to : move?.from ?? ring.primariesOfKey(key)[0] ?? "";
+        const fill = hasMoved ? "filled" : copy && hasArrived(copy, frame) ? "tinted" : "plain";
+        const place = pointAt(turnOfKey(key), RADIUS.keys, CENTRE);
+        return <Key key={key} {...place} name={key} mark={ids.indexOf(node)} fill={fill} />;
+      })}
+      {messagesWithin(run.messages, frame.at, frame.at, MESSAGES_MAX).map((message) => {
+        const [from = "", to = ""] = [message.from, message.to].map((i) => run.processes[i]);
+        const cargo = run.cargo[message.index];
+        const [move, copy] = [first, all].map(({ moves }) =>
+          moves.find((each) => each.key === cargo?.key && each.to === to)
+        );
+        return copy && isTransfer(cargo) && (
+          <Key
+            key={message.index}
+            {...along(wayOf(copy.key, from, to), progressOf(message, frame.at))}
+            name={copy.key}
+            mark={ids.indexOf(to)}
+            fill={move ? "filled" : "tinted"}
+          />
+        );
+      })}
+    </Drawing>
+  );
+}
+
+/** Neighbours are too close for a straight arrow, so it takes a loop towards the middle. */
+function bentInwards(from: Point, to: Point): Way {
+  const nearer = ({ x, y }: Point, share: number) => (
+    { x: CENTRE + (x - CENTRE) * share, y: CENTRE + (y - CENTRE) * share }
+  );
+  const middle = { x: (from.x + to.x) / 2, y: (from.y + to.y) / 2 };
+  return [nearer(from, 0.85), nearer(middle, 0.15), nearer(to, 0.83)];
+}
