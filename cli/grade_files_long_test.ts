@@ -4,7 +4,7 @@ import { Buffer } from "node:buffer";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { LESSONS } from "../server/pages/lessons.ts";
-import { grade, handIn, runCli, SOLUTIONS, zipped } from "../tests/hand_ins.ts";
+import { grade, gradeEndingWith, handIn, runCli, SOLUTIONS, zipped } from "../tests/hand_ins.ts";
 import { withDirectory } from "../tests/live_cluster.ts";
 
 const RIGHT = SOLUTIONS["quorum.ts"] ?? "";
@@ -215,7 +215,9 @@ Deno.test("grade: where a class is taken for one student, each solution has a ma
       "vi_401_1001_first.ts": WRONG,
       "vi_401_1002_second.ts": RIGHT,
     });
-    const { rows, of } = await graded(dir);
+    const { rows, of, err } = await gradeEndingWith(2, dir, "--seeds", "1");
+    assert.deepEqual(err.match(/\w+(?=' may be several)/g), ["class", "gradebook", "monday"]);
+    assert.match(err, /folder or zip file for each student/);
     const named = rows.filter((row) => row[1] === "file").map((row) => row[3].split("'")[1]);
     const ungraded = [
       "class.zip/ada/quorum.ts",
@@ -226,6 +228,30 @@ Deno.test("grade: where a class is taken for one student, each solution has a ma
     assert.deepEqual(named, ungraded.map((path) => join(dir, path)));
     assert.match(of(`tuesday (${join(dir, "tuesday/gus/a.json")})`, "quorum"), /^pass/);
     assert.match(of(`tuesday (${join(dir, "tuesday/hal/a.json")})`, "quorum"), /^fail/);
+  }));
+
+Deno.test("grade: whose work a loose file is cannot be told from the name of its task", () =>
+  withDirectory(async (dir) => {
+    const nameless = { "Lab_7_quorum.ts": WRONG, "answers.csv": "lesson,answer\n", "cart.ts": "" };
+    await handIn(dir, { ...nameless, "carter.ts": RIGHT });
+    const { of, err } = await gradeEndingWith(2, dir, "--seeds", "1");
+    assert.deepEqual(err.match(/[\w.]+(?=' is in no)/g)?.sort(), Object.keys(nameless));
+    assert.match(of("carter", "quorum"), /^pass/);
+  }));
+
+Deno.test("grade: a stray file is no student, and drafts are not the work of others", () =>
+  withDirectory(async (dir) => {
+    await handIn(dir, {
+      "roster.csv": "name\nada\n",
+      "groups.json": "[]",
+      "ada/clocks.ts": "",
+      "ada/v1/quorum.ts": "",
+      "ada/v2/quorum.ts": "",
+    });
+    const { rows, out } = await graded(dir);
+    assert.match(out, /for 1 student:/);
+    assert.deepEqual(results(rows, QUESTION), []);
+    assert.equal(rows.filter(([student]) => student === "").length, 2);
   }));
 
 Deno.test("grade: a teacher's copy judges the answer to it, not an earlier one to the built-in", () =>

@@ -104,10 +104,14 @@ export function runCli(program: "grade" | "exercise", ...args: string[]) {
 }
 
 /** Grades the directory into a file inside it. `of` gives a row as "result: detail". */
-export async function grade(dir: string, ...flags: string[]) {
+export function grade(dir: string, ...flags: string[]) {
+  return gradeEndingWith(0, dir, ...flags);
+}
+
+export async function gradeEndingWith(code: number, dir: string, ...flags: string[]) {
   const path = join(dir, "marks.csv");
   const ended = await runCli("grade", dir, "--out", path, ...flags);
-  if (ended.code !== 0) throw new Error(`grade ended with ${ended.code}: ${ended.err}`);
+  if (ended.code !== code) throw new Error(`grade ended with ${ended.code}: ${ended.err}`);
   const [header, ...rows] = readCsv(await Deno.readTextFile(path), ",").map(({ cells }) => cells);
   const of = (student: string, task: string) =>
     rows.find((row) => row[0] === student && row[1] === task)?.slice(2).join(": ") ?? "no row";

@@ -1,9 +1,10 @@
 /** Decides which file of a student counts for each task, and leaves no file without a row. */
-import { dirname, parse, sep } from "node:path";
+import { dirname, parse } from "node:path";
 import type { Lesson } from "../../islands/lesson/lesson.ts";
 import { listed, shorten } from "../../lib/text/format.ts";
 import { LADDER } from "../exercise/ladder.ts";
 import type { Source } from "./checks.ts";
+import { doubtsAbout, isBeside } from "./doubts.ts";
 import { failed, type Grade, lessonChecks, MISSING, unknownLessons } from "./lessons.ts";
 import type { Upload } from "./students.ts";
 import { COPY_NUMBER, type HandedFile } from "./walk.ts";
@@ -59,9 +60,6 @@ function jobFor(student: string, tasks: string[], [file, ...others]: HandedFile[
   return { student, tasks, note, file: source === undefined ? failed(problem) : { source, path } };
 }
 
-const isBeside = (file: HandedFile, other: HandedFile) =>
-  file.entry.path.startsWith(dirname(other.entry.path) + sep);
-
 /** Names each file that does not count and may be another student's: a "student" can be a class. */
 function passedOver(what: string, [graded, ...others]: HandedFile[]): string[] {
   if (graded === undefined) return [];
@@ -96,7 +94,7 @@ export function jobsFor(
   uploads: readonly Upload[],
   files: readonly HandedFile[],
   given: readonly Lesson[],
-): Job[] {
+): { jobs: Job[]; doubts: string[] } {
   // The teacher's changed copy, left among the hand-ins, shows that the given lesson is the wrong judge.
   const lessons = given.filter((each) =>
     !files.some(({ upload, lesson }) =>
@@ -110,7 +108,8 @@ export function jobsFor(
     ? [[...lessonChecks(lessons).keys()]]
     : [];
   const steps = LADDER.some(({ name }) => files.some(isFor(name))) ? LADDER : [];
-  return byStudent(uploads, files).flatMap(([student, own]) => {
+  const doubts: string[] = [];
+  const jobs = byStudent(uploads, files).flatMap(([student, own]) => {
     const saved = latestFirst(own.filter(({ isSaved }) => isSaved));
     // Anybody can type any name, so only a folder or a platform shows that two files have one author.
     const typed = new Set(
@@ -136,6 +135,7 @@ export function jobsFor(
     const marks = student === ""
       ? []
       : choices.map(({ name, tasks, versions }) => jobFor(name, tasks, versions));
+    doubts.push(...doubtsAbout(student, own, choices.map(({ versions }) => versions)));
     const graded = choices.map(({ versions }) => versions[0]);
     const ungraded = new Set(choices.flatMap(({ what, versions }) => passedOver(what, versions)));
     const problems = own.flatMap((file) => {
@@ -153,4 +153,5 @@ export function jobsFor(
       })),
     ];
   });
+  return { jobs, doubts };
 }

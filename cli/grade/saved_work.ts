@@ -26,6 +26,9 @@ export interface SavedWork {
 export const FILE_MIB_MAX = 2;
 const ENTRIES_MAX = 1_000;
 
+/** The file is no damaged work but something else, such as a list of the class. */
+export class ForeignFileError extends Error {}
+
 /** Throws an error that says what is wrong with the file. */
 export function readSavedWork(path: string): SavedWork {
   const { isFile, size } = Deno.statSync(path);
@@ -34,8 +37,12 @@ export function readSavedWork(path: string): SavedWork {
   }
   const text = fileText(Deno.readFileSync(path));
   const isCsv = /\.csv$/i.test(path);
-  const fields = new Fields("", isCsv ? workInCsv(text) : parseJsonText(text, "file"));
-  fields.oneOf("format", [WORK_FORMAT]);
+  if (text.trim() === "") throw new Error("It is empty");
+  const content = isCsv ? workInCsv(text) : parseJsonText(text, "file");
+  if ((content as { format?: unknown } | null)?.format !== WORK_FORMAT) {
+    throw new ForeignFileError(`Its 'format' must be '${WORK_FORMAT}'`);
+  }
+  const fields = new Fields("", content);
   fields.integer("version", 1, 1);
   const entries = (list: string) =>
     fields.objects(list, ENTRIES_MAX, (each): Entry => ({
@@ -56,7 +63,7 @@ function workInCsv(text: string): unknown {
   const column = (row: readonly string[] = [], name: string) =>
     row.findIndex((cell) => cell.toLowerCase() === name);
   const first = rows.findIndex((row) => column(row, "lesson") >= 0 && column(row, "answer") >= 0);
-  if (first < 0) throw new Error("It must have the columns 'lesson' and 'answer'");
+  if (first < 0) throw new ForeignFileError("It must have the columns 'lesson' and 'answer'");
   const answers = rows.slice(first + 1).map((row) => ({
     lesson: row[column(rows[first], "lesson")],
     // The apostrophe kept a spreadsheet from taking the text for a formula.

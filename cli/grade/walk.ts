@@ -8,7 +8,7 @@ import { LADDER } from "../exercise/ladder.ts";
 import type { Checks, Source } from "./checks.ts";
 import { bytesOf, entriesIn, type Entry, holdsFiles, isZip } from "./entries.ts";
 import { lessonIn } from "./lessons.ts";
-import { FILE_MIB_MAX, readSavedWork, type SavedWork } from "./saved_work.ts";
+import { FILE_MIB_MAX, ForeignFileError, readSavedWork, type SavedWork } from "./saved_work.ts";
 import type { Upload } from "./students.ts";
 
 interface Place {
@@ -29,6 +29,8 @@ export interface HandedFile extends Place {
   readonly named?: string | undefined;
   /** The steps whose functions it exports. Code that cannot be loaded counts for its named step. */
   readonly solves?: readonly string[];
+  /** It is named after a step, and lies in no student's folder. */
+  readonly isUnclaimed?: boolean;
   /** Why it is not understood. */
   readonly problem?: string;
 }
@@ -40,7 +42,7 @@ const DEPTH_MAX = 12;
 const CODE = /\.(m?[jt]s|[jt]sx)$/;
 const SAVED = /\.(json|csv)$/i;
 /** How the names of saved files begin. A student's folder may hold other JSON and CSV files. */
-const SAVED_BY_PAGE = /^(dynamo-work|answers)/i;
+export const SAVED_BY_PAGE = /^(dynamo-work|answers)/i;
 /** What Canvas and browsers add to a name that is taken: `quorum-1.ts`, `quorum (1).ts`. */
 export const COPY_NUMBER = /(?:-(\d{1,2})| ?\((\d+)\))+$/;
 const FUNCTIONS = LADDER.map(({ exported }) => exported);
@@ -71,7 +73,8 @@ export class Walk {
         else files.push({ ...place, ...await this.examine(place) });
       } catch (error) {
         const { upload: { student }, entry: { name } } = place;
-        const isSaved = SAVED.test(name) && (student === "" || SAVED_BY_PAGE.test(name));
+        const isLooseWork = student === "" && !(error instanceof ForeignFileError);
+        const isSaved = SAVED.test(name) && (isLooseWork || SAVED_BY_PAGE.test(name));
         const kind = isZip(place.entry) ? " as a zip file" : "";
         const problem = `Cannot read '${place.entry.path}'${kind}: ${(error as Error).message}`;
         files.push({ ...place, isSaved, problem });
@@ -118,7 +121,7 @@ export class Walk {
     const stem = parse(name).name.toLowerCase().replace(COPY_NUMBER, "");
     const named = LADDER.find((step) => isCode && step.name === stem)?.name;
     if (named !== undefined && place.upload.student === "") {
-      return unknown("It must be in a folder with the student's name.");
+      return { isUnclaimed: true, ...unknown("It must be in a folder with the student's name.") };
     }
     if (!MAY_SOLVE.test(text)) return { source, named, ...unknown(NO_SOLUTION) };
     this.use("files of code", 1);
