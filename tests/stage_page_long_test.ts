@@ -76,7 +76,10 @@ testInBrowser("the stage", ["--no-cluster"], {
     await says(page, "write succeeded");
     await button(page, "Read, Bob").click();
     await button(page, "Why? Bob: stale read").click();
-    await page.waitForSelector(".is-why:has-text('the network is split')");
+    await page.waitForSelector(".why-cause:has-text('because the network was split')");
+    assert.doesNotMatch(await page.innerText(".is-why"), /needed R = 2/);
+    await page.click(".is-why summary");
+    assert.match(await page.innerText(".is-why"), /needed R = 2/);
     await page.waitForSelector(".tray.is-waiting");
     await page.waitForSelector(".tray.is-served >> nth=1");
     await assertFits(page);
@@ -132,7 +135,7 @@ testInBrowser("the stage", ["--no-cluster"], {
     await checkPage(linked, "the stage with its drawer");
     const lost = await open("/?n=1&acts=300.add.Ann_2300.wipe.n1_4300.crash.n2", STILL);
     await button(lost, "Why? Ann: write lost").click();
-    await lost.waitForSelector(".is-why:has-text('A cause: n1 loses its disk')");
+    await lost.waitForSelector(".why-cause:has-text('because n1 lost a disk')");
     const wrong = await open("/?w=many");
     await wrong.waitForSelector("[role=alert]:has-text('w must be a whole number')");
     await page.click("footer >> text=Glossary");

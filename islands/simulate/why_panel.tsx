@@ -21,17 +21,23 @@ export function WhyPanel({ machine, onClose = () => machine.askWhy(null) }: WhyP
       <h2>{title}</h2>
       {explanation === null ? <p aria-busy="true">Looking back</p> : (
         <>
-          {explanation.sentences.map(({ text, at }, i) => (
-            <p key={i}>
-              {text}{" "}
-              <QuietButton onClick={() => machine.goTo(at)}>{formatMs(at / 1_000)}</QuietButton>
-            </p>
-          ))}
+          <p class="why-cause">{explanation.cause}</p>
           {explanation.remedy !== null && (
             <p>
               It does not happen in a run {explanation.remedy.text}.{" "}
               <SecondaryButton onClick={() => machine.showRemedy()}>Show that run</SecondaryButton>
             </p>
+          )}
+          {explanation.sentences.length > 0 && (
+            <details key={asked.request}>
+              <summary>Evidence</summary>
+              {explanation.sentences.map(({ text, at }, i) => (
+                <p key={i}>
+                  {text}{" "}
+                  <QuietButton onClick={() => machine.goTo(at)}>{formatMs(at / 1_000)}</QuietButton>
+                </p>
+              ))}
+            </details>
           )}
         </>
       )}

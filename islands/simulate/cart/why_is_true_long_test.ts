@@ -14,7 +14,7 @@ import { listed } from "../../../lib/text/format.ts";
 import { TEST_SEED } from "../../../tests/seed.ts";
 import { SHOPPERS } from "../timeline/client_names.ts";
 import { quorumOf } from "../timeline/quorum.ts";
-import { FIRST_PLOT, type Plot, queryOf, turned } from "./plot.ts";
+import { FIRST_PLOT, type Plot, queryOf, readPlot, turned } from "./plot.ts";
 import { Staging } from "./scenario.ts";
 
 const RUNS = 200;
@@ -271,8 +271,28 @@ function claimsOf(timeline: Timeline, explanation, sentence) {
       );
       assert.ok(left.some((each) => faultSentence(each).toLowerCase() === fault.toLowerCase()));
     }],
-    [/^No run with a change confirmed a cause\.$/, () => assert.equal(explanation.remedy, null)],
   ]);
+}
+
+/** The answer names exactly what the remedy's run has changed. */
+function checkCause({ scenario, history }: Timeline, kind: string, explanation): void {
+  const { cause, remedy, operations } = explanation;
+  if (kind === "served") {
+    return assert.ok(cause.includes(`because ${listed(history.get(operations[0]).acks)} `));
+  }
+  assert.equal(cause.startsWith("No cause was found"), remedy === null);
+  if (remedy === null || cause.includes("faults came together")) return;
+  const gone = scenario.faults.filter((fault) => !remedy.scenario.faults.includes(fault));
+  assert.deepEqual(
+    new Set(cause.match(/\b[ns]\d\b/g)),
+    new Set(gone.flatMap(({ node }) => node ?? [])),
+  );
+  assert.equal(cause.includes("split"), gone.some(({ kind }) => kind === "partition"));
+  const differs = (of) =>
+    scenario.workload.operations
+      .some((each, i) => of(each) !== of(remedy.scenario.workload.operations[i]));
+  assert.equal(cause.includes("in time"), differs(({ atUs }) => atUs));
+  assert.equal(/waited for only|all owners/.test(cause), differs(({ options }) => options.r));
 }
 
 /** A run of the remedy from its start does not have what was explained. */
@@ -310,6 +330,17 @@ function checkSlots(timeline: Timeline, operation): void {
   if (isAnswered) assert.ok(filled(Infinity).every(({ node }) => operation.acks.includes(node)));
 }
 
+Deno.test("why: writes that overlap during a split have both causes", () => {
+  for (const atMs of [4301, 4312]) {
+    const acts = `300.add.Ann_2300.split_4300.add.Ann_${atMs}.add.Bob_6300.heal_8300.read.Ann`;
+    const timeline = finished(new Staging(readPlot(`?acts=${acts}`)).scenario);
+    const mark = timeline.marks.findLast(({ kind }) => kind === "siblings");
+    const explanation = new Why(timeline, SHOPPERS).explain(mark);
+    assert.match(explanation.cause, /because the network was split and the two overlapped in time/);
+    checkRemedy(timeline, "siblings", explanation);
+  }
+});
+
 Deno.test("why: every sentence, remedy and slot is true of its run", () => {
   const random = SeededRandom.from(`why ${TEST_SEED}`);
   const found = new Map<string, { all: number; confirmed: number }>();
@@ -338,6 +369,8 @@ Deno.test("why: every sentence, remedy and slot is true of its run", () => {
           assert.ok(claim, "no check knows this sentence");
           claim[1](...claim[0].exec(sentence.text).slice(1));
         }
+        checking = explanation.cause;
+        checkCause(timeline, kind, explanation);
         checking = `the run ${explanation.remedy?.text}`;
         if (explanation.remedy !== null) checkRemedy(timeline, kind, explanation);
         const { all = 0, confirmed = 0 } = found.get(kind) ?? {};

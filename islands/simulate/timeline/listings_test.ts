@@ -87,7 +87,7 @@ Deno.test("listings: a failed page is explained, and the key in view stays", asy
   await settled();
   assert.match(
     machine.why.value?.explanation?.sentences.map(({ text }) => text).join(" ") ?? "",
-    /^list #6 failed at n1\. It could not read a range from enough replicas \(R = 3\)\. A cause: n2/,
+    /^list #6 failed at n1\. It could not read a range from enough owners \(R = 3\)\. A cause: n2/,
   );
   const [served] = run.operations;
   assert.ok(served !== undefined);

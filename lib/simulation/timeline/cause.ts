@@ -1,6 +1,7 @@
 /**
- * Causes are found by experiment: the run is repeated with one thing changed. A change counts only if
- * the anomaly is then gone, so nothing that merely happened at the same time is blamed.
+ * Causes are found by experiment: the run is repeated with one thing changed, or else with two. A
+ * change counts only if the anomaly is then gone, so nothing that merely happened at the same time is
+ * blamed.
  */
 import { ConfigError } from "../../dynamo/types/config.ts";
 import { CLIENTS, endOf, type Fault, FAULTS } from "../faults/faults.ts";
@@ -14,7 +15,7 @@ import { type Timeline, TimelineError } from "./timeline.ts";
 /** Somebody waits for the answer, so the repeated runs are limited, in number and in events. */
 const TRIES_MAX = 40;
 const EVENTS_MAX = 1_000_000;
-const EVENTS_AT_ONCE = 500;
+const EVENTS_AT_ONCE = 200;
 
 export interface Anomaly {
   /** When it began and when it was complete, virtual µs. */
@@ -28,9 +29,29 @@ export interface Anomaly {
   readonly canTell?: (other: Timeline) => boolean;
 }
 
+export interface Change {
+  /** Completes "the run …". */
+  readonly text: string;
+  /** What the change undoes. Each completes "It happened because …". */
+  readonly reasons: readonly string[];
+  readonly apply: (scenario: Scenario) => Scenario;
+}
+
+/** "faults" stands for the removal of as few faults as it takes. */
+export type Guess = Change | "faults";
+
+interface Cause {
+  readonly changes: readonly Change[];
+  readonly faults: readonly Fault[];
+  /** It has those changes and lacks those faults, and its run has confirmed the cause. */
+  readonly scenario: Scenario;
+}
+
 /** The experiments for one question. */
 export class Experiments {
   private triesLeft: number;
+  /** The scenarios that did not help, as JSON. Different guesses can lead to the same one. */
+  private readonly refuted = new Set<string>();
   readonly isTooLong: boolean;
 
   constructor(private readonly timeline: Timeline, private readonly anomaly: Anomaly) {
@@ -54,14 +75,33 @@ export class Experiments {
     }
   }
 
-  confirms(scenario: Scenario): boolean {
+  /**
+   * The first guess that a run confirms, or else the first pair. Two causes can hide each other: writes
+   * that overlap during a split miss each other without the split, and also without the overlap.
+   */
+  causeAmong(guesses: readonly Guess[]): Cause | null {
+    const pairs = guesses.flatMap((one, i) => guesses.slice(i + 1).map((other) => [one, other]));
+    for (const tried of [...guesses.map((guess) => [guess]), ...pairs]) {
+      const changes = tried.filter((guess) => guess !== "faults");
+      const changed = changes.reduce((old, { apply }) => apply(old), this.timeline.scenario);
+      const faults = tried.includes("faults") ? this.fewestFaults(changed) : [];
+      const isFound = tried.includes("faults") ? faults.length > 0 : this.confirms(changed);
+      if (isFound) return { changes, faults, scenario: withoutFaults(changed, faults) };
+    }
+    return null;
+  }
+
+  private confirms(scenario: Scenario): boolean {
+    const text = JSON.stringify(scenario);
+    if (this.refuted.has(text)) return false;
     const other = this.run(scenario);
-    return other !== null && this.anomaly.isGone(other);
+    if (other !== null && this.anomaly.isGone(other)) return true;
+    this.refuted.add(text);
+    return false;
   }
 
   /** The fewest faults found without which the anomaly does not happen, in the scenario's order. */
-  fewestFaults(): readonly Fault[] {
-    const { scenario } = this.timeline;
+  private fewestFaults(scenario: Scenario): readonly Fault[] {
     const suspects = suspectsOf(scenario, this.anomaly);
     const helps = (faults: readonly Fault[]) => this.confirms(withoutFaults(scenario, faults));
     // Half of the tries are kept for a cause of several faults.
@@ -107,7 +147,7 @@ function touches(fault: Fault, nodes: readonly string[]): boolean {
   return ends.every((ids) => ids?.some((id) => id === CLIENTS || nodes.includes(id)) ?? true);
 }
 
-export function withoutFaults(scenario: Scenario, faults: readonly Fault[]): Scenario {
+function withoutFaults(scenario: Scenario, faults: readonly Fault[]): Scenario {
   return { ...scenario, faults: scenario.faults.filter((fault) => !faults.includes(fault)) };
 }
 

@@ -1,10 +1,10 @@
 /** Changes of a scenario that may make an anomaly go away. Each is a guess until a run confirms it. */
 import type { ClusterConfig } from "../../dynamo/types/config.ts";
-import { plural } from "../../text/format.ts";
+import { formatSpan, plural } from "../../text/format.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import type { Operation } from "../workload/history.ts";
 import type { ScriptedOperation } from "../workload/workload_plan.ts";
-import { placeOf } from "./cause.ts";
+import { type Change, firstHalfOf, placeOf } from "./cause.ts";
 import { withRoomFor } from "./room.ts";
 import type { Timeline } from "./timeline.ts";
 
@@ -14,21 +14,29 @@ export interface Remedy {
   readonly scenario: Scenario;
 }
 
-/** After a write's acknowledgement, its other replicas still have to store it. */
+const TIMEOUT_FACTOR = 10;
+/** After a write's acknowledgement, the other owners still have to store it. */
 const SPARE_US = 20_000;
 
 /** The same read with each larger R. */
-export function largerReads(timeline: Timeline, read: Operation): Remedy[] {
+export function largerReads(timeline: Timeline, read: Operation): Change[] {
   const { r } = read.options;
+  const reasons = [`the read waited for only ${plural(r, "answer")}`];
   return Array.from({ length: timeline.scenario.config.n - r }, (_, i) => r + 1 + i)
-    .flatMap((r) =>
-      changed(
-        timeline,
-        read,
-        `in which the read waits for ${plural(r, "answer")}`,
-        (listed) => ({ ...listed, options: { ...listed.options, r } }),
-      )
-    );
+    .flatMap((r) => {
+      const text = `in which the read waits for ${plural(r, "answer")}`;
+      return changed(timeline, read, { text, reasons }, { options: { r } });
+    });
+}
+
+/** More time for a request that has used up its own. */
+export function longerTimeout(timeline: Timeline, operation: Operation): Change[] {
+  const { startedAt, endedAt, options } = operation;
+  if (endedAt - startedAt < options.timeoutMs * 1_000) return [];
+  const timeoutMs = TIMEOUT_FACTOR * options.timeoutMs;
+  const text = `in which the request may take ${formatSpan(timeoutMs)}`;
+  const reasons = [`its timeout of ${formatSpan(options.timeoutMs)} was too short`];
+  return changed(timeline, operation, { text, reasons }, { options: { timeoutMs } });
 }
 
 /** The later writer waits for the earlier write, and reads before it writes. */
@@ -36,35 +44,43 @@ export function readingFirst(
   timeline: Timeline,
   [earlier, later]: readonly [Operation, Operation],
   writer: string,
-): Remedy[] {
+): Change[] {
   const after = (Number.isFinite(earlier.endedAt) ? earlier.endedAt : earlier.startedAt) + SPARE_US;
-  const waiting = (listed: ScriptedOperation): ScriptedOperation => ({
-    ...listed,
-    act: "update",
-    atUs: Math.max(listed.atUs, after),
-  });
-  const lead = `in which ${writer} writes after the other write, and first reads`;
+  const { startedAt } = firstHalfOf(later, timeline);
+  const reasons = [
+    ...startedAt < after
+      ? [`the two ${startedAt <= earlier.endedAt ? "overlapped" : "were too close"} in time`]
+      : [],
+    ...later.act === "update" ? [] : [`${writer} did not read just before writing`],
+  ];
+  const waiting = { act: "update", atUs: Math.max(startedAt, after) } as const;
+  const text = `in which ${writer} writes after the other write, and first reads`;
+  const fromAll = {
+    text: `${text} from all owners`,
+    reasons: [...reasons, `${writer} had not heard from all owners`],
+  };
   const options = { r: timeline.scenario.config.n, sloppy: false };
   return [
-    ...changed(timeline, later, lead, waiting),
-    ...changed(
-      timeline,
-      later,
-      `${lead} from all owners`,
-      (listed) => ({ ...waiting(listed), options: { ...listed.options, ...options } }),
-    ),
+    ...reasons.length === 0 ? [] : changed(timeline, later, { text, reasons }, waiting),
+    ...changed(timeline, later, fromAll, { ...waiting, options }),
   ];
 }
 
 /** The settings under which nodes lose writes by design, each set right. */
-export function saferSettings({ scenario }: Timeline): Remedy[] {
+export function saferSettings({ scenario }: Timeline): Change[] {
   const { mode, durability } = scenario.config;
-  const set = (text: string, config: Partial<ClusterConfig>) => [
-    { text, scenario: { ...scenario, config: { ...scenario.config, ...config } } },
+  const set = (text: string, reason: string, config: Partial<ClusterConfig>): Change[] => [
+    { text, reasons: [reason], apply: (old) => ({ ...old, config: { ...old.config, ...config } }) },
   ];
+  const ofMode = mode === "lww"
+    ? "nodes keep only the write with the latest timestamp"
+    : "plain vector clocks can misjudge which write saw which";
+  const ofBuffer = "nodes acknowledge a write before it is on disk";
   return [
-    ...mode === "dvv" ? [] : set("with dotted version vectors", { mode: "dvv" }),
-    ...durability === "commit" ? [] : set("without buffered writes", { durability: "commit" }),
+    ...mode === "dvv" ? [] : set("with dotted version vectors", ofMode, { mode: "dvv" }),
+    ...durability === "commit"
+      ? []
+      : set("without buffered writes", ofBuffer, { durability: "commit" }),
   ];
 }
 
@@ -81,19 +97,19 @@ export function withStrictQuorums(scenario: Scenario): Scenario {
   };
 }
 
-/** The scenario with another form of one operation; none if its script does not list that. */
+/** A change of one operation's fields; none if the script does not list the operation. */
 function changed(
   timeline: Timeline,
   operation: Operation,
-  text: string,
-  change: (listed: ScriptedOperation) => ScriptedOperation,
-): Remedy[] {
-  const { scenario } = timeline;
-  const { workload } = scenario;
+  words: Omit<Change, "apply">,
+  fields: Partial<ScriptedOperation>,
+): Change[] {
+  const { workload } = timeline.scenario;
   const place = placeOf(operation, timeline);
   if (workload.kind !== "script" || place === -1) return [];
-  const listed = change(workload.operations[place] as ScriptedOperation);
-  const operations = workload.operations.with(place, listed);
-  const edited = { ...scenario, workload: { ...workload, operations } };
-  return [{ text, scenario: withRoomFor(edited, listed) }];
+  const old = workload.operations[place] as ScriptedOperation;
+  const listed = { ...old, ...fields, options: { ...old.options, ...fields.options } };
+  const script = { ...workload, operations: workload.operations.with(place, listed) };
+  const apply = (scenario: Scenario) => withRoomFor({ ...scenario, workload: script }, listed);
+  return [{ ...words, apply }];
 }

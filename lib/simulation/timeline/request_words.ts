@@ -1,4 +1,4 @@
-/** A request's record in words. These sentences state what happened, and never why. */
+/** A request's record in words. These sentences state what happened, and blame nothing. */
 import { formatMs, formatSpan, listed } from "../../text/format.ts";
 import type { Operation } from "../workload/history.ts";
 import { firstHalfOf } from "./cause.ts";
@@ -36,7 +36,7 @@ export class RequestWords {
     return quotedValues(writes.map((id) => this.timeline.things.writtenBy(id)));
   }
 
-  /** How the request ended, and what each replica that was asked did. */
+  /** How the request ended, and what each node that was asked did. */
   told(operation: Operation): Sentence[] {
     const { kind, node, options, outcome, endedAt: at } = operation;
     const record = this.timeline.requests.of(operation.id);
@@ -63,13 +63,24 @@ export class RequestWords {
     return [{ text: `${head}: ${parts.join("; ")}.`, at }];
   }
 
+  /** The quorum that a served request has met. */
+  success(operation: Operation): string {
+    const { kind, acks, options: { r, w } } = operation;
+    const reason = kind === "list"
+      ? `enough owners of each range answered (R = ${r})`
+      : kind === "get"
+      ? `${listed(acks)} answered, which is enough for R = ${r}`
+      : `${listed(acks)} stored it, which is enough for W = ${w}`;
+    return `${this.label(operation)} succeeded because ${reason}.`;
+  }
+
   /** For the put of an update whose get had failed: how that went. */
   failedRead(write: Operation): Sentence[] {
     const read = firstHalfOf(write, this.timeline);
     return read === write || read.outcome === "ok" ? [] : this.told(read);
   }
 
-  /** Replicas that did the same are named together, and those that answered in time come first. */
+  /** Nodes that did the same are named together, and those that answered in time come first. */
   private answers({ replicas }: RequestRecord): string[] {
     const deed = ({ outcome, writes }: AskedReplica) => {
       if (outcome === "silent") return "did not answer";
@@ -127,7 +138,5 @@ export class RequestWords {
 function listingFailure({ reason, options: { r, pr } }: Operation): string {
   if (reason === "range-lost") return "It reached a range that is lost.";
   if (reason !== "quorum-not-met") return `The error was ${reason}.`;
-  return `It could not read a range from enough replicas (R = ${r}${
-    pr > 0 ? `, PR = ${pr}` : ""
-  }).`;
+  return `It could not read a range from enough owners (R = ${r}${pr > 0 ? `, PR = ${pr}` : ""}).`;
 }

@@ -10,7 +10,7 @@
 import type { Scenario } from "../scenario/scenario.ts";
 import { operationsOf, withScript } from "../scenario/script.ts";
 import { Run, type RunResult } from "../run.ts";
-import type { Operation } from "../workload/history.ts";
+import type { History, Operation } from "../workload/history.ts";
 import { CLIENTS_MAX } from "../workload/workload_plan.ts";
 import type { FaultHook } from "../world/fault_hook.ts";
 import { type Frame, frameOf } from "./frame.ts";
@@ -138,6 +138,10 @@ export class Timeline {
       this.named = { size: history.size, things: new Things(history) };
     }
     return this.named.things;
+  }
+
+  get history(): History {
+    return this.run.driver.history;
   }
 
   /** The operations of the clients so far. */

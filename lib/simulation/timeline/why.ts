@@ -3,13 +3,15 @@
  * concerned. A cause or a remedy is named only after a run with that change has confirmed it.
  */
 import { listed } from "../../text/format.ts";
-import { hadSeen } from "../checkers/causality.ts";
+import { Causality, hadSeen } from "../checkers/causality.ts";
+import { staleReads } from "../checkers/quorum_reads.ts";
 import type { Operation } from "../workload/history.ts";
-import { type Anomaly, counterpartOf, Experiments, firstHalfOf, withoutFaults } from "./cause.ts";
-import { faultSentence } from "./fault_sentence.ts";
+import { type Anomaly, counterpartOf, Experiments, firstHalfOf, type Guess } from "./cause.ts";
+import { faultClause, faultReasons } from "./cause_words.ts";
 import { AFTERMATH_US, type Mark } from "./marks.ts";
 import {
   largerReads,
+  longerTimeout,
   readingFirst,
   type Remedy,
   saferSettings,
@@ -19,6 +21,9 @@ import { RequestWords, type Sentence } from "./request_words.ts";
 import type { Timeline } from "./timeline.ts";
 
 export interface Explanation {
+  /** The answer in one sentence, or the admission that no cause was found. */
+  readonly cause: string;
+  /** The evidence. */
   readonly sentences: readonly Sentence[];
   /** The requests that it speaks of, the earliest first. */
   readonly operations: readonly number[];
@@ -28,8 +33,11 @@ export interface Explanation {
 
 type Finding = Omit<Explanation, "operations">;
 
-/** In place of a remedy: the scenario without as few faults as it takes. */
-const FAULTS = "faults";
+/** The words before and after the "because" clause of an answer. */
+interface Effect {
+  readonly what: string;
+  readonly sequel?: string;
+}
 
 export class Why {
   private readonly words: RequestWords;
@@ -65,7 +73,7 @@ export class Why {
       ...words.told(operation),
       ...words.timing(operation),
     ];
-    return { sentences, operations: [id], remedy: null };
+    return { cause: words.success(operation), sentences, operations: [id], remedy: null };
   }
 
   private stale(read: Operation, write: Operation): Explanation {
@@ -75,25 +83,28 @@ export class Why {
     const shared = read.acks.filter((node) => write.acks.includes(node));
     const experiments = new Experiments(timeline, {
       ...this.around(write, read),
-      isGone: (other) =>
-        this.areServed([write, read], other) && !this.isMarked("stale", read, other),
+      canTell: (other) => this.haveEnded([write, read], other),
+      isGone: (other) => this.areServed([write, read], other) && !this.isStale(read, other),
     });
     const reads = largerReads(timeline, read);
     const guesses = shared.length > 0
-      ? [...saferSettings(timeline), FAULTS, ...reads] as const
+      ? [...saferSettings(timeline), "faults", ...reads] as const
       : sum > n
-      ? [FAULTS, ...reads] as const
-      : [...reads, FAULTS] as const;
+      ? ["faults", ...reads] as const
+      : [...reads, "faults"] as const;
     const overlap = shared.length > 0
       ? `Both quorums have ${listed(shared)}.`
       : `No node is in both quorums; R + W = ${sum}, and N = ${n}.`;
     const strict = sum > n && shared.length === 0 ? this.strictly(experiments, write, read) : [];
-    const { sentences, remedy } = this.cause(experiments, guesses, read.endedAt);
+    const found = this.cause(experiments, guesses, {
+      what: `${words.label(read)} missed ${words.label(write)}`,
+      sequel: shared.length === 0 ? ", so the two quorums shared no node" : "",
+    });
     const facts = [...words.told(write), ...words.told(read), { text: overlap, at: read.endedAt }];
     return {
-      sentences: [...facts, ...strict, ...sentences],
+      ...found,
+      sentences: [...facts, ...strict, ...found.sentences],
       operations: [write.id, read.id],
-      remedy,
     };
   }
 
@@ -101,7 +112,7 @@ export class Why {
   private strictly(experiments: Experiments, write: Operation, read: Operation): Sentence[] {
     if (!write.options.sloppy && !read.options.sloppy) return [];
     const other = experiments.run(withStrictQuorums(this.timeline.scenario));
-    if (other === null || this.isMarked("stale", read, other)) return [];
+    if (other === null || this.isStale(read, other)) return [];
     const outcome = !this.areServed([write], other)
       ? "the write is not acknowledged"
       : this.areServed([read], other)
@@ -133,9 +144,10 @@ export class Why {
     ];
     const experiments = new Experiments(timeline, {
       ...this.around(earlier, ...source === null ? [] : [source], later),
+      canTell: (other) => knew === "had not" && this.haveEnded(pair, other),
       isGone: (other) => {
         const [one, two] = pair.map((write) => counterpartOf(write, timeline, other)?.id ?? 0);
-        const { history } = other.finished.driver;
+        const { history } = other;
         // A write that is refused leaves no sibling either, but that is no remedy.
         return this.areServed(pair.filter(({ outcome }) => outcome === "ok"), other) &&
           one !== undefined && two !== undefined && one > 0 && two > 0 &&
@@ -151,10 +163,19 @@ export class Why {
     const guesses = knew === "had"
       ? saferSettings(timeline)
       : isRace
-      ? [...waiting, FAULTS] as const
-      : [FAULTS, ...waiting] as const;
-    const { sentences, remedy } = this.cause(experiments, guesses, later.startedAt);
-    return { sentences: [...facts, ...sentences], operations: [earlier.id, later.id], remedy };
+      ? [...waiting, "faults"] as const
+      : ["faults", ...waiting] as const;
+    const verb = knew === "had" ? "replace" : "see";
+    const { cause, sentences, remedy } = this.cause(experiments, guesses, {
+      what: `${words.label(later)} did not ${verb} ${words.label(earlier)}`,
+      sequel: ", so both versions are kept",
+    });
+    return {
+      cause,
+      sentences: [...facts, ...sentences],
+      operations: [earlier.id, later.id],
+      remedy,
+    };
   }
 
   private refused(operation: Operation): Explanation {
@@ -164,9 +185,11 @@ export class Why {
       canTell: (other) => Number.isFinite(counterpartOf(operation, timeline, other)?.endedAt),
       isGone: (other) => this.areServed([operation], other),
     });
-    const { sentences, remedy } = this.cause(experiments, [FAULTS], operation.endedAt);
+    const guesses = ["faults", ...longerTimeout(timeline, operation)] as const;
+    const what = `${words.label(operation)} failed`;
+    const { cause, sentences, remedy } = this.cause(experiments, guesses, { what });
     const facts = [...words.told(operation), ...words.failure(operation)];
-    return { sentences: [...facts, ...sentences], operations: [operation.id], remedy };
+    return { cause, sentences: [...facts, ...sentences], operations: [operation.id], remedy };
   }
 
   /** An acknowledged write is gone, or a deleted one is back. */
@@ -184,12 +207,14 @@ export class Why {
         (write.outcome !== "ok" || this.areServed([write], other)) &&
         !this.isMarked(kind, write, other),
     });
-    const { sentences, remedy } = this.cause(experiments, [...saferSettings(timeline), FAULTS], at);
+    const guesses = [...saferSettings(timeline), "faults"] as const;
+    const what = `${words.label(write)} ${kind === "returned" ? "came back" : "is lost"}`;
+    const { cause, sentences, remedy } = this.cause(experiments, guesses, { what });
     const text = kind === "returned"
       ? "It was deleted, and came back."
       : `It was stored by ${listed(holders) || "no node"}, and is gone in the end.`;
     const facts = [...words.told(write), { text, at }];
-    return { sentences: [...facts, ...sentences], operations: [write.id], remedy };
+    return { cause, sentences: [...facts, ...sentences], operations: [write.id], remedy };
   }
 
   private suspected({ at, text }: Mark): Explanation {
@@ -203,36 +228,32 @@ export class Why {
       nodes: text.split(" "),
       isGone: (other) => countIn(other) < countIn(timeline),
     });
-    return { ...this.cause(experiments, [FAULTS], at), operations: [] };
+    return { ...this.cause(experiments, ["faults"], { what: text }), operations: [] };
   }
 
-  /** Tries the guesses in order, and names the first that a run confirms. */
-  private cause(
-    experiments: Experiments,
-    guesses: readonly (Remedy | typeof FAULTS)[],
-    at: number,
-  ): Finding {
-    for (const guess of guesses) {
-      if (guess !== FAULTS) {
-        if (experiments.confirms(guess.scenario)) return { sentences: [], remedy: guess };
-        continue;
-      }
-      const faults = experiments.fewestFaults();
-      if (faults.length === 0) continue;
-      const [lead, text] = faults.length === 1
-        ? ["A cause", "without this fault"]
-        : ["One of the causes", `without these ${faults.length} faults`];
-      const sentences = faults.map((fault) => ({
-        text: `${lead}: ${faultSentence(fault).replace(/^(For|The|An?|Up) /, lowerCase)}.`,
-        at: fault.atMs * 1_000,
-      }));
-      const scenario = withoutFaults(this.timeline.scenario, faults);
-      return { sentences, remedy: { text, scenario } };
+  /** Tries the guesses, and puts what a run confirms into words. */
+  private cause(experiments: Experiments, guesses: readonly Guess[], effect: Effect): Finding {
+    const found = experiments.causeAmong(guesses);
+    if (found === null) {
+      const reason = experiments.isTooLong
+        ? "this run is too long to repeat with changes"
+        : "none of the changes that were tried put this right";
+      return { cause: `No cause was found: ${reason}.`, sentences: [], remedy: null };
     }
-    const text = experiments.isTooLong
-      ? "This run is too long to test causes."
-      : "No run with a change confirmed a cause.";
-    return { sentences: [{ text, at }], remedy: null };
+    const { changes, faults, scenario } = found;
+    const reasons = [...faultReasons(faults), ...changes.flatMap((change) => change.reasons)];
+    const [lead, without] = faults.length === 1
+      ? ["A cause", "without this fault"]
+      : ["One of the causes", `without these ${faults.length} faults`];
+    const texts = [...faults.length === 0 ? [] : [without], ...changes.map(({ text }) => text)];
+    return {
+      cause: `${effect.what} because ${listed(reasons)}${effect.sequel ?? ""}.`,
+      sentences: faults.map((fault) => ({
+        text: `${lead}: ${faultClause(fault)}.`,
+        at: fault.atMs * 1_000,
+      })),
+      remedy: { text: texts.join(", "), scenario },
+    };
   }
 
   /** The time and the nodes of these requests: the key's owners, and all that were asked. */
@@ -257,6 +278,25 @@ export class Why {
     return operations.every((each) => counterpartOf(each, this.timeline, other)?.outcome === "ok");
   }
 
+  /** Whether the requests have ended in the other run, and so have all that may bear on them. */
+  private haveEnded(operations: readonly Operation[], other: Timeline): boolean {
+    return operations.every((operation) => {
+      const same = counterpartOf(operation, this.timeline, other);
+      return same !== undefined &&
+        other.operations.every(({ key, startedAt, endedAt }) =>
+          key !== same.key || startedAt > same.endedAt || Number.isFinite(endedAt)
+        );
+    });
+  }
+
+  /** It asks the checker, because a run has no marks until its end. */
+  private isStale(read: Operation, other: Timeline): boolean {
+    const id = counterpartOf(read, this.timeline, other)?.id;
+    const causality = new Causality(other.history);
+    return staleReads({ history: other.history, writes: causality.byKey, causality })
+      .some(({ operations }) => operations?.[0] === id);
+  }
+
   /** Whether the other run has a mark of that kind for the same operation. */
   private isMarked(kind: Mark["kind"], operation: Operation, other: Timeline): boolean {
     const id = counterpartOf(operation, this.timeline, other)?.id;
@@ -267,5 +307,3 @@ export class Why {
     return this.timeline.finished.driver.history.get(id);
   }
 }
-
-const lowerCase = (word: string) => word.toLowerCase();

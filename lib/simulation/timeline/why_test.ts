@@ -33,8 +33,8 @@ function played(faults: readonly object[], config: object = {}): Timeline {
 function why(timeline: Timeline, kind: MarkKind = "refused") {
   const mark = timeline.marks.find((each) => each.kind === kind);
   assert.ok(mark !== undefined, `no mark '${kind}'`);
-  const { sentences = [], remedy = null } = new Why(timeline).explain(mark) ?? {};
-  return { texts: sentences.map(({ text }) => text), remedy };
+  const { cause, sentences = [], remedy = null } = new Why(timeline).explain(mark) ?? {};
+  return { cause, texts: sentences.map(({ text }) => text), remedy };
 }
 
 Deno.test("why: a get sent to a dead node blames that crash, and neither R nor other faults", () => {
@@ -96,8 +96,27 @@ Deno.test("marks: a write is lost once, at the wipe of its last copy, also where
 });
 
 Deno.test("why: a request that fails without a fault names its timeout", () => {
-  const { texts } = why(played([], { timeoutMs: 2 }));
-  assert.match(texts.join(" "), /did not answer\. Its timeout of 2 ms ran out\. No run with/);
+  const { cause, texts } = why(played([], { timeoutMs: 2 }));
+  assert.match(cause, /failed because its timeout of 2 ms was too short\.$/);
+  assert.match(texts.join(" "), /did not answer\. Its timeout of 2 ms ran out\.$/);
+});
+
+Deno.test("why: the answer is one sentence, also for a served request", () => {
+  const timeline = played([crash("n2"), crash("n3")], { r: 3, w: 1 });
+  assert.equal(why(timeline).cause, "get #2 of k failed because n2 and n3 crashed.");
+  assert.match(
+    new Why(timeline).served(1).cause,
+    /because n1 stored it, which is enough for W = 1/,
+  );
+});
+
+Deno.test("why: it admits that no change has helped", () => {
+  const { scenario } = played([], { timeoutMs: 2 });
+  const slow = Timeline.start({ ...scenario, network: { ...scenario.network, latency: "100" } });
+  slow.advance(Infinity);
+  const { cause, remedy } = why(slow);
+  assert.match(cause, /^No cause was found/);
+  assert.equal(remedy, null);
 });
 
 Deno.test("records: a request keeps its record if its coordinator crashes, also in an edited run", () => {

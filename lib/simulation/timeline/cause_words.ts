@@ -1,0 +1,37 @@
+/** Faults as the reasons in a sentence with "because". The evidence tells them in full. */
+import { listed } from "../../text/format.ts";
+import type { Fault } from "../faults/faults.ts";
+import { faultSentence } from "./fault_sentence.ts";
+
+/** A sentence with more reasons is too hard to read. */
+const REASONS_MAX = 3;
+
+/** Each follows the names of one node or of several. Other kinds need their details. */
+const DEEDS: Partial<Readonly<Record<Fault["kind"], string>>> = {
+  crash: "crashed",
+  kill: "lost power",
+  restart: "restarted",
+  pause: "had been paused",
+  wipe: "lost a disk",
+  join: "began to join",
+  leave: "began to leave",
+};
+
+/** The fault's sentence, for use inside another one. */
+export function faultClause(fault: Fault): string {
+  return faultSentence(fault).replace(/^(For|The|An?|Up|Messages) /, (word) => word.toLowerCase());
+}
+
+export function faultReasons(faults: readonly Fault[]): string[] {
+  const reasons = faults.map((fault) => {
+    if (fault.kind === "partition") return "the network was split";
+    const deed = DEEDS[fault.kind];
+    if (deed === undefined) return `there was a fault (${faultClause(fault)})`;
+    const nodes = faults.flatMap((each) =>
+      each.kind === fault.kind && "node" in each ? each.node : []
+    );
+    return `${listed([...new Set(nodes)])} ${deed}`;
+  });
+  const distinct = [...new Set(reasons)];
+  return distinct.length > REASONS_MAX ? [`${faults.length} faults came together`] : distinct;
+}
