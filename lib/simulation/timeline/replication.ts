@@ -88,7 +88,7 @@ function changesOf(timeline: Timeline): RingChange[] {
   for (const { at, node, member, memberStatus } of timeline.recorder.observations("member")) {
     const isJoin = memberStatus === "member";
     if (changes.some((each) => each.member === member && each.isJoin === isJoin)) continue;
-    const { segments: _, ...planned } = timeline.ringAt(at, node).state;
+    const { segments: _, ...planned } = timeline.ringOf(node, at).state;
     changes.push({ at, member, isJoin, planned });
   }
   return changes;

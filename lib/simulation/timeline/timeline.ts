@@ -55,6 +55,8 @@ export class TimelineError extends Error {
 export class Timeline {
   private readonly limits: TimelineLimits;
   private snapshots: Snapshot[] = [];
+  /** Each ring with its first instant, so that finding a key's owners replays nothing. */
+  private rings: { readonly at: number; readonly ring: Ring }[];
   private every: number;
   private sinceSnapshot = 0;
   private ended: { readonly result: RunResult; readonly marks: readonly Mark[] } | null = null;
@@ -72,6 +74,7 @@ export class Timeline {
   ) {
     this.limits = options.limits ?? TIMELINE_LIMITS;
     this.every = this.limits.snapshotEvery;
+    this.rings = [{ at: -Infinity, ring: run.simulation.ring }];
     run.simulation.tracer = recorder;
   }
 
@@ -91,6 +94,8 @@ export class Timeline {
       const isBetween = (run.simulation.nextAt ?? Infinity) > run.simulation.now;
       if (this.sinceSnapshot >= this.every && isBetween) this.takeSnapshot();
       run.step();
+      const { now, ring } = run.simulation;
+      if (ring !== this.rings.at(-1)?.ring) this.rings.push({ at: now, ring });
       this.sinceSnapshot++;
       if (recorder.steps.length > limits.stepsMax) {
         throw new TimelineError(
@@ -167,8 +172,12 @@ export class Timeline {
     return frameOf(this.runAt(at), at, this.things);
   }
 
-  /** As that node knows it, if it runs. Otherwise as the first running member does. */
-  ringAt(at: number, node?: string): Ring {
+  ringAt(at: number): Ring {
+    return this.rings.findLast((each) => each.at <= at)?.ring as Ring;
+  }
+
+  /** As that node knows it, which the others may not yet. */
+  ringOf(node: string, at: number): Ring {
     const { machines, ring } = this.runAt(at).simulation;
     return machines.find(({ id }) => id === node)?.replica?.ring ?? ring;
   }
@@ -220,6 +229,7 @@ export class Timeline {
     const run = snapshot.run.continuedWith(scenario);
     const timeline = new Timeline(this.options, scenario, run, recorder);
     timeline.snapshots = this.snapshots.filter((each) => each.at <= snapshot.at);
+    timeline.rings = this.rings.filter((each) => each.at <= snapshot.at);
     timeline.every = this.every;
     return timeline;
   }
