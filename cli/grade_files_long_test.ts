@@ -242,7 +242,7 @@ Deno.test("grade: whose work a loose file is cannot be told from the name of its
 Deno.test("grade: a stray file is no student, and drafts are not the work of others", () =>
   withDirectory(async (dir) => {
     await handIn(dir, {
-      "roster.csv": "name\nada\n",
+      "students.csv": "name\nada\n",
       "groups.json": "[]",
       "ada/clocks.ts": "",
       "ada/v1/quorum.ts": "",

@@ -78,11 +78,11 @@ testInBrowser("the stage", ["--no-cluster"], {
     await button(page, "Why? Bob: stale read").click();
     await page.waitForSelector(".why-cause:has-text('because the network was split')");
     assert.doesNotMatch(await page.innerText(".is-why"), /needed R = 2/);
-    await page.click(".is-why summary");
-    assert.match(await page.innerText(".is-why"), /needed R = 2/);
     await page.waitForSelector(".tray.is-waiting");
     await page.waitForSelector(".tray.is-served >> nth=1");
     await assertFits(page);
+    await page.click(".is-why summary");
+    assert.match(await page.innerText(".is-why"), /needed R = 2/);
     await checkPage(page, "the stage, asked why");
 
     await button(page, "Show that run").click();
