@@ -11,7 +11,7 @@ export default define.page(async function App({ Component, state, url }) {
   // Null if the page has no island or bundling failed: the page then has no script.
   const script = island === null ? null : scriptOf(island.name);
   return (
-    <html lang="en" class={island === null ? undefined : `page-${island.name}`}>
+    <html lang="en">
       <head>
         <meta charset="utf-8" />
         <meta name="viewport" content="width=device-width, initial-scale=1" />
@@ -22,7 +22,7 @@ export default define.page(async function App({ Component, state, url }) {
         {script !== null && <script type="module" id="island-script" src={script}></script>}
         {script !== null && <script type="module" src={scriptOf("hydrate") ?? ""}></script>}
       </head>
-      <body>
+      <body class={island === null ? undefined : `page-${island.name}`}>
         <a class="skip" href="#content">Skip to the content</a>
         <SiteHeader path={url.pathname} />
         <main id="content">

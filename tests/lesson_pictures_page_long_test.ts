@@ -40,7 +40,7 @@ async function show(page: Page, picture: string, scenario: object, atMs: number)
 /** Waits until the picture, or its text alternative, says this. */
 async function says(page: Page, text: string): Promise<void> {
   const picture = page.locator(PICTURE);
-  await picture.getByText(text).or(picture.getByRole("img", { name: text })).first().waitFor();
+  await picture.getByText(text).or(picture.getByLabel(text)).first().waitFor();
 }
 
 const knob = (page: Page, name: string) => page.getByRole("slider", { name, exact: true });

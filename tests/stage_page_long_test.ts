@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { checkLightAndDark, checkPage, testInBrowser } from "./dashboard_session.ts";
+import { overlapsIn } from "./overlaps.ts";
 
 const LAPTOP = { viewport: { width: 1280, height: 720 } };
 const STILL = { ...LAPTOP, reducedMotion: "reduce" } as const;
@@ -16,44 +17,16 @@ async function assertFits(page: Page): Promise<void> {
   assert.equal(await page.evaluate(() => document.documentElement.scrollHeight), 720);
 }
 
-/** The things of the picture that cover each other, or lie outside the window. */
-function overlapsIn(page: Page): Promise<string[]> {
-  return page.evaluate(() => {
-    const things = [...document.querySelectorAll(
-      ".disc circle, .stage-client circle, .slot circle, .slot-empty, .stage-walk rect, " +
-        ".copy .chip, .chip-place, .copy-tag, .tray-letter",
-    )].map((thing) => {
-      const { x, y, width, height } = thing.getBoundingClientRect();
-      // The box of a text has room above and below its letters.
-      const lean = thing.tagName === "text"
-        ? 0.3 * parseFloat(getComputedStyle(thing).fontSize)
-        : 0;
-      const radius = thing.tagName === "circle" ? width / 2 : 0;
-      const half = [
-        width / 2 - radius,
-        Math.max(0, height / 2 - radius - lean * innerWidth / 1280),
-      ];
-      return {
-        name: thing.outerHTML.slice(0, 70),
-        x: x + width / 2,
-        y: y + height / 2,
-        half,
-        radius,
-      };
-    });
-    return things.flatMap((one, i) => [
-      ...Math.abs(one.x - innerWidth / 2) + one.half[0] + one.radius > innerWidth / 2
-        ? [one.name]
-        : [],
-      ...things.slice(0, i).filter((other) => {
-        const dx = Math.abs(one.x - other.x) - one.half[0] - other.half[0];
-        const dy = Math.abs(one.y - other.y) - one.half[1] - other.half[1];
-        const reach = one.radius + other.radius;
-        return reach === 0
-          ? Math.max(dx, dy) < -1
-          : Math.hypot(Math.max(0, dx), Math.max(0, dy)) < reach - 1;
-      }).map((other) => `${one.name} covers ${other.name}`),
-    ]);
+/** How many of the next ten frames of the screen the page asks for. Effects may still want two. */
+function framesAskedFor(page: Page): Promise<number> {
+  return page.evaluate(async () => {
+    const ask = requestAnimationFrame;
+    let count = 0;
+    for (let frame = -2; frame < 10; frame++) {
+      if (frame === 0) globalThis.requestAnimationFrame = (draw) => (count++, ask(draw));
+      await new Promise((done) => ask(done));
+    }
+    return count;
   });
 }
 
@@ -66,8 +39,13 @@ testInBrowser("the stage", ["--no-cluster"], {
     await says(page, "answered late");
     const words = (await page.innerText("main")).split(/\s+/);
     assert.ok(words.length < 100, `${words.length} words`);
-    assert.ok(await page.locator("main :is(a, button, input, select, summary)").count() <= 16);
+    assert.ok(
+      await page.locator("main :is(a, button, input, select, summary)").count() <= 16 + 5 + 3,
+      "tabs, and what plays",
+    );
     await checkLightAndDark(page, "the stage");
+    await button(page, "Play").waitFor();
+    assert.equal(await framesAskedFor(page), 0, "at rest");
 
     await button(page, "Split the network").click();
     await page.waitForSelector("[aria-label='A wall separates n1, n2, n5 from n3, n4']");
@@ -118,7 +96,7 @@ testInBrowser("the stage", ["--no-cluster"], {
     await button(page, "Cut off").press("Enter");
     await says(page, "n4 cannot reach the others");
     const { search } = new URL(page.url());
-    assert.equal(search, "?w=3&acts=300.add.Ann_2300.crash.n2_4300.move.n4");
+    assert.equal(search, "?w=3&acts=200.stock_300.add.Ann_2300.crash.n2_4300.move.n4");
 
     await page.goBack();
     await says(page, "n2 has crashed");
@@ -142,6 +120,42 @@ testInBrowser("the stage", ["--no-cluster"], {
     await checkPage(page, "the glossary");
     const released = await open("/#start");
     await released.waitForURL("**/clusters#start");
+  },
+
+  "each view plays its example, is calm, fills a hall, and keeps what was chosen": async (
+    { open },
+  ) => {
+    const page = await open("/?view=hashing", STILL);
+    const tab = (name: string) => page.getByRole("tab", { name }).click();
+    await page.getByRole("textbox").fill("<b>list");
+    for (
+      const [name, end] of [
+        ["Gossip", "n4 does not"],
+        ["Anti-entropy", "equal again"],
+        ["Consistent hashing", "from n5"],
+        ["Vector clocks", "Neither replaces"],
+      ]
+    ) {
+      await tab(name);
+      await page.click(".cart-example");
+      await page.getByRole("status").filter({ hasText: end }).waitFor();
+      const words = (await page.innerText("main")).match(/\p{L}{2,}/gu);
+      assert.ok(words.length < 150, `${name}: ${words.length} words`);
+      assert.deepEqual(await overlapsIn(page), [], name);
+      await assertFits(page);
+      await checkPage(page, name, "main");
+    }
+    for (const name of [/^D1/, /^D4/]) await page.getByRole("button", { name }).press("Enter");
+    await tab("Consistent hashing");
+    await page.getByText("“<b>list” belongs to").waitFor();
+    await tab("Vector clocks");
+    await page.getByText("D4 replaces D1").waitFor();
+    await page.goBack();
+    await page.waitForURL(/join\.n6&view=clocks$/);
+
+    await page.setViewportSize({ width: 1920, height: 1080 });
+    const size = await page.$eval(".stage-sentence", (each) => getComputedStyle(each).fontSize);
+    assert.ok(parseFloat(size) >= 23, size);
   },
 
   "traffic is counted, and a knob shows what a strict quorum costs": async ({ open }) => {
@@ -174,7 +188,7 @@ testInBrowser("the stage", ["--no-cluster"], {
     await page.tap(`${node("n3, down")}`);
     await button(page, "Restart").tap();
     await button(page, "Add a node").tap();
-    await page.waitForSelector(node("s1, up"));
+    await page.waitForSelector(node("n6, up"));
     await page.tap(`${node("n1, up")}`);
     await button(page, "Remove").tap();
     await page.waitForSelector(node("n1, gone"));

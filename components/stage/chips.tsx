@@ -56,8 +56,8 @@ export function InlineChip({ chip }: Pick<ChipProps, "chip">) {
   );
 }
 
-/** A word, and a second line below it. */
-type Tag = readonly [word: string, more?: string];
+/** A word, a second line below it, and a name for its colour if that is not the word. */
+type Tag = readonly [word: string, more?: string | undefined, tone?: string];
 
 function tagsOf({ copy, hintsFor, repairedBy }: SceneNode): Tag[] {
   if (copy?.isUnreadable) return [["damaged"]];
@@ -65,6 +65,14 @@ function tagsOf({ copy, hintsFor, repairedBy }: SceneNode): Tag[] {
   if (repairedBy !== undefined) return [["read", "repair"]];
   if (hintsFor.length === 0) return [];
   return [["hint", `for ${hintsFor.length > 1 ? `${hintsFor.length} nodes` : hintsFor[0]}`]];
+}
+
+function faultTagsOf({ faults = [] }: SceneNode): Tag[] {
+  if (faults.length === 0) return [];
+  const [word = "", more] = faults.length > 1
+    ? ["faults", `× ${faults.length}`]
+    : `${faults[0]}`.split(" ");
+  return [[word, more, "fault"]];
 }
 
 interface CopyProps {
@@ -80,6 +88,7 @@ export function CopyChips({ node, layout }: CopyProps) {
   const tags: Tag[] = [
     ...versions.length > chips.length ? [[`+${versions.length - chips.length}`] as const] : [],
     ...tagsOf(node),
+    ...faultTagsOf(node),
   ];
   const turn = layout.turnOf(id);
   // The row runs along the ring. Squares need most room where it is slanted, and words where it is level.
@@ -123,8 +132,13 @@ export function CopyChips({ node, layout }: CopyProps) {
           rx="7"
         />
       )}
-      {tags.map(([tag, more], i) => (
-        <text key={tag} class={`copy-tag is-${tag}`} font-size={22 * scale} {...points[places + i]}>
+      {tags.map(([tag, more, tone = tag], i) => (
+        <text
+          key={tag}
+          class={`copy-tag is-${tone}`}
+          font-size={22 * scale}
+          {...points[places + i]}
+        >
           {more === undefined ? tag : (
             <>
               <tspan dy="-0.45em">{tag}</tspan>

@@ -20,7 +20,11 @@ export class Layout {
   /** Clockwise. */
   readonly ids: readonly string[];
 
-  constructor(private readonly seats: Seats, private readonly clients: number) {
+  constructor(
+    private readonly seats: Seats,
+    private readonly clients: number,
+    private readonly hasKey: boolean,
+  ) {
     this.ids = [...seats.keys()];
   }
 
@@ -28,7 +32,10 @@ export class Layout {
   roomOf(id: string): number {
     const [i, turn] = [this.ids.indexOf(id), this.turnOf(id)];
     const [last, next] = [i - 1, i + 1].map((each) => this.seats.get(this.ids[each] ?? ""));
-    return Math.min(turn - (last ?? 0), (next ?? 1) - turn);
+    const [start, end] = this.hasKey
+      ? [0, 1]
+      : [this.turnOf(this.ids.at(-1) ?? id) - 1, this.turnOf(this.ids[0] ?? id) + 1];
+    return Math.min(turn - (last ?? start), (next ?? end) - turn);
   }
 
   /** How much smaller the things at a node are, so that those of neighbours do not meet. */

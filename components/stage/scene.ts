@@ -34,6 +34,8 @@ export interface SceneNode {
   readonly hintsFor: readonly string[];
   /** The coordinator of the latest read, if that has repaired this node's copy. */
   readonly repairedBy?: string | undefined;
+  /** The faults that were injected into its disk or its links, each in one word or two. */
+  readonly faults?: readonly string[];
   /** Stands in its disc in place of its role. */
   readonly word?: string;
   /** What else is said of it, such as its hints of other keys. */

@@ -8,8 +8,9 @@ export type Seats = ReadonlyMap<string, number>;
 
 /** The key's label keeps the founders this far away. */
 const KEY_GAP = 0.055;
-/** Nodes that are closer could not be read. */
-const GAP_MIN = 0.04;
+/** Nodes that are closer could not be read, or would touch the key's label. */
+const GAP_MIN = 0.03;
+const KEY_GAP_MIN = 0.04;
 
 /** The key takes a seat of its own, since newcomers land on both sides of it. */
 export function evenSeats(ids: readonly string[], hasKey: boolean): Seats {
@@ -38,8 +39,8 @@ function withSeat(seats: Seats, id: string, predecessor: string | undefined): Se
   turns.splice(place, 0, ((turns[place - 1] ?? 0) + (turns[place] ?? 1)) / 2);
   const least = Math.min(GAP_MIN, 0.5 / ids.length);
   for (const [i, turn] of turns.entries()) {
-    const latest = 1 - (turns.length - i) * least;
-    turns[i] = Math.min(latest, Math.max(turn, (turns[i - 1] ?? 0) + least));
+    const latest = 1 - KEY_GAP_MIN - (turns.length - 1 - i) * least;
+    turns[i] = Math.min(latest, Math.max(turn, KEY_GAP_MIN, (turns[i - 1] ?? 0) + least));
   }
   return new Map(ids.map((each, i) => [each, turns[i] as number]));
 }

@@ -46,7 +46,8 @@ export function Stage({ scene, acts, menu, onSelect, layer, hasBand = false }: S
   const viewBox = `${-margin} ${-margin} ${SIZE + 2 * margin} ${SIZE + 2 * margin}`;
   const { key, nodes, clients, quorums } = scene;
   const ids = nodes.map(({ id }) => id);
-  const layout = new Layout(scene.seats ?? evenSeats(ids, key !== null), clients.length);
+  const hasKey = key !== null;
+  const layout = new Layout(scene.seats ?? evenSeats(ids, hasKey), clients.length, hasKey);
   const ownMenu = useSignal<string | null>(null);
   const opened = menu ?? ownMenu;
   const picture = useRef<SVGSVGElement>(null);

@@ -57,11 +57,11 @@ function linkOf({ node, peer = "all other nodes", direction = "both" }: FaultOrd
 export function shortFault({ kind, ms = 0, probability = 0 }: FaultOrder): string {
   switch (kind) {
     case "cut":
-      return "✕";
+      return "cut";
     case "delay":
       return `+${ms} ms`;
     case "loss":
-      return `−${percentOf(probability)}`;
+      return `${percentOf(probability)} loss`;
     case "slow-disk":
       return "slow disk";
     case "full-disk":

@@ -8,7 +8,8 @@ import { type HeldHints, hintLabel, isDown } from "../../components/ring/ring_wo
 import { quorumAt } from "../../components/stage/quorum.ts";
 import type { Chip, Copy, Scene } from "../../components/stage/scene.ts";
 import type { FaultOrder } from "../../contract/api.ts";
-import { sidesOf } from "../../contract/cluster/splits.ts";
+import { shortFault } from "../../contract/cluster/fault_words.ts";
+import { isSplit, sidesOf } from "../../contract/cluster/splits.ts";
 import type { Dot } from "../../lib/dynamo/versions/clock.ts";
 import { sameDot } from "../../lib/dynamo/versions/versions.ts";
 import { shorten } from "../../lib/text/format.ts";
@@ -44,6 +45,7 @@ export function liveScene({ nodes, place, hints, faults, request }: LiveState): 
       const { id, state } = node;
       const bar = bars.find((each) => each.node === id);
       const label = hintLabel(hints, id);
+      const injected = faults.filter((each) => each.node === id && !isSplit(each)).map(shortFault);
       return {
         id,
         state: state === "running" ? "up" : state === "unreachable" ? "no reply" : state,
@@ -55,7 +57,8 @@ export function liveScene({ nodes, place, hints, faults, request }: LiveState): 
           : "stand-in",
         copy: request !== null && bar !== undefined ? copyOf(bar, request) : null,
         hintsFor: hints.filter(({ holder }) => holder === id).map(({ target }) => target),
-        notes: label === null ? [] : [`keeps ${label}`],
+        faults: injected,
+        notes: [...label === null ? [] : [`keeps ${label}`], ...injected],
         isMarked: false,
       };
     }),

@@ -59,3 +59,10 @@ Deno.test("live scene: cuts from all others are walls, and a cut of one link is 
     ["n4"],
   ]);
 });
+
+Deno.test("live stage: a fault is named once, at its node, however many links it has", () => {
+  const faults = [{ kind: "delay", node: "n2", ms: 100 }, { kind: "slow-disk", node: "n2", ms: 5 }];
+  const scene = liveScene({ nodes, place: null, hints: [], faults, request: null });
+  assert.deepEqual(scene.nodes.map((node) => node.faults), [[], ["+100 ms", "slow disk"], [], []]);
+  assert.equal(describeNode(scene.nodes[1]), "n2, up, +100 ms, slow disk");
+});

@@ -1,12 +1,8 @@
-/** Injected faults on the stage: dashed lines between nodes that lose or delay messages, and bad disks. */
+/** Injected faults on the stage: dashed lines between nodes that lose or delay messages. */
 import { Arrowhead } from "../../../components/stage/arrowhead.tsx";
-import { along, type Layout, type Way, wayPath } from "../../../components/stage/layout.ts";
+import { type Layout, type Way, wayPath } from "../../../components/stage/layout.ts";
 import type { FaultOrder } from "../../../contract/api.ts";
-import { shortFault } from "../../../contract/cluster/fault_words.ts";
 import { isSplit, ownSide } from "../../../contract/cluster/splits.ts";
-
-/** The word is nearer to the first node, because the clients are in the middle. */
-const WORD_AT = 0.3;
 
 const isOfDisk = ({ kind }: FaultOrder) => kind.endsWith("-disk");
 
@@ -16,11 +12,7 @@ export function FaultLayer({ faults, layout }: { faults: readonly FaultOrder[]; 
   return (
     <g aria-hidden="true">
       {faults.filter((fault) => !isSplit(fault) && ids.includes(fault.node)).map((fault, i) => {
-        const { x, y } = layout.pointOf(fault.node);
-        if (isOfDisk(fault)) {
-          const below = y + layout.radiusOf(fault.node);
-          return <text key={i} class="fault-word" x={x} y={below}>{shortFault(fault)}</text>;
-        }
+        if (isOfDisk(fault)) return null;
         const own = ownSide(fault);
         const ends = ids.filter((id) =>
           fault.peer === undefined ? !own.includes(id) : id === fault.peer
@@ -43,7 +35,6 @@ function Link({ fault, way }: { readonly fault: FaultOrder; readonly way: Way })
       {direction !== "both" && (
         <Arrowhead from={way[1]} to={way[direction === "in" ? 0 : 2]} size={14} />
       )}
-      <text class="fault-word" {...along(way, WORD_AT)}>{shortFault(fault)}</text>
     </g>
   );
 }

@@ -1,12 +1,11 @@
 /** The view of consistent hashing: the ring with the run's keys, and beside it the counts. */
 import { useMemo } from "preact/hooks";
 import { QuietButton } from "../../../components/buttons.tsx";
-import { ownerClass } from "../../../components/owner.tsx";
 import { sharesOf } from "../../../components/ring/ring_geometry.ts";
 import { listed, plural, shorten } from "../../../lib/text/format.ts";
 import { hasArrived, type KeyMoves, keyMovesOf } from "../pictures/key_moves.ts";
 import { KeyRing } from "../pictures/key_ring.tsx";
-import type { Instant } from "../pictures/parts.tsx";
+import { type Instant, nodeClass } from "../pictures/parts.tsx";
 import { CART } from "./scenario.ts";
 import { STOCK } from "./stock.ts";
 import { Caption, type ViewProps } from "./view_parts.tsx";
@@ -119,7 +118,7 @@ export function HashingPanel(props: ViewProps) {
           {run.processes.slice(1).map((id, mark) => {
             const share = shares.get(id)?.share;
             return share !== undefined && (
-              <tr key={id} class={ownerClass(mark)}>
+              <tr key={id} class={nodeClass(mark)}>
                 <Bar name={id} share={share} text={`${Math.round(100 * share)}%`} />
                 <td>
                   <QuietButton

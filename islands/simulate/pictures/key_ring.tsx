@@ -1,13 +1,12 @@
 /** A run's keys among its tokens: the walk of one key, and the keys that a join or a leave has moved. */
 import { useMemo } from "preact/hooks";
-import { ownerClass } from "../../../components/owner.tsx";
 import { bandPath, type Point, pointAt, turnOf } from "../../../components/ring/ring_geometry.ts";
 import { along, type Way, wayPath } from "../../../components/stage/layout.ts";
 import { positionOf } from "../../../lib/dynamo/ring/position.ts";
 import { listed } from "../../../lib/text/format.ts";
 import { messagesWithin, progressOf } from "../timeline/messages.ts";
 import { hasArrived, isTransfer, type KeyMoves } from "./key_moves.ts";
-import { Arrow, CENTRE, Drawing, type Instant } from "./parts.tsx";
+import { Arrow, CENTRE, Drawing, type Instant, nodeClass } from "./parts.tsx";
 import { discsOf, Key, TokenRing } from "./token_ring.tsx";
 import { WalkArrow, walkOf } from "./walk.tsx";
 
@@ -71,7 +70,7 @@ export function KeyRing({ run, frame, item, keys, first, all, typed }: KeyRingPr
   return (
     <Drawing words={`A ring with ${stored.length} of the run’s keys.${words}`}>
       <path
-        class={`picture-sector ${ownerClass(ids.indexOf(change?.member ?? ""))}`}
+        class={`picture-sector ${nodeClass(ids.indexOf(change?.member ?? ""))}`}
         transform={`rotate(${-360 * top} ${CENTRE} ${CENTRE})`}
         d={first.spans.map((span) => bandPath(span, RADIUS.walk - 6, CENTRE, CENTRE)).join("")}
       />

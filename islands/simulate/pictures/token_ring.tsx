@@ -1,10 +1,9 @@
 /** The hash space as a ring, with each node at its tokens (SOSP 2007, Figure 2). */
-import { ownerClass } from "../../../components/owner.tsx";
 import { bandPath, type Point, pointAt, turnOf } from "../../../components/ring/ring_geometry.ts";
 import { spanOf } from "../../../components/ring/track_geometry.ts";
 import { Ring } from "../../../lib/dynamo/ring/ring.ts";
 import type { Token } from "../../../lib/dynamo/ring/ring_state.ts";
-import { CENTRE, Disc, span } from "./parts.tsx";
+import { CENTRE, Disc, nodeClass, span } from "./parts.tsx";
 
 /** More discs would cover each other. */
 export const DISCS_MAX = 24;
@@ -62,7 +61,7 @@ export function TokenRing({ ring, ids, radius, down = [], top = 0, discs }: Toke
     <>
       <g transform={`rotate(${-360 * top} ${CENTRE} ${CENTRE})`}>
         {ids.map((id, i) => (
-          <path key={id} class={`owner-fill ${ownerClass(i)}`} d={arcs(id).join("")} />
+          <path key={id} class={`owner-fill ${nodeClass(i)}`} d={arcs(id).join("")} />
         ))}
       </g>
       {drawn.map(({ position, owner }) => {
@@ -71,7 +70,7 @@ export function TokenRing({ ring, ids, radius, down = [], top = 0, discs }: Toke
           places.get(position),
         ];
         return (
-          <g key={position} class={`picture-token ${ownerClass(ids.indexOf(owner))}`}>
+          <g key={position} class={`picture-token ${nodeClass(ids.indexOf(owner))}`}>
             <line x1={token.x} y1={token.y} x2={disc?.x} y2={disc?.y} />
             <circle cx={token.x} cy={token.y} r="7" />
           </g>
@@ -99,7 +98,7 @@ interface KeyProps extends Point {
 
 export function Key({ x, y, name, mark, fill }: KeyProps) {
   return (
-    <g class={`picture-item ${ownerClass(mark)} is-${fill}`}>
+    <g class={`picture-item ${nodeClass(mark)} is-${fill}`}>
       <circle cx={x} cy={y} r="12.5" />
       <text x={x} y={y} font-size={name.length > 2 ? 11.5 : 14}>{name}</text>
     </g>
