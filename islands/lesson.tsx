@@ -65,6 +65,8 @@ export default function LessonPage({ lesson, list, next, script }: LessonPagePro
           onChange={async (event) => {
             const file = event.currentTarget.files?.[0];
             if (file === undefined) return;
+            // A step in the address belongs to another lesson.
+            history.replaceState(null, "", location.pathname);
             const chosen = await readChosenFile(file, "JSON file");
             if ("error" in chosen) problem.value = chosen.error;
             else open(() => parseJsonText(chosen.text, "the lesson file"));

@@ -47,7 +47,7 @@ function played(player: LessonPlayer): number {
     for (; machine.playing.value; ms += FRAME_MS) machine.tick(FRAME_MS);
     assert.equal(machine.at.value, atUs);
     assert.equal(player.stage.value, "watch");
-    player.next();
+    player.forward();
   }
   assert.equal(player.stage.value, "review");
   return ms;
@@ -93,5 +93,59 @@ Deno.test("lesson player: a solved task stands still where its praise is true", 
     assert.ok(judge(lesson.task, machine.main.value).met, id);
     const atMs = machine.at.value / 1_000;
     assert.ok(fromMs < atMs && atMs < toMs, `${id}: ${atMs} ms`);
+  }
+});
+
+const SIBLINGS = LESSONS.find(({ id }) => id === "siblings") as Lesson;
+
+/** A lesson as its address opens it: the step is known before the run is ready. */
+async function openedAt(lesson: Lesson, step: string | null = null): Promise<LessonPlayer> {
+  const { machine, settled } = timeMachine();
+  const player = new LessonPlayer(machine, lesson, () => false);
+  if (step !== null) player.show(step);
+  await settled();
+  machine.tick(0);
+  return player;
+}
+
+Deno.test("lesson player: a remote goes from the question to the task, and back", async () => {
+  const player = await openedAt(SIBLINGS);
+  const openedUs = player.machine.at.value;
+  const steps = [];
+  while (player.forward()) steps.push(player.step.value);
+  // The second press of each pair ends the step's motion.
+  assert.equal(steps.splice(0).join(), "1,1,2,2,3,3,4,4,explanation,task");
+  while (player.back()) steps.push(player.step.value);
+  assert.deepEqual(steps, ["explanation", "4", "3", "2", "1", null]);
+  assert.deepEqual([player.machine.at.value, player.machine.playing.value], [openedUs, false]);
+});
+
+Deno.test("lesson player: an address opens its step, and a wrong one the question", async () => {
+  const cases = [["2", "2"], ["99", "4"], ["explanation", "explanation"], ["0", null], ["x", null]];
+  for (const [given, shown] of cases) {
+    const player = await openedAt(SIBLINGS, given);
+    assert.equal(player.step.value, shown);
+    assert.equal(player.isAtStop.value, shown !== null, `${given}`);
+  }
+  const { machine, lesson } = await openedAt(SIBLINGS, "task");
+  assert.equal(machine.at.value, lesson.task.atMs * 1_000);
+  assert.equal((await openedAt({ ...SIBLINGS, task: null }, "task")).step.value, "explanation");
+});
+
+Deno.test("lesson player: no lesson opens on an empty picture, or on its outcome", async () => {
+  const drawn = LESSONS.filter(({ picture }) => picture === "versions" || picture === "merkle");
+  const own = drawn.map((lesson) => ({ ...lesson, stops: [], opensAtMs: null }));
+  for (const lesson of [...LESSONS, ...EXERCISES, ...own]) {
+    const { id, picture } = lesson;
+    const { machine, stops } = await openedAt(lesson);
+    const [{ marks, operations }, frame] = [machine.main.value, machine.frames.main.value];
+    assert.ok(frame.at > 0 && frame.at < stops.value.at(-1).atUs, `${id} opens at ${frame.at}`);
+    if (lesson.opensAtMs === null) assert.ok(marks.every(({ at }) => at > frame.at), id);
+    assert.ok(frame.at < (operations.at(-1)?.endedAt ?? Infinity), id);
+    // These begin with a fault, and their question is what follows it. They show the cluster.
+    if (["hints", "lost-hint", "gossip"].includes(id)) continue;
+    const copies = frame.keys.find(({ key }) => key === "cart")?.copies ?? [];
+    const held = copies.filter(({ values }) => values.length > 0);
+    assert.ok(held.length >= (picture === "merkle" ? 3 : 1), `${id} shows ${held.length} copies`);
   }
 });

@@ -148,6 +148,34 @@ testInBrowser("the lessons", ["--no-cluster"], {
     assert.equal(await page.innerText("[data-trace-hash]"), hash);
   },
 
+  "a presenter's keys and the address go through a lesson, and earn nothing": async ({ open }) => {
+    const hall = { ...STILL, viewport: { width: 1920, height: 1080 } };
+    const page = await open("/learn/siblings?step=4", hall);
+    const press = async (key: string, step: string | null) => {
+      await page.keyboard.press(key);
+      assert.equal(
+        await page.evaluate(() => new URLSearchParams(location.search).get("step")),
+        step,
+      );
+    };
+    await page.waitForSelector("text=Step 4 of 4");
+    const size = await page.$eval(".lesson-sentence", (text) => getComputedStyle(text).fontSize);
+    assert.equal(Math.round(parseFloat(size)), 24);
+    await press("ArrowRight", "explanation");
+    assert.match(await page.innerText(".run-verdict"), /^The answer is/);
+    await press("ArrowLeft", "4");
+    await button(page, "Continue").click();
+    // After a click the arrows are the time machine's, and a slider keeps all of its keys.
+    await press("ArrowLeft", "explanation");
+    await page.waitForSelector(".lesson-step:focus");
+    await page.focus(".scrubber input");
+    await press("PageUp", "explanation");
+    await page.focus(".lesson-step");
+    for (const step of ["4", "3", "2", "1", null]) await press("PageUp", step);
+    await page.click(".lesson-answers button");
+    assert.equal(await page.evaluate(() => localStorage.length), 0);
+  },
+
   "the first task is done without typing a time": async ({ open }) => {
     const lesson = LESSONS.find(({ id }) => id === "ring") as Lesson;
     const page = await open(`/learn/${lesson.id}`, STILL);
@@ -249,6 +277,8 @@ testInBrowser("the lessons", ["--no-cluster"], {
     await student.waitForSelector("h1:text-is('My own lesson')");
     await student.waitForSelector(".stage-picture");
     await student.click(".lesson-answers button");
+    await student.waitForURL(/\?step=1#./);
+    await student.reload();
     // On a phone, the legend below the ring may need scrolling.
     assert.match((await watch(student, readLesson(plain), ".stage-picture")).join(), /2 siblings/);
     await student.waitForSelector(".time-machine");

@@ -39,6 +39,8 @@ export interface Lesson extends StopPlan {
   readonly scenario: ScenarioInput;
   /** What is drawn of the run. Without one, the stage with its partitions. */
   readonly picture: typeof PICTURES[number] | null;
+  /** The instant that is drawn beside the question. Without one, `openingOf` chooses. */
+  readonly opensAtMs: number | null;
   /** The bug that the nodes have: a name in `mutants.ts`. */
   readonly mutant: string | null;
   readonly question: { readonly text: string } & Choice;
@@ -71,6 +73,7 @@ export function readLesson(input: unknown): Lesson {
     intro: fields.text("intro", LONG, "at most 2000 characters"),
     scenario: scenarioOf(fields),
     picture: isGiven(fields, "picture") ? fields.oneOf("picture", PICTURES) : null,
+    opensAtMs: isGiven(fields, "opensAtMs") ? fields.number("opensAtMs", 0, MS_MAX) : null,
     mutant,
     question: {
       text: question.text("text", SHORT, "1 to 200 characters"),

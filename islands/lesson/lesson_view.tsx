@@ -11,6 +11,7 @@ import { createMachine } from "../simulate/machine_view.tsx";
 import { Verdict } from "./verdict.tsx";
 import { LessonRun } from "./lesson_run.tsx";
 import { Narration } from "./narration.tsx";
+import { usePresenterKeys, useStepInAddress } from "./navigation.ts";
 import { NowYou, Onward } from "./now_you.tsx";
 import { isStillPicture } from "./picture.tsx";
 import { Question } from "./question.tsx";
@@ -29,6 +30,8 @@ export interface LessonViewProps {
 
 export function LessonView({ lesson, isOwn, list, next, script, children }: LessonViewProps) {
   const player = usePlayer(lesson, script);
+  usePresenterKeys(player);
+  useStepInAddress(player);
   const chosen = useSignal<number | null>(null);
   const hints = useSignal(0);
   const { question } = lesson;
@@ -37,16 +40,18 @@ export function LessonView({ lesson, isOwn, list, next, script, children }: Less
   const stage = player?.stage.value ?? "ask";
   const step = useFocusOnChange(`${stage} ${isBug && isRight}`);
   const origin: Origin = isOwn ? { own: true } : {};
+  const isLate = !isBug && player?.hasLeftQuestion === true;
   const answer = (index: number) => {
     chosen.value = index;
-    keepAnswer(BROWSER, {
+    const answered = {
       lesson: lesson.id,
       answer: question.answers[index] ?? "",
       isRight: index === question.right,
       at: new Date().toISOString(),
       hintsSeen: hints.value,
       ...origin,
-    });
+    };
+    if (!isLate) keepAnswer(BROWSER, answered);
     if (!isBug) player?.watch();
     else if (index === question.right) player?.enter("review");
   };
@@ -67,8 +72,8 @@ export function LessonView({ lesson, isOwn, list, next, script, children }: Less
           {player !== null && stage === "watch"
             ? (
               <>
-                {!isBug && (
-                  <p class="small">Your prediction: {question.answers[chosen.value ?? 0]}</p>
+                {!isBug && chosen.value !== null && (
+                  <p class="small">Your prediction: {question.answers[chosen.value]}</p>
                 )}
                 <Narration player={player} />
               </>
@@ -88,7 +93,8 @@ export function LessonView({ lesson, isOwn, list, next, script, children }: Less
                   </p>
                 )}
                 <Question {...question} chosen={chosen.value} onChoose={answer} />
-                <Verdict verdict={chosen.value === null ? null : TRY_AGAIN} />
+                {isLate && <p class="small">You have seen the run, so this answer is not saved.</p>}
+                <Verdict verdict={isBug && chosen.value !== null && !isRight ? TRY_AGAIN : null} />
                 {isBug && <Hints hints={lesson.hints} seen={hints} />}
                 <details class="no-js-only">
                   <summary>The answer</summary>
@@ -100,7 +106,7 @@ export function LessonView({ lesson, isOwn, list, next, script, children }: Less
             : stage === "task" && lesson.task !== null
             ? <NowYou task={lesson.task} origin={origin} player={player} nextLink={nextLink} />
             : (
-              <Review lesson={lesson} player={player} isRight={isRight}>
+              <Review lesson={lesson} player={player} chosen={chosen.value}>
                 {nextLink}
               </Review>
             )}
@@ -143,19 +149,21 @@ function useFocusOnChange(step: string) {
 interface ReviewProps {
   readonly lesson: Lesson;
   readonly player: LessonPlayer;
-  readonly isRight: boolean;
+  /** Null if a key or a link has led past the question. */
+  readonly chosen: number | null;
   readonly children: ComponentChildren;
 }
 
 /** The verdict on the answer, and the explanation. */
-function Review({ lesson, player, isRight, children }: ReviewProps) {
+function Review({ lesson, player, chosen, children }: ReviewProps) {
   const { question, paper, task, change } = lesson;
+  const isRight = chosen === question.right;
   const finding = lesson.mutant === null ? undefined : player.machine.main.value?.violations[0];
   return (
     <>
       <p class="small">{question.text}</p>
-      <p class={`run-verdict ${isRight ? "is-met" : ""}`}>
-        <strong>{isRight ? "✓ That is right." : "✗ Not quite."}</strong>{" "}
+      <p class={`run-verdict ${isRight || chosen === null ? "is-met" : ""}`}>
+        {chosen !== null && <strong>{isRight ? "✓ That is right." : "✗ Not quite."}</strong>}{" "}
         {isRight ? "" : "The answer is: "}
         {question.answers[question.right]}.
       </p>

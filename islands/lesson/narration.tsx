@@ -6,7 +6,6 @@ export function Narration({ player }: { readonly player: LessonPlayer }) {
   const { machine } = player;
   const [stops, index, isAtStop] = [player.stops.value, player.index.value, player.isAtStop.value];
   const isPlaying = machine.playing.value;
-  // A run that cannot be executed has no stops, and must not keep the explanation back.
   const isRefused = machine.refusal.value !== null;
   return (
     <section class={`lesson-stop ${isAtStop ? "is-reached" : ""}`} aria-label="What happens">
@@ -18,7 +17,8 @@ export function Narration({ player }: { readonly player: LessonPlayer }) {
         <button
           type="button"
           class={`lesson-next ${isAtStop ? "" : "secondary"}`}
-          onClick={() => isRefused ? player.enter("review") : player.next()}
+          title="Keys: → or Page Down"
+          onClick={() => player.forward()}
         >
           {isAtStop || isRefused ? "Continue" : "Skip ahead"}
         </button>
@@ -28,7 +28,7 @@ export function Narration({ player }: { readonly player: LessonPlayer }) {
         >
           {isAtStop ? "Replay" : isPlaying ? "Pause" : "Play"}
         </QuietButton>
-        {index > 0 && <QuietButton onClick={() => player.playTo(index - 1)}>Back</QuietButton>}
+        <QuietButton onClick={() => player.back()}>Back</QuietButton>
       </div>
     </section>
   );

@@ -4,6 +4,7 @@ import { paceOf } from "../simulate/timeline/pace.ts";
 import type { RunView } from "../simulate/timeline/protocol.ts";
 import { AUTOMATIC, type TimeMachine, UNCHANGED } from "../simulate/timeline/session.ts";
 import type { Lesson } from "./lesson.ts";
+import { openingOf } from "./opening.ts";
 import { type Stop, stopsOf } from "./stops.ts";
 import { judge } from "./task.ts";
 
@@ -28,6 +29,21 @@ export class LessonPlayer {
     this.machine.at.value >= (this.stops.value[this.index.value]?.atUs ?? Infinity)
   );
 
+  /** The place in the lesson as its address names it; null at the question. */
+  readonly step = computed(() => {
+    const names = {
+      ask: null,
+      watch: `${this.index.value + 1}`,
+      review: "explanation",
+      task: "task",
+    };
+    return names[this.stage.value];
+  });
+  /** True once the question was left. An answer after that is no prediction. */
+  hasLeftQuestion = false;
+  /** What to do once the lesson's own run is ready. */
+  private pending: ((run: RunView) => void) | null = null;
+
   /** With `isStill`, the run jumps where it would move. */
   constructor(
     readonly machine: TimeMachine,
@@ -40,23 +56,49 @@ export class LessonPlayer {
     machine.at.subscribe((at) => {
       if (this.stage.peek() === "task" && at >= machine.haltAt) machine.haltAt = Infinity;
     });
+    this.stage.subscribe((stage) => this.hasLeftQuestion ||= stage !== "ask");
     this.open();
+    this.standAt(-1);
   }
 
   /** Plays the lesson's own run from its start. */
   watch(): void {
-    batch(() => {
-      this.stage.value = "watch";
-      if (!this.restore()) this.playTo(0);
+    this.withOwnRun("watch", () => this.playTo(0));
+  }
+
+  /** Goes to a {@link step}. Any other text changes nothing. */
+  show(step: string | null): void {
+    if (/^[1-9]\d*$/.test(step ?? "")) this.standAt(Number(step) - 1);
+    if (step !== "explanation" && step !== "task") return;
+    const stage = step === "task" && this.lesson.task !== null ? "task" : "review";
+    this.withOwnRun(stage, () => {
+      this.standAt(Infinity);
+      this.enter(stage);
     });
   }
 
-  /** Leaves the stop, or skips to it. */
-  next(): void {
-    const index = this.index.value;
-    if (!this.isAtStop.value) this.jump();
+  /** Goes one step on, or to the end of a step that still plays. Returns false at the lesson's end. */
+  forward(): boolean {
+    const [stage, index] = [this.stage.value, this.index.value];
+    if (stage === "task" || (stage === "review" && this.lesson.task === null)) return false;
+    if (stage === "ask") this.watch();
+    else if (stage === "review") this.enter("task");
+    // A run that cannot be executed has no stops, and must not keep the explanation back.
+    else if (this.machine.refusal.value !== null && this.stops.value.length === 0) {
+      this.enter("review");
+    } else if (!this.isAtStop.value) this.standAt(index);
     else if (index + 1 < this.stops.value.length) this.playTo(index + 1);
     else this.enter("review");
+    return true;
+  }
+
+  /** Goes to the end of the previous step. Returns false at the question. */
+  back(): boolean {
+    const stage = this.stage.value;
+    if (stage === "task") this.enter("review");
+    else if (stage === "review") this.standAt(Infinity);
+    else if (stage === "watch") this.standAt(this.index.value - 1);
+    return stage !== "ask";
   }
 
   /** Plays from the stop before this one. */
@@ -75,6 +117,7 @@ export class LessonPlayer {
   }
 
   enter(stage: "review" | "task"): void {
+    this.pending = null;
     this.machine.haltAt = Infinity;
     this.machine.playing.value = false;
     this.stage.value = stage;
@@ -89,6 +132,27 @@ export class LessonPlayer {
     if (this.machine.past.value.length === 0) return false;
     this.open();
     return true;
+  }
+
+  /** Shows a stop without playing. The question comes before stop 0. */
+  private standAt(index: number): void {
+    this.withOwnRun(index < 0 ? "ask" : "watch", (run) => {
+      const stops = this.stops.value;
+      this.index.value = Math.max(0, Math.min(index, stops.length - 1));
+      const atUs = stops[this.index.value]?.atUs ?? 0;
+      this.machine.haltAt = index < 0 ? openingOf(this.lesson, run, atUs) : atUs;
+      this.jump();
+    });
+  }
+
+  /** Enters the stage at once, and acts as soon as the run is ready and free of changes by hand. */
+  private withOwnRun(stage: Stage, act: (run: RunView) => void): void {
+    batch(() => {
+      this.stage.value = stage;
+      const run = this.machine.main.value;
+      if (this.restore() || run === null) this.pending = act;
+      else act(run);
+    });
   }
 
   private open(): void {
@@ -106,8 +170,9 @@ export class LessonPlayer {
       [...this.stops.value.map(({ atUs }) => Math.min(atUs, run.shownUntil)), run.shownUntil],
       lesson.minutes * 60_000 * PLAYING_SHARE,
     );
-    if (this.stage.value === "watch") this.playTo(0);
-    else if (this.stage.value === "task" && isChanged) this.showChange(run);
+    if (this.stage.value === "task" && isChanged) this.showChange(run);
+    batch(() => this.pending?.(run));
+    this.pending = null;
   }
 
   /**

@@ -1,0 +1,23 @@
+/** The instant that a lesson shows beside its question: the scene is set, but nothing is decided. */
+import type { RunView } from "../simulate/timeline/protocol.ts";
+import { keysToShow } from "../simulate/timeline/scene.ts";
+import type { Lesson } from "./lesson.ts";
+
+/**
+ * In virtual µs. Unless the lesson names the instant, it is just before the first write of the pictured
+ * key is answered. A stop or a mark may tell the outcome, so the opening does not pass the first one,
+ * except in pictures that have nothing to draw without a version.
+ */
+export function openingOf(
+  { picture, opensAtMs }: Lesson,
+  run: RunView,
+  firstStopUs: number,
+): number {
+  if (opensAtMs !== null) return Math.round(opensAtMs * 1_000);
+  const { marks, operations, replication: { versions } } = run;
+  const item = picture === "merkle" ? versions.at(-1)?.key : keysToShow(run)[0];
+  const first = versions.find(({ key }) => key === item);
+  const answeredUs = operations.find(({ id }) => id === first?.write)?.endedAt ?? Infinity;
+  const atUs = Math.min(answeredUs - 1, firstStopUs, (marks[0]?.at ?? Infinity) - 1);
+  return picture === "versions" || picture === "merkle" ? Math.max(atUs, first?.at ?? 0) : atUs;
+}
