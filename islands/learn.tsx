@@ -19,16 +19,19 @@ import {
 interface LessonSummary {
   readonly id: string;
   readonly title: string;
-  readonly minutes: number;
-  readonly intro: string;
+  /** An exercise has this in place of a picture. */
+  readonly intro?: string;
 }
 
 export interface LearnPageProps {
   readonly kind: "lessons" | "bugs";
   readonly chapters: readonly {
-    readonly title: string;
+    readonly title: string | null;
+    readonly view?: string;
     readonly lessons: readonly LessonSummary[];
   }[];
+  /** The URL path of the folder with the lessons' pictures. */
+  readonly assets: string;
 }
 
 /** The steps of `exercise`, by the names of their files. */
@@ -43,21 +46,19 @@ const TEXTS = {
   lessons: {
     title: "Learn Dynamo by watching it",
     about:
-      "Each lesson is a short run of the real protocol. Say first what you expect, then watch " +
-      "it, and change one thing.",
-    begin: "The lessons follow the problems that the Dynamo paper solves.",
-    other: { href: "/learn/bugs", text: "Find the bug: nodes with a mistake in them" },
+      "Each lesson takes a few minutes. Say what you expect, watch the real protocol, and change one thing.",
+    other: { href: "/learn/bugs", text: "Find the bug" },
   },
   bugs: {
     title: "Find the bug",
     about: "These nodes have a mistake that a real system made, or could make. A check says what " +
-      "went wrong, but not why. Find out from the run.",
-    begin: "The exercises use the terms that the lessons explain.",
+      "went wrong, but not why. Find out from the run. " +
+      "The exercises use the terms that the lessons explain.",
     other: { href: "/learn", text: "Lessons: how it works when it works" },
   },
 } as const;
 
-export default function LearnPage({ kind, chapters }: LearnPageProps) {
+export default function LearnPage({ kind, chapters, assets }: LearnPageProps) {
   const answers = useSignal<readonly Answered[]>([]);
   const solved = useSignal<readonly string[]>([]);
   const lessons = chapters.flatMap((chapter) => chapter.lessons);
@@ -65,7 +66,7 @@ export default function LearnPage({ kind, chapters }: LearnPageProps) {
     answers.value = answersIn(BROWSER);
     solved.value = lessons.map(({ id }) => id).filter((id) => isSolved(BROWSER, id));
   }, []);
-  const { title, about, begin, other } = TEXTS[kind];
+  const { title, about, other } = TEXTS[kind];
   const base = kind === "lessons" ? "/learn" : "/learn/bugs";
   const done = lessons.filter(({ id }) => firstAnswer(answers.value, id) !== undefined).length;
   const next = lessons.find(({ id }) => firstAnswer(answers.value, id) === undefined);
@@ -73,7 +74,7 @@ export default function LearnPage({ kind, chapters }: LearnPageProps) {
     <>
       <header class="lede">
         <h1>{title}</h1>
-        <p>{about} {begin}</p>
+        <p>{about}</p>
         <p class="row begin-links">
           {next !== undefined && (
             <a role="button" href={`${base}/${next.id}`}>
@@ -85,25 +86,31 @@ export default function LearnPage({ kind, chapters }: LearnPageProps) {
           <a href="#hand-in" class="js-only">Hand in your work</a>
         </p>
       </header>
-      <div class="chapters">
+      <div class={kind === "lessons" ? "chapters course" : "chapters"}>
         {chapters.map((chapter) => (
           <section key={chapter.title}>
-            <h2>{chapter.title}</h2>
+            <header>
+              {chapter.title === null ? "Why Dynamo?" : <h2>{chapter.title}</h2>}
+              {chapter.view !== undefined && (
+                <a href={`/?view=${chapter.view}`} aria-label={`Try it: ${chapter.title}`}>
+                  Try it
+                </a>
+              )}
+            </header>
             <ol class="plain lessons">
-              {chapter.lessons.map(({ id, title, minutes, intro }) => {
+              {chapter.lessons.map(({ id, title, intro }) => {
                 const answered = firstAnswer(answers.value, id);
                 return (
                   <li key={id}>
-                    <h3>
-                      <a href={`${base}/${id}`}>{title}</a>
-                    </h3>
+                    <a href={`${base}/${id}`}>
+                      {intro === undefined && <Preview path={`${assets}/${id}`} />}
+                      <span>{title}</span>
+                    </a>
                     <p class="small">
-                      {plural(minutes, "minute")}
-                      {answered !== undefined &&
-                        ` · ${answered.isRight ? "✓ predicted" : "✗ surprised"}`}
-                      {solved.value.includes(id) && " · ✓ task solved"}
+                      {answered && (answered.isRight ? "✓ predicted" : "✗ surprised")}
+                      {solved.value.includes(id) && " ✓ task solved"}
                     </p>
-                    <p>{intro}</p>
+                    {intro !== undefined && <p>{intro}</p>}
                   </li>
                 );
               })}
@@ -144,6 +151,15 @@ export default function LearnPage({ kind, chapters }: LearnPageProps) {
         </div>
       </section>
     </>
+  );
+}
+
+function Preview({ path }: { readonly path: string }) {
+  return (
+    <picture>
+      <source media="(prefers-color-scheme: dark)" srcset={`${path}-dark.webp`} />
+      <img src={`${path}-light.webp`} alt="" width={540} height={360} loading="lazy" />
+    </picture>
   );
 }
 

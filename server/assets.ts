@@ -3,6 +3,7 @@
  * by Deno's bundler when a clone's sources have changed, or when the npm package is built. The files'
  * path contains a hash of their content, so browsers may cache them forever: a new version has a new path.
  */
+import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -26,6 +27,7 @@ import load from "../static/load.css" with { type: "text" };
 import learn from "../static/learn.css" with { type: "text" };
 import pbs from "../static/pbs.css" with { type: "text" };
 import pictures from "../static/pictures.css" with { type: "text" };
+import previews from "../static/previews.json" with { type: "json" };
 import simulate from "../static/simulate.css" with { type: "text" };
 import stage from "../static/stage.css" with { type: "text" };
 import workbench from "../static/workbench.css" with { type: "text" };
@@ -66,6 +68,8 @@ export interface Asset {
 }
 
 export interface Assets {
+  /** The URL path of the files' folder. */
+  readonly base: string;
   /** By URL path. */
   readonly files: ReadonlyMap<string, Asset>;
   readonly styles: readonly string[];
@@ -138,10 +142,15 @@ export function gather(bundles: Bundles, warning: string | null): Assets {
   for (const [name, body] of bundles) {
     named.set(name, { body: new Uint8Array(body), contentType: JAVASCRIPT });
   }
+  // The lessons' small pictures are one JSON file, so that one import brings them into the package.
+  for (const [name, base64] of Object.entries(previews)) {
+    named.set(name, { body: Buffer.from(base64, "base64"), contentType: "image/webp" });
+  }
   const base = `/assets/${contentHash(named)}`;
   const files = new Map([...named].map(([name, asset]) => [`${base}/${name}`, asset]));
   files.set("/icon.svg", { body: bytes(icon), contentType: "image/svg+xml" });
   return {
+    base,
     files,
     styles: Object.keys(STYLES).map((name) => `${base}/${name}.css`),
     scriptOf: (script) =>

@@ -5,17 +5,22 @@ import type { Lesson } from "../../islands/lesson/lesson.ts";
 import type { RouteContext } from "../define.ts";
 import { HttpError, type PageResponse } from "../fresh/fresh.ts";
 import { islandPage } from "./island_page.ts";
+import type { Chapter } from "./lessons.ts";
 
-export function lessonsView(
+export async function lessonsView(
   { state }: RouteContext,
   kind: LearnPageProps["kind"],
-  all: LearnPageProps["chapters"],
-): PageResponse<LearnPageProps> {
-  const chapters = all.map(({ title, lessons }) => ({
-    title,
-    lessons: lessons.map(({ id, title, minutes, intro }) => ({ id, title, minutes, intro })),
+  all: readonly Chapter[],
+): Promise<PageResponse<LearnPageProps>> {
+  const chapters = all.map(({ lessons, ...chapter }) => ({
+    ...chapter,
+    lessons: lessons.map(({ id, title, intro }) => ({
+      id,
+      title,
+      ...kind === "bugs" && { intro },
+    })),
   }));
-  const props = { kind, chapters };
+  const props = { kind, chapters, assets: (await state.assets).base };
   return islandPage(state, "learn", kind === "lessons" ? "Learn" : "Find the bug", props);
 }
 

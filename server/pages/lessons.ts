@@ -30,18 +30,38 @@ import stale from "../../static/lessons/stale.json" with { type: "json" };
 import vectorClocks from "../../static/lessons/vector-clocks.json" with { type: "json" };
 import virtualNodes from "../../static/lessons/virtual-nodes.json" with { type: "json" };
 
+export interface Chapter {
+  /** Null for the lesson that comes before the protocols. */
+  readonly title: string | null;
+  /** The view of the front page that shows the chapter's protocol. */
+  readonly view?: string;
+  readonly lessons: readonly Lesson[];
+}
+
 /**
- * The goal, and then the problems of the paper's Table 1. Each lesson uses only the terms that it explains
- * itself, or that an earlier one explained.
+ * The goal, and then the five protocols. Each lesson uses only the terms that it explains itself, or that
+ * an earlier one explained. `tools/record_previews.ts` takes each lesson's picture for the map.
  */
-export const CHAPTERS: readonly { title: string; lessons: readonly Lesson[] }[] = Object.entries({
-  "Why Dynamo": [alwaysWriteable],
-  "Partitioning": [hashing, virtualNodes, equalPartitions, preferenceList, ring],
-  "High availability for writes": [siblings, vectorClocks, clocks, lastWriter, cart],
-  "Handling temporary failures": [stale, overlap, hints, sloppyQuorum, partition],
-  "Recovering from permanent failures": [merkle],
-  "Membership and failure detection": [gossip, join],
-}).map(([title, files]) => ({ title, lessons: files.map(readLesson) }));
+export const CHAPTERS: readonly Chapter[] = [
+  { title: null, files: [alwaysWriteable] },
+  {
+    title: "Consistent hashing",
+    view: "hashing",
+    files: [hashing, virtualNodes, equalPartitions, preferenceList],
+  },
+  {
+    title: "Quorums and hints",
+    view: "quorums",
+    files: [ring, stale, overlap, hints, sloppyQuorum],
+  },
+  {
+    title: "Vector clocks",
+    view: "clocks",
+    files: [siblings, vectorClocks, clocks, lastWriter, cart],
+  },
+  { title: "Anti-entropy", view: "anti-entropy", files: [partition, merkle] },
+  { title: "Gossip", view: "gossip", files: [gossip, join] },
+].map(({ files, ...chapter }) => ({ ...chapter, lessons: files.map(readLesson) }));
 
 export const LESSONS: readonly Lesson[] = CHAPTERS.flatMap(({ lessons }) => lessons);
 

@@ -7,7 +7,8 @@ import { isStillPicture } from "../../islands/lesson/picture.tsx";
 import { played as instantsOf } from "../../tests/picture_runs.ts";
 import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
 import { editable, Timeline } from "../../lib/simulation/timeline/timeline.ts";
-import { EXERCISES, LESSONS, WORKED_EXERCISES } from "./lessons.ts";
+import previews from "../../static/previews.json" with { type: "json" };
+import { CHAPTERS, EXERCISES, LESSONS, WORKED_EXERCISES } from "./lessons.ts";
 
 const TAUGHT = [...LESSONS, ...WORKED_EXERCISES];
 const RIDDLES = EXERCISES.filter((each) => !WORKED_EXERCISES.includes(each));
@@ -40,6 +41,16 @@ Deno.test("lessons: each run shows what the lesson speaks of", () => {
     const isWeak = lesson.mutant !== null;
     assert.equal(timeline.result?.ok, !isWeak, lesson.id);
   }
+});
+
+Deno.test("lessons: the map has the five protocols, and a small picture of each lesson", () => {
+  assert.deepEqual(
+    CHAPTERS.flatMap(({ title }) => title ?? []),
+    ["Consistent hashing", "Quorums and hints", "Vector clocks", "Anti-entropy", "Gossip"],
+  );
+  const names = LESSONS.flatMap(({ id }) => [`${id}-light.webp`, `${id}-dark.webp`]);
+  assert.deepEqual(Object.keys(previews), names, "Run tools/record_previews.ts");
+  assert.ok(JSON.stringify(previews).length < 500_000);
 });
 
 Deno.test("lessons: the right answers are true", () => {
