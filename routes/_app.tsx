@@ -11,7 +11,7 @@ export default define.page(async function App({ Component, state, url }) {
   // Null if the page has no island or bundling failed: the page then has no script.
   const script = island === null ? null : scriptOf(island.name);
   return (
-    <html lang="en">
+    <html lang="en" class={island?.name === "lesson" ? "is-lesson" : undefined}>
       <head>
         <meta charset="utf-8" />
         <meta name="viewport" content="width=device-width, initial-scale=1" />

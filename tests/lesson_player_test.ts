@@ -125,7 +125,7 @@ Deno.test("lesson player: an address opens its step, and a wrong one the questio
   for (const [given, shown] of cases) {
     const player = await openedAt(SIBLINGS, given);
     assert.equal(player.step.value, shown);
-    assert.equal(player.isAtStop.value, shown !== null, `${given}`);
+    assert.ok(shown === null || player.isAtStop.value, `${given}`);
   }
   const { machine, lesson } = await openedAt(SIBLINGS, "task");
   assert.equal(machine.at.value, lesson.task.atMs * 1_000);
@@ -140,10 +140,12 @@ Deno.test("lesson player: no lesson opens on an empty picture, or on its outcome
     const { machine, stops } = await openedAt(lesson);
     const [{ marks, operations }, frame] = [machine.main.value, machine.frames.main.value];
     assert.ok(frame.at > 0 && frame.at < stops.value.at(-1).atUs, `${id} opens at ${frame.at}`);
-    if (lesson.opensAtMs === null) assert.ok(marks.every(({ at }) => at > frame.at), id);
+    if (lesson.opensAtMs === null) {
+      assert.ok(marks.every(({ at, kind }) => kind === "fault" || at > frame.at), id);
+    }
     assert.ok(frame.at < (operations.at(-1)?.endedAt ?? Infinity), id);
-    // These begin with a fault, and their question is what follows it. They show the cluster.
-    if (["hints", "lost-hint", "gossip"].includes(id)) continue;
+    // These show only the cluster: they write nothing, or their first copies tell the answer.
+    if (["ring", "hints", "lost-hint", "gossip", "early-yes"].includes(id)) continue;
     const copies = frame.keys.find(({ key }) => key === "cart")?.copies ?? [];
     const held = copies.filter(({ values }) => values.length > 0);
     assert.ok(held.length >= (picture === "merkle" ? 3 : 1), `${id} shows ${held.length} copies`);

@@ -70,7 +70,7 @@ export function relativePage(html: string, path: string, pages: readonly string[
       /<li><a href="(\/[^"]*)"[^>]*>[^<]*<\/a><\/li>/g,
       (item, href) => isKept(href) ? item : "",
     )
-    .replace('<html lang="en">', `<html lang="en" data-root="${root}">`)
+    .replace('<html lang="en"', `<html lang="en" data-root="${root}"`)
     .replace("<head>", `<head><meta http-equiv="Content-Security-Policy" content="${POLICY}">`)
     .replace(
       "</head>",

@@ -5,8 +5,8 @@ import type { Lesson } from "./lesson.ts";
 
 /**
  * In virtual µs. Unless the lesson names the instant, it is just before the first write of the pictured
- * key is answered. A stop or a mark may tell the outcome, so the opening does not pass the first one,
- * except in pictures that have nothing to draw without a version.
+ * key is answered. A stop, or a mark other than a fault, may tell the outcome. So the opening does not
+ * pass the first one, except in pictures that have nothing to draw without a version.
  */
 export function openingOf(
   { picture, opensAtMs }: Lesson,
@@ -18,6 +18,7 @@ export function openingOf(
   const item = picture === "merkle" ? versions.at(-1)?.key : keysToShow(run)[0];
   const first = versions.find(({ key }) => key === item);
   const answeredUs = operations.find(({ id }) => id === first?.write)?.endedAt ?? Infinity;
-  const atUs = Math.min(answeredUs - 1, firstStopUs, (marks[0]?.at ?? Infinity) - 1);
+  const effectUs = marks.find(({ kind }) => kind !== "fault")?.at ?? Infinity;
+  const atUs = Math.min(answeredUs - 1, firstStopUs, effectUs - 1);
   return picture === "versions" || picture === "merkle" ? Math.max(atUs, first?.at ?? 0) : atUs;
 }
