@@ -118,7 +118,7 @@ Deno.test("pbs: the advice is for this store, unless another coordinator is aske
   const own = await pbs(...args);
   assert.match(own.out, /== Advice for this store.*W=2 survives one lost disk.*\nR=1 W=1 misses/s);
   const proxy = await pbs(...args, "--coordinator", "proxy");
-  assert.match(proxy.out, /== Advice for a coordinator that stores no replica.*\nR=1 W=1 meets/s);
+  assert.match(proxy.out, /== Advice for a coordinator that stores no copy.*\nR=1 W=1 meets/s);
   const { pConsistent, advice, quorums, proxyQuorums } = JSON.parse(
     (await pbs(...args, "--json")).out,
   );

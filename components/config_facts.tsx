@@ -19,9 +19,9 @@ export function ConfigFacts({ cluster }: { readonly cluster: ClusterSummary }) {
   const { config, latency, loss, warnings } = cluster;
   const quorum = explainQuorum(config.n, config.r, config.w, cluster.nodes.length || undefined);
   const facts: [string, string | number, string][] = [
-    ["N", config.n, "replicas of each key"],
-    ["R", config.r, "replicas must answer a get"],
-    ["W", config.w, "replicas must commit a put"],
+    ["N", config.n, "copies of each key"],
+    ["R", config.r, "nodes must answer a get"],
+    ["W", config.w, "nodes must commit a put"],
   ];
   const changed = changedSettings(config);
   return (

@@ -18,7 +18,7 @@ export function ProblemNote({ problem }: { readonly problem: Problem | null }) {
       )}
       {definite === false && (
         <p>
-          The outcome is not definite: a replica may hold the write, and reads may return it later.
+          The outcome is not definite: a node may hold the write, and reads may return it later.
         </p>
       )}
     </div>

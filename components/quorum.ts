@@ -25,17 +25,17 @@ export function explainQuorum(
   if (![n, r, w].every((x) => Number.isInteger(x) && x >= 1) || r > n || w > n) return null;
   const replicas = Math.min(n, Math.max(1, nodes));
   const overlapping = r + w > replicas;
-  const bound = replicas === n ? `N = ${n}` : `${replicas}, the replicas on ${replicas} nodes`;
+  const bound = replicas === n ? `N = ${n}` : `${replicas}, the owners on ${replicas} nodes`;
   return {
     overlapping,
     rule: `R + W = ${r + w} ${overlapping ? ">" : "≤"} ${bound}`,
     meaning: overlapping
-      ? "Every read has an answer from a replica that stored the last acknowledged write, as long as the key’s own replicas are up."
+      ? "Every read has an answer from a node that stored the last acknowledged write, as long as the key’s owners are up."
       : "A read can miss the last acknowledged write for a while: faster, but sometimes stale.",
-    failures: `Of a key’s ${plural(replicas, "replica")}, ${
+    failures: `Of a key’s ${plural(replicas, "owner")}, ${
       spare(replicas - r)
     } can be down for reads and ${spare(replicas - w)} for writes before ${
-      nodes > n ? "fallback nodes are needed" : "requests fail"
+      nodes > n ? "stand-ins are needed" : "requests fail"
     }.`,
   };
 }

@@ -37,7 +37,7 @@ export interface LearnPageProps {
 /** The steps of `exercise`, by the names of their files. */
 const PROGRAMMING = {
   clocks: "Compare two vector clocks: is one before the other, or are they concurrent?",
-  merge: "Merge the versions of two replicas, and lose no write.",
+  merge: "Merge the versions of two copies, and lose no write.",
   quorum: "Decide whether a read or a write succeeds, fails or waits.",
   cart: "Merge two shopping carts, so that no removed item comes back.",
 } as const;
@@ -108,7 +108,7 @@ export default function LearnPage({ kind, chapters, assets }: LearnPageProps) {
                     </a>
                     <p class="small">
                       {answered && (answered.isRight ? "✓ predicted" : "✗ surprised")}
-                      {solved.value.includes(id) && " ✓ task solved"}
+                      {solved.value.includes(id) && `${answered ? " · " : ""}✓ task solved`}
                     </p>
                     {intro !== undefined && <p>{intro}</p>}
                   </li>

@@ -163,9 +163,9 @@ function Answer({ session, answer, question }: AnswerProps) {
       </Fold>
       <Fold title="How to read it">
         <p class="prose">
-          A read of R replicas can miss a write that only W of them have stored so far. How often,
-          and for how long, depends on the latencies between the nodes. Say what you need, and see
-          which R and W give it. (Probabilistically Bounded Staleness, Bailis et al., VLDB 2012.)
+          A read of R owners can miss a write that only W of them have stored so far. How often, and
+          for how long, depends on the latencies between the nodes. Say what you need, and see which
+          R and W give it. (Probabilistically Bounded Staleness, Bailis et al., VLDB 2012.)
         </p>
       </Fold>
     </div>

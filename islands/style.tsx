@@ -38,7 +38,7 @@ const FIELDS: readonly FieldDeclaration[] = [
   {
     name: "sloppy",
     label: "Sloppy quorum",
-    why: "Fallback nodes take the place of failed replicas",
+    why: "Stand-ins take the place of failed owners",
     input: { kind: "flag" },
     default: "true",
   },
@@ -140,7 +140,7 @@ export default function StylePage() {
             problem={{
               type: "about:blank",
               status: 503,
-              title: "Too few replicas answered",
+              title: "Too few nodes answered",
               needed: 2,
               got: 1,
               unreachable: ["n3"],

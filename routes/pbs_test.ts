@@ -5,7 +5,7 @@ Deno.test("the staleness page answers without scripts", async () => {
   const { ask } = dashboardFixture();
   const html = await (await ask("/pbs?r=1&w=1")).text();
   assert.match(html, /R = 3, W = 1 meets the target/);
-  assert.match(html, /for this store, where any replica .* W=2 survives one lost disk/);
+  assert.match(html, /for this store, where any owner .* W=2 survives one lost disk/);
   assert.match(html, /name="latency" value="all=LNKD-DISK"/);
   assert.match(html, /<a href="\?r=2&amp;w=2"/);
   assert.match(html, /<path class="curve curve-model" d="M0\.0/);

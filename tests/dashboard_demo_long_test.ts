@@ -48,7 +48,7 @@ testInBrowser("the demo cluster", [], {
     // The feed has the requests too.
     await page.waitForSelector(".feed-text:has-text('put colour: ok')");
     await page.click("[aria-label='Close what is selected']");
-    await page.click(".feed button:text-is('replicas') >> nth=0");
+    await page.click(".feed button:text-is('answers') >> nth=0");
     await page.waitForSelector(".drawer svg.waterfall");
 
     // The request is shown again on the ring, also with the keyboard alone.

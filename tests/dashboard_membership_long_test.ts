@@ -120,7 +120,7 @@ Deno.test("a dead node is removed, and another one replaced, each after its plan
     await page.click(".findings summary");
     await act(page, "Remove", "n1", "killed");
     await page.waitForSelector("#plan-title:text-is('If n1 is removed')");
-    assert.match(await page.innerText(".plan"), /n1 is dead, .* copy from the other replicas/);
+    assert.match(await page.innerText(".plan"), /n1 is dead, .* copy from the other owners/);
     assert.doesNotMatch(await page.innerText(".plan"), /destroy/);
     assert.ok(await page.locator(".stage .ghost").count() > 30, "the ring shows what would move");
     await page.click("button:has-text('Commit: n1 is removed')");

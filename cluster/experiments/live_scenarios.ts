@@ -29,7 +29,7 @@ export function scenarioRunner(onLag: (lag: Lag) => void): ScenarioRunner {
       signal,
       meter: (run) => meter = new LiveMeter(scenario, run, extent),
       historyListener: loadProgress(scenario, onProgress),
-      onHealing: () => onProgress(BEFORE_LOAD + LOAD, "the load is done, comparing the replicas"),
+      onHealing: () => onProgress(BEFORE_LOAD + LOAD, "the load is done, comparing the copies"),
     });
     signal.throwIfAborted();
     const outcome = { ...meter.outcome, checks };

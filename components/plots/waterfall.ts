@@ -104,8 +104,8 @@ function noteOf(
   const role = trace.node === coordinator
     ? "the coordinator"
     : trace.primary
-    ? "primary"
-    : "fallback";
+    ? "owner"
+    : "stand-in";
   if (trace.outcome === "failed") return `${role}, failed: ${trace.reason ?? "no reason given"}`;
   if (toMs === null) return `${role}, no answer yet`;
   // The bars lie over an axis of time since the beginning, so their labels say when, not how long.

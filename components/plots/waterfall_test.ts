@@ -27,11 +27,11 @@ Deno.test("bars show late replicas, fallbacks, and failures with their reason", 
   }));
   assert.deepEqual(waterfall.bars.map((bar) => bar.note), [
     "the coordinator, answered at 400 µs",
-    "primary, answered at 9.00 ms, after the client",
-    "primary, answered at 2.10 ms, after the client",
-    "fallback, answered at 2.00 ms",
-    "primary, failed: refused",
-    "primary, no answer yet",
+    "owner, answered at 9.00 ms, after the client",
+    "owner, answered at 2.10 ms, after the client",
+    "stand-in, answered at 2.00 ms",
+    "owner, failed: refused",
+    "owner, no answer yet",
   ]);
   assert.equal(waterfall.servedMs, 2);
   assert.ok(waterfall.endMs > 9);

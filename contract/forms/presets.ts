@@ -55,15 +55,14 @@ export const PRESETS: readonly Preset[] = [
   {
     id: "read-heavy",
     label: "Read-heavy",
-    why:
-      "R = 1, W = N: one replica answers a read, all must store a write. For example catalogues.",
+    why: "R = 1, W = N: one node answers a read, all must store a write. For example catalogues.",
     fields: { r: "1", w: "3" },
   },
   {
     id: "write-heavy",
     label: "Write-heavy",
     why:
-      "W = 1, R = N: one replica stores a write, all must answer a read. For example shopping carts.",
+      "W = 1, R = N: one node stores a write, all must answer a read. For example shopping carts.",
     fields: { r: "3", w: "1" },
   },
   {

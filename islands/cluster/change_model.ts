@@ -121,10 +121,10 @@ export function describeChange({ act, comes, goes }: ChangePlan): string {
 /** From whom the new owners copy. Only dead nodes are removed or replaced. */
 export function describeSource({ act, goes, lost }: ChangePlan): string {
   if (act === "join" || act === "leave") {
-    return "Each old owner keeps its replica until the new owner has a complete one.";
+    return "Each old owner keeps its copy until the new owner has a complete one.";
   }
   const where = lost === undefined ? "" : ", where there are any";
-  return `${goes} is dead, so the new owners copy from the other replicas${where}.`;
+  return `${goes} is dead, so the new owners copy from the other owners${where}.`;
 }
 
 /** A node's partitions before and after a change. */

@@ -144,11 +144,11 @@ Deno.test("a plan is summarised in numbers and in a sentence", () => {
 });
 
 Deno.test("a plan says from whom the data comes: a dead node gives none", () => {
-  assert.match(describeSource(plan), /^Each old owner keeps its replica/);
+  assert.match(describeSource(plan), /^Each old owner keeps its copy/);
   const removal: ChangePlan = { ...plan, act: "remove", comes: null, goes: "n2" };
-  assert.match(describeSource(removal), /^n2 is dead, so .* from the other replicas/);
+  assert.match(describeSource(removal), /^n2 is dead, so .* from the other owners/);
   const forced = { ...removal, lost: { ranges: 2, share: 0.25 } };
-  assert.match(describeSource(forced), /from the other replicas, where there are any/);
+  assert.match(describeSource(forced), /from the other owners, where there are any/);
 });
 
 Deno.test("progress goes from 0 to 1, and is not over before a leaving node has left", () => {

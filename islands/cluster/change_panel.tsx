@@ -88,7 +88,7 @@ function AddForm({ model }: ModelProps) {
             Zone
             <input type="text" name="zone" maxLength={64} autocomplete="off" />
             <small>
-              optional; for example a rack. The replicas of a key are placed in different zones
+              optional; for example a rack. The copies of a key are placed in different zones
             </small>
           </label>
         </div>
@@ -115,7 +115,7 @@ function Plan({ model, plan }: ModelProps & { readonly plan: ChangePlan }) {
           <>
             <strong>{plural(rangesTouched(plan), "partition")}</strong>{" "}
             {wordFor(rangesTouched(plan), "changes an owner", "change owners")}{" "}
-            ({plural(plan.moves.length, "replica")} to add or drop), about{" "}
+            ({plural(plan.moves.length, "copy", "copies")} to add or drop), about{" "}
             <strong>{formatBytes(plan.bytes)}</strong> of data. {describeSource(plan)}
           </>
         )}
@@ -147,11 +147,11 @@ function Plan({ model, plan }: ModelProps & { readonly plan: ChangePlan }) {
 }
 
 const BALANCE_CAPTION = "Number of partitions of each node, before and after. “First”: the node " +
-  "leads the preference list. “Replicas”: the node stores one of the N replicas.";
+  "leads the preference list. “Owner”: the node stores one of the N copies.";
 
 function BalanceTable({ model, rows }: ModelProps & { readonly rows: readonly BalanceRow[] }) {
   const marks = new Map(model.cluster.value.nodes.map((node) => [node.id, node.mark]));
-  const columns = ["Node", numberColumn("First"), numberColumn("Replicas")];
+  const columns = ["Node", numberColumn("First"), numberColumn("Owner")];
   return (
     <Table
       label="Partitions of each node"

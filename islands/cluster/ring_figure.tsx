@@ -126,7 +126,7 @@ function captionOf(
   }
   if (owners !== null || holders !== null) return [owners, holders].join(" ").trim();
   return `Outside: the hashes, clockwise from 0 to 2¹²⁸. ${
-    n === 1 ? "The track shows" : "Each track shows one replica and"
+    n === 1 ? "The track shows" : "Each track shows one copy and"
   } who owns it.`;
 }
 

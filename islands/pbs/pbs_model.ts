@@ -86,14 +86,15 @@ export const MODEL_FIELDS: readonly FieldDeclaration[] = [
   {
     name: "n",
     label: "N",
-    why: "Replicas of each key",
+    why: "Copies of each key",
     input: { kind: "number", isWhole: true, least: 1, most: N_MAX },
     default: "3",
   },
   {
     name: "coordinator",
     label: "Coordinator",
-    why: "replica: one of the key’s replicas, as in this store. proxy: another node, as published",
+    why:
+      "“replica”: one of the key’s owners, as in this store. “proxy”: another node, as published",
     input: { kind: "choice", options: WARS_COORDINATORS },
     default: OWN_COORDINATOR,
   },

@@ -89,12 +89,12 @@ export function KeysPanel({ machine, run }: RunProps) {
           min={0}
           max={Math.max(1, keyCount)}
           value={divergentCount}
-          aria-label="Keys whose replicas differ"
+          aria-label="Keys whose copies differ"
         />
         <p class="small">
           {divergentCount === 0
-            ? `The replicas of ${keyCount === 1 ? "the key" : `all ${keyCount} keys`} are equal.`
-            : `The replicas of ${divergentCount} of ${
+            ? `The copies of ${keyCount === 1 ? "the key" : `all ${keyCount} keys`} are equal.`
+            : `The copies of ${divergentCount} of ${
               plural(keyCount, "key")
             } differ. No node knows that.`}
         </p>

@@ -54,7 +54,7 @@ export const LATENCY: Control = {
 
 const CLUSTER: readonly Control[] = [
   { path: "nodes", label: "Nodes", tries: [4, 8, 16] },
-  { path: "config.n", label: "N, replicas", tries: [3, 4, 5] },
+  { path: "config.n", label: "N, copies", tries: [3, 4, 5] },
   { path: "config.r", label: "R, for a get", tries: [1, 2] },
   { path: "config.w", label: "W, for a put", tries: [1, 2] },
   QUORUMS,

@@ -52,7 +52,7 @@ Deno.test("the first varied control is the x axis, and the second the colour", (
 });
 
 Deno.test("an edit leaves the other fields as they were", () => {
-  assert.deepEqual(typed(original, { "N, replicas": "5" }).vary, { quorums: ["5/1/3", "5/3/1"] });
+  assert.deepEqual(typed(original, { "N, copies": "5" }).vary, { quorums: ["5/1/3", "5/3/1"] });
   assert.equal(typed({ question: "?" }, { Gets: "9" }).workload.acts.update, 30);
   const both = typed(original, { "A crash every, ms": "1, 2", "Messages lost, 0–1": "0, 0.1" });
   const { faults, vary } = typed(both, { "A crash every, ms": "" });

@@ -66,7 +66,7 @@ export function warningsOf(cluster: PlannedCluster, freeBytes = Infinity): strin
   const { n, timeoutMs, patienceMs, hintsMax, hintTtlMs, handoffIntervalMs, sloppy } = config;
   const warnings: string[] = [];
   if (n > nodes) {
-    warnings.push(`N is ${n}, but a key has only ${nodes} replicas until more nodes join.`);
+    warnings.push(`N is ${n}, but a key has only ${nodes} owners until more nodes join.`);
   }
   if (nodes > n && latency !== undefined && forgetsForwards(latency)) {
     warnings.push(
@@ -84,8 +84,8 @@ export function warningsOf(cluster: PlannedCluster, freeBytes = Infinity): strin
       );
     } else if (shareWithin(patienceMs) < 0.5) {
       warnings.push(
-        `Most ${name} wait longer than ${patienceMs} ms for a replica. Then the coordinator asks other ` +
-          "nodes too. A longer timeout also gives replicas more time.",
+        `Most ${name} wait longer than ${patienceMs} ms for a node. Then the coordinator asks other ` +
+          "nodes too. A longer timeout also gives nodes more time.",
       );
     }
   }

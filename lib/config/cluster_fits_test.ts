@@ -38,7 +38,7 @@ Deno.test("what can work is not refused: quorums of one need no message", () => 
 Deno.test("what works badly is said: replicas, time, hints, memory", () => {
   const warned = (...cluster: Parameters<typeof planned>) =>
     warningsOf(planned(...cluster)).join(" ");
-  assert.match(warned(2), /^N is 3, but a key has only 2 replicas until more nodes join\.$/);
+  assert.match(warned(2), /^N is 3, but a key has only 2 owners until more nodes join\.$/);
   assert.match(warned(5, {}, "exp(0.001)"), /About \d\d% of gets fail.*About \d\d% of puts fail/);
   assert.match(warned(5, {}, "all=400"), /^Most gets wait longer than 500 ms.*Most puts/);
   assert.match(warned(5, {}, "10"), /no effect on forwarded requests.* all=/);

@@ -50,9 +50,9 @@ const INTERVAL = "0 turns it off";
 
 /** In the order in which the form shows them. */
 const CONFIG: { readonly [field in ConfigField]: Description } = {
-  n: { group: "Cluster", label: "N", about: "replicas of each key" },
-  r: { group: "Cluster", label: "R", about: "replicas that must answer a get" },
-  w: { group: "Cluster", label: "W", about: "replicas that must acknowledge a put" },
+  n: { group: "Cluster", label: "N", about: "copies of each key" },
+  r: { group: "Cluster", label: "R", about: "nodes that must answer a get" },
+  w: { group: "Cluster", label: "W", about: "nodes that must acknowledge a put" },
 
   partitioning: {
     group: "Ring",
@@ -81,10 +81,10 @@ const CONFIG: { readonly [field in ConfigField]: Description } = {
   sloppy: {
     group: "Requests",
     label: "Sloppy quorum",
-    about: "whether other nodes stand in for replicas that are down",
+    about: "whether other nodes stand in for owners that are down",
   },
-  pr: { group: "Requests", label: "PR", about: "how many of R must be primary replicas" },
-  pw: { group: "Requests", label: "PW", about: "how many of W must be primary replicas" },
+  pr: { group: "Requests", label: "PR", about: "how many of R must be owners" },
+  pw: { group: "Requests", label: "PW", about: "how many of W must be owners" },
   timeoutMs: {
     group: "Requests",
     label: "Timeout",
@@ -94,37 +94,37 @@ const CONFIG: { readonly [field in ConfigField]: Description } = {
   patienceMs: {
     group: "Requests",
     label: "Patience",
-    about: "how long a replica may be silent before another node is asked",
+    about: "how long a node may be silent before another node is asked",
     otherwise: "a quarter of the timeout",
     ...MS,
   },
   coordinator: {
     group: "Requests",
     label: "Coordinator",
-    about: "where a node forwards a request for a key of which it is not a replica",
+    about: "where a node forwards a request for a key of which it is not an owner",
     options: {
       "first": "the first node of the key’s preference list that is up",
-      "random": "a random replica of the key: spreads the load of hot keys",
-      "fastest": "the replica that was fastest in the last read (section 5 of the paper)",
-      "least-loaded": "the less busy of two random replicas of the key",
+      "random": "a random owner of the key: spreads the load of hot keys",
+      "fastest": "the owner that was fastest in the last read (section 5 of the paper)",
+      "least-loaded": "the less busy of two random owners of the key",
     },
   },
   readFanout: {
     group: "Requests",
     label: "Read fan-out",
-    about: "how many replicas a get asks",
+    about: "how many nodes a get asks",
     options: {
-      "all": "all N, as in the paper: every get finds the stale replicas",
+      "all": "all N, as in the paper: every get finds the stale copies",
       "quorum": "the R fastest, and another when an answer is late or fails; a few gets ask all",
     },
   },
   durability: {
     group: "Requests",
     label: "Durability",
-    about: "when a replica acknowledges a write",
+    about: "when a node acknowledges a write",
     options: {
       "commit": "once it is on the disk",
-      "buffered": "once it is in memory; one replica still stores it first (section 6.1)",
+      "buffered": "once it is in memory; one node still stores it first (section 6.1)",
     },
   },
 
@@ -158,7 +158,7 @@ const CONFIG: { readonly [field in ConfigField]: Description } = {
   readRepair: {
     group: "Repair",
     label: "Read repair",
-    about: "whether a get updates the stale replicas that it finds",
+    about: "whether a get updates the stale copies that it finds",
   },
   hintedHandoff: {
     group: "Repair",
@@ -277,7 +277,7 @@ export const LAUNCH_ABOUT = {
     "for single kinds of message: all=1;W=10",
   loss: `share of the messages between nodes that are lost, 0 to ${LOSS_MAX}`,
   weights: "relative capacities, one for each node: 1,1,2",
-  zones: "one for each node; the replicas of a key are placed in different zones: a,a,b",
+  zones: "one for each node; the copies of a key are placed in different zones: a,a,b",
   seed: "seed for the ring's random choices",
   allowOrigin: "a web origin that may read answers; can be given several times",
 } as const;

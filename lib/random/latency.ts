@@ -92,7 +92,7 @@ export function forgetsForwards(spec: string): boolean {
 
 /** Why {@link forgetsForwards} holds, and the way out. */
 export const FORWARDS_FORGOTTEN =
-  "it delays only the messages to and from replicas. Put all= before it to delay every message";
+  "it delays only the messages to and from owners and stand-ins. Put all= before it to delay every message";
 
 /** Legs from given distributions, such as measured ones. */
 export function legsFrom(

@@ -74,9 +74,8 @@ export const PROFILES: readonly Profile[] = [
     R: SSD,
     S: SSD,
     remoteMs: 75,
-    about:
-      "LNKD-DISK with one replica in each datacenter: each message to or from a replica that is " +
-      "not local takes 75 ms more; the local replica is drawn for each write and each read",
+    about: "LNKD-DISK with one copy in each datacenter: each message to or from an owner that is " +
+      "not local takes 75 ms more; the local owner is drawn for each write and each read",
     source: TABLE_3,
   },
 ];

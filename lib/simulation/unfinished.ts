@@ -32,7 +32,7 @@ export function unsettled(world: World): string[] {
       ? [`${id} has another membership than ${replicas[0]?.self}`]
       : isAtRest
       ? []
-      : [`${id} has unfinished transfers or orphaned replicas`]
+      : [`${id} has unfinished transfers or orphaned copies`]
   );
   const all = [...restless, ...unknownLives(replicas)];
   return world.orders.isIdle ? all : ["a membership change is not committed or refused", ...all];

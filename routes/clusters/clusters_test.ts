@@ -125,7 +125,7 @@ Deno.test("forms get, put and delete a key without scripts", async () => {
   assert.match(page, /2 siblings of a b/);
   assert.match(page, /name="context" value="CTX"/);
   assert.match(page, /00 ff/);
-  assert.match(page, /Replicas: get a b/);
+  assert.match(page, /Answers: get a b/);
 
   let put: { body: string; context: string | null } | null = null;
   nodes.answer = async (request) => {

@@ -163,7 +163,7 @@ export const LoadBody = z.strictObject({
   }),
   to: text("to", 64).default("any").openapi({
     description:
-      "A node's id, `any` (all running nodes in turn) or `partition-aware` (a replica of the key)",
+      "A node's id, `any` (all running nodes in turn) or `partition-aware` (an owner of the key)",
   }),
   r: wholeNumber("r", 1, N_MAX).optional(),
   w: wholeNumber("w", 1, N_MAX).optional(),

@@ -19,7 +19,7 @@ export const NewNode = z.strictObject({
         "Relative capacity: the node's share of the ring is proportional to it; 1 by default",
     }),
   zone: z.string().regex(NAME_PATTERN, zoneError).optional().openapi({
-    description: "Failure domain: a key's replicas are placed in different zones",
+    description: "Failure domain: a key's copies are placed in different zones",
   }),
 }).openapi("NewNode");
 

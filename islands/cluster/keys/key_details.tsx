@@ -16,7 +16,7 @@ export function KeyDetails({ model, name }: ModelProps & { readonly name: string
       {waterfall !== null && <RequestFigure model={model} waterfall={waterfall} />}
       {outcome === null && waterfall === null && (
         <p class="empty">
-          Put a value, then get it. The result, the replicas that answered, and how long each took
+          Put a value, then get it. The result, the nodes that answered, and how long each took
           appear here.
         </p>
       )}

@@ -48,7 +48,7 @@ function Read({ model, read }: ModelProps & { readonly read: ReadResult }) {
         <h3>No such key: {read.key}</h3>
         <p>
           {read.context === null
-            ? `No replica that answered has it${from}.`
+            ? `No node that answered has it${from}.`
             : `It was deleted${from}. A put with this context replaces the tombstone.`}
         </p>
       </div>

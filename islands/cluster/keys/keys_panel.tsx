@@ -81,7 +81,7 @@ function KeyOptions({ model }: ModelProps) {
       <SelectField
         name="r"
         label="R"
-        why="replicas that must answer a get"
+        why="nodes that must answer a get"
         value={keys.r.value || String(config.r)}
         options={countOptions(config.n)}
         onValue={(value) => keys.r.value = value}
@@ -89,7 +89,7 @@ function KeyOptions({ model }: ModelProps) {
       <SelectField
         name="w"
         label="W"
-        why="replicas that must commit a put"
+        why="nodes that must commit a put"
         value={keys.w.value || String(config.w)}
         options={countOptions(config.n)}
         onValue={(value) => keys.w.value = value}

@@ -145,18 +145,18 @@ function MoreFields({ model }: ModelProps) {
         max={1_048_576}
       />
       <SelectField
-        {...fieldOf(load, "r", "R", "replicas that must answer a get")}
+        {...fieldOf(load, "r", "R", "nodes that must answer a get")}
         options={quorums}
       />
       <SelectField
-        {...fieldOf(load, "w", "W", "replicas that must commit a put")}
+        {...fieldOf(load, "w", "W", "nodes that must commit a put")}
         options={quorums}
       />
       <SelectField
-        {...fieldOf(load, "to", "Send to", "asking a replica of the key saves one hop")}
+        {...fieldOf(load, "to", "Send to", "asking an owner of the key saves one hop")}
         options={[
           ["any", "any node"],
-          ["partition-aware", "a replica of the key"],
+          ["partition-aware", "an owner of the key"],
           ...nodes.map(({ id }) => id),
         ]}
       />

@@ -137,7 +137,7 @@ function AntiEntropy({ model }: ModelProps) {
   const { nodes, config } = model.cluster.value;
   if (config.antiEntropyIntervalMs === 0) {
     return (
-      <p class="small">It is switched off in this cluster, so nodes do not compare replicas.</p>
+      <p class="small">It is switched off in this cluster, so nodes do not compare their copies.</p>
     );
   }
   const divergent = model.history.value.samples.at(-1)?.divergentKeys ?? null;
@@ -146,7 +146,7 @@ function AntiEntropy({ model }: ModelProps) {
   return (
     <>
       <dl class="node-facts">
-        <div title="Keys whose replicas on running nodes differ now, by their Merkle trees">
+        <div title="Keys whose copies on running nodes differ now, by their Merkle trees">
           <dt>Divergent keys</dt>
           <dd>{divergent === null ? "–" : formatCount(divergent)}</dd>
         </div>
@@ -158,7 +158,7 @@ function AntiEntropy({ model }: ModelProps) {
           <dt>Compared</dt>
           <dd>{formatBytes(comparedBytes)}</dd>
         </div>
-        <div title="Bytes of records that were copied from one replica to another">
+        <div title="Bytes of records that were copied from one owner to another">
           <dt>Copied</dt>
           <dd>{formatBytes(copiedBytes)}</dd>
         </div>

@@ -50,7 +50,7 @@ export const NODE_FIGURES: readonly NodeFigure[] = [
   {
     name: "Keys",
     inTable: true,
-    why: "Number of keys of which it stores a replica",
+    why: "Number of keys of which it stores a copy",
     cell: ({ status }) => status === null ? UNKNOWN : formatCount(status.keys),
   },
   {

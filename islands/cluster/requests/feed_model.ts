@@ -16,12 +16,12 @@ export const FEED_KINDS = [
   {
     kind: "request",
     label: "requests",
-    why: "a get, put or delete was answered, and by which replicas",
+    why: "a get, put or delete was answered, and by which nodes",
   },
   {
     kind: "routing",
     label: "forwards",
-    why: "a node forwarded a request to a replica of the key",
+    why: "a node forwarded a request to an owner of the key",
   },
   {
     kind: "hint",
@@ -47,7 +47,7 @@ export const FEED_KINDS = [
   {
     kind: "trouble",
     label: "trouble",
-    why: "replicas that do not answer, failed calls, failed requests, disk errors",
+    why: "nodes that do not answer, failed calls, failed requests, disk errors",
   },
 ] as const;
 
@@ -206,7 +206,7 @@ export function describe(event: ProtocolEvent): { kind: FeedKind; text: string }
     case "forward":
       return {
         kind: "routing",
-        text: `forwarded ${event.key} to ${event.to}, one of its replicas`,
+        text: `forwarded ${event.key} to ${event.to}, one of its owners`,
       };
     case "read-repair":
       return { kind: "repair", text: `read repair: sent ${event.to} the newer ${event.key}` };

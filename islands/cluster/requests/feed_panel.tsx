@@ -65,7 +65,7 @@ export function FeedPanel({ model }: ModelProps) {
 function Folded({ feed }: { readonly feed: FeedModel }) {
   const [idle, dropped] = [feed.idle.value, feed.dropped.value];
   const parts = [
-    ...idle > 0 ? [`${plural(idle, "comparison")} of replicas that found no difference`] : [],
+    ...idle > 0 ? [`${plural(idle, "comparison")} of copies that found no difference`] : [],
     ...dropped > 0 ? [`${plural(dropped, "event")} that came too fast or repeated`] : [],
   ];
   if (parts.length === 0) return null;
@@ -116,9 +116,9 @@ function Line({ entry, model }: ModelProps & { readonly entry: FeedEntry }) {
       {event.type === "request" && (
         <QuietButton
           onClick={() => model.selection.value = { kind: "request", waterfall: waterfallOf(event) }}
-          aria-label={`Show the replicas of ${event.method} ${event.key}`}
+          aria-label={`Show the answers to ${event.method} ${event.key}`}
         >
-          replicas
+          answers
         </QuietButton>
       )}
     </li>

@@ -13,10 +13,10 @@ export function RequestFigure(
   const replay = model.replay.value;
   return (
     <PlotFrame
-      title={`Replicas: ${waterfall.method} ${waterfall.key}`}
+      title={`Answers: ${waterfall.method} ${waterfall.key}`}
       fileName={`${waterfall.method}-waterfall`}
-      caption={`One bar per replica. Time starts when the request reached its coordinator, ${waterfall.coordinator}.`}
-      columns={["replica", "asked at, ms", "answered at, ms", "outcome", "note"]}
+      caption={`One bar per node that was asked. Time starts when the request reached its coordinator, ${waterfall.coordinator}.`}
+      columns={["node", "asked at, ms", "answered at, ms", "outcome", "note"]}
       rows={waterfall.bars.map((bar) => [
         bar.node,
         bar.fromMs,

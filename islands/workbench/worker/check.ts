@@ -117,7 +117,7 @@ function quorumHints({ points, plots, varied, scenario }: Definition): Hint[] {
     const nodes = plural(small.nodes.length, "node");
     return [{
       text:
-        `${nodes} cannot hold N=${small.config.n} replicas, and a request that waits for more fails.`,
+        `${nodes} cannot hold N=${small.config.n} copies, and a request that waits for more fails.`,
     }];
   }
   const comparesStrict = plottedFigures(plots).includes("stale") &&

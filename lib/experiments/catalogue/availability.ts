@@ -59,7 +59,7 @@ export const AVAILABILITY = defineExperiment({
   },
   varies: "N, R and W, the number of failed nodes, and the kind of quorum",
   reading:
-    "A strict quorum fails when fewer than R or W of a key's N owners are up; the model engine gives that share in closed form. A sloppy put needs any W nodes, because fallbacks take the place of owners. A sloppy get needs any R nodes, and an owner or a fallback that holds the key. With every owner down, it therefore succeeds only for keys that were written since.",
+    "A strict quorum fails when fewer than R or W of a key's N owners are up; the model engine gives that share in closed form. A sloppy put needs any W nodes, because stand-ins take the place of owners. A sloppy get needs any R nodes, and an owner or a stand-in that holds the key. With every owner down, it therefore succeeds only for keys that were written since.",
   columns: {
     quorums: "N/R/W",
     quorum: "sloppy or strict",

@@ -130,7 +130,7 @@ export const DELTA_P = defineExperiment({
     source:
       "the original Dynamo Simulator, notebooks: % of reads that see the last put, at 0 and 100 ms, latency 50 ms",
     note:
-      "4/2/3 has R + W > N, but the original read stale values there, because its clock comparison was wrong. The two are not measured alike. The original asked any node, delayed only requests, and took time to process them. Here reads go straight to a replica, and replies are delayed too.",
+      "4/2/3 has R + W > N, but the original read stale values there, because its clock comparison was wrong. The two are not measured alike. The original asked any node, delayed only requests, and took time to process them. Here reads go straight to an owner, and replies are delayed too.",
     rows: PUBLISHED.flatMap(([line, normal0, normal100, uniform0, uniform100]): Row[] => [
       { latency: NORMAL, line, t: 0, latest: normal0 },
       { latency: NORMAL, line, t: 100, latest: normal100 },

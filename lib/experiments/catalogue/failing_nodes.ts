@@ -21,9 +21,9 @@ export const FAILING_NODES = defineExperiment({
       about: "number of failed nodes",
     }),
     nodes: integer({ default: 8, least: 1, most: 100, about: "number of nodes in the cluster" }),
-    n: integer({ default: 4, least: 1, most: 20, about: "replicas of each key" }),
-    r: integer({ default: 1, least: 1, most: 20, about: "replicas that must answer a get" }),
-    w: integer({ default: 3, least: 1, most: 20, about: "replicas that must store a put" }),
+    n: integer({ default: 4, least: 1, most: 20, about: "copies of each key" }),
+    r: integer({ default: 1, least: 1, most: 20, about: "nodes that must answer a get" }),
+    w: integer({ default: 3, least: 1, most: 20, about: "nodes that must store a put" }),
     latency: latency({ default: ONE_LEG, about: "of messages between nodes" }),
     clients: integer({ default: 10, least: 1, most: 1_000, about: "number of clients" }),
     operations: integer({
@@ -36,7 +36,7 @@ export const FAILING_NODES = defineExperiment({
   },
   varies: "how many nodes have failed",
   reading:
-    "Each line is a histogram of the operations that succeeded. A sloppy quorum replaces failed nodes with fallbacks, so a put still goes to N nodes and waits for the fastest W. Once fewer than N nodes are left, it has fewer to choose from. Fallbacks lack what was written before the failures, so a get can fail when its key's owners are down.",
+    "Each line is a histogram of the operations that succeeded. A sloppy quorum replaces failed nodes with stand-ins, so a put still goes to N nodes and waits for the fastest W. Once fewer than N nodes are left, it has fewer to choose from. Stand-ins lack what was written before the failures, so a get can fail when its key's owners are down.",
   columns: {
     failed: "number of nodes that have failed",
     operation: "get or put",

@@ -36,12 +36,12 @@ export const FAILURE_RATE = defineExperiment({
       about: "how long a failed node is down, ms",
     }),
     nodes: integer({ default: 8, least: 1, most: 100, about: "number of nodes in the cluster" }),
-    n: integer({ default: 4, least: 1, most: 20, about: "replicas of each key" }),
-    r: integer({ default: 1, least: 1, most: 20, about: "replicas that must answer a get" }),
-    w: integer({ default: 3, least: 1, most: 20, about: "replicas that must store a put" }),
+    n: integer({ default: 4, least: 1, most: 20, about: "copies of each key" }),
+    r: integer({ default: 1, least: 1, most: 20, about: "nodes that must answer a get" }),
+    w: integer({ default: 3, least: 1, most: 20, about: "nodes that must store a put" }),
     latency: latency({
       default: "10",
-      about: "of each message between a coordinator and a replica",
+      about: "of each message between a coordinator and another node",
     }),
     clients: integer({ default: 10, least: 1, most: 1_000, about: "number of clients" }),
     operations: integer({
@@ -53,7 +53,7 @@ export const FAILURE_RATE = defineExperiment({
   },
   varies: "the failures per second",
   reading:
-    "A put needs only W of its N replicas, so a node that is down delays it only if too few others are up. Then the call is refused, and the next node on the ring takes its place. The 99th percentile shows this once it happens to one put in a hundred. A put is not acknowledged if its coordinator, or the node that forwarded it, fails before the answer: these clients do not retry. Latencies are those of acknowledged puts.",
+    "A put needs only W of its N owners, so a node that is down delays it only if too few others are up. Then the call is refused, and the next node on the ring takes its place. The 99th percentile shows this once it happens to one put in a hundred. A put is not acknowledged if its coordinator, or the node that forwarded it, fails before the answer: these clients do not retry. Latencies are those of acknowledged puts.",
   columns: {
     rate: "failures of nodes, per second",
     mean: "of acknowledged puts, ms",

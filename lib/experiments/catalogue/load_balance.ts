@@ -46,7 +46,7 @@ export const LOAD_BALANCE = defineExperiment({
     }),
     tokens: integers({ default: TOKENS, least: 1, most: 1_024, about: "T, tokens per node" }),
     nodes: integer({ default: 30, least: 1, most: 200, about: "number of nodes, S" }),
-    n: integer({ default: 3, least: 1, most: 20, about: "replicas, N" }),
+    n: integer({ default: 3, least: 1, most: 20, about: "copies, N" }),
     partitions: integer({
       default: 1_000,
       least: 1,

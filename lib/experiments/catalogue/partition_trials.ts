@@ -109,7 +109,7 @@ export const PARTITION_TRIALS = defineExperiment({
   },
   varies: "how conflicts are resolved, and whether there is a partition",
   reading:
-    "With last write wins (lww), the later timestamp wins and the other write is lost, although it was acknowledged. A lock keeps writers apart, but with sloppy quorums each side of a partition can still write its own set. Primary quorums stop the side with too few owners, but not concurrent writers. With siblings, the client merges both writes. The published shares come from other timings and another partition, so the checks ask only which trials lose writes at all.",
+    "With last write wins (lww), the later timestamp wins and the other write is lost, although it was acknowledged. A lock keeps writers apart, but with sloppy quorums each side of a partition can still write its own set. Quorums of owners (PR and PW) stop the side with too few owners, but not concurrent writers. With siblings, the client merges both writes. The published shares come from other timings and another partition, so the checks ask only which trials lose writes at all.",
   columns: {
     trial: "name of the trial",
     about: "what the trial does",

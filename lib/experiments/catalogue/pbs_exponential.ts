@@ -37,7 +37,7 @@ export const PBS_EXPONENTIAL = defineExperiment({
       most: 1e6,
       about: "rate of A, R and S, per ms (only the first is used)",
     }),
-    n: integer({ default: 3, least: 1, most: WARS_N_MAX, about: "replicas, N" }),
+    n: integer({ default: 3, least: 1, most: WARS_N_MAX, about: "copies, N" }),
     r: integer({ default: 1, least: 1, most: WARS_N_MAX, about: "replies a read waits for, R" }),
     w: integer({
       default: 1,
@@ -53,7 +53,7 @@ export const PBS_EXPONENTIAL = defineExperiment({
   },
   varies: "the rate of the write delay; that of acknowledgements and reads stays the same",
   reading:
-    "Each line is the share of reads that see a write, by time since its answer, for one rate of the write delay. That delay has a mean and a standard deviation of 1/rate, so a lower rate makes writes both slower and more variable. A read is stale if it overtakes the write on the way to every replica that it waits for.",
+    "Each line is the share of reads that see a write, by time since its answer, for one rate of the write delay. That delay has a mean and a standard deviation of 1/rate, so a lower rate makes writes both slower and more variable. A read is stale if it overtakes the write on the way to every owner that it waits for.",
   columns: {
     wRate: "rate of the write delay, per ms",
     pAtZero: "share of reads that see a write if they begin when it is answered",

@@ -10,8 +10,8 @@ const ONE = { r: 1, w: 1 } as const;
 
 export const PBS_REPLICATION = defineExperiment({
   name: "pbs-replication",
-  title: "More replicas, more staleness",
-  question: "At R = W = 1, how does each further replica affect the freshness of reads?",
+  title: "More copies, more staleness",
+  question: "At R = W = 1, how does each further copy affect the freshness of reads?",
   reproduces: "PBS (VLDB 2012), section 5.7: the sweep over N",
   engines: ["model"],
   parameters: {
@@ -33,10 +33,10 @@ export const PBS_REPLICATION = defineExperiment({
   },
   varies: "N and the latency profile, at R = W = 1",
   reading:
-    "At R = W = 1, a write is answered by its fastest replica, and a read by its own fastest. With more replicas, these two are less often the same. The first plot shows reads that begin when the write is answered. The second shows the tail: the time until 99.9% of reads see the write.",
+    "At R = W = 1, a write is answered by its fastest owner, and a read by its own fastest. With more owners, these two are less often the same. The first plot shows reads that begin when the write is answered. The second shows the tail: the time until 99.9% of reads see the write.",
   columns: {
     profile: "the latency profile",
-    N: "replicas",
+    N: "copies of each key",
     pAtZero: "share of reads that see a write if they begin when it is answered",
     t999: "ms until 99.9% of reads see it",
   },
@@ -80,8 +80,8 @@ export const PBS_REPLICATION = defineExperiment({
     return { rows: [row] };
   },
   claims: {
-    "share of reads that are fresh at once, as N grows": "two values of replicas",
-    "fall of that share": "LNKD-DISK or WAN, and replicas from at most 3 to twice as many",
+    "share of reads that are fresh at once, as N grows": "two values of “replicas”",
+    "fall of that share": "LNKD-DISK or WAN, and “replicas” from at most 3 to twice as many",
   },
   checks({ rows, values }) {
     return values.profiles.flatMap((profile) => {

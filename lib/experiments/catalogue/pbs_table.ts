@@ -51,7 +51,7 @@ export const PBS_TABLE = defineExperiment({
       default: ["LNKD-SSD", "LNKD-DISK", "YMMR", "WAN"],
       about: `latencies to study: ${PROFILES.map(({ name }) => name).join(", ")} or any spec`,
     }),
-    n: integer({ default: 3, least: 1, most: WARS_N_MAX, about: "replicas, N" }),
+    n: integer({ default: 3, least: 1, most: WARS_N_MAX, about: "copies, N" }),
     trials: integer({
       default: 4_000_000,
       ...TRIALS_BOUNDS,
@@ -59,7 +59,7 @@ export const PBS_TABLE = defineExperiment({
     }),
     coordinator: choice(WARS_COORDINATORS, {
       default: "proxy",
-      about: "proxy: no replica coordinates, as published; otherwise a replica does",
+      about: "proxy: no owner coordinates, as published; otherwise an owner does",
     }),
   },
   varies: "the latency profile, and every R and W of N",

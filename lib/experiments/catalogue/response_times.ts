@@ -40,7 +40,7 @@ export const RESPONSE_TIMES = defineExperiment({
   },
   varies: "N, R and W",
   reading:
-    "Each line is a histogram. An operation that waits for one replica needs no message between nodes if it reaches one of the key's replicas; any other node forwards it first. Under the original's load, the checks compare the means of configurations with the same N. A read-modify-write is a get and a put. With open arrivals, latency counts from the intended start, so a stall is charged to every operation that it delays.",
+    "Each line is a histogram. An operation that waits for one answer needs no message between nodes if it reaches one of the key's owners; any other node forwards it first. Under the original's load, the checks compare the means of configurations with the same N. A read-modify-write is a get and a put. With open arrivals, latency counts from the intended start, so a stall is charged to every operation that it delays.",
   columns: {
     quorums: "N/R/W",
     operation: "get, put, insert or read-modify-write",
@@ -111,9 +111,9 @@ export const RESPONSE_TIMES = defineExperiment({
   claims: {
     "operations that did not succeed": null,
     "relative error of the mean against WARS": "the simulated engine and the default workload",
-    "gets that wait for more replicas are no faster":
+    "gets that wait for more owners are no faster":
       "the default workload, and two values of R at one N",
-    "puts that wait for more replicas are no faster":
+    "puts that wait for more owners are no faster":
       "the default workload, and two values of W at one N",
   },
   checks({ rows, values }) {
@@ -156,7 +156,7 @@ function orderChecks(rows: readonly Row[], n: number, operation: "get" | "put"):
   );
   if (pairs.length === 0) return [];
   return [checkThat(
-    `N=${n}: ${operation}s that wait for more replicas are no faster, on average`,
+    `N=${n}: ${operation}s that wait for more owners are no faster, on average`,
     pairs.every(({ less, more }) => more.mean >= less.mean * (1 - ALIKE)),
     means.map((each) => `${quorum.toUpperCase()}=${each[quorum]}: ${each.mean} ms`).join(", "),
     `never shorter by more than ${100 * ALIKE}%`,

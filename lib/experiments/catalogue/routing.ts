@@ -39,7 +39,7 @@ const plot = (name: string, title: string, y: string, yLabel: string) =>
 
 export const ROUTING = defineExperiment({
   name: "routing",
-  title: "Which replica to ask",
+  title: "Which owner to ask",
   question:
     "Which coordinator, routing and read fan-out are best under even load, with a hot key and with a slow node?",
   reproduces:
@@ -48,13 +48,13 @@ export const ROUTING = defineExperiment({
   parameters: {
     situations: choices(SITUATIONS, { default: SITUATIONS, about: "what the cluster faces" }),
     nodes: integer({ default: 8, least: 2, most: 100, about: "number of nodes in the cluster" }),
-    n: integer({ default: 3, least: 2, most: 20, about: "replicas of each key" }),
-    r: integer({ default: 2, least: 1, most: 20, about: "replicas that must answer a get" }),
+    n: integer({ default: 3, least: 2, most: 20, about: "copies of each key" }),
+    r: integer({ default: 2, least: 1, most: 20, about: "nodes that must answer a get" }),
     w: integer({
       default: 1,
       least: 1,
       most: 20,
-      about: "replicas that must store a put; gets can be stale only if R + W is at most N",
+      about: "nodes that must store a put; gets can be stale only if R + W is at most N",
     }),
     latency: latency({
       default: "exp(2)",
@@ -94,15 +94,15 @@ export const ROUTING = defineExperiment({
     }),
   },
   varies:
-    "the situation, who chooses the coordinator, by which rule, and how many replicas a get asks",
+    "the situation, who chooses the coordinator, by which rule, and how many nodes a get asks",
   delaysForwards: true,
   reading:
-    "Chosen by the node: the client asks all nodes in turn. A replica of the key coordinates the request itself, and any other node forwards it by the cluster's setting coordinator. Chosen by the client: with the routing partition-aware, the client asks a replica by its own option coordinator. The fan-out is the cluster's setting readFanout. A node handles one event at a time, and operations arrive at a fixed rate. Where a node is at work most of the time, the tail differs much from seed to seed. Where it cannot keep up, its queue grows for as long as the run lasts. A get is stale if it misses the put that its client has just made, which is the hardest case.",
+    "Chosen by the node: the client asks all nodes in turn. An owner of the key coordinates the request itself, and any other node forwards it by the cluster's setting coordinator. Chosen by the client: with the routing partition-aware, the client asks an owner by its own option coordinator. The fan-out is the cluster's setting readFanout. A node handles one event at a time, and operations arrive at a fixed rate. Where a node is at work most of the time, the tail differs much from seed to seed. Where it cannot keep up, its queue grows for as long as the run lasts. A get is stale if it misses the put that its client has just made, which is the hardest case.",
   columns: {
     situation: "even load, a hot key or a slow node",
     chooser: "who chooses the coordinator",
     coordinator: "the rule for that choice",
-    readFanout: "whether a get asks all replicas, or R at first",
+    readFanout: "whether a get asks all owners, or R at first",
     getP50: "median of gets, ms",
     getP99: "99th percentile of gets, ms",
     putP99: "99th percentile of puts, ms",
@@ -110,7 +110,7 @@ export const ROUTING = defineExperiment({
     utilisation: "time that the most occupied node is at work, %",
     eventsPerRequest: "the work of all nodes for one request",
     stale: "gets that miss the put just before them, %",
-    hintsFollowed: "forwarded puts that went to the replica that answered their get first, %",
+    hintsFollowed: "forwarded puts that went to the owner that answered their get first, %",
     putsAtSlowNode: "puts that the slow node coordinated, %",
     failed: "requests that failed",
   },
@@ -142,11 +142,11 @@ export const ROUTING = defineExperiment({
   },
   claims: {
     "no request fails": null,
-    "a client that always asks the first replica reads its own writes": null,
+    "a client that always asks the first owner reads its own writes": null,
     "with R + W > N, no get is stale": "R + W > N",
     "the fan-out quorum saves work": "R below N",
     "a client that chooses saves the forward": "more nodes than N",
-    "a forwarded put goes to the replica that answered its get first": "more nodes than N",
+    "a forwarded put goes to the owner that answered its get first": "more nodes than N",
     "random spreads a hot key better than first":
       "the situation hot-key, and hotShare of 0.25 or more",
     "fastest avoids a slow node more than random":
@@ -171,7 +171,7 @@ export const ROUTING = defineExperiment({
     const checks = [
       checkAtMost("no request fails", most("failed", {}), 0),
       checkAtMost(
-        "a client that always asks the first replica reads its own writes",
+        "a client that always asks the first owner reads its own writes",
         most("stale", { chooser: "client", coordinator: "first" }),
         0,
         "%",
@@ -198,7 +198,7 @@ export const ROUTING = defineExperiment({
           { chooser: "client" },
         ),
         checkAtLeast(
-          "fastest: a forwarded put goes to the replica that answered its get first",
+          "fastest: a forwarded put goes to the owner that answered its get first",
           Math.min(
             ...figuresOf(rows, "hintsFollowed", { chooser: "node", coordinator: "fastest" }),
           ),

@@ -92,7 +92,7 @@ export const SESSION_ANOMALIES = defineExperiment({
   },
   varies: "N, R and W, the failures, and whether quorums are strict or sloppy",
   reading:
-    "Each key has one session that puts and gets in turn, and two that only get. Every request goes to a random running node, on either side of a partition. Strict and sloppy runs share a seed. Runs without failures wait for slow replicas, so they use no stand-ins. The closed forms assume that quorums are drawn at random from N fixed replicas, that a write is instant and never spreads beyond W of them, and that sessions read and write at even rates. This store sends each write to all N, so the forms are pessimistic about acknowledged writes. They do not cover stand-ins, nor a write in progress or failed, which one read can see and the next can miss even with R+W>N. So compare the form for monotonic reads with the reads that went backwards past an acknowledged write.",
+    "Each key has one session that puts and gets in turn, and two that only get. Every request goes to a random running node, on either side of a partition. Strict and sloppy runs share a seed. Runs without failures wait for slow owners, so they use no stand-ins. The closed forms assume that quorums are drawn at random from N fixed owners, that a write is instant and never spreads beyond W of them, and that sessions read and write at even rates. This store sends each write to all N, so the forms are pessimistic about acknowledged writes. They do not cover stand-ins, nor a write in progress or failed, which one read can see and the next can miss even with R+W>N. So compare the form for monotonic reads with the reads that went backwards past an acknowledged write.",
   columns: {
     quorums: "N/R/W",
     failures: "what fails",

@@ -26,7 +26,7 @@ import {
 } from "./table_1_original.ts";
 
 const COLUMNS = {
-  N: "replicas",
+  N: "copies of each key",
   R: "replies that a get waits for",
   W: "acknowledgements that a put waits for",
   operation: "get or put",
@@ -47,7 +47,7 @@ const AS_ORIGINAL = "the default quorums, nodes and latency, and 1000 operations
 export const TABLE_1 = defineExperiment({
   name: "table-1",
   title: "Latency by R and W",
-  question: "How long do gets and puts take, by the number of replicas that they wait for?",
+  question: "How long do gets and puts take, by the number of owners that they wait for?",
   reproduces: "the original Dynamo Simulator's table",
   engines: ["simulated", "live", "model"],
   parameters: {
@@ -70,7 +70,7 @@ export const TABLE_1 = defineExperiment({
       least: 0,
       most: 1_000,
       about:
-        "the original's processing time for a request, ms. The default is fitted to its two means that wait for one replica. It is added to the results in columns of their own",
+        "the original's processing time for a request, ms. The default is fitted to its two means that wait for one owner. It is added to the results in columns of their own",
     }),
     warmUp: integer({
       default: 400,
@@ -88,7 +88,7 @@ export const TABLE_1 = defineExperiment({
   },
   varies: "N, R and W",
   reading:
-    "Each point is the mean latency of gets or puts in one configuration, without the original's processing time. A get waits for R of the N replicas, and a put for W. The coordinator is one of them, and its own copy takes no time. A request to a node that is not a replica is forwarded first. Live runs multiply the delays by liveScale and divide the results by it.",
+    "Each point is the mean latency of gets or puts in one configuration, without the original's processing time. A get waits for R of the N owners, and a put for W. The coordinator is one of them, and its own copy takes no time. A request to a node that is not an owner is forwarded first. Live runs multiply the delays by liveScale and divide the results by it.",
   columns: COLUMNS,
   plots: [{
     name: "means",
@@ -193,8 +193,8 @@ export const TABLE_1 = defineExperiment({
   despiteLag: /did not succeed/,
   claims: {
     "operations that did not succeed": null,
-    "gets are faster when they wait for one replica": BOTH,
-    "puts are faster when they wait for one replica": BOTH,
+    "gets are faster when they wait for one owner": BOTH,
+    "puts are faster when they wait for one owner": BOTH,
     "error of the differences between the configurations' means": AS_ORIGINAL,
     [`error of the two means that the fitted ${FITTED_PROCESSING_MS} ms predict`]: AS_ORIGINAL,
     "relative error of the mean against WARS":
@@ -223,11 +223,11 @@ function orderCheck(rows: readonly Row[], operation: string, order: readonly str
     .find((pair) => !pair.includes(undefined)) ?? [];
   if (quick === undefined || slow === undefined) return [];
   const gap = (column: string) => numberIn(slow, column) - numberIn(quick, column);
-  const name = `${operation}s are faster when they wait for one replica`;
+  const name = `${operation}s are faster when they wait for one owner`;
   return [checkIf(
     Math.abs(gap("model")) > 3 * Math.hypot(standardErrorOf(quick), standardErrorOf(slow)),
     checkThat(name, gap("mean") > 0, `${quick.mean} < ${slow.mean} ms`, "as published"),
-    "delays to the replicas, and enough operations to tell the two means apart",
+    "delays to the owners, and enough operations to tell the two means apart",
   )];
 }
 

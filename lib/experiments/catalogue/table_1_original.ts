@@ -112,7 +112,7 @@ export function stepSentence(rows: readonly Row[], settings: Settings): string[]
   if (!isComplete(pairs) || !hasOriginalCluster(settings)) return [];
   const means = only("mean", stepsOf(pairs));
   return [
-    `Waiting for three replicas instead of one changes these means by ${
+    `Waiting for three owners instead of one changes these means by ${
       both(means, "ours")
     } ms here, and by ${both(means, "original")} ms in the original Dynamo Simulator.`,
   ];
@@ -160,7 +160,7 @@ function stepsPart(pairs: readonly Pair[]): SummaryPart {
   const deviations = only("sd", steps);
   return {
     title: "The differences between the configurations",
-    text: "A constant processing time cancels out of a difference. Waiting for three replicas " +
+    text: "A constant processing time cancels out of a difference. Waiting for three owners " +
       `instead of one changes the means of gets and puts by ${both(means, "original")} ms in the ` +
       `original, and by ${both(means, "ours")} ms here. Our differences are off by ` +
       `${errorRange(means)}, the means themselves by ${errorRange(only("mean", pairs))}. The ` +
@@ -183,7 +183,7 @@ function processingPart(pairs: readonly Pair[], processingMs: number): SummaryPa
   const origin = isOwn
     ? `This run sets processingMs to ${processingMs} ms; the fitted value is ${FITTED_PROCESSING_MS} ms.`
     : `The parameter processingMs, ${processingMs} ms, is fitted, not measured. It was chosen to ` +
-      "match the two means that wait for one replica, so their agreement proves nothing.";
+      "match the two means that wait for one owner, so their agreement proves nothing.";
   return {
     title: `With the original's processing time${isOwn ? "" : " (fitted)"}`,
     text: `${origin} Added to our figures, it predicts the ${isOwn ? "" : "other two "}means ` +

@@ -51,7 +51,7 @@ export const TUNING = defineExperiment({
       default: [20, 200],
       least: 1,
       most: 60_000,
-      about: "how long a replica may be silent before it is passed over",
+      about: "how long a node may be silent before it is passed over",
     }),
     repairs: choices(REPAIRS, {
       default: ["none", "all"],

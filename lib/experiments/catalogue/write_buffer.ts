@@ -9,7 +9,7 @@ export const WRITE_BUFFER = defineExperiment({
   name: "write-buffer",
   title: "Buffered against committed writes",
   question:
-    "How does acknowledging from memory, while one replica still commits, affect the tail of writes?",
+    "How does acknowledging from memory, while one node still commits, affect the tail of writes?",
   reproduces: "Dynamo (SOSP 2007), section 6.1 and Figure 5",
   engines: ["simulated"],
   parameters: {
@@ -18,14 +18,14 @@ export const WRITE_BUFFER = defineExperiment({
       about: "how long the disk takes for a store, ms (the W leg of the spec is used)",
     }),
     latency: latency({ default: "exp(2)", about: "of messages between nodes" }),
-    n: integer({ default: 3, least: 2, most: 20, about: "replicas of each key" }),
-    w: integer({ default: 2, least: 1, most: 20, about: "replicas that must store a put" }),
+    n: integer({ default: 3, least: 2, most: 20, about: "copies of each key" }),
+    w: integer({ default: 2, least: 1, most: 20, about: "nodes that must store a put" }),
     clients: integer({ default: 20, least: 1, most: 1_000, about: "number of clients" }),
     operations: integer({ default: 160_000, least: 100, most: 10_000_000, about: "puts" }),
   },
   varies: "when a put is acknowledged: after the commit, or once it is in memory",
   reading:
-    "With commits, a put waits for W disks, one of them the coordinator's. With buffering, one replica other than the coordinator commits first, and the rest answer from memory. A put then needs that replica's answer only if W=N. It can still wait behind an earlier store of the same key. The gain depends on the disks; Amazon saw a factor of five at peak.",
+    "With commits, a put waits for W disks, one of them the coordinator's. With buffering, one owner other than the coordinator commits first, and the rest answer from memory. A put then needs that owner's answer only if W=N. It can still wait behind an earlier store of the same key. The gain depends on the disks; Amazon saw a factor of five at peak.",
   columns: {
     durability: "when a put is acknowledged",
     mean: "mean of puts, ms",

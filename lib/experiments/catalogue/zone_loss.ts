@@ -106,11 +106,11 @@ export const ZONE_LOSS = defineExperiment({
   },
   claims: {
     "strict quorums lose no write":
-      "an acknowledged write with W above the replicas that one zone can have",
+      "an acknowledged write with W above the copies that one zone can have",
     "sloppy quorums lose no write": "an acknowledged write with W above nodesPerZone",
     "strict gets return the value":
-      "the situation sudden, and quorums with R + W > N of which R replicas remain",
-    "puts succeed if W replicas remain":
+      "the situation sudden, and quorums with R + W > N of which R owners remain",
+    "puts succeed if W owners remain":
       "the situation sudden, and a W that the remaining nodes can meet",
   },
   checks({ rows, values: { nodesPerZone, latency } }) {
@@ -128,7 +128,7 @@ export const ZONE_LOSS = defineExperiment({
       );
     };
     check(
-      "strict quorums lose no write if W is more than a zone's replicas",
+      "strict quorums lose no write if W is more than a zone's copies",
       "lost",
       ({ quorumKind, w, inZoneMax }) => quorumKind === "strict" && w > inZoneMax,
     );
@@ -138,13 +138,13 @@ export const ZONE_LOSS = defineExperiment({
       ({ quorumKind, w }) => quorumKind === "sloppy" && w > nodesPerZone,
     );
     check(
-      "after a sudden loss, strict gets return the value if R + W > N and R replicas remain",
+      "after a sudden loss, strict gets return the value if R + W > N and R owners remain",
       "getsServed",
       ({ situation, quorumKind, n, r, w, inZoneMax }) =>
         situation === "sudden" && quorumKind === "strict" && r + w > n && r <= n - inZoneMax,
     );
     check(
-      "after a sudden loss, puts succeed if W replicas remain, or W nodes under sloppy quorums",
+      "after a sudden loss, puts succeed if W owners remain, or W nodes under sloppy quorums",
       "putsServed",
       ({ situation, quorumKind, n, w, inZoneMax }) =>
         situation === "sudden" &&

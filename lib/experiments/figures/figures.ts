@@ -76,7 +76,7 @@ const DEFINITIONS = {
   messages: {
     title: "Messages between nodes",
     label: "messages",
-    about: "requests and replies between nodes in one run, until the replicas are equal",
+    about: "requests and replies between nodes in one run, until the copies are equal",
     ...meanOfRuns("messages"),
   },
   bytes: {
@@ -104,10 +104,10 @@ const DEFINITIONS = {
     ...meanOfRuns("busiest"),
   },
   convergeMs: {
-    title: "Until the replicas are equal",
+    title: "Until the copies are equal",
     label: "ms after the load",
     about:
-      "from the end of load and faults until the replicas are equal without reads; empty if they never are, or too soon to be timed on real processes",
+      "from the end of load and faults until the copies are equal without reads; empty if they never are, or too soon to be timed on real processes",
     ...meanOfRuns("convergeMs"),
   },
   sd: {

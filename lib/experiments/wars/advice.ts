@@ -10,9 +10,9 @@ export const OWN_COORDINATOR: WarsCoordinator = "replica";
 
 /** The way of a request, by who coordinates it. */
 export const PATHS: Readonly<Record<WarsCoordinator, string>> = {
-  "proxy": "a coordinator that stores no replica, as in the PBS paper. This store has none",
-  "replica": "this store, where any replica of the key coordinates",
-  "same-replica": "this store, if each key's requests all go to the same replica",
+  "proxy": "a coordinator that stores no copy, as in the PBS paper. This store has none",
+  "replica": "this store, where any owner of the key coordinates",
+  "same-replica": "this store, if each key's requests all go to the same owner",
 };
 
 /** What the figures leave out, and for W=1 what a lost disk costs. */
@@ -20,9 +20,8 @@ export function caveats(coordinator: WarsCoordinator, legs: Legs, n: number, w: 
   const loss = n === 1
     ? "With N=1, one lost disk loses all of its keys."
     : "With W=1, a write is acknowledged when one disk has it. If that disk is lost before " +
-      "another replica has the write, the acknowledged write is lost. W=2 survives one lost disk.";
-  const forward =
-    "The coordinator's own replica counts as 0 ms. A request to a node that does not " +
+      "another owner has the write, the acknowledged write is lost. W=2 survives one lost disk.";
+  const forward = "The coordinator's own copy counts as 0 ms. A request to a node that does not " +
     "store the key is forwarded, which adds a round trip to these latencies.";
   const far = "These figures leave out far=, because the model has no zones.";
   const hasTies = [legs.W, legs.R].every(({ shape }) => shape.kind === "constant") &&

@@ -12,7 +12,7 @@ import { always, type Checker, type Finding, labelOf } from "./checker.ts";
 export const distinctCopies: Checker = {
   name: "distinct-copies",
   about:
-    "while owners change, an owner and its successor count as one copy, and stand-ins as no primary",
+    "while owners change, an owner and its successor count as one copy, and stand-ins as no owner",
   asserted: always,
   check(evidence) {
     const { history, record, scenario } = evidence;

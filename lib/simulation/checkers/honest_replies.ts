@@ -69,7 +69,7 @@ function validateWrite(operation: Operation, evidence: Evidence): string | null 
   }
   if (!sloppy && hints.length > 0) {
     const fallbacks = hints.map(({ holder, for: target }) => `${holder} for ${target}`).join(", ");
-    return `succeeded under a strict quorum with a copy on a fallback: ${fallbacks}`;
+    return `succeeded under a strict quorum with a copy on a stand-in: ${fallbacks}`;
   }
   const { registers } = evidence.record;
   const { key, startedAt, endedAt } = operation;
@@ -81,7 +81,7 @@ function validateWrite(operation: Operation, evidence: Evidence): string | null 
   // Once the owners have changed, `distinct_copies.ts` counts them.
   const isInitial = registers.during(positionOf(key), startedAt, endedAt).length === 0;
   if (isInitial && primaries.length < pw) {
-    return `succeeded with acknowledgements of ${primaries.length} primaries, but PW is ${pw}`;
+    return `succeeded with acknowledgements of ${primaries.length} owners, but PW is ${pw}`;
   }
   if (ownersCount(evidence) < w) return `succeeded with W = ${w}, but the key has fewer owners`;
   // The other modes drop concurrent writes by design, also acknowledged ones.

@@ -88,7 +88,7 @@ function brokenMerges(holdings: readonly Holding[], rules: Versioning): Finding[
     ? "idempotent"
     : null;
   return broken === null ? [] : [{
-    message: `merging is not ${broken} for the replicas of ${
+    message: `merging is not ${broken} for the copies of ${
       holdings.map((each) => each.node).join(", ")
     }`,
   }];

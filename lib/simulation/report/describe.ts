@@ -128,7 +128,7 @@ export function describeRequest(request: ClientRequest | ListRequest | PeerReque
     case "range.confirm":
       return "store these registers, so that their ranges can be joined";
     case "orphan.check":
-      return `orphaned replicas: ${request.keys.map(([key]) => key).join(", ")}; what do you lack?`;
+      return `orphaned copies: ${request.keys.map(([key]) => key).join(", ")}; what do you lack?`;
     case "restore.check":
       return `have you come for the restore ${request.name}?`;
     case "key.lookup":

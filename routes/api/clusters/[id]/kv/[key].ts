@@ -20,7 +20,7 @@ const content = { "application/octet-stream": bytes, "*/*": bytes };
 
 export const openapi: OperationsOf<typeof handler> = {
   GET: {
-    summary: "Get a key; with Accept: application/json also each replica's answer and its time",
+    summary: "Get a key; with Accept: application/json also each node's answer and its time",
     request: KEY_REQUEST,
     responses: {
       200: { description: "The value as it was stored", content },

@@ -1,0 +1,47 @@
+/** Pages say "owner", "copy" and "stand-in". The glossary alone gives the other names. */
+import assert from "node:assert/strict";
+import { parse } from "@babel/parser";
+import { EXERCISES, LESSONS } from "../server/pages/lessons.ts";
+import { manualPage } from "../server/pages/manual.ts";
+import { sources } from "./sources.ts";
+
+/** A word in quotation marks names a released parameter or value. */
+const OTHER_NAME = /(?<![“-])\b(replicas?|primary|primaries|fallbacks?)\b/i;
+const SHOWN =
+  /^(islands|components|routes|contract|server|lib\/(config|experiments|health|simulation\/timeline))\//;
+/** A field, a class, a value or a path. */
+const IDENTIFIER = /^[a-z./][\w./-]*$/;
+const EXCUSED = [
+  "islands/simulate/timeline/examples.ts",
+  "lib/simulation/timeline/request_words.ts",
+];
+
+/** The strings and the JSX text of a syntax tree. */
+function textsIn(node): string[] {
+  if (typeof node !== "object" || node === null) return [];
+  if (node.type === "JSXText") return [node.value];
+  if (node.type === "TemplateElement") return [node.value.raw];
+  if (node.type === "StringLiteral") return IDENTIFIER.test(node.value) ? [] : [node.value];
+  return Object.values(node).flatMap(textsIn);
+}
+
+Deno.test("page words: texts in the source have one name for one thing", async () => {
+  const found = (await sources())
+    .filter(({ path }) => SHOWN.test(path) && !EXCUSED.includes(path))
+    .filter(({ isTest, code }) => !isTest && OTHER_NAME.test(code))
+    .flatMap(({ path, text }) => {
+      const plugins = path.endsWith("x") ? ["typescript", "jsx"] : ["typescript"];
+      return textsIn(parse(text, { sourceType: "module", plugins }))
+        .filter((each) => OTHER_NAME.test(each)).map((each) => `${path}: ${each}`);
+    });
+  assert.deepEqual(found, []);
+});
+
+Deno.test("page words: lessons and the concepts have one name for one thing", () => {
+  // The paper is quoted as it is.
+  for (const { paper: _paper, question, ...lesson } of [...LESSONS, ...EXERCISES]) {
+    // Saved work names an answer by its text.
+    assert.doesNotMatch(JSON.stringify([lesson, question.text]), OTHER_NAME);
+  }
+  assert.equal(OTHER_NAME.exec(manualPage("concepts"))?.[0], undefined);
+});
