@@ -10,8 +10,9 @@ export default define.page(async function App({ Component, state, url }) {
   const { styles, scriptOf } = await state.assets;
   // Null if the page has no island or bundling failed: the page then has no script.
   const script = island === null ? null : scriptOf(island.name);
+  const isProjected = island?.name === "lesson" || island?.name === "simulate";
   return (
-    <html lang="en" class={island?.name === "lesson" ? "is-lesson" : undefined}>
+    <html lang="en" class={isProjected ? "is-projected" : undefined}>
       <head>
         <meta charset="utf-8" />
         <meta name="viewport" content="width=device-width, initial-scale=1" />

@@ -11,10 +11,6 @@ const SHOWN =
   /^(islands|components|routes|contract|server|lib\/(config|experiments|health|simulation\/timeline))\//;
 /** A field, a class, a value or a path. */
 const IDENTIFIER = /^[a-z./][\w./-]*$/;
-const EXCUSED = [
-  "islands/simulate/timeline/examples.ts",
-  "lib/simulation/timeline/request_words.ts",
-];
 
 /** The strings and the JSX text of a syntax tree. */
 function textsIn(node): string[] {
@@ -27,7 +23,7 @@ function textsIn(node): string[] {
 
 Deno.test("page words: texts in the source have one name for one thing", async () => {
   const found = (await sources())
-    .filter(({ path }) => SHOWN.test(path) && !EXCUSED.includes(path))
+    .filter(({ path }) => SHOWN.test(path))
     .filter(({ isTest, code }) => !isTest && OTHER_NAME.test(code))
     .flatMap(({ path, text }) => {
       const plugins = path.endsWith("x") ? ["typescript", "jsx"] : ["typescript"];
@@ -39,9 +35,8 @@ Deno.test("page words: texts in the source have one name for one thing", async (
 
 Deno.test("page words: lessons and the concepts have one name for one thing", () => {
   // The paper is quoted as it is.
-  for (const { paper: _paper, question, ...lesson } of [...LESSONS, ...EXERCISES]) {
-    // Saved work names an answer by its text.
-    assert.doesNotMatch(JSON.stringify([lesson, question.text]), OTHER_NAME);
+  for (const { paper: _paper, ...lesson } of [...LESSONS, ...EXERCISES]) {
+    assert.doesNotMatch(JSON.stringify(lesson), OTHER_NAME);
   }
   assert.equal(OTHER_NAME.exec(manualPage("concepts"))?.[0], undefined);
 });

@@ -17,8 +17,12 @@ const CLICKS: readonly (readonly [button: string | null, frames: number])[] = [
   ["Split the network", 10],
   ["Add an item, Ann", 44],
   ["Add an item, Bob", 48],
-  ["Heal the network", 30],
-  ["Read, Ann", 40],
+  ["Gossip", 25],
+  ["Vector clocks", 30],
+  ["Consistent hashing", 10],
+  ["Example", 55],
+  ["Anti-entropy", 1],
+  ["Example", 115],
 ];
 
 const docs = (file: string) => join(PROJECT, "docs", file);
@@ -30,10 +34,14 @@ async function film(page: Page, url: string, folder: string): Promise<void> {
   await page.goto(url);
   let count = 0;
   for (const [name, frames] of CLICKS) {
-    if (name !== null) await page.getByRole("button", { name }).dispatchEvent("click");
+    if (name !== null) {
+      await page.getByRole("button", { name }).or(page.getByRole("tab", { name })).dispatchEvent(
+        "click",
+      );
+    }
     for (let i = 0; i < frames; i++) {
       await page.clock.runFor(PAGE_MS);
-      if (await page.locator(".stage").count() === 0) i--;
+      if (await page.locator(".stage-sentence").count() === 0) i--;
       else await page.screenshot({ path: join(folder, `${count++}.png`) });
     }
   }

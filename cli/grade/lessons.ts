@@ -2,7 +2,7 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { type Lesson, readLesson } from "../../islands/lesson/lesson.ts";
-import type { Choice } from "../../islands/lesson/parts.ts";
+import { type Choice, indexOfAnswer } from "../../islands/lesson/parts.ts";
 import { judge } from "../../islands/lesson/task.ts";
 import type { RunView, ToWorker } from "../../islands/simulate/timeline/protocol.ts";
 import { type TimelineScope, TimelineServer } from "../../islands/simulate/timeline/server.ts";
@@ -57,7 +57,7 @@ export function lessonChecks(lessons: readonly Lesson[]): Map<string, Check> {
     const isForCopy = (entry: Entry | undefined) => isBuiltIn && entry?.own === true;
     // The first answer counts: later ones were given after the run was seen. An answer that the
     // question does not offer was given to another lesson with this id.
-    const fits = (entry: Entry) => question.answers.includes(entry.answer as string);
+    const fits = (entry: Entry) => indexOfAnswer(question, entry.answer) >= 0;
     const first = ({ answers }: SavedWork) => meant(answers).find(fits) ?? meant(answers)[0];
     const checks: [string, Check][] = [
       [
@@ -86,16 +86,16 @@ export function unknownLessons(
   return [...ids].filter((id) => !lessons.some((lesson) => lesson.id === id));
 }
 
-function gradeAnswer({ answers, right }: Choice, entry: Entry | undefined): Grade {
+function gradeAnswer(choice: Choice, entry: Entry | undefined): Grade {
   if (entry === undefined) return MISSING;
-  const index = answers.findIndex((answer) => answer === entry.answer);
+  const index = indexOfAnswer(choice, entry.answer);
   if (index < 0) {
     return failed(
       `Not one of this question's answers: ${JSON.stringify(entry.answer)}. ` +
         "If it is for a changed copy of the lesson, give that with --lessons.",
     );
   }
-  return { result: index === right ? "pass" : "fail", detail: `Answered: ${entry.answer}` };
+  return { result: index === choice.right ? "pass" : "fail", detail: `Answered: ${entry.answer}` };
 }
 
 async function gradeTask(lesson: Lesson, entry: Entry | undefined): Promise<Grade> {

@@ -3,11 +3,11 @@ import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useRef } from "preact/hooks";
 import { QuietButton } from "../../components/buttons.tsx";
-import { everyFrame, prefersStillness } from "../../components/motion.ts";
+import { prefersStillness } from "../../components/motion.ts";
 import type { Lesson } from "./lesson.ts";
 import { LessonPlayer } from "./player.ts";
 import { BROWSER, keepAnswer, type Origin } from "./progress.ts";
-import { createMachine } from "../simulate/machine_view.tsx";
+import { createMachine, useTicks } from "../simulate/machine_view.tsx";
 import { Verdict } from "./verdict.tsx";
 import { LessonRun } from "./lesson_run.tsx";
 import { Narration } from "./narration.tsx";
@@ -128,7 +128,7 @@ function usePlayer(lesson: Lesson, script: string | null): LessonPlayer | null {
     const isStill = () => isStillPicture(lesson.picture) || prefersStillness();
     return machine === null ? null : new LessonPlayer(machine, lesson, isStill);
   }, []);
-  useEffect(() => player === null ? undefined : everyFrame((ms) => player.machine.tick(ms)), []);
+  useTicks(player?.machine);
   return player;
 }
 

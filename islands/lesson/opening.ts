@@ -3,6 +3,11 @@ import type { RunView } from "../simulate/timeline/protocol.ts";
 import { keysToShow } from "../simulate/timeline/scene.ts";
 import type { Lesson } from "./lesson.ts";
 
+/** Trees need many keys, and the one that an owner has missed is usually written last. */
+export function picturedKey(picture: Lesson["picture"], run: RunView): string | undefined {
+  return picture === "merkle" ? run.replication.versions.at(-1)?.key : keysToShow(run)[0];
+}
+
 /**
  * In virtual µs. Unless the lesson names the instant, it is just before the first write of the pictured
  * key is answered. A stop, or a mark other than a fault, may tell the outcome. So the opening does not
@@ -15,7 +20,7 @@ export function openingOf(
 ): number {
   if (opensAtMs !== null) return Math.round(opensAtMs * 1_000);
   const { marks, operations, replication: { versions } } = run;
-  const item = picture === "merkle" ? versions.at(-1)?.key : keysToShow(run)[0];
+  const item = picturedKey(picture, run);
   const first = versions.find(({ key }) => key === item);
   const answeredUs = operations.find(({ id }) => id === first?.write)?.endedAt ?? Infinity;
   const effectUs = marks.find(({ kind }) => kind !== "fault")?.at ?? Infinity;

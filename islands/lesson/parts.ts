@@ -19,6 +19,16 @@ export function choiceOf(fields: Fields): Choice {
   return { answers, right: fields.integer("right", 0, answers.length - 1) };
 }
 
+/** The place of a saved answer, or -1. Work saved by some releases says "replica" for "owner". */
+export function indexOfAnswer({ answers }: Choice, saved: unknown): number {
+  if (typeof saved !== "string") return -1;
+  const reworded = saved.replace("to the other replicas", "to any of the other owners").replace(
+    /\b(a) replica/gi,
+    "$1n owner",
+  ).replaceAll("replica", "owner");
+  return answers.indexOf(answers.includes(saved) ? saved : reworded);
+}
+
 /** A lesson that was read and written again has null for what was left out. */
 export function isGiven(fields: Fields, name: string): boolean {
   return (fields.raw(name) ?? null) !== null;

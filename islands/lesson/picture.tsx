@@ -2,7 +2,6 @@
 import { useMemo } from "preact/hooks";
 import type { NodeActs } from "../../components/stage/node_acts.ts";
 import { RunStage } from "../simulate/run_stage.tsx";
-import { keysToShow } from "../simulate/timeline/scene.ts";
 import type { RunView } from "../simulate/timeline/protocol.ts";
 import type { RunProps } from "../simulate/timeline/session.ts";
 import type { Lesson } from "./lesson.ts";
@@ -15,6 +14,7 @@ import { Quorums, quorumsOf } from "../simulate/pictures/quorums.tsx";
 import { Tokens } from "../simulate/pictures/tokens.tsx";
 import { Versions } from "../simulate/pictures/versions.tsx";
 import { Walk } from "../simulate/pictures/walk.tsx";
+import { picturedKey } from "./opening.ts";
 
 type Name = Lesson["picture"];
 
@@ -57,11 +57,9 @@ interface PictureProps extends RunProps {
 /** Without a name, or where the run does not suit it, the stage with its partitions. */
 export function Picture({ name: wanted, machine, run, acts }: PictureProps) {
   const frame = machine.frames.main.value;
-  const keys = useMemo(() => keysToShow(run), [run]);
   const lack = lackOf(wanted, run);
   const name = lack === null ? wanted : null;
-  // Trees need many keys, and the one that a replica has missed is usually written last.
-  const first = name === "merkle" ? run.replication.versions.at(-1)?.key : keys[0];
+  const first = useMemo(() => picturedKey(name, run), [name, run]);
   const instant = frame && { run, frame, item: machine.key.value ?? first ?? "cart" };
   const Drawn = name !== null && name in DRAWINGS ? DRAWINGS[name as keyof typeof DRAWINGS] : null;
   // Knobs that stand for the run's nodes start again when those change.
@@ -78,7 +76,7 @@ export function Picture({ name: wanted, machine, run, acts }: PictureProps) {
         ? instant && (
           <Gossip
             {...instant}
-            item={keys[0] ?? null}
+            item={first ?? null}
             subject={machine.node.value ?? firstHit ?? run.processes[1] ?? ""}
             onSubject={(id) => machine.node.value = id}
             acts={acts}

@@ -75,9 +75,9 @@ Deno.test("each fault is described by a sentence", () => {
   assert.equal(describe({ direction: "out" }), "no other node gets messages from n1");
 
   assert.deepEqual(FAULT_KINDS.map(({ kind }) => describeShort({ kind })), [
-    "✕",
+    "cut",
     "+50 ms",
-    "−10%",
+    "10% loss",
     "slow disk",
     "disk full",
     "bad disk",

@@ -75,8 +75,8 @@ export const EXAMPLES: readonly Example[] = [
   {
     id: "stale",
     title: "A stale read",
-    about: "With R = 1 and W = 1 a put is answered before all replicas have it. A get that asks " +
-      "a slower replica returns the old value.",
+    about: "With R = 1 and W = 1 a put is answered before all owners have it. A get that asks " +
+      "a slower owner returns the old value.",
     scenario: {
       ...BASE,
       name: "a stale read",
