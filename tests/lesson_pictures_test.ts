@@ -123,7 +123,7 @@ Deno.test("merkle: the drawn trees differ exactly where the nodes descend", asyn
       [...one.keys()].filter((i) => one[i] !== other?.[i])
     );
   const { pair, levels } = treesOf(at(316));
-  assert.deepEqual(pair.toSorted(), ["n1", "n3"]);
+  assert.deepEqual(pair, ["n1", "n3"]);
   assert.deepEqual(differing(316), levels.map(({ place }) => [place]));
   const found = (ms: number) =>
     treesOf(at(ms)).levels.filter(({ found }) => found.length > 0).length;

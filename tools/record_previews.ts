@@ -31,6 +31,7 @@ function fillWindow(picture: Element): void {
   const { x, y, width, height } = drawing.getBBox();
   const hasMargin = height < drawing.viewBox.baseVal.height;
   if (hasMargin) drawing.setAttribute("viewBox", `${x} ${y} ${width} ${height}`);
+  drawing.removeAttribute("preserveAspectRatio");
   drawing.style.cssText = "position: fixed; inset: 0; z-index: 99; width: 100vw; height: 100vh;" +
     "max-width: none; max-height: none; margin: 0; padding: 18px; background: var(--paper-2)";
 }

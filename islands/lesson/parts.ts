@@ -22,7 +22,7 @@ export function choiceOf(fields: Fields): Choice {
 /** The place of a saved answer, or -1. Work saved by some releases says "replica" for "owner". */
 export function indexOfAnswer({ answers }: Choice, saved: unknown): number {
   if (typeof saved !== "string") return -1;
-  const reworded = saved.replace("to the other replicas", "to any of the other owners").replace(
+  const reworded = saved.replace(/to the other replicas$/, "to any of the other owners").replace(
     /\b(a) replica/gi,
     "$1n owner",
   ).replaceAll("replica", "owner");

@@ -45,7 +45,9 @@ export function CartView({ stage, run, isOpen, onToggle, head, onward, examples 
   };
   const problem = machine.refusal.value ?? stage.notice.value;
   return (
-    <div class={`cart ${isOpen ? "is-open" : ""} ${isExplaining ? "is-explaining" : ""}`}>
+    <div
+      class={`cart is-${view} ${isOpen ? "is-open" : ""} ${isExplaining ? "is-explaining" : ""}`}
+    >
       {head}
       <button type="button" class="cart-example" onClick={() => stage.playExample()}>
         Example: {VIEWS[view].example}
@@ -66,7 +68,7 @@ export function CartView({ stage, run, isOpen, onToggle, head, onward, examples 
         {view === "quorums" && staging.traffic.length > 0 && <Counts stage={stage} run={run} />}
       </div>
       <div class="cart-knobs">
-        <Knobs stage={stage} />
+        <Knobs stage={stage} hasDrawer={isOpen} />
         {!isOpen && (
           <div class="cart-time">
             <QuietButton onClick={() => machine.toggle()}>

@@ -1,7 +1,9 @@
 /** The view of vector clocks: the cart's versions as a graph, and two of them compared. */
 import { hasSeen } from "../../../lib/dynamo/versions/versions.ts";
+import { listed } from "../../../lib/text/format.ts";
 import { ClockPair } from "../pictures/clock_pair.tsx";
 import { type DrawnVersion, VersionGraph, versionsOf } from "../pictures/versions.tsx";
+import { clientName } from "../timeline/client_names.ts";
 import { Caption, type ViewProps } from "./view_parts.tsx";
 
 /** More rows could not be read on a laptop. */
@@ -15,6 +17,21 @@ function pickedOf(versions: readonly DrawnVersion[], writes: readonly number[]):
       .map((earlier) => [earlier, later])
   );
   return picked.length > 0 ? picked : conflicts.at(-1) ?? versions.slice(-2);
+}
+
+/** The newest version in words, if its write has succeeded and nothing has been done since. */
+function describeWrite(
+  { stage, run, frame }: ViewProps,
+  versions: readonly DrawnVersion[],
+): string | null {
+  const newest = versions.at(-1);
+  const write = run.operations.find(({ id }) => id === newest?.write);
+  if (newest === undefined || write?.outcome !== "ok") return null;
+  const lastAct = stage.plot.value.acts.findLast(({ atMs }) => atMs * 1_000 <= frame.at);
+  if ((lastAct?.atMs ?? 0) * 1_000 > write.startedAt) return null;
+  const seen = listed(newest.parents.flatMap((i) => versions[i]?.name ?? []));
+  return `${clientName(run.scenario, write.client)} ${seen && `had read ${seen}, and `}writes ` +
+    `${newest.name} through ${newest.coordinator}, which raises its own counter.`;
 }
 
 export function ClocksPicture(props: ViewProps) {
@@ -37,7 +54,7 @@ export function ClocksPicture(props: ViewProps) {
         {versions.some(({ clock }) => clock.includes("+")) && " After +: that write alone."}
         {versions.some(({ clock }) => clock.includes("′")) && " A node with ′ has restarted."}
       </p>
-      <Caption>{news}</Caption>
+      <Caption>{describeWrite(props, versions) ?? news}</Caption>
     </>
   );
 }

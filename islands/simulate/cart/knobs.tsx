@@ -21,13 +21,13 @@ const STEPPERS = {
 
 const TOKENS = [1, 2, 4, 8, 16];
 
-/** Those of the view. */
-export function Knobs({ stage }: KnobProps) {
+/** Those of the view. An open drawer adds {@link MoreKnobs}. */
+export function Knobs({ stage, hasDrawer }: KnobProps & { readonly hasDrawer: boolean }) {
   const now = () => stage.now / 1_000;
   const isSplit = useComputed(() => stage.staging.value.at(now()).farSide.length > 0).value;
   const isAlone = useComputed(() => stage.staging.value.at(now()).members.length < 2).value;
   const hasTraffic = useComputed(() => stage.staging.value.hasTraffic(now())).value;
-  const { tokens, handoff } = stage.plot.value.knobs;
+  const { tokens, sloppy } = stage.plot.value.knobs;
   const view = stage.view.value;
   const [isQuorums, isHashing, isTrees] = [
     view === "quorums",
@@ -61,12 +61,8 @@ export function Knobs({ stage }: KnobProps) {
           Store {STOCK.length} more keys
         </SecondaryButton>
       )}
-      {(isTrees || (isQuorums && !handoff)) && (
-        <Switch
-          name="Deliver hints"
-          isOn={handoff}
-          onTurn={() => stage.turn({ handoff: !handoff })}
-        />
+      {!hasDrawer && (isTrees || (!sloppy && (isQuorums || view === "clocks"))) && (
+        <Sloppy stage={stage} />
       )}
       {isQuorums && (
         <Switch
@@ -76,6 +72,15 @@ export function Knobs({ stage }: KnobProps) {
         />
       )}
     </div>
+  );
+}
+
+function Sloppy({ stage }: KnobProps) {
+  const { sloppy } = stage.plot.value.knobs;
+  return (
+    <Switch name="Sloppy" isOn={sloppy} onTurn={() => stage.turn({ sloppy: !sloppy })}>
+      stand-ins keep hints
+    </Switch>
   );
 }
 
@@ -92,14 +97,11 @@ function AddNode({ stage }: KnobProps) {
 }
 
 export function MoreKnobs({ stage }: KnobProps) {
-  const { sloppy } = stage.plot.value.knobs;
   return (
     <div class="knobs">
       <Stepper stage={stage} field="nodes" />
       <Stepper stage={stage} field="latency" />
-      <Switch name="Sloppy" isOn={sloppy} onTurn={() => stage.turn({ sloppy: !sloppy })}>
-        stand-ins count too
-      </Switch>
+      <Sloppy stage={stage} />
       {stage.view.value !== "hashing" && <AddNode stage={stage} />}
     </div>
   );

@@ -12,8 +12,6 @@ export interface Knobs {
   readonly latency: number;
   /** Of each node. */
   readonly tokens: number;
-  /** Whether stand-ins deliver their hints. */
-  readonly handoff: boolean;
 }
 
 const OF_SHOPPERS = ["add", "read"] as const;
@@ -35,7 +33,7 @@ export interface Plot {
 
 /** The nodes have found each other by the time of the first write. */
 export const FIRST_PLOT: Plot = {
-  knobs: { nodes: 5, n: 3, r: 2, w: 2, sloppy: true, latency: 10, tokens: 1, handoff: true },
+  knobs: { nodes: 5, n: 3, r: 2, w: 2, sloppy: true, latency: 10, tokens: 1 },
   acts: [{ atMs: 200, kind: "stock", of: "" }, { atMs: 300, kind: "add", of: "Ann" }],
 };
 export const KNOBS_MAX = { nodes: 9, n: 9, r: 9, w: 9, latency: 50, tokens: 16 } as const;
@@ -57,10 +55,10 @@ export function turned(knobs: Knobs, turn: Partial<Knobs>): Knobs {
   return { ...knobs, ...turn, nodes: Math.max(nodes, n), n, r: Math.min(r, n), w: Math.min(w, n) };
 }
 
-export function describeKnobs({ nodes, n, r, w, sloppy, latency, tokens, handoff }: Knobs): string {
+export function describeKnobs({ nodes, n, r, w, sloppy, latency, tokens }: Knobs): string {
   const quorum = sloppy ? "sloppy" : "strict";
   return `${plural(nodes, "node")}, N ${n}, R ${r}, W ${w}, ${quorum}, ${latency} ms` +
-    (tokens > 1 ? `, ${tokens} tokens` : "") + (handoff ? "" : ", no handoff");
+    (tokens > 1 ? `, ${tokens} tokens` : "");
 }
 
 /** `?w=3&acts=200.add.Ann_2200.split`. What is as on a fresh page is left out. */
@@ -87,17 +85,14 @@ export function readPlot(query: string): Plot {
     }
     turn[name] = Number(text);
   }
-  for (const name of ["sloppy", "handoff"]) {
-    const text = given.get(name) ?? "true";
-    if (text !== "true" && text !== "false") throw wrong(name, "true or false", text);
-    turn[name] = text === "true";
-  }
+  const sloppy = given.get("sloppy") ?? "true";
+  if (sloppy !== "true" && sloppy !== "false") throw wrong("sloppy", "true or false", sloppy);
   const acts = given.get("acts")?.split("_").filter((text) => text !== "").map(readAct);
   if (acts !== undefined && acts.length > ACTS_MAX) {
     throw wrong("acts", `at most ${ACTS_MAX}`, `${acts.length}`);
   }
   return {
-    knobs: turned(FIRST_PLOT.knobs, turn),
+    knobs: turned(FIRST_PLOT.knobs, { ...turn, sloppy: sloppy === "true" }),
     acts: acts?.toSorted((a, b) => a.atMs - b.atMs) ?? FIRST_PLOT.acts,
   };
 }

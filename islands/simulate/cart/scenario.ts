@@ -186,7 +186,7 @@ export class Staging {
   }
 
   private scenarioUntil(durationMs: number, spares: readonly string[]): ScenarioInput {
-    const { nodes, n, r, w, sloppy, latency, tokens, handoff } = this.knobs;
+    const { nodes, n, r, w, sloppy, latency, tokens } = this.knobs;
     return {
       name: CART_SCENARIO,
       seed: SEED,
@@ -199,7 +199,7 @@ export class Staging {
         sloppy,
         partitioning: "random-tokens",
         tokensPerNode: tokens,
-        hintedHandoff: handoff,
+        hintedHandoff: true,
         timeoutMs: 400,
         gossipIntervalMs: 100,
         handoffIntervalMs: 200,

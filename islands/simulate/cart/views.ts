@@ -31,9 +31,9 @@ export const VIEWS = {
   },
   "anti-entropy": {
     title: "Anti-entropy",
-    invitation: "Let an owner miss a write.",
+    invitation: "Split, add, heal.",
     example: "n3 misses a write",
-    plot: `handoff=false&${OPENING}_2300.split_4300.add.Ann_5700.heal`,
+    plot: `sloppy=false&${OPENING}_2300.split_4300.add.Ann_6300.heal`,
   },
   "gossip": {
     title: "Gossip",

@@ -40,6 +40,7 @@ async function example(view) {
   shown.stage.showView(view);
   shown.stage.playExample();
   await shown.settled();
+  assert.deepEqual(shown.machine.main.value.violations, []);
   return shown;
 }
 
@@ -223,7 +224,7 @@ function randomPlot(seed) {
       `${pick(ofNodes)}.n${pick([1, 2, 3, 4])}`,
     ]));
   return `nodes=${pick([3, 4, 5, 7])}&n=${pick([1, 2, 3, 3])}&tokens=${pick([1, 1, 2, 4])}` +
-    `&handoff=${pick([true, false])}&${OPENING}_${acts.join("_")}`;
+    `&sloppy=${pick([true, false])}&${OPENING}_${acts.join("_")}`;
 }
 
 Deno.test("views: in random runs, each draws what the nodes hold and believe", async () => {

@@ -78,7 +78,7 @@ export function TwoTrees({ trees, ...instant }: Instant & { readonly trees: Tree
         <text class="is-strong" x={CENTRE} y={bottom + 60}>{tally}</text>
       </Drawing>
       <p class="small">
-        A cell combines the hashes of the {FAN_OUT}{" "}
+        A cell hashes the {FAN_OUT}{" "}
         below it. Grey: it has keys. Red: found to differ. Only the branch of <code>{item}</code>
         {" "}
         is unfolded.

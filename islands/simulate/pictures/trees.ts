@@ -22,7 +22,7 @@ export interface Level {
 }
 
 export interface Trees {
-  /** In the order of the preference list. With N = 1 there is only one. */
+  /** With N = 1 there is only one. */
   readonly pair: readonly string[];
   /** From the root to the key's leaf. */
   readonly levels: readonly Level[];
@@ -82,7 +82,7 @@ export function treesOf(
   );
   const next = ofRange.find(({ pair }) => odd === undefined || differ(pair));
   const two = (begun ?? next)?.pair ?? [owners[0], odd ?? owners.at(-1)];
-  const pair = owners.filter((id) => two.includes(id));
+  const pair = run.processes.filter((id) => two.includes(id));
 
   const shape = new MerkleTree(ring.range(range));
   const levels = span(0, shape.depth).map((level): Level => {

@@ -186,7 +186,7 @@ Deno.test("settings that can never work are refused, and those that work badly a
 
   const started = await post("/api/clusters", { nodes: 2, n: 3, name: "small" });
   assert.equal(started.status, 201);
-  const warning = "N is 3, but a key has only 2 replicas until more nodes join.";
+  const warning = "N is 3, but a key has only 2 owners until more nodes join.";
   assert.deepEqual((await started.json()).warnings, [warning]);
   assert.ok((await (await ask("/clusters/small")).text()).includes(warning));
 });
