@@ -230,6 +230,22 @@ Deno.test("grade: where a class is taken for one student, each solution has a ma
     assert.match(of(`tuesday (${join(dir, "tuesday/hal/a.json")})`, "quorum"), /^fail/);
   }));
 
+Deno.test("grade: a class of one is in doubt if its solutions are labelled apart", async () => {
+  const clocks = 'export const compare = () => "equal";';
+  for (
+    const files of [
+      { "Lab_ann_quorum.ts": WRONG, "Lab_bob_clocks.ts": clocks },
+      { "quorum.ts": WRONG, "ann/quorum.ts": WRONG, "bob/quorum.ts": WRONG },
+    ]
+  ) {
+    await withDirectory(async (dir) => {
+      await handIn(dir, { "all.zip": await zipped(files), "students.csv": "name\nann\n" });
+      const { err } = await gradeEndingWith(2, dir, "--seeds", "1");
+      assert.match(err, /'all' may be the whole class/);
+    });
+  }
+});
+
 Deno.test("grade: whose work a loose file is cannot be told from the name of its task", () =>
   withDirectory(async (dir) => {
     const nameless = { "Lab_7_quorum.ts": WRONG, "answers.csv": "lesson,answer\n", "cart.ts": "" };

@@ -14,6 +14,30 @@ function isNameless({ upload, entry, work, isUnclaimed, solves = [] }: HandedFil
   return isUnclaimed === true || stem.split(/\P{L}+/u).some((word) => solves.includes(word));
 }
 
+/**
+ * A class of one is most likely a download of the whole class. That shows in solutions that are labelled
+ * apart, by their folders or by what stands before the task in their names.
+ */
+export function doubtsAboutOnlyStudent(files: readonly HandedFile[]): string[] {
+  const worked = files.filter(({ solves, work }) => solves?.length || work);
+  const [student, ...others] = new Set(worked.map(({ upload }) => upload.student));
+  if (!student || others.length > 0) return [];
+  const labelled = worked.flatMap(({ upload, entry: { path, name }, solves = [] }) =>
+    solves.filter((task) => upload.id === "" && name.includes(task))
+      .map((task) => ({ path, label: path.slice(0, path.lastIndexOf(task)) }))
+  );
+  for (const one of labelled) {
+    const other = labelled.find(({ label }) =>
+      !label.startsWith(one.label) && !one.label.startsWith(label)
+    );
+    if (other === undefined) continue;
+    return [
+      `'${student}' may be the whole class: it has all work, such as '${one.path}' and '${other.path}'.`,
+    ];
+  }
+  return [];
+}
+
 /** `own` are the files of one student, and `rivals` has those of them that compete for each task. */
 export function doubtsAbout(
   student: string,

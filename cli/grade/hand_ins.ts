@@ -4,7 +4,7 @@ import type { Lesson } from "../../islands/lesson/lesson.ts";
 import { listed, shorten } from "../../lib/text/format.ts";
 import { LADDER } from "../exercise/ladder.ts";
 import type { Source } from "./checks.ts";
-import { doubtsAbout, isBeside } from "./doubts.ts";
+import { doubtsAbout, doubtsAboutOnlyStudent, isBeside } from "./doubts.ts";
 import { failed, type Grade, lessonChecks, MISSING, unknownLessons } from "./lessons.ts";
 import type { Upload } from "./students.ts";
 import { COPY_NUMBER, type HandedFile } from "./walk.ts";
@@ -153,5 +153,5 @@ export function jobsFor(
       })),
     ];
   });
-  return { jobs, doubts };
+  return { jobs, doubts: doubts.length > 0 ? doubts : doubtsAboutOnlyStudent(files) };
 }
