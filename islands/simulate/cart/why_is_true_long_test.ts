@@ -330,6 +330,15 @@ function checkSlots(timeline: Timeline, operation): void {
   if (isAnswered) assert.ok(filled(Infinity).every(({ node }) => operation.acks.includes(node)));
 }
 
+Deno.test("why: one of three lost disks is not blamed alone", () => {
+  const plot = readPlot("?acts=300.add.Ann_2300.wipe.n1_2301.wipe.n2_2302.wipe.n3");
+  const timeline = finished(new Staging(plot).scenario);
+  const { cause } = new Why(timeline, SHOPPERS).explain(
+    timeline.marks.find(({ kind }) => kind === "lost"),
+  );
+  assert.match(cause, /lost a disk \(like 2 other nodes\)/);
+});
+
 Deno.test("why: writes that overlap during a split have both causes", () => {
   for (const atMs of [4301, 4312]) {
     const acts = `300.add.Ann_2300.split_4300.add.Ann_${atMs}.add.Bob_6300.heal_8300.read.Ann`;

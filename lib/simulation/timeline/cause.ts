@@ -91,6 +91,14 @@ export class Experiments {
     return null;
   }
 
+  /** The faults of the anomaly's nodes that lasted into its time. A lost disk stays lost. */
+  get faultsMeanwhile(): Fault[] {
+    const { timeline: { scenario }, anomaly } = this;
+    return suspectsOf(scenario, anomaly).filter((fault) =>
+      fault.kind === "wipe" || endOf(fault) * 1_000 >= anomaly.from
+    );
+  }
+
   private confirms(scenario: Scenario): boolean {
     const text = JSON.stringify(scenario);
     if (this.refuted.has(text)) return false;

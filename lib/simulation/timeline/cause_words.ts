@@ -1,5 +1,5 @@
 /** Faults as the reasons in a sentence with "because". The evidence tells them in full. */
-import { listed } from "../../text/format.ts";
+import { listed, plural } from "../../text/format.ts";
 import type { Fault } from "../faults/faults.ts";
 import { faultSentence } from "./fault_sentence.ts";
 
@@ -15,6 +15,7 @@ const DEEDS: Partial<Readonly<Record<Fault["kind"], string>>> = {
   wipe: "lost a disk",
   join: "began to join",
   leave: "began to leave",
+  remove: "had been given up",
 };
 
 /** The fault's sentence, for use inside another one. */
@@ -22,15 +23,20 @@ export function faultClause(fault: Fault): string {
   return faultSentence(fault).replace(/^(For|The|An?|Up|Messages) /, (word) => word.toLowerCase());
 }
 
-export function faultReasons(faults: readonly Fault[]): string[] {
+/**
+ * Of three lost disks, the return of any one saves a write, so only that one is found as a cause. It
+ * would mislead alone, so those of the `meanwhile` faults that are like it are counted.
+ */
+export function faultReasons(faults: readonly Fault[], meanwhile: readonly Fault[]): string[] {
   const reasons = faults.map((fault) => {
     if (fault.kind === "partition") return "the network was split";
     const deed = DEEDS[fault.kind];
     if (deed === undefined) return `there was a fault (${faultClause(fault)})`;
-    const nodes = faults.flatMap((each) =>
-      each.kind === fault.kind && "node" in each ? each.node : []
-    );
-    return `${listed([...new Set(nodes)])} ${deed}`;
+    const hitIn = (some: readonly Fault[]) =>
+      new Set(some.flatMap((each) => each.kind === fault.kind && "node" in each ? each.node : []));
+    const others = hitIn([...faults, ...meanwhile]).size - hitIn(faults).size;
+    const alike = others === 0 ? "" : ` (like ${plural(others, "other node")})`;
+    return `${listed([...hitIn(faults)])} ${deed}${alike}`;
   });
   const distinct = [...new Set(reasons)];
   return distinct.length > REASONS_MAX ? [`${faults.length} faults came together`] : distinct;

@@ -241,7 +241,10 @@ export class Why {
       return { cause: `No cause was found: ${reason}.`, sentences: [], remedy: null };
     }
     const { changes, faults, scenario } = found;
-    const reasons = [...faultReasons(faults), ...changes.flatMap((change) => change.reasons)];
+    const reasons = [
+      ...faultReasons(faults, experiments.faultsMeanwhile),
+      ...changes.flatMap((change) => change.reasons),
+    ];
     const [lead, without] = faults.length === 1
       ? ["A cause", "without this fault"]
       : ["One of the causes", `without these ${faults.length} faults`];
