@@ -5,10 +5,13 @@ import { FailureText } from "./failure_text.tsx";
 export function ProblemNote({ problem }: { readonly problem: Problem | null }) {
   if (problem === null) return null;
   const { title, detail, needed, got, unreachable, definite } = problem;
+  // The API keeps its released word for the nodes of a quorum.
+  const reworded = (text: string) =>
+    needed === undefined ? text : text.replace(/\breplica(s?)\b/g, "node$1");
   return (
     <div class="problem" role="alert">
-      <strong>{title}</strong>
-      {detail !== undefined && <FailureText text={detail} />}
+      <strong>{reworded(title)}</strong>
+      {detail !== undefined && <FailureText text={reworded(detail)} />}
       {needed !== undefined && (
         <p>
           {needed} needed, {got ?? 0} received

@@ -13,6 +13,7 @@ import { quorumsOf } from "../islands/simulate/pictures/quorums.tsx";
 import { percentages, tokensWith } from "../islands/simulate/pictures/tokens.tsx";
 import { versionsOf } from "../islands/simulate/pictures/versions.tsx";
 import { walkOf } from "../islands/simulate/pictures/walk.tsx";
+import { seatsOf } from "../islands/simulate/timeline/seating.ts";
 import { TimeMachine } from "../islands/simulate/timeline/session.ts";
 import hashing from "../static/lessons/hashing.json" with { type: "json" };
 import preferenceList from "../static/lessons/preference-list.json" with { type: "json" };
@@ -157,6 +158,12 @@ Deno.test("ranges: a range waits, and is done once the new node holds its keys",
     "n3",
     "n4",
   ]);
+});
+
+Deno.test("ranges: the old nodes keep their seats, also where partitions are dealt anew", async () => {
+  const at = await played(RUNS.join);
+  const [first, last] = [50, 300].map(at).map(({ run, frame }) => seatsOf(run, frame, "cart"));
+  assert.deepEqual([...last].filter(([id]) => id !== "n4"), [...first]);
 });
 
 Deno.test("every picture is drawn of runs that were not made for it", async () => {

@@ -19,15 +19,8 @@ export function evenSeats(ids: readonly string[], hasKey: boolean): Seats {
   return new Map(ids.map((id, i) => [id, gap + i * step]));
 }
 
-/**
- * The seats once the walk meets nodes in this order. Those that it does not meet keep theirs. Where
- * partitions are dealt anew, the old nodes may change their order, and then all must move.
- */
+/** The seats, with one more for each newcomer among the nodes that the walk meets in this order. */
 export function seatsAfter(seats: Seats, order: readonly string[]): Seats {
-  const staying = [...seats.keys()].filter((id) => order.includes(id));
-  if (`${staying}` !== `${order.filter((id) => seats.has(id))}`) {
-    return evenSeats([...new Set([...order, ...seats.keys()])], true);
-  }
   return order.reduce((all, id, i) => all.has(id) ? all : withSeat(all, id, order[i - 1]), seats);
 }
 

@@ -35,13 +35,17 @@ interface StageProps {
   readonly menu?: Signal<string | null>;
   /** Is told of the node whose menu opens. */
   readonly onSelect?: (id: string) => void;
+  /** Without it, every node has a menu. */
+  readonly hasMenu?: (id: string) => boolean;
   /** Leaves room around the picture, for a band of the layer. */
   readonly hasBand?: boolean;
   /** What a page draws over or around the picture, in SVG. */
   readonly layer?: ((layout: Layout) => ComponentChildren) | undefined;
 }
 
-export function Stage({ scene, acts, menu, onSelect, layer, hasBand = false }: StageProps) {
+export function Stage(
+  { scene, acts, menu, onSelect, hasMenu, layer, hasBand = false }: StageProps,
+) {
   const margin = hasBand ? BAND_MARGIN : 0;
   const viewBox = `${-margin} ${-margin} ${SIZE + 2 * margin} ${SIZE + 2 * margin}`;
   const { key, nodes, clients, quorums } = scene;
@@ -55,7 +59,7 @@ export function Stage({ scene, acts, menu, onSelect, layer, hasBand = false }: S
   const open = (id: string) => {
     const isOpen = opened.value === id;
     onSelect?.(id);
-    opened.value = isOpen ? null : id;
+    opened.value = isOpen || hasMenu?.(id) === false ? null : id;
   };
   const close = () => {
     picture.current?.querySelector<SVGElement>("[aria-expanded=true]")?.focus();
@@ -106,19 +110,27 @@ export function Stage({ scene, acts, menu, onSelect, layer, hasBand = false }: S
   );
 }
 
-/** Solid as far as the last owner, and dotted on to the last stand-in. */
+/**
+ * Solid as far as the last owner, and dotted on to the last stand-in. Partitions that are dealt anew can
+ * change the order of the walk. The nodes stay in their seats, so no arc can show that walk.
+ */
 function Walk({ name, nodes, layout }: { name: string; nodes: Scene["nodes"]; layout: Layout }) {
   const upTo = (role: SceneNode["role"]) => {
     const last = nodes.findLast((node) => node.role === role);
     return last === undefined ? 0 : layout.turnOf(last.id);
   };
   const [owners, standIns] = [upTo("owner"), upTo("stand-in")];
+  const isInOrder = nodes.every(({ id, role, state }) =>
+    role === "owner" || state !== "up" || layout.turnOf(id) > owners
+  );
   const y = CENTRE - RING_RADIUS;
   const label = shorten(name, 8);
   return (
     <g class="stage-walk" aria-hidden="true">
-      <path d={arcPath(0, owners, RING_RADIUS)} />
-      {standIns > owners && <path class="is-onward" d={arcPath(owners, standIns, RING_RADIUS)} />}
+      {isInOrder && <path d={arcPath(0, owners, RING_RADIUS)} />}
+      {isInOrder && standIns > owners && (
+        <path class="is-onward" d={arcPath(owners, standIns, RING_RADIUS)} />
+      )}
       <rect x={CENTRE - 30} y={y - 16} width="60" height="32" rx="16" />
       <text x={CENTRE} y={y} font-size={Math.min(22, 96 / label.length)}>{label}</text>
     </g>

@@ -22,7 +22,11 @@ export function usePresenterKeys(player: LessonPlayer | null): void {
       if (key === "Tab") isPresenting = false;
       const move = MOVES[key];
       if (move === undefined || shiftKey || ctrlKey || metaKey || altKey) return;
-      if (target instanceof Element && target.matches("input, select, textarea")) return;
+      // A presenter's remote must go on after a click on a picture's checkbox or knob.
+      const fields = `select, textarea, input:not([type=checkbox]${
+        key.startsWith("Page") ? ", .picture-knob *" : ""
+      })`;
+      if (target instanceof Element && target.matches(fields)) return;
       const hasMachine = document.querySelector(".time-machine") !== null;
       if (key.startsWith("Arrow") && hasMachine && !isPresenting) return;
       if (!player[move]()) return;

@@ -24,6 +24,8 @@ export function openingOf(
   const first = versions.find(({ key }) => key === item);
   const answeredUs = operations.find(({ id }) => id === first?.write)?.endedAt ?? Infinity;
   const effectUs = marks.find(({ kind }) => kind !== "fault")?.at ?? Infinity;
-  const atUs = Math.min(answeredUs - 1, firstStopUs, effectUs - 1);
+  // The picture of quorums would call that write unacknowledged.
+  const setUs = picture === "quorums" ? answeredUs : answeredUs - 1;
+  const atUs = Math.min(setUs, firstStopUs, effectUs - 1);
   return picture === "versions" || picture === "merkle" ? Math.max(atUs, first?.at ?? 0) : atUs;
 }

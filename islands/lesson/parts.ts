@@ -19,13 +19,18 @@ export function choiceOf(fields: Fields): Choice {
   return { answers, right: fields.integer("right", 0, answers.length - 1) };
 }
 
-/** The place of a saved answer, or -1. Work saved by some releases says "replica" for "owner". */
+/** Work that was saved with release 0.4.0 or earlier has the words on the left in its answers. */
+const REWORDED: readonly (readonly [RegExp, string])[] = [
+  [/to the other replicas$/, "to any of the other owners"],
+  [/replicas were deleted$/, "copies were deleted"],
+  [/\b(a) replica/gi, "$1n owner"],
+  [/replica/g, "owner"],
+];
+
+/** The place of a saved answer, or -1. */
 export function indexOfAnswer({ answers }: Choice, saved: unknown): number {
   if (typeof saved !== "string") return -1;
-  const reworded = saved.replace(/to the other replicas$/, "to any of the other owners").replace(
-    /\b(a) replica/gi,
-    "$1n owner",
-  ).replaceAll("replica", "owner");
+  const reworded = REWORDED.reduce((text, [old, words]) => text.replace(old, words), saved);
   return answers.indexOf(answers.includes(saved) ? saved : reworded);
 }
 

@@ -57,6 +57,8 @@ export class LessonPlayer {
       if (this.stage.peek() === "task" && at >= machine.haltAt) machine.haltAt = Infinity;
     });
     this.stage.subscribe((stage) => this.hasLeftQuestion ||= stage !== "ask");
+    // The sentence of a step speaks of the node that the lesson has chosen.
+    this.step.subscribe(() => machine.node.value = null);
     this.open();
     this.standAt(-1);
   }

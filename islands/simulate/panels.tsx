@@ -104,7 +104,7 @@ export function KeysPanel({ machine, run }: RunProps) {
         <KeyItem
           key={key.key}
           item={key}
-          mode={run.scenario.config.mode}
+          run={run}
           isOnly={keyCount === 1}
           graph={versionGraph(writesBefore(run.operations, key.key, frame.at))}
         />
@@ -129,11 +129,11 @@ function writesBefore(
 interface KeyItemProps {
   readonly item: KeyFrame;
   readonly graph: VersionGraph;
-  readonly mode: Mode;
+  readonly run: RunView;
   readonly isOnly: boolean;
 }
 
-function KeyItem({ item: { key, owners, copies, isEqual }, graph, mode, isOnly }: KeyItemProps) {
+function KeyItem({ item: { key, owners, copies, isEqual }, graph, run, isOnly }: KeyItemProps) {
   return (
     <details class="key-copies" open={isOnly || !isEqual || undefined}>
       <summary>
@@ -148,7 +148,7 @@ function KeyItem({ item: { key, owners, copies, isEqual }, graph, mode, isOnly }
         ))}
         {copies.map((copy) => (
           <li key={copy.node}>
-            <strong>{copy.node}</strong> <Versions copy={copy} mode={mode} />
+            <strong>{copy.node}</strong> <Versions copy={copy} run={run} item={key} />
           </li>
         ))}
       </ul>
@@ -157,14 +157,19 @@ function KeyItem({ item: { key, owners, copies, isEqual }, graph, mode, isOnly }
 }
 
 function Versions(
-  { copy: { siblings, values, hintFor }, mode }: { readonly copy: CopyFrame; readonly mode: Mode },
+  { copy: { siblings, values, hintFor }, run, item }: {
+    copy: CopyFrame;
+    run: RunView;
+    item: string;
+  },
 ) {
   return (
     <div>
       {siblings === null && "unreadable"}
       {siblings?.map((version, i) => (
         <div key={i}>
-          {quotedValues([values[i] ?? null])} <span class="clock">{clockOf(version, mode)}</span>
+          {quotedValues([values[i] ?? null])}{" "}
+          <span class="clock">{clockOf(version, run, item)}</span>
         </div>
       ))}
       {hintFor.length > 0 && <em>as a hint for {hintFor.join(", ")}</em>}

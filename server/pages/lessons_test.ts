@@ -9,6 +9,7 @@ import { parseScenario } from "../../lib/simulation/scenario/scenario.ts";
 import { editable, Timeline } from "../../lib/simulation/timeline/timeline.ts";
 import previews from "../../static/previews.json" with { type: "json" };
 import { CHAPTERS, EXERCISES, LESSONS, WORKED_EXERCISES } from "./lessons.ts";
+import { indexOfAnswer } from "../../islands/lesson/parts.ts";
 
 const TAUGHT = [...LESSONS, ...WORKED_EXERCISES];
 const RIDDLES = EXERCISES.filter((each) => !WORKED_EXERCISES.includes(each));
@@ -232,4 +233,23 @@ Deno.test("a lesson with a mistake is refused with the field that has it", () =>
     ["text", /must be a JSON object/],
   ];
   for (const [input, message] of cases) assert.throws(() => readLesson(input), message);
+});
+
+Deno.test("lessons: an answer that was saved in its released words keeps its place", () => {
+  for (
+    const [id, saved, words] of [
+      ["damaged", "The other replicas were deleted", /other copies/],
+      ["no-quorum", "A replica lost its disk", /^An owner lost/],
+      [
+        "vector-clock-per-node",
+        "The second write was never sent to the other replicas",
+        /never sent/,
+      ],
+      ["merkle", "The replicas find the difference", /owners find/],
+    ]
+  ) {
+    const { question } = [...LESSONS, ...EXERCISES].find((lesson) => lesson.id === id);
+    assert.match(question.answers[indexOfAnswer(question, saved)], words);
+    assert.equal(indexOfAnswer(question, `${saved}?`), -1);
+  }
 });

@@ -1,6 +1,6 @@
 /** The view of vector clocks: the cart's versions as a graph, and two of them compared. */
 import { hasSeen } from "../../../lib/dynamo/versions/versions.ts";
-import { listed } from "../../../lib/text/format.ts";
+import { listed, plural } from "../../../lib/text/format.ts";
 import { ClockPair } from "../pictures/clock_pair.tsx";
 import { type DrawnVersion, VersionGraph, versionsOf } from "../pictures/versions.tsx";
 import { clientName } from "../timeline/client_names.ts";
@@ -35,8 +35,10 @@ function describeWrite(
 }
 
 export function ClocksPicture(props: ViewProps) {
-  const { stage: { picked }, item, news } = props;
+  const { stage: { picked }, run, frame, item, news } = props;
   const versions = versionsOf(props, VERSIONS_MAX);
+  const made = run.replication.versions.filter(({ key, at }) => key === item && at <= frame.at);
+  const hidden = made.length - versions.length;
   const pick = (write: number) => {
     const others = picked.value.filter((each) => each !== write);
     picked.value = picked.value.length === 1 ? [...others, write] : [write];
@@ -52,7 +54,8 @@ export function ClocksPicture(props: ViewProps) {
       <p class="small">
         Arrow: the next writer had read it. Clock [n1:2]: it includes n1’s first two writes.
         {versions.some(({ clock }) => clock.includes("+")) && " After +: that write alone."}
-        {versions.some(({ clock }) => clock.includes("′")) && " A node with ′ has restarted."}
+        {versions.some(({ clock }) => clock.includes("′")) && " With ′, a node counts anew."}
+        {hidden > 0 && ` Not drawn: ${plural(hidden, "older version")}.`}
       </p>
       <Caption>{describeWrite(props, versions) ?? news}</Caption>
     </>

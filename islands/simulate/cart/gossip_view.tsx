@@ -21,13 +21,14 @@ const believe = (ids: readonly string[]) => `${listed(ids)} believe${ids.length 
 export function GossipPicture(props: ViewProps) {
   const { stage, frame } = props;
   const subject = subjectOf(props);
-  const [up = [], down = []] = ["up", "down"].map((wanted) =>
+  const [up = [], down = [], unknown = []] = ["up", "down", "unknown"].map((wanted) =>
     beliefsOf(frame, subject).filter(({ verdict }) => verdict === wanted).map(({ id }) => id)
   );
   const opinions = down.length === 0
     ? `No node believes that ${subject} is down.`
     : `${believe(down)} that ${subject} is down` +
       (up.length === 0 ? "." : `; ${listed(up)} ${up.length > 1 ? "do" : "does"} not.`);
+  const strangers = unknown.length === 0 ? "" : ` It is no member to ${listed(unknown)}.`;
   const firstFaultAt = 1_000 * Math.min(...props.run.scenario.faults.map(({ atMs }) => atMs));
   const act = stage.staging.value.happenings.findLast(({ at }) =>
     firstFaultAt <= at && at <= frame.at
@@ -36,7 +37,9 @@ export function GossipPicture(props: ViewProps) {
     <>
       <Gossip {...props} subject={subject} onSubject={(id) => stage.machine.node.value = id} />
       <Caption>
-        {`${act?.text ?? "Each node passes on the heartbeats that it has heard."} ${opinions}`}
+        {`${
+          act?.text ?? "Each node passes on the heartbeats that it has heard."
+        } ${opinions}${strangers}`}
       </Caption>
     </>
   );

@@ -2,8 +2,9 @@
 import { useMemo } from "preact/hooks";
 import { QuietButton } from "../../../components/buttons.tsx";
 import { sharesOf } from "../../../components/ring/ring_geometry.ts";
+import { Ring } from "../../../lib/dynamo/ring/ring.ts";
 import { listed, plural, shorten } from "../../../lib/text/format.ts";
-import { hasArrived, type KeyMoves, keyMovesOf } from "../pictures/key_moves.ts";
+import { hasArrived, isHeld, type KeyMoves, keyMovesOf } from "../pictures/key_moves.ts";
 import { KeyRing } from "../pictures/key_ring.tsx";
 import { type Instant, nodeClass } from "../pictures/parts.tsx";
 import { CART } from "./scenario.ts";
@@ -53,24 +54,41 @@ function describeChange({ first: { change, moves }, all }: Moves, { frame }: Ins
   if (change === undefined) return "Keys and nodes have their places on one ring of hashes.";
   const { member, isJoin } = change;
   const others = listed([...new Set(moves.map(({ from, to }) => isJoin ? from : to))].toSorted());
-  const keys = plural(moves.length, "key");
+  const keys = `the ${plural(moves.length, "key")} just before it`;
+  // With several owners, the neighbour has its copies both before and after the change.
   const what = moves.length === 0
-    ? `${isJoin ? "joins" : "leaves"}, and none of these keys lies just before it`
+    ? "none of these keys lies just before it"
+    : all.ring.n > 1
+    ? `${keys} ${moves.length > 1 ? "get" : "gets"} ${isJoin ? member : others} as first owner`
     : isJoin
-    ? `joins, and takes the ${keys} just before it from ${others}`
-    : `leaves the ${keys} just before it to ${others}`;
-  const missing = all.moves.filter((move) => !hasArrived(move, frame)).length;
-  const rest = missing === 0
-    ? ""
-    : ` Copies that have not arrived: ${missing} of ${all.moves.length}.`;
-  return `${member} ${what}.${rest}`;
+    ? `takes ${keys} from ${others}`
+    : `gives ${keys} to ${others}`;
+  const missing = all.moves.filter((move) => !hasArrived(move, frame));
+  const lost = missing.filter(({ key }) => !isHeld(key, frame)).length;
+  const rest = lost > 0
+    ? ` But ${plural(lost, "key")} cannot move: all copies are lost.`
+    : missing.length > 0
+    ? ` Copies that have not arrived: ${missing.length} of ${all.moves.length}.`
+    : "";
+  return `${member} ${isJoin ? "joins" : "leaves"}, and ${what}.${rest}`;
+}
+
+/** The tokens change at once, but a range keeps its old owners until its copies have moved. */
+function describeOwners(key: string, planned: Ring, { frame: { ring } }: Instant): string {
+  const [is, will] = [
+    new Ring(ring.state, ring.n).primariesOfKey(key),
+    planned.primariesOfKey(key),
+  ];
+  const owners = will.every((id) => is.includes(id))
+    ? `belongs to ${listed(will)}`
+    : `is to go to ${listed(will)}, and so far belongs to ${listed(is)}`;
+  return `“${shorten(key, 20)}” ${owners}.`;
 }
 
 export function HashingPanel(props: ViewProps) {
   const { stage: { typed }, run, acts } = props;
   const { first: { ring, change, copies, moves, movesByMod }, all } = useMoves(props);
   const shares = sharesOf(ring);
-  const owners = listed(all.ring.primariesOfKey(typed.value));
   return (
     <>
       <label class="view-key">
@@ -81,7 +99,7 @@ export function HashingPanel(props: ViewProps) {
         />
       </label>
       <p role="status">
-        {typed.value !== "" && `“${shorten(typed.value, 20)}” belongs to ${owners}.`}
+        {typed.value !== "" && describeOwners(typed.value, all.ring, props)}
       </p>
       {change !== undefined && copies > 0 && (
         <table class="view-bars">
@@ -109,10 +127,10 @@ export function HashingPanel(props: ViewProps) {
       )}
       {all.copies > copies && (
         <p class="small">
-          Of all {all.copies} copies, {all.moves.length} move; by mod, {all.movesByMod}.
+          Copies that move: {all.moves.length} of {all.copies}; by mod, {all.movesByMod}.
         </p>
       )}
-      <table class="view-bars">
+      <table class="view-bars" tabIndex={-1}>
         <caption>Shares of the ring</caption>
         <tbody>
           {run.processes.slice(1).map((id, mark) => {
@@ -124,7 +142,11 @@ export function HashingPanel(props: ViewProps) {
                   <QuietButton
                     aria-label={`Remove ${id}`}
                     disabled={!acts.offered(id).includes("remove")}
-                    onClick={() => acts.apply("remove", id)}
+                    onClick={({ currentTarget }) => {
+                      // The row goes, and must not take the focus with it.
+                      currentTarget.closest("table")?.focus({ preventScroll: true });
+                      acts.apply("remove", id);
+                    }}
                   >
                     Remove
                   </QuietButton>

@@ -26,7 +26,6 @@ export function Knobs({ stage, hasDrawer }: KnobProps & { readonly hasDrawer: bo
   const now = () => stage.now / 1_000;
   const isSplit = useComputed(() => stage.staging.value.at(now()).farSide.length > 0).value;
   const isAlone = useComputed(() => stage.staging.value.at(now()).members.length < 2).value;
-  const hasTraffic = useComputed(() => stage.staging.value.hasTraffic(now())).value;
   const { tokens, sloppy } = stage.plot.value.knobs;
   const view = stage.view.value;
   const [isQuorums, isHashing, isTrees] = [
@@ -64,14 +63,20 @@ export function Knobs({ stage, hasDrawer }: KnobProps & { readonly hasDrawer: bo
       {!hasDrawer && (isTrees || (!sloppy && (isQuorums || view === "clocks"))) && (
         <Sloppy stage={stage} />
       )}
-      {isQuorums && (
-        <Switch
-          name="Background traffic"
-          isOn={hasTraffic}
-          onTurn={() => stage.act(hasTraffic ? "quiet" : "traffic")}
-        />
-      )}
+      {isQuorums && <Traffic stage={stage} />}
     </div>
+  );
+}
+
+/** On its own, so that the switch is not drawn back to off while the changed run is being executed. */
+function Traffic({ stage }: KnobProps) {
+  const isOn = useComputed(() => stage.staging.value.hasTraffic(stage.now / 1_000)).value;
+  return (
+    <Switch
+      name="Background traffic"
+      isOn={isOn}
+      onTurn={() => stage.act(isOn ? "quiet" : "traffic")}
+    />
   );
 }
 

@@ -1,7 +1,5 @@
 /** The scenario that a plot stands for. The same plot always gives the same run. */
 import type { NodeAct } from "../../../components/stage/node_acts.ts";
-import { makeInitialRing } from "../../../lib/dynamo/ring/initial_ring.ts";
-import { Ring } from "../../../lib/dynamo/ring/ring.ts";
 import { SeededRandom } from "../../../lib/random/seeded.ts";
 import type { Fault } from "../../../lib/simulation/faults/faults.ts";
 import type { ScenarioInput } from "../../../lib/simulation/scenario/scenario.ts";
@@ -10,6 +8,7 @@ import { listed } from "../../../lib/text/format.ts";
 import { CART_SCENARIO, SHOPPERS } from "../timeline/client_names.ts";
 import { LastingFaults } from "../timeline/lasting_faults.ts";
 import type { Happening } from "../timeline/story.ts";
+import { CartWalk } from "./cart_walk.ts";
 import type { Act, Knobs, Plot } from "./plot.ts";
 import { STOCK } from "./stock.ts";
 
@@ -45,11 +44,13 @@ export class Staging {
   private faults: readonly Fault[] = [];
   private readonly requests: ScriptedOperation[] = [];
   private readonly knobs: Knobs;
+  private readonly walk: CartWalk;
 
   constructor({ knobs, acts }: Plot) {
     this.knobs = knobs;
     const joins = acts.filter(({ kind }) => kind === "join").slice(0, MACHINES_MAX - knobs.nodes);
-    this.ids = foundersOf(knobs);
+    this.walk = new CartWalk(CART, knobs, SEED);
+    this.ids = [...this.walk.order];
     for (const [i, { atMs, of }] of joins.entries()) {
       // A newcomer's name decides its tokens, and links without a name expect s1, s2 and so on.
       const wanted = of || `s${i + 1}`;
@@ -78,14 +79,22 @@ export class Staging {
   }
 
   /**
+   * The nodes in the order that shoppers and splits go by. Links of release 0.4.0 have no stock, and keep
+   * their runs, in which that order ignores joins and leaves.
+   */
+  private get order(): readonly string[] {
+    return this.hasStock ? this.walk.order : this.ids;
+  }
+
+  /**
    * The node that a shopper asks. Ann begins at the first owner and Bob at the last, and each takes the
    * next node that runs. A split has Ann on its near side and Bob on its far one.
    */
-  nodeOf(shopper: string, atMs: number): string {
+  private nodeOf(shopper: string, atMs: number): string {
     const { running, farSide } = this.at(atMs);
     const isBob = shopper === SHOPPERS[1];
     const first = isBob ? this.knobs.n - 1 : 0;
-    const inOrder = [...this.ids.slice(first), ...this.ids.slice(0, first)];
+    const inOrder = [...this.order.slice(first), ...this.order.slice(0, first)];
     const usable = inOrder.filter((id) => running.includes(id));
     return usable.find((id) => farSide.includes(id) === isBob) ?? usable[0] ?? inOrder[0] as string;
   }
@@ -93,6 +102,7 @@ export class Staging {
   /** An act that a turned knob has made impossible is left out. */
   private apply({ atMs, kind, of }: Act): void {
     const now = this.at(atMs);
+    for (const id of now.members) this.walk.join(id);
     const tell = (text: string) => this.happenings.push({ at: atMs * 1_000, text });
     if (kind === "add" || kind === "read") return this.request(kind, of, atMs);
     if (kind === "traffic" || kind === "quiet") {
@@ -110,10 +120,12 @@ export class Staging {
       this.faults = [...this.faults, { kind: "accept-loss", atMs }];
       tell("An operator gives up what only the missing disks have.");
     } else if (kind === "split" || kind === "heal") {
-      this.faults = now.splitOff(kind === "split" ? this.smallerHalf(now.members) : []);
+      const members = this.order.filter((id) => now.members.includes(id));
+      this.faults = now.splitOff(kind === "split" ? this.smallerHalf(members) : []);
       tell(this.networkAt(atMs));
     } else if (now.offered(of, this.knobs.n).map(actOf).includes(kind)) {
       this.faults = now.after(kind, of);
+      if (kind === "remove") this.walk.leave(of);
       const isGivenUp = kind === "remove" && !now.running.includes(of);
       const what = isGivenUp ? "is given up, with its disk" : TOLD[kind];
       tell(kind === "move" ? this.networkAt(atMs) : `${of} ${what}.`);
@@ -218,16 +230,6 @@ export class Staging {
       faults: this.faults,
     };
   }
-}
-
-function foundersOf({ nodes, n, tokens }: Knobs): string[] {
-  const members = Array.from({ length: nodes }, (_, i) => ({ id: `n${i + 1}`, weight: 1 }));
-  const plan = { partitioning: "random-tokens", partitions: 0, tokensPerNode: tokens, n } as const;
-  const ring = new Ring(
-    makeInitialRing(members, plan, SeededRandom.from(SEED).child("founding")),
-    n,
-  );
-  return [...ring.preferenceList(ring.rangeOfKey(CART))];
 }
 
 /** To cut a node off is to move it across a split that is not there yet. */

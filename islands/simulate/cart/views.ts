@@ -87,7 +87,7 @@ export function paceIn(view: View, run: RunView, staging: Staging, rest: number)
         .map((each) => halts.includes(each.to) ? { ...each, ms: LOOK_MS } : each);
     }
     case "hashing":
-      return paceThrough([...stops, ...transfersIn(run)], LOOK_MS);
+      return paceThrough([...stops, ...answers, ...transfersIn(run)], LOOK_MS);
     case "clocks":
       return paceThrough([...stops, ...answers], LOOK_MS);
     case "anti-entropy": {
@@ -106,7 +106,7 @@ export function paceIn(view: View, run: RunView, staging: Staging, rest: number)
         looks(at, GOSSIP_LOOKS).filter((each) => each < (acts[i + 1] ?? rest))
       );
       return paceThrough(
-        [...stops, ...faults, ...looks(rest, REST_MS * 1_000 / GOSSIP_US)],
+        [...stops, ...answers, ...faults, ...looks(rest, REST_MS * 1_000 / GOSSIP_US)],
         LOOK_MS,
       );
     }

@@ -133,6 +133,45 @@ Deno.test("views: a link without names for its newcomers keeps them, and a wrong
   assert.throws(() => readView("?view=toString"), /view must be one of quorums, .*'toString'/);
 });
 
+Deno.test("views: the sentences admit lost keys, unfinished moves, strangers and repairs", async () => {
+  for (
+    const [view, acts, words] of [
+      ["hashing", "2300.wipe.n5_4300.join.n6&n=1", /5 keys cannot move: all copies are lost/],
+      ["hashing", "2300.crash.n1_4300.remove.n1&n=1", /13 keys cannot move/],
+      [
+        "hashing",
+        "2300.split_4300.remove.n3",
+        /go to n1, n2 and n4, and so far belongs to n1, n2 and n3/,
+      ],
+      ["hashing", "2300.join.n6", /the 5 keys just before it get n6 as first owner/],
+      ["gossip", "2300.split_4300.join.n6", /It is no member to n3 and n4/],
+      [
+        "quorums",
+        "2300.split_4300.add.Ann_6300.heal_6301.read.Ann&sloppy=false&r=3",
+        /Read repair updates n3/,
+      ],
+    ]
+  ) {
+    const { stage, text } = await page(`${OPENING}_${acts}`);
+    stage.showView(view);
+    assert.match(text(), words);
+  }
+});
+
+Deno.test("views: after joins and leaves, shoppers ask owners, and a split parts those", async () => {
+  for (const tokens of [1, 2]) {
+    const acts =
+      "1000.join.n6_2000.remove.n2_3000.join.n7_4000.join.n8_5000.split_6000.add.Ann_6500.add.Bob";
+    const { run, frame } = await (await page(`tokens=${tokens}&${OPENING}_${acts}`)).at(7_000);
+    const [first, , last] = keyMovesOf(run, frame.at, [], 3).ring.primariesOfKey("cart");
+    const asked = [0, 1].map((shopper) =>
+      run.operations.findLast(({ client }) => client === shopper).node
+    );
+    assert.deepEqual(asked, [first, last]);
+    assert.ok(frame.groups[0].includes(first) && frame.groups[1].includes(last));
+  }
+});
+
 /** Each holds one view against a simulation at the same instant, and counts what it has met. */
 const CHECKS = {
   quorums(instant, { machines }, meet) {
@@ -200,7 +239,7 @@ const CHECKS = {
   },
   gossip({ frame }, { machines }, meet) {
     for (const { id: subject } of machines) {
-      const beliefs = beliefsOf(frame, subject).filter(({ verdict }) => verdict !== null);
+      const beliefs = beliefsOf(frame, subject).filter(({ verdict }) => /up|down/.test(verdict));
       for (const { id, verdict, heartbeat } of beliefs) {
         const { replica } = machines.find((each) => each.id === id);
         assert.deepEqual([verdict === "down", heartbeat], [

@@ -34,6 +34,13 @@ function countersOf({ clock, dots = [], dot }: Version, actor: string): number[]
   return [...span(1, counterOf(clock, actor)), ...single].toSorted((a, b) => a - b);
 }
 
+/** `1–3, 5` */
+function inRuns(counters: readonly number[]): string {
+  const firsts = counters.filter((each) => !counters.includes(each - 1));
+  const lasts = counters.filter((each) => !counters.includes(each + 1));
+  return firsts.map((first, i) => first === lasts[i] ? first : `${first}–${lasts[i]}`).join(", ");
+}
+
 export function ClockPair(props: PairProps) {
   const { versions, pair } = props;
   return (
@@ -53,12 +60,10 @@ export function ClockPair(props: PairProps) {
                 <th scope="row">{node}</th>
                 {both.map((counters, side) => (
                   <td key={side}>
-                    {counters.map((
-                      each,
-                    ) => [
-                      both[1 - side]?.includes(each) ? each : <mark key={each}>{each}</mark>,
-                      " ",
-                    ])}
+                    {inRuns(counters.filter((each) => both[1 - side]?.includes(each)))}{" "}
+                    <mark>
+                      {inRuns(counters.filter((each) => !both[1 - side]?.includes(each)))}
+                    </mark>
                   </td>
                 ))}
               </tr>

@@ -14,10 +14,12 @@ import { type Frame, NO_BELIEF } from "../../../lib/simulation/timeline/frame.ts
 import { Scenes } from "../timeline/scene.ts";
 import type { Instant } from "./parts.tsx";
 
+const ANSWERS = { up: "yes", down: "no", unknown: "?" } as const;
+
 interface Belief {
   readonly id: string;
-  /** Null for the subject itself, and for a node that does not count it as a member. */
-  readonly verdict: "up" | "down" | null;
+  /** Null for the subject itself. It is unknown to a node that does not count it as a member. */
+  readonly verdict: keyof typeof ANSWERS | null;
   /** The subject's newest heartbeat that it has heard, and whether no node knows a newer one. */
   readonly heartbeat: number;
   readonly isLatest: boolean;
@@ -35,7 +37,13 @@ export function beliefsOf({ nodes }: Frame, subject: string): Belief[] {
     { id, beliefs: { up, phi, heartbeat } },
   ) => ({
     id,
-    verdict: (up[of] ?? NO_BELIEF) === NO_BELIEF ? null : up[of] === 1 ? "up" : "down",
+    verdict: id === subject
+      ? null
+      : up[of] === NO_BELIEF
+      ? "unknown"
+      : up[of] === 1
+      ? "up"
+      : "down",
     heartbeat: heartbeat[of] ?? 0,
     isLatest: heartbeat[of] === latest,
     phi: phi[of] ?? NaN,
@@ -63,7 +71,7 @@ export function Gossip({ run, frame, item, subject, onSubject, acts }: GossipPro
       role: null,
       copy: null,
       hintsFor: [],
-      notes: verdict === null ? [] : [`believes that ${subject} is ${verdict}`],
+      notes: verdict === null ? [] : [`to it, ${subject} is ${verdict}`],
       isMarked: id === subject,
       ...heartbeat > 0 && { word: `beat ${heartbeat}` },
     };
@@ -83,6 +91,7 @@ export function Gossip({ run, frame, item, subject, onSubject, acts }: GossipPro
         scene={{ ...scene, key: null, clients: [], quorums: [], nodes, flights }}
         acts={acts}
         onSelect={onSubject}
+        hasMenu={(id) => (acts?.offered(id).length ?? 0) > 0}
         layer={layer}
       />
       <p class="small">
@@ -113,7 +122,7 @@ function Opinion(props: Belief & { readonly layout: Layout; readonly limit: numb
       {verdict !== null && (
         <g class="belief-answer" transform={place(72)}>
           <circle r="23" />
-          <text>{verdict === "up" ? "yes" : "no"}</text>
+          <text>{ANSWERS[verdict]}</text>
         </g>
       )}
       {!Number.isNaN(phi) && (

@@ -82,6 +82,12 @@ export function isTransfer(cargo: Cargo | null | undefined): boolean {
   return cargo?.operation === 0 && cargo.writes.length > 0;
 }
 
+/** Whether any machine that is left has the key on its disk. */
+export function isHeld(key: string, { keys, nodes }: Frame): boolean {
+  const copies = keys.find((each) => each.key === key)?.copies ?? [];
+  return nodes.some(({ id, state }) => state !== "gone" && copies.some(({ node }) => node === id));
+}
+
 /** Whether the new owner has the key on its disk. */
 export function hasArrived({ key, to }: KeyMove, { keys }: Frame): boolean {
   return keys.some((each) => each.key === key && each.copies.some(({ node }) => node === to));

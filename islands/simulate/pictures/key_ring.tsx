@@ -5,7 +5,7 @@ import { along, type Way, wayPath } from "../../../components/stage/layout.ts";
 import { positionOf } from "../../../lib/dynamo/ring/position.ts";
 import { listed } from "../../../lib/text/format.ts";
 import { messagesWithin, progressOf } from "../timeline/messages.ts";
-import { hasArrived, isTransfer, type KeyMoves } from "./key_moves.ts";
+import { hasArrived, isHeld, isTransfer, type KeyMoves } from "./key_moves.ts";
 import { Arrow, CENTRE, Drawing, type Instant, nodeClass } from "./parts.tsx";
 import { discsOf, Key, TokenRing } from "./token_ring.tsx";
 import { WalkArrow, walkOf } from "./walk.tsx";
@@ -60,9 +60,7 @@ export function KeyRing({ run, frame, item, keys, first, all, typed }: KeyRingPr
     (isNamed ? moves : []).map(({ key, from, to }) => wayOf(key, from, to))
       .map((way) => [wayPath(way), way]),
   );
-  const stored = keys.filter((key) =>
-    frame.keys.some((each) => each.key === key && each.copies.length > 0)
-  );
+  const stored = keys.filter((key) => isHeld(key, frame));
   const walkEnd = walkOf(ring.state, typed, all.ring.n, []).at(-1)?.turn ?? 0;
   const words = [...Map.groupBy(moves, ({ from, to }) => `from ${from} to ${to}`)]
     .map(([way, some]) => ` Moves ${way}: ${listed(some.map(({ key }) => key))}.`).join("");

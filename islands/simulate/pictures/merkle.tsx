@@ -78,7 +78,7 @@ export function TwoTrees({ trees, ...instant }: Instant & { readonly trees: Tree
         <text class="is-strong" x={CENTRE} y={bottom + 60}>{tally}</text>
       </Drawing>
       <p class="small">
-        A cell hashes the {FAN_OUT}{" "}
+        A cell is the XOR of the {FAN_OUT}{" "}
         below it. Grey: it has keys. Red: found to differ. Only the branch of <code>{item}</code>
         {" "}
         is unfolded.
@@ -110,16 +110,17 @@ function Row(
           height="18"
         />
       ))}
-      <text class="is-hash" x={x / 3} y={below - 11}>{row[place]?.slice(0, 4)}</text>
+      <text class="is-hash" x={0.8 * x} y={y + 29}>{row[place]?.slice(0, 4)}</text>
     </g>
   );
 }
 
-/** The key on its way from one tree to the other. Its arrow stays. */
+/** The key on its way from one tree to the other, and perhaps back, merged. Its arrow stays. */
 function Crossing(
   { frame, item, trees, y }: Instant & { readonly trees: Trees; readonly y: number },
 ) {
-  const last = trees.crossings.findLast(({ key, lost }) => key === item && lost === null);
+  const crossed = trees.crossings.filter(({ key, lost }) => key === item && lost === null);
+  const last = crossed.at(-1);
   if (last === undefined) return null;
   const sign = last.to === trees.pair[0] ? -1 : 1;
   const reach = sign * (APART - HALF - 4);
@@ -129,6 +130,7 @@ function Crossing(
   return (
     <>
       <Arrow d={`M${from.x} ${y}H${to.x}`} from={from} to={to} />
+      {crossed.length > 1 && <Arrow d="" from={to} to={from} />}
       <g class="picture-box is-filled" transform={`translate(${x} ${y - 19})`}>
         <rect x="-24" y="-11" width="48" height="22" rx="4" />
         <text>{shorten(item, 6)}</text>

@@ -112,11 +112,11 @@ export function describeTrees({ pair, levels, crossings }: Trees): string {
   if (pair.length < 2) return "With N = 1 there is no second owner to compare with.";
   if (levels[0]?.isEqual) {
     return crossings.length === 0
-      ? "The roots are equal, so the data is."
-      : `The owners have sent ${sent}, and their roots are equal again.`;
+      ? "Equal roots mean equal data."
+      : "The roots are equal again. The hashes sent grow with the differences, hardly with the keys.";
   }
   if (crossings.length > 0) return `The owners send only what differs: ${sent}.`;
   return found === 0
-    ? "The roots differ, so the data does."
+    ? "Different roots mean different data."
     : `The owners have followed the difference through ${found} of ${levels.length} levels.`;
 }

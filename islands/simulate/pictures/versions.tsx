@@ -4,7 +4,7 @@ import { counterOf, mergeClocks } from "../../../lib/dynamo/versions/clock.ts";
 import { sameDot, type Version, versioning } from "../../../lib/dynamo/versions/versions.ts";
 import { listed, shorten } from "../../../lib/text/format.ts";
 import { clockTexts } from "../../cluster/keys/sibling_clocks.ts";
-import { Arrow, CENTRE, Drawing, type Instant, WIDTH } from "./parts.tsx";
+import { Arrow, CENTRE, Drawing, type Instant, span } from "./parts.tsx";
 
 const VERSIONS_MAX = 8;
 const BOX_HEIGHT = 60;
@@ -44,6 +44,7 @@ export function versionsOf(instant: Instant, most: number = VERSIONS_MAX) {
     })),
   );
   const { merge } = versioning(run.scenario.config.mode);
+  const nameOf = (write: number) => `D${writes.findIndex(({ id }) => id === write) + 1}`;
   const pasts: Set<number>[] = [];
   const rows: number[] = [];
   return sent.map(({ write, coordinator, version, stampUs }, i) => {
@@ -59,12 +60,13 @@ export function versionsOf(instant: Instant, most: number = VERSIONS_MAX) {
       kind === "lost" && at <= frame.at && operations[0] === write
     );
     const isOpen = (operation?.endedAt ?? 0) > frame.at;
-    const isOutdated = all.some((other) =>
+    const heir = all.find((other) =>
       !merge([version], [other.version]).some(({ dot }) => sameDot(dot, version.dot))
     );
     return {
       write,
-      name: `D${writes.findIndex(({ id }) => id === write) + 1}`,
+      name: nameOf(write),
+      heir: heir && nameOf(heir.write),
       version,
       value: version.value === null ? "(deleted)" : operation?.values[0] ?? "",
       coordinator,
@@ -77,7 +79,7 @@ export function versionsOf(instant: Instant, most: number = VERSIONS_MAX) {
         ? `on ${nodes.join(", ")}`
         : isLost
         ? "lost"
-        : isOpen || !isOutdated
+        : isOpen || heir === undefined
         ? "on no node"
         : "replaced",
       parents: seen.filter((j) => !seen.some((other) => pasts[other]?.has(j))),
@@ -96,13 +98,27 @@ interface GraphProps {
   readonly onPick?: (write: number) => void;
 }
 
-export function VersionGraph({ item, versions, picked, onPick }: GraphProps) {
-  const boxes = versions.map((version) => {
-    const row = versions.filter(({ row }) => row === version.row);
-    const width = Math.min(250, WIDTH / row.length);
-    const x = CENTRE + (row.indexOf(version) - (row.length - 1) / 2) * width;
-    return { ...version, x, y: 2 + version.row * ROW_HEIGHT, width: width - 8 };
+/** More than two siblings stand in two columns, and their arrows pass through the gap between those. */
+function boxesOf(versions: readonly DrawnVersion[]) {
+  const rows = span(0, versions.length).map((i) => versions.filter(({ row }) => row === i));
+  return versions.map((version) => {
+    const row = rows[version.row] ?? [];
+    const [place, isStacked] = [row.indexOf(version), row.length > 2];
+    const above = rows.slice(0, version.row).reduce(
+      (sum, { length }) => sum + Math.ceil(length / 2),
+      0,
+    );
+    const side = row.length === 1 ? 0 : place % 2 === 0 ? -1 : 1;
+    const gap = isStacked ? 16 : 4;
+    const width = side === 0 ? 242 : CENTRE - gap - 4;
+    const x = CENTRE + side * (gap + width / 2);
+    const y = 2 + (above + (place >> 1)) * ROW_HEIGHT;
+    return { ...version, x, y, width, corner: isStacked ? CENTRE + side * gap : null };
   });
+}
+
+export function VersionGraph({ item, versions, picked, onPick }: GraphProps) {
+  const boxes = boxesOf(versions);
   const words = versions.map(({ name, value, coordinator, clock, fate, parents }) => {
     const past = listed(parents.map((i) => versions[i]?.name ?? "")) || "nothing";
     return `${name}, ${value}, written through ${coordinator} after reading ${past}, ${clock}: ${fate}.`;
@@ -115,15 +131,15 @@ export function VersionGraph({ item, versions, picked, onPick }: GraphProps) {
       height={Math.max(0, ...boxes.map(({ y }) => y)) + BOX_HEIGHT + 8}
     >
       {boxes.length === 0 && <text class="is-note" x={CENTRE} y="30">{none}</text>}
-      {boxes.flatMap(({ write, parents, x, y }) =>
+      {boxes.flatMap(({ write, parents, x, y, corner }) =>
         parents.flatMap((i) => boxes[i] ?? []).map((parent) => {
-          const from = { x: parent.x, y: parent.y + BOX_HEIGHT };
-          const to = { x: x + (parent.x - x) / 3, y: y - 2 };
+          const from = { x: parent.corner ?? parent.x, y: parent.y + BOX_HEIGHT };
+          const to = { x: corner ?? x + (parent.x - x) / 3, y: y - 2 };
           const d = `M${from.x} ${from.y}L${to.x} ${to.y}`;
           return <Arrow key={`${parent.write} ${write}`} d={d} from={from} to={to} />;
         })
       )}
-      {boxes.map(({ write, name, value, coordinator, clock, fate, x, y, width }) => (
+      {boxes.map(({ write, name, value, coordinator, clock, fate, heir, x, y, width }) => (
         <g
           key={name}
           class={`picture-box ${fate === "replaced" ? "is-past" : fate === "lost" ? "is-bad" : ""}`}
@@ -136,7 +152,10 @@ export function VersionGraph({ item, versions, picked, onPick }: GraphProps) {
           </text>
           <text x={x} y={y + 30}>{shorten(clock, Math.floor(width / 6.5))}</text>
           <text class="is-note" x={x} y={y + 47}>
-            {shorten(`via ${coordinator} · ${fate}`, Math.floor(width / 5.6))}
+            {shorten(
+              `via ${coordinator} · ${fate === "replaced" ? `replaced by ${heir}` : fate}`,
+              Math.floor(width / 5.6),
+            )}
           </text>
         </g>
       ))}
@@ -154,12 +173,12 @@ export function Versions(instant: Instant) {
   const merged = last?.merged === undefined
     ? ""
     : `, and its client made “${last.merged.value}” of them`;
-  const legend = {
-    "lww": "The time is that of the coordinator’s clock.",
-    "vector-clock": "In brackets: the version’s clock.",
-    "dvv":
-      "In brackets: the version’s clock. A write after + stands alone, without those before it.",
-  }[run.scenario.config.mode];
+  const legend = run.scenario.config.mode === "lww"
+    ? "The time is that of the coordinator’s clock."
+    : "In brackets: the version’s clock." +
+      (versions.some(({ clock }) => clock.includes("+"))
+        ? " A write after + stands alone, without those before it."
+        : "");
   return (
     <>
       <VersionGraph item={item} versions={versions} />

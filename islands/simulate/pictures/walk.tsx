@@ -69,7 +69,7 @@ export function WalkArrow({ name, start, end, radii }: WalkArrowProps) {
           r="6"
         />
         <rect x="-34" y="-12" width="68" height="24" rx="4" />
-        <text>{shorten(name, 8)}</text>
+        <text font-size={Math.min(14, 72 / shorten(name, 7).length)}>{shorten(name, 7)}</text>
       </g>
     </g>
   );

@@ -7,9 +7,14 @@ import {
   versioning,
   type VersionMode,
 } from "../../../lib/dynamo/versions/versions.ts";
-import { describeContext, describeDot } from "../../../lib/simulation/report/describe.ts";
+import {
+  describeActor,
+  describeContext,
+  describeDot,
+} from "../../../lib/simulation/report/describe.ts";
 import type { CopyFrame, Frame, NodeFrame } from "../../../lib/simulation/timeline/frame.ts";
 import { plural } from "../../../lib/text/format.ts";
+import { actorNames } from "../../cluster/keys/sibling_clocks.ts";
 import { clientName, shoppersOf } from "./client_names.ts";
 import { asDrawn, messagesWithin, progressOf } from "./messages.ts";
 import type { OperationView, RunView } from "./protocol.ts";
@@ -190,7 +195,7 @@ export class Scenes {
       versions: own.map((version, i) => ({
         ...this.chipOf(held?.writes[i] ?? 0),
         text: held?.values[i] ?? TOMBSTONE.text,
-        clock: clockOf(version, mode),
+        clock: clockOf(version, this.run, this.key),
       })),
       isStale: isOwner && held?.siblings !== null && all.some(isAhead),
       isUnreadable: held?.siblings === null,
@@ -241,7 +246,24 @@ export function differingNodes(one: Frame | null, other: Frame | null): Readonly
   return new Set(one.nodes.map(({ id }) => id).filter((id) => held(one, id) !== held(other, id)));
 }
 
-export function clockOf(version: Version, mode: VersionMode): string {
+/**
+ * A node counts under another actor for each key. Beside the shoppers' stock, the full names would be
+ * long from the start, so they get the short names of the versions' graph.
+ */
+export function clockOf(
+  version: Version,
+  { scenario, replication }: RunView,
+  key: string | null,
+): string {
+  const text = describeClock(version, scenario.config.mode);
+  if (shoppersOf(scenario).length === 0) return text;
+  const made = replication.versions.filter((each) => each.key === key);
+  const names = actorNames(made.map(({ version }) => ({ dot: version.dot, seen: version })));
+  const short = new Map([...names].map(([actor, name]) => [describeActor(actor), name]));
+  return text.replace(/[\w/.]+(?=:)/g, (actor) => short.get(actor) ?? actor);
+}
+
+function describeClock(version: Version, mode: VersionMode): string {
   if (mode === "lww") {
     return `stamped ${new Date(version.stampUs / 1_000).toISOString().slice(11, -1)}`;
   }

@@ -18,7 +18,7 @@ export function seatsOf(
   };
   // A newcomer runs a moment before it has tokens, and waits in the seat that they will give it.
   const seats = replication.changes
-    .filter(({ at, isJoin, member }) => isJoin ? present.includes(member) : at <= frame.at)
+    .filter(({ isJoin, member }) => isJoin && present.includes(member))
     .map(({ planned }) => walkOn(planned))
     .reduce(seatsAfter, evenSeats(walkOn(replication.firstRing), true));
   return only(present, seatsAfter(seats, [...new Set([...seats.keys(), ...present])]));

@@ -78,7 +78,20 @@ function toldOf(operation: OperationView, run: RunView): Happening[] {
     at: Math.max(endedAt, replica.endedAt),
     text: `${end}; ${listed(late.slice(0, i + 1).map((each) => each.node))} answered late.`,
   }));
-  return [{ at: startedAt, text: start }, { at: endedAt, text: `${end}.` }, ...lates];
+  // These sentences would hide that of a repair, which comes while the answers arrive.
+  const ends = [{ at: endedAt, text: `${end}.` }, ...lates].map(({ at, text }) => {
+    const repaired = run.replication.readRepairs.filter((each) =>
+      kind === "get" && each.key === key && each.from === record?.coordinator &&
+      startedAt <= each.at && each.at <= at
+    ).map(({ to }) => to);
+    return {
+      at,
+      text: repaired.length === 0
+        ? text
+        : `${text} Read repair updates ${listed([...new Set(repaired)])}.`,
+    };
+  });
+  return [{ at: startedAt, text: start }, ...ends];
 }
 
 function endOf(operation: OperationView, name: string, run: RunView): string {

@@ -299,7 +299,7 @@ function tokensFor(staying: readonly RingMember[], { ring }: Membership): Token[
 }
 
 /** Differs between newcomers, so that two that join at the same time choose other tokens. */
-function diceOf(ring: Ring, newcomer: NodeId): Random {
+export function diceOf(ring: Ring, newcomer: NodeId): Random {
   return randomFrom(`${fingerprintOfAll(ring.state.tokens)} ${newcomer}`);
 }
 
