@@ -20,9 +20,9 @@ const CLICKS: readonly (readonly [button: string | null, frames: number])[] = [
   ["Gossip", 25],
   ["Vector clocks", 30],
   ["Consistent hashing", 10],
-  ["Example", 55],
+  ["Example", 62],
   ["Anti-entropy", 1],
-  ["Example", 115],
+  ["Example", 165],
 ];
 
 const docs = (file: string) => join(PROJECT, "docs", file);

@@ -19,7 +19,7 @@ import {
   turned,
 } from "./plot.ts";
 import { CART, REST_MS, Staging } from "./scenario.ts";
-import { FIRST_VIEW, paceIn, type View, VIEWS } from "./views.ts";
+import { EXAMPLE_US, FIRST_VIEW, paceIn, type View, VIEWS } from "./views.ts";
 
 /** Another run is played to its first faults and anomalies, and to its end, within this time. */
 const OTHER_RUN_MS = 40_000;
@@ -84,7 +84,9 @@ export class CartStage {
   playExample(): void {
     const plot = readPlot(VIEWS[this.view.value].plot);
     this.previous.value = this.machine.node.value = null;
-    this.open(plot, restOf(FIRST_PLOT));
+    this.open(plot, EXAMPLE_US);
+    // The state of the replaced run must not be drawn with the words of this one.
+    this.machine.frames.main.value = null;
     this.onPlot?.(plot);
   }
 

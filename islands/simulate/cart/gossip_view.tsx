@@ -28,7 +28,7 @@ export function GossipPicture(props: ViewProps) {
     ? `No node believes that ${subject} is down.`
     : `${believe(down)} that ${subject} is down` +
       (up.length === 0 ? "." : `; ${listed(up)} ${up.length > 1 ? "do" : "does"} not.`);
-  const strangers = unknown.length === 0 ? "" : ` It is no member to ${listed(unknown)}.`;
+  const strangers = unknown.length === 0 ? "" : ` It is unknown to ${listed(unknown)}.`;
   const firstFaultAt = 1_000 * Math.min(...props.run.scenario.faults.map(({ atMs }) => atMs));
   const act = stage.staging.value.happenings.findLast(({ at }) =>
     firstFaultAt <= at && at <= frame.at

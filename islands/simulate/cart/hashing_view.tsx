@@ -28,7 +28,7 @@ export function HashingPicture(props: ViewProps) {
   const { ring: { n }, change } = moves.all;
   const [rule, fills] = n === 1
     ? ["node", "Filled keys have moved."]
-    : [`${n} nodes`, "Filled: it has a new first owner. Tinted: another of its copies has moved."];
+    : [`${n} nodes`, "Filled, with an arrow: a new first owner. Tinted: another copy has moved."];
   return (
     <>
       <KeyRing {...props} {...moves} keys={KEYS} typed={props.stage.typed.value} />
@@ -105,7 +105,7 @@ export function HashingPanel(props: ViewProps) {
         <table class="view-bars">
           <caption>
             {change.member} {change.isJoin ? "joins" : "leaves"}: keys{" "}
-            {all.ring.n > 1 ? "with a new first owner" : "that move"}
+            {all.ring.n > 1 ? "with a new first owner" : "that must move"}
           </caption>
           <tbody>
             <tr>

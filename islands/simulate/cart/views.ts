@@ -9,6 +9,9 @@ import { CART, REST_MS, type Staging } from "./scenario.ts";
 
 const OPENING = "acts=200.stock_300.add.Ann";
 
+/** An example begins with a look at the µs before the first act that follows its opening. */
+export const EXAMPLE_US = 2_299_998;
+
 /** An example is a plot like any visitor's, in the form of an address. */
 export const VIEWS = {
   "quorums": {
@@ -53,8 +56,9 @@ export function readView(query: string): View {
   throw wrong("view", `one of ${Object.keys(VIEWS).join(", ")}`, name);
 }
 
-/** The real time to take in one event, ms. */
+/** The real time to take in one event, and to read its sentence too, ms. */
 const LOOK_MS = 1_500;
+const READ_MS = 2_200;
 /** The gossip that is seen in that time, virtual µs. */
 const GOSSIP_US = 150_000;
 /** After so many looks, all nodes have noticed a fault. */
@@ -64,7 +68,7 @@ const GOSSIP_LOOKS = 6;
 export function paceIn(view: View, run: RunView, staging: Staging, rest: number): Pace {
   const acts = staging.happenings.map(({ at }) => at);
   const requests = run.operations.filter(({ key, client }) => key === CART && client >= 0);
-  const stops = [...acts, rest, run.shownUntil];
+  const stops = [EXAMPLE_US, EXAMPLE_US + 1, ...acts, rest, run.shownUntil];
   const answers = requests.filter(({ act, kind }) => act !== "update" || kind === "put")
     .map(({ endedAt }) => endedAt).filter(Number.isFinite);
   switch (view) {
@@ -89,7 +93,7 @@ export function paceIn(view: View, run: RunView, staging: Staging, rest: number)
     case "hashing":
       return paceThrough([...stops, ...answers, ...transfersIn(run)], LOOK_MS);
     case "clocks":
-      return paceThrough([...stops, ...answers], LOOK_MS);
+      return paceThrough([...stops, ...answers, ...acts.map((at) => at + 1)], READ_MS);
     case "anti-entropy": {
       const steps = comparisonsFor(run, CART).flatMap(({ descents, crossings }) => [
         ...descents.map(({ at }) => at),
@@ -97,7 +101,7 @@ export function paceIn(view: View, run: RunView, staging: Staging, rest: number)
           { sentAt, endedAt },
         ) => [sentAt, endedAt]),
       ]);
-      return paceThrough([...stops, ...answers, ...steps], LOOK_MS);
+      return paceThrough([...stops, ...answers, ...steps], READ_MS);
     }
     case "gossip": {
       const looks = (from: number, count: number) =>

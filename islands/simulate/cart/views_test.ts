@@ -144,7 +144,7 @@ Deno.test("views: the sentences admit lost keys, unfinished moves, strangers and
         /go to n1, n2 and n4, and so far belongs to n1, n2 and n3/,
       ],
       ["hashing", "2300.join.n6", /the 5 keys just before it get n6 as first owner/],
-      ["gossip", "2300.split_4300.join.n6", /It is no member to n3 and n4/],
+      ["gossip", "2300.split_4300.join.n6", /It is unknown to n3 and n4/],
       [
         "quorums",
         "2300.split_4300.add.Ann_6300.heal_6301.read.Ann&sloppy=false&r=3",

@@ -116,6 +116,7 @@ export function describeTrees({ pair, levels, crossings }: Trees): string {
       : "The roots are equal again. The hashes sent grow with the differences, hardly with the keys.";
   }
   if (crossings.length > 0) return `The owners send only what differs: ${sent}.`;
+  if (levels.at(-1)?.isEqual) return "The roots differ because of a key in another branch.";
   return found === 0
     ? "Different roots mean different data."
     : `The owners have followed the difference through ${found} of ${levels.length} levels.`;

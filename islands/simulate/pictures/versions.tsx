@@ -134,7 +134,10 @@ export function VersionGraph({ item, versions, picked, onPick }: GraphProps) {
       {boxes.flatMap(({ write, parents, x, y, corner }) =>
         parents.flatMap((i) => boxes[i] ?? []).map((parent) => {
           const from = { x: parent.corner ?? parent.x, y: parent.y + BOX_HEIGHT };
-          const to = { x: corner ?? x + (parent.x - x) / 3, y: y - 2 };
+          const to = {
+            x: corner ?? (parent.corner === null ? x + (parent.x - x) / 3 : CENTRE),
+            y: y - 2,
+          };
           const d = `M${from.x} ${from.y}L${to.x} ${to.y}`;
           return <Arrow key={`${parent.write} ${write}`} d={d} from={from} to={to} />;
         })
