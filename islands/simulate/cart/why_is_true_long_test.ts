@@ -253,7 +253,9 @@ function claimsOf(timeline: Timeline, explanation, sentence) {
     [/^The error was (.+)\.$/, (reason) => assert.equal(reason, first.reason)],
     [/^It was stored by (.+), and is gone in the end\.$/, (nodes) => {
       const stored = timeline.recorder.steps
-        .filter(({ stores }) => stores?.some(({ values }) => values.includes(first.value)));
+        .filter(({ stores }) =>
+          stores?.some(({ siblings }) => siblings.some(({ value }) => value === first.value))
+        );
       for (const id of nodes.match(/\w\d/g)) assert.ok(stored.some(({ node }) => node === id));
       const copies = timeline.frameAt(timeline.endAt).keys.flatMap(({ copies }) => copies);
       assert.ok(!copies.some(({ writes }) => writes.includes(first.id)));
