@@ -96,7 +96,7 @@ testInBrowser("the stage", ["--no-cluster"], {
     await button(page, "Cut off").press("Enter");
     await says(page, "n4 cannot reach the others");
     const { search } = new URL(page.url());
-    assert.equal(search, "?w=3&acts=200.stock_300.add.Ann_2300.crash.n2_4300.move.n4");
+    assert.equal(search, "?w=3&stock=true&acts=300.add.Ann_2300.crash.n2_4300.move.n4");
 
     await page.goBack();
     await says(page, "n2 has crashed");

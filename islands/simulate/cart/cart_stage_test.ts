@@ -57,6 +57,15 @@ Deno.test("stage: the address holds the plot, and a wrong one is told what is wr
   const query = "?nodes=7&w=3&sloppy=false&acts=200.add.Ann_2200.split_2300.crash.n2";
   assert.equal(queryOf(readPlot(query)), query);
   assert.deepEqual(readPlot("?acts=").acts, []);
+  const stocks = {
+    "?w=3": true,
+    "?stock=false": false,
+    [query]: false,
+    "?stock=true&acts=9.split": true,
+  };
+  for (const [address, stock] of Object.entries(stocks)) {
+    assert.deepEqual([readPlot(address).knobs.stock, queryOf(readPlot(address))], [stock, address]);
+  }
   const many = `acts=${"1.split_".repeat(ACTS_MAX + 1)}`;
   for (const wrong of ["n=0", "w=1.5", "nodes=10", "sloppy=no", "acts=1.add.Eve", "acts=x", many]) {
     assert.throws(() => readPlot(`?${wrong}`), PlotError, wrong);
@@ -227,11 +236,11 @@ Deno.test("stage: quick clicks are all done in order, and an act in the past dro
   await settled();
   assert.equal(
     queryOf(stage.plot.value),
-    "?acts=200.stock_300.add.Ann_2300.split_4300.heal_6300.join",
+    "?stock=true&acts=300.add.Ann_2300.split_4300.heal_6300.join",
   );
   machine.goTo(3_000_000);
   await click("pause.n2");
-  assert.equal(queryOf(stage.plot.value), "?acts=200.stock_300.add.Ann_2300.split_3001.pause.n2");
+  assert.equal(queryOf(stage.plot.value), "?stock=true&acts=300.add.Ann_2300.split_3001.pause.n2");
 });
 
 Deno.test("stage: any two sides; a node that joins is on one; fewer nodes keep the split", async () => {
@@ -306,7 +315,7 @@ Deno.test("stage: the address is told of a change in the debugger, and of its un
   await settled();
   machine.undo();
   await settled();
-  assert.deepEqual(told, [1, "?acts=200.stock_300.add.Ann_2300.split"]);
+  assert.deepEqual(told, [1, "?stock=true&acts=300.add.Ann_2300.split"]);
 });
 
 Deno.test("stage: its run is a scenario; another run takes its place, and soon shows its fault", async () => {

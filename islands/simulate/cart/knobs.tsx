@@ -26,7 +26,7 @@ export function Knobs({ stage, hasDrawer }: KnobProps & { readonly hasDrawer: bo
   const now = () => stage.now / 1_000;
   const isSplit = useComputed(() => stage.staging.value.at(now()).farSide.length > 0).value;
   const isAlone = useComputed(() => stage.staging.value.at(now()).members.length < 2).value;
-  const { tokens, sloppy } = stage.plot.value.knobs;
+  const { tokens, sloppy, stock } = stage.plot.value.knobs;
   const view = stage.view.value;
   const [isQuorums, isHashing, isTrees] = [
     view === "quorums",
@@ -55,8 +55,8 @@ export function Knobs({ stage, hasDrawer }: KnobProps & { readonly hasDrawer: bo
           {isSplit ? "Heal the network" : "Split the network"}
         </SecondaryButton>
       )}
-      {(isHashing || isTrees) && !stage.staging.value.hasStock && (
-        <SecondaryButton onClick={() => stage.act("stock")}>
+      {(isHashing || isTrees) && !stock && (
+        <SecondaryButton onClick={() => stage.turn({ stock: true })}>
           Store {STOCK.length} more keys
         </SecondaryButton>
       )}

@@ -12,11 +12,13 @@ export interface Knobs {
   readonly latency: number;
   /** Of each node. */
   readonly tokens: number;
+  /** Whether other keys are stored before the first act. */
+  readonly stock: boolean;
 }
 
 const OF_SHOPPERS = ["add", "read"] as const;
 const OF_NODES = ["crash", "restart", "pause", "resume", "move", "wipe", "remove", "join"] as const;
-const OTHERS = ["split", "heal", "join", "traffic", "quiet", "accept", "stock"] as const;
+const OTHERS = ["split", "heal", "join", "traffic", "quiet", "accept"] as const;
 
 export interface Act {
   /** Whole virtual ms. */
@@ -33,8 +35,8 @@ export interface Plot {
 
 /** The nodes have found each other by the time of the first write. */
 export const FIRST_PLOT: Plot = {
-  knobs: { nodes: 5, n: 3, r: 2, w: 2, sloppy: true, latency: 10, tokens: 1 },
-  acts: [{ atMs: 200, kind: "stock", of: "" }, { atMs: 300, kind: "add", of: "Ann" }],
+  knobs: { nodes: 5, n: 3, r: 2, w: 2, sloppy: true, latency: 10, tokens: 1, stock: true },
+  acts: [{ atMs: 300, kind: "add", of: "Ann" }],
 };
 export const KNOBS_MAX = { nodes: 9, n: 9, r: 9, w: 9, latency: 50, tokens: 16 } as const;
 /** Each act runs all earlier ones again, and somebody waits for that. */
@@ -61,14 +63,18 @@ export function describeKnobs({ nodes, n, r, w, sloppy, latency, tokens }: Knobs
     (tokens > 1 ? `, ${tokens} tokens` : "");
 }
 
-/** `?w=3&acts=200.add.Ann_2200.split`. What is as on a fresh page is left out. */
+/** `?w=3&acts=200.add.Ann_2200.split`. What {@link readPlot} assumes is left out. */
 export function queryOf(plot: Plot): string {
   const entriesOf = ({ knobs, acts }: Plot) => ({
     ...knobs,
     acts: acts.map(({ atMs, kind, of }) => [atMs, kind, of].filter((each) => each !== "").join("."))
       .join("_"),
   });
-  const first: Readonly<Record<string, unknown>> = entriesOf(FIRST_PLOT);
+  const fresh = entriesOf(FIRST_PLOT);
+  const first: Readonly<Record<string, unknown>> = {
+    ...fresh,
+    stock: entriesOf(plot).acts === fresh.acts,
+  };
   const changed = Object.entries(entriesOf(plot)).filter(([name, value]) => value !== first[name]);
   return changed.length === 0 ? "" : `?${changed.map((entry) => entry.join("=")).join("&")}`;
 }
@@ -85,14 +91,18 @@ export function readPlot(query: string): Plot {
     }
     turn[name] = Number(text);
   }
-  const sloppy = given.get("sloppy") ?? "true";
-  if (sloppy !== "true" && sloppy !== "false") throw wrong("sloppy", "true or false", sloppy);
+  // A stock changes the latencies that a run draws, so the acts of a released link happen without one.
+  for (const [name, assumed] of Object.entries({ sloppy: true, stock: !given.has("acts") })) {
+    const text = given.get(name) ?? `${assumed}`;
+    if (text !== "true" && text !== "false") throw wrong(name, "true or false", text);
+    turn[name] = text === "true";
+  }
   const acts = given.get("acts")?.split("_").filter((text) => text !== "").map(readAct);
   if (acts !== undefined && acts.length > ACTS_MAX) {
     throw wrong("acts", `at most ${ACTS_MAX}`, `${acts.length}`);
   }
   return {
-    knobs: turned(FIRST_PLOT.knobs, { ...turn, sloppy: sloppy === "true" }),
+    knobs: turned(FIRST_PLOT.knobs, turn),
     acts: acts?.toSorted((a, b) => a.atMs - b.atMs) ?? FIRST_PLOT.acts,
   };
 }

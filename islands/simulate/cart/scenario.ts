@@ -18,6 +18,7 @@ export const MACHINES_MAX = 12;
 export const REST_MS = 2_000;
 /** With this seed, the one token of each of n1 to n9 follows the cart in that order, as in Figure 2. */
 const SEED = 190_204;
+const STOCK_AT_MS = 200;
 const ITEMS = "milk bread eggs tea rice jam figs salt oats nuts corn peas soup oil".split(" ");
 /** Background clients have few keys, so that their requests meet. */
 const TRAFFIC = { forMs: 8_000, clients: 6, keys: 4, perSecond: 75, updates: 0.2 };
@@ -35,7 +36,6 @@ const TOLD: Partial<Readonly<Record<Act["kind"], string>>> = {
 export class Staging {
   /** The founders in the order of the cart's preference list, and then those that join. */
   readonly ids: string[];
-  hasStock = false;
   /** The acts in words, without those of the shoppers. */
   readonly happenings: Happening[] = [];
   /** When background clients are at work, ms. */
@@ -58,6 +58,7 @@ export class Staging {
       this.ids.push(node);
       this.faults = [...this.faults, { kind: "join", node, atMs }];
     }
+    if (knobs.stock) this.stock(STOCK_AT_MS);
     for (const act of acts) this.apply(act);
     const lastMs = Math.max(acts.at(-1)?.atMs ?? 0, ...this.traffic.map(({ toMs }) => toMs));
     this.scenario = this.scenarioUntil(lastMs + 2 * REST_MS, this.ids.slice(knobs.nodes));
@@ -83,7 +84,7 @@ export class Staging {
    * their runs, in which that order ignores joins and leaves.
    */
   private get order(): readonly string[] {
-    return this.hasStock ? this.walk.order : this.ids;
+    return this.knobs.stock ? this.walk.order : this.ids;
   }
 
   /**
@@ -110,9 +111,6 @@ export class Staging {
       if (last !== undefined) last.toMs = Math.min(last.toMs, atMs);
       if (kind === "traffic") this.traffic.push({ fromMs: atMs, toMs: atMs + TRAFFIC.forMs });
       tell(`Other clients ${kind === "traffic" ? "use" : "stop using"} four other keys.`);
-    } else if (kind === "stock") {
-      if (!this.hasStock) this.stock(atMs);
-      tell(`Other clients store ${STOCK.length} keys.`);
     } else if (kind === "join") {
       const join = this.faults.find((fault) => fault.kind === "join" && fault.atMs === atMs);
       if (join?.kind === "join") tell(`${join.node} ${TOLD.join}.`);
@@ -163,7 +161,7 @@ export class Staging {
   /** Each key has a client of its own, so that all are stored at once. */
   private stock(atMs: number): void {
     const { running } = this.at(atMs);
-    this.hasStock = true;
+    this.happenings.push({ at: atMs * 1_000, text: `Other clients store ${STOCK.length} keys.` });
     this.requests.push(...STOCK.map((key, i): ScriptedOperation => ({
       atUs: atMs * 1_000,
       client: SHOPPERS.length + i,
@@ -222,7 +220,7 @@ export class Staging {
       workload: {
         kind: "script",
         // One more, for requests by hand in the debugger.
-        clients: SHOPPERS.length + (this.hasStock ? STOCK.length : TRAFFIC.clients) + 1,
+        clients: SHOPPERS.length + (this.knobs.stock ? STOCK.length : TRAFFIC.clients) + 1,
         operations: [...this.requests, ...this.background()],
       },
       durationMs,

@@ -7,7 +7,7 @@ import type { RunView } from "../timeline/protocol.ts";
 import { wrong } from "./plot.ts";
 import { CART, REST_MS, type Staging } from "./scenario.ts";
 
-const OPENING = "acts=200.stock_300.add.Ann";
+const OPENING = "stock=true&acts=300.add.Ann";
 
 /** An example begins with a look at the µs before the first act that follows its opening. */
 export const EXAMPLE_US = 2_299_998;

@@ -17,7 +17,7 @@ import { STOCK } from "./stock.ts";
 import { ViewPanel, ViewTabs } from "./view_tabs.tsx";
 import { readView, VIEWS } from "./views.ts";
 
-const OPENING = "acts=200.stock_300.add.Ann";
+const OPENING = "stock=true&acts=300.add.Ann";
 const RUNS = Number(Deno.env.get("VIEW_RUNS") ?? 12);
 
 async function page(query = "") {
