@@ -80,7 +80,7 @@ export interface Flight {
 
 export interface Scene {
   readonly key: string | null;
-  /** Clockwise. With a key, in the order of its preference list. */
+  /** Clockwise. With a key, in the order of its preference list when they were seated. */
   readonly nodes: readonly SceneNode[];
   /** Without them, the nodes are evenly spaced. */
   readonly seats?: Seats;

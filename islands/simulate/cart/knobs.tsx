@@ -21,7 +21,7 @@ const STEPPERS = {
 
 const TOKENS = [1, 2, 4, 8, 16];
 
-/** Those of the view. An open drawer adds {@link MoreKnobs}. */
+/** The knobs of the chosen view. An open drawer adds {@link MoreKnobs}. */
 export function Knobs({ stage, hasDrawer }: KnobProps & { readonly hasDrawer: boolean }) {
   const now = () => stage.now / 1_000;
   const isSplit = useComputed(() => stage.staging.value.at(now()).farSide.length > 0).value;

@@ -10,7 +10,7 @@ export interface Knobs {
   readonly sloppy: boolean;
   /** The mean time of a message between nodes, ms. */
   readonly latency: number;
-  /** Of each node. */
+  /** How many tokens each node has: its virtual nodes. */
   readonly tokens: number;
   /** Whether other keys are stored before the first act. */
   readonly stock: boolean;

@@ -9,7 +9,10 @@ import { CART, REST_MS, type Staging } from "./scenario.ts";
 
 const OPENING = "stock=true&acts=300.add.Ann";
 
-/** An example begins with a look at the µs before the first act that follows its opening. */
+/**
+ * Where an example begins to play: just before its own first act, at 2300 ms. The pace gives the next
+ * µs a whole look, so that the visitor sees the cluster before anything happens to it.
+ */
 export const EXAMPLE_US = 2_299_998;
 
 /** An example is a plot like any visitor's, in the form of an address. */
@@ -59,7 +62,7 @@ export function readView(query: string): View {
 /** The real time to take in one event, and to read its sentence too, ms. */
 const LOOK_MS = 1_500;
 const READ_MS = 2_200;
-/** The gossip that is seen in that time, virtual µs. */
+/** The gossip that is seen in one {@link LOOK_MS}, virtual µs. */
 const GOSSIP_US = 150_000;
 /** After so many looks, all nodes have noticed a fault. */
 const GOSSIP_LOOKS = 6;

@@ -1,4 +1,4 @@
-/** The seats of a run's nodes, as its joins and leaves have left them. */
+/** The seats of a run's nodes. A join adds one, and a node that has left keeps its own. */
 import { evenSeats, type Seats, seatsAfter } from "../../../components/stage/seats.ts";
 import { Ring } from "../../../lib/dynamo/ring/ring.ts";
 import type { RingState } from "../../../lib/dynamo/ring/ring_state.ts";
